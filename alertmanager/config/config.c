@@ -180,7 +180,8 @@ static bool bind(struct config_loader *l, str text, struct err *err)
         return false;
     if (document->kind == YAML_NULL)
         return err_set(err, ERR_INVALID, "no route provided in config");
-    // The struct under construction holds more than what the table fills in: it is not cleared.
+    // `c` is bound in place and not cleared, since it already has members that the table does not
+    // set.
     struct yaml_binder binder = {.mem = &c->mem, .user = l};
     return yaml_bind(&binder, document, &CONFIG_YAML, c, err);
 }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// config.h: alertmanager.yml: read, checked, compiled, and printed back.
+// config.h: loads alertmanager.yml: parses, checks and compiles it, and prints it back.
 //
-// A struct config is immutable once loaded and lives in one arena; a reload makes another one. It
-// keeps both what was written (for printing) and what it means: the routing tree, the receivers'
-// integrations, rules and calendars.
+// A struct config is immutable once loaded and lives in one arena; a reload makes a new one. It
+// keeps both the settings as written (for printing) and their compiled form: the routing tree, the
+// receivers' integrations, inhibition rules and time intervals.
 //
-// Error texts are upstream's. Secrets never show in texts made here.
-// Files: config.c (the whole), config_global.c, config_http.c, config_headers.c, config_route.c,
-// config_receivers.c and receivers/, config_outputs.c (tracing, event recorder).
+// Error texts are upstream's, and never show secrets.
+//
+// Files: config.c (the top level), config_global.c, config_http.c, config_headers.c,
+// config_route.c, config_receivers.c and receivers/, config_outputs.c (tracing, event recorder).
 #pragma once
 #include "alertmanager/config/route.h"
 #include "alertmanager/config/timeinterval.h"
@@ -16,8 +17,8 @@
 
 #define CONFIG_BYTES_MAX     ((size_t)16 << 20)
 #define CONFIG_RECEIVERS_MAX 100000
-#define CONFIG_RULES_MAX     10000 // inhibition
-#define CONFIG_OUTPUTS_MAX   64    // of events
+#define CONFIG_RULES_MAX     10000 // inhibition rules
+#define CONFIG_OUTPUTS_MAX   64    // outputs of the event recorder
 
 // ---- http_config (config_http.c) ---------------------------------------------------------------
 
@@ -40,7 +41,7 @@ struct authorization_conf {
     str credentials, credentials_file, credentials_ref;
 };
 
-struct header_conf { // of http_headers
+struct header_conf { // an item of http_headers
     str name;
     struct str_list values, secrets, files;
 };
@@ -82,7 +83,7 @@ struct oauth2_conf {
 
 struct http_conf {
     struct basic_auth_conf *basic_auth;       // NULL: none
-    struct authorization_conf *authorization; // NULL: none; bearer_token ends up here
+    struct authorization_conf *authorization; // NULL: none; also set from bearer_token
     struct oauth2_conf *oauth2;               // NULL: none
     str bearer_token, bearer_token_file;      // as written
     struct tls_conf tls;
@@ -94,12 +95,12 @@ struct http_conf {
 extern const struct yaml_struct HTTP_CONF_YAML, TLS_CONF_YAML, OAUTH2_CONF_YAML;
 struct http_conf *http_conf_default(struct arena *mem);
 bool oauth2_conf_check(struct yaml_binder *b, const struct oauth2_conf *o);
-// Makes paths of files absolute, from the folder of the configuration file.
+// Resolves relative file paths against `dir`, the directory of the configuration file.
 void http_conf_join_dir(struct http_conf *c, str dir, struct arena *mem);
 
 // ---- global (config_global.c) ------------------------------------------------------------------
 
-// Go's net.SplitHostPort, with a port required. Errors: ERR_SYNTAX with its texts.
+// Like Go's net.SplitHostPort, but the port must not be empty. Errors: ERR_SYNTAX with Go's texts.
 bool host_port_parse(str text, struct host_port *ret, struct err *err);
 void buf_put_host_port(struct buf *b, const struct host_port *hp);
 
@@ -111,10 +112,10 @@ struct config_global {
     struct host_port smtp_smarthost;
     str smtp_auth_username, smtp_auth_password, smtp_auth_password_file;
     str smtp_auth_secret, smtp_auth_secret_file, smtp_auth_identity;
-    struct oauth2_conf *smtp_auth_oauth2; // ours; NULL: none
+    struct oauth2_conf *smtp_auth_oauth2; // Tocsin only; NULL: none
     bool smtp_require_tls;
     struct tls_conf smtp_tls;
-    struct opt_bool smtp_force_implicit_tls; // not set: by the port
+    struct opt_bool smtp_force_implicit_tls; // if not set, the port decides
     struct yaml_url slack_api_url;
     str slack_api_url_file, slack_app_token, slack_app_token_file;
     struct yaml_url slack_app_url, pagerduty_url, opsgenie_api_url;
@@ -133,7 +134,7 @@ struct config_global {
 
 // ---- routes and rules as written (config_route.c) ----------------------------------------------
 
-// A list of matcher texts ("matchers:"), parsed.
+// The parsed value of a `matchers:` list.
 struct matchers_conf {
     struct matchers parsed;
     bool is_given;
@@ -149,7 +150,7 @@ struct config_route {
     struct str_list group_by;
     bool has_group_by; // given, perhaps as an empty list
     struct yaml_str_map match;
-    struct yaml_str_map match_re; // expressions as written
+    struct yaml_str_map match_re; // the regular expressions as written
     struct matchers_conf matchers;
     struct str_list mute_intervals, active_intervals;
     bool is_continue;
@@ -158,18 +159,18 @@ struct config_route {
     struct opt_bool is_escalation;
     struct yaml_str_map labels;
 
-    // Worked out from the above.
+    // These two are derived from the members above.
     bool is_grouped_by_all;
     struct matchers all; // match, match_re and matchers, sorted
 };
 
-struct inhibit_rule { // alertmanager/dispatch/inhibit.h says what it does
+struct inhibit_rule { // see alertmanager/dispatch/inhibit.h
     str name;         // may be empty
     struct matchers source, target;
     struct str_list equal; // sorted, unique
 };
 
-struct config_rule { // the same as written
+struct config_rule { // an inhibition rule as written
     str name;
     struct yaml_str_map source_match, source_match_re;
     struct matchers_conf source_matchers;
@@ -177,25 +178,26 @@ struct config_rule { // the same as written
     struct matchers_conf target_matchers;
     struct str_list equal;
 
-    struct matchers source, target; // all kinds together
+    struct matchers source, target; // *_match, *_match_re and *_matchers combined
 };
 
 extern const struct yaml_struct CONFIG_ROUTE_YAML, CONFIG_RULE_YAML;
 
 // ---- receivers (config_receivers.c) ------------------------------------------------------------
 
-#define CONFIG_RECEIVER_KINDS 18 // of integrations
+#define CONFIG_RECEIVER_KINDS 18 // kinds of integrations
 
 struct config_receiver {
     str name;
-    struct yaml_str_map labels; // "name" always among them
-    // By kind (receivers/kinds.h): pointers to structs that begin with integration_conf.
+    struct yaml_str_map labels; // always includes "name"
+    // One list per kind (receivers/kinds.h), of pointers to structs that begin with
+    // integration_conf.
     struct yaml_list lists[CONFIG_RECEIVER_KINDS];
 
-    // All integrations in the order in which they are built. Their context is the configuration's.
+    // All integrations, ordered by kind. Their context is config.context.
     const struct integration *const *integrations;
     size_t integration_count;
-    bool is_routed; // some route names it
+    bool is_routed; // at least one route uses it
 };
 
 // ---- tracing and event_recorder (config_outputs.c) ---------------------------------------------
@@ -208,7 +210,7 @@ struct tracing_conf {
     struct tls_conf *tls; // NULL: none
     struct headers_conf headers;
     str compression;
-    dur_ns timeout; // 0: the exporter's own
+    dur_ns timeout; // 0: the exporter's default
 };
 
 enum event_output_kind {
@@ -218,11 +220,11 @@ enum event_output_kind {
     EVENT_OUTPUT_KAFKA
 };
 
-struct event_output_conf { // what each kind begins with; standard output has no more
-    str name;              // empty: as up to 0.34, and then events have the schema of that version
+struct event_output_conf { // the first member of each kind's struct; all that stdout needs
+    str name;              // if empty, events have upstream's schema of 0.34
     enum event_output_kind kind;
-    str id;      // in metrics and logs: "file:<name>"; without a name, its address stands there
-    str written; // all its settings, secrets included: to know it again after a reload
+    str id;      // for metrics and logs: "file:<name>", or the address if there is no name
+    str written; // its YAML, with secrets, to recognize it after a reload
 };
 
 struct event_file_conf {
@@ -238,63 +240,63 @@ struct event_webhook_conf {
     int64_t workers, max_retries;
     dur_ns retry_backoff;
     bool batch;
-    int64_t batch_max_events, batch_max_bytes; // 0: 100, 1 MiB
+    int64_t batch_max_events, batch_max_bytes; // 0 means 100 events, and 1 MiB
     dur_ns batch_flush_interval;               // 0: 100 ms
 };
 
 struct event_kafka_conf {
     struct event_output_conf base;
     struct str_list brokers;
-    str broker_list; // the same, sorted, with commas
+    str broker_list; // the brokers, sorted and joined by commas
     str topic, client_id, format, acks, compression;
     int64_t buffer_size;
     struct tls_conf *tls; // NULL: none
 };
 
 struct event_recorder_conf {
-    struct yaml_list files;    // of struct event_file_conf
-    struct yaml_list stdouts;  // of struct event_output_conf
-    struct yaml_list webhooks; // of struct event_webhook_conf
-    struct yaml_list kafkas;   // of struct event_kafka_conf
+    struct yaml_list files;    // holds struct event_file_conf
+    struct yaml_list stdouts;  // holds struct event_output_conf
+    struct yaml_list webhooks; // holds struct event_webhook_conf
+    struct yaml_list kafkas;   // holds struct event_kafka_conf
 
-    const struct event_output_conf *outputs[CONFIG_OUTPUTS_MAX]; // all of them
+    const struct event_output_conf *outputs[CONFIG_OUTPUTS_MAX]; // the outputs of all four lists
     size_t output_count;
 };
 
-// ---- the whole (config.c) ----------------------------------------------------------------------
+// ---- the top level (config.c) -------------------------------------------------------------------
 
 struct config {
     uint32_t refs;
     struct arena mem;
-    str path;    // of the file; empty: from memory
-    double hash; // of its text (config_hash.h)
+    str path;    // empty if it was not loaded from a file
+    double hash; // see config_hash.h
 
     struct config_global *global; // never NULL
-    struct str_list templates;    // patterns, absolute
+    struct str_list templates;    // glob patterns, resolved against the file's directory
     struct config_route *written_route;
-    struct yaml_list written_rules;                     // of struct config_rule
-    struct yaml_list receiver_list;                     // of struct config_receiver
-    struct yaml_list mute_interval_list, interval_list; // of struct named_interval
+    struct yaml_list written_rules;                     // holds struct config_rule
+    struct yaml_list receiver_list;                     // holds struct config_receiver
+    struct yaml_list mute_interval_list, interval_list; // hold struct named_interval
     struct tracing_conf *tracing;                       // NULL: off
     struct event_recorder_conf *recorder;               // NULL: off
 
     struct map receivers_by_name, intervals_by_name;
 
-    // Compiled.
+    // The compiled form.
     const struct route *route; // the root
     size_t route_count;
     struct inhibit_rule *rules;
     size_t rule_count;
-    struct config_receiver *receivers; // the list's
+    struct config_receiver *receivers; // the items of receiver_list
     size_t receiver_count;
     size_t routed_receivers, routed_integrations; // for metrics
 
-    struct owned_matchers *owned; // whose regular expressions go with the configuration
+    struct owned_matchers *owned; // matchers whose regular expressions config_unref frees
 
     str original; // printed back with defaults and without secrets, for /api/v2/status
 
-    // What the integrations of this configuration render and send with. The app fills it between
-    // loading and the first use, from `templates`; nothing else changes after loading.
+    // What the integrations of this configuration need to render and send. The app sets it between
+    // loading and the first use; nothing else changes after loading.
     struct notify_context context;
 };
 
@@ -303,22 +305,21 @@ extern const struct yaml_struct CONFIG_YAML; // the whole file
 struct config_options {
     struct env *env; // reads time zones
     enum matcher_mode matchers;
-    const struct log
-        *log;       // warnings of the matchers' fallback mode and of doubtful values; NULL: none
-    bool is_strict; // for checking: slips that keep no server from starting are refused, too
+    const struct log *log; // gets warnings about matchers and doubtful values; may be NULL
+    bool is_strict;        // for amtool: also reject mistakes that the server tolerates
 };
 
-// Loads a text. `path` is where it was read from: relative paths start at its folder. One
-// reference, the caller's. Errors: ERR_SYNTAX, ERR_INVALID, ERR_LIMIT; upstream's texts, without
-// the file's name.
+// Loads a configuration from `text`; the caller owns its one reference. Relative paths start at the
+// directory of `path`. Errors: ERR_SYNTAX, ERR_INVALID, ERR_LIMIT, with upstream's texts and
+// without the file's name.
 struct config *config_load(str text, str path, const struct config_options *opt, struct err *err);
 
-// Reads and loads a file. Errors of reading: "open <path>: no such file or directory".
-// ret_text (may be NULL) gets the file's bytes, also of one that is refused, for field_check.
+// Reads and loads a file. A read error looks like "open <path>: no such file or directory".
+// ret_text (may be NULL) gets the file's contents for field_check, even if they are invalid.
 struct config *config_load_file(str path, const struct config_options *opt, struct buf *ret_text,
                                 struct err *err);
 
-// The template files that a refused text names, as far as it can be read; for field_check.
+// Returns the template patterns of a configuration that may be invalid, for field_check.
 struct str_list config_find_templates(str text, str path, struct arena *mem);
 
 static inline struct config *config_ref(struct config *c)
@@ -327,13 +328,15 @@ static inline struct config *config_ref(struct config *c)
     return c;
 }
 
-// Takes a loaded configuration into service: reads what its receivers need from files before they
-// begin. Errors: those of all integrations, one a line.
+// Prepares a loaded configuration for use: checks or reads the files that its receivers need before
+// they send. The error has one line for each integration that failed.
 bool config_open(struct config *c, struct env *env, struct err *err);
 
 void config_unref(struct config *c); // NULL is fine
 DEFER_PTR(struct config, config_unref)
 
-const struct config_receiver *config_find_receiver(const struct config *c, str name); // or NULL
-const struct named_interval *config_find_interval(const struct config *c, str name);  // or NULL
-enum name_mode config_name_mode(enum matcher_mode m); // which names alerts and routes may use
+// NULL if it is unknown.
+const struct config_receiver *config_find_receiver(const struct config *c, str name);
+// NULL if it is unknown.
+const struct named_interval *config_find_interval(const struct config *c, str name);
+enum name_mode config_name_mode(enum matcher_mode m); // how label names are validated in this mode

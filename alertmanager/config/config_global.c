@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The section `global`: its keys, their defaults, and which exclude each other.
+// The `global` section: its keys, their defaults, and which are mutually exclusive.
 #include "alertmanager/config/config_internal.h"
 
 #define RESOLVE_TIMEOUT_DEFAULT DUR_MINUTES(5)
@@ -194,10 +194,10 @@ const struct yaml_struct CONFIG_GLOBAL_YAML = {.type_name = "config.plain",
                                                .fields = GLOBAL_FIELDS,
                                                .set_defaults = global_defaults};
 
-// ---- what excludes what ------------------------------------------------------------------------
+// ---- mutually exclusive settings ----------------------------------------------------------------
 
-// A token and a webhook URL are two ways to reach Slack; the same URL twice is one. A URL read back
-// from its placeholder may have been that one.
+// A token and a webhook URL exclude each other, unless that URL equals slack_app_url. A URL that
+// was read back from its <secret> placeholder may have been equal.
 static bool check_slack(struct yaml_binder *b, const struct config_global *g)
 {
     bool has_token = g->slack_app_token.n || g->slack_app_token_file.n;
@@ -210,7 +210,7 @@ static bool check_slack(struct yaml_binder *b, const struct config_global *g)
                                    "slack_api_url/slack_api_url_file must be configured");
 }
 
-static str given(const struct yaml_url *u) // something not empty if the URL was given
+static str given(const struct yaml_url *u) // a non-empty string if the URL is set
 {
     return u->is_set ? S("URL") : S("");
 }

@@ -2,7 +2,7 @@
 #include "alertmanager/config/config_hash.h"
 #include "base/text/codec/digest.h"
 
-// The first six bytes of its MD5, as upstream's; of another digest where the system forbids that.
+// SHA-256 is used instead on systems that forbid MD5.
 double config_hash(str text)
 {
     uint8_t digest[SHA256_BYTES];

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// config_hash.h: the number that tells configurations apart in metrics: the first 48 bits of the
-// MD5 of the file's bytes (upstream: alertmanager_config_hash). Identity only, nothing is secured
-// by it.
+// config_hash.h: the value of the metric alertmanager_config_hash: the first 48 bits of the MD5 of
+// the file's contents. It only identifies a configuration, and has no security role.
 #pragma once
 #include "base/core/str.h"
 

@@ -202,7 +202,7 @@ bool oauth2_conf_check(struct yaml_binder *b, const struct oauth2_conf *o)
     return check_proxy(b, &o->proxy);
 }
 
-// ---- the whole ---------------------------------------------------------------------------------
+// ---- http_config --------------------------------------------------------------------------------
 
 static void http_defaults(UNUSED struct yaml_binder *b, void *to)
 {
@@ -248,7 +248,7 @@ static bool check_authorization(struct yaml_binder *b, struct http_conf *c)
     return true;
 }
 
-// The deprecated spelling becomes an authorization.
+// Converts the deprecated bearer_token and bearer_token_file to `authorization`.
 static void convert_bearer(struct http_conf *c, struct arena *mem)
 {
     if (c->bearer_token.n == 0 && c->bearer_token_file.n == 0)

@@ -21,7 +21,7 @@ struct httpconf_tls config_httpconf_tls(const struct tls_conf *t)
         .server_name = t->server_name,
         .insecure_skip_verify = t->insecure_skip_verify,
     };
-    // Checked when the configuration was read.
+    // The versions were validated when the configuration was loaded.
     httpconf_parse_tls_version(t->min_version, &tls.min_version);
     httpconf_parse_tls_version(t->max_version, &tls.max_version);
     return tls;
@@ -57,7 +57,7 @@ static size_t put_all(struct httpconf_header *to, str name, const struct str_lis
     return values->count;
 }
 
-// Of one name first the values, then the secrets, then what is in files.
+// For each header name, the values come first, then the secrets, then the files.
 static void make_headers(const struct headers_conf *h, struct httpconf *to, struct arena *mem)
 {
     size_t count = 0;
@@ -78,7 +78,7 @@ static void make_headers(const struct headers_conf *h, struct httpconf *to, stru
 
 // ---- oauth2 ------------------------------------------------------------------------------------
 
-// The types that YAML gives, as JSON has them.
+// Writes a YAML node as JSON, keeping the types of its scalars.
 static void put_json(struct json_writer *w, const struct yaml_node *node)
 {
     bool boolean;
@@ -168,9 +168,9 @@ static const struct httpconf_oauth2 *make_oauth2(const struct oauth2_conf *o, st
     return to;
 }
 
-// ---- the whole ---------------------------------------------------------------------------------
+// ---- http_config --------------------------------------------------------------------------------
 
-// A secret that is named instead of given needs a manager of secrets, and there is none.
+// Returns the error for the first *_ref setting. Those need a secret manager, and there is none.
 static str find_refusal(const struct http_conf *c)
 {
     static const struct tls_conf NO_TLS;

@@ -9,13 +9,13 @@ struct owned_matchers {
     struct owned_matchers *next;
 };
 
-// The user pointer of the binder. Begins with an interval_loader, as timeinterval.h wants it.
+// The binder's user pointer. It must begin with an interval_loader; see timeinterval.h.
 struct config_loader {
     struct interval_loader intervals;
     struct config *config;
     struct matcher_parser parser;
     enum name_mode names;
-    struct arena *mem; // the configuration's
+    struct arena *mem; // the configuration's arena
 };
 
 static inline struct config_loader *loader_of(const struct yaml_binder *b)
@@ -23,21 +23,23 @@ static inline struct config_loader *loader_of(const struct yaml_binder *b)
     return b->user;
 }
 
-// The configuration frees their regular expressions.
+// Makes the configuration free the matchers' regular expressions.
 void config_own_matchers(struct config_loader *l, struct matchers m);
 
-bool yaml_fail_err(struct yaml_binder *b, const struct err *err); // with its text; always false
-// The text quoted as Go's %q does, in mem.
+// yaml_fail with err's text; returns false.
+bool yaml_fail_err(struct yaml_binder *b, const struct err *err);
+// Returns `s` quoted as by Go's %q, allocated in `mem`.
 str quoted(struct arena *mem, str s);
 
-uint64_t config_name_hash(str name); // of receivers_by_name and intervals_by_name
+uint64_t config_name_hash(str name); // for receivers_by_name and intervals_by_name
 
-// "at most one of A & B must be configured" if both are given. False, and err is set, then.
+// Fails with "at most one of <names> must be configured" if both strings are non-empty.
 bool check_at_most_one(struct yaml_binder *b, str one, str other, const char *names);
 
-// Makes a relative path begin at dir; an empty path stays empty.
+// Resolves a relative path against `dir`. An empty path stays empty.
 str path_join(str dir, str path, struct arena *mem);
-void tls_conf_join_dir(struct tls_conf *t, str dir, struct arena *mem); // its files; NULL is fine
+// Resolves its paths; NULL is fine.
+void tls_conf_join_dir(struct tls_conf *t, str dir, struct arena *mem);
 
 // ---- config_global.c
 extern const struct yaml_struct CONFIG_GLOBAL_YAML;
@@ -57,21 +59,23 @@ bool opt_bool_is_unset(const void *from);
 #define YAML_HEADERS .bind = bind_headers, .print = print_headers
 yaml_bind_fn bind_headers;
 void print_headers(struct yaml_printer *p, const void *from);
-bool check_headers(struct yaml_binder *b, const struct headers_conf *headers); // none is reserved
+// Rejects reserved names.
+bool check_headers(struct yaml_binder *b, const struct headers_conf *headers);
 #define YAML_PROXY_HEADERS .bind = bind_proxy_headers, .print = print_proxy_headers
 yaml_bind_fn bind_proxy_headers;
 void print_proxy_headers(struct yaml_printer *p, const void *from);
 
 // ---- config_route.c
-bool config_routes_check(struct yaml_binder *b, struct config *c); // and indexes the intervals
-// The rules' matchers, and their equal labels sorted and unique.
+// Also indexes the time intervals.
+bool config_routes_check(struct yaml_binder *b, struct config *c);
+// Builds config.rules from the rules as written.
 void config_rules_compile(struct config_loader *l);
 
 // ---- config_receivers.c
 extern const struct yaml_struct CONFIG_RECEIVER_YAML;
 bool config_receivers_check(struct yaml_binder *b, struct config *c);
 void config_receivers_compile(struct config *c);
-// Adds what only integrations that are in use show (receiver_kind.complete).
+// Calls receiver_kind.complete for the integrations of the routed, or the unrouted, receivers.
 void config_receivers_complete(struct config *c, bool are_routed);
 void config_receivers_join_dir(struct config *c, str dir);
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The sections `tracing` and `event_recorder`: read and checked.
+// Parses and checks the sections `tracing` and `event_recorder`.
 #include "alertmanager/config/config_internal.h"
 #include "base/core/utf8.h"
 #include "base/text/web/url.h"
@@ -60,7 +60,8 @@ const struct yaml_struct CONFIG_TRACING_YAML = {.type_name = "tracing.plain",
 
 #define NAME YAML_FIELD(struct event_output_conf, name, "name", YAML_T_STR, OMIT)
 
-static const char *const KINDS[] = {"file", "stdout", "webhook", "kafka"}; // by event_output_kind
+// Indexed by event_output_kind.
+static const char *const KINDS[] = {"file", "stdout", "webhook", "kafka"};
 
 static bool identify(struct yaml_binder *b, const struct yaml_node *node,
                      struct event_output_conf *o, enum event_output_kind kind, str address)
@@ -166,7 +167,7 @@ static const struct yaml_struct WEBHOOK_YAML = {.type_name = "eventrecorder.plai
 
 // ---- event recorder: kafka ---------------------------------------------------------------------
 
-static bool is_one_of(str s, const char *words) // words: separated by spaces
+static bool is_one_of(str s, const char *words) // `words` is separated by spaces
 {
     str rest = str_c(words), word;
     while (str_cut(rest, ' ', &word, &rest)) {
@@ -273,7 +274,7 @@ static bool add_outputs(struct yaml_binder *b, struct event_recorder_conf *r,
     static const struct yaml_node NOTHING = {.kind = YAML_NULL};
     for (size_t i = 0; i < list->count; i++) {
         struct event_output_conf *o = (void *)((char *)list->items + i * type->bytes);
-        bool is_checked = o->id.n > 0; // a null in the list has not been
+        bool is_checked = o->id.n > 0; // a null item of the list has not been checked
         if ((!is_checked && !type->check(b, &NOTHING, o)) || !add_output(b, r, o))
             return false;
     }
@@ -305,7 +306,7 @@ const struct yaml_struct CONFIG_RECORDER_YAML = {.type_name = "eventrecorder.Con
                                                  .fields = RECORDER_FIELDS,
                                                  .check = check_recorder};
 
-// tracing.tls_config is relative to the working directory, as upstream has it.
+// As in upstream, the paths in tracing.tls_config stay relative to the working directory.
 void config_outputs_join_dir(struct config *c, str dir)
 {
     struct event_recorder_conf *r = c->recorder;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The section `receivers`: who is told, and by which integrations.
+// The `receivers` section: parses and checks it, and builds the integrations.
 #include "alertmanager/config/config_httpconf.h"
 #include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/receivers/kinds.h"
@@ -37,7 +37,7 @@ bool check_exactly_one(struct yaml_binder *b, bool has_one, bool has_other, cons
 
 // ---- the table ---------------------------------------------------------------------------------
 
-// The label "name" is always there.
+// Every receiver has the label "name", with its name as the value.
 static bool add_name_label(struct yaml_binder *b, struct config_receiver *r)
 {
     for (size_t i = 0; i < r->labels.count; i++) {
@@ -72,7 +72,7 @@ static bool check_receiver(struct yaml_binder *b, UNUSED const struct yaml_node 
                .sub = &id##_YAML, .go_type = "[]*" type, OMIT)
 
 static const struct yaml_field RECEIVER_FIELDS[] = {
-    // in the order of printing
+    // The fields are printed in this order.
     YAML_FIELD(struct config_receiver, name, "name", YAML_T_STR),
     YAML_FIELD(struct config_receiver, labels, "labels", YAML_T_STR_MAP, OMIT),
     KIND(DISCORD, "discord", "discord.DiscordConfig"),
@@ -102,7 +102,7 @@ const struct yaml_struct CONFIG_RECEIVER_YAML = {.type_name = "config.plain",
 
 // ---- the section's checks, and what receivers inherit ------------------------------------------
 
-// Calls fn for each integration of a receiver, in the order of building, while it returns true.
+// each_integration calls `fn` for each integration of a receiver, by kind, until it returns false.
 typedef bool each_fn(void *owner, const struct receiver_kind *kind, size_t idx,
                      struct integration_conf *conf);
 
@@ -121,7 +121,7 @@ struct inheritance {
     struct yaml_binder *b;
     const struct config_global *global;
     str receiver;
-    const struct receiver_kind *warned; // the receiver's last kind that was warned of
+    const struct receiver_kind *warned; // the last kind with a warning for this receiver
 };
 
 static void warn(struct inheritance *in, const struct receiver_kind *kind, const void *conf)
@@ -200,12 +200,12 @@ void config_receivers_join_dir(struct config *c, str dir)
 
 struct making {
     struct config *config;
-    const struct httpconf *global_http; // shared by all that have none of their own
+    const struct httpconf *global_http; // shared by the integrations without their own http_config
     struct config_receiver *receiver;
     const struct integration **made;
 };
 
-// Integrations of one receiver that deliver to the same place are told apart by their order.
+// Integrations of one receiver that deliver to the same place are distinguished by their order.
 static uint64_t unique_destination(const struct making *m, uint64_t destination)
 {
     for (size_t i = 0; i < m->receiver->integration_count; i++)
@@ -277,7 +277,7 @@ void config_receivers_complete(struct config *c, bool are_routed)
     }
 }
 
-// ---- taking into service -----------------------------------------------------------------------
+// ---- config_open --------------------------------------------------------------------------------
 
 struct opening {
     struct config *config;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Routes and inhibit rules as they are written: reading, checking, printing.
+// Parses, checks and prints routes and inhibition rules as they are written.
 #include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/field_check.h"
 
@@ -17,7 +17,7 @@ static bool append_matchers(struct config_loader *l, struct matchers *to,
     return true;
 }
 
-// A list of texts, each with any number of matchers.
+// Parses a list of strings, each with any number of matchers.
 static bool bind_matchers(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
     struct config_loader *l = loader_of(b);
@@ -62,7 +62,7 @@ static bool is_without_matchers(const void *from)
     return ((const struct matchers_conf *)from)->parsed.count == 0;
 }
 
-// Names in these deprecated maps must be of the old kind.
+// The deprecated `match` and `match_re` maps allow only classic label names.
 static bool check_names(struct yaml_binder *b, const struct yaml_str_map *map)
 {
     for (size_t i = 0; i < map->count; i++) {
@@ -109,8 +109,8 @@ static bool is_empty_map(const void *from)
     return ((const struct yaml_str_map *)from)->count == 0;
 }
 
-// The effective pattern of the old form is anchored twice: once in its text, as keys of groups show
-// it, and once where it is compiled.
+// Converts the deprecated maps to matchers. A match_re pattern is anchored twice: in its text,
+// which group keys show, and again when it is compiled.
 static bool add_old_form(struct yaml_binder *b, struct matchers *to,
                          const struct yaml_str_map *equal, const struct yaml_str_map *regex)
 {

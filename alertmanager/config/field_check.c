@@ -6,18 +6,18 @@
 struct checker {
     const struct templates *sets;
     struct text_checker *texts;
-    struct buf field; // path to where we are
-    str receiver;     // whose field that is
-    struct arena mem; // of one integration's defaults
+    struct buf field; // the path of the current node
+    str receiver;     // the current receiver's name
+    struct arena mem; // holds one integration's defaults
     field_problem_fn *on_problem;
     void *owner;
 };
 
-// `node` is where the text stands, or would stand.
+// `node` gives the position that is reported: that of the text or, for a default, of its parent.
 static void check_text(struct checker *c, const struct yaml_node *node, str text, unsigned mark)
 {
     struct err err = ERR_INIT;
-    bool is_html = mark == FIELD_HTML_TEMPLATE; // there a text without a template can fail, too
+    bool is_html = mark == FIELD_HTML_TEMPLATE; // HTML can fail even without template actions
     if (text.n == 0 || (!is_html && !has_template(text)))
         return;
     enum text_verdict verdict =
@@ -31,7 +31,7 @@ static void check_text(struct checker *c, const struct yaml_node *node, str text
                                                         .verdict = verdict});
 }
 
-// The mark of a field of this struct. Messages of two services are HTML if another field says so.
+// Returns a field's mark. The `message` of Telegram and Pushover is HTML if another field says so.
 static unsigned mark_of(const struct yaml_struct *type, const struct yaml_node *node,
                         const struct yaml_field *f)
 {
@@ -47,7 +47,7 @@ static unsigned mark_of(const struct yaml_struct *type, const struct yaml_node *
     return is_html ? FIELD_HTML_TEMPLATE : f->mark;
 }
 
-// ---- what is not written -----------------------------------------------------------------------
+// ---- defaults -----------------------------------------------------------------------------------
 
 static void check_default(struct checker *c, const struct yaml_node *node, const char *name,
                           str text, unsigned mark)
@@ -58,7 +58,7 @@ static void check_default(struct checker *c, const struct yaml_node *node, const
     c->field.n = n;
 }
 
-// The subject of mails is a default behind the table's.
+// An email's default subject is not in the field table, but is added to its headers later.
 static void check_subject(struct checker *c, const struct yaml_node *node)
 {
     const struct yaml_node *headers = yaml_get(node, S("headers"));
@@ -88,9 +88,9 @@ static void check_defaults(struct checker *c, const struct yaml_node *node,
 
 // ---- the walk ----------------------------------------------------------------------------------
 
-// What a node of a table's struct or of a marked field has below it.
+// Describes the children of a node: the fields of a struct, or the values of a marked field.
 struct below {
-    const struct yaml_struct *type; // NULL: values, all marked alike
+    const struct yaml_struct *type; // NULL: plain values, which all have `mark`
     unsigned mark;
 };
 
@@ -104,7 +104,7 @@ static const struct yaml_field *find_field(const struct yaml_struct *type, str n
     return NULL;
 }
 
-// False: nothing to check.
+// Describes the member `name` in *ret. Returns false if it contains nothing to check.
 static bool below_member(struct below in, const struct yaml_node *node, str name, struct below *ret)
 {
     *ret = in;

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// field_check.h: tries every templated text of a configuration, for `amtool check-config`.
+// field_check.h: tries to render every templated field of a configuration, for `amtool
+// check-config` and the warnings at a reload.
 //
-// It walks the YAML, which knows where each text stands, along the tables of fields, whose marks
-// say which of them are templates. Where an integration leaves a field out, its default is tried:
-// the configuration's own template files may have replaced what that calls. The text may be one
-// that was refused: then there may be more to mend than the one error says.
+// It walks the YAML tree, which has the line numbers, together with the field tables, whose marks
+// identify the templates. If an integration omits a field, its default is tried, since the
+// configuration's template files may redefine what that calls. The configuration may be one that
+// failed to load, so that more than its first error can be reported.
 #pragma once
 #include "alertmanager/config/templates.h"
 #include "alertmanager/config/text_check.h"
 
-enum field_mark { // yaml_field.mark: every text in the field, keys of mappings too, is a template
+enum field_mark { // for yaml_field.mark; it applies to all strings in the field, including keys
     FIELD_IS_PLAIN,
     FIELD_TEMPLATE,
     FIELD_HTML_TEMPLATE,
@@ -17,15 +18,15 @@ enum field_mark { // yaml_field.mark: every text in the field, keys of mappings 
 
 struct field_problem {
     str field;    // "receivers[0].webhook_configs[1].payload.title"
-    str receiver; // empty: the field is a route's
+    str receiver; // empty if the field belongs to a route
     uint32_t line,
-        column; // where its value begins in the file, from 1; of a default the integration
-    str error;  // the template's own, with the line inside of the text
+        column; // the position of the value, from 1; for a default, that of the integration
+    str error;  // the template's error, whose line number is relative to the value
     enum text_verdict verdict; // never TEXT_IS_GOOD
 };
 
 typedef void field_problem_fn(void *owner, const struct field_problem *p);
 
-// The problems come in the file's order.
+// Reports the problems in the order of the file.
 void field_check(str text, const struct templates *sets, struct text_checker *texts,
                  field_problem_fn *on_problem, void *owner);

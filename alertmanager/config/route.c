@@ -8,7 +8,7 @@
 #include "base/model/matcher_index.h"
 #include "base/text/unicode.h"
 
-#define INDEXED_CHILDREN_MIN 8 // fewer are asked one after another
+#define INDEXED_CHILDREN_MIN 8 // fewer children are tried one by one
 
 // ---- compiling ---------------------------------------------------------------------------------
 
@@ -249,8 +249,8 @@ void buf_put_group_key(struct buf *b, const struct route *r, const struct labels
     buf_put_labels(b, group_labels);
 }
 
-// The orders can only differ where a name begins with another one: "a" before "a1", but a1="…"
-// before a="…".
+// The two orders can differ only if one name is a prefix of another: "a" sorts before "a1", but
+// a1="…" before a="…".
 static bool has_name_in_name(const struct labels *l)
 {
     for (size_t i = 1; i < l->count; i++) {
@@ -289,7 +289,7 @@ bool buf_put_group_key_alt(struct buf *b, const struct route *r, const struct la
     return true;
 }
 
-// Reads from the end, where the last label stands, until the opening brace.
+// Matches the alert's labels against the key from its end, back to the opening brace.
 struct labels *group_key_labels(str group_key, struct label_store *store,
                                 const struct labels *labels)
 {

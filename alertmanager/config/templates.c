@@ -36,7 +36,7 @@ static bool parse_file(const struct templates *t, struct env *env, str path, str
            tpl_parse(t->html, name, buf_str(&text), err);
 }
 
-// False: on_failure did not want to go on.
+// Returns false if on_failure did.
 static bool parse_matching(const struct templates *t, struct env *env, str pattern,
                            templates_failure_fn *on_failure, void *owner)
 {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// templates.h: the named templates of a configuration, in both engines.
+// templates.h: the named templates of a configuration, for the text and HTML engines.
 //
-// The built-in ones are parsed once per process; a configuration's files come in front of them in
-// clones, so that a reload parses nothing but those files.
+// The built-in templates are parsed once per process. A configuration's files are parsed into
+// clones of those sets, where they take precedence, so a reload parses only those files.
 #pragma once
 #include "base/core/err.h"
 #include "base/text/yaml/yaml_bind.h"
@@ -16,13 +16,13 @@ struct templates {
 
 void templates_init_builtin(struct templates *t);
 
-// Parses the files that match the patterns, in order. `builtin` must outlive *ret; a failure leaves
-// *ret empty. Errors: of patterns and files, and the templates' own ("template: a.tmpl:1: …").
+// Parses the files that match the patterns, in order. `builtin` must outlive *ret. A failure leaves
+// *ret empty. Errors: those of globbing, reading and parsing ("template: a.tmpl:1: …").
 bool templates_load(struct templates *ret, const struct templates *builtin, struct env *env,
                     const struct str_list *patterns, struct err *err);
 
-// The same for who wants to hear of every failure: what fails is left out. False: on_failure said
-// so, and *ret is empty.
+// Like templates_load, but passes each failure to on_failure and skips that file. If on_failure
+// returns false, so does this function, and *ret is empty.
 typedef bool templates_failure_fn(void *owner, const struct err *err);
 bool templates_load_most(struct templates *ret, const struct templates *builtin, struct env *env,
                          const struct str_list *patterns, templates_failure_fn *on_failure,

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// text_check.h: can a templated text be rendered? It is tried with sample alerts, once while they
-// fire and once when they are over.
+// text_check.h: checks whether a templated field can be rendered, by trying it with firing and with
+// resolved sample alerts.
 //
-// Texts that are good are remembered: receivers that are configured alike cost little.
+// Texts that pass are cached, so receivers with equal fields cost little.
 #pragma once
 #include "base/core/err.h"
 #include "base/core/map.h"
@@ -10,13 +10,13 @@
 
 struct tplfuncs_context;
 
-struct text_checker { // zeroed but for the first four
+struct text_checker { // set the first four members, and zero the rest
     const struct tplfuncs_context *clock;
-    bool are_templates_missing;      // some could not be read: what calls unknown ones is let pass
-    size_t texts_max;                // further ones are let pass; 0: any number
-    const struct tpl_limits *limits; // of one rendering; NULL: the usual ones
+    bool are_templates_missing; // some files failed to load, so calls of unknown templates pass
+    size_t texts_max;           // further texts pass unchecked; 0: unlimited
+    const struct tpl_limits *limits; // for one rendering; NULL: the defaults
 
-    size_t text_count; // tried
+    size_t text_count; // texts tried so far
     struct tpldata samples[2];
     struct map good;
     struct arena mem, scratch;
@@ -26,13 +26,13 @@ void text_checker_done(struct text_checker *c);
 
 enum text_verdict {
     TEXT_IS_GOOD,
-    // A function refused what the sample gave it (an index out of range, a number in a label that
-    // has none), or a limit was reached: real alerts may do better.
+    // A function rejected the sample's data (an index out of range, a label that is not a number),
+    // or a limit was reached. Real alerts may work.
     TEXT_MAY_FAIL,
-    TEXT_FAILS, // it does not parse, calls a template that is not there, or misuses the data
+    TEXT_FAILS, // it does not parse, calls an undefined template, or misuses the data
 };
 
-// *why is the template's own error, "with resolved alerts: " in front where it is about these
-// alone.
+// *why gets the template's error. If only one sample fails, it has a prefix such as "with resolved
+// alerts: ".
 enum text_verdict text_check(struct text_checker *c, const struct tpl_set *set, str text,
                              struct err *why);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which instants an interval contains. How it is written: timeinterval_yaml.c.
+// Decides which instants an interval contains. For the YAML form, see timeinterval_yaml.c.
 #include "alertmanager/config/timeinterval.h"
 
 static bool is_in(const struct int_ranges *ranges, int64_t x)
@@ -26,7 +26,8 @@ static bool is_in_times(const struct int_ranges *times, int64_t minute)
     return false;
 }
 
-// Negative days count from the end of the month; a range that lies behind its end is empty.
+// Negative days count from the end of the month. A range that begins after the month's end is
+// empty.
 static bool is_in_days(const struct int_ranges *days, const struct civil *at)
 {
     if (!days->is_given)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// timeinterval.h: calendars: "weekdays from 9 to 17 in Berlin".
+// timeinterval.h: time intervals, such as "weekdays from 9 to 17 in Berlin".
 //
-// A named interval is a list of intervals and contains an instant if one of them does; an interval
-// does if each of its parts that was given does (a part given as an empty list never does).
-// Everything lives in the configuration's arena and is immutable.
+// A named interval is a list of intervals, and contains an instant if any of them does. An interval
+// contains it if all of its given parts do; a part given as an empty list never does. Everything is
+// immutable, and lives in the configuration's arena.
 #pragma once
 #include "base/core/map.h"
 #include "base/env/env.h"
@@ -11,7 +11,7 @@
 #include "base/text/yaml/yaml_bind.h"
 
 struct int_range {
-    int64_t begin, end; // both included, but for times: end excluded. Weekdays may wrap
+    int64_t begin, end; // inclusive, except for the end of `times`; weekdays may wrap
 };
 
 struct int_ranges {
@@ -24,7 +24,7 @@ enum zone_kind { ZONE_UTC, ZONE_LOCAL, ZONE_NAMED };
 
 struct time_zone {
     enum zone_kind kind;
-    const struct tzone *rules; // ZONE_NAMED
+    const struct tzone *rules; // only for ZONE_NAMED
     str name;                  // as written
 };
 
@@ -39,21 +39,21 @@ struct time_interval {
 
 struct named_interval {
     str name;
-    struct yaml_list intervals; // of struct time_interval
+    struct yaml_list intervals; // holds struct time_interval
 };
 
 bool time_interval_contains(const struct time_interval *i, struct env *env, time_ns t);
 bool named_interval_contains(const struct named_interval *n, struct env *env, time_ns t);
-// How many of its intervals contain t: upstream names an interval so often.
+// Returns how many of its intervals contain t. Upstream lists the name once for each of them.
 size_t named_interval_count(const struct named_interval *n, struct env *env, time_ns t);
 
 // Tables for binding (yaml_bind.h). The binder's user pointer must point to a struct
 // interval_loader, or to a struct that begins with one.
 struct interval_loader {
-    struct env *env;       // reads the rules of zones
-    struct map zones;      // those read already, by name; in the binder's arena
-    const struct log *log; // hears of months that do not exist; NULL: nobody
-    bool is_strict;        // they are refused
+    struct env *env;       // reads the zone files
+    struct map zones;      // a cache of zones by name, which are in the binder's arena
+    const struct log *log; // gets warnings about invalid months; may be NULL
+    bool is_strict;        // invalid months are errors
 };
 
 #define ZONEINFO_DIR "/usr/share/zoneinfo"
@@ -61,5 +61,5 @@ struct interval_loader {
 void interval_loader_done(struct interval_loader *l);
 
 extern const struct yaml_struct TIME_INTERVAL_YAML;
-extern const struct yaml_struct NAMED_INTERVAL_YAML;      // of time_intervals
-extern const struct yaml_struct NAMED_MUTE_INTERVAL_YAML; // of mute_time_intervals: other texts
+extern const struct yaml_struct NAMED_INTERVAL_YAML;      // for time_intervals
+extern const struct yaml_struct NAMED_MUTE_INTERVAL_YAML; // for mute_time_intervals

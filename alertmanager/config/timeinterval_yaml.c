@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// How time intervals are written in a configuration: reading, with upstream's texts, and printing.
+// Parses and prints the YAML form of time intervals, with upstream's error texts.
 #include "alertmanager/config/timeinterval.h"
 #include "base/core/hash.h"
 #include "base/env/files.h"
@@ -16,7 +16,7 @@ static const str MONTHS[] = {S_INIT("january"), S_INIT("february"), S_INIT("marc
 
 // ---- ranges: "a", "a:b" ------------------------------------------------------------------------
 
-// A kind of range: how one end is read, and what is wrong with two of them.
+// Each kind of range has a function that parses one end, and one that validates the pair.
 typedef bool read_end_fn(struct yaml_binder *b, str text, int64_t *ret);
 typedef bool check_range_fn(struct yaml_binder *b, struct int_range r);
 
@@ -140,7 +140,7 @@ static bool bind_ranges(struct yaml_binder *b, const struct yaml_node *node, con
                               .is_given = true};
     yaml_each (i, node) {
         struct int_range *range = &to->items[to->count];
-        if (node->items[i]->kind == YAML_NULL) { // Go's zero value
+        if (node->items[i]->kind == YAML_NULL) { // null gives Go's zero value
             to->count++;
             continue;
         }

@@ -8,7 +8,7 @@
 
 struct named_zone {
     str name;
-    const struct tzone *zone; // NULL: there is none of that name
+    const struct tzone *zone; // NULL if the name is unknown
 };
 
 static bool has_name(const void *item, const void *key)

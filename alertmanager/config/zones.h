@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// zones.h: the time zones that templates ask for, read from the system's database and kept.
+// zones.h: a cache of the time zones that templates use, read from the system's database.
 //
-// Names that are not there are kept too: a template asks at every notification.
+// Unknown names are cached too, since a template looks them up at every notification.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/map.h"
@@ -9,7 +9,7 @@
 struct env;
 struct tzone;
 
-#define ZONES_MAX 4096 // names that are kept, more than the database has; others are unknown
+#define ZONES_MAX 4096 // more than the database has; further names count as unknown
 
 struct zones {
     struct env *env;
@@ -19,9 +19,9 @@ struct zones {
 
 void zones_done(struct zones *z);
 
-// By its name in the database, "Europe/Berlin". NULL: there is none.
+// Returns the zone with a name such as "Europe/Berlin", or NULL.
 const struct tzone *zones_find(void *zones, str name);
 
-// The process' own zone by the variable TZ (NULL: not set), as Go takes it: /etc/localtime where it
-// is not set, else the file or zone that it names. NULL: UTC.
+// Returns the local zone as Go determines it: the file or zone that `tz`, the variable TZ, names,
+// or /etc/localtime if `tz` is NULL. A NULL result means UTC.
 const struct tzone *zones_find_local(struct zones *z, const char *tz);
