@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// chat.h: what the kinds for team chat share: the fields of an attachment.
+// chat.h: the check of attachment fields, which the chat integrations share.
 #pragma once
 #include "alertmanager/config/receivers/kinds.h"
 
-// Of a list of struct chat_field each has a title and a value; `service` is named in the error.
+// Checks that each struct chat_field of the list has a title and a value. The error names
+// `service`.
 bool check_chat_fields(struct yaml_binder *b, const struct yaml_list *fields, const char *service);

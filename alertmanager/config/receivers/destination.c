@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which settings say where an integration delivers. Passwords and tokens do not, unless they also
-// choose the recipient. The hash is stored: a change here notifies every firing alert again.
+// The settings that identify where an integration delivers. Passwords and tokens do not, unless
+// they also select the recipient. The hash is stored, so a change here notifies every firing alert
+// again.
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/core/alloc.h"
 #include "base/model/httpconf.h"

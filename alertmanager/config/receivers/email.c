@@ -13,7 +13,7 @@ static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 
 // ---- headers ------------------------------------------------------------------------------------
 
-// Names count without regard to case; from here on they are canonical.
+// Header names are case-insensitive, so they are made canonical here.
 static bool check_headers_unique(struct yaml_binder *b, struct email_conf *c)
 {
     struct yaml_str_map *h = &c->headers;
@@ -82,8 +82,7 @@ static void take_text(str *to, str global)
         *to = global;
 }
 
-// A secret and the file it may be in come together.
-// The names of files stay as they are: relative ones begin at the process' working directory.
+// File paths are left as they are, so relative ones start at the working directory.
 static const struct tlsconf *make_tls(const struct tls_conf *t, struct arena *mem)
 {
     struct httpconf_tls tls = config_httpconf_tls(t);
@@ -101,7 +100,8 @@ static const struct tlsconf *make_tls(const struct tls_conf *t, struct arena *me
     return conf;
 }
 
-// A receiver's own way to log in takes the place of the global ones, and OAuth2 that of secrets.
+// A receiver's own login method overrides the global ones, and OAuth2 overrides passwords and
+// secrets.
 static void inherit_login(struct email_conf *c, const struct config_global *g)
 {
     bool has_secret =

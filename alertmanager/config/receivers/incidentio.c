@@ -23,7 +23,7 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
     return true;
 }
 
-// The file is read at each attempt; here it only has to be there.
+// The file is read at each attempt. This only checks that it is readable.
 static bool open_token_file(struct env *env, void *conf, UNUSED struct arena *mem, struct err *err)
 {
     const struct incidentio_conf *c = conf;

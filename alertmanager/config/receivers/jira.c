@@ -13,7 +13,7 @@ static void set_defaults(UNUSED struct yaml_binder *b, void *to)
     c->priority = S("{{ template \"jira.default.priority\" . }}");
 }
 
-// ---- a field: a text, or a text and whether it is updated --------------------------------------
+// ---- a field: a string, or a mapping with template and enable_update ----------------------------
 
 static const struct yaml_field TEXT_FIELDS[] = {
     YAML_FIELD(struct jira_field, text, "template", YAML_T_STR, OMIT, TEMPLATE),

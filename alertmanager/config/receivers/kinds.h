@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// kinds.h: the integrations that a receiver can have: how each is read from the configuration, what
-// it takes from the section `global`, and what runs it.
+// kinds.h: the kinds of integration that a receiver can have: how each is parsed, what it inherits
+// from the `global` section, and which code runs it.
 //
-// One file per integration in this folder. Their structs are those of notify/integrations/: what
-// the file says is what is run.
+// This directory has one file per kind. The settings are parsed directly into the structs of
+// notify/integrations/.
 #pragma once
 #include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/field_check.h"
 
-// In the order in which a receiver's integrations are built.
+// A receiver's integrations are built in this order.
 enum receiver_kind_id {
     KIND_WEBHOOK,
     KIND_EMAIL,
@@ -31,28 +31,28 @@ enum receiver_kind_id {
     RECEIVER_KIND_COUNT
 };
 
-struct receiver_kind { // its table of fields is <ID>_YAML, of a struct that begins with
-                       // integration_conf
-    const char *name;  // "webhook", of "webhook_configs" and "missing webhook config"
+// Its field table is <ID>_YAML, for a struct that begins with integration_conf.
+struct receiver_kind {
+    const char *name; // e.g. "webhook", as in "webhook_configs" and "missing webhook config"
     const struct integration_ops *ops;
-    // Called once per integration behind its own checks: takes from `g` what is not set and checks
-    // what that leaves. NULL: nothing to do. Whoever sets written_http keeps the global one out.
+    // Called once per integration, after its own checks: fills in unset values from `g`, and checks
+    // the result. If it sets written_http, the global http_config is not used. May be NULL.
     bool (*inherit)(struct yaml_binder *b, const struct config_global *g, void *conf);
-    // What upstream adds to the settings when it builds an integration: those of receivers that no
-    // route names are shown without it. NULL: nothing.
+    // Adds the settings that upstream adds when it builds an integration. Receivers that no route
+    // uses are printed without them. May be NULL.
     void (*complete)(void *conf, struct arena *mem);
-    // Not 0: for a list's null entry upstream first inherits into an empty one, of this size. What
-    // that lacks is the error then, if anything.
+    // If not 0, a null item in the list is first treated as an empty struct of this size and passed
+    // to `inherit`, as in upstream, whose error then comes first.
     size_t null_bytes;
-    // Called when alertmanager takes a configuration into service, before anything is sent with it;
-    // amtool does not. Checks what must be there by then (a file with a token), and may keep it in
-    // `conf`, for which `mem` lives as long. An error refuses the configuration. NULL: nothing to
-    // do.
+    // Called by alertmanager, but not amtool, before anything is sent with a configuration. Checks
+    // what must exist by then, such as a token file, and may store it in `conf`, using `mem`. An
+    // error rejects the configuration. May be NULL.
     bool (*open)(struct env *env, void *conf, struct arena *mem, struct err *err);
-    // Logged once for each receiver that has one when a configuration is loaded: what to do about a
-    // service that is going. It, or its answer, NULL: nothing.
+    // Returns a warning about a deprecated service, or NULL. It is logged once per receiver when a
+    // configuration is loaded. May be NULL.
     const char *(*warning)(const void *conf, struct arena *mem);
-    bool keeps_relative_paths; // of its http_config; otherwise they begin at the file's folder
+    // Paths in its http_config are not resolved against the file's directory.
+    bool keeps_relative_paths;
 };
 
 #define RECEIVER_KIND(id)                                                                          \
@@ -78,7 +78,7 @@ RECEIVER_KIND(WEBHOOK)
 RECEIVER_KIND(WECHAT)
 #undef RECEIVER_KIND
 
-// destination.c: a hash of where an integration of this kind and name delivers.
+// destination.c: returns a hash of where an integration of this kind and name delivers.
 uint64_t receiver_destination(enum receiver_kind_id kind, str name, const void *conf);
 
 // Visits every setting that may select the recipient, also those that are empty.
@@ -86,17 +86,17 @@ typedef void receiver_setting_fn(void *owner, str value, bool is_path);
 void receiver_visit_recipient(enum receiver_kind_id kind, const struct integration_conf *conf,
                               receiver_setting_fn *visit, void *owner);
 
-// The server that an integration connects to; at most one is set.
+// The server that an integration connects to. At most one member is set.
 struct receiver_server {
     str url, url_file;
-    str host; // of SMTP
+    str host; // an SMTP server
 };
 struct receiver_server receiver_server(enum receiver_kind_id kind, const void *conf);
 
 // ---- for the tables of fields ------------------------------------------------------------------
 
 #define OMIT          .is_omitted_when_empty = true
-#define TEMPLATE      .mark = FIELD_TEMPLATE // all texts in it are rendered
+#define TEMPLATE      .mark = FIELD_TEMPLATE // all strings in the field are templates
 #define HTML_TEMPLATE .mark = FIELD_HTML_TEMPLATE
 
 #define SEND_RESOLVED(conf)                                                                        \
@@ -110,28 +110,29 @@ struct receiver_server receiver_server(enum receiver_kind_id kind, const void *c
                OMIT),                                                                              \
         YAML_FIELD(struct conf, base.accept_redirects, "accept_redirects", YAML_T_BOOL, OMIT)
 
-// set_defaults of kinds whose only default is that send_resolved is true.
+// The set_defaults function for kinds whose only default is send_resolved: true.
 yaml_default_fn receiver_defaults;
 
-#define EMAIL_USUAL_SUBJECT "{{ template \"email.default.subject\" . }}" // where no header says it
+// Used without a Subject header.
+#define EMAIL_USUAL_SUBJECT "{{ template \"email.default.subject\" . }}"
 
-// "one of a or b must be configured", or "at most one of a & b must be configured".
+// Fails with "one of a or b must be configured", or "at most one of a & b must be configured".
 bool check_exactly_one(struct yaml_binder *b, bool has_one, bool has_other, const char *one,
                        const char *other);
 
 // ---- values.c ----------------------------------------------------------------------------------
 
-// A secret and its file come from one place, so that the receiver's own always counts.
+// Inherits the global secret and its file together, and only if the receiver sets neither.
 void inherit_secret(str *to, str *to_file, str global, str global_file);
 
-// const struct yaml_node *: a mapping whose keys are names and whose values are anything; Go's
-// map[string]interface {}. What is kept has texts for keys, each once.
+// Binds a mapping with string keys and arbitrary values, Go's map[string]interface {}, to a const
+// struct yaml_node *. The stored node has unique string keys.
 yaml_bind_fn bind_value_map;
 void print_value_map(struct yaml_printer *p, const void *from);
 bool value_map_is_empty(const void *from);
 #define VALUE_MAP .bind = bind_value_map, .print = print_value_map, .is_empty = value_map_is_empty
 
-// A text that has a template in it (false: none): is it one as far as the language itself goes,
-// whose own functions alone are known here? Errors: the template's.
+// has_template returns whether the text contains "{{". check_template checks its syntax, knowing
+// only the template language's built-in functions.
 bool has_template(str text);
 bool check_template(str text, struct err *err);

@@ -54,7 +54,7 @@ static const struct yaml_field FIELD_FIELDS[] = {
 static const struct yaml_struct FIELD_YAML = {
     .type_name = "mattermost.plain", .bytes = sizeof(struct chat_field), .fields = FIELD_FIELDS};
 
-// Those of an attachment, as members of `struct_` where they begin with `at`.
+// The fields of an attachment, as members of `struct_` with the prefix `at`.
 #define ATTACHMENT_TEXT(struct_, at, member)                                                       \
     YAML_FIELD(struct struct_, at member, #member, YAML_T_STR, OMIT, TEMPLATE)
 #define ATTACHMENT_BEGIN(struct_, at)                                                              \

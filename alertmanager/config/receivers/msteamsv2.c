@@ -18,8 +18,8 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
                              "webhook_url_file");
 }
 
-// Of this kind alone an http_config without a proxy takes the global one's; other settings of
-// proxies stay its own.
+// Only for this kind, an http_config without proxy_url inherits the global one. Its other proxy
+// settings are not inherited.
 static bool inherit(UNUSED struct yaml_binder *b, const struct config_global *g, void *conf)
 {
     struct http_conf *own = ((struct msteamsv2_conf *)conf)->base.written_http;

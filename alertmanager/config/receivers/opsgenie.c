@@ -17,7 +17,7 @@ static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 
 // ---- checks ------------------------------------------------------------------------------------
 
-static bool is_type(str type) // TYPES
+static bool is_type(str type) // must agree with TYPES
 {
     static const str NAMES[] = {S_INIT("team"), S_INIT("teams"), S_INIT("user"),
                                 S_INIT("escalation"), S_INIT("schedule")};
@@ -49,7 +49,7 @@ static bool check_responder(struct yaml_binder *b, const struct opsgenie_respond
     }
     struct buf lower = {.mem = b->mem};
     buf_put_lower(&lower, r.type);
-    r.type = buf_str(&lower); // for the check: what is sent is what was written
+    r.type = buf_str(&lower); // only for the check; the type is sent as written
     return is_type(r.type) || fail_responder(b, &r, "type does not match valid options " TYPES);
 }
 

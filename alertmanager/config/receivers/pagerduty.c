@@ -12,7 +12,7 @@ static void set_defaults(UNUSED struct yaml_binder *b, void *to)
     c->client_url = S("{{ template \"pagerduty.default.clientURL\" . }}");
 }
 
-// ---- details that are always there -------------------------------------------------------------
+// ---- default details ----------------------------------------------------------------------------
 
 static const struct yaml_str_pair DEFAULT_DETAILS[] = {
     {S_INIT("firing"), S_INIT("{{ .Alerts.Firing | toJson }}")},

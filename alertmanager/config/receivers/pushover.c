@@ -26,7 +26,7 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
            yaml_fail(b, "at most one of monospace & html must be configured");
 }
 
-// In Go's syntax, as the other timeouts; but a number without a unit is an error here.
+// Parses Go's duration syntax, like the other timeouts, but a number without a unit is an error.
 static bool bind_duration(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
     str text;

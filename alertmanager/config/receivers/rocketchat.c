@@ -26,7 +26,7 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
     return true;
 }
 
-// A token and its file come from one place, so that the receiver's own always counts.
+// A token and its file are inherited together, and only if the receiver sets neither.
 static bool inherit(struct yaml_binder *b, const struct config_global *g, void *conf)
 {
     struct rocketchat_conf *c = conf;
@@ -54,7 +54,7 @@ static bool can_read(struct env *env, str file, struct err *err)
            err_wrap(err, "could not read %.*s", STR(file));
 }
 
-// The files are read at each attempt; here they only have to be there.
+// The files are read at each attempt. This only checks that they are readable.
 static bool open_token_files(struct env *env, void *conf, UNUSED struct arena *mem, struct err *err)
 {
     const struct rocketchat_conf *c = conf;
@@ -72,7 +72,8 @@ static void print_short(struct yaml_printer *p, const void *from)
         yaml_put_null(p);
 }
 
-// upstream names no keys here: they are those of the struct, in lower case, and none is left out.
+// Upstream has no YAML tags here, so the keys are its field names in lower case, and all are
+// printed.
 static const struct yaml_field FIELD_FIELDS[] = {
     YAML_FIELD(struct chat_field, is_short, "short", YAML_T_CUSTOM, .bind = bind_opt_bool,
                .print = print_short),

@@ -30,7 +30,7 @@ static bool check_confirmation(struct yaml_binder *b, UNUSED const struct yaml_n
     return c->text.n || yaml_fail(b, "missing text in Slack confirmation configuration");
 }
 
-// A button opens a URL or is a message to an application.
+// A button needs a URL to open, or a name to send to an application.
 static bool check_action(struct yaml_binder *b, struct slack_action *action)
 {
     if (action->type.n == 0)
@@ -75,8 +75,8 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
 
 // ---- what is inherited -------------------------------------------------------------------------
 
-// Webhooks cannot edit, and don't say what they have posted. A URL that is read later, or back from
-// its placeholder, may be the right one.
+// Returns whether api_url is certainly an incoming webhook, which cannot update messages. A URL
+// that comes from a file, or was read back from its <secret> placeholder, may be the Web API.
 static bool is_webhook(const struct slack_conf *c)
 {
     str url = c->api_url.text;

@@ -44,7 +44,7 @@ static void set_defaults(UNUSED struct yaml_binder *b, void *to)
     c->message = S("{{ template \"sns.default.message\" . }}");
 }
 
-// One of the three; upstream lets all three pass, and so does this: such a file has to load.
+// One of the three targets must be set. Upstream also accepts all three, so such a file must load.
 static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
     const struct sns_conf *c = to;

@@ -58,7 +58,8 @@ static const struct yaml_field FIELDS[] = {
     FIELD(chat_id, YAML_T_INT, .go_type = "int64", OMIT),
     FIELD(chat_id_file, YAML_T_STR, OMIT),
     FIELD(message_thread_id, YAML_T_INT, OMIT),
-    FIELD(message, YAML_T_STR, OMIT, TEMPLATE), // HTML by parse_mode: field_check.c
+    // field_check.c treats it as HTML if parse_mode says so.
+    FIELD(message, YAML_T_STR, OMIT, TEMPLATE),
     FIELD(disable_notifications, YAML_T_BOOL, OMIT),
     FIELD(parse_mode, YAML_T_STR, OMIT),
     REQUEST_TIMEOUT(telegram_conf),

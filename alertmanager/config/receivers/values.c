@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Types of values that several kinds of receivers have.
+// Value types that several kinds of receivers share.
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/text/gotpl/gotpl.h"
 #include "base/text/unicode.h"
@@ -12,7 +12,7 @@ void inherit_secret(str *to, str *to_file, str global, str global_file)
     *to_file = global_file;
 }
 
-// ---- mappings of anything ----------------------------------------------------------------------
+// ---- mappings with arbitrary values -------------------------------------------------------------
 
 static void report_repeated(struct yaml_binder *b, const struct yaml_member *m)
 {
@@ -32,7 +32,8 @@ static void check_inside(struct yaml_binder *b, const struct yaml_node *node)
         }
 }
 
-// A key as text, whatever it looks like.
+// Returns a copy of the key that is tagged as a string, even if it looks like a number or a
+// boolean.
 static struct yaml_node *text_key(struct yaml_binder *b, const struct yaml_node *key)
 {
     str text;

@@ -10,7 +10,7 @@ static void set_defaults(UNUSED struct yaml_binder *b, void *to)
     c->message = S("{{ template \"webex.default.message\" . }}");
 }
 
-// The bot's token is the receiver's own: that of the section `global` is not enough.
+// The bot's token must be in the receiver's own http_config. The global one does not count.
 static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
     const struct webex_conf *c = to;

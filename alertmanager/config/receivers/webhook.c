@@ -3,7 +3,7 @@
 
 #include "alertmanager/config/receivers/kinds.h"
 
-// With a template in it only its syntax counts.
+// A URL that contains a template is only checked for template syntax.
 static bool bind_template_url(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
     str text, canonical;
