@@ -30,7 +30,7 @@ static void put_embed(struct notify_attempt *a, struct json_writer *w, str conte
     json_object_end(w);
 }
 
-// A picture that has no URL is left out; the message goes without it.
+// An invalid avatar URL is logged and left out, so that the message is still sent.
 static str avatar_url(struct notify_attempt *a)
 {
     const struct discord_conf *conf = a->integration->conf;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// discord.h: a message with one embed, to a channel's webhook (spec: receivers §4.10).
+// discord.h: posts a message with one embed to a channel's webhook.
 //
-// Limits: https://docs.discord.com/developers/resources/message#embed-object. A busy server says in
-// the answer's body how long to wait, in fractions of seconds:
+// Limits: https://docs.discord.com/developers/resources/message#embed-object. A rate-limited
+// response gives the wait in its body, in fractional seconds:
 // https://docs.discord.com/developers/topics/rate-limits.
 #pragma once
 #include "base/text/yaml/yaml_types.h"

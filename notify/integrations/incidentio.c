@@ -6,8 +6,9 @@
 #include "notify/integrations/common/response.h"
 #include "notify/integrations/webhook.h"
 
-#define BODY_BYTES_MAX     ((size_t)512 << 10)
-#define MEASURED_BYTES_MAX (2 * BODY_BYTES_MAX) // of a body that will not be sent anyway
+#define BODY_BYTES_MAX ((size_t)512 << 10)
+// Encoding stops here; such a body is too large anyway.
+#define MEASURED_BYTES_MAX (2 * BODY_BYTES_MAX)
 
 static const int RETRY_CODES[] = {429};
 static const struct retrier RETRIER = {
@@ -15,7 +16,7 @@ static const struct retrier RETRIER = {
 
 // ---- the message -------------------------------------------------------------------------------
 
-// One more member of the webhook's object.
+// Inserts "metadata" as the last member of the webhook payload.
 static void add_metadata(struct notify_attempt *a)
 {
     const struct incidentio_conf *conf = a->integration->conf;
@@ -53,7 +54,7 @@ static void log_cut(struct notify_attempt *a, size_t before, size_t after)
                         LOG_INT("max_size", BODY_BYTES_MAX)));
 }
 
-// A message that is too large keeps its first new alert alone: most incidents are made of that.
+// A payload that is too large keeps only its first new alert, from which most incidents are made.
 static str make_body(struct notify_attempt *a)
 {
     const struct incidentio_conf *conf = a->integration->conf;
@@ -106,7 +107,7 @@ static void incidentio_begin(struct notify_attempt *a)
         attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
         return;
     }
-    // The file was there when the configuration was loaded: this one comes back.
+    // The file existed when the configuration was loaded, so a read error is probably temporary.
     str token = attempt_secret(a, conf->alert_source_token, conf->alert_source_token_file,
                                "failed to read alert_source_token_file");
     if (attempt_failed(a)) {
@@ -128,12 +129,12 @@ const struct integration_ops INCIDENTIO_OPS = {.name = S_INIT("incidentio"),
                                                .cancel = attempt_cancel,
                                                .begin = incidentio_begin};
 
-// ---- answers -----------------------------------------------------------------------------------
+// ---- responses ----------------------------------------------------------------------------------
 
 str incidentio_details(UNUSED int status, str body, struct arena *mem)
 {
     const json *parsed = json_parse(body, true, mem, NULL);
-    str parts[3]; // in the order in which they are told
+    str parts[3]; // in the order of the error text
     if (!parsed || (!json_is_object(parsed) && !json_is_null(parsed)) ||
         !response_text(parsed, S("message"), &parts[0]) ||
         !response_text(parsed, S("error"), &parts[1]) ||

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// The conversation. Each step sends a request and names the function that takes its answer:
+// The sequence of requests. Each step names the function that handles its response:
 //
-//   search ─┬─ none, all over ──────────────────────────────► done
+//   search ─┬─ none, resolved ──────────────────────────────► done
 //           ├─ none, firing ──► create ─────────────────────► done
-//           └─ an issue ──► update ─┬─ where it should be ──► done
+//           └─ an issue ──► update ─┬─ status is right ─────► done
 //                                   └─ list transitions ──► transition ──► done
 //
-// An attempt that failed half-way begins anew: the search finds what the last one has done.
+// After a failure the next attempt starts from the top, and its search finds what was already done.
 //
-// The search of Jira Cloud lags behind, by seconds or minutes: an issue that was just created is
-// not found, and would be created again. So the notification log remembers its id ("issueId"), and
-// the search looks at that issue as it is now ("reconcileIssues").
+// Jira Cloud's search lags by seconds or minutes, so an issue that was just created would not be
+// found, and be created again. The notification log therefore stores its ID ("issueId"), and the
+// search is asked to use that issue's current state ("reconcileIssues").
 #include "notify/integrations/jira.h"
 
 #include "base/text/web/url.h"
@@ -24,19 +24,19 @@ static const int RETRY_CODES[] = {429};
 static const struct retrier RETRIER = {.retry_codes = RETRY_CODES, .retry_code_count = 1};
 
 struct conversation {
-    str prefix; // of the errors of the request under way
+    str prefix; // the prefix for errors of the current request
     bool is_cloud;
-    str known_id; // of the issue that the search is told of; empty: none
+    str known_id; // the issue ID that the search reconciles; may be empty
     bool has_issue;
-    str key;             // the issue's, as in "OPS-1"
-    bool has_status;     // the search told
-    bool is_done;        // the issue's status is of the category "done"
-    str transition;      // that it shall take
-    const json *refused; // fields of the issue that Jira does not want, by name; NULL: it takes all
+    str key;             // the issue's key, e.g. "OPS-1"
+    bool has_status;     // the search result included the issue's status
+    bool is_done;        // the issue's status is in the category "done"
+    str transition;      // the name of the transition to apply
+    const json *refused; // the fields that Jira rejected, as an object by name; NULL: none
     attempt_response_fn *on_success;
 };
 
-// ---- what is remembered ------------------------------------------------------------------------
+// ---- the stored issue ID ------------------------------------------------------------------------
 
 static str find_memo(const struct notify_attempt *a)
 {
@@ -74,8 +74,8 @@ static void search(struct notify_attempt *a, str known_id);
 static void save(struct notify_attempt *a);
 static attempt_response_fn on_saved;
 
-// A priority that the project does not know, a field that is on no screen: Jira names them all, and
-// an issue without them is better than none.
+// Returns whether to retry without the fields that Jira has rejected, such as an unknown priority
+// or a field that is on no screen. An issue without them is better than none.
 static bool may_go_without(struct notify_attempt *a, str body)
 {
     static const char *const NEEDED[] = {"project", "issuetype", "summary", "labels"};
@@ -100,7 +100,7 @@ static void on_response(struct notify_attempt *a, const struct http_response *re
 {
     const struct conversation *c = a->state;
     if (response->status == 400 && c->known_id.n)
-        search(a, S("")); // that issue may be there no longer
+        search(a, S("")); // the stored issue may have been deleted
     else if (response->status == 400 && may_go_without(a, response->body))
         save(a);
     else if (response->status / 100 == 2 && c->on_success)
@@ -109,7 +109,7 @@ static void on_response(struct notify_attempt *a, const struct http_response *re
         attempt_judge(a, &RETRIER, response, c->prefix);
 }
 
-// on_success NULL: it is the last one.
+// on_success is NULL for the last request of the sequence.
 static void send(struct notify_attempt *a, const char *method, str url, str body, str prefix,
                  attempt_response_fn *on_success)
 {
@@ -124,7 +124,7 @@ static void send(struct notify_attempt *a, const char *method, str url, str body
                      .method = str_c(method),
                      .url = url,
                      .headers = headers,
-                     .header_count = is_get ? 2 : 1, // the others have the second one anyway
+                     .header_count = is_get ? 2 : 1, // other methods get Content-Type by default
                      .body = body,
                      .needs_body = on_success && on_success != on_saved,
                      .user_agent = S("Go-http-client/1.1"),
@@ -189,7 +189,7 @@ static void on_transitions(struct notify_attempt *a, const struct http_response 
     send(a, "POST", transitions_url(a), attempt_body(a), S(""), NULL);
 }
 
-// Empty: the issue is where it should be.
+// Returns the transition that the issue needs, or an empty string.
 static str wanted_transition(const struct notify_attempt *a)
 {
     const struct conversation *c = a->state;
@@ -232,7 +232,7 @@ static void save(struct notify_attempt *a)
 
 #define LOOK_UP "failed to look up existing issues"
 
-// Of several issues the first one counts.
+// If several issues match, the first one is used.
 static bool read_found(struct notify_attempt *a, const json *parsed)
 {
     struct conversation *c = a->state;
@@ -266,12 +266,12 @@ static void on_search(struct notify_attempt *a, const struct http_response *resp
     if (!parsed || !read_found(a, parsed))
         fail(a, LOOK_UP);
     else if (!c->has_issue && attempt_is_resolved(a))
-        attempt_succeed(a); // nobody has been told of it: there is nothing to close
+        attempt_succeed(a); // no issue exists, so there is nothing to close
     else
         save(a);
 }
 
-// Service accounts have another address than people.
+// Service accounts use api.atlassian.com instead of the site's own host.
 static bool is_cloud(struct notify_attempt *a)
 {
     const struct jira_conf *conf = a->integration->conf;
@@ -281,7 +281,7 @@ static bool is_cloud(struct notify_attempt *a)
             (str_ends(host, S("atlassian.net")) || str_eq(host, S("api.atlassian.com"))));
 }
 
-// Jira Cloud has a search of its own, in version 3 only.
+// Jira Cloud has its own search endpoint, which exists only in version 3 of the API.
 static str search_url(struct notify_attempt *a)
 {
     const struct conversation *c = a->state;

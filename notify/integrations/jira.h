@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// jira.h: an issue per group: looked up by its label, created or updated, and moved through the
-// workflow as the group fires and is over (spec: receivers §4.15; developer.atlassian.com, "Search
+// jira.h: keeps one Jira issue per group. The issue is looked up by its label, created or updated,
+// and moved through the workflow as the group fires and resolves (developer.atlassian.com, "Search
 // After Write with Search And Reconcile").
 #pragma once
 #include "base/text/yaml/yaml_types.h"
@@ -8,7 +8,7 @@
 
 struct jira_field {
     str text;                      // templated
-    struct opt_bool enable_update; // off: sent when the issue is created only; not set: on
+    struct opt_bool enable_update; // if false, the field is only sent at creation; default: true
 };
 
 // upstream: config.JiraConfig.
@@ -16,15 +16,15 @@ struct jira_conf {
     struct integration_conf base;
     struct yaml_url api_url;
     str api_type; // "auto", "cloud", "datacenter"
-    str project;  // templated, as the following
+    str project;  // this and the following strings are templated
     struct jira_field summary;
-    struct jira_field description; // of version 3 of the API: a document in JSON
+    struct jira_field description; // a JSON document for version 3 of the API
     struct str_list labels;
     str priority, issue_type;
-    str reopen_transition, resolve_transition; // empty: the issue stays where it is
-    str wont_fix_resolution;                   // of issues that are left alone
+    str reopen_transition, resolve_transition; // empty: the status is not changed
+    str wont_fix_resolution;                   // issues with this resolution are not reopened
     dur_ns reopen_duration;                    // how long an issue that is done may be reopened
-    const struct yaml_node *fields;            // a mapping; they win over the other fields
+    const struct yaml_node *fields;            // a mapping; its entries override the other fields
 };
 
 extern const struct integration_ops JIRA_OPS;

@@ -10,14 +10,14 @@
 
 #define SUMMARY_RUNES_MAX     255
 #define DESCRIPTION_RUNES_MAX 32767
-#define SEARCH_RESULTS_MAX    2 // the second one is only a reason to warn
+#define SEARCH_RESULTS_MAX    2 // a second result only causes a warning
 
 static const struct jira_conf *conf_of(const struct notify_attempt *a)
 {
     return a->integration->conf;
 }
 
-// Renders what says where the issue goes; a failure is named after the part.
+// Renders a field that selects where the issue goes. An error is prefixed with `part`.
 static str render(struct notify_attempt *a, str text, const char *part)
 {
     if (attempt_failed(a))
@@ -35,7 +35,7 @@ static str group_label(struct notify_attempt *a)
 
 // ---- the search --------------------------------------------------------------------------------
 
-// Open issues, and those that are done but may be reopened.
+// Selects open issues, and those that are done but may be reopened.
 static void put_state_clause(struct notify_attempt *a, struct buf *jql)
 {
     const struct jira_conf *conf = conf_of(a);
@@ -52,7 +52,7 @@ static str make_jql(struct notify_attempt *a, str project)
     const struct jira_conf *conf = conf_of(a);
     struct buf jql = {.mem = a->mem};
     if (conf->wont_fix_resolution.n) {
-        // JQL's != leaves out what has no resolution.
+        // JQL's != does not match issues without a resolution.
         buf_put(&jql, S("(resolution is EMPTY or resolution != "));
         buf_put_quoted(&jql, conf->wont_fix_resolution);
         buf_put(&jql, S(") and "));
@@ -119,7 +119,7 @@ static str json_of_labels(struct notify_attempt *a, const struct str_list *label
     return buf_str(&list);
 }
 
-// For white space in one of them Jira refuses the issue.
+// Jira rejects an issue if a label contains white space.
 static str without_space(str label, struct arena *mem)
 {
     struct buf out = {.mem = mem};
@@ -145,7 +145,7 @@ static str render_labels(struct notify_attempt *a)
     return json_of_labels(a, &labels);
 }
 
-// A document with a paragraph for each line.
+// Returns a document in Atlassian Document Format with one paragraph per line.
 static str document_of_text(struct notify_attempt *a, str text)
 {
     struct buf document = {.mem = a->mem};
@@ -157,7 +157,7 @@ static str document_of_text(struct notify_attempt *a, str text)
     for (str line; text.n;) {
         str_cut(text, '\n', &line, &text);
         if (line.n == 0)
-            continue; // a text in a document may not be empty
+            continue; // a text node must not be empty
         json_object_begin(&w);
         json_member_str(&w, "type", S("paragraph"));
         json_member_array(&w, "content");
@@ -173,8 +173,8 @@ static str document_of_text(struct notify_attempt *a, str text)
     return buf_str(&document);
 }
 
-// Version 3 of the API takes documents in its own format (developer.atlassian.com, "Atlassian
-// Document Format"). A text that is none becomes one.
+// Version 3 of the API needs the description in its own format (developer.atlassian.com, "Atlassian
+// Document Format"). Plain text is converted to it.
 static str render_document(struct notify_attempt *a)
 {
     struct err err = ERR_INIT;
@@ -189,7 +189,7 @@ static str render_document(struct notify_attempt *a)
     return document_of_text(a, text_plain(&a->texts));
 }
 
-static str render_description(struct notify_attempt *a) // JSON; empty: none
+static str render_description(struct notify_attempt *a) // returns JSON, or "" for none
 {
     static const struct fit FIT = {.max = DESCRIPTION_RUNES_MAX,
                                    .size_of = utf8_count,
@@ -201,7 +201,7 @@ static str render_description(struct notify_attempt *a) // JSON; empty: none
     return text.n ? json_of_text(a, text) : S("");
 }
 
-// On one line and not empty, or Jira refuses the issue.
+// Jira rejects an issue whose summary is empty or has several lines.
 static str render_summary(struct notify_attempt *a)
 {
     str line =
@@ -222,7 +222,7 @@ static void add(struct payload_members *members, const char *name, str value)
         members->items[members->count++] = (struct payload_member){str_c(name), value};
 }
 
-// Both are sorted; of two with the same name the second's counts.
+// Merges two sorted lists. If both have a name, y's value wins.
 static struct payload_members merge(const struct payload_members *x,
                                     const struct payload_members *y, struct arena *mem)
 {

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// jira_issue.h: the messages to Jira that are made from the notification: the search and the issue.
+// jira_issue.h: builds the bodies of the Jira requests to search for an issue and to save it.
 #pragma once
 #include "base/text/json/json.h"
 #include "notify/integrations/common/attempt.h"
 
-// Both put the message into a->body. A failure is in a->err, wrapped in the part that failed.
-// known_id: of an issue that is looked at as it is now, not as it was when the search last saw it
-// (Jira Cloud); empty: none.
+// Both functions write to a->body. An error goes to a->err, prefixed with the part that failed.
+// known_id (may be empty) names an issue whose current state Jira Cloud's search should use.
 void jira_put_search(struct notify_attempt *a, str known_id);
-// refused: an object with the names of fields that are left out; NULL: none.
+// `refused` is an object whose keys are the fields to leave out, or NULL.
 void jira_put_issue(struct notify_attempt *a, bool is_update, const json *refused);

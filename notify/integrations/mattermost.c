@@ -10,7 +10,7 @@
 
 // ---- attachments -------------------------------------------------------------------------------
 
-// may_be_empty: others tell the news.
+// Set may_be_empty if other parts of the message describe the alerts.
 static void put_attachment(struct notify_attempt *a, struct json_writer *w,
                            const struct mattermost_attachment *m, bool may_be_empty)
 {
@@ -61,7 +61,7 @@ static str render_priority(struct notify_attempt *a, str text)
     struct buf lower = {.mem = a->mem};
     str rendered;
     if (!text_render(&a->texts, "priority", text, false, &rendered))
-        return S("urgent"); // too loud rather than unheard
+        return S("urgent"); // after a template error, too urgent is better than missed
     buf_put_lower(&lower, rendered);
     str priority = buf_str(&lower);
     if (str_eq(priority, S("urgent")) || str_eq(priority, S("important")) ||
@@ -78,8 +78,8 @@ static void put_flag(struct json_writer *w, const char *name, bool is_set)
     json_member_bool(w, name, true);
 }
 
-// Mattermost takes acknowledgements for more than standard messages only, and repeats urgent ones
-// only.
+// Mattermost supports acknowledgements only above the standard priority, and persistent
+// notifications only for urgent messages.
 static void put_priority(struct notify_attempt *a, struct json_writer *w)
 {
     const struct mattermost_conf *conf = a->integration->conf;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// mattermost.h: a message with attachments, to a webhook of Mattermost (spec: receivers §4.17;
-// https://docs.mattermost.com/developers/integrate/webhooks/incoming).
+// mattermost.h: posts a message with attachments to a Mattermost webhook
+// (https://docs.mattermost.com/developers/integrate/webhooks/incoming).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"
 
-struct mattermost_attachment { // templated
+struct mattermost_attachment { // all strings are templated
     str fallback, color, pretext, text;
     str author_name, author_link, author_icon;
     str title, title_link;
@@ -28,7 +28,8 @@ struct mattermost_conf {
     struct yaml_url webhook_url;                       // a secret
     str webhook_url_file;                              // read at each attempt
     str channel, username, icon_url, icon_emoji, type; // templated
-    // Without `attachments` the only one; otherwise its text alone is sent, as the message's.
+    // The only attachment if `attachments` is empty. Otherwise just its text is sent, as the
+    // message's text.
     struct mattermost_attachment own;
     struct yaml_list attachments;         // struct mattermost_attachment
     struct mattermost_props *props;       // NULL: none

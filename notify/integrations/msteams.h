@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// msteams.h: a card of the legacy format to a Microsoft Teams connector (spec: receivers §4.12).
+// msteams.h: posts a card in the legacy format to a Microsoft Teams connector.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"

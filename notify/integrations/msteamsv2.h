@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// msteamsv2.h: an adaptive card to a Microsoft Teams workflow (spec: receivers §4.13).
+// msteamsv2.h: posts an adaptive card to a Microsoft Teams workflow.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"

@@ -14,8 +14,8 @@
 static const int RETRY_CODES[] = {429};
 static const struct retrier RETRIER = {.retry_codes = RETRY_CODES, .retry_code_count = 1};
 
-// The requests of an attempt, made before the first one is sent. One that fails ends the attempt;
-// the next one begins from the start.
+// The requests of an attempt, which are all built before the first is sent. A failed request ends
+// the attempt, and the next attempt starts with the first one again.
 struct plan {
     struct plan_request {
         str method, url, body;
@@ -26,7 +26,7 @@ struct plan {
 
 // ---- parts of a message ------------------------------------------------------------------------
 
-static str next_piece(str *list) // separated by commas
+static str next_piece(str *list) // takes the next comma-separated item
 {
     str piece;
     str_cut(*list, ',', &piece, list);
@@ -52,7 +52,7 @@ static void put_list_given(struct notify_attempt *a, struct json_writer *w, cons
         json_array_end(w);
 }
 
-// The common labels, under what is configured; both are sorted.
+// Merges the configured details with the common labels, which they override. Both are sorted.
 static void put_details(struct notify_attempt *a, struct json_writer *w)
 {
     const struct yaml_str_map *own = &((const struct opsgenie_conf *)a->integration->conf)->details;
@@ -81,7 +81,7 @@ static void put_responder(struct json_writer *w, const struct opsgenie_responder
     json_object_end(w);
 }
 
-// "teams" is this program's own word for several responders in one.
+// The type "teams" is Alertmanager's shorthand for a comma-separated list of teams.
 static size_t put_teams(struct notify_attempt *a, struct json_writer *w, str names)
 {
     size_t count = 0;
@@ -132,7 +132,7 @@ static void put_responders_given(struct notify_attempt *a, struct json_writer *w
 
 // ---- requests ----------------------------------------------------------------------------------
 
-// Takes what is in a->body.
+// Adds a request with a copy of a->body.
 static void add_request(struct notify_attempt *a, struct plan *p, const char *method, str url)
 {
     assert(p->count < REQUESTS_MAX);
@@ -140,7 +140,7 @@ static void add_request(struct notify_attempt *a, struct plan *p, const char *me
         .method = str_c(method), .url = url, .body = arena_str(a->mem, attempt_body(a))};
 }
 
-// Of the alert itself: "v2/alerts/<alias>/<what>".
+// Returns the URL "v2/alerts/<alias>/<what>".
 static str alert_url(struct notify_attempt *a, const char *what)
 {
     const struct opsgenie_conf *conf = a->integration->conf;
@@ -158,7 +158,8 @@ static void plan_close(struct notify_attempt *a, struct plan *p)
     add_request(a, p, "POST", alert_url(a, "close"));
 }
 
-// Another one than P1 to P5 would cost the alert; without one it is P3.
+// Opsgenie rejects an alert with a priority other than P1 to P5, so that is left out. The default
+// is P3.
 static str render_priority(struct notify_attempt *a)
 {
     const struct opsgenie_conf *conf = a->integration->conf;
@@ -188,7 +189,7 @@ static void plan_create(struct notify_attempt *a, struct plan *p, str message, s
     add_request(a, p, "POST", endpoint_append(conf->api_url.text, S("v2/alerts"), a->mem));
 }
 
-// Creating an alert that is there already counts it again, but leaves its texts.
+// Creating an existing alert only increases its count, so its texts need separate updates.
 static void plan_update(struct notify_attempt *a, struct plan *p, const char *what, str text)
 {
     struct json_writer w = attempt_json(a);
@@ -198,7 +199,7 @@ static void plan_update(struct notify_attempt *a, struct plan *p, const char *wh
     add_request(a, p, "PUT", alert_url(a, what));
 }
 
-// Jira Service Management, the successor, can add a note to an alert, and change nothing else.
+// Jira Service Management cannot update an alert's texts, but can add a note.
 static void plan_note(struct notify_attempt *a, struct plan *p, str message, str description)
 {
     struct json_writer w = attempt_json(a);
@@ -216,7 +217,7 @@ static void plan_firing(struct notify_attempt *a, struct plan *p)
                                    .may_be_empty = true};
     const struct opsgenie_conf *conf = a->integration->conf;
     str message = text_heading(&a->texts, "message", conf->message);
-    if (str_trim_unicode(message).n == 0) // an alert without one is refused
+    if (str_trim_unicode(message).n == 0) // Opsgenie rejects an empty message
         message = text_plain_heading(&a->texts);
     message = attempt_truncate(a, message, MESSAGE_RUNES_MAX, "message");
     str description = text_main_fit(&a->texts, "description", conf->description, &FIT);

@@ -11,14 +11,14 @@
 #define DESCRIPTION_RUNES_MAX 1024
 #define EVENT_BYTES_MAX       512000
 
-static const int V1_RETRY_CODES[] = {403}; // its way to say "too many"
+static const int V1_RETRY_CODES[] = {403}; // v1 uses 403 for rate limiting
 static const int V2_RETRY_CODES[] = {429};
 static const struct retrier V1_RETRIER = {
     .retry_codes = V1_RETRY_CODES, .retry_code_count = 1, .details = pagerduty_details};
 static const struct retrier V2_RETRIER = {
     .retry_codes = V2_RETRY_CODES, .retry_code_count = 1, .details = pagerduty_details};
 
-// An event with its texts rendered. Those that are JSON already are empty where they are absent.
+// An event with its fields rendered. Members that hold JSON are empty if absent.
 struct event {
     str key, description, client, client_url;
     str source, severity, class, component, group; // v2
@@ -111,7 +111,8 @@ static void put_v1(struct notify_attempt *a, const struct event *e)
     json_member_str(&w, "incident_key", attempt_group_hash(a));
     json_member_str(&w, "event_type", str_c(event_type(a)));
     json_member_nonempty(&w, "description", e->description);
-    json_member_str(&w, "event_action", S("")); // the two belong to v2, and are sent all the same
+    // Upstream sends these two fields of v2 to v1 as well.
+    json_member_str(&w, "event_action", S(""));
     json_put_key(&w, S("payload"));
     json_put_null(&w);
     json_member_nonempty(&w, "client", e->client);
@@ -143,7 +144,7 @@ static void put_v2(struct notify_attempt *a, const struct event *e)
     json_object_end(&w);
 }
 
-// "513KB123B": the multiples of 1000 that are not zero, from the largest on.
+// Formats a size as upstream does, e.g. "513KB123B": each non-zero power of 1000, largest first.
 static str size_text(size_t bytes, struct arena *mem)
 {
     static const char *const UNITS[] = {"B", "KB", "MB", "GB", "TB"};
@@ -165,7 +166,7 @@ static void log_without_details(struct notify_attempt *a, size_t bytes)
                         LOG_STR("group_key", a->message.group->group_key)));
 }
 
-// The event in a->body; one that is too large goes without its details.
+// Encodes the event into a->body. An event that is too large is sent without its details.
 static str encode(struct notify_attempt *a, struct event *e, put_event_fn *put)
 {
     put(a, e);
@@ -187,7 +188,7 @@ static void on_no_response(struct notify_attempt *a)
                  a->err.code == ERR_TIMEOUT ? FAILURE_DEADLINE : FAILURE_REQUEST);
 }
 
-static bool give_up(struct notify_attempt *a, enum notify_failure why) // always false
+static bool give_up(struct notify_attempt *a, enum notify_failure why) // always returns false
 {
     attempt_fail(a, FAIL_FOR_GOOD, why);
     return false;
@@ -214,7 +215,7 @@ static str read_key(struct notify_attempt *a, str key, str file, const char *usa
     return attempt_secret(a, key, key.n ? S("") : file, usage);
 }
 
-// Events without a summary, a source and a severity that it knows are refused.
+// PagerDuty rejects an event without a summary, a source or a valid severity.
 static str render_description(struct notify_attempt *a, const char *what)
 {
     const struct pagerduty_conf *conf = a->integration->conf;
@@ -243,7 +244,7 @@ static str render_severity(struct notify_attempt *a)
     return S("error");
 }
 
-// False: the attempt has failed. A key that is empty once it is rendered is no key.
+// Fails the attempt and returns false if a template has failed or the key rendered empty.
 static bool is_complete(struct notify_attempt *a, str key, const char *failure, const char *missing)
 {
     if (attempt_failed(a)) {
@@ -331,7 +332,7 @@ const struct integration_ops PAGERDUTY_OPS = {.name = S_INIT("pagerduty"),
                                               .cancel = attempt_cancel,
                                               .begin = pagerduty_begin};
 
-// ---- answers -----------------------------------------------------------------------------------
+// ---- responses ----------------------------------------------------------------------------------
 
 str pagerduty_details(int status, str body, struct arena *mem)
 {

@@ -1,33 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
-// pagerduty.h: an event of the Events API v2, or of v1 where a service key is configured (spec:
-// receivers §4.4; developer.pagerduty.com, "Send an Alert Event"). It always has the summary, the
-// source and the severity that PagerDuty demands.
+// pagerduty.h: sends an event to the Events API v2, or to v1 if a service key is configured
+// (developer.pagerduty.com, "Send an Alert Event"). An event always has the summary, source and
+// severity that PagerDuty requires.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"
 
 struct pagerduty_image {
-    str src, alt, href; // templated; one whose src is empty then is left out
+    str src, alt, href; // templated; the image is left out if src renders empty
 };
 
 struct pagerduty_link {
-    str href, text; // templated; one whose href is empty then is left out
+    str href, text; // templated; the link is left out if href renders empty
 };
 
-// upstream: config.PagerdutyConfig. One of the four keys is set, of each pair at most one.
+// upstream: config.PagerdutyConfig. At least one of the four keys is set, and at most one of each
+// pair.
 struct pagerduty_conf {
     struct integration_conf base;
-    str service_key, service_key_file; // set: v1; templated, the file is read at each attempt
-    str routing_key, routing_key_file; // likewise, of v2
-    struct yaml_url url;               // of v2
+    str service_key, service_key_file; // selects v1; templated; the file is read at each attempt
+    str routing_key, routing_key_file; // for v2; templated; the file is read at each attempt
+    struct yaml_url url;               // only for v2
     str client, client_url, description;
-    const struct yaml_node *details; // a mapping, the defaults among its members
-    struct yaml_list images;         // of struct pagerduty_image
-    struct yaml_list links;          // of struct pagerduty_link
+    const struct yaml_node *details; // a mapping that includes the default details
+    struct yaml_list images;         // holds struct pagerduty_image
+    struct yaml_list links;          // holds struct pagerduty_link
     str source, severity, class, component, group;
 };
 
 extern const struct integration_ops PAGERDUTY_OPS;
 
-// What an answer says about a refused event (retrier.details).
+// Extracts the error details from the response to a rejected event (retrier.details).
 str pagerduty_details(int status, str body, struct arena *mem);

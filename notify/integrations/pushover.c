@@ -11,7 +11,7 @@
 #define MESSAGE_RUNES_MAX 1024
 #define URL_RUNES_MAX     512
 
-#define RETRY_MIN  DUR_SECONDS(30) // of an emergency, or it is refused
+#define RETRY_MIN  DUR_SECONDS(30) // Pushover rejects an emergency with a shorter retry
 #define EXPIRE_MAX DUR_SECONDS(10800)
 
 #define PARAMS_MAX 14
@@ -36,11 +36,11 @@ static str render_message(struct notify_attempt *a)
                             .is_html = conf->html,
                             .may_be_empty = true};
     str message = str_trim_unicode(text_main_fit(&a->texts, "message", conf->message, &fit));
-    return message.n ? message : S("(no details)"); // the service refuses an empty one
+    return message.n ? message : S("(no details)"); // Pushover rejects an empty message
 }
 
-// One that the service does not know would cost the message. What stands in is the default: an
-// emergency as long as an alert fires.
+// Pushover rejects a message with an invalid priority, so that is replaced by the default:
+// emergency while an alert fires, and normal otherwise.
 static str render_priority(struct notify_attempt *a)
 {
     const struct pushover_conf *conf = a->integration->conf;
@@ -73,7 +73,7 @@ static str make_query(struct notify_attempt *a, str token, str user_key)
     add(&params, "priority", render_priority(a));
     add(&params, "retry", seconds(a, MAX(conf->retry, RETRY_MIN)));
     add(&params, "expire", seconds(a, MIN(conf->expire, EXPIRE_MAX)));
-    add(&params, "device", text_detail(&a->texts, "device", conf->device)); // none: all of them
+    add(&params, "device", text_detail(&a->texts, "device", conf->device)); // empty: all devices
     add(&params, "sound", text_detail(&a->texts, "sound", conf->sound));
     if (conf->ttl >= DUR_SECONDS(1))
         add(&params, "ttl", seconds(a, conf->ttl));

@@ -1,21 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// pushover.h: a message whose parts are the parameters of a POST without a body (spec: receivers
-// §4.7; pushover.net/api).
+// pushover.h: sends a message as the query parameters of a POST without a body (pushover.net/api).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"
 
 #define PUSHOVER_URL "https://api.pushover.net/1/messages.json"
 
-// upstream: config.PushoverConfig. One of each pair with a file is set.
+// upstream: config.PushoverConfig. Each of user_key and token is given as a value or as a file.
 struct pushover_conf {
     struct integration_conf base;
     str user_key, user_key_file; // templated; the file is read at each attempt
-    str token, token_file;       // likewise
+    str token, token_file;       // templated; the file is read at each attempt
     str title, message, url, url_title, sound, priority; // templated
-    str device;                                          // likewise; empty: all of the user
-    dur_ns retry, expire, ttl;                           // sent as whole seconds
-    bool html;                                           // the message is an HTML template
+    str device;                // templated; empty: all of the user's devices
+    dur_ns retry, expire, ttl; // sent as whole seconds
+    bool html;                 // the message is an HTML template
     bool monospace;
 };
 

@@ -23,7 +23,7 @@ static void put_fields(struct notify_attempt *a, struct json_writer *w)
     json_array_end(w);
 }
 
-// Buttons are all there is.
+// Every action is sent as a button, whatever its configured type.
 static void put_actions(struct notify_attempt *a, struct json_writer *w)
 {
     const struct rocketchat_conf *conf = a->integration->conf;
@@ -78,7 +78,7 @@ static void put_message(struct notify_attempt *a, str channel)
     json_object_end(&w);
 }
 
-// A message that was not taken is answered with a good status, too.
+// Rocket.Chat can also reject a message with a 2xx status, so the body is checked.
 static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     static const struct retrier RETRIER = {0};

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// rocketchat.h: a message with one attachment, through Rocket.Chat's API (spec: receivers §4.16;
-// https://developer.rocket.chat/apidocs/post-message).
+// rocketchat.h: posts a message with one attachment through Rocket.Chat's API
+// (https://developer.rocket.chat/apidocs/post-message).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"
 
-struct rocketchat_action { // templated; only what is named here of it is sent
+struct rocketchat_action { // only text, url and msg are sent; they are templated
     str type, text, url, image_url;
     bool is_webview;
     str webview_height_ratio, msg;
@@ -13,18 +13,19 @@ struct rocketchat_action { // templated; only what is named here of it is sent
     str msg_processing_type;
 };
 
-// upstream: config.RocketchatConfig. Of each token and its file one is given.
+// upstream: config.RocketchatConfig. Each of token and token_id is given as a value or as a file.
 struct rocketchat_conf {
     struct integration_conf base;
     struct yaml_url api_url;
-    str token, token_file, token_id, token_id_file;            // files are read at each attempt
-    bool has_token, has_token_id;                              // given, perhaps empty
-    str channel, message_text, color, title, title_link, text; // templated, as what follows
+    str token, token_file, token_id, token_id_file; // files are read at each attempt
+    bool has_token, has_token_id;                   // given, perhaps empty
+    // These and the next line are templated.
+    str channel, message_text, color, title, title_link, text;
     str emoji, icon_url, image_url, thumb_url;
     struct yaml_list fields;  // struct chat_field
     struct yaml_list actions; // struct rocketchat_action
-    bool short_fields;        // of fields that don't say it themselves
-    bool link_names;          // without effect
+    bool short_fields;        // the default for fields without `short`
+    bool link_names;          // accepted, but has no effect
 };
 
 extern const struct integration_ops ROCKETCHAT_OPS;

@@ -7,16 +7,16 @@
 #define TITLE_RUNES_MAX 1024
 #define POST_METHOD     S("/chat.postMessage")
 
-// Keys of what is remembered; upstream's, in logs that both read.
+// The keys of the memos. They are upstream's, since both programs read the same notification log.
 #define MEMO_TIMESTAMP "threadTs"
 #define MEMO_CHANNEL   "channelId"
 
 enum slack_way { SLACK_POST, SLACK_UPDATE, SLACK_REPLY };
 
-struct slack_message { // what is sent
+struct slack_message { // the request under way
     enum slack_way way;
     str channel;
-    str timestamp; // Slack's name for the group's message; empty where that is new
+    str timestamp; // Slack's ID of the group's message; empty for a new one
 };
 
 // ---- the message -------------------------------------------------------------------------------
@@ -59,7 +59,7 @@ static void put_actions(struct notify_attempt *a, struct json_writer *w,
     json_array_end(w);
 }
 
-// Which of the attachment's texts are in Slack's markup.
+// Writes mrkdwn_in, which lists the attachment's fields that use Slack's markup.
 static void put_markup(struct json_writer *w, const struct str_list *configured)
 {
     static const str USUAL[] = {S_INIT("fallback"), S_INIT("pretext"), S_INIT("text")};
@@ -116,7 +116,7 @@ static void put_message(struct notify_attempt *a, const struct slack_message *m)
     json_object_end(&w);
 }
 
-// ---- what is remembered ------------------------------------------------------------------------
+// ---- memos --------------------------------------------------------------------------------------
 
 static bool is_followed_up(const struct slack_conf *conf)
 {
@@ -141,13 +141,13 @@ static void remember(struct notify_attempt *a, str timestamp, str channel)
     a->memo_count = 2;
 }
 
-// ---- answers -----------------------------------------------------------------------------------
+// ---- responses ----------------------------------------------------------------------------------
 
 static attempt_response_fn on_response;
 static void post(struct notify_attempt *a);
 static void reply(struct notify_attempt *a);
 
-// Says why, at the channel.
+// Fails the attempt with a->err, prefixed with the channel.
 static void fail_at(struct notify_attempt *a, enum attempt_verdict verdict)
 {
     const struct slack_message *m = a->state;
@@ -167,7 +167,7 @@ static enum attempt_verdict verdict_on(str error)
     return FAIL_FOR_GOOD;
 }
 
-// Somebody may have deleted the group's message, or it is too old to be edited.
+// The group's message may have been deleted, or be too old to edit. A new one is posted then.
 static void on_rejection(struct notify_attempt *a, str error)
 {
     const struct slack_message *m = a->state;
@@ -213,7 +213,7 @@ static void on_response(struct notify_attempt *a, const struct http_response *re
         attempt_judge(a, &RETRIER, response, chat_where(a, m->channel));
     } else if (str_starts(type, S("application/json"))) {
         on_json(a, response->body);
-    } else if (str_eq(response->body, S("ok"))) { // what webhooks say
+    } else if (str_eq(response->body, S("ok"))) { // the response of incoming webhooks
         attempt_succeed(a);
     } else {
         err_set(&a->err, ERR_INVALID, "received an error response from Slack: %.*s",
@@ -236,7 +236,7 @@ static str post_url(struct notify_attempt *a)
                            : attempt_secret(a, conf->api_url.text, conf->api_url_file, NULL);
 }
 
-// Beside the method that posts.
+// Returns the URL of chat.update, in the same API as chat.postMessage.
 static str update_url(struct notify_attempt *a)
 {
     str url = post_url(a);

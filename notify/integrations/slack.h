@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// slack.h: a message with one attachment, to a webhook or to Slack's API (spec: receivers §4.3).
+// slack.h: posts a message with one attachment to a webhook or to Slack's Web API.
 //
-// The first delivery about a group remembers in the notification log where Slack put the message
-// ("threadTs", "channelId"). Later ones edit it there (update_message), reply to it
-// (post_updates_to_thread), or do both. What Slack refuses there for good is posted anew.
-// Errors: https://docs.slack.dev/reference/methods/chat.postMessage; those that pass are tried
-// again.
+// The first notification of a group stores the message's location in the notification log
+// ("threadTs", "channelId"). Later ones edit that message (update_message), reply to it
+// (post_updates_to_thread), or both. If Slack permanently rejects that, a new message is posted.
+// Transient errors are retried (https://docs.slack.dev/reference/methods/chat.postMessage).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"
@@ -14,9 +13,9 @@ struct slack_confirmation {
     str text, title, ok_text, dismiss_text; // templated
 };
 
-struct slack_action { // templated
+struct slack_action { // all strings are templated
     str type, text, url, style;
-    str name, value;                    // empty where there is a URL
+    str name, value;                    // empty if there is a URL
     struct slack_confirmation *confirm; // NULL: none
 };
 
@@ -28,13 +27,14 @@ struct slack_conf {
     str api_url_file;        // read at each attempt
     str app_token, app_token_file;
     struct yaml_url app_url;
-    str channel, username, icon_emoji, icon_url, message_text; // templated, as what follows
+    // These and the next two lines are templated.
+    str channel, username, icon_emoji, icon_url, message_text;
     str color, title, title_link, pretext, text, footer, fallback, callback_id;
     str image_url, thumb_url;
     struct yaml_list fields;   // struct chat_field
-    bool short_fields;         // of fields that don't say it themselves
+    bool short_fields;         // the default for fields without `short`
     struct yaml_list actions;  // struct slack_action
-    struct str_list mrkdwn_in; // none: the usual ones
+    struct str_list mrkdwn_in; // empty: fallback, pretext and text
     bool link_names, update_message, post_updates_to_thread;
 };
 

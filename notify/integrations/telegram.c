@@ -10,12 +10,12 @@
 #include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
-#define MESSAGE_RUNES_MAX 4096 // Telegram's own, of what a reader sees
+#define MESSAGE_RUNES_MAX 4096 // Telegram's limit, in visible characters
 
 struct telegram_message {
     str token, chat_id, text;
-    str parse_mode; // of text; empty: none
-    bool has_moved; // chat_id is the one that Telegram named
+    str parse_mode; // how `text` is marked up; empty: plain text
+    bool has_moved; // chat_id is the new one from Telegram's response
 };
 
 // ---- the message -------------------------------------------------------------------------------
@@ -58,7 +58,7 @@ static str read_chat_id(struct notify_attempt *a)
     return arena_printf(a->mem, "%" PRId64, id);
 }
 
-// All values are texts, sorted by name.
+// All values are sent as strings, sorted by name.
 static void put_body(struct notify_attempt *a, const struct telegram_message *m)
 {
     const struct telegram_conf *conf = a->integration->conf;
@@ -96,9 +96,10 @@ static void post(struct notify_attempt *a)
                  on_response);
 }
 
-// ---- the answer --------------------------------------------------------------------------------
+// ---- the response -------------------------------------------------------------------------------
 
-// Markup that Telegram does not understand is a slip in the template, too: the text goes without.
+// Markup that Telegram cannot parse counts as a template error. Returns true if the text should be
+// sent again without markup.
 static bool drop_markup(struct notify_attempt *a, str description)
 {
     const struct telegram_conf *conf = a->integration->conf;
@@ -114,7 +115,8 @@ static bool drop_markup(struct notify_attempt *a, str description)
     return true;
 }
 
-// A group that became a supergroup has another id from then on.
+// A group that has become a supergroup has a new ID. Returns true if the message should be sent
+// again to that.
 static bool follow_chat(struct notify_attempt *a, const json *parameters)
 {
     struct telegram_message *m = a->state;
@@ -130,7 +132,7 @@ static bool follow_chat(struct notify_attempt *a, const json *parameters)
     return true;
 }
 
-// Of a description in two parts the second is shown: "Bad Request: chat not found".
+// Shortens a description with exactly two parts, "Bad Request: chat not found", to the second.
 static str describe(str description)
 {
     size_t at = str_find_str(description, S(": "));
@@ -140,7 +142,7 @@ static str describe(str description)
     return str_find_str(rest, S(": ")) == STR_NONE ? rest : description;
 }
 
-// Telegram's own code counts: a server of its kind may answer with status 200 all the same.
+// The error code in the body decides, since a compatible server may respond with status 200.
 static void on_rejection(struct notify_attempt *a, const json *parsed)
 {
     const json *code = json_get_nocase(parsed, S("error_code"));

@@ -8,8 +8,8 @@ enum piece_kind { PIECE_CHARACTER, PIECE_OPENING, PIECE_CLOSING };
 struct piece {
     enum piece_kind kind;
     str raw;       // as written
-    str name;      // of a tag
-    uint32_t rune; // of a character
+    str name;      // for a tag
+    uint32_t rune; // for a character
 };
 
 #define ENTITY_BYTES_MAX 10 // "&#1114111;"
@@ -76,7 +76,7 @@ static bool read_tag(str s, struct piece *ret)
     return true;
 }
 
-// Takes the next piece off *html. False: there is none.
+// Takes the next piece off *html. Returns false at the end.
 static bool next_piece(str *html, struct piece *ret)
 {
     if (html->n == 0)
@@ -91,7 +91,7 @@ static bool next_piece(str *html, struct piece *ret)
     return true;
 }
 
-// ---- what they make ----------------------------------------------------------------------------
+// ---- counting, cutting and stripping ------------------------------------------------------------
 
 size_t telegram_html_count(str html)
 {
@@ -115,7 +115,7 @@ str telegram_html_cut(str html, size_t max, bool *ret_is_cut, struct arena *mem)
     *ret_is_cut = telegram_html_count(html) > max;
     if (!*ret_is_cut)
         return html;
-    str *open = arena_array(mem, str, count_tags(html)); // names
+    str *open = arena_array(mem, str, count_tags(html)); // the names of the open tags
     size_t open_count = 0, count = 0;
     struct buf out = {.mem = mem};
     struct piece p;

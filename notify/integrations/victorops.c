@@ -20,7 +20,7 @@ static str message_type(const struct notify_attempt *a, str configured)
     return is_known ? configured : S("CRITICAL");
 }
 
-// One flat object, sorted by name.
+// The body is one flat object, sorted by key.
 static void put_body(struct notify_attempt *a)
 {
     static const struct fit FIT = {.max = STATE_MESSAGE_RUNES_MAX,

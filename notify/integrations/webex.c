@@ -5,14 +5,15 @@
 #include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
-#define MESSAGE_BYTES_MAX 7439 // Webex' own
+#define MESSAGE_BYTES_MAX 7439 // Webex's limit
 
 static size_t count_bytes(str s)
 {
     return s.n;
 }
 
-// Upstream sends the message without a room where the room's template fails; nobody would see it.
+// If the room's template fails, so does the attempt. Upstream sends the message without a room,
+// where it reaches no reader.
 static void webex_begin(struct notify_attempt *a)
 {
     static const struct fit FIT = {

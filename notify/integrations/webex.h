@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// webex.h: a message to a room (spec: receivers §4.11;
-// https://developer.webex.com/docs/api/v1/messages/create-a-message).
+// webex.h: posts a message to a room
+// (https://developer.webex.com/docs/api/v1/messages/create-a-message).
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"

@@ -8,9 +8,9 @@
 
 #define VERSION S("4")
 
-// A message with more is made while it is sent.
+// A body with more alerts is encoded in pieces while it is sent.
 #define PIECE_ALERTS 64
-#define PIECE_BYTES  ((size_t)64 << 10) // of annotations
+#define PIECE_BYTES  ((size_t)64 << 10) // a piece also ends at this size of annotations
 
 // ---- the standard body -------------------------------------------------------------------------
 
@@ -96,14 +96,14 @@ void webhook_put_body(const struct tpldata *d, str version, str group_key, uint6
     put_tail(d, version, group_key, truncated, out);
 }
 
-// ---- the same in pieces ------------------------------------------------------------------------
+// ---- the standard body in pieces ----------------------------------------------------------------
 
 struct pieces { // notify_attempt.state
     size_t alerts_each, count;
     struct buf head, tail;
 };
 
-// By the first alerts, which are usually like the others.
+// Estimates the piece size from the first alerts, which are usually like the others.
 static size_t alerts_per_piece(const struct notify_message *m)
 {
     size_t count = 0, bytes = 0;
@@ -138,14 +138,15 @@ static void put_piece(void *owner, size_t index, struct buf *out)
         buf_put(out, buf_str(&p->tail));
 }
 
-static struct tplkv copy_kv(struct tplkv kv, struct arena *mem) // but not its texts
+static struct tplkv copy_kv(struct tplkv kv, struct arena *mem) // the strings stay shared
 {
     size_t bytes = kv.count * sizeof(*kv.items);
     return (struct tplkv){memcpy(arena_alloc_raw(mem, bytes), kv.items, bytes), kv.count};
 }
 
-// Receivers expect a Content-Length, so all pieces are made once beforehand. Then one alert stands
-// for each, with what its alerts have in common: that sums up as the whole message would.
+// Receivers expect a Content-Length, so all pieces are encoded once beforehand. Each piece is also
+// reduced to one alert with its common labels and annotations. Summarizing those alerts gives the
+// same status and common values as the whole message would.
 static struct http_long_body measure_pieces(struct notify_attempt *a, size_t alerts_each)
 {
     struct pieces *p = a->state = arena_new(a->mem, struct pieces);
@@ -201,7 +202,7 @@ static str render_url(struct notify_attempt *a, size_t alert_count)
     return url;
 }
 
-// A header of the user's own comes with http_config, and wins.
+// Returns whether http_config sets this header, which then takes precedence.
 static bool has_own_header(const struct webhook_conf *conf, str name)
 {
     const struct httpconf *http = conf->base.http;
@@ -233,7 +234,7 @@ static void webhook_begin(struct notify_attempt *a)
         attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
         return;
     }
-    // A string of RFC 9651, as draft-ietf-httpapi-idempotency-key-header wants it.
+    // The key is a quoted string (RFC 9651), as draft-ietf-httpapi-idempotency-key-header requires.
     const struct http_header key = {S("Idempotency-Key"),
                                     arena_printf(a->mem, "\"%.*s\"", STR(a->message.key))};
     attempt_send(a,

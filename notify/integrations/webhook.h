@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// webhook.h: one POST of the notification data as JSON (spec: receivers §4.1).
+// webhook.h: posts the notification data as JSON.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"
@@ -17,6 +17,6 @@ struct webhook_conf {
 
 extern const struct integration_ops WEBHOOK_OPS;
 
-// The standard body (`version` is "4" here; another service speaks the same format).
+// Appends the standard body. `version` is "4" for webhooks; incident.io uses the format with "1".
 void webhook_put_body(const struct tpldata *d, str version, str group_key, uint64_t truncated,
                       struct buf *out);

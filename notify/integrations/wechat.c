@@ -12,9 +12,9 @@
 #define TOKEN_AGE_MAX     DUR_HOURS(2)
 #define MESSAGE_BYTES_MAX 2048
 
-enum { // errcode
+enum { // values of "errcode"
     CODE_BUSY = -1,
-    CODE_TOKEN_INVALID = 40014, // withdrawn, for example
+    CODE_TOKEN_INVALID = 40014, // e.g. it was revoked
     CODE_TOKEN_EXPIRED = 42001,
     CODE_TOO_OFTEN = 45009,
 };
@@ -27,7 +27,7 @@ static void fail_template(struct notify_attempt *a)
     attempt_fail(a, FAIL_FOR_GOOD, FAILURE_TEMPLATE);
 }
 
-// Of an answer, or 0.
+// Returns the "errcode" of a response, or 0.
 static double code_of(const json *parsed)
 {
     const json *code = parsed ? json_get_nocase(parsed, S("errcode")) : NULL;
@@ -60,7 +60,7 @@ static void keep_token(const struct notify_attempt *a, str token)
     t->taken_at = env_mono(a->integration->context->env);
 }
 
-// Another group may have got a new one since `token` was taken.
+// Drops the cached token only if it is still `token`: another group may have got a new one.
 static void drop_token(const struct notify_attempt *a, str token)
 {
     const struct wechat_conf *conf = a->integration->conf;
@@ -72,7 +72,8 @@ static void on_token(struct notify_attempt *a, const struct http_response *respo
 {
     const struct wechat_conf *conf = a->integration->conf;
     str token = S("");
-    const json *parsed = json_parse(response->body, true, a->mem, &a->err); // whatever the status
+    // Regardless of the status.
+    const json *parsed = json_parse(response->body, true, a->mem, &a->err);
     if (parsed && !response_text(parsed, S("access_token"), &token))
         err_set(&a->err, ERR_INVALID, "json: cannot unmarshal access_token into a string");
     else if (parsed && token.n == 0)
@@ -87,7 +88,7 @@ static void on_token(struct notify_attempt *a, const struct http_response *respo
     send_message(a, token);
 }
 
-// The parameters stand instead of those of the configured URL.
+// The credentials replace any query of the configured URL.
 static str token_url(struct notify_attempt *a, str corp_id, str secret)
 {
     const struct wechat_conf *conf = a->integration->conf;
@@ -120,8 +121,8 @@ static void ask_for_token(struct notify_attempt *a)
 
 // ---- the message -------------------------------------------------------------------------------
 
-// A refused message is tried again only with a new token, or when the service is less busy; what it
-// said is the error.
+// A rejected message is retried only if the token was invalid or the service is busy. The error is
+// the service's "errmsg".
 static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     if (response->status != 200) {
@@ -164,7 +165,7 @@ static size_t count_bytes(str s)
     return s.n;
 }
 
-// The content of the type that it is not is empty.
+// Both "text" and "markdown" are sent; the one that message_type does not select is empty.
 static void put_body(struct notify_attempt *a)
 {
     static const struct fit FIT = {
