@@ -15,7 +15,7 @@ static struct env *attempt_env(const struct notify_attempt *a)
     return a->integration->context->env;
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void end(struct notify_attempt *a)
 {
@@ -171,7 +171,7 @@ static const struct secrets *all_secrets(struct notify_attempt *a)
 
 // ---- sending -----------------------------------------------------------------------------------
 
-// As Go's client names the method: "Post".
+// Prefixes the error with the method and URL, as Go's client does: `Post "…"`.
 static void wrap_request(struct notify_attempt *a, str url)
 {
     defer(buf_done) struct buf lower = {0};
@@ -225,7 +225,7 @@ static void on_http_done(void *owner, const struct http_response *response, cons
         attempt_fail(a, FAIL_AND_RETRY, FAILURE_OTHER);
 }
 
-// What an attempt has begun it ends, with all its requests.
+// is_wanted is checked only before the first request. Once begun, an attempt sends all of them.
 static bool may_send(void *owner)
 {
     struct notify_attempt *a = owner;
@@ -256,7 +256,7 @@ void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
 
     dur_ns left = sub_saturated(a->message.deadline, env_mono(env));
     a->timeout = r->timeout;
-    if (a->timeout.after >= left) // the attempt keeps its own deadline
+    if (a->timeout.after >= left) // the attempt's deadline comes first
         a->timeout.after = 0;
     a->is_url_shown = r->is_url_shown;
     a->url = url_without_password(r->url, a->mem);
@@ -278,7 +278,7 @@ void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
         .requester = a->integration,
         .redirect_policy = conf->accept_redirects ? HTTP_REDIRECT_AS_GET : HTTP_REDIRECT_TO_RESULT,
         .is_body_optional = !r->needs_body,
-        .is_paced = true, // slots.h
+        .is_paced = true, // slots.h already limits the concurrency
         .may_send = may_send,
     };
     a->call = env_http(env, &request, on_http_done, a);

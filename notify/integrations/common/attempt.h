@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// attempt.h: one delivery attempt of an integration that speaks HTTP: a request, or several in a
-// row.
+// attempt.h: one delivery attempt of an HTTP integration: one request, or several in sequence.
 //
-// An integration gives begin() (integration_ops) and what follows each answer. Each of these ends
-// in exactly one of: attempt_send (another request), attempt_succeed, attempt_fail, attempt_judge.
-// After it the attempt belongs to this file again: nothing of it may be touched.
+// An integration provides begin() (integration_ops) and a handler for each response. Each of them
+// must end in exactly one of attempt_send (another request), attempt_succeed, attempt_fail and
+// attempt_judge, and must not touch the attempt after that call.
 //
-// Errors stick: a->err keeps the first one, and what is rendered or read after it is empty, so that
-// an integration makes its whole message and looks once:
+// Errors are sticky: a->err keeps the first one, and whatever is rendered or read after it is
+// empty. An integration can therefore build its whole message and check once:
 //
 //   static void webex_begin(struct notify_attempt *a)
 //   {
@@ -17,8 +16,8 @@
 //       if (attempt_failed(a))
 //           attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
 //       else
-//           attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
-//           answer);
+//            attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
+//                         on_response);
 //   }
 #pragma once
 #include "base/text/json/json_writer.h"
@@ -27,50 +26,50 @@
 #include "notify/integrations/common/retrier.h"
 #include "notify/templates/texts.h"
 
-#define ATTEMPT_FILE_BYTES_MAX     ((size_t)64 << 10) // of a secret or URL that a file holds
-#define ATTEMPT_RESPONSE_BYTES_MAX ((size_t)1 << 20)  // of an answer
+#define ATTEMPT_FILE_BYTES_MAX     ((size_t)64 << 10) // for a file with a secret or URL
+#define ATTEMPT_RESPONSE_BYTES_MAX ((size_t)1 << 20)  // for a response body
 
 struct notify_attempt;
 
-// `response` lives until the function returns; its body may be copied to a->mem.
+// `response` is valid until the function returns. Copy its body to a->mem to keep it.
 typedef void attempt_response_fn(struct notify_attempt *a, const struct http_response *response);
 typedef void attempt_fn(struct notify_attempt *a);
 
 struct notify_attempt {
     const struct integration *integration;
     struct notify_message message;
-    struct arena *mem;          // the message's: lives as long as the attempt
-    const struct tpldata *data; // of all alerts of the message; but see attempt_make_data
-    struct texts texts;         // what the message says: text_main(&a->texts, "text", conf->text)
+    struct arena *mem;          // the message's arena, which lives as long as the attempt
+    const struct tpldata *data; // the template data; see also attempt_make_data
+    struct texts texts;         // for rendering, e.g. text_main(&a->texts, "text", conf->text)
     struct err err;             // the first failure
-    struct buf body;            // what attempt_json and the integration put here; in mem
-    void *state;                // the integration's own between its requests; in mem
+    struct buf body;            // the request body being built; in mem
+    void *state;                // the integration's own state between its requests; in mem
 
-    // For the next attempt (struct notify_memo); kept when it is delivered.
+    // The memos to store for the next notification, if this one is delivered.
     const struct notify_memo *memos;
     size_t memo_count;
 
-    // This file's own.
+    // The remaining members are private to attempt.c.
     notify_done_fn *on_done;
     void *owner;
     struct http_call *call;
-    struct span *span; // of the call
+    struct span *span; // the tracing span of `call`
     attempt_response_fn *on_response;
     attempt_fn *on_no_response, *on_waited;
     struct attempt_timeout {
-        const char *name; // "webhook"; NULL: an error does not speak of it
-        dur_ns after;     // 0: none that ends before the attempt's deadline
+        const char *name; // e.g. "webhook"; NULL: errors do not mention the timeout
+        dur_ns after;     // 0: only the attempt's deadline applies
     } timeout;
-    struct secrets secrets;      // that it has read or sent; no error or witness shows them
-    const struct httpconf *http; // of the last request; its secrets are added when they are needed
+    struct secrets secrets;      // those read or sent so far; masked in errors and the witness
+    const struct httpconf *http; // the last request's; its secrets are added on demand
     str method, url, prefix;
     bool is_url_shown;
-    dur_ns retry_after;      // as the last answer wished
+    dur_ns retry_after;      // as the last response requested
     bool is_begun;           // begin() has returned
-    bool is_request_started; // the first one
-    bool is_unanswered;      // the last one; a gateway's word about a server's silence is no answer
-    int status;              // of the response to the last one; 0: none
-    struct timer timer;      // of an end inside of it, or of attempt_wait
+    bool is_request_started; // the first request has begun to be written
+    bool is_unanswered;      // the last request got no response, or a gateway's 502 or 504
+    int status;              // the last response's status; 0: none
+    struct timer timer;      // for attempt_wait, and to defer an end inside begin()
     struct notify_result result;
 };
 
@@ -83,7 +82,7 @@ void attempt_cancel(struct notify_attempt *a);
 
 // ---- making a message --------------------------------------------------------------------------
 
-// Sets a->data to that of the message's first alerts.
+// Sets a->data to the template data of the message's first `alert_count` alerts.
 void attempt_make_data(struct notify_attempt *a, size_t alert_count);
 
 static inline bool attempt_failed(const struct notify_attempt *a)
@@ -91,28 +90,28 @@ static inline bool attempt_failed(const struct notify_attempt *a)
     return a->err.code != ERR_NONE;
 }
 
-// Renders a text that says where the message goes; one that cannot be rendered fails the attempt.
-// What the message says is rendered by texts.h. Empty after a failure. The result lives in a->mem.
+// Renders a field that selects the destination, so that an error fails the attempt. The content of
+// a message is rendered by texts.h instead. The result is in a->mem, and is empty after a failure.
 str attempt_render(struct notify_attempt *a, str text);
 
-// A value or, where `file` is given, the trimmed content of that file. The error of
-// reading is wrapped in `usage`: "read url_file: open x: no such file or directory"; NULL: it
-// stands alone.
+// Returns `value`, or the trimmed content of `file` if that is given. A read error is prefixed with
+// `usage`, unless that is NULL: "read url_file: open x: no such file or directory".
 str attempt_read(struct notify_attempt *a, str value, str file, const char *usage);
-// The same for a secret, which is then masked in the error of the attempt.
+// Like attempt_read, for a secret. The result is masked in the attempt's error.
 str attempt_secret(struct notify_attempt *a, str value, str file, const char *usage);
 
-// A text cut for the service; a cut is logged ("Truncated <what>").
+// Cuts a text to the service's limit, and logs "Truncated <what>" if it did.
 str attempt_truncate(struct notify_attempt *a, str text, size_t runes_max, const char *what);
 
 str attempt_group_hash(struct notify_attempt *a); // hex SHA-256 of the group key
 
-static inline bool attempt_is_resolved(const struct notify_attempt *a) // all alerts are over
+static inline bool attempt_is_resolved(const struct notify_attempt *a) // all alerts are resolved
 {
     return str_eq(a->data->status, S("resolved"));
 }
 
-// Puts JSON into the empty a->body; attempt_body ends it with the newline of Go's encoder.
+// attempt_json clears a->body and returns a writer for it. attempt_body returns the body, with the
+// final newline that Go's encoder writes.
 struct json_writer attempt_json(struct notify_attempt *a);
 str attempt_body(struct notify_attempt *a);
 
@@ -121,25 +120,25 @@ str attempt_body(struct notify_attempt *a);
 struct attempt_request {
     str method; // empty: POST
     str url;
-    str content_type; // empty: application/json; sent with bodies and POST
+    str content_type; // empty: application/json; not sent with GET
     const struct http_header *headers;
     size_t header_count;
     str body;
-    struct http_long_body long_body; // in its place; the owner is the attempt
-    struct attempt_timeout timeout;  // as configured; it does not prolong the attempt's deadline
+    struct http_long_body long_body; // replaces `body`; its owner is the attempt
+    struct attempt_timeout timeout;  // as configured; it does not extend the attempt's deadline
     const struct httpconf *http;     // NULL: the integration's
     str user_agent;                  // empty: the context's
-    bool needs_body;   // the body of a 2xx decides the outcome, so a broken body is no response
-    bool is_url_shown; // in errors, without a password; otherwise "<redacted>"
-    str prefix;        // put in front of the error where there is no answer
-    attempt_fn *on_no_response; // instead of failing then; a->err says why
+    bool needs_body; // the body of a 2xx decides the outcome, so a broken one counts as no response
+    bool is_url_shown;          // errors show the URL, without a password, instead of "<redacted>"
+    str prefix;                 // the prefix for the error if there is no response
+    attempt_fn *on_no_response; // called instead of failing if there is no response; see a->err
 };
 
-// Where there is no answer the attempt fails and is tried again: `Post "<redacted>": <cause>`.
-// A redirect that would drop the body fails it until the next flush.
+// Sends a request. Without a response, the attempt fails and may be retried: `Post "<redacted>":
+// <cause>`. A redirect that would drop the body fails it until the next flush.
 void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
                   attempt_response_fn *on_response);
-// Goes on after a pause, with no request under way.
+// Calls on_waited after a delay. No request may be under way.
 void attempt_wait(struct notify_attempt *a, dur_ns delay, attempt_fn *on_waited);
 
 // ---- ending ------------------------------------------------------------------------------------
@@ -147,16 +146,16 @@ void attempt_wait(struct notify_attempt *a, dur_ns delay, attempt_fn *on_waited)
 enum attempt_verdict { FAIL_FOR_GOOD, FAIL_AND_RETRY };
 
 void attempt_succeed(struct notify_attempt *a);
-// With a->err, which has been set.
+// Fails the attempt with a->err, which must be set.
 void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum notify_failure why);
-// With a->err, before any request: the message cannot be made with so many alerts.
+// Fails with a->err before any request, because the message cannot be built with so many alerts.
 void attempt_fail_too_large(struct notify_attempt *a);
-// The answer's body says how many seconds the service wishes not to be asked; the longest wish of
-// an answer counts.
+// Sets the retry delay from a value in the response's body. If Retry-After is longer, that stays.
 void attempt_retry_after(struct notify_attempt *a, double seconds);
-// Looks at the status (retrier.h). The error's text is wrapped in `prefix` ("channel \"x\"") unless
-// that is empty.
+// Ends the attempt according to the status (retrier.h). The error gets `prefix`, such as `channel
+// "x"`, unless that is empty.
 void attempt_judge(struct notify_attempt *a, const struct retrier *r,
                    const struct http_response *response, str prefix);
-// attempt_judge with nothing but 429 and 5xx tried again and the whole answer as details.
+// attempt_judge with the defaults: only 429 and 5xx are retried, and the error shows the whole
+// body.
 void attempt_judge_plain(struct notify_attempt *a, const struct http_response *response);

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-// chat.h: what services for team chat have in common: messages with attachments, and answers that
-// say in JSON whether the message was taken.
+// chat.h: what the chat integrations share: messages with attachments, and JSON responses that say
+// whether a message was accepted.
 #pragma once
 #include "base/text/json/json.h"
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/attempt.h"
 
-struct chat_field {   // of an attachment
-    str title, value; // templated, not empty as configured
+struct chat_field {   // a field of an attachment
+    str title, value; // templated; not empty in the configuration
     struct opt_bool is_short;
 };
 
-// A member whose text is rendered, a detail (texts.h); left out where it renders empty.
+// Renders `text` with text_detail (texts.h), and writes it as a member unless it is empty.
 void chat_put_text(struct notify_attempt *a, struct json_writer *w, const char *name, str text);
-// "fields", of a list of struct chat_field; left out where there are none. are_short: of fields
-// that don't say it themselves; NULL: then it is left out.
+// Writes the member "fields" from a list of struct chat_field, unless that is empty. are_short is
+// the default for fields without `short`; if it is NULL, "short" is omitted for them.
 void chat_put_fields(struct notify_attempt *a, struct json_writer *w,
                      const struct yaml_list *fields, const bool *are_short);
 
-// What is put in front of errors: `channel "#ops"`.
+// Returns the prefix for errors, e.g. `channel "#ops"`.
 str chat_where(struct notify_attempt *a, str channel);
 
-// The object that an answer with a good status holds, with what its member `flag` says and the text
-// of its member "error". NULL: it is none; a->err is set then.
+// Parses the JSON object of a 2xx response, and extracts its boolean member `flag` and its string
+// member "error". Returns NULL, and sets a->err, if the body has another form.
 const json *chat_response(struct notify_attempt *a, str body, str flag, bool *ret_is_taken,
                           str *ret_error);

@@ -20,7 +20,7 @@ static str print(const struct url *u, struct arena *mem)
 static void append_path(struct url *u, str path, struct arena *mem)
 {
     u->path = arena_printf(mem, "%.*s%.*s", STR(u->path), STR(path));
-    u->raw_path = S(""); // of the old path
+    u->raw_path = S(""); // it spelled the old path
 }
 
 str endpoint_append(str base, str path, struct arena *mem)
@@ -63,7 +63,7 @@ str endpoint_with_slash(str base, struct arena *mem)
 
 // ---- joining -----------------------------------------------------------------------------------
 
-struct parts { // origin and path and tail make the whole
+struct parts { // a URL is origin + path + tail
     str origin;
     str path; // escaped, as written
     str tail; // query and fragment

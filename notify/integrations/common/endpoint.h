@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-// endpoint.h: the address of a request below a configured URL, which has been checked when it was
-// read. Upstream has two ways, which differ in what they do to the path that is there already.
+// endpoint.h: builds a request's URL from a configured base URL, which was validated at load time.
+// Upstream uses two methods, which treat the base's path differently.
 #pragma once
 #include "base/core/arena.h"
 
-// Go's u.Path += path: what is there stays as it is, without a slash in between; `path` is escaped
-// where it has to be.
+// Like Go's u.Path += path: the base's path is kept as it is, and no slash is inserted. `path` is
+// escaped as needed.
 str endpoint_append(str base, str path, struct arena *mem);
-// The same with a parameter added, instead of one of that name.
+// Like endpoint_append, and also sets a query parameter, replacing any of that name.
 str endpoint_append_with(str base, str path, str name, str value, struct arena *mem);
 
-str endpoint_with_slash(str base, struct arena *mem); // at the end of its path
+str endpoint_with_slash(str base, struct arena *mem); // makes its path end in a slash
 
-// Go's u.JoinPath: empty, "." and ".." pieces of the base go, and one slash comes before `path`,
-// which is escaped already and has no such pieces.
+// Like Go's u.JoinPath: cleans empty, "." and ".." segments from the base's path, and appends a
+// slash and `path`. That must be escaped and clean already.
 str endpoint_join(str base, str path, struct arena *mem);
 
-// The base's path ends in this piece, whatever slashes follow it.
+// Returns whether `piece` is the last segment of the base's path, ignoring trailing slashes.
 bool endpoint_ends_in(str base, str piece);
-str endpoint_host(str base, struct arena *mem); // with its port
+str endpoint_host(str base, struct arena *mem); // includes the port

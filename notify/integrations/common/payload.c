@@ -13,7 +13,7 @@ struct payload {
 
 static bool put_value(struct payload *p, const struct yaml_node *v, bool is_template, int depth);
 
-// Plain scalars are what they look like; anything else is text.
+// Writes a null, boolean or number. Returns false if the scalar is something else.
 static bool put_plain(struct payload *p, const struct yaml_node *v)
 {
     bool b;
@@ -36,14 +36,14 @@ static bool put_plain(struct payload *p, const struct yaml_node *v)
     return true;
 }
 
-static bool is_text(const struct yaml_node *v) // as Go decodes it: a time stays as written
+static bool is_text(const struct yaml_node *v) // as in Go, a timestamp stays a string
 {
     str tag = yaml_short_tag(v);
     return str_eq(tag, S("!!str")) || str_eq(tag, S("!!timestamp"));
 }
 
-// A text is a value only as a whole: of "[FIRING:1] Disk full" upstream would send the list and
-// drop what follows it. NULL: it is not one value.
+// Returns the YAML value that the whole text forms, or NULL. For "[FIRING:1] Disk full", upstream
+// would send the list and drop the rest.
 static const struct yaml_node *parse_whole(struct payload *p, str text)
 {
     static const struct yaml_node NOTHING = {.kind = YAML_NULL, .is_plain = true};
@@ -63,7 +63,7 @@ static bool put_text(struct payload *p, const struct yaml_node *v, int depth)
     const struct yaml_node *parsed = parse_whole(p, text);
     if (parsed && !is_text(parsed))
         return put_value(p, parsed, false, depth + 1);
-    // A number between quotes, as toJson writes a label's value, is the way to have it as a text.
+    // A quoted number, as toJson writes a label's value, becomes a string without the quotes.
     double number;
     bool is_quoted_number =
         parsed && str_starts(str_trim(text), S("\"")) && str_to_f64(parsed->text, &number);
@@ -76,7 +76,7 @@ static bool put_text(struct payload *p, const struct yaml_node *v, int depth)
 struct member {
     str name;
     const struct yaml_node *value;
-    size_t at; // its place in the mapping
+    size_t at; // its index in the mapping
 };
 
 struct members {
@@ -113,7 +113,7 @@ static bool collect_members(struct payload *p, const struct yaml_node *mapping,
         const struct yaml_member *m = &mapping->members[i];
         str name = m->key->text;
         if (!str_eq(yaml_short_tag(m->key), S("!!str")))
-            continue; // only text can be a name
+            continue; // JSON keys must be strings
         if (are_names_templates &&
             !notify_render(p->integration, p->message, p->data, name, &name, p->err))
             return false;
@@ -204,7 +204,7 @@ bool payload_put_json(const struct integration *integration, const struct notify
     return true;
 }
 
-// What was wrong with it is told with the template, or with the name of a value that has several.
+// Reports the failure with the member's template, or with its name if the value is not a scalar.
 static void leave_out(const struct texts *t, const char *field, const struct member *m,
                       const struct err *why)
 {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// payload.h: configured YAML values whose texts are templates, as JSON (spec: receivers §1.8).
+// payload.h: renders configured YAML values, whose strings are templates, as JSON.
 //
-// A rendered text that reads as a YAML value other than a string becomes that value: "{{ len
-// .Alerts }}" gives a number, "[1, 2]" a list. Names of objects are sorted, as Go's encoder has
-// them; of two that are rendered alike the last one counts.
+// A rendered string that parses as a YAML value other than a string becomes that value: "{{ len
+// .Alerts }}" gives a number, and "[1, 2]" a list. Object keys are sorted, as by Go's encoder. If
+// two keys render the same, the last one wins.
 #pragma once
 #include "base/text/json/json_writer.h"
 #include "base/text/yaml/yaml.h"
@@ -11,8 +11,8 @@
 
 #define PAYLOAD_DEPTH_MAX 64
 
-// The whole, or an error: a template's own text; ERR_LIMIT (nesting); ERR_INVALID (a number that
-// JSON has not).
+// Renders a whole value; any failure is an error. Errors: those of a template; ERR_LIMIT (nesting);
+// ERR_INVALID (NaN or infinity).
 bool payload_put_json(const struct integration *integration, const struct notify_message *m,
                       const struct tpldata *data, const struct yaml_node *value, struct buf *out,
                       struct err *err);
@@ -26,9 +26,10 @@ struct payload_members {
     size_t count;
 };
 
-// The members of a mapping whose own keys are names and no templates. NULL: none. One that fails is
-// a detail that is left out (texts.h), whole. They live in the message's memory.
+// Renders the members of a mapping (NULL: none), whose top-level keys are not templates. A member
+// that fails is reported and left out, like a text_detail (texts.h). The result is in the message's
+// arena.
 struct payload_members payload_expand(const struct texts *t, const char *field,
                                       const struct yaml_node *mapping);
-// As one object.
+// Writes the members as one object.
 void payload_put_members(struct json_writer *w, const struct payload_members *members);

@@ -40,7 +40,7 @@ void retrier_judge(const struct retrier *r, int status, str body, struct arena *
 
 dur_ns notify_retry_after_seconds(double seconds)
 {
-    if (!(seconds > 0)) // nor NaN
+    if (!(seconds > 0)) // also true for NaN
         return 0;
     return seconds < dur_to_seconds(RETRY_AFTER_MAX) ? (dur_ns)(seconds * 1e9) : RETRY_AFTER_MAX;
 }

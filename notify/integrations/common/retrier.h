@@ -1,28 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-// retrier.h: what a receiver's answer means: delivered, try again, or given up (upstream:
-// notify.Retrier).
+// retrier.h: classifies a receiver's response as delivered, retryable or permanently failed
+// (upstream: notify.Retrier).
 //
-// A busy service (429, 5xx) is always tried again, and not before it wishes.
+// The statuses 429 and 5xx are always retried, but not before their Retry-After.
 #pragma once
 #include "base/env/http_client.h"
 #include "notify/notify.h"
 
 struct retrier {
-    const int *retry_codes; // beside 429 and 5xx
+    const int *retry_codes; // statuses to retry in addition to 429 and 5xx
     size_t retry_code_count;
-    // Text to show from the answer; NULL: its whole body.
+    // Extracts the error details from the response. If NULL, the whole body is shown.
     str (*details)(int status, str body, struct arena *mem);
 };
 
-// 2xx: delivered. Otherwise "unexpected status code 503: <details>" and a reason label.
+// A 2xx status means delivered. Otherwise *ret gets the error "unexpected status code 503:
+// <details>", and the reason for the metrics.
 void retrier_judge(const struct retrier *r, int status, str body, struct arena *mem,
                    struct notify_result *ret);
 
 enum notify_failure notify_failure_of_status(int status);
 
-// How long a service wishes not to be asked: its Retry-After, in seconds or as a date (RFC 9110
-// §10.2.3), at most RETRY_AFTER_MAX. 0: it says nothing.
+// notify_retry_after returns a response's Retry-After, given in seconds or as a date (RFC 9110
+// §10.2.3), but at most RETRY_AFTER_MAX. It returns 0 if there is none.
 #define RETRY_AFTER_MAX DUR_HOURS(1)
 dur_ns notify_retry_after(const struct http_response *response, time_ns now);
-// The same of a number that a service has in its answer's body.
+// Like notify_retry_after, for a number of seconds from a response's body.
 dur_ns notify_retry_after_seconds(double seconds);

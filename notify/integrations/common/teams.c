@@ -14,7 +14,7 @@ struct teams_state {
     size_t bytes_max;
 };
 
-// ---- what fits ---------------------------------------------------------------------------------
+// ---- the size limit -----------------------------------------------------------------------------
 
 static size_t count_json_bytes(str text)
 {
@@ -23,7 +23,7 @@ static size_t count_json_bytes(str text)
     return out.n - S("\"\"").n;
 }
 
-// Whole lines, unless the one that is too long is most of the text.
+// Cuts at the end of a line, unless that would lose more than half of what fits.
 static str cut_lines(str text, size_t max, bool *ret_is_cut, struct arena *mem)
 {
     size_t width, bytes = count_json_bytes(S(MARK)), end = 0, line_end = 0;
@@ -44,11 +44,12 @@ str teams_heading(struct notify_attempt *a, const char *field, str text)
     return attempt_truncate(a, text_heading(&a->texts, field, text), HEADING_RUNES_MAX, field);
 }
 
-// ---- answers -----------------------------------------------------------------------------------
+// ---- responses ----------------------------------------------------------------------------------
 
 static void post(struct notify_attempt *a);
 
-// "Webhook message delivery failed with error: Microsoft Teams endpoint returned HTTP error 413 …"
+// Returns the status that a 2xx response reports in its body: "Webhook message delivery failed with
+// error: Microsoft Teams endpoint returned HTTP error 413 …".
 static int true_status(const struct http_response *response)
 {
     uint64_t status;
@@ -62,8 +63,8 @@ static int true_status(const struct http_response *response)
     return str_find_str(response->body, S("delivery failed")) == STR_NONE ? response->status : 500;
 }
 
-// Teams may count two bytes for each character: a message that is still too large is sent once more
-// with half of the text.
+// Teams may count two bytes per character, so a message that is rejected as too large is sent once
+// more with half the limit.
 static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     struct teams_state *s = a->state;
