@@ -5,8 +5,8 @@
 #include "base/env/dns.h"
 #include "base/env/net.h"
 
-#define ADDRESSES_MAX       16             // of one name; more are not tried
-#define ADDRESS_TIMEOUT_MIN DUR_SECONDS(2) // Go's dialer gives none less, while there is time
+#define ADDRESSES_MAX       16             // per name; further ones are not tried
+#define ADDRESS_TIMEOUT_MIN DUR_SECONDS(2) // the minimum per address, as in Go's dialer
 
 static void release(struct connecting *c)
 {
@@ -63,14 +63,14 @@ static void on_close(void *owner, const struct err *why)
     address_failed(c, &end);
 }
 
-// An owner that hears of the opening takes the stream over before any data comes.
+// No on_data is needed: on_open passes the stream to the owner before any data arrives.
 static const struct stream_events EVENTS = {.on_open = on_open, .on_close = on_close};
 
 static void on_timer(void *owner)
 {
     struct connecting *c = owner;
     struct err why = ERR_INIT;
-    if (!c->stream) { // it has failed in the start
+    if (!c->stream) { // connecting_start has failed
         end_failed(c);
         return;
     }

@@ -1,34 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-// connect.h: a connection to a host and port as people write them: a name is looked up, and each of
-// its addresses is tried in turn until one answers.
+// connect.h: opens a connection to a host and port. A name is looked up, and its addresses are
+// tried one after another until one accepts.
 //
 // Error texts are those of Go's net.Dial: "dial tcp: lookup x: no such host", "dial tcp
-// 10.0.0.1:25: connect: connection refused" (of the first address, where all fail).
+// 10.0.0.1:25: connect: connection refused". If all addresses fail, the first one's error is used.
 #pragma once
 #include "base/env/addr.h"
 #include "base/env/env.h"
 
 struct connecting {
-    // Set by the caller; on_open and on_fail end it, one of them is called once.
+    // Set by the caller. Exactly one of on_open and on_fail is called, once.
     struct env *env;
-    struct tls *tls;    // borrowed; NULL: plain
-    mono_ns give_up_at; // shared out among the addresses
-    // The stream is open (after a TLS handshake, too) and the callee's, who gives it its events.
+    struct tls *tls;    // borrowed; NULL: no TLS
+    mono_ns give_up_at; // the time until then is divided among the addresses
+    // Called when the stream is open, after any TLS handshake. The callee owns it, and must set its
+    // events.
     void (*on_open)(void *owner, struct stream *stream);
     void (*on_fail)(void *owner, const struct err *why);
     void *owner;
 
-    // Its own.
+    // Private to connect.c.
     struct dns_query *query;
     struct addr *addrs;
     size_t addr_count, next;
     uint16_t port;
     struct stream *stream;
-    struct timer timer; // an address takes too long, or an end inside the start
+    struct timer timer; // one address's timeout, or a deferred error of connecting_start
     struct err why;     // the first failure
 };
 
-// host: a name, an address without brackets, or empty for this machine. port: a number, or the name
-// of a mail service. Never calls back before it returns.
+// `host` is a name, an address without brackets, or empty for the local host. `port` is a number or
+// the name of a mail service. Never calls back before it returns.
 void connecting_start(struct connecting *c, str host, str port);
-void connecting_cancel(struct connecting *c); // ended: nothing
+void connecting_cancel(struct connecting *c); // does nothing if it has ended

@@ -15,22 +15,22 @@
 #include "notify/integrations/email/smtp.h"
 #include "notify/templates/texts.h"
 
-#define THREAD_HASH_BYTES 8 // of the group key's SHA-256 that name a thread
+#define THREAD_HASH_BYTES 8 // bytes of the group key's SHA-256 in a thread's ID
 
 struct notify_attempt {
     const struct integration *integration;
     struct notify_message message;
-    struct arena *mem; // the message's
+    struct arena *mem; // the message's arena
     const struct tpldata *data;
     struct texts texts;
     str from, to;        // rendered
-    bool has_message_id; // among the configured headers
+    bool has_message_id; // the configured headers include a Message-Id
     notify_done_fn *on_done;
     void *owner;
-    struct secrets secrets;   // that the server was sent, and may repeat
-    struct http_call *call;   // for a token, before the mail server is dialled
-    str authorization, token; // "Bearer <token>"
-    struct err *rejection;    // of the first token by the mail server; NULL: none
+    struct secrets secrets;   // those sent to the server, which may echo them
+    struct http_call *call;   // the token request, which precedes the SMTP connection
+    str authorization, token; // "Bearer <token>", and the token alone
+    struct err *rejection;    // the server's rejection of the first token; NULL: none
     struct smtp *smtp;
 };
 
@@ -87,7 +87,7 @@ static bool put_envelope(struct notify_attempt *a, struct smtp_mail *ret, struct
 
 // ---- headers ------------------------------------------------------------------------------------
 
-// Servers and people want to see who writes, to whom and what about.
+// From, To and Subject get a fallback if they render empty, since servers and readers expect them.
 static str render_header(struct notify_attempt *a, const struct yaml_str_pair *h)
 {
     if (str_eq(h->key, S("Subject"))) {
@@ -113,7 +113,7 @@ static void put_header(struct notify_attempt *a, const struct yaml_str_pair *h, 
     buf_put(out, S("\r\n"));
 }
 
-// From, To and Subject come first, as people like to see them; the others sorted by name.
+// From, To and Subject come first, by convention. The others are sorted by name.
 static void put_written_headers(struct notify_attempt *a, struct buf *out)
 {
     const struct email_conf *c = conf_of(a);
@@ -133,8 +133,8 @@ static void put_written_headers(struct notify_attempt *a, struct buf *out)
     }
 }
 
-// The same for each attempt at this message by whichever peer: many mailboxes drop the second one.
-// So it can't have this machine's name.
+// The ID is the same for every attempt and peer, because many mailboxes then drop a duplicate. So
+// it must not contain this machine's name.
 static void put_message_id(struct notify_attempt *a, str sender, struct buf *out)
 {
     str user, domain;
@@ -145,8 +145,8 @@ static void put_message_id(struct notify_attempt *a, str sender, struct buf *out
     buf_printf(out, "Message-Id: <%.*s@%.*s>\r\n", STR(a->message.key), STR(domain));
 }
 
-// The mails of a group answer one that was never sent: programs that follow threads put them under
-// it.
+// A group's mails are replies to a mail that was never sent, so that mail clients show them as one
+// thread.
 static void put_thread(struct notify_attempt *a, const struct civil *now, struct buf *out)
 {
     const struct email_conf *c = conf_of(a);
@@ -196,7 +196,7 @@ static void put_headers(struct notify_attempt *a, str sender, const struct mime_
 static str plain_html(struct notify_attempt *a)
 {
     struct buf html = {.mem = a->mem};
-    buf_put(&html, S("<pre>")); // keeps the lines
+    buf_put(&html, S("<pre>")); // preserves the line breaks
     buf_put_html_escaped(&html, text_plain(&a->texts));
     buf_put(&html, S("</pre>"));
     return buf_str(&html);
@@ -208,7 +208,7 @@ static str render_html(struct notify_attempt *a)
     return text_render(&a->texts, "html", conf_of(a)->html, true, &body) ? body : plain_html(a);
 }
 
-// The better alternative comes last (RFC 2046 §5.1.4).
+// The preferred alternative comes last (RFC 2046 §5.1.4).
 static void put_parts(struct notify_attempt *a, bool is_plain, struct mime_parts *parts)
 {
     const struct email_conf *c = conf_of(a);
@@ -222,7 +222,8 @@ static void put_parts(struct notify_attempt *a, bool is_plain, struct mime_parts
     mime_parts_end(parts);
 }
 
-// False: it is longer than that.
+// Returns false if the mail exceeds bytes_max. With is_plain, the fallback text replaces the
+// templates.
 static bool write_mail(struct notify_attempt *a, bool is_plain, size_t bytes_max,
                        struct smtp_mail *ret)
 {
@@ -234,7 +235,8 @@ static bool write_mail(struct notify_attempt *a, bool is_plain, size_t bytes_max
     return !out.is_full;
 }
 
-// One with thousands of alerts may be too long for the server: it tells the first ones.
+// If the mail is too long for the server, as with thousands of alerts, the fallback text is sent
+// instead.
 static bool compose(void *owner, size_t bytes_max, struct smtp_mail *ret, struct err *err)
 {
     struct notify_attempt *a = owner;
@@ -262,7 +264,7 @@ static bool find_secret(struct notify_attempt *a, enum smtp_secret which, str *r
 {
     const struct email_conf *c = conf_of(a);
     bool is_password = which == SMTP_PASSWORD;
-    if (which == SMTP_TOKEN || c->oauth2) { // one or the other
+    if (which == SMTP_TOKEN || c->oauth2) { // OAuth2 excludes passwords and secrets
         *ret = which == SMTP_TOKEN ? a->token : S("");
         return true;
     }
@@ -282,7 +284,7 @@ static bool give_secret(void *owner, enum smtp_secret which, str *ret, struct er
     return true;
 }
 
-// ---- life ---------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void on_taken(void *owner, unsigned code, str text)
 {

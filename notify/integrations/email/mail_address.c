@@ -92,7 +92,7 @@ static void skip_blanks(struct parser *p)
         p->rest = str_skip(p->rest, 1);
 }
 
-// The inside of a comment whose '(' is consumed; without backslashes.
+// Reads a comment after its '(', and appends its unescaped content to `out` (may be NULL).
 static bool comment(struct parser *p, struct buf *out)
 {
     for (size_t depth = 1; depth > 0; p->rest = str_skip(p->rest, 1)) {
@@ -127,7 +127,7 @@ static bool quoted_string(struct parser *p, str *ret)
 {
     struct buf text = {.mem = p->mem};
     bool is_escaped = false;
-    for (size_t i = 1, width;; i += width) { // behind the first quote
+    for (size_t i = 1, width;; i += width) { // start after the opening quote
         uint32_t r = utf8_decode(str_skip(p->rest, i), &width);
         if (width == 0)
             return fail(p, "mail: unclosed quoted-string");
@@ -192,13 +192,13 @@ static bool phrase_word(struct parser *p, str *ret, bool *ret_is_encoded)
     return dot_atom(p, true, ret) && decode_word(p, ret, ret_is_encoded);
 }
 
-// A display name: words with a space between them, but for encoded ones in a row. It ends where no
-// word can be read, which is an error only for the first.
+// Reads a display name. Its words are joined by spaces, except adjacent encoded words. It ends
+// where no word can be read, which is an error only for the first.
 static bool phrase(struct parser *p, str *ret)
 {
     struct buf out = {.mem = p->mem};
-    size_t words = 0;     // a row of encoded ones is one, and counts when it is over
-    size_t row_bytes = 0; // of the row that goes on
+    size_t words = 0;     // a run of encoded words counts as one, once it has ended
+    size_t row_bytes = 0; // the length of the current run of encoded words
     for (;;) {
         str word = S("");
         bool is_encoded;
@@ -229,7 +229,7 @@ static bool phrase(struct parser *p, str *ret)
     return true;
 }
 
-// The name that a comment behind a bare address gives; its '(' is next.
+// Reads the comment after a bare address as its display name. The input is at the '('.
 static bool comment_name(struct parser *p, str *ret)
 {
     struct buf text = {.mem = p->mem}, out = {.mem = p->mem};
@@ -327,7 +327,7 @@ static bool add(struct parser *p, str name, str address)
 
 static bool mailbox_or_group(struct parser *p, bool may_be_group);
 
-// Behind "name:", up to and including the ';'.
+// Reads a group's members after "name:", up to and including the ';'.
 static bool group(struct parser *p)
 {
     skip_blanks(p);
@@ -344,7 +344,7 @@ static bool group(struct parser *p)
     }
 }
 
-// A bare address has the narrower grammar: it is tried first.
+// A bare address has the narrower grammar, so it is tried first.
 static bool mailbox_or_group(struct parser *p, bool may_be_group)
 {
     str name = S(""), address = S("");

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// mail_address.h: lists of mail addresses as people write them (RFC 5322 §3.4 with the liberties of
-// Go's net/mail, whose verdicts and error texts these are): "a@b", "Name <a@b>", comments, groups,
-// encoded words, UTF-8.
+// mail_address.h: parses lists of mail addresses (RFC 5322 §3.4): "a@b", "Name <a@b>", comments,
+// groups, encoded words, UTF-8. What is accepted, and the error texts, follow Go's net/mail.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/err.h"
 #include "base/core/vec.h"
 
-#define MAIL_ADDRESSES_MAX 1000 // of one list
+#define MAIL_ADDRESSES_MAX 1000 // per list
 
 struct mail_address {
-    str name;    // what is shown; may be empty
+    str name;    // the display name; may be empty
     str address; // "local@domain", without quotes around the local part
 };
 
@@ -18,6 +17,6 @@ struct mail_addresses {
     VEC_MEMBERS(struct mail_address);
 };
 
-// Everything lives in mem. An empty group gives no address. Errors: ERR_SYNTAX "mail: no address",
-// "mail: missing '@' or angle-addr" …; ERR_LIMIT.
+// The result is allocated in `mem`. An empty group gives no address. Errors: ERR_SYNTAX "mail: no
+// address", "mail: missing '@' or angle-addr" …; ERR_LIMIT.
 bool mail_addresses_parse(str list, struct arena *mem, struct mail_addresses *ret, struct err *err);

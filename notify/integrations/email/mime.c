@@ -49,7 +49,7 @@ void buf_put_q_encoded(struct buf *b, str value)
         bool is_short = is_word_literal(c) || c == ' ';
         width = 1;
         if (!is_short)
-            utf8_decode(str_skip(value, i), &width); // a character stays in one word
+            utf8_decode(str_skip(value, i), &width); // a character is not split between words
         size_t bytes = is_short ? 1 : 3 * width;
         if (used + bytes > WORD_CONTENT_MAX) {
             buf_put(b, S(WORD_CLOSE " " WORD_OPEN));
@@ -70,7 +70,7 @@ void buf_put_folded(struct buf *b, str header)
 {
     size_t line_bytes = 0;
     while (header.n) {
-        size_t space = str_find(str_skip(header, 1), ' '); // the next word's
+        size_t space = str_find(str_skip(header, 1), ' '); // the space before the next word
         str word = str_slice(header, 0, space == STR_NONE ? header.n : space + 1);
         if (line_bytes && line_bytes + word.n > HEADER_BYTES_MAX) {
             buf_put(b, S("\r\n"));
@@ -150,8 +150,8 @@ enum mime_word mime_decode_word(str word, struct arena *mem, str *ret)
 
 struct quoted {
     struct buf *out;
-    size_t line_bytes; // written on the present line
-    char held;         // white space that may be the line's last; 0: none
+    size_t line_bytes; // bytes written on the current line
+    char held;         // white space that is held back, as it may end the line; 0: none
 };
 
 static void quoted_put_literal(struct quoted *q, char c)
@@ -174,7 +174,7 @@ static void quoted_put_escape(struct quoted *q, char c)
     q->line_bytes += 3;
 }
 
-// White space is written when it is known not to be the line's last.
+// Writes the held white space literally, once it is known not to end the line.
 static void quoted_release(struct quoted *q)
 {
     if (q->held)
@@ -184,7 +184,8 @@ static void quoted_release(struct quoted *q)
 
 static void quoted_end_line(struct quoted *q)
 {
-    // A literal that would have begun a line of its own begins it, and is an escape there.
+    // Trailing white space must be escaped. If a literal would have needed a soft break, the escape
+    // gets one too.
     if (q->held && q->line_bytes == LINE_BYTES_MAX - 1) {
         buf_put(q->out, S("=\r\n"));
         q->line_bytes = 0;
@@ -200,7 +201,7 @@ void buf_put_quoted_printable(struct buf *b, str text)
     for (size_t i = 0; i < text.n; i++) {
         char c = text.p[i];
         if (c == '\n' && i > 0 && text.p[i - 1] == '\r')
-            continue; // one line end
+            continue; // CRLF is one line break
         if (c == '\n' || c == '\r') {
             quoted_end_line(&q);
             buf_put(b, S("\r\n"));

@@ -5,9 +5,9 @@
 #include "base/env/net.h"
 #include "notify/integrations/email/smtp_internal.h"
 
-// ---- ends ---------------------------------------------------------------------------------------
-// Each event enters through one function, which calls turn_over() at its end: nothing below needs
-// to think of a client that is gone.
+// ---- finishing ----------------------------------------------------------------------------------
+// Each event handler calls turn_over() last, and only that frees the client. The other functions
+// therefore never see a freed client.
 
 static void release(struct smtp *c)
 {
@@ -39,7 +39,7 @@ static void turn_over(struct smtp *c)
     on_done(owner, &result);
 }
 
-// A server that can be spoken to is told goodbye; its answer would change nothing.
+// Sends QUIT if the connection is ready for commands. The reply is not awaited.
 static void say_quit(struct smtp *c)
 {
     bool may_speak =
@@ -55,7 +55,7 @@ void smtp_fail_plainly(struct smtp *c, bool may_retry)
     c->state = SMTP_OVER;
 }
 
-// What upstream calls the step that failed.
+// Returns upstream's name for the step that failed.
 static const char *step_name(const struct smtp *c)
 {
     switch (c->state) {
@@ -105,7 +105,7 @@ void smtp_succeed(struct smtp *c)
 
 // ---- input --------------------------------------------------------------------------------------
 
-// EHLO that is answered with nonsense is refused, too: HELO follows.
+// An unparsable reply to EHLO counts as a rejection, so HELO follows.
 static void on_nonsense(struct smtp *c)
 {
     if (c->state == SMTP_EHLO && c->stream && c->err.code == ERR_SYNTAX) {
@@ -138,7 +138,7 @@ static void on_data(void *owner, str data)
     turn_over(c);
 }
 
-static void on_open(void *owner) // the handshake of STARTTLS is done
+static void on_open(void *owner) // the STARTTLS handshake is complete
 {
     struct smtp *c = owner;
     c->is_encrypted = true;
@@ -185,15 +185,15 @@ static void on_not_connected(void *owner, const struct err *why)
 static void on_timer(void *owner)
 {
     struct smtp *c = owner;
-    if (c->state != SMTP_OVER) { // else it has failed in the start
+    if (c->state != SMTP_OVER) { // otherwise smtp_start has failed
         err_set(&c->err, ERR_TIMEOUT, "context deadline exceeded");
-        env_stream_close(c->opt.env, take(&c->stream)); // it is not waiting for a command
+        env_stream_close(c->opt.env, take(&c->stream)); // close it without QUIT
         smtp_fail(c);
     }
     turn_over(c);
 }
 
-// ---- life ---------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct smtp *smtp_start(const struct smtp_options *opt)
 {

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// smtp.h: hands one mail to an SMTP server (RFC 5321), over a connection of its own.
+// smtp.h: sends one mail to an SMTP server (RFC 5321), over a new connection.
 //
-//   connect, greeting, EHLO or HELO, STARTTLS, AUTH ── the server is ready: compose() is asked
+//   connect, greeting, EHLO or HELO, STARTTLS, AUTH ── the server is ready: compose() is called
 //   MAIL, RCPT for each, DATA, the message, its reply, QUIT
 //
-// The dialogue, what is sent and what it fails with are upstream's (Go's net/smtp, as its e-mail
-// integration uses it), but for three things. The whole ends by the deadline. Once the server has
-// taken the message that counts, whatever becomes of the QUIT behind it: nobody waits for its
-// answer. And an address that is refused for good (5xx) keeps the mail from no other one.
+// The dialogue and the error texts are upstream's (Go's net/smtp, as its email integration uses
+// it), with three differences:
+// - The whole dialogue ends at the deadline.
+// - The mail counts as delivered once the server accepts it; the reply to QUIT is not awaited.
+// - A permanently rejected recipient (5xx) does not keep the mail from the others.
 #pragma once
 #include "base/core/time.h"
 #include "base/model/tlsconf.h"
 #include "notify/integrations/email/smtp_auth.h"
 
-#define SMTP_MESSAGE_BYTES_MAX ((size_t)256 << 20) // the caller sees to it
+#define SMTP_MESSAGE_BYTES_MAX ((size_t)256 << 20) // `compose` must stay within this
 
 struct env;
 
@@ -21,43 +22,43 @@ struct smtp_mail {
     str from;
     const str *to; // addresses as in "RCPT TO:<…>"
     size_t to_count;
-    str message; // headers and body, with CRLF or LF; dots are taken care of
+    str message; // headers and body, with CRLF or LF; the client does the dot-stuffing
 };
 
 struct smtp_result {
     bool is_delivered;
-    bool may_retry; // of a failure
+    bool may_retry; // it failed, but another attempt may succeed
     const struct err *err;
-    bool is_unanswered;        // the mail was sent, and the server did not say what became of it
-    const struct err *refusal; // of an address that gets no mail, while others do; else ERR_NONE
+    bool is_unanswered;        // the mail was sent, but the server did not reply
+    const struct err *refusal; // a rejected recipient while others got the mail; or ERR_NONE
     bool is_login_rejected;
 };
 
 struct smtp_options {
     struct env *env;
     str host, port; // without brackets; see connect.h
-    str hello;      // our name; empty: "localhost", and only a failed MAIL tells that it is refused
-    bool is_implicit_tls;      // from the first byte on
-    bool requires_tls;         // else by STARTTLS or not at all
-    const struct tlsconf *tls; // its server_name empty: host
+    str hello;      // the name for EHLO; if empty, "localhost", whose rejection is reported at MAIL
+    bool is_implicit_tls; // use TLS from the first byte
+    bool requires_tls;    // without implicit TLS: require STARTTLS, which is otherwise not used
+    const struct tlsconf *tls; // an empty server_name means `host`
     struct smtp_login login;
     dur_ns timeout;
 
-    // The mail, when the server is ready for it; lives until the end. A longer one than bytes_max
-    // would be refused (RFC 1870). False: *err says why it cannot be made, which no second try
-    // would mend.
+    // Builds the mail once the server is ready; it must stay valid until the end. The server would
+    // reject more than bytes_max (RFC 1870). If this fails, the error is permanent.
     bool (*compose)(void *owner, size_t bytes_max, struct smtp_mail *ret, struct err *err);
-    void (*on_taken)(void *owner, unsigned code, str text); // the server has the mail; may be NULL
-    void (*on_done)(void *owner, const struct smtp_result *result); // the client is gone by then
+    void (*on_taken)(void *owner, unsigned code, str text); // the mail was accepted; may be NULL
+    // The client has been freed by then.
+    void (*on_done)(void *owner, const struct smtp_result *result);
     void *owner;
 };
 
 struct smtp;
 
-// Texts are borrowed until on_done, which never comes before this returns.
+// The options' strings are borrowed until on_done, which is never called before this returns.
 struct smtp *smtp_start(const struct smtp_options *opt);
-void smtp_cancel(struct smtp *c); // at any moment; no callback comes any more
+void smtp_cancel(struct smtp *c); // may be called at any time; no callback follows
 
-// DATA's transparency (RFC 5321 §4.5.2): LF becomes CRLF, leading dots are doubled, the end is
-// marked.
+// Appends a message for DATA (RFC 5321 §4.5.2): LF becomes CRLF, leading dots are doubled, and the
+// final dot is added.
 void buf_put_smtp_data(struct buf *out, str message);

@@ -101,7 +101,8 @@ bool smtp_auth_begin(const struct smtp_auth *a, bool is_safe, struct buf *out, s
     if (!is_whole)
         return true;
     defer(buf_wipe) struct buf message = {0};
-    buf_reserve(&message, a->identity.n + a->username.n + a->secret.n + 32); // no copy stays behind
+    // Reserve it all at once, so that no reallocation leaves a copy of the secret.
+    buf_reserve(&message, a->identity.n + a->username.n + a->secret.n + 32);
     if (is_plain)
         put_plain(a, &message);
     else
@@ -146,9 +147,9 @@ bool smtp_auth_respond(const struct smtp_auth *a, str challenge, struct buf *out
         return respond_cram_md5(a, buf_str(&decoded), out, err);
     case SMTP_LOGIN:
         return respond_login(a, buf_str(&decoded), out, err);
-    case SMTP_XOAUTH2: // why the token is refused; the code follows an empty answer
+    case SMTP_XOAUTH2: // the challenge is an error text; an empty reply gets the error code
         return true;
-    case SMTP_PLAIN: // all has been said
+    case SMTP_PLAIN: // the AUTH command had everything
     case SMTP_NO_AUTH:
         break;
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// smtp_auth.h: how a client shows who it is (RFC 4954): CRAM-MD5, PLAIN, LOGIN, and XOAUTH2 with a
-// token (developers.google.com/workspace/gmail/imap/xoauth2-protocol; learn.microsoft.com,
-// "Authenticate an IMAP, POP or SMTP connection using OAuth").
+// smtp_auth.h: SMTP authentication (RFC 4954): CRAM-MD5, PLAIN, LOGIN, and XOAUTH2 with a token
+// (developers.google.com/workspace/gmail/imap/xoauth2-protocol; learn.microsoft.com, "Authenticate
+// an IMAP, POP or SMTP connection using OAuth").
 #pragma once
 #include "base/core/buf.h"
 #include "base/core/err.h"
@@ -13,10 +13,10 @@ enum smtp_secret {
 };
 
 struct smtp_login {
-    str username; // empty: nobody is shown
-    str identity; // PLAIN: whom to act for; empty: the user
-    // The secret, asked for when a mechanism needs it; *ret empty: there is none. It lives as long
-    // as the authentication. Its error is one of choosing.
+    str username; // empty: no authentication
+    str identity; // PLAIN: the authorization identity; empty: the user's own
+    // Provides a secret when a mechanism needs it; an empty *ret means that there is none. It must
+    // stay valid during the authentication. An error makes smtp_auth_choose skip the mechanism.
     bool (*secret)(void *owner, enum smtp_secret which, str *ret, struct err *err);
     void *owner;
 };
@@ -28,17 +28,17 @@ struct smtp_auth {
     str username, identity, secret;
 };
 
-// The first mechanism of `offered` ("PLAIN LOGIN"), in that order, that there is a secret for.
-// SMTP_NO_AUTH without a username. Error: why each cannot be used, line by line.
+// Chooses the first mechanism in `offered` ("PLAIN LOGIN") for which there is a secret, or
+// SMTP_NO_AUTH if there is no username. The error has one line for each unusable mechanism.
 bool smtp_auth_choose(str offered, const struct smtp_login *login, struct smtp_auth *ret,
                       struct err *err);
 
-// As upstream's errors name it: "*smtp.plainAuth".
+// Returns the mechanism's name in upstream's errors, e.g. "*smtp.plainAuth".
 const char *smtp_auth_type(enum smtp_mechanism m);
 
-// Appends the command, without its line end. `is_safe`: nobody listens, or the server is this
-// machine; PLAIN and XOAUTH2 want that ("unencrypted connection").
+// Appends the AUTH command, without its line break. `is_safe` means that the connection is
+// encrypted or local. PLAIN and XOAUTH2 fail with "unencrypted connection" otherwise.
 bool smtp_auth_begin(const struct smtp_auth *a, bool is_safe, struct buf *out, struct err *err);
 
-// Appends the line that answers a challenge (of a reply 334; both in base64).
+// Appends the response to the challenge of a 334 reply. Both are in base64.
 bool smtp_auth_respond(const struct smtp_auth *a, str challenge, struct buf *out, struct err *err);

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// smtp_internal.h: one client, between smtp.c (its life and its events) and smtp_steps.c (the
-// dialogue). Not for others.
+// smtp_internal.h: the state of an SMTP client, shared by smtp.c (lifecycle and I/O events) and
+// smtp_steps.c (the dialogue).
 #pragma once
 #include "base/env/env.h"
 #include "notify/integrations/email/connect.h"
 #include "notify/integrations/email/smtp.h"
 #include "notify/integrations/email/smtp_reply.h"
 
-// What is waited for.
+// The step whose result the client is waiting for.
 enum smtp_state {
     SMTP_CONNECTING,
     SMTP_GREETING,
     SMTP_EHLO,
-    SMTP_HELO, // where EHLO was refused
+    SMTP_HELO, // the fallback after EHLO was rejected
     SMTP_STARTTLS,
     SMTP_HANDSHAKE,
     SMTP_EHLO_IN_TLS,
@@ -21,7 +21,7 @@ enum smtp_state {
     SMTP_RCPT,
     SMTP_DATA,
     SMTP_BODY,
-    SMTP_OVER, // `is_delivered`, `may_retry`, `err` are what came of it
+    SMTP_OVER, // finished; the result is in is_delivered, may_retry and err
 };
 
 struct smtp {
@@ -29,17 +29,17 @@ struct smtp {
     enum smtp_state state;
     struct connecting connecting;
     struct tls *tls;
-    struct stream *stream; // NULL: not yet open, or gone
+    struct stream *stream; // NULL before it is open and after it has closed
     bool is_encrypted;
     struct smtp_reader reader;
     struct buf extensions; // the text of the reply to EHLO
-    struct err hello_err;  // of an EHLO that nobody asked for
+    struct err hello_err;  // the error of a greeting with the default name, reported at MAIL
     struct smtp_auth auth;
     unsigned auth_rounds;
     struct smtp_mail mail;
-    size_t rcpt; // the next
+    size_t rcpt; // the index of the next recipient
     size_t refused_count;
-    struct err refusal; // the last one, of an address
+    struct err refusal; // the latest rejection of a recipient
     struct timer timer;
 
     bool is_delivered, may_retry, is_unanswered, is_login_rejected;
@@ -48,13 +48,13 @@ struct smtp {
 
 // ---- smtp.c -------------------------------------------------------------------------------------
 
-void smtp_fail(struct smtp *c);                         // c->err behind the name of the step
-void smtp_fail_plainly(struct smtp *c, bool may_retry); // with c->err as it is
+void smtp_fail(struct smtp *c); // fails with c->err, prefixed with the name of the step
+void smtp_fail_plainly(struct smtp *c, bool may_retry); // fails with c->err unchanged
 void smtp_succeed(struct smtp *c);
 
 // ---- smtp_steps.c -------------------------------------------------------------------------------
 
 void smtp_say_hello(struct smtp *c, enum smtp_state state); // SMTP_EHLO, _HELO or _EHLO_IN_TLS
-// A whole reply. *data is what came behind it: it is thrown away where TLS begins.
+// Handles a complete reply. *data is the input that follows it, which is discarded when TLS begins.
 void smtp_on_reply(struct smtp *c, const struct smtp_reply *reply, str *data);
-bool smtp_make_tls(struct smtp *c); // c->tls; sets c->err
+bool smtp_make_tls(struct smtp *c); // creates c->tls, or sets c->err

@@ -30,7 +30,7 @@ static bool has_separator(str line)
     return line.n >= 4 && (line.p[3] == ' ' || line.p[3] == '-');
 }
 
-// The code of a line of a reply, or 0.
+// Returns the reply code at the start of a line, or 0.
 static unsigned code_of(str line)
 {
     uint64_t code;

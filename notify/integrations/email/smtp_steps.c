@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The dialogue with an SMTP server: what each reply leads to.
+// The dialogue with an SMTP server: handles each reply and sends the next command.
 #include "base/core/invariant.h"
 #include "base/env/net.h"
 #include "notify/integrations/email/smtp_internal.h"
 
-#define AUTH_ROUNDS_MAX 8 // challenges of one authentication; LOGIN needs two
+#define AUTH_ROUNDS_MAX 8 // challenges per authentication; LOGIN needs two
 
 static void fail_with_reply(struct smtp *c, const struct smtp_reply *reply)
 {
@@ -15,7 +15,7 @@ static void fail_with_reply(struct smtp *c, const struct smtp_reply *reply)
 
 // ---- commands -----------------------------------------------------------------------------------
 
-// Enters a state by sending a command, whose answer will be the next input.
+// Sends a command, and enters the state that waits for its reply.
 static void say(struct smtp *c, enum smtp_state state, const char *command, str argument,
                 const char *behind)
 {
@@ -25,13 +25,13 @@ static void say(struct smtp *c, enum smtp_state state, const char *command, str 
         smtp_fail(c);
         return;
     }
-    if (!c->stream) { // it ended behind the last reply
+    if (!c->stream) { // the connection closed after the last reply
         err_set(&c->err, ERR_NETWORK, "EOF");
         smtp_fail(c);
         return;
     }
     defer(buf_wipe) struct buf line = {0};
-    buf_reserve(&line, argument.n + 256); // a secret is copied once
+    buf_reserve(&line, argument.n + 256); // no reallocation may leave a copy of a secret
     buf_put(&line, str_c(command));
     buf_put(&line, argument);
     buf_put(&line, str_c(behind));
@@ -45,12 +45,13 @@ void smtp_say_hello(struct smtp *c, enum smtp_state state)
     say(c, state, state == SMTP_HELO ? "HELO " : "EHLO ", name, "");
 }
 
-// The keyword is compared as it is, and of two lines the last counts, as upstream has it.
+// Returns whether the EHLO reply lists an extension. As in upstream, the keyword is case-sensitive,
+// and the last of several lines wins.
 static bool offers(const struct smtp *c, str keyword, str *ret_params)
 {
     bool is_offered = false;
     str line, rest = buf_str(&c->extensions);
-    bool has_more = str_cut(rest, '\n', &line, &rest); // without the first, a greeting
+    bool has_more = str_cut(rest, '\n', &line, &rest); // skip the first line, a greeting
     while (has_more) {
         str key, params;
         has_more = str_cut(rest, '\n', &line, &rest);
@@ -99,7 +100,7 @@ static void send_message(struct smtp *c)
     buf_put_smtp_data(&data, c->mail.message);
     invariant(!data.is_full); // a message has SMTP_MESSAGE_BYTES_MAX bytes at most
     c->state = SMTP_BODY;
-    if (c->stream) // else its end, which is being told, fails this step
+    if (c->stream) // otherwise the pending close event fails this step
         env_stream_write(c->opt.env, c->stream, buf_str(&data));
 }
 
@@ -112,8 +113,8 @@ static bool is_ascii(str s)
     return true;
 }
 
-// Headers are encoded and bodies quoted: only an address can need SMTPUTF8 (RFC 6531). A mail that
-// asks for it without need is refused behind the first server that does not know it.
+// Headers and bodies are encoded as ASCII, so only an address can need SMTPUTF8 (RFC 6531). A mail
+// that requests it needlessly is rejected by any later relay that does not support it.
 static bool needs_utf8(const struct smtp_mail *mail)
 {
     bool is_plain = is_ascii(mail->from);
@@ -122,7 +123,7 @@ static bool needs_utf8(const struct smtp_mail *mail)
     return !is_plain;
 }
 
-// As the server says; 0 and nothing: no limit that it knows of.
+// Returns the size limit for the message. A SIZE of 0, or none, means that the server has no limit.
 static size_t bytes_max(const struct smtp *c)
 {
     str params;
@@ -150,7 +151,7 @@ static void begin_mail(struct smtp *c)
 
 // ---- authentication -----------------------------------------------------------------------------
 
-// Nobody but the server may hear a PLAIN password.
+// A plain-text secret may be sent only over TLS or to the local host.
 static bool is_safe(const struct smtp *c)
 {
     str host = c->opt.host;
@@ -256,7 +257,7 @@ static void on_hello_reply(struct smtp *c, const struct smtp_reply *reply)
     }
 }
 
-// Whatever came in plain behind the reply is not the server's word (RFC 3207 §6).
+// Clear-text input that follows the reply may have been injected, and is discarded (RFC 3207 §6).
 static void start_tls(struct smtp *c, str *data)
 {
     *data = S("");
@@ -272,7 +273,7 @@ static void on_hello_in_tls(struct smtp *c, const struct smtp_reply *reply)
         fail_with_reply(c, reply);
         return;
     }
-    buf_clear(&c->extensions); // what was offered in plain may be anybody's offer
+    buf_clear(&c->extensions); // the clear-text EHLO reply may have been forged
     buf_put(&c->extensions, reply->text);
     authenticate(c);
 }
@@ -301,10 +302,11 @@ static bool is_wanted(const struct smtp *c, unsigned code)
     case SMTP_OVER:
         break;
     }
-    return true; // looked at more closely
+    return true; // these states check the code themselves
 }
 
-// Is it only the last address that is refused for good, while there are others?
+// Returns true, and records the error, if the server has permanently rejected one recipient but not
+// all of them.
 static bool is_passed_over(struct smtp *c, const struct smtp_reply *reply)
 {
     if (c->state != SMTP_RCPT || reply->code / 100 != 5 || ++c->refused_count == c->mail.to_count)
@@ -352,6 +354,6 @@ void smtp_on_reply(struct smtp *c, const struct smtp_reply *reply, str *data)
     case SMTP_CONNECTING:
     case SMTP_HANDSHAKE:
     case SMTP_OVER:
-        return; // nothing is read then
+        return; // no reply is read in these states
     }
 }
