@@ -28,7 +28,7 @@ static void try_again(struct notify_attempt *a)
     send(a);
 }
 
-// False: there is no try left, or no time for one.
+// Schedules the next try. Returns false if no try is left, or there is no time for one.
 static bool wait_for_next_try(struct notify_attempt *a)
 {
     struct aws_caller *c = caller_of(a);
@@ -91,7 +91,7 @@ static void on_no_response(struct notify_attempt *a)
     attempt_fail(a, FAIL_AND_RETRY, FAILURE_OTHER);
 }
 
-// As it is sent: without the port that goes without saying.
+// Returns the Host header as it is sent: without the scheme's default port.
 static str host_of(const struct url *u)
 {
     str port = url_port(u);
@@ -169,7 +169,7 @@ static str message_of(UNUSED int status, str body, struct arena *mem)
 
 void aws_call_rejected(struct notify_attempt *a, const struct http_response *response)
 {
-    static const int BUSY_CODES[] = {400}; // with a word for "too often" beside it
+    static const int BUSY_CODES[] = {400}; // throttling errors come with status 400
     static const struct retrier RETRIER = {.details = message_of};
     static const struct retrier BUSY = {
         .retry_codes = BUSY_CODES, .retry_code_count = 1, .details = message_of};

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// aws_environment.h: the variables by which AWS' tools are configured, as facts that the program
-// hands in.
+// aws_environment.h: the environment variables that configure AWS' tools. The program reads them
+// once and passes them in.
 #pragma once
 #include "base/core/str.h"
 
-enum aws_variable { // their names: aws_environment.c
+enum aws_variable { // their names are in aws_environment.c
     AWS_VAR_ACCESS_KEY_ID,
     AWS_VAR_ACCESS_KEY,
     AWS_VAR_SECRET_ACCESS_KEY,
@@ -41,7 +41,7 @@ struct aws_environment {
     str values[AWS_VARIABLE_COUNT]; // empty: not set
 };
 
-// Asks for each of them; NULL: not set. What it hands out is borrowed.
+// Looks up each variable with `find`, which returns NULL for an unset one. The values are borrowed.
 void aws_environment_read(struct aws_environment *e, const char *(*find)(const char *name));
 
 static inline str aws_variable(const struct aws_environment *e, enum aws_variable v)
@@ -49,7 +49,7 @@ static inline str aws_variable(const struct aws_environment *e, enum aws_variabl
     return e ? e->values[v] : S("");
 }
 
-// The first of two that is set.
+// Returns `first` if it is set, and otherwise `second`.
 static inline str aws_variable_either(const struct aws_environment *e, enum aws_variable first,
                                       enum aws_variable second)
 {

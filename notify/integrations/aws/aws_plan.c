@@ -16,7 +16,7 @@ struct planning {
     struct env *env;
     const struct aws_environment *vars;
     struct arena *mem;
-    str config, credentials; // the shared files
+    str config, credentials; // the contents of the shared files
     struct aws_plan *plan;
     struct err *err;
 };
@@ -28,7 +28,7 @@ static bool is_on(const struct aws_environment *vars, enum aws_variable v)
 
 // ---- the shared files --------------------------------------------------------------------------
 
-// One that cannot be read counts as empty, as the SDKs have it.
+// As in the SDKs, a file that cannot be read counts as empty.
 static str read_shared(struct planning *p, enum aws_variable where, const char *name)
 {
     struct buf text = {.mem = p->mem};
@@ -88,8 +88,8 @@ static bool use_container(struct planning *p)
     return true;
 }
 
-// Without TLS a token would be handed to whoever listens: only the machine itself and the addresses
-// of ECS and EKS are asked.
+// Without TLS the token could be intercepted, so only the local host and the addresses of ECS and
+// EKS are allowed.
 static bool is_near(const struct url *u)
 {
     static const char *const ADDRESSES[] = {"169.254.170.2", "169.254.170.23", "fd00:ec2::23"};
@@ -188,7 +188,7 @@ static bool add_role(struct planning *p, const struct aws_profile *profile)
                        "assume role with MFA enabled, but a token cannot be entered here");
     if (!str_to_u64(profile->duration_seconds, &seconds) || seconds < ROLE_SECONDS)
         seconds = ROLE_SECONDS;
-    if (p->plan->role_count == AWS_ROLES_MAX - 1) // one is the configuration's
+    if (p->plan->role_count == AWS_ROLES_MAX - 1) // one slot is kept for the configuration's role
         return err_set(p->err, ERR_LIMIT, "more than %d roles to assume", AWS_ROLES_MAX - 1);
     p->plan->roles[p->plan->role_count++] =
         (struct aws_role){.arn = profile->role_arn,
@@ -208,8 +208,8 @@ static void reverse_roles(struct aws_plan *plan)
     }
 }
 
-// From profile to profile; one that is named again lends its keys alone. Outermost roles come
-// first.
+// Follows the chain of source_profile, and collects its roles, outermost first. A profile that
+// occurs a second time provides only its keys.
 static bool follow_profiles(struct planning *p, str name)
 {
     str names[AWS_ROLES_MAX];
@@ -286,7 +286,7 @@ bool aws_plan_make(struct env *env, const struct aws_environment *vars, const st
 
 // ---- endpoints ---------------------------------------------------------------------------------
 
-static bool is_region(str name) // it becomes a part of a host name
+static bool is_region(str name) // it becomes part of a host name
 {
     for (size_t i = 0; i < name.n; i++) {
         char c = name.p[i];
@@ -297,9 +297,9 @@ static bool is_region(str name) // it becomes a part of a host name
     return name.n > 0 && name.n <= 63 && name.p[0] != '-' && name.p[name.n - 1] != '-';
 }
 
-struct partition { // a separate world of AWS, by how its regions begin
+struct partition { // an AWS partition, identified by the prefix of its regions
     const char *prefix, *domain;
-    const char *dual_stack; // where IPv6 is spoken, too; NULL: nowhere else
+    const char *dual_stack; // the domain that also has IPv6; NULL: none
 };
 
 static struct partition partition_of(str region)
@@ -331,7 +331,7 @@ bool aws_service_url(const struct aws_environment *vars, const char *service, en
         return err_set(err, ERR_INVALID, "invalid region \"%.*s\"", STR(region));
     struct partition partition = partition_of(region);
     bool is_dual = is_on(vars, AWS_VAR_USE_DUALSTACK) && partition.dual_stack;
-    // In the regions of the government the usual endpoints are those that FIPS 140 asks for.
+    // In GovCloud the usual endpoints already comply with FIPS 140.
     bool is_fips = is_on(vars, AWS_VAR_USE_FIPS) && (is_dual || !str_starts(region, S("us-gov-")));
     *ret = arena_printf(mem, "https://%s%s.%.*s.%s/", service, is_fips ? "-fips" : "", STR(region),
                         is_dual ? partition.dual_stack : partition.domain);

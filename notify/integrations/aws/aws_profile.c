@@ -39,7 +39,8 @@ static str *setting_of(struct aws_profile *p, size_t idx)
     return (str *)((char *)p + SETTINGS[idx].offset);
 }
 
-// "config" calls all but the default one "profile x"; other sections of it are no profiles.
+// In "config", every profile but the default is named "profile x", and other sections are not
+// profiles.
 static bool is_section_of(str section, str name, bool is_config)
 {
     str word, rest;
@@ -49,7 +50,7 @@ static bool is_section_of(str section, str name, bool is_config)
     return str_eq(section, name) && (!is_config || str_eq(name, S("default")));
 }
 
-// Without a comment, and without the quotes around all of it.
+// Removes a trailing comment, and quotes around the whole value.
 static str clean_value(str value)
 {
     for (size_t i = 1; i < value.n; i++) {
@@ -102,7 +103,7 @@ void aws_profile_read(str config, str credentials, str name, struct aws_profile 
     *ret = (struct aws_profile){0};
     read_text(config, name, true, ret);
     read_text(credentials, name, false, &mine);
-    if (mine.access_key.n) // with its own session or none
+    if (mine.access_key.n) // a session token must come from the same file as the keys
         ret->access_key = ret->secret_key = ret->session_token = S("");
     for (size_t i = 0; i < ARRAY_LEN(SETTINGS); i++) {
         if (setting_of(&mine, i)->n)

@@ -9,12 +9,12 @@
 #include "notify/integrations/aws/aws_xml.h"
 #include "notify/integrations/common/endpoint.h"
 
-#define NEAR_TIMEOUT DUR_SECONDS(5) // of services in the same machine
+#define NEAR_TIMEOUT DUR_SECONDS(5) // for the local credentials endpoints
 
 #define EC2_TOKEN_SECONDS "300"
 #define EC2_ROLES_PATH    "/latest/meta-data/iam/security-credentials/"
 
-// What is near is asked directly, and leads nowhere else.
+// Local credentials endpoints are contacted without a proxy, and their redirects are not followed.
 static const struct httpconf NEAR = {.no_redirects = true};
 
 static struct aws_session *session_of(const struct notify_attempt *a)
@@ -145,7 +145,7 @@ static void exchange_identity(struct notify_attempt *a)
     call_sts(a, "STS: AssumeRoleWithWebIdentity", &params, false);
 }
 
-// ---- what is near: the container's host, the machine's metadata --------------------------------
+// ---- local endpoints: the container's host, the machine's metadata ------------------------------
 
 static void take_json_keys(struct notify_attempt *a, str body)
 {
@@ -158,7 +158,7 @@ static void take_json_keys(struct notify_attempt *a, str body)
                   json_str(json_get_nocase(parsed, S("Token"))));
 }
 
-// False: the attempt has failed.
+// Fails the attempt and returns false unless the status is 200.
 static bool check_near(struct notify_attempt *a, const struct http_response *response)
 {
     if (response->status == 200)
@@ -198,7 +198,7 @@ static void ask_container(struct notify_attempt *a)
                                    .on_response = on_container_keys});
 }
 
-// Version 2 of the service: requests carry a token. `path`: below the service.
+// Gets a path from the metadata service, with the token that its version 2 requires.
 static void ask_ec2(struct notify_attempt *a, str path, attempt_response_fn *on_reply)
 {
     struct aws_session *s = session_of(a);
@@ -238,7 +238,7 @@ static void on_ec2_roles(struct notify_attempt *a, const struct http_response *r
     ask_ec2(a, buf_str(&path), on_ec2_keys);
 }
 
-// A service of version 1 knows no tokens.
+// Version 1 of the metadata service has no tokens.
 static void on_ec2_token(struct notify_attempt *a, const struct http_response *response)
 {
     bool is_without = response->status == 403 || response->status == 404 || response->status == 405;
@@ -262,7 +262,7 @@ static void ask_ec2_token(struct notify_attempt *a)
                     .header_count = 1,
                     .http = &NEAR,
                     .timeout = NEAR_TIMEOUT,
-                    .is_tried_once = true, // most machines where it is missing are none
+                    .is_tried_once = true, // if it fails, this is usually not an EC2 machine
                     .on_response = on_ec2_token});
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// aws_session.h: credentials for AWS by a plan, asked for by each attempt anew: they are not kept.
+// aws_session.h: obtains AWS credentials according to a plan. They are not cached: each attempt
+// requests them again.
 //
 //   keys ─────────────────────────────────────────┐
 //   web identity ──► AssumeRoleWithWebIdentity ───┤     ┌────────────┐
@@ -10,19 +11,19 @@
 #include "notify/integrations/aws/aws_plan.h"
 
 struct aws_session {
-    struct aws_caller caller; // has the credentials from on_credentials on
+    struct aws_caller caller; // has the credentials once on_credentials is called
 
     // Set by the caller.
     struct aws_plan plan;
     const struct aws_environment *vars; // NULL: nothing is set
-    const struct httpconf *http;        // how AWS' services are reached
+    const struct httpconf *http;        // the HTTP client's settings for AWS' services
     attempt_fn *on_credentials;
-    void *owner; // what the caller needs then
+    void *owner; // for the caller's use in on_credentials
 
-    // Its own.
-    size_t role_count; // assumed
+    // Private to aws_session.c.
+    size_t role_count; // roles assumed so far
     str ec2_token;
 };
 
-// Becomes the attempt's state. Ends in on_credentials or in a failed attempt.
+// Makes `s` the attempt's state. It ends by calling on_credentials, or by failing the attempt.
 void aws_session_start(struct notify_attempt *a, struct aws_session *s);

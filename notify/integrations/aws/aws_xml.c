@@ -3,7 +3,7 @@
 
 #include "base/core/utf8.h"
 
-// What begins with '<': a tag, or something that is skipped as a whole.
+// Takes the markup that begins with '<': a tag, a comment, CDATA or a processing instruction.
 static str take_markup(str *rest)
 {
     static const struct {

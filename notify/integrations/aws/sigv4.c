@@ -28,8 +28,8 @@ static void put_path(struct buf *out, str path)
     }
 }
 
-// The parameters sorted by name and value, each with its '='; their encoding stays as it is, but a
-// blank is %20.
+// Writes the parameters sorted by name and value, each with its '='. Their encoding is kept, except
+// that '+' becomes %20.
 static void put_query(struct buf *out, str query, struct arena *mem)
 {
     size_t count = 0, max = 1;

@@ -15,19 +15,19 @@
 #define SUBJECT_RUNES_MAX 99
 #define ATTRIBUTE_TYPE    S("String")
 
-#define ATTRIBUTES_BYTES_MAX (MESSAGE_BYTES_MAX / 2) // ours, so that the message has room
+#define ATTRIBUTES_BYTES_MAX (MESSAGE_BYTES_MAX / 2) // not AWS' limit: it leaves room for the text
 
-#define PARAMS_FIXED         9 // beside those of the attributes
+#define PARAMS_FIXED         9 // parameters other than the attributes
 #define PARAMS_PER_ATTRIBUTE 3
 
 struct sns_message {
     str url;
     struct url_params params;
     struct yaml_str_map attributes;
-    bool is_template_bad; // the attempt's error is a template's
+    bool is_template_bad; // the attempt's error comes from a template
 };
 
-// Renders one setting that says where the message goes; its name is for the error.
+// Renders a setting that selects where the message goes. An error is prefixed with `name`.
 static str render(struct notify_attempt *a, struct sns_message *m, str text, const char *name)
 {
     if (attempt_failed(a))
@@ -77,7 +77,7 @@ static size_t attributes_bytes(const struct sns_message *m)
     return bytes;
 }
 
-// For an empty one AWS refuses the whole message.
+// Attributes that render empty are left out, since AWS would reject the whole message.
 static void render_attributes(struct notify_attempt *a, struct sns_message *m)
 {
     const struct sns_conf *conf = a->integration->conf;
@@ -90,9 +90,9 @@ static void render_attributes(struct notify_attempt *a, struct sns_message *m)
     }
 }
 
-// Of a topic that keeps the order, the group's messages stay in theirs. Such a topic drops what has
-// the deduplication id of a message of the last five minutes: with the group's, as upstream has it,
-// that would be the end of an alert.
+// In a FIFO topic, each group is a message group. Such a topic drops a message with the
+// deduplication ID of one from the last five minutes, so the ID is the notification's key. With
+// upstream's group hash, it would drop a quick resolution.
 static void put_target(struct notify_attempt *a, struct sns_message *m)
 {
     const struct sns_conf *conf = a->integration->conf;
@@ -110,7 +110,7 @@ static void put_target(struct notify_attempt *a, struct sns_message *m)
         put(m, S("TargetArn"), render(a, m, conf->target_arn, "target_arn"));
 }
 
-// In valid UTF-8 and not empty, or AWS refuses it.
+// AWS rejects a message that is empty or not valid UTF-8.
 static str render_message(struct notify_attempt *a)
 {
     const struct sns_conf *conf = a->integration->conf;
@@ -129,7 +129,7 @@ static str cut_between_runes(str text, size_t bytes_max)
     return str_slice(text, 0, bytes_max);
 }
 
-// Halves the longest value; false: none can be shorter.
+// Halves the longest value. Returns false if that is too short already.
 static bool shorten_attributes(struct sns_message *m)
 {
     str *longest = &m->attributes.items[0].value;
@@ -143,7 +143,8 @@ static bool shorten_attributes(struct sns_message *m)
     return true;
 }
 
-// Cuts the text, and oversized attributes, until both fit together. An attribute says so.
+// Cuts the text, and oversized attributes, until both fit together. The attribute "truncated" is
+// then set.
 static str fit_message(struct sns_message *m, str text, size_t text_bytes_max)
 {
     if (text.n <= text_bytes_max && text.n + attributes_bytes(m) <= MESSAGE_BYTES_MAX)
@@ -219,8 +220,8 @@ static void publish(struct notify_attempt *a)
                                    .on_response = on_published});
 }
 
-// The http_config without its credentials: requests are signed instead. Of AWS' own client only
-// TLS and proxy are set up here, and AWS_CA_BUNDLE counts.
+// Returns the http_config without its credentials, since requests are signed instead. With
+// use_aws_http_client or AWS_CA_BUNDLE, only its TLS and proxy settings apply.
 static const struct httpconf *client_of(struct notify_attempt *a)
 {
     const struct sns_conf *conf = a->integration->conf;
@@ -256,7 +257,7 @@ static bool make_plan(struct notify_attempt *a, struct aws_session *s)
     return true;
 }
 
-// Where to publish: what is configured, or the region's address; it ends in a slash.
+// Sets m->url to api_url or else the region's endpoint, with a trailing slash.
 static bool choose_url(struct notify_attempt *a, const struct aws_session *s, str api_url,
                        struct sns_message *m)
 {
@@ -275,7 +276,7 @@ static bool choose_url(struct notify_attempt *a, const struct aws_session *s, st
     return true;
 }
 
-// What fails here is tried again, a target's template too, as upstream does.
+// As in upstream, every failure here is retried, even that of a target's template.
 static void sns_begin(struct notify_attempt *a)
 {
     const struct sns_conf *conf = a->integration->conf;

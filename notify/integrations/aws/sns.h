@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-// sns.h: a message to a topic, a phone or an endpoint of Amazon's Simple Notification Service
-// (spec: receivers §4.14; "Publish" in the Amazon SNS API Reference, whose constraints it keeps).
+// sns.h: publishes a message to a topic, a phone or an endpoint of Amazon's Simple Notification
+// Service, within the constraints of "Publish" in the Amazon SNS API Reference.
 #pragma once
 #include "base/text/yaml/yaml_bind.h"
 #include "notify/integrations/common/integrations.h"
 
 struct sns_sigv4 { // upstream: sigv4.SigV4Config
     str region;
-    str access_key, secret_key; // both or none
+    str access_key, secret_key; // both are set, or neither
     str profile, role_arn, external_id;
-    bool use_fips_sts_endpoint; // of no meaning here, and so is the next one
+    bool use_fips_sts_endpoint; // this and service_name are accepted, but ignored
     str service_name;
 };
 
 // upstream: sns.SNSConfig.
 struct sns_conf {
     struct integration_conf base;
-    str api_url; // templated; empty: the region's
+    str api_url; // templated; empty: the region's endpoint
     struct sns_sigv4 sigv4;
     str topic_arn, phone_number, target_arn; // templated
     str subject, message;                    // templated
