@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One run of amtool: reads the command line and does what it says.
+// One run of amtool: parses the command line and runs the command.
 #include "alertmanager/amtool/amtool.h"
 
 #include "alertmanager/amtool/commands.h"
@@ -70,7 +70,7 @@ static bool find_default(void *owner, const struct flag *flag, str *ret)
     return amtool_default_find(&r->defaults, flag, ret);
 }
 
-// Upstream looks for files that flags and arguments name before it runs anything.
+// Upstream checks that the files named by flags and arguments exist before it runs a command.
 static bool check_files(struct amtool *t, const struct amtool_command *command, struct err *err)
 {
     bool has_files = command->run == cmd_check_config || command->run == cmd_silence_import;
@@ -86,7 +86,7 @@ static bool check_files(struct amtool *t, const struct amtool_command *command, 
     return true;
 }
 
-// `amtool help silence add`: the command that help is wanted for.
+// Finds the command that `amtool help silence add` asks about.
 static bool choose_topic(const struct flags *f, const struct flag_strs *names,
                          struct flags_chosen *chosen, struct err *err)
 {
@@ -108,7 +108,7 @@ static bool choose_topic(const struct flags *f, const struct flag_strs *names,
     return true;
 }
 
-// The line was refused: perhaps for a word that is nearly a command. Returns false.
+// Adds "did you mean …?" to a parse error if an argument resembles a command. Returns false.
 static bool propose(struct amtool *t, const struct flags *f, const struct flags_chosen *chosen,
                     int argc, char *const *argv, struct err *err)
 {
@@ -121,7 +121,8 @@ static bool propose(struct amtool *t, const struct flags *f, const struct flags_
     return false;
 }
 
-// `amtool silence expier ID` is a query, and finds nothing. It stays one: an alert may be named so.
+// `amtool silence expier ID` runs the default command, `query`, and finds nothing. That is only a
+// warning, because an alert may really have such a name.
 static void warn_of_typo(struct amtool *t, const struct flags *f, const struct flags_chosen *chosen)
 {
     if (chosen->named_depth == chosen->depth || t->args.count == 0)

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// amtool.h: what the commands of amtool share.
+// amtool.h: the state and the functions that amtool's commands share.
 //
-// main.c knows the process: its streams, its environment, its loop, the kinds of files. Everything
-// else sees a struct amtool_world, so that a test can be the world. amtool.c reads the arguments,
-// with defaults from amtool's configuration file, and runs one command.
+// Only main.c touches the process: its streams, environment variables, event loop and file types.
+// All other code goes through a struct amtool_world, which a test can replace. amtool.c parses the
+// arguments, with defaults from amtool's configuration file, and runs one command.
 //
 // A command puts its result into `out`, which goes to stdout, and remarks into `notes`, which go to
-// stderr; both are written when it ends, or earlier by amtool_flush. It returns whether it went
-// well; its error goes to stderr behind "amtool: error: ", and the process ends with 1.
+// stderr. Both are written when the command ends, or earlier by amtool_flush. If the command
+// returns false, its error goes to stderr after "amtool: error: ", and the exit code is 1.
 //
 // Files: amtool.c, commands*.[ch] (the tables), config_file.c, args.[ch] (arguments to matchers,
 // labels, times), client.[ch] and client_open.c (requests), model.[ch] (the API's objects),
@@ -30,37 +30,37 @@ struct amtool_world {
     struct env *env;
     void (*wait)(struct env *); // runs the loop until wake is called from inside it
     void (*wake)(struct env *);
-    // False: no such file, or a folder in its place. Errors: kingpin's texts.
+    // Returns false, with kingpin's error text, if the path does not exist or is a directory.
     bool (*find_file)(void *owner, str path, struct err *err);
-    void (*write)(void *owner, bool is_error, str text); // to stdout or stderr, at once
+    void (*write)(void *owner, bool is_error, str text); // writes to stdout or stderr, unbuffered
     void *owner;
     const char *user;          // the user's name; "": unknown
-    const char *home, *tz;     // variables; NULL: not set
-    bool is_stdin_interactive; // a terminal or another device: nothing to read from
-    bool is_terminal;          // stdout is one, so control codes are shown as text
-    bool has_colours;          // stdout shows them
+    const char *home, *tz;     // $HOME and $TZ; NULL: not set
+    bool is_stdin_interactive; // Stdin is a terminal or another device, so no input is piped in.
+    bool is_terminal;          // Stdout is a terminal, so control codes are escaped.
+    bool has_colours;          // Stdout supports colours.
 };
 
-// What `silence add` and `silence update` have in common.
+// The flags that `silence add` and `silence update` share.
 struct silence_flags {
     str author, duration, start, end, comment;
     bool needs_comment, is_quiet;
     struct flag_strs annotations;
 };
 
-enum amtool_style { // of what a command prints
+enum amtool_style { // the kind of output that a command prints
     STYLE_TEXT,
-    STYLE_TABLE,  // it has its colours already, and only escaped data
-    STYLE_REPORT, // it has verdicts, which get their colours when it is written
+    STYLE_TABLE,  // The output is already coloured, and its data is already escaped.
+    STYLE_REPORT, // The output contains verdicts, which amtool_flush colours.
 };
 
 struct amtool {
     const struct amtool_world *world;
-    struct env *env;  // the world's
+    struct env *env;  // the same as world->env
     struct arena mem; // lives as long as the process
     struct buf out, notes;
     enum amtool_style style;
-    bool has_plain_error; // no empty line behind it: upstream has one behind most
+    bool has_plain_error; // No empty line follows the error. Upstream prints one after most errors.
 
     // Global flags.
     struct flags_asked asked;
@@ -85,7 +85,7 @@ struct amtool {
         struct flag_strs annotations;
     } alert;
     struct {
-        struct flag_strs receiver; // one
+        struct flag_strs receiver; // exactly one name
         str integration;
         bool is_firing, is_resolved;
     } test;
@@ -112,13 +112,13 @@ struct amtool {
         struct flag_strs kinds;
         uint64_t limit, top;
     } history;
-    struct flag_strs args; // of the command, whichever it is
+    struct flag_strs args; // the positional arguments of the command
 };
 
-// Runs one command line. False: *err is to be reported, then 1 is the exit code.
+// Runs one command line. If it returns false, the caller reports *err and exits with 1.
 bool amtool_run(struct amtool *t, int argc, char *const *argv, struct err *err);
 void amtool_done(struct amtool *t);
-void amtool_flush(struct amtool *t); // writes what is in out and notes
+void amtool_flush(struct amtool *t); // writes and clears `out` and `notes`
 
 typedef bool amtool_command_fn(struct amtool *t, struct err *err);
 amtool_command_fn cmd_ack_add, cmd_ack_query, cmd_ack_undo, cmd_alert_add, cmd_alert_query,
@@ -126,18 +126,18 @@ amtool_command_fn cmd_ack_add, cmd_ack_query, cmd_ack_undo, cmd_alert_add, cmd_a
     cmd_receivers_test, cmd_routes_show, cmd_routes_test, cmd_silence_add, cmd_silence_expire,
     cmd_silence_import, cmd_silence_query, cmd_silence_update, cmd_template_render, cmd_why;
 
-// The matchers' grammar that --enable-feature chose.
+// Returns the matcher grammar that --enable-feature selects.
 enum matcher_mode amtool_matcher_mode(const struct amtool *t);
 
 // ---- template_data.c ---------------------------------------------------------------------------
 
 #define TEMPLATE_DATA_BYTES_MAX ((size_t)64 << 20)
 
-// The data of a template from JSON, with keys in any case. What it borrows lives in mem.
-// Errors: ERR_SYNTAX, ERR_INVALID, worded as Go's decoder does.
+// Parses template data from JSON; keys are case-insensitive. The result points into `mem`. Errors:
+// ERR_SYNTAX, ERR_INVALID, worded like those of Go's decoder.
 bool template_data_parse(str text, struct arena *mem, struct tpldata *ret, struct err *err);
 
-// The data that stands in where none is given: one firing and one resolved alert.
+// Returns the default template data: one firing and one resolved alert.
 void template_data_sample(const struct tplfuncs_context *clock, struct arena *mem,
                           struct tpldata *ret);
 
@@ -148,8 +148,8 @@ struct amtool_defaults {
     size_t count;
 };
 
-// Reads amtool's own configuration files; `home` may be NULL. Files that are not there are passed
-// over. Errors: "could not load config file: …".
+// Reads amtool's own configuration files, and skips those that do not exist. `home` may be NULL.
+// Errors: "could not load config file: …".
 bool amtool_defaults_load(struct env *env, const char *home, struct arena *mem,
                           struct amtool_defaults *ret, struct err *err);
 bool amtool_default_find(void *defaults, const struct flag *flag, str *ret); // flags.default_find

@@ -19,14 +19,14 @@ static bool parse(struct amtool *t, str arg, bool is_logged, struct matcher *ret
     return matcher_parse(&p, arg, &t->mem, ret, err);
 }
 
-// ---- what stands for matchers ------------------------------------------------------------------
+// ---- matchers -----------------------------------------------------------------------------------
 
 static bool is_set(str arg) // {a=b,c=d}
 {
     return str_starts(str_trim(arg), S("{"));
 }
 
-// A label's name with an operator behind it, whatever follows.
+// Returns true if the argument starts with a label name followed by a matcher operator.
 static bool begins_as_matcher(str arg)
 {
     size_t n = 0;
@@ -104,7 +104,7 @@ void args_add_param(struct url_params *p, const char *name, str value)
     p->items[p->count++] = (struct url_param){str_c(name), value};
 }
 
-// Each matcher of a set as a text of its own.
+// Splits a set in braces into the texts of its matchers.
 static bool take_apart(struct amtool *t, str set, struct flag_strs *ret, struct err *err)
 {
     struct matchers matchers = {0};
@@ -222,12 +222,12 @@ bool args_time(str text, struct gotime *ret, struct err *err)
 {
     struct arena mem = {0};
     bool ok = gotime_parse(S("2006-01-02T15:04:05Z07:00"), text, &mem, ret, err);
-    ret->zone = S(""); // would be in `mem`; only the offset is shown
+    ret->zone = S(""); // The zone's name lives in `mem`, and only the offset is printed.
     arena_done(&mem);
     return ok;
 }
 
-// Upstream's versions word a unit that does not exist in two ways; this is the one that fits all.
+// Upstream's versions have two error texts for an unknown unit. This uses the one that fits all.
 static bool parse_duration(str text, dur_ns *ret, struct err *err)
 {
     struct err why = ERR_INIT;

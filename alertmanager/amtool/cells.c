@@ -31,7 +31,7 @@ void cell_put_labels(struct buf *text, const struct output *o, const json *label
     size_t count = 0;
     str *items = arena_array(&mem, str, json_count(labels));
     json_each (v, labels) {
-        if (json_get(labels, json_key(v)) != v) // of equal names the last one counts
+        if (json_get(labels, json_key(v)) != v) // the last duplicate of a name wins
             continue;
         struct buf item = {.mem = &mem};
         buf_put(&item, json_key(v));
@@ -69,7 +69,7 @@ void cells_put_table(struct buf *out, const struct output *o, str text)
 
 struct sort_item {
     struct gotime at;
-    size_t index; // of equal times the first one stays the first
+    size_t index; // breaks ties, which makes the sort stable
     const json *value;
 };
 
@@ -97,7 +97,7 @@ void json_list_sort_by_time(struct json_list *list, const char *name)
 
 // ---- JSON --------------------------------------------------------------------------------------
 
-// Recursion: JSON_DEPTH_MAX.
+// JSON_DEPTH_MAX bounds the recursion.
 static void put_value(struct json_writer *w, const json *v)
 {
     if (json_is_string(v)) {

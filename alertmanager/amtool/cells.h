@@ -1,24 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-// cells.h: the parts that the tables of output.h are made of.
+// cells.h: building blocks for the tables of output.h.
 //
 // A table is first written as text with a tab after each cell (table.h), and then aligned.
 #pragma once
 #include "alertmanager/amtool/output.h"
 #include "base/text/terminal.h"
 
-// Text from the server, as part of a cell. With escapes_controls it cannot start a row or a column.
+// Appends text from the server as part of a cell. With escapes_controls, the text cannot start a
+// new row or column.
 void cell_put_data(struct buf *text, const struct output *o, str data);
 
-// Whole cells, with their tab.
+// These append a whole cell, including its tab.
 void cell_put(struct buf *text, const struct output *o, str cell);
 void cell_put_time(struct buf *text, const struct output *o, const json *v, const char *name);
 void cell_put_labels(struct buf *text, const struct output *o, const json *labels); // a="b" c="d"
 
 void cell_paint(struct buf *text, const struct output *o, size_t from, enum paint with);
-void cells_put_table(struct buf *out, const struct output *o, str text); // line 1 has the titles
+void cells_put_table(struct buf *out, const struct output *o, str text); // line 1: the titles
 
 void json_list_sort_by_time(struct json_list *list, const char *name); // stable
 
-// One line of JSON with every member that the server sent.
+// These print one line of JSON with every member that the server sent.
 void cells_put_json(struct buf *out, const json *v);
 void cells_put_json_list(struct buf *out, const struct json_list *list);

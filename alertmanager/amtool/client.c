@@ -10,16 +10,16 @@
 
 // A failure that the API declares for an operation.
 struct failure {
-    int status; // 0: none
+    int status; // 0: unused entry
     bool has_text;
 };
 
 struct operation {
     const char *method, *path, *name;
-    const struct model *model; // of the answer; NULL: nothing is read
+    const struct model *model; // the response's model; NULL: the body is ignored
     bool is_list;
     struct failure failures[2];
-    const char *feature; // that upstream lacks; its errors are not worded like upstream's
+    const char *feature; // Set if upstream lacks the operation; errors then use Tocsin's wording.
 };
 
 static const struct operation OPERATIONS[] = {
@@ -57,9 +57,9 @@ static const char *status_name(int status)
     return status == 400 ? "BadRequest" : status == 404 ? "NotFound" : "InternalServerError";
 }
 
-// ---- answers -----------------------------------------------------------------------------------
+// ---- responses ----------------------------------------------------------------------------------
 
-// The value in a JSON body; NULL without an error: an empty one.
+// Parses a JSON body. An empty body is no error, and sets *ret to NULL.
 static bool read_json(struct client_call *call, str body, const json **ret)
 {
     *ret = NULL;
@@ -87,7 +87,7 @@ static bool find_media(struct client_call *call, const struct http_response *r, 
     return true;
 }
 
-// What a body says in the API's forms, as a proxy's page, or as plain text.
+// Extracts the error message from a body: the API's JSON, a proxy's HTML page, or plain text.
 static str find_reason(str body, struct arena *mem)
 {
     const json *v = json_parse(body, false, mem, NULL);
@@ -103,8 +103,8 @@ static str find_reason(str body, struct arena *mem)
     return body;
 }
 
-// Where upstream's words, which scripts look for, lack the server's: those follow in a line of
-// their own, with nothing in it that a terminal would obey.
+// Scripts look for upstream's error text, which may lack the server's message. This appends the
+// message on a separate line.
 static void add_reason(struct client_call *call, const struct http_response *r)
 {
     str reason = str_slice(str_trim(find_reason(r->body, call->mem)), 0, REASON_BYTES_MAX);
@@ -113,7 +113,7 @@ static void add_reason(struct client_call *call, const struct http_response *r)
                 arena_c(call->mem, err_str(&call->err)), STR(reason));
 }
 
-// False: the error lacks what the body says.
+// Sets call->err for a declared failure. Returns false if the error does not include the body.
 static bool read_failure(struct client_call *call, const struct http_response *r,
                          const struct operation *op, const struct failure *f)
 {
@@ -138,7 +138,7 @@ static bool read_failure(struct client_call *call, const struct http_response *r
     enum err_code code = r->status == 404 ? ERR_NOT_FOUND : ERR_INVALID;
     err_set(&call->err, code, "[%s %s][%d] %s%s%.*s", op->method, op->path, r->status, op->name,
             status_name(r->status), STR(buf_str(&text)));
-    // Version 0.25 does not know this status; whoever looks for its words finds them.
+    // Version 0.25 does not declare this status. Its text is included for scripts that look for it.
     if (call->op == CLIENT_DELETE_SILENCE && r->status == 404)
         err_set(&call->err, code,
                 "[%s %s][404] %sNotFound (0.25: response status code does not match any response "
@@ -147,7 +147,8 @@ static bool read_failure(struct client_call *call, const struct http_response *r
     return f->has_text;
 }
 
-// Tocsin explains a failure in a JSON string. False: the response comes from something else.
+// Tocsin explains a failure in a JSON string, and a 404 without one means that the server lacks the
+// feature. Returns false for any other response.
 static bool read_feature_failure(struct client_call *call, const struct http_response *r,
                                  const struct operation *op)
 {

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // client.h: requests to an Alertmanager's API, version 2.
 //
-// All of a command shares one deadline, --timeout. Several requests may be under way at once
-// (client_start); most commands wait for one after the other (client_do). Answers live in the
-// arena of their call.
+// All requests of a command share one deadline, --timeout. Several requests may be in flight at
+// once (client_start), but most commands send one at a time (client_do). A response lives in the
+// arena of its call.
 //
-// Errors read as upstream's generated client words them: "[GET /alerts][400] getAlertsBadRequest
-// "bad matcher format: x"", and for a server that is not there "Get "http://…": dial tcp …".
-// For acknowledgements and the history the error is the server's own sentence, or ERR_UNSUPPORTED.
+// Errors are worded like those of upstream's generated client: "[GET /alerts][400]
+// getAlertsBadRequest "bad matcher format: x"", and for an unreachable server "Get "http://…": dial
+// tcp …". For acknowledgements and the history, the error is the server's own message, or
+// ERR_UNSUPPORTED.
 #pragma once
 #include "alertmanager/amtool/amtool.h"
 #include "alertmanager/amtool/model.h"
@@ -21,7 +22,7 @@ enum client_op {
     CLIENT_GET_SILENCE,
     CLIENT_DELETE_SILENCE,
     CLIENT_GET_STATUS,
-    // Only Tocsin has these.
+    // Only Tocsin has the following operations.
     CLIENT_GET_DECISIONS,
     CLIENT_TEST_RECEIVER,
     CLIENT_GET_ACKS,
@@ -31,7 +32,7 @@ enum client_op {
     CLIENT_GET_SUMMARY,
 };
 
-#define CLIENT_ANSWER_BYTES_MAX ((size_t)1 << 30) // a list of a million alerts
+#define CLIENT_ANSWER_BYTES_MAX ((size_t)1 << 30) // enough for a million alerts
 
 struct client {
     struct amtool *t;
@@ -40,23 +41,23 @@ struct client {
     mono_ns deadline;
 };
 
-// Reads what describes the server, and with --version-check asks it for its version: a warning
-// goes to the notes. Errors: ERR_INVALID, ERR_SYNTAX, ERR_NOT_FOUND …
+// Loads the connection settings. With --version-check it also requests the server's version, and
+// adds a warning to the notes if it differs. Errors: ERR_INVALID, ERR_SYNTAX, ERR_NOT_FOUND …
 bool client_open(struct client *c, struct amtool *t, struct err *err);
 
-// One request and its answer. Zeroed but for the first part.
+// One request and its response. The caller sets the members up to on_done and zeroes the rest.
 struct client_call {
     enum client_op op;
-    str id; // of the silence or acknowledgement, where the operation has one
+    str id; // the ID of the silence or acknowledgement, if the path has one
     struct url_params query;
     str body;
-    struct arena *mem;                     // keeps the answer
-    void (*on_done)(struct client_call *); // NULL: client_do
+    struct arena *mem;                     // holds the response
+    void (*on_done)(struct client_call *); // client_do sets `mem` and this itself.
 
     bool is_done;
-    int status;        // 0: there was no answer
-    const json *value; // of an answer with 200; NULL: it has none
-    struct err err;    // ERR_NONE: it went well; ERR_NOT_FOUND with 404: the API says so
+    int status;        // the HTTP status; 0: no response
+    const json *value; // the body of a 200 response; NULL: none
+    struct err err;    // ERR_NONE on success; ERR_NOT_FOUND for a 404 that the API declares
     struct client *client;
     str url;
 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Where the server is, how it is reached, and of which version it is.
+// Sets up the client: the server's address, the credentials, and the version check.
 #include "alertmanager/amtool/client.h"
 #include "alertmanager/config/config_httpconf.h"
 #include "alertmanager/wiring/version.h"
@@ -9,7 +9,7 @@
 
 // ---- the address -------------------------------------------------------------------------------
 
-// The path without its empty pieces, "." and "..": what upstream makes of it when it joins paths.
+// Appends the path with empty segments, "." and ".." resolved, as upstream's path.Join does.
 static void put_clean_path(struct buf *out, str path)
 {
     size_t from = out->n;
@@ -49,7 +49,7 @@ static bool bind_http_config(struct amtool *t, str text, struct http_conf *conf,
            yaml_bind(&binder, document, &HTTP_CONF_YAML, conf, err);
 }
 
-// Paths in the file start at its folder.
+// Relative paths in the file are resolved against the file's directory.
 static bool read_http_config(struct amtool *t, const struct httpconf **ret, struct err *err)
 {
     defer(buf_wipe) struct buf text = {0};
@@ -78,7 +78,7 @@ static struct httpconf plain_conf(const struct amtool *t)
 
 // ---- versions ----------------------------------------------------------------------------------
 
-// "0.34.1-rc.0" → "0.34"; empty: no version.
+// "0.34.1-rc.0" → "0.34". Returns "" if the text is not a version.
 static str major_minor(str version)
 {
     size_t i = 0, dots = 0;
@@ -112,7 +112,7 @@ bool client_open(struct client *c, struct amtool *t, struct err *err)
         .deadline = add_saturated(env_mono(t->env), t->timeout),
         .base = make_base(t),
     };
-    t->has_plain_error = true; // in here
+    t->has_plain_error = true; // applies only to the errors below
     if (t->url.has_user && t->http_config_file.n)
         return err_set(err, ERR_INVALID,
                        "basic authentication and http.config.file are mutually exclusive");

@@ -14,7 +14,7 @@ static const struct model EPISODE = {
     "Episode", (const struct model_field[]){
                    {"labels", MODEL_LABELS, NULL}, {"startsAt", MODEL_TIME, NULL}, {0}}};
 
-// A request for the alerts from *next on, which then is the first one that did not fit.
+// Returns a request body for the alerts from *next on, and advances *next past those that fit.
 static str batch_body(struct amtool *t, const json **next)
 {
     struct buf body = {.mem = &t->mem};
@@ -33,7 +33,7 @@ static str batch_body(struct amtool *t, const json **next)
     return buf_str(&body);
 }
 
-// Appends the response to each request that has acknowledged an alert, also before an error.
+// Appends each successful response to `results`, which stay valid if a later request fails.
 static bool post_batches(struct client *c, const json *alerts, struct json_list *results,
                          struct err *err)
 {
@@ -41,7 +41,7 @@ static bool post_batches(struct client *c, const json *alerts, struct json_list 
         struct client_call call = {.op = CLIENT_POST_ACKS, .body = batch_body(c->t, &next)};
         if (client_do(c, &call, NULL)) {
             results->items[results->count++] = call.value;
-        } else if (call.status != 409) { // 409: all of these have resolved meanwhile
+        } else if (call.status != 409) { // 409: the whole batch has resolved meanwhile
             *err = call.err;
             return false;
         }

@@ -11,7 +11,7 @@ static str bool_text(bool b)
     return b ? S("true") : S("false");
 }
 
-// The states are always sent; the filters go as they were written, for the server to parse.
+// The state parameters are always sent. The filters are sent as typed, for the server to parse.
 static struct url_params query_params(struct amtool *t)
 {
     struct url_params p = {
@@ -45,7 +45,7 @@ bool cmd_alert_query(struct amtool *t, struct err *err)
 
 // ---- add ---------------------------------------------------------------------------------------
 
-// A time that was not given is year 1: the server takes it as unset.
+// A missing time becomes year 1, which the server treats as unset.
 static bool read_time(str text, struct gotime *ret, struct err *err)
 {
     *ret = gotime_zero();

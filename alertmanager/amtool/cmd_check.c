@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// amtool check-config: loads configurations as the server would, and tries what is templated in
-// them. The server itself takes a field whose template fails: its messages go without that text, or
-// do not go at all where it says where to.
+// amtool check-config: loads configurations as the server would, and test-renders their templated
+// fields. The server itself accepts a field whose template fails: it then sends notifications
+// without that text, or cannot send them if the field is the destination.
 #include "alertmanager/amtool/amtool.h"
 #include "alertmanager/config/config.h"
 #include "alertmanager/config/field_check.h"
@@ -14,8 +14,8 @@ struct check {
     const struct templates *builtin;
     const struct tplfuncs_context *clock;
     str path;
-    size_t problems; // of this file
-    size_t failed;   // files
+    size_t problems; // problems in the current file
+    size_t failed;   // the number of files that failed
 };
 
 static void on_field_problem(void *owner, const struct field_problem *p)
@@ -39,7 +39,7 @@ static bool on_file_failure(void *owner, const struct err *err)
     return true;
 }
 
-// False: there are problems, which have been told.
+// Prints the problems that it finds, and returns false if any of them is a failure.
 static bool check_templates(struct check *c, const struct str_list *patterns, str text)
 {
     struct templates sets;

@@ -38,7 +38,7 @@ bool cmd_config_show(struct amtool *t, struct err *err)
 
 // ---- routes ------------------------------------------------------------------------------------
 
-// From the file, or else from the server, which prints its configuration without the secrets.
+// Loads the configuration from --config.file, or else from the server, which omits the secrets.
 static struct config *load_config(struct amtool *t, struct err *err)
 {
     const json *status;
@@ -114,7 +114,7 @@ bool cmd_routes_test(struct amtool *t, struct err *err)
     struct label_store store;
     label_store_init(&store, env_random(t->env));
     struct labels *labels = labels_get(&store, given.items, given.count);
-    bool ok = test_routes(t, config, labels); // says itself what is wrong
+    bool ok = test_routes(t, config, labels); // prints its own error
     labels_unref(labels);
     label_store_done(&store);
     return ok;

@@ -24,7 +24,7 @@ static str time_text(time_ns time, struct arena *mem)
     return buf_str(&text);
 }
 
-// *ret stays if the flag was not given.
+// Leaves *ret unchanged if the flag was not given.
 static bool read_time(const char *flag, str text, time_ns now, time_ns *ret, struct err *err)
 {
     struct zoned_time time;
@@ -43,8 +43,8 @@ static bool read_time(const char *flag, str text, time_ns now, time_ns *ret, str
     return true;
 }
 
-// The times are sent as absolute ones, so that all pages have the same range. Without --to it is
-// open, since the server's clock may be ahead.
+// The times are sent as absolute times, so that all pages cover the same range. Without --to the
+// range has no end, since the server's clock may be ahead.
 static bool inquiry_open(struct inquiry *q, struct amtool *t, struct err *err)
 {
     time_ns now = env_now(t->env), to = now;
@@ -66,7 +66,7 @@ static bool inquiry_open(struct inquiry *q, struct amtool *t, struct err *err)
     return client_open(&q->client, t, err);
 }
 
-// ---- what the response may lack ----------------------------------------------------------------
+// ---- warnings about incomplete results ----------------------------------------------------------
 
 static void warn_with(struct amtool *t, const char *sentence, str data)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// amtool receivers test: a test message to one receiver, by a running server. Ours alone do it.
+// amtool receivers test: makes a running server send a test notification to one receiver. Only
+// Tocsin supports this.
 #include "alertmanager/amtool/args.h"
 #include "alertmanager/amtool/client.h"
 #include "alertmanager/amtool/output.h"
@@ -13,7 +14,7 @@ static struct url_params query_params(struct amtool *t)
     return p;
 }
 
-// Appends what came of it.
+// Requests one test notification, and appends the result for each integration to `trials`.
 static bool send_test(struct client *c, bool is_resolved, struct json_list *trials, struct err *err)
 {
     struct amtool *t = c->t;

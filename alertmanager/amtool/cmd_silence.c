@@ -6,7 +6,7 @@
 
 // ---- query -------------------------------------------------------------------------------------
 
-// The server filters by matchers; by time, author and id it cannot.
+// The server filters only by matchers, so the time, author and ID are filtered here.
 static bool is_wanted(const struct amtool *t, const json *v, const struct gotime *now)
 {
     struct gotime end = model_time(json_get_nocase(v, S("endsAt")));
@@ -94,7 +94,7 @@ static str silence_body(struct amtool *t, const struct matchers *matchers, const
     return buf_str(&body);
 }
 
-// In the order in which upstream complains.
+// The checks run in upstream's order, so that the same error is reported first.
 static bool make_silence(struct amtool *t, const struct matchers *matchers, str *ret_body,
                          struct err *err)
 {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // amtool silence import: posts the silences of a JSON array, several at a time.
 //
-// The file is read as a whole but decoded item by item: what stands in front of a mistake is
-// imported. A silence whose id the server does not know is posted again without it.
+// The file is read as a whole but decoded item by item, so the silences before a syntax error are
+// imported. A silence whose ID the server does not know is posted again without the ID.
 #include "alertmanager/amtool/client.h"
 #include "base/core/alloc.h"
 #include "base/env/files.h"
@@ -13,13 +13,13 @@
 struct import {
     struct amtool *t;
     struct client client;
-    str rest; // of the file
+    str rest; // the unparsed part of the file
     bool is_object, is_first, is_at_end;
     size_t count, failed, open;
-    struct err err; // of the input
+    struct err err; // the error in the input, if any
 };
 
-// One silence on its way. Frees itself.
+// One silence that is being posted. finish() frees it.
 struct upload {
     struct client_call call;
     struct arena mem;
@@ -40,7 +40,7 @@ static bool input_fail(struct import *im)
     return err_wrap(&im->err, "couldn't unmarshal input data, is it JSON?");
 }
 
-// The opening bracket. Another value in its place is passed over, as upstream does.
+// Consumes the opening bracket. Another value in its place is skipped, as upstream does.
 static bool begin_input(struct import *im)
 {
     im->rest = str_trim(im->rest);
@@ -66,7 +66,7 @@ static bool read_next(struct import *im, struct arena *mem, const json **ret)
         im->is_at_end = true;
         return false;
     }
-    if (im->is_object) { // names stand here, not silences
+    if (im->is_object) { // an object has keys here, not silences
         err_set(&im->err, ERR_SYNTAX, "not at beginning of value");
         return input_fail(im);
     }
@@ -79,7 +79,7 @@ static bool read_next(struct import *im, struct arena *mem, const json **ret)
     }
     im->is_first = false;
     *ret = json_parse_next(&im->rest, mem, &im->err);
-    if (*ret && json_is_null(*ret)) // as one without members
+    if (*ret && json_is_null(*ret)) // null counts as an empty object
         *ret = json_parse(S("{}"), false, mem, &im->err);
     return (*ret && model_check(&MODEL_NEW_SILENCE, *ret, &im->err)) || input_fail(im);
 }

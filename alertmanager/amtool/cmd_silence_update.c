@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// amtool silence update: fetch, change, post again. The server may answer with another id.
+// amtool silence update: fetches, changes and reposts silences. The server may return a new ID.
 #include "alertmanager/amtool/args.h"
 #include "alertmanager/amtool/client.h"
 #include "alertmanager/amtool/output.h"
@@ -45,7 +45,7 @@ static str changed_text(struct amtool *t, const struct model *m, const json *sil
     return buf_str(&text);
 }
 
-// Puts the silence as it is now into the list that will be printed.
+// Updates one silence, and appends its new state to `updated` for printing.
 static bool update(struct amtool *t, struct client *client, str id, struct json_list *updated,
                    struct err *err)
 {

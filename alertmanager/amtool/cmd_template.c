@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// amtool template render: a text rendered as a receiver's field would be.
+// amtool template render: renders a text in the same way as a receiver's field.
 #include "alertmanager/amtool/amtool.h"
 #include "alertmanager/config/templates.h"
 #include "alertmanager/config/zones.h"
@@ -29,7 +29,7 @@ static bool render(struct amtool *t, struct tplfuncs_context *context, const str
     const struct tpl_set *set = str_eq(t->render.type, S("html")) ? sets->html : sets->text;
     if (tpl_render(set, t->render.text, &run, &t->out, err))
         return true;
-    buf_clear(&t->out); // what came before the failure is no result
+    buf_clear(&t->out); // discards the partial output
     return false;
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// amtool why: what an Alertmanager decided about groups. Only Tocsin records that.
+// amtool why: shows the server's notification decisions for each group. Only Tocsin records them.
 #include "alertmanager/amtool/args.h"
 #include "alertmanager/amtool/client.h"
 #include "alertmanager/amtool/output.h"

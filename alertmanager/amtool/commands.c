@@ -207,7 +207,7 @@ static struct flags_command template_command(struct amtool *t, struct arena *mem
         .name = "template", .help = "Work with notification templates.", COMMANDS(list)};
 }
 
-// ---- the whole ---------------------------------------------------------------------------------
+// ---- the top level ------------------------------------------------------------------------------
 
 static const struct flag *global_flags(struct amtool *t, struct arena *mem, size_t *ret_count)
 {
@@ -265,7 +265,7 @@ struct flags amtool_flags(struct amtool *t, struct arena *mem)
 struct amtool_command amtool_command_find(const struct flags_chosen *chosen)
 {
     static const struct {
-        const char *first, *last; // of the path
+        const char *first, *last; // the first and the last word of the command
         size_t depth;
         struct amtool_command command;
     } TABLE[] = {

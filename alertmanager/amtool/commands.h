@@ -4,15 +4,14 @@
 #pragma once
 #include "alertmanager/amtool/amtool.h"
 
-// In `mem`, as long as it lives. Whose parts are still to be filled: file_read, default_find,
-// env_owner.
+// The result lives in `mem`. The caller must still set file_read, default_find and env_owner.
 struct flags amtool_flags(struct amtool *t, struct arena *mem);
 
 struct amtool_command {
     amtool_command_fn *run;
-    bool needs_url; // upstream refuses to run it without --alertmanager.url
+    bool needs_url; // As in upstream, the command fails without --alertmanager.url.
     enum amtool_style style;
 };
 
-// What a chosen command does; run is NULL for one that needs another.
+// Looks up the chosen command. `run` is NULL if the command needs a subcommand.
 struct amtool_command amtool_command_find(const struct flags_chosen *chosen);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// commands_internal.h: how the tables of commands are written. The macros use the variables `t` and
-// `mem` of the function that they are in.
+// commands_internal.h: macros for writing the command tables. They use the variables `t` and `mem`
+// of the enclosing function.
 #pragma once
 #include "alertmanager/amtool/commands.h"
 
@@ -23,7 +23,7 @@ static inline const struct flag *copy_flags(const struct flag *items, size_t cou
     return copy;
 }
 
-// A command's flags, as the initialiser of items and count.
+// Initialises `items` and `count` with a command's flags.
 #define FLAGS(...)                                                                                 \
     .items = copy_flags((const struct flag[]){__VA_ARGS__},                                        \
                         ARRAY_LEN(((const struct flag[]){__VA_ARGS__})), mem),                     \

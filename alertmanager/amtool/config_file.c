@@ -6,7 +6,7 @@
 
 #define CONFIG_FILE_BYTES_MAX ((size_t)1 << 20)
 
-// An older name of a flag; the flag's own name in the same file goes before it.
+// The legacy name of a flag. If a file has both names, the current one wins.
 #define LEGACY_NAME S("comment_required")
 #define LEGACY_FOR  S("require-comment")
 
@@ -63,7 +63,7 @@ static bool add_file(struct amtool_defaults *d, struct env *env, str path, struc
     return err_set(err, why.code, "could not load config file: %.*s", STR(err_str(&why)));
 }
 
-// Debian's amtool has files of its own: there is one only where somebody has written it.
+// Debian's amtool uses the prometheus/amtool.yml paths. They exist only if a user created them.
 bool amtool_defaults_load(struct env *env, const char *home, struct arena *mem,
                           struct amtool_defaults *ret, struct err *err)
 {
@@ -84,7 +84,7 @@ bool amtool_defaults_load(struct env *env, const char *home, struct arena *mem,
 bool amtool_default_find(void *defaults, const struct flag *flag, str *ret)
 {
     const struct amtool_defaults *d = defaults;
-    for (size_t i = 0; i < d->count; i++) { // the first file that has it wins
+    for (size_t i = 0; i < d->count; i++) { // the first file that sets the flag wins
         if (str_eq(d->items[i].key, str_c(flag->name))) {
             *ret = d->items[i].value;
             return true;

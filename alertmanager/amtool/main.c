@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// amtool: the process around amtool.c.
+// amtool's main function, which connects amtool.c to the process's streams and environment.
 #define BANNED_ALLOW_IMPURE
 #include <errno.h>
 #include <pwd.h>
@@ -29,14 +29,14 @@ static void write_all(void *owner, bool is_error, str text)
     FILE *to = is_error ? stderr : stdout;
     int *failure = owner; // errno of the first write that failed
     errno = 0;
-    // amtool_flush has prepared stdout, whose colours must stay.
+    // amtool_flush has already escaped the text for stdout; escaping again would break its colours.
     bool ok = (is_error ? console_write(to, text) : fwrite(text.p, 1, text.n, to) == text.n) &&
               fflush(to) == 0;
     if (!ok && *failure == 0)
         *failure = errno;
 }
 
-// Empty: unknown. The name lives in `room`.
+// Returns the user's name, or "" if it is unknown. The result may point into `room`.
 static const char *find_user(char *room, size_t bytes)
 {
     struct passwd entry, *found = NULL;
@@ -87,7 +87,7 @@ int main(int argc, char **argv)
     struct amtool t = {.world = &world, .env = env};
     bool ok = amtool_run(&t, argc, argv, &err);
     amtool_flush(&t);
-    if (write_failure != 0 && write_failure != EPIPE) // a reader that is gone has seen enough
+    if (write_failure != 0 && write_failure != EPIPE) // EPIPE: the reader wanted no more
         ok = err_set(&err, ERR_IO, "write: %s", strerror(write_failure));
     if (!ok && err.code != ERR_NONE)
         complain(&err, !t.has_plain_error);

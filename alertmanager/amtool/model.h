@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// model.h: the objects of the API as a client sees them: which members they have, of which kind,
-// and how they are written back.
+// model.h: the API's objects as a client sees them: their members, the members' types, and how they
+// are printed as JSON.
 //
-// An answer stays the JSON tree that it is. A table tells what is wrong with it, and prints it in
-// the order and with the omissions of upstream's clients: members that are unknown are dropped,
-// missing ones become null.
+// A response is kept as a JSON tree. A table of fields validates the tree, and prints it in the
+// order and with the omissions of upstream's client: unknown members are dropped, and missing ones
+// become null.
 #pragma once
 #include "base/text/go/gotime.h"
 #include "base/text/json/json.h"
@@ -14,33 +14,34 @@ enum model_kind {
     MODEL_STR,
     MODEL_TEXT, // a string that is left out when empty
     MODEL_BOOL,
-    MODEL_OPT_BOOL, // left out when it is not there
+    MODEL_OPT_BOOL, // a bool that is left out when missing
     MODEL_TIME,
     MODEL_STRS,
-    MODEL_LABELS,     // name to value, sorted by name
-    MODEL_OPT_LABELS, // left out when empty
+    MODEL_LABELS,     // a map from name to value, sorted by name
+    MODEL_OPT_LABELS, // labels that are left out when empty
     MODEL_OBJECT,
-    MODEL_LIST,  // of objects
+    MODEL_LIST,  // an array of objects
     MODEL_COUNT, // a whole number that is left out when 0
 };
 
 struct model_field {
     const char *name;
     enum model_kind kind;
-    const struct model *sub; // OBJECT, LIST
+    const struct model *sub; // the nested model of a MODEL_OBJECT or MODEL_LIST
 };
 
 struct model {
-    const char *name;                 // in errors
-    const struct model_field *fields; // ended by one without a name
+    const char *name;                 // used in error messages
+    const struct model_field *fields; // terminated by an entry without a name
 };
 
 extern const struct model MODEL_ALERT, MODEL_SILENCE, MODEL_NEW_SILENCE, MODEL_STATUS,
     MODEL_CLUSTER, MODEL_SILENCE_ID, MODEL_DECIDED, MODEL_TRIAL;
-// These are printed as the server sent them, so they name only what the commands depend on.
+// These objects are printed as the server sent them, so the models list only the members that the
+// commands depend on.
 extern const struct model MODEL_ACK, MODEL_ACK_RESULT, MODEL_HISTORY_PAGE, MODEL_HISTORY_SUMMARY;
 
-// Member names match in any case, as in upstream's client.
+// Member names are case-insensitive, as in upstream's client.
 static inline const json *member(const json *v, const char *name)
 {
     return json_get_nocase(v, str_c(name));
@@ -51,15 +52,14 @@ static inline str member_text(const json *v, const char *name)
     return json_str(member(v, name));
 }
 
-// Is it such an object, or null? Errors: ERR_INVALID, worded as Go's decoder does.
+// Checks that v matches the model or is null. Errors: ERR_INVALID, worded like Go's decoder.
 bool model_check(const struct model *m, const json *v, struct err *err);
 bool model_check_list(const struct model *m, const json *v, struct err *err);
 
-// A JSON parser's error in the words of Go's, which has no byte offsets, for a text that is read
-// as a stream.
+// Rewords a JSON parse error like Go's streaming decoder, which reports no byte offsets.
 void model_word_error(struct err *err);
 
-// A member that is written differently.
+// A replacement value for one member, for model_put.
 struct model_change {
     str name;
     str text; // one JSON value
@@ -68,6 +68,6 @@ struct model_change {
 void model_put(struct json_writer *w, const struct model *m, const json *v,
                const struct model_change *changes, size_t change_count);
 
-struct gotime model_time(const json *v);                     // year 1 where there is none
-void model_put_time(struct json_writer *w, struct gotime t); // to the millisecond
-str model_time_text(struct gotime t, struct arena *mem);     // the same without quotes
+struct gotime model_time(const json *v);                     // year 1 if v is not a time
+void model_put_time(struct json_writer *w, struct gotime t); // with millisecond precision
+str model_time_text(struct gotime t, struct arena *mem);     // as model_put_time, but unquoted

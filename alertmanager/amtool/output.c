@@ -240,7 +240,7 @@ void output_status(struct buf *out, const struct output *o, const json *status)
 
 struct peer {
     str host, address, name;
-    struct addr ip; // of no IP address: none, which comes first
+    struct addr ip; // empty if the host is not an IP address, which sorts first
     int64_t port;
     size_t index;
 };

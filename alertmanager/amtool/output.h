@@ -10,12 +10,12 @@ struct output {
     enum output_kind kind;
     str date_format; // Go's time layout
     bool has_colours;
-    bool escapes_controls; // control codes in cells are shown as text
+    bool escapes_controls; // Control codes in cells are escaped.
 };
 
-struct output output_of(const struct amtool *t); // as --output and --date.format say
+struct output output_of(const struct amtool *t); // reads --output and --date.format
 
-// Alerts and silences to print; tables sort the list in place, JSON keeps its order.
+// The items to print. Tables sort the list in place; JSON output keeps its order.
 struct json_list {
     const json **items;
     size_t count;
@@ -23,14 +23,16 @@ struct json_list {
 
 struct json_list json_list_of(const json *array, struct arena *mem);
 
-void output_alerts(struct buf *out, const struct output *o, struct json_list *alerts); // by start
-void output_silences(struct buf *out, const struct output *o, struct json_list *silences); // by end
+// The tables of alerts are sorted by start time, and those of silences by end time.
+void output_alerts(struct buf *out, const struct output *o, struct json_list *alerts);
+void output_silences(struct buf *out, const struct output *o, struct json_list *silences);
 void output_decisions(struct buf *out, const struct output *o, const struct json_list *groups);
 void output_trials(struct buf *out, const struct output *o, const struct json_list *trials);
 void output_status(struct buf *out, const struct output *o, const json *status);
 void output_cluster(struct buf *out, const struct output *o, const json *cluster);
 
-// output_acks.c and output_history.c. Their tables have one line per item, in a pipe too.
-void output_acks(struct buf *out, struct output o, struct json_list *acks); // by end
+// These are in output_acks.c and output_history.c. Their tables always have one line per item, even
+// when stdout is not a terminal.
+void output_acks(struct buf *out, struct output o, struct json_list *acks); // sorted by end time
 void output_events(struct buf *out, struct output o, const struct json_list *events);
 void output_summary(struct buf *out, struct output o, const json *summary);

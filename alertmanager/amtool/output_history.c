@@ -5,10 +5,10 @@
 // The last column of an event: its subject, a colon, and clauses separated by semicolons. It is not
 // aligned, so one long label or error does not widen the other lines.
 struct details {
-    struct buf text; // as the server sent it; control codes are escaped in the table
+    struct buf text; // unescaped; control codes are escaped when it goes into the table
     const struct output *o;
     const json *event;
-    const char *separator; // before the next clause
+    const char *separator; // goes before the next clause
 };
 
 // ---- clauses -----------------------------------------------------------------------------------
@@ -126,7 +126,7 @@ static void describe_muted(struct details *d)
     add_author(d);
 }
 
-// The subject has only the labels that the alerts of a notification share.
+// Lists the individual alerts, because the subject shows only the labels that they share.
 static void add_alerts(struct details *d)
 {
     const json *alerts = member(d->event, "alerts");
@@ -150,7 +150,7 @@ static void describe_failed(struct details *d)
 {
     if (member(d->event, "deliveredAt"))
         add_duration(d, "delivered after ", "time", "deliveredAt");
-    else // without a response, the receiver may have it
+    else // Without a response, the notification may still have arrived.
         begin_clause(d, has_outcome(d, "no response") ? "DELIVERY UNKNOWN" : "NOT DELIVERED");
     describe_delivered(d);
     add_text(d, "error: ", "error");
@@ -180,7 +180,7 @@ struct kind {
     enum paint paint;
 };
 
-// The last one stands for a kind that a later release adds.
+// The last entry is also used for unknown kinds, which a later release may add.
 static const struct kind KINDS[] = {
     {"firing", describe_firing, PAINT_YELLOW},
     {"resolved", describe_resolved, PAINT_NONE},

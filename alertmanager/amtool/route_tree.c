@@ -10,8 +10,8 @@ static const str BEHIND = S("    ");
 
 struct tree {
     struct buf *out;
-    struct buf indent;           // what stands in front of the children at hand
-    const struct labels *labels; // NULL: all routes
+    struct buf indent;           // the prefix of the lines at the current depth
+    const struct labels *labels; // NULL: draw all routes
 };
 
 static bool is_shown(const struct tree *t, const struct route *r)
@@ -19,7 +19,7 @@ static bool is_shown(const struct tree *t, const struct route *r)
     return !t->labels || matchers_match(&r->matchers, t->labels);
 }
 
-// The child that is drawn after the first `from` ones, or NULL.
+// Returns the first child at index `from` or later that is drawn, or NULL.
 static const struct route *next_shown(const struct tree *t, const struct route *parent, size_t from,
                                       size_t *ret_index)
 {
@@ -48,7 +48,7 @@ static void put_text(struct tree *t, const struct route *r, bool is_end)
     buf_put_c(t->out, '\n');
 }
 
-// Recursion: the depth of the configuration file, which YAML_DEPTH_MAX bounds.
+// YAML_DEPTH_MAX bounds the recursion, since it limits the depth of the configuration file.
 static void put_route(struct tree *t, const struct route *r, bool is_last)
 {
     size_t at, indent = t->indent.n;
@@ -58,7 +58,7 @@ static void put_route(struct tree *t, const struct route *r, bool is_last)
     put_text(t, r, !child);
     buf_put(&t->indent, is_last ? BEHIND : BESIDE);
     while (child) {
-        // An alert's search ends at the first route that does not say continue.
+        // Matching stops at the first matching route without `continue`.
         bool goes_on = !t->labels || child->is_continue;
         const struct route *next = goes_on ? next_shown(t, r, at + 1, &at) : NULL;
         put_route(t, child, !next);

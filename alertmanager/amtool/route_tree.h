@@ -3,7 +3,7 @@
 #pragma once
 #include "alertmanager/config/route.h"
 
-// All routes, with their receivers and whether the search goes on behind them.
+// Draws all routes, with their receivers and their `continue` setting.
 void route_tree_put(struct buf *out, const struct route *root);
-// Those that an alert with these labels comes to; only the ends of the ways show their receivers.
+// Draws the routes that an alert with these labels matches. Only the leaves show their receivers.
 void route_tree_put_matching(struct buf *out, const struct route *root, const struct labels *l);

@@ -10,7 +10,7 @@ struct cell {
 };
 
 struct line {
-    size_t first, count; // cells; the last one is what stands behind the last tab
+    size_t first, count; // a range of `cells`; the last one is the text after the last tab
 };
 
 struct table {
@@ -18,7 +18,7 @@ struct table {
     struct cell *cells;
     struct line *lines;
     size_t line_count;
-    size_t widths[TABLE_COLUMNS_MAX]; // of the columns that the lines at hand share
+    size_t widths[TABLE_COLUMNS_MAX]; // the widths of the columns that the current lines share
     size_t width_count;
 };
 
@@ -52,7 +52,7 @@ static void split(struct table *t, str text, struct arena *mem)
         if (!cuts)
             t->lines[++t->line_count].first = cells;
     }
-    add_cell(t, &cells, str_skip(text, from)); // empty where the text ends in a line end
+    add_cell(t, &cells, str_skip(text, from)); // empty if the text ends in a newline
 }
 
 static void write_cell(struct buf *out, str text)
@@ -74,7 +74,7 @@ static void write_lines(struct table *t, size_t from, size_t to)
             if (k < t->width_count)
                 buf_put_fill(t->out, ' ', t->widths[k] - c->width);
         }
-        if (i < t->line_count) // the last line has no end
+        if (i < t->line_count) // the last line gets no newline
             buf_put_c(t->out, '\n');
     }
 }
@@ -84,7 +84,8 @@ static bool has_cell(const struct table *t, size_t line, size_t column)
     return column + 1 < t->lines[line].count;
 }
 
-// Lines [from, to) share the columns whose widths are known. Recursion: TABLE_COLUMNS_MAX.
+// Formats the lines [from, to), which share the columns in t->widths. TABLE_COLUMNS_MAX bounds the
+// recursion.
 static void format_lines(struct table *t, size_t from, size_t to)
 {
     size_t column = t->width_count;

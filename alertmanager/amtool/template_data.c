@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The data that `amtool template render` renders with.
+// The template data for `amtool template render`: parsed from JSON, or a built-in sample.
 #include "alertmanager/amtool/amtool.h"
 #include "base/text/json/json.h"
 #include "notify/templates/tpldata.h"

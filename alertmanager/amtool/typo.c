@@ -3,8 +3,8 @@
 
 #define WORD_BYTES_MAX 24
 
-// How many letters are added, lost, wrong or swapped with their neighbour (optimal string
-// alignment).
+// Returns the edit distance: insertions, deletions, substitutions and swaps of adjacent letters
+// (optimal string alignment).
 static size_t count_edits(str a, str b)
 {
     size_t d[WORD_BYTES_MAX + 1][WORD_BYTES_MAX + 1] = {{0}};
