@@ -146,7 +146,6 @@ static void join_claims(struct am *am)
 
 // ---- lifecycle ----------------------------------------------------------------------------------
 
-// --cluster.listen-address "[10.0.0.1]:9094", as operators pass it, names an IPv4 address.
 static struct cluster_options cluster_options(const struct am_options *o)
 {
     struct cluster_options c = cluster_options_default();

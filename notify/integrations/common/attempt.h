@@ -16,8 +16,8 @@
 //       if (attempt_failed(a))
 //           attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
 //       else
-//            attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
-//                         on_response);
+//           attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
+//                        on_response);
 //   }
 #pragma once
 #include "base/text/json/json_writer.h"
