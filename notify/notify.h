@@ -275,11 +275,11 @@ void notify_message_shorten(struct notify_message *m, size_t alerts_max);
 
 struct notify_result {
     bool is_delivered;
-    bool may_retry;     // failed, but another attempt may succeed
-    bool is_unanswered; // failed without a response, so the notification may have arrived
-    bool is_rejected;   // failed, possibly because of the notification's content
-    bool is_too_large;  // failed, but fewer alerts may be accepted
-    dur_ns retry_after; // the minimum delay before a retry; 0: none
+    bool may_retry;       // failed, but another attempt may succeed
+    bool has_no_response; // failed without a response, so the notification may have arrived
+    bool is_rejected;     // failed, possibly because of the notification's content
+    bool is_too_large;    // failed, but fewer alerts may be accepted
+    dur_ns retry_after;   // the minimum delay before a retry; 0: none
     enum notify_failure failure;
     struct err err;
     const struct notify_memo *memos; // to save in the log entry; valid until the callback returns

@@ -184,7 +184,7 @@ static void read_success(struct client_call *call, const struct http_response *r
         call->value = v;
 }
 
-static void read_answer(struct client_call *call, const struct http_response *r)
+static void read_response(struct client_call *call, const struct http_response *r)
 {
     const struct operation *op = &OPERATIONS[call->op];
     call->status = r->status;
@@ -208,12 +208,12 @@ static void read_answer(struct client_call *call, const struct http_response *r)
 
 // ---- requests ----------------------------------------------------------------------------------
 
-static void on_answer(void *owner, const struct http_response *response, const struct err *err)
+static void on_response(void *owner, const struct http_response *response, const struct err *err)
 {
     struct client_call *call = owner;
     const char *method = OPERATIONS[call->op].method;
     if (response) {
-        read_answer(call, response);
+        read_response(call, response);
     } else {
         call->err = *err;
         defer(buf_done) struct buf verb = {0};
@@ -255,10 +255,10 @@ void client_start(struct client *c, struct client_call *call)
         .header_count = call->body.n ? 2 : 1,
         .body = call->body,
         .timeout = MAX(1, sub_saturated(c->deadline, env_mono(env))),
-        .response_bytes_max = CLIENT_ANSWER_BYTES_MAX,
+        .response_bytes_max = CLIENT_RESPONSE_BYTES_MAX,
         .conf = c->conf,
     };
-    env_http(env, &request, on_answer, call);
+    env_http(env, &request, on_response, call);
 }
 
 static void on_awaited(struct client_call *call)

@@ -32,7 +32,7 @@ enum client_op {
     CLIENT_GET_SUMMARY,
 };
 
-#define CLIENT_ANSWER_BYTES_MAX ((size_t)1 << 30) // enough for a million alerts
+#define CLIENT_RESPONSE_BYTES_MAX ((size_t)1 << 30) // enough for a million alerts
 
 struct client {
     struct amtool *t;

@@ -52,7 +52,7 @@ static bool check_templates(struct check *c, const struct str_list *patterns, st
     return c->problems == 0;
 }
 
-static void check_refused(struct check *c, str text, const struct err *why)
+static void check_rejected(struct check *c, str text, const struct err *why)
 {
     struct arena mem = {0};
     struct str_list patterns = config_find_templates(text, c->path, &mem);
@@ -92,7 +92,7 @@ static void check_file(struct check *c)
     if (config)
         check_loaded(c, buf_str(&text), config);
     else
-        check_refused(c, buf_str(&text), &err);
+        check_rejected(c, buf_str(&text), &err);
     buf_put_c(&c->amtool->out, '\n');
     config_unref(config);
 }

@@ -9,7 +9,7 @@
 #define RANGE_DEFAULT DUR_DAYS(1)
 #define FIXED_PARAMS  6 // from, to, receiver, the kind "gap", limit, cursor
 
-struct inquiry {
+struct history_request {
     struct client client;
     struct url_params query;
     time_ns from;
@@ -45,14 +45,14 @@ static bool read_time(const char *flag, str text, time_ns now, time_ns *ret, str
 
 // The times are sent as absolute times, so that all pages cover the same range. Without --to the
 // range has no end, since the server's clock may be ahead.
-static bool inquiry_open(struct inquiry *q, struct amtool *t, struct err *err)
+static bool history_request_open(struct history_request *q, struct amtool *t, struct err *err)
 {
     time_ns now = env_now(t->env), to = now;
     if (!args_complete(t, &t->args, err) || !read_time("to", t->history.to, now, &to, err))
         return false;
-    *q = (struct inquiry){.client.t = t,
-                          .query = args_filters(t, FIXED_PARAMS + t->history.kinds.count),
-                          .from = sub_saturated(to, RANGE_DEFAULT)};
+    *q = (struct history_request){.client.t = t,
+                                  .query = args_filters(t, FIXED_PARAMS + t->history.kinds.count),
+                                  .from = sub_saturated(to, RANGE_DEFAULT)};
     if (!read_time("from", t->history.from, now, &q->from, err))
         return false;
     if (q->from >= to)
@@ -75,7 +75,7 @@ static void warn_with(struct amtool *t, const char *sentence, str data)
     buf_put_c(&t->notes, '\n');
 }
 
-static void warn_of_status(const struct inquiry *q, const json *status)
+static void warn_of_status(const struct history_request *q, const json *status)
 {
     struct amtool *t = q->client.t;
     struct gotime pruned = model_time(member(status, "prunedUntil")),
@@ -104,7 +104,7 @@ static void warn_of_gaps(struct amtool *t, double count)
 // ---- the commands ------------------------------------------------------------------------------
 
 // Appends the events as pointers, newest first. *ret_last is the last response.
-static bool fetch_pages(struct inquiry *q, struct buf *events, const json **ret_last,
+static bool fetch_pages(struct history_request *q, struct buf *events, const json **ret_last,
                         struct err *err)
 {
     struct amtool *t = q->client.t;
@@ -131,10 +131,10 @@ static bool fetch_pages(struct inquiry *q, struct buf *events, const json **ret_
 
 bool cmd_history_query(struct amtool *t, struct err *err)
 {
-    struct inquiry q;
+    struct history_request q;
     defer(buf_done) struct buf fetched = {0};
     const json *last = NULL;
-    if (!inquiry_open(&q, t, err))
+    if (!history_request_open(&q, t, err))
         return false;
     for (size_t i = 0; i < t->history.kinds.count; i++)
         args_add_param(&q.query, "kind", t->history.kinds.items[i]);
@@ -159,8 +159,8 @@ bool cmd_history_query(struct amtool *t, struct err *err)
 
 bool cmd_history_summary(struct amtool *t, struct err *err)
 {
-    struct inquiry q;
-    if (!inquiry_open(&q, t, err))
+    struct history_request q;
+    if (!history_request_open(&q, t, err))
         return false;
     args_add_param(&q.query, "top",
                    arena_printf(&t->mem, "%llu", (unsigned long long)t->history.top));

@@ -67,11 +67,11 @@ static bool add_file(struct amtool_defaults *d, struct env *env, str path, struc
 bool amtool_defaults_load(struct env *env, const char *home, struct arena *mem,
                           struct amtool_defaults *ret, struct err *err)
 {
-    static const char *const HOMELY[] = {"amtool/config.yml", "prometheus/amtool.yml"};
+    static const char *const PER_USER[] = {"amtool/config.yml", "prometheus/amtool.yml"};
     static const char *const SHARED[] = {"/etc/prometheus/amtool.yml", "/etc/amtool/config.yml"};
     *ret = (struct amtool_defaults){0};
-    for (size_t i = 0; home && i < ARRAY_LEN(HOMELY); i++) {
-        if (!add_file(ret, env, arena_printf(mem, "%s/.config/%s", home, HOMELY[i]), mem, err))
+    for (size_t i = 0; home && i < ARRAY_LEN(PER_USER); i++) {
+        if (!add_file(ret, env, arena_printf(mem, "%s/.config/%s", home, PER_USER[i]), mem, err))
             return false;
     }
     for (size_t i = 0; i < ARRAY_LEN(SHARED); i++) {

@@ -289,7 +289,7 @@ static bool has_path(const struct operation *o, const struct web_request *r, str
     return true;
 }
 
-static void refuse_method(struct web_request *r, str allowed)
+static void reject_method(struct web_request *r, str allowed)
 {
     struct http_header allow = {S("Allow"), allowed};
     str message = arena_printf(r->x->mem, "method %.*s is not allowed, but [%.*s] are",
@@ -323,7 +323,7 @@ void api_serve(struct web_request *r)
         if (api_check_media(r))
             found->serve(r, id);
     } else if (allowed.n) {
-        refuse_method(r, allowed);
+        reject_method(r, allowed);
     } else {
         r->handler = "/api/v2/";
         api_reply_code(r, 404, arena_printf(r->x->mem, "path %.*s was not found", STR(r->path)));

@@ -62,7 +62,7 @@ static void put_notified(struct buf *text, const struct decision *d)
         buf_printf(text, "; it took %u attempts", d->attempts);
 }
 
-static void put_no_news(struct buf *text, const struct decision *d)
+static void put_nothing_new(struct buf *text, const struct decision *d)
 {
     buf_put(text, S("Nothing new"));
     if (d->notified_at == TIME_UNSET)
@@ -83,7 +83,7 @@ static void put_meaning(struct buf *text, const struct decision *d)
         buf_put(text, d->firing ? S("") : S("all resolved"));
         break;
     case DECISION_NOTHING_NEW:
-        put_no_news(text, d);
+        put_nothing_new(text, d);
         put_count(text, "; ", d->acknowledged, "acknowledged");
         break;
     case DECISION_END_UNWANTED:

@@ -82,7 +82,7 @@ static void list_free(void *owner)
     mem_free(l);
 }
 
-static void refuse(struct group_list *l)
+static void reject(struct group_list *l)
 {
     api_reply_no_memory(l->r);
     list_free(l);
@@ -222,7 +222,7 @@ static void filter_slice(void *owner)
         if (!fits(l, a, now))
             continue;
         if (!api_list_has_room(l->am, l->receivers.count, LISTED_ALERT_BYTES)) {
-            refuse(l);
+            reject(l);
             return;
         }
         note_receiver(l, a->labels, g->route->receiver); // also for a muted group
@@ -349,7 +349,7 @@ static void collect_slice(void *owner)
     struct slice slice = slice_begin(l->am->env, API_LIST_SLICE);
     for (struct group *g; (g = dispatcher_walk_next(d, &l->walk)) != NULL;) {
         if (!api_list_has_room(l->am, l->count, LISTED_GROUP_BYTES)) {
-            refuse(l);
+            reject(l);
             return;
         }
         if (is_wanted(l, g))

@@ -157,7 +157,7 @@ static bool is_json(const struct media_type *m)
 
 // ---- Content-Type ------------------------------------------------------------------------------
 
-static void refuse_syntax(struct web_request *r, str header, str why)
+static void reject_syntax(struct web_request *r, str header, str why)
 {
     defer(buf_done) struct buf text = {0};
     buf_put(&text, S("parsing Content-Type header from "));
@@ -175,7 +175,7 @@ static bool check_content_type(struct web_request *r)
     const char *error =
         media_type_read(header.n ? header : S("application/octet-stream"), r->x->mem, &m);
     if (error) {
-        refuse_syntax(r, header, str_c(error));
+        reject_syntax(r, header, str_c(error));
         return false;
     }
     defer(buf_done) struct buf text = {0};
@@ -183,7 +183,7 @@ static bool check_content_type(struct web_request *r)
         buf_put(&text, S("mediatype: malformed: "));
         buf_put_quoted(&text, m.full);
         buf_put(&text, S(" has no subtype"));
-        refuse_syntax(r, m.full, buf_str(&text));
+        reject_syntax(r, m.full, buf_str(&text));
         return false;
     }
     if (str_eq(m.full, S("application/json")))

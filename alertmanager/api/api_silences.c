@@ -202,7 +202,7 @@ static struct silence_call *change_new(struct web_request *r)
     return c;
 }
 
-static void refuse_creation(struct web_request *r, const struct err *err)
+static void reject_creation(struct web_request *r, const struct err *err)
 {
     log_failure(r, "Failed to create silence", err);
     int status = err->code == ERR_NOT_FOUND ? 404 : err->code == ERR_BUDGET ? 503 : 400;
@@ -224,14 +224,14 @@ static void create(struct web_request *r, struct silence_input *in)
     struct err err = ERR_INIT;
     in->user = web_user(r);
     if (!check_times(in, env_now(r->am->env), &err)) {
-        refuse_creation(r, &err);
+        reject_creation(r, &err);
         return;
     }
     struct silence_call *c = change_new(r);
     const struct silence *s = silences_set(r->am->silences, in, on_durable, c, &err);
     if (!s) {
         mem_free(c);
-        refuse_creation(r, &err);
+        reject_creation(r, &err);
         return;
     }
     c->id = arena_str(r->x->mem, s->id);

@@ -214,7 +214,7 @@ static bool strip_prefix(struct web_request *r, str *path)
     if (is_get && is_root)
         web_redirect(r, 302, prefix);
     else if (is_root)
-        web_refuse_method(r, S("GET, OPTIONS"));
+        web_reject_method(r, S("GET, OPTIONS"));
     else if (is_get && str_eq(*path, prefix))
         web_redirect(r, 301, arena_printf(r->x->mem, "%.*s/", STR(prefix)));
     else
@@ -231,7 +231,7 @@ static bool take_slot(struct web_request *r, str path)
     if (!str_eq(r->x->method, S("GET")) || has_own_limit)
         return true;
     if (r->am->web.counts.gets_open >= api->get_slots) {
-        r->am->web.counts.gets_refused++;
+        r->am->web.counts.gets_rejected++;
         web_reply_error(
             r, 503,
             arena_printf(r->x->mem,

@@ -49,7 +49,7 @@ extern const struct http_header WEB_TEXT_HEADERS[WEB_TEXT_HEADER_COUNT];
 void web_reply_error(struct web_request *r, int status, str text);
 
 // Responds with the allowed methods: status 405, or 200 to OPTIONS.
-void web_refuse_method(struct web_request *r, str allowed);
+void web_reject_method(struct web_request *r, str allowed);
 
 static inline void web_on_cancel(struct web_request *r, void (*cancel)(void *owner), void *owner)
 {

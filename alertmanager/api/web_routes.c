@@ -212,7 +212,7 @@ static str allowed_methods(const struct web_request *r, str path)
     return list;
 }
 
-void web_refuse_method(struct web_request *r, str allowed)
+void web_reject_method(struct web_request *r, str allowed)
 {
     struct http_header headers[] = {
         {S("Allow"), allowed}, WEB_TEXT_HEADERS[0], WEB_TEXT_HEADERS[1]};
@@ -244,7 +244,7 @@ void web_serve_routed(struct web_request *r, str path)
     }
     str allowed = allowed_methods(r, path);
     if (allowed.n)
-        web_refuse_method(r, allowed);
+        web_reject_method(r, allowed);
     else
         web_reply_error(r, 404, S("404 page not found"));
 }

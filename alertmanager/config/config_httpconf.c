@@ -171,7 +171,7 @@ static const struct httpconf_oauth2 *make_oauth2(const struct oauth2_conf *o, st
 // ---- http_config --------------------------------------------------------------------------------
 
 // Returns the error for the first *_ref setting. Those need a secret manager, and there is none.
-static str find_refusal(const struct http_conf *c)
+static str find_unsupported_ref(const struct http_conf *c)
 {
     static const struct tls_conf NO_TLS;
     const struct basic_auth_conf *b = c->basic_auth;
@@ -181,7 +181,7 @@ static str find_refusal(const struct http_conf *c)
     const struct tls_conf *token_tls = o ? &o->tls : &NO_TLS;
     const struct {
         str ref;
-        str refusal;
+        str rejection;
     } refs[] = {
 #define REF(name, what) {(name), S("unable to use " what ": cannot use secret ref without manager")}
         REF(c->tls.ca_ref, "CA cert"),
@@ -199,7 +199,7 @@ static str find_refusal(const struct http_conf *c)
     };
     for (size_t i = 0; i < ARRAY_LEN(refs); i++) {
         if (refs[i].ref.n)
-            return refs[i].refusal;
+            return refs[i].rejection;
     }
     return (str){0};
 }
@@ -214,7 +214,7 @@ const struct httpconf *config_httpconf(const struct http_conf *c, struct arena *
         .tls = config_httpconf_tls(&c->tls),
         .proxy = make_proxy(&c->proxy, mem),
         .no_redirects = !c->follow_redirects,
-        .refusal = find_refusal(c),
+        .rejection = find_unsupported_ref(c),
     };
     make_headers(&c->headers, to, mem);
     if (c->authorization) {

@@ -136,7 +136,7 @@ static void on_load_end(void *owner)
         env_timer_after(d->opt.env, &d->wait_timer, 0);
 }
 
-static void on_wait_turn(void *owner)
+static void on_wait_timer(void *owner)
 {
     struct dispatcher *d = owner;
     struct list *node = NULL;
@@ -172,7 +172,7 @@ struct dispatcher *dispatcher_new(const struct dispatcher_options *opt)
     rerouted_init(d);
     list_init(&d->waiters);
     timer_init(&d->start_timer, on_start, d);
-    timer_init(&d->wait_timer, on_wait_turn, d);
+    timer_init(&d->wait_timer, on_wait_timer, d);
 
     d->loading = (struct alerts_walk){.visit = load, .on_end = on_load_end, .owner = d};
     alerts_walk_begin(&d->loading, opt->env, opt->alerts);

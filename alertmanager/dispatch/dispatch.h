@@ -12,7 +12,7 @@
 // ledger. The old one drains: it is freed when the requests under way have their responses.
 //
 // Thread: core. Memory: 8 bytes per alert and about 36 per group that it is in; 500 per group. At
-// most DISPATCH_FLUSHES_PER_TURN flushes start per event loop iteration.
+// most DISPATCH_FLUSHES_PER_ITERATION flushes start per event loop iteration.
 #pragma once
 #include "alertmanager/alerts/alerts.h"
 #include "alertmanager/config/config.h"
@@ -25,7 +25,7 @@
 struct dispatcher;
 struct group;
 
-#define DISPATCH_FLUSHES_PER_TURN 64
+#define DISPATCH_FLUSHES_PER_ITERATION 64
 
 // Counters that outlive a dispatcher; the app owns them.
 struct dispatch_stats {

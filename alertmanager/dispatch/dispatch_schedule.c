@@ -256,7 +256,7 @@ static void on_ready(void *owner)
 {
     struct dispatcher *d = owner;
     struct list *node = NULL;
-    for (int i = 0; i < DISPATCH_FLUSHES_PER_TURN && (node = list_take_first(&d->ready)); i++)
+    for (int i = 0; i < DISPATCH_FLUSHES_PER_ITERATION && (node = list_take_first(&d->ready)); i++)
         run_ticks(list_item(node, struct group, schedule.ready_node));
     if (!list_is_empty(&d->ready))
         env_timer_after(d->opt.env, &d->flush_timer, 0);

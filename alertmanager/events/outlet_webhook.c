@@ -8,7 +8,7 @@
 #include "base/env/backoff.h"
 #include "base/env/http_client.h"
 
-#define ANSWER_BYTES_MAX ((size_t)1 << 20)
+#define WEBHOOK_RESPONSE_BYTES_MAX ((size_t)1 << 20)
 
 struct parcel { // the body of one request
     struct list node;
@@ -59,7 +59,7 @@ static void post_queued(struct webhook *w)
     }
 }
 
-static void on_answer(void *owner, const struct http_response *response, const struct err *why)
+static void on_response(void *owner, const struct http_response *response, const struct err *why)
 {
     struct parcel *p = owner;
     struct webhook *w = p->webhook;
@@ -70,10 +70,11 @@ static void on_answer(void *owner, const struct http_response *response, const s
                                         .growth_percent = 100};
         dur_ns pause = backoff_interval(&backoff, p->attempts);
         bool is_last = ++p->attempts >= w->conf->max_retries;
-        struct err refusal = ERR_INIT;
+        struct err rejection = ERR_INIT;
         if (response)
-            err_set(&refusal, ERR_INVALID, "unexpected status code %d", response->status);
-        w->owner.on_outlet_error(w->owner.owner, is_last ? p->count : 0, response ? &refusal : why);
+            err_set(&rejection, ERR_INVALID, "unexpected status code %d", response->status);
+        w->owner.on_outlet_error(w->owner.owner, is_last ? p->count : 0,
+                                 response ? &rejection : why);
         if (!is_last) {
             env_timer_after(w->env, &p->timer, pause);
             return;
@@ -94,13 +95,13 @@ static void attempt(void *owner)
         .header_count = 1,
         .body = buf_str(&p->body),
         .timeout = w->conf->timeout,
-        .response_bytes_max = ANSWER_BYTES_MAX,
+        .response_bytes_max = WEBHOOK_RESPONSE_BYTES_MAX,
         .conf = w->http,
         .requester = w,
         .redirect_policy = HTTP_REDIRECT_TO_RESULT,
         .is_body_optional = true,
     };
-    p->call = env_http(w->env, &request, on_answer, p);
+    p->call = env_http(w->env, &request, on_response, p);
 }
 
 // ---- filling -----------------------------------------------------------------------------------

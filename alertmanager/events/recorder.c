@@ -5,9 +5,9 @@
 #include "alertmanager/events/outlet_webhook.h"
 #include "base/core/alloc.h"
 
-#define RETIRED_LOOK         DUR_MS(10)
-#define KAFKA_CLIENT_RECORDS 10000 // records that upstream's client holds beyond buffer_size
-#define KAFKA_RECORDS_MAX    1000000
+#define RETIRED_CHECK_INTERVAL DUR_MS(10)
+#define KAFKA_CLIENT_RECORDS   10000 // records that upstream's client holds beyond buffer_size
+#define KAFKA_RECORDS_MAX      1000000
 
 struct output {
     struct list node;
@@ -41,7 +41,7 @@ static void complain(struct output *o, str why)
     mono_ns now = env_mono(o->recorder->env);
     if (now < o->quiet_until)
         return;
-    o->quiet_until = add_saturated(now, RECORDER_COMPLAINT_INTERVAL);
+    o->quiet_until = add_saturated(now, RECORDER_WARNING_INTERVAL);
     log_error(&o->recorder->log, "An output did not accept an event",
               LOG_STR("output", o->conf->id), LOG_STR("err", why));
 }
@@ -115,9 +115,9 @@ static struct outlet *open_kafka(struct output *o, struct outlet_owner owner, st
     };
     if (str_eq(c->format, S("protobuf")))
         o->form |= EVENT_AS_PROTOBUF;
-    if (secure->refusal.n == 0)
+    if (secure->rejection.n == 0)
         return o->recorder->outlets->kafka(o->recorder->env, &kafka, owner, err);
-    err_set(err, ERR_INVALID, "%.*s", STR(secure->refusal));
+    err_set(err, ERR_INVALID, "%.*s", STR(secure->rejection));
     return NULL;
 }
 
@@ -177,7 +177,7 @@ static void output_free(struct output *o)
     mem_free(o);
 }
 
-static void look_after_retired(void *owner)
+static void check_retired(void *owner)
 {
     struct recorder *r = owner;
     list_each_safe (node, &r->retired) {
@@ -195,7 +195,7 @@ static void look_after_retired(void *owner)
         output_free(o);
     }
     if (!list_is_empty(&r->retired))
-        env_timer_after(r->env, &r->timer, RETIRED_LOOK);
+        env_timer_after(r->env, &r->timer, RETIRED_CHECK_INTERVAL);
     else if (r->on_drained)
         r->on_drained(r->owner);
 }
@@ -269,7 +269,7 @@ struct recorder *recorder_new(struct env *env, const struct outlets *outlets,
     r->instance = instance;
     list_init(&r->outputs);
     list_init(&r->retired);
-    timer_init(&r->timer, look_after_retired, r);
+    timer_init(&r->timer, check_retired, r);
     r->recorded = counters(metrics, "alertmanager_events_recorded_total",
                            "Events handed to an output, by whether it took them.",
                            "event_type,output,result");

@@ -11,10 +11,10 @@
 #include "base/env/outlet.h"
 #include "base/metrics/metrics.h"
 
-#define RECORDER_EVENT_BYTES_MAX    ((size_t)8 << 20) // a larger event is dropped
-#define RECORDER_RETIRE_MAX         DUR_SECONDS(30) // time to drain an output that a reload removes
-#define RECORDER_DRAIN_MAX          DUR_SECONDS(2)  // time to drain the outputs at shutdown
-#define RECORDER_COMPLAINT_INTERVAL DUR_MINUTES(1)  // between error messages about one output
+#define RECORDER_EVENT_BYTES_MAX  ((size_t)8 << 20) // a larger event is dropped
+#define RECORDER_RETIRE_MAX       DUR_SECONDS(30)   // time to drain an output that a reload removes
+#define RECORDER_DRAIN_MAX        DUR_SECONDS(2)    // time to drain the outputs at shutdown
+#define RECORDER_WARNING_INTERVAL DUR_MINUTES(1)    // between error messages about one output
 
 struct recorder;
 

@@ -194,20 +194,20 @@ struct alert_restored *alert_restored_new(const struct alert *known, struct labe
 
 // ---- merging -----------------------------------------------------------------------------------
 
-bool alert_overlaps(const struct alert *known, const struct alert *news)
+bool alert_overlaps(const struct alert *known, const struct alert *update)
 {
     time_ns start = known->starts_at.t, end = known->ends_at.t;
-    return (news->ends_at.t > start && news->ends_at.t < end) ||
-           (news->starts_at.t > start && news->starts_at.t < end);
+    return (update->ends_at.t > start && update->ends_at.t < end) ||
+           (update->starts_at.t > start && update->starts_at.t < end);
 }
 
 // A post without startsAt gets its arrival time, which says nothing about the episode. A startsAt
 // from before the last report comes from another replica of the sender.
-bool alert_continues(const struct alert *known, const struct alert *news)
+bool alert_continues(const struct alert *known, const struct alert *update)
 {
-    bool names_later_start = news->starts_at.t > MAX(known->starts_at.t, known->updated_at) &&
-                             news->starts_at.t != news->updated_at;
-    return alert_overlaps(known, news) && !(known->is_restored && names_later_start);
+    bool names_later_start = update->starts_at.t > MAX(known->starts_at.t, known->updated_at) &&
+                             update->starts_at.t != update->updated_at;
+    return alert_overlaps(known, update) && !(known->is_restored && names_later_start);
 }
 
 static struct zoned_time merged_end(const struct alert *older, const struct alert *newer,
@@ -219,23 +219,23 @@ static struct zoned_time merged_end(const struct alert *older, const struct aler
     return is_older_later && takes_later ? older_end : newer->ends_at;
 }
 
-void alert_merge(const struct alert *known, struct alert *news, time_ns now)
+void alert_merge(const struct alert *known, struct alert *update, time_ns now)
 {
-    if (!invariant(news->refs == 1 && known->labels == news->labels))
+    if (!invariant(update->refs == 1 && known->labels == update->labels))
         return;
-    bool is_news_newer = news->updated_at >= known->updated_at;
+    bool is_update_newer = update->updated_at >= known->updated_at;
     struct zoned_time start =
-        known->starts_at.t < news->starts_at.t ? known->starts_at : news->starts_at;
+        known->starts_at.t < update->starts_at.t ? known->starts_at : update->starts_at;
     struct zoned_time end =
-        is_news_newer ? merged_end(known, news, now) : merged_end(news, known, now);
+        is_update_newer ? merged_end(known, update, now) : merged_end(update, known, now);
 
-    if (!is_news_newer) {
-        alert_share_texts(news, known);
-        news->is_timeout = known->is_timeout;
-        news->updated_at = known->updated_at;
+    if (!is_update_newer) {
+        alert_share_texts(update, known);
+        update->is_timeout = known->is_timeout;
+        update->updated_at = known->updated_at;
     }
-    news->starts_at = start;
-    news->ends_at = end;
+    update->starts_at = start;
+    update->ends_at = end;
 }
 
 // ---- sorting ------------------------------------------------------------------------------------

@@ -177,15 +177,15 @@ struct alert_restored *alert_restored_new(const struct alert *known,
 
 // Returns whether both versions belong to one episode. Only then are they merged; otherwise the new
 // one replaces the old.
-bool alert_overlaps(const struct alert *known, const struct alert *news);
+bool alert_overlaps(const struct alert *known, const struct alert *update);
 // Like alert_overlaps, but a later startsAt does not continue a restored alert. It marks a new
 // episode, since the resolution may have been missed during the restart.
-bool alert_continues(const struct alert *known, const struct alert *news);
+bool alert_continues(const struct alert *known, const struct alert *update);
 
-// Merges `known` into `news`, which must not be shared yet. The result has the content of the
-// version that was updated later (`news` on a tie), the earlier start, and the end by upstream's
+// Merges `known` into `update`, which must not be shared yet. The result has the content of the
+// version that was updated later (`update` on a tie), the earlier start, and the end by upstream's
 // rule: a resolution stands, and resolve_timeout does not shorten a sender's endsAt.
-void alert_merge(const struct alert *known, struct alert *news, time_ns now);
+void alert_merge(const struct alert *known, struct alert *update, time_ns now);
 
 // ---- sorting ------------------------------------------------------------------------------------
 

@@ -18,7 +18,7 @@
 // if a sender had just posted them.
 //
 // While disk writes fail, alerts are kept in memory only. No POST waits for the disk longer than
-// JOURNAL_ANSWER_MAX.
+// JOURNAL_RESPONSE_MAX.
 //
 // Files: "<storage.path>/alerts.state" and journals beside it; see journal.h, docs/wire/alerts.md.
 // Thread: core. Memory: nothing per alert once they are restored.

@@ -244,14 +244,14 @@ static bool restore(struct alert_log *log, struct alert_restored *takes, time_ns
 static size_t restore_names(struct alert_log *log, uint64_t name_bytes_max, time_ns now)
 {
     struct alerts_loaded *all = &log->loaded;
-    size_t refused = 0;
+    size_t rejected = 0;
     struct alert_loaded *l;
     for (size_t i = 0; (l = labels_map_next(&all->by_labels, &i)) != NULL;) {
         if (l->version &&
             alert_quota_usage(&all->quota, alert_name(&l->version->alert)).bytes <= name_bytes_max)
-            refused += !restore(log, take(&l->version), now);
+            rejected += !restore(log, take(&l->version), now);
     }
-    return refused;
+    return rejected;
 }
 
 // The holder needs more memory per alert than loading did. If memory may run out, the alert names
@@ -259,22 +259,22 @@ static size_t restore_names(struct alert_log *log, uint64_t name_bytes_max, time
 void alert_log_restore(struct alert_log *log, const struct alert_holder *holder)
 {
     time_ns now = env_now(log->opt.env);
-    size_t refused = 0;
+    size_t rejected = 0;
     log->holder = *holder;
     bool is_ample = budget_take_leaving(log->opt.env->budget, BUDGET_LOAD, 0,
                                         (uint64_t)log->loaded.by_labels.count * HOLDER_BYTES);
     struct alert_loaded *l;
     for (size_t i = 0; is_ample && (l = labels_map_next(&log->loaded.by_labels, &i)) != NULL;) {
-        refused += l->version && !restore(log, take(&l->version), now);
-        is_ample = refused == 0;
+        rejected += l->version && !restore(log, take(&l->version), now);
+        is_ample = rejected == 0;
     }
     if (!is_ample) {
         begin_counting(&log->loaded);
-        refused += restore_names(log, ALERT_QUOTA_SMALL_BYTES, now);
-        refused += restore_names(log, UINT64_MAX, now);
+        rejected += restore_names(log, ALERT_QUOTA_SMALL_BYTES, now);
+        rejected += restore_names(log, UINT64_MAX, now);
     }
     alert_log_forget_loaded(log);
-    journal_leave_out(log->journal, refused);
+    journal_leave_out(log->journal, rejected);
     if (log->stats.restored)
         log_info(&log->log, "Alerts from before the restart are back",
                  LOG_INT("count", log->stats.restored));

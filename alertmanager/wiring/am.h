@@ -66,7 +66,7 @@ struct am_delivery {
 struct am_api_counts {
     uint64_t received_firing, received_resolved, invalid; // alerts
     size_t gets_open;
-    uint64_t gets_refused;
+    uint64_t gets_rejected;
 };
 
 // The HTTP servers, one for each listen address.

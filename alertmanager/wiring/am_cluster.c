@@ -285,9 +285,10 @@ static dur_ns stale_send_window(void *owner)
 {
     struct am *am = owner;
     size_t count = cluster_member_count(am->cluster);
-    size_t like_us = channel_peer_count(am->gossip.claim_channel) + 1;
-    return like_us < count ? mul_saturated((int64_t)count - 1, cluster_peer_timeout(am->cluster))
-                           : 0;
+    size_t with_claims = channel_peer_count(am->gossip.claim_channel) + 1;
+    return with_claims < count
+               ? mul_saturated((int64_t)count - 1, cluster_peer_timeout(am->cluster))
+               : 0;
 }
 
 static bool is_caught_up(void *owner, struct waiter *w)

@@ -307,9 +307,9 @@ void am_history_attempt(struct am *am, const struct attempt_report *report)
     } else {
         e.other_time = e.time;
         e.error = err_str(&result->err);
-        e.outcome = result->is_unanswered ? S("no response")
-                    : result->may_retry   ? S("retryable")
-                                          : S("permanent");
+        e.outcome = result->has_no_response ? S("no response")
+                    : result->may_retry     ? S("retryable")
+                                            : S("permanent");
     }
     struct buf members = {.mem = mem};
     add_members(&e, &members, report->alerts, ROLE_NEW_FIRING, ROLE_NEW_RESOLVED,

@@ -48,5 +48,5 @@ void am_stores_open_alerts_and_ledger(struct am *am, const struct config *config
 size_t am_stores_open_count(const struct am_stores *stores);
 // Writes the last snapshots. on_closed is called once for each open store, with `am` as its owner.
 void am_stores_close(struct am *am, file_done_fn *on_closed);
-// Returns true if a write of any store has been waiting for JOURNAL_ANSWER_MAX.
+// Returns true if a write of any store has been waiting for JOURNAL_RESPONSE_MAX.
 bool am_stores_disk_hangs(const struct am_stores *stores);

@@ -58,7 +58,7 @@ static void collect_http(struct metrics *r, const struct am_web *web)
     const struct metric_value gets[] = {
         GAUGE("alertmanager_http_requests_in_flight", web->counts.gets_open,
               "GET requests in flight."),
-        COUNTER("alertmanager_http_concurrency_limit_exceeded_total", web->counts.gets_refused,
+        COUNTER("alertmanager_http_concurrency_limit_exceeded_total", web->counts.gets_rejected,
                 "GET requests rejected because too many were in flight."),
     };
     metrics_set(r, gets, ARRAY_LEN(gets), "method=get", NULL);

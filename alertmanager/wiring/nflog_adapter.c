@@ -95,7 +95,7 @@ static void on_durable(void *owner, const struct err *err)
     write_end(owner, err ? err : &NONE);
 }
 
-static void on_refused(void *owner)
+static void on_write_rejected(void *owner)
 {
     struct notify_log_write *w = owner;
     struct err err = w->err;
@@ -130,7 +130,7 @@ static struct notify_log_write *write_entry(void *owner, const struct notify_log
     *w = (struct notify_log_write){
         .adapter = a, .on_logged = update->on_logged, .owner = update->owner};
     list_append(&a->writes, &w->node);
-    timer_init(&w->timer, on_refused, w);
+    timer_init(&w->timer, on_write_rejected, w);
     const struct nflog_entry *written = nflog_record(a->nflog, &record, on_durable, w, &w->err);
     if (written)
         *version = written->timestamp;

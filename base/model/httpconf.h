@@ -118,7 +118,7 @@ struct httpconf {
 
     // If not empty, the configuration is unusable and every request fails with this text, such as
     // "… cannot use secret ref without manager".
-    str refusal;
+    str rejection;
 };
 
 // "TLS12" → HTTPCONF_TLS12; empty: the default. False for anything else.

@@ -262,7 +262,7 @@ void tracer_configure(struct tracer *t, const struct tracer_options *opt)
         // Proxies do not forward cleartext HTTP/2.
         .proxy.from_environment = !opt->is_grpc || !opt->is_insecure,
         .needs_http2 = opt->is_grpc,
-        .refusal = arena_str(&t->mem, opt->http->refusal),
+        .rejection = arena_str(&t->mem, opt->http->rejection),
     };
     t->failures = 0;
     t->has_logged_failure = false;

@@ -65,7 +65,7 @@ static bool others_has_key(const void *item, const void *key)
     return ((const struct peer_claim *)item)->key == *(const uint64_t *)key;
 }
 
-static bool ours_has_key(const void *item, const void *key)
+static bool local_has_key(const void *item, const void *key)
 {
     return ((const struct claim *)item)->key == *(const uint64_t *)key;
 }
@@ -127,7 +127,7 @@ static void receive_one(struct claims *all, str owner, const struct claim_record
             others_end(all, o, false);
         return;
     }
-    struct claim *ours = map_find(&all->ours, h->key, ours_has_key, &h->key);
+    struct claim *ours = map_find(&all->ours, h->key, local_has_key, &h->key);
     if (ours && ours->state == CLAIM_HELD && h->state == CLAIM_WANTED)
         announce(all, ours); // the peer has missed this claim
     if (o && !is_theirs && !is_better(h, owner, o))
@@ -185,7 +185,7 @@ static bool is_lost(const struct claim *c)
 // A wanted claim is resent often and its holder replies to each, so one lost packet is harmless.
 static mono_ns next_announcement(const struct claim *c)
 {
-    return c->announced_at + (c->state == CLAIM_HELD ? CLAIM_RENEWAL : CLAIM_ASKING);
+    return c->announced_at + (c->state == CLAIM_HELD ? CLAIM_RENEWAL : CLAIM_WANT_INTERVAL);
 }
 
 static void on_timer(void *owner)
@@ -219,7 +219,7 @@ static size_t listeners(const struct claims *all, size_t *ret_ahead)
 }
 
 // The later claim waits. Both peers order two simultaneous claims in the same way.
-static bool stands_in_our_way(const struct claim *c, const struct peer_claim *o)
+static bool blocks_local_claim(const struct claim *c, const struct peer_claim *o)
 {
     if (o->until <= env_mono(c->all->env) || o->state < c->state)
         return false;
@@ -237,13 +237,13 @@ static mono_ns patience(const struct claim *c, const struct peer_claim *o, struc
 }
 
 // Returns the peer's claim that `c` has to wait for, or NULL.
-static struct peer_claim *in_our_way(const struct claim *c, struct claim_wait wait)
+static struct peer_claim *find_blocking_claim(const struct claim *c, struct claim_wait wait)
 {
     const struct claims *all = c->all;
     if (!all || all->others.count == 0)
         return NULL;
     struct peer_claim *o = map_find(&all->others, c->key, others_has_key, &c->key);
-    return o && stands_in_our_way(c, o) && env_mono(all->env) < patience(c, o, wait) ? o : NULL;
+    return o && blocks_local_claim(c, o) && env_mono(all->env) < patience(c, o, wait) ? o : NULL;
 }
 
 mono_ns claim_must_wait(struct claim *c, struct claim_wait wait)
@@ -251,7 +251,7 @@ mono_ns claim_must_wait(struct claim *c, struct claim_wait wait)
     list_remove(&c->waiter.node);
     if (c->state == CLAIM_HELD && is_lost(c))
         forget(c);
-    struct peer_claim *o = in_our_way(c, wait);
+    struct peer_claim *o = find_blocking_claim(c, wait);
     if (!o)
         return 0;
     claim_end(c);
@@ -262,7 +262,7 @@ mono_ns claim_must_wait(struct claim *c, struct claim_wait wait)
 
 bool claim_is_beaten(const struct claim *c, struct claim_wait wait)
 {
-    return in_our_way(c, wait) != NULL;
+    return find_blocking_claim(c, wait) != NULL;
 }
 
 static void become(struct claim *c, enum claim_state state)

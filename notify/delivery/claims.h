@@ -41,7 +41,7 @@
 #define CLAIM_LEASE           DUR_SECONDS(3) // a peer's claim lapses this long after its last announcement
 #define CLAIM_RENEWAL         DUR_SECONDS(1)
 #define CLAIM_WINDOW          DUR_MS(300)    // the time that peers have to object to a wanted claim
-#define CLAIM_ASKING          DUR_MS(30)     // the interval between announcements of a wanted claim
+#define CLAIM_WANT_INTERVAL   DUR_MS(30)     // the interval between announcements of a wanted claim
 #define CLAIM_SPREAD          DUR_MS(20)     // announcements within this time share a message
 #define CLAIM_PASS            DUR_SECONDS(1) // the minimum pause after handing a claim over
 #define CLAIM_FAILURES_MAX    2              // failed attempts after which a claim is handed over

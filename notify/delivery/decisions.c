@@ -26,7 +26,7 @@ str decision_kind_str(enum decision_kind kind)
 void decisions_init(struct decisions *all, struct env *env, uint64_t seed)
 {
     *all = (struct decisions){.env = env, .seed = seed};
-    list_init(&all->by_news);
+    list_init(&all->by_change);
 }
 
 static void forget(struct decisions *all, struct decided *d)
@@ -42,7 +42,7 @@ static void forget(struct decisions *all, struct decided *d)
 
 void decisions_done(struct decisions *all)
 {
-    list_each_safe (node, &all->by_news)
+    list_each_safe (node, &all->by_change)
         forget(all, list_item(node, struct decided, node));
     map_done(&all->subjects);
 }
@@ -81,11 +81,11 @@ static struct decided *find_or_add(struct decisions *all, const struct notify_lo
     if (!has_room(all)) {
         if (kind == DECISION_NOTHING_NEW)
             return NULL;
-        forget(all, list_item(all->by_news.next, struct decided, node));
+        forget(all, list_item(all->by_change.next, struct decided, node));
     }
     d = decided_new(key, labels, hash);
     map_insert(&all->subjects, hash, d);
-    list_append(&all->by_news, &d->node);
+    list_append(&all->by_change, &d->node);
     return d;
 }
 
@@ -156,5 +156,5 @@ void decisions_record(struct decisions *all, const struct notify_log_key *key,
     if (made.kind == DECISION_NOTHING_NEW)
         return;
     list_remove(&d->node);
-    list_append(&all->by_news, &d->node);
+    list_append(&all->by_change, &d->node);
 }

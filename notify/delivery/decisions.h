@@ -64,8 +64,8 @@ struct decided { // the decisions about one group and integration
 struct decisions {
     struct env *env;
     uint64_t seed;
-    struct map subjects; // struct decided
-    struct list by_news; // struct decided, the most recently changed last
+    struct map subjects;   // struct decided
+    struct list by_change; // struct decided, the most recently changed last
 };
 
 // The seed is for hashing.

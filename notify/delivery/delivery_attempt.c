@@ -76,10 +76,10 @@ static void on_delivered(struct delivery *d, const struct notify_result *result)
 
 // ---- failure -----------------------------------------------------------------------------------
 
-static void record_unanswered(struct delivery *d)
+static void record_no_response(struct delivery *d)
 {
     const struct plan_input in = delivery_plan_input(&d->opt);
-    plan_unanswered(&in, &d->attempt.plan, &d->attempt.alerts);
+    plan_note_no_response(&in, &d->attempt.plan, &d->attempt.alerts);
 }
 
 // A backlog that the destination rejects must not hold back current alerts, so retries alternate
@@ -104,8 +104,8 @@ static void on_failed(struct delivery *d, const struct notify_result *result)
     mem_free(retries->error);
     retries->error = mem_dup(err_str(&result->err));
     retries->failure = result->failure;
-    if (result->is_unanswered)
-        record_unanswered(d);
+    if (result->has_no_response)
+        record_no_response(d);
     if (shrink(d, result) && (result->is_too_large || !result->may_retry)) {
         d->opt.deadline = MAX(d->opt.deadline, now + FLUSH_TIME_MIN);
         try_again(d, now);
@@ -149,7 +149,7 @@ static void on_result(void *owner, const struct notify_result *result)
         return;
     }
     d->retries.count++;
-    if (d->state == SENDING && !result->is_unanswered)
+    if (d->state == SENDING && !result->has_no_response)
         delivery_egress(d)->responded_at = now;
     delivery_report_result(d, result);
     if (result->is_delivered)
@@ -198,7 +198,7 @@ static void stall(struct delivery *d)
 static void cut_off(struct delivery *d)
 {
     struct notify_result result = {.may_retry = true,
-                                   .is_unanswered = d->state == SENDING,
+                                   .has_no_response = d->state == SENDING,
                                    .failure = FAILURE_DEADLINE,
                                    .err = ERR_INIT};
     // An earlier attempt's error is more useful than a timeout.
@@ -312,7 +312,7 @@ void delivery_attempt_start(struct delivery *d)
 void delivery_attempt_cancel(struct delivery *d)
 {
     if (d->attempt.request && d->state == SENDING)
-        record_unanswered(d);
+        record_no_response(d);
     if (d->attempt.request)
         d->opt.integration->ops->cancel(take(&d->attempt.request));
     if (d->write)

@@ -11,7 +11,7 @@
 #define SMALL_BYTES       ((size_t)128 << 10)
 #define USUAL_LABEL_COUNT 10 // labels and annotations per alert, assumed until they are collected
 #define WAIT_MAX          DUR_SECONDS(3)
-#define LOOK_AGAIN_AFTER  DUR_MS(50)
+#define RECHECK_AFTER     DUR_MS(50)
 
 static struct budget *budget_of(const struct delivery *d)
 {
@@ -51,7 +51,7 @@ mono_ns delivery_memory_wait(struct delivery *d, mono_ns now)
     } else if (!list_is_empty(&d->opt.pipeline->large)) {
         m->shortens_at = m->shortens_at ? m->shortens_at : now + WAIT_MAX;
         if (now < m->shortens_at || !has_room(d, list_bytes))
-            return now + LOOK_AGAIN_AFTER;
+            return now + RECHECK_AFTER;
     }
     list_remove(&m->in_large);
     list_append(&d->opt.pipeline->large, &m->in_large);

@@ -170,13 +170,13 @@ bool slot_take(struct slots *all, struct slot *slot, const void *integration)
 {
     if (slot->state != SLOT_NONE)
         return slot->state == SLOT_HELD;
-    slot->state = SLOT_ASKED;
+    slot->state = SLOT_REQUESTED;
     slot->flow = flow_get(all, queue_get(all, integration), slot->flow_key);
     list_append(&slot->flow->waiting, &slot->node);
     all->waiting++;
     relist(all, slot->flow);
     grant(all);
-    if (slot->state == SLOT_ASKED)
+    if (slot->state == SLOT_REQUESTED)
         slot->state = SLOT_WAITING;
     return slot->state == SLOT_HELD;
 }

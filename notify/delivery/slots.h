@@ -32,7 +32,7 @@ struct slots {
     void (*on_granted)(void *slot_owner); // must not take or release slots
 };
 
-enum slot_state { SLOT_NONE, SLOT_ASKED /* inside slot_take */, SLOT_WAITING, SLOT_HELD };
+enum slot_state { SLOT_NONE, SLOT_REQUESTED /* inside slot_take */, SLOT_WAITING, SLOT_HELD };
 
 struct slot { // embedded in its owner
     void *owner;

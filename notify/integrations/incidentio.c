@@ -70,7 +70,7 @@ static str make_body(struct notify_attempt *a)
     size_t before = body.n;
     a->body.max = 0;
     struct tpldata first = *a->data;
-    tpldata_put_news_first(&first, a->mem);
+    tpldata_put_new_first(&first, a->mem);
     first.alert_count = 1;
     body = encode(a, &first, truncated);
     log_cut(a, before, body.n);
@@ -104,7 +104,7 @@ static void incidentio_begin(struct notify_attempt *a)
     str body = make_body(a);
     str url = attempt_secret(a, conf->url.text, conf->url_file, "read url_file");
     if (attempt_failed(a)) {
-        attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
         return;
     }
     // The file existed when the configuration was loaded, so a read error is probably temporary.

@@ -28,11 +28,11 @@ struct conversation {
     bool is_cloud;
     str known_id; // the issue ID that the search reconciles; may be empty
     bool has_issue;
-    str key;             // the issue's key, e.g. "OPS-1"
-    bool has_status;     // the search result included the issue's status
-    bool is_done;        // the issue's status is in the category "done"
-    str transition;      // the name of the transition to apply
-    const json *refused; // the fields that Jira rejected, as an object by name; NULL: none
+    str key;              // the issue's key, e.g. "OPS-1"
+    bool has_status;      // the search result included the issue's status
+    bool is_done;         // the issue's status is in the category "done"
+    str transition;       // the name of the transition to apply
+    const json *rejected; // the fields that Jira rejected, as an object by name; NULL: none
     attempt_response_fn *on_success;
 };
 
@@ -65,7 +65,7 @@ static void fail(struct notify_attempt *a, const char *wrapped_in)
 {
     if (wrapped_in)
         err_wrap(&a->err, "%s", wrapped_in);
-    attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+    attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
 }
 
 // ---- requests ----------------------------------------------------------------------------------
@@ -81,7 +81,7 @@ static bool may_go_without(struct notify_attempt *a, str body)
     static const char *const NEEDED[] = {"project", "issuetype", "summary", "labels"};
     struct conversation *c = a->state;
     const json *fields = json_get_nocase(json_parse(body, true, a->mem, NULL), S("errors"));
-    if (c->on_success != on_saved || c->refused || json_count(fields) == 0)
+    if (c->on_success != on_saved || c->rejected || json_count(fields) == 0)
         return false;
     for (size_t i = 0; i < ARRAY_LEN(NEEDED); i++) {
         if (json_get_nocase(fields, str_c(NEEDED[i])))
@@ -92,7 +92,7 @@ static bool may_go_without(struct notify_attempt *a, str body)
         err_set(&why, ERR_INVALID, "Jira rejected the request: %.*s", STR(json_str(field)));
         text_failed(&a->texts, "fields", json_key(field), &why);
     }
-    c->refused = fields;
+    c->rejected = fields;
     return true;
 }
 
@@ -217,7 +217,7 @@ static void on_saved(struct notify_attempt *a, const struct http_response *respo
 static void save(struct notify_attempt *a)
 {
     const struct conversation *c = a->state;
-    jira_put_issue(a, c->has_issue, c->refused);
+    jira_put_issue(a, c->has_issue, c->rejected);
     if (attempt_failed(a)) {
         fail(a, NULL);
         return;

@@ -260,20 +260,20 @@ static struct payload_members make_fields(struct notify_attempt *a, bool is_upda
     return merge(&fields, &custom, a->mem);
 }
 
-static void drop(struct payload_members *fields, const json *refused)
+static void drop(struct payload_members *fields, const json *rejected)
 {
     size_t kept = 0;
     for (size_t i = 0; i < fields->count; i++) {
-        if (!json_get_nocase(refused, fields->items[i].name))
+        if (!json_get_nocase(rejected, fields->items[i].name))
             fields->items[kept++] = fields->items[i];
     }
     fields->count = kept;
 }
 
-void jira_put_issue(struct notify_attempt *a, bool is_update, const json *refused)
+void jira_put_issue(struct notify_attempt *a, bool is_update, const json *rejected)
 {
     struct payload_members fields = make_fields(a, is_update);
-    drop(&fields, refused);
+    drop(&fields, rejected);
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
     json_put_key(&w, S("fields"));

@@ -7,5 +7,5 @@
 // Both functions write to a->body. An error goes to a->err, prefixed with the part that failed.
 // known_id (may be empty) names an issue whose current state Jira Cloud's search should use.
 void jira_put_search(struct notify_attempt *a, str known_id);
-// `refused` is an object whose keys are the fields to leave out, or NULL.
-void jira_put_issue(struct notify_attempt *a, bool is_update, const json *refused);
+// `rejected` is an object whose keys are the fields to leave out, or NULL.
+void jira_put_issue(struct notify_attempt *a, bool is_update, const json *rejected);

@@ -149,7 +149,7 @@ static void mattermost_begin(struct notify_attempt *a)
     if (!attempt_failed(a) && url.n == 0)
         err_set(&a->err, ERR_INVALID, "webhook url missing");
     if (attempt_failed(a))
-        attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
     else
         attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
                      on_response);

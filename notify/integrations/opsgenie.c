@@ -268,7 +268,7 @@ static void opsgenie_begin(struct notify_attempt *a)
     str key = attempt_secret(a, conf->api_key, is_file ? conf->api_key_file : S(""),
                              "read key_file error");
     if (attempt_failed(a)) {
-        attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
         return;
     }
     struct plan *p = a->state = arena_new(a->mem, struct plan);
@@ -279,7 +279,7 @@ static void opsgenie_begin(struct notify_attempt *a)
     key = attempt_render(a, key);
     if (attempt_failed(a)) {
         err_wrap(&a->err, "templating error");
-        attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
         return;
     }
     str value = arena_printf(a->mem, "GenieKey %.*s", STR(is_file ? str_trim_unicode(key) : key));

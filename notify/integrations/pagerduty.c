@@ -190,7 +190,7 @@ static void on_no_response(struct notify_attempt *a)
 
 static bool give_up(struct notify_attempt *a, enum notify_failure why) // always returns false
 {
-    attempt_fail(a, FAIL_FOR_GOOD, why);
+    attempt_fail(a, FAIL_PERMANENTLY, why);
     return false;
 }
 
@@ -266,7 +266,7 @@ static void on_v1_response(struct notify_attempt *a, const struct http_response 
     if (verdict.is_delivered)
         attempt_succeed(a);
     else
-        attempt_fail(a, verdict.may_retry ? FAIL_AND_RETRY : FAIL_FOR_GOOD,
+        attempt_fail(a, verdict.may_retry ? FAIL_AND_RETRY : FAIL_PERMANENTLY,
                      response->status == 403 ? FAILURE_RATE_LIMITED : verdict.failure);
 }
 

@@ -89,7 +89,7 @@ static void pushover_begin(struct notify_attempt *a)
     str user_key = attempt_secret(a, conf->user_key, conf->user_key_file, "read user_key_file");
     str query = make_query(a, token, user_key);
     if (attempt_failed(a)) {
-        attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
         return;
     }
     attempt_send(a,

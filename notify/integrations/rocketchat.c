@@ -97,7 +97,7 @@ static void on_response(struct notify_attempt *a, const struct http_response *re
     if (is_understood)
         err_set(&a->err, ERR_INVALID, "error response from Rocketchat: %.*s", STR(error));
     err_wrap(&a->err, "%.*s", STR(where));
-    attempt_fail(a, is_understood ? FAIL_FOR_GOOD : FAIL_AND_RETRY, FAILURE_CLIENT);
+    attempt_fail(a, is_understood ? FAIL_PERMANENTLY : FAIL_AND_RETRY, FAILURE_CLIENT);
 }
 
 static str token(struct notify_attempt *a, str value, str file)
@@ -117,7 +117,7 @@ static void rocketchat_begin(struct notify_attempt *a)
         {S("X-User-Id"), token(a, conf->token_id, conf->token_id_file)},
     };
     if (attempt_failed(a)) {
-        attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
         return;
     }
     attempt_send(a,

@@ -164,7 +164,7 @@ static enum attempt_verdict verdict_on(str error)
         if (str_eq(error, str_c(PASSING[i])))
             return FAIL_AND_RETRY;
     }
-    return FAIL_FOR_GOOD;
+    return FAIL_PERMANENTLY;
 }
 
 // The group's message may have been deleted, or be too old to edit. A new one is posted then.
@@ -172,7 +172,7 @@ static void on_rejection(struct notify_attempt *a, str error)
 {
     const struct slack_message *m = a->state;
     enum attempt_verdict verdict = verdict_on(error);
-    if (m->way != SLACK_POST && verdict == FAIL_FOR_GOOD) {
+    if (m->way != SLACK_POST && verdict == FAIL_PERMANENTLY) {
         post(a);
         return;
     }
@@ -218,7 +218,7 @@ static void on_response(struct notify_attempt *a, const struct http_response *re
     } else {
         err_set(&a->err, ERR_INVALID, "received an error response from Slack: %.*s",
                 STR(response->body));
-        fail_at(a, FAIL_FOR_GOOD);
+        fail_at(a, FAIL_PERMANENTLY);
     }
 }
 
@@ -258,7 +258,7 @@ static void deliver(struct notify_attempt *a, const struct slack_message *m)
     struct http_header authorization = {S("Authorization"),
                                         arena_printf(a->mem, "Bearer %.*s", STR(token))};
     if (attempt_failed(a)) {
-        attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
         return;
     }
     attempt_send(a,

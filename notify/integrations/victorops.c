@@ -74,7 +74,7 @@ static void victorops_begin(struct notify_attempt *a)
 {
     str url = render_url(a);
     if (attempt_failed(a)) {
-        attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
         return;
     }
     put_body(a);

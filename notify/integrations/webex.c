@@ -25,7 +25,7 @@ static void webex_begin(struct notify_attempt *a)
     json_member_nonempty(&w, "roomId", attempt_render(a, conf->room_id));
     json_object_end(&w);
     if (attempt_failed(a))
-        attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
     else
         attempt_send(a,
                      &(struct attempt_request){.url = conf->api_url.text, .body = attempt_body(a)},

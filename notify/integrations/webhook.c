@@ -231,7 +231,7 @@ static void webhook_begin(struct notify_attempt *a)
     }
     str url = render_url(a, count);
     if (attempt_failed(a)) {
-        attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
         return;
     }
     // The key is a quoted string (RFC 9651), as draft-ietf-httpapi-idempotency-key-header requires.

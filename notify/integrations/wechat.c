@@ -24,7 +24,7 @@ static void send_message(struct notify_attempt *a, str token);
 static void fail_template(struct notify_attempt *a)
 {
     err_wrap(&a->err, "templating error");
-    attempt_fail(a, FAIL_FOR_GOOD, FAILURE_TEMPLATE);
+    attempt_fail(a, FAIL_PERMANENTLY, FAILURE_TEMPLATE);
 }
 
 // Returns the "errcode" of a response, or 0.
@@ -81,7 +81,7 @@ static void on_token(struct notify_attempt *a, const struct http_response *respo
     if (attempt_failed(a)) {
         bool may_pass =
             response->status == 429 || response->status / 100 == 5 || is_busy(code_of(parsed));
-        attempt_fail(a, may_pass ? FAIL_AND_RETRY : FAIL_FOR_GOOD, FAILURE_OTHER);
+        attempt_fail(a, may_pass ? FAIL_AND_RETRY : FAIL_PERMANENTLY, FAILURE_OTHER);
         return;
     }
     keep_token(a, token);
@@ -101,12 +101,12 @@ static str token_url(struct notify_attempt *a, str corp_id, str secret)
     return buf_str(&url);
 }
 
-static void ask_for_token(struct notify_attempt *a)
+static void request_access_token(struct notify_attempt *a)
 {
     const struct wechat_conf *conf = a->integration->conf;
     str secret = attempt_secret(a, conf->api_secret, conf->api_secret_file, NULL);
     if (attempt_failed(a)) {
-        attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
         return;
     }
     secret = attempt_render(a, secret);
@@ -149,7 +149,7 @@ static void on_response(struct notify_attempt *a, const struct http_response *re
     if (is_token_bad)
         drop_token(a, *(str *)a->state);
     err_set(&a->err, ERR_INVALID, "%.*s", STR(text));
-    attempt_fail(a, is_token_bad || is_busy(number) ? FAIL_AND_RETRY : FAIL_FOR_GOOD,
+    attempt_fail(a, is_token_bad || is_busy(number) ? FAIL_AND_RETRY : FAIL_PERMANENTLY,
                  FAILURE_OTHER);
 }
 
@@ -210,7 +210,7 @@ static void wechat_begin(struct notify_attempt *a)
     if (token.n)
         send_message(a, token);
     else
-        ask_for_token(a);
+        request_access_token(a);
 }
 
 const struct integration_ops WECHAT_OPS = {.name = S_INIT("wechat"),

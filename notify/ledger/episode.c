@@ -280,7 +280,8 @@ void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, t
     }
 }
 
-void episode_unanswered(struct ledger_episode *e, const struct notify_alert *a, time_ns planned_at)
+void episode_note_no_response(struct ledger_episode *e, const struct notify_alert *a,
+                              time_ns planned_at)
 {
     if (a->role != ROLE_NEW_FIRING && a->role != ROLE_LATE_FIRING)
         return;

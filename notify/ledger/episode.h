@@ -102,7 +102,8 @@ enum notify_role episode_role(const struct ledger_episode *e, const struct notif
 void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, time_ns planned_at);
 
 // A request with the alert in a->role got no response, and may have arrived.
-void episode_unanswered(struct ledger_episode *e, const struct notify_alert *a, time_ns planned_at);
+void episode_note_no_response(struct ledger_episode *e, const struct notify_alert *a,
+                              time_ns planned_at);
 
 // Returns the state that a log entry records for the episode, or EPISODE_NONE if it omits the
 // episode.

@@ -99,7 +99,7 @@ static struct ledger_record *find_owner(struct ledger *l, const struct notify_lo
 struct merge {
     struct ledger_edit edit;
     time_ns now, sent_at;
-    bool knows_ours;    // the writer knew the record's last notification
+    bool knows_local;   // the writer knew the record's last notification
     bool *is_mentioned; // one flag for each episode that the record had
 };
 
@@ -116,11 +116,11 @@ static bool is_closed_too_early(const struct merge *m, const struct ledger_episo
 
 // Returns whether a peer's "resolved" and this peer's "firing" may have arrived in either order.
 // That happens in a partition, whose sides flush at the same moments.
-static bool has_crossed_ours(const struct merge *m, const struct ledger_episode *logged,
-                             const struct ledger_episode *e)
+static bool has_crossed_local(const struct merge *m, const struct ledger_episode *logged,
+                              const struct ledger_episode *e)
 {
     return logged->state == EPISODE_CLOSED && e->state == EPISODE_SENT &&
-           m->edit.record->is_last_own && !m->knows_ours && logged->starts_at <= e->starts_at &&
+           m->edit.record->is_last_own && !m->knows_local && logged->starts_at <= e->starts_at &&
            sub_saturated(logged->at, e->at) / PLAN_TO_REQUEST_MAX == 0;
 }
 
@@ -132,7 +132,7 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
         m->is_mentioned[e - r->episodes] = true;
     logged.at = MIN(logged.at, m->now);
     logged.seen_s = MIN(logged.seen_s, ledger_seconds(m->now));
-    if (has_crossed_ours(m, &logged, e))
+    if (has_crossed_local(m, &logged, e))
         e->at = MAX(e->at, logged.at + 1); // so the writer's later entries do not close it either
     else if (episode_logged_state(&logged) == logged.state && !is_closed_too_early(m, &logged, e))
         episode_merge(e, logged);
@@ -196,7 +196,7 @@ static void merge_entry(struct ledger_record *r, struct incoming *in)
     struct ledger_notification last = in->summary.last;
     struct merge m = {.edit.record = r, .now = env_now(r->ledger->opt.env)};
     m.sent_at = MIN(last.sent_at, in->entry->timestamp);
-    m.knows_ours = in->summary.follows == r->last.version;
+    m.knows_local = in->summary.follows == r->last.version;
     m.is_mentioned = arena_array(&mem, bool, r->count + 1);
     if (cursor_left(&in->episodes) == 0)
         merge_lists(&m, in->entry);

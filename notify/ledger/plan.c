@@ -255,8 +255,8 @@ void plan_delivered(const struct plan_input *in, const struct plan *plan,
     r->is_last_own = true;
 }
 
-void plan_unanswered(const struct plan_input *in, const struct plan *plan,
-                     const struct notify_alerts *alerts)
+void plan_note_no_response(const struct plan_input *in, const struct plan *plan,
+                           const struct notify_alerts *alerts)
 {
-    record_outcome(in->record, plan, alerts, episode_unanswered);
+    record_outcome(in->record, plan, alerts, episode_note_no_response);
 }

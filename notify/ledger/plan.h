@@ -49,5 +49,5 @@ str plan_idempotency_key(const struct ledger_record *r, const struct notify_aler
 // These record that a request was accepted, or got no response. Other outcomes change nothing.
 void plan_delivered(const struct plan_input *in, const struct plan *plan,
                     const struct notify_alerts *alerts, const struct notify_result *result);
-void plan_unanswered(const struct plan_input *in, const struct plan *plan,
-                     const struct notify_alerts *alerts);
+void plan_note_no_response(const struct plan_input *in, const struct plan *plan,
+                           const struct notify_alerts *alerts);

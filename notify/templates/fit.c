@@ -81,7 +81,7 @@ static str shorten(struct draft *d, const char *field, str whole)
     str ret;
     const struct texts *t = &d->texts;
     size_t count = d->data.alert_count, kept;
-    tpldata_put_news_first(&d->data, mem_of(d));
+    tpldata_put_new_first(&d->data, mem_of(d));
     if (!leave_out(d, d->is_plain ? MIN(count, TEXT_PLAIN_ALERTS_MAX) : count, &ret, &kept))
         ret = cut_first(d, whole);
     log_warn(&t->integration->context->env->log, "The message has no room for all of a text",

@@ -86,7 +86,7 @@ str text_plain(const struct texts *t)
     size_t count = t->data->alert_count, shown = MIN(count, TEXT_PLAIN_ALERTS_MAX);
     struct tpldata data = *t->data;
     if (shown < count)
-        tpldata_put_news_first(&data, t->message->mem);
+        tpldata_put_new_first(&data, t->message->mem);
     buf_put(&out, text_plain_some(&(struct texts){t->integration, t->message, &data}, shown));
     text_put_left_out(&out, count - shown);
     return buf_str(&out);

@@ -97,7 +97,7 @@ void tpldata_summarize(struct tpldata *d, struct arena *mem)
     d->common_annotations = common_of(d, offsetof(struct tpldata_alert, annotations), mem);
 }
 
-void tpldata_put_news_first(struct tpldata *d, struct arena *mem)
+void tpldata_put_new_first(struct tpldata *d, struct arena *mem)
 {
     struct tpldata_alert *sorted = arena_array(mem, struct tpldata_alert, d->alert_count);
     size_t count = 0;

@@ -48,7 +48,7 @@ void tpldata_summarize(struct tpldata *d, struct arena *mem);
 
 // Replaces d->alerts by a sorted copy, for a text that has no room for all: new ones first, and
 // firing ones before resolved ones.
-void tpldata_put_news_first(struct tpldata *d, struct arena *mem);
+void tpldata_put_new_first(struct tpldata *d, struct arena *mem);
 
 struct tpl_value tpldata_value(const struct tpldata *d);       // *template.Data, for notifications
 struct tpl_value tpldata_plain_value(const struct tpldata *d); // template.Data, for amtool

@@ -158,7 +158,7 @@ static void go_on(void *owner)
         e->inputs = (struct alert_inputs){0};
         err_clear(&e->template_err);
         if (++e->rounds == RULE_QUERY_ROUNDS_MAX)
-            e->queries.refusal = "queries depend on each other too deeply";
+            e->queries.rejection = "queries depend on each other too deeply";
         start_pending(e);
     }
 }

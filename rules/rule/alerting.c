@@ -149,7 +149,7 @@ bool alerting_check_limit(struct alerting_rule *r, const struct query_result *re
         return true;
     defer(arena_done) struct arena mem = {0};
     defer(map_done) struct map seen = {0};
-    struct rule_queries queries = {.mem = &mem, .refusal = "the limit is exceeded"};
+    struct rule_queries queries = {.mem = &mem, .rejection = "the limit is exceeded"};
     struct err template_err = ERR_INIT;
     for (size_t i = 0; i < result->count && result->count <= LIMIT_CHECKED_SERIES_MAX; i++) {
         struct alert_labels l;

@@ -71,8 +71,8 @@ static bool lookup_query(void *owner, str expr, struct arena *mem,
 {
     struct rule_queries *qs = owner;
     const struct rule_query *q = find_query(qs, expr);
-    if (!q && qs->refusal)
-        return err_set(err, ERR_UNSUPPORTED, "%s", qs->refusal);
+    if (!q && qs->rejection)
+        return err_set(err, ERR_UNSUPPORTED, "%s", qs->rejection);
     if (!q)
         return note_query(qs, expr, err);
     if (!q->is_done)
@@ -156,7 +156,7 @@ bool rule_template_try(const struct rule_template_env *te, str text, struct aren
                        struct err *err)
 {
     defer(tpl_set_free_p) struct tpl_set *compiled = tpl_compile(te->base, text, err);
-    struct rule_queries queries = {.mem = mem, .refusal = "no datasource"};
+    struct rule_queries queries = {.mem = mem, .rejection = "no datasource"};
     return compiled && execute(te, compiled, &(struct rule_template_data){.value = 1}, &queries,
                                &(struct buf){.mem = mem}, err);
 }

@@ -26,8 +26,8 @@ struct rule_query {
 struct rule_queries {
     struct rule_query *items; // allocated in `mem`
     size_t count, cap, pending_count;
-    struct arena *mem;   // lives as long as the evaluation
-    const char *refusal; // if set, a new query fails with this error text
+    struct arena *mem;     // lives as long as the evaluation
+    const char *rejection; // if set, a new query fails with this error text
 };
 
 // ---- texts -------------------------------------------------------------------------------------

@@ -230,7 +230,7 @@ static bool apply(struct piece *p, const struct query_result *result, struct are
 {
     struct any_rule *rule = &p->run->rule;
     struct rule_queries queries = {.mem = mem,
-                                   .refusal = "`query` template isn't supported in replay mode"};
+                                   .rejection = "`query` template isn't supported in replay mode"};
     if (rule->recording)
         return recording_replay(rule->recording, result, mem, out, err);
     return alerting_replay(rule->alerting, result, p->start, p->end, 0, &queries, mem, out, NULL,

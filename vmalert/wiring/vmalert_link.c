@@ -44,7 +44,7 @@ void vmalert_alert_link(void *owner, const struct group *g, const struct alertin
         .for_ns = rule->rule.conf->for_ns,
     };
     struct rule_queries queries = {
-        .mem = &mem, .refusal = "`query` template isn't supported for alert source template"};
+        .mem = &mem, .rejection = "`query` template isn't supported for alert source template"};
     str path;
     struct err err = ERR_INIT;
     if (rule_text_expand(&v->shared.templates, &v->config.link.items[0], &data, &queries, &mem,

@@ -8,7 +8,7 @@
 #include "vmalert/replay/replay_note.h"
 #include "vmalert/wiring/vmalert.h"
 
-#define LOOK_INTERVAL DUR_MS(100)
+#define CHECK_INTERVAL DUR_MS(100)
 
 struct replay_job {
     struct vmalert *app;
@@ -20,7 +20,7 @@ struct replay_job {
     size_t draining;  // the number of targets still draining
 
     str directory; // If the directory is empty, the members from here to has_gap are unused.
-    struct timer look;
+    struct timer check_timer;
     struct replay_note note;
     struct replay_place reached; // the position to save once reached_samples are on disk
     uint64_t reached_samples;
@@ -41,7 +41,7 @@ void vmalert_replay_free(struct vmalert *v)
     if (!v->replay)
         return;
     replay_free(v->replay->replay);
-    env_timer_cancel(v->env, &v->replay->look);
+    env_timer_cancel(v->env, &v->replay->check_timer);
     mem_free(take(&v->replay));
 }
 
@@ -184,11 +184,11 @@ static void on_drained(void *owner)
 
 static void drain(struct replay_job *job)
 {
-    env_timer_cancel(job->app->env, &job->look);
+    env_timer_cancel(job->app->env, &job->check_timer);
     job->draining = vmalert_write_drain(&job->app->write, on_drained, job);
 }
 
-static void on_look(void *owner)
+static void on_check_timer(void *owner)
 {
     struct replay_job *job = owner;
     if (job->is_over && !is_sending(job)) {
@@ -197,7 +197,7 @@ static void on_look(void *owner)
         return;
     }
     keep_note(job);
-    env_timer_after(job->app->env, &job->look, LOOK_INTERVAL);
+    env_timer_after(job->app->env, &job->check_timer, CHECK_INTERVAL);
 }
 
 static void on_replayed(void *owner, uint64_t samples, const struct err *err)
@@ -250,8 +250,8 @@ bool vmalert_replay(struct vmalert *v, void (*print_text)(void *owner, str text)
     if (job->directory.n) {
         job->options.is_sending = is_sending;
         read_note(job);
-        timer_init(&job->look, on_look, job);
-        env_timer_after(v->env, &job->look, LOOK_INTERVAL);
+        timer_init(&job->check_timer, on_check_timer, job);
+        env_timer_after(v->env, &job->check_timer, CHECK_INTERVAL);
     }
     job->replay = replay_start(&v->shared, v->config.first_files, &job->options, on_replayed, job);
     return true;

@@ -54,7 +54,7 @@ static void put_group(struct json_writer *w, const struct decided *d,
 // Returns false if some groups did not fit.
 static bool put_groups(struct json_writer *w, const struct decisions *decisions)
 {
-    const struct list *all = &decisions->by_news;
+    const struct list *all = &decisions->by_change;
     for (const struct list *node = all->prev; node != all; node = node->prev) {
         const struct decided *d = list_item(node, const struct decided, node);
         const struct decision *failure = current_failure(d);

@@ -11,8 +11,8 @@
 // The disk counts as hung only after several checks in a row find an append unfinished. A single
 // deadline would also pass during a pause of the whole process, when the completions are about to
 // be delivered in the same event loop iteration.
-#define LOOK_INTERVAL DUR_MS(500)
-#define LOOKS_MAX     (JOURNAL_ANSWER_MAX / LOOK_INTERVAL)
+#define CHECK_INTERVAL  DUR_MS(500)
+#define DISK_CHECKS_MAX (JOURNAL_RESPONSE_MAX / CHECK_INTERVAL)
 
 #define WAITING_SHARE 16 // 1/16 of the memory budget may wait for the disk
 
@@ -27,7 +27,7 @@ struct journal_wait *journal_wait_add(struct journal *j, struct list *to, file_d
     return w;
 }
 
-static void wait_answer(struct journal_wait *w, const struct err *err)
+static void wait_complete(struct journal_wait *w, const struct err *err)
 {
     file_done_fn *on_done = w->on_done;
     void *owner = w->owner;
@@ -37,18 +37,18 @@ static void wait_answer(struct journal_wait *w, const struct err *err)
         on_done(owner, err);
 }
 
-void journal_answer(struct journal *j, struct list *waits, const struct err *err)
+void journal_complete_waits(struct journal *j, struct list *waits, const struct err *err)
 {
     struct err why = *err; // a copy, since a callback may overwrite *err
     for (struct list *node; (node = list_take_first(waits)) != NULL;)
-        list_append(&j->answering, node);
-    while (!list_is_empty(&j->answering))
-        wait_answer(list_item(j->answering.next, struct journal_wait, link), &why);
+        list_append(&j->completing, node);
+    while (!list_is_empty(&j->completing))
+        wait_complete(list_item(j->completing.next, struct journal_wait, link), &why);
 }
 
 void journal_cancel(struct journal *j, const void *owner)
 {
-    struct list *const lists[] = {&j->appending, &j->refused, &j->answering, &j->compacting,
+    struct list *const lists[] = {&j->appending, &j->rejected, &j->completing, &j->compacting,
                                   &j->next_compaction};
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         list_each (node, lists[i]) {
@@ -129,16 +129,16 @@ static void append_done(void *owner, const struct err *err)
             journal_close_file(j, f); // later appends to this file would fail too
         journal_note_gap(j, err);
     }
-    wait_answer(w, err);
+    wait_complete(w, err);
 }
 
 // Fails all waiting commits and closes the file. The completion of the close, whenever it comes,
 // shows that the disk responds again.
-static void disk_is_silent(struct journal *j)
+static void mark_disk_unresponsive(struct journal *j)
 {
     struct err err = ERR_INIT;
     err_set(&err, ERR_TIMEOUT, "write %s: no response from the disk for %d s",
-            j->files[j->current].path, (int)(JOURNAL_ANSWER_MAX / DUR_SECONDS(1)));
+            j->files[j->current].path, (int)(JOURNAL_RESPONSE_MAX / DUR_SECONDS(1)));
     j->stats.append_errors++;
     j->stats.is_silent = true;
     journal_close_file(j, &j->files[j->current]);
@@ -157,10 +157,10 @@ static void on_look(void *owner)
     if (list_is_empty(&j->appending))
         return;
     struct journal_wait *oldest = list_item(j->appending.next, struct journal_wait, link);
-    if (++oldest->looks > LOOKS_MAX)
-        disk_is_silent(j);
+    if (++oldest->looks > DISK_CHECKS_MAX)
+        mark_disk_unresponsive(j);
     else
-        env_timer_after(j->env, &j->look, LOOK_INTERVAL);
+        env_timer_after(j->env, &j->look, CHECK_INTERVAL);
 }
 
 void journal_append(struct journal *j, struct buf *takes, file_done_fn *on_done, void *owner)
@@ -174,7 +174,7 @@ void journal_append(struct journal *j, struct buf *takes, file_done_fn *on_done,
     j->stats.journal_bytes = journal_bytes(j);
     env_append(j->env, f->appender, takes, append_done, w);
     if (!timer_is_set(&j->look))
-        env_timer_after(j->env, &j->look, LOOK_INTERVAL);
+        env_timer_after(j->env, &j->look, CHECK_INTERVAL);
 }
 
 void journal_begin_file(struct journal *j, unsigned which, uint64_t bytes_kept)
@@ -199,16 +199,16 @@ void journal_add(struct journal *j, str record)
         frames_put(&j->pending, record);
 }
 
-static void on_refuse(void *owner)
+static void on_reject_timer(void *owner)
 {
     struct journal *j = owner;
-    journal_answer(j, &j->refused, &j->why);
+    journal_complete_waits(j, &j->rejected, &j->why);
 }
 
-void journal_answer_refused(struct journal *j)
+void journal_complete_rejected(struct journal *j)
 {
-    if (!list_is_empty(&j->refused))
-        env_timer_after(j->env, &j->refuse, 0);
+    if (!list_is_empty(&j->rejected))
+        env_timer_after(j->env, &j->reject_timer, 0);
 }
 
 static bool is_disk_behind(const struct journal *j)
@@ -227,9 +227,9 @@ static void leave_to_compaction(struct journal *j, file_done_fn *on_done, void *
     j->stats.append_errors++;
     buf_done(&j->pending);
     journal_note_gap(j, &err);
-    journal_wait_add(j, &j->refused, on_done, owner);
-    if (!timer_is_set(&j->refuse))
-        env_timer_after(j->env, &j->refuse, JOURNAL_ANSWER_MAX);
+    journal_wait_add(j, &j->rejected, on_done, owner);
+    if (!timer_is_set(&j->reject_timer))
+        env_timer_after(j->env, &j->reject_timer, JOURNAL_RESPONSE_MAX);
 }
 
 void journal_commit(struct journal *j, file_done_fn *on_done, void *owner)
@@ -241,8 +241,8 @@ void journal_commit(struct journal *j, file_done_fn *on_done, void *owner)
     if (!f->appender) {
         buf_done(&j->pending);
         j->has_gap = j->path != NULL; // the next compaction saves the records
-        journal_wait_add(j, &j->refused, on_done, owner);
-        env_timer_after(j->env, &j->refuse, 0);
+        journal_wait_add(j, &j->rejected, on_done, owner);
+        env_timer_after(j->env, &j->reject_timer, 0);
         return;
     }
     if (is_disk_behind(j)) {
@@ -280,10 +280,10 @@ struct journal *journal_open(struct env *env, const struct journal_options *opt,
     j->meanwhile = opt->meanwhile;
     j->log = log_with(&env->log, LOG_C("component", j->kind));
     list_init(&j->appending);
-    list_init(&j->refused);
-    list_init(&j->answering);
+    list_init(&j->rejected);
+    list_init(&j->completing);
     timer_init(&j->look, on_look, j);
-    timer_init(&j->refuse, on_refuse, j);
+    timer_init(&j->reject_timer, on_reject_timer, j);
     journal_compaction_init(j);
     if (opt->path.n == 0)
         return j;
@@ -308,11 +308,11 @@ void journal_free(struct journal *j)
     if (!j)
         return;
     env_timer_cancel(j->env, &j->look);
-    env_timer_cancel(j->env, &j->refuse);
+    env_timer_cancel(j->env, &j->reject_timer);
     journal_compaction_done(j);
     waits_free(&j->appending);
-    waits_free(&j->refused);
-    waits_free(&j->answering);
+    waits_free(&j->rejected);
+    waits_free(&j->completing);
     waits_free(&j->compacting);
     waits_free(&j->next_compaction);
     for (unsigned i = 0; i < JOURNAL_FILES; i++)

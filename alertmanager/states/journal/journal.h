@@ -19,7 +19,7 @@
 // snapshot has replaced the old one, the first journal is emptied. A crash at any step loses
 // nothing.
 //
-// If the disk is full or hangs, waiting callers get an error within JOURNAL_ANSWER_MAX, and it is
+// If the disk is full or hangs, waiting callers get an error within JOURNAL_RESPONSE_MAX, and it is
 // logged. Further commits fail. Whatever the owner keeps in its state regardless is written by a
 // compaction as soon as the disk works again, which is tried every JOURNAL_RETRY. The records of a
 // failed commit may still have reached the disk, and come back if the process dies before that
@@ -41,8 +41,8 @@ struct journal;
 #define JOURNAL_COMPACT_BYTES_MIN ((uint64_t)16 << 20) // shorter journals are not compacted early
 #define JOURNAL_FIRST_COMPACTION                                                                   \
     DUR_SECONDS(10) // the delay after the first record, if the snapshot has upstream's format
-#define JOURNAL_ANSWER_MAX DUR_SECONDS(5)
-#define JOURNAL_RETRY      DUR_SECONDS(10)
+#define JOURNAL_RESPONSE_MAX DUR_SECONDS(5)
+#define JOURNAL_RETRY        DUR_SECONDS(10)
 
 enum journal_source { FROM_SNAPSHOT, FROM_JOURNAL, FROM_SET_ASIDE };
 
@@ -119,7 +119,7 @@ struct journal_stats {
     struct err damage;       // as in journal_report
     bool is_broken;          // some accepted records are in memory only
     time_ns broken_since;    // valid while is_broken
-    bool is_silent;          // the disk has not responded for JOURNAL_ANSWER_MAX
+    bool is_silent;          // the disk has not responded for JOURNAL_RESPONSE_MAX
 };
 
 // Loads the snapshot and both journals through hooks.load, then opens a journal for writing. Damage

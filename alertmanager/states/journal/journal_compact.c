@@ -101,8 +101,8 @@ static void compaction_end(struct journal *j)
         compaction_succeeded(j);
     j->stats.journal_bytes = journal_bytes(j);
     if (!j->has_gap || err.code != ERR_NONE)
-        journal_answer_refused(j);
-    journal_answer(j, &j->compacting, &err);
+        journal_complete_rejected(j);
+    journal_complete_waits(j, &j->compacting, &err);
     if (j->is_closing) {
         journal_close_file(j, &j->files[j->current]);
         close_end(j);

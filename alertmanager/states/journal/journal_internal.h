@@ -75,10 +75,10 @@ struct journal {
     uint64_t pending_records;
     struct list appending; // journal_wait: appends under way, oldest first
     uint64_t appending_bytes;
-    struct timer look;     // checks periodically whether the oldest append has completed
-    struct list refused;   // journal_wait: of commits that were not appended
-    struct timer refuse;   // passes the error to the `refused` commits
-    struct list answering; // journal_wait: being called back
+    struct timer look;         // checks periodically whether the oldest append has completed
+    struct list rejected;      // journal_wait: of commits that were not appended
+    struct timer reject_timer; // passes the error to the `rejected` commits
+    struct list completing;    // journal_wait: being called back
 
     struct err why;    // the last disk error
     bool has_gap;      // some accepted records are in memory only
@@ -109,7 +109,7 @@ uint64_t journal_bytes(const struct journal *j); // in both journals
 struct journal_wait *journal_wait_add(struct journal *j, struct list *to, file_done_fn *on_done,
                                       void *owner);
 // Calls back all of `waits` with `err`. Waits that the callbacks add are not affected.
-void journal_answer(struct journal *j, struct list *waits, const struct err *err);
+void journal_complete_waits(struct journal *j, struct list *waits, const struct err *err);
 
 // Appends to the current file, which must be open. An empty buffer only tests whether the disk
 // responds.
@@ -123,8 +123,8 @@ void journal_empty_file(struct journal *j, struct journal_file *f);
 
 // Notes that accepted records are in memory only, and schedules the compaction that saves them.
 void journal_note_gap(struct journal *j, const struct err *why);
-// Calls back the `refused` commits in the next event loop iteration.
-void journal_answer_refused(struct journal *j);
+// Calls back the `rejected` commits in the next event loop iteration.
+void journal_complete_rejected(struct journal *j);
 void journal_check_health(struct journal *j); // updates stats.is_broken, and logs a change
 
 // ---- journal_compact.c -------------------------------------------------------------------------

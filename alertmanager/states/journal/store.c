@@ -236,7 +236,7 @@ static bool is_accepted(struct store *s, const void *item, struct place at, time
     if (r.expires_at < now || !is_newer(s, item, at) || is_declined(s, item, at, STORE_FROM_PEER))
         return false;
     if (r.version > STORE_VERSION_MAX) {
-        s->stats->merge_refused++;
+        s->stats->merge_rejected++;
         return false;
     }
     bool fits = has_room(s, at.old, r.bytes.n, NULL);

@@ -79,7 +79,7 @@ struct store_stats {
     size_t count, record_bytes;
     uint64_t merged;           // peers' records that changed the store
     uint64_t merge_errors;     // malformed merges
-    uint64_t merge_refused;    // peers' records with a version after STORE_VERSION_MAX
+    uint64_t merge_rejected;   // peers' records with a version after STORE_VERSION_MAX
     uint64_t merge_over_limit; // peers' records dropped for count_max or the memory budget
     uint64_t write_over_limit; // the owner's records rejected for the same reasons
     uint64_t gc_runs, gc_removed;

@@ -322,8 +322,8 @@ static bool add_headers(struct http_call *call)
 enum auth_status http_auth_begin(struct http_call *call)
 {
     str value = {0};
-    if (call->conf->refusal.n) {
-        err_set(&call->err, ERR_INVALID, "%.*s", STR(call->conf->refusal));
+    if (call->conf->rejection.n) {
+        err_set(&call->err, ERR_INVALID, "%.*s", STR(call->conf->rejection));
         return AUTH_FAILED;
     }
     enum auth_status status = authorization(call, &value);

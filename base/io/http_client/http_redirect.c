@@ -226,7 +226,7 @@ bool http_redirect_follow(struct http_call *call)
         break;
     case STEP_PROBE:
         reject(call, &to, LOSES_BODY);
-        call->redirects.refusal = arena_str(&call->mem, err_str(&call->err));
+        call->redirects.rejection = arena_str(&call->mem, err_str(&call->err));
         err_clear(&call->err);
         become_get(call);
         break;
@@ -247,6 +247,6 @@ bool http_redirect_follow(struct http_call *call)
 void http_redirect_conclude(struct http_call *call)
 {
     bool is_server_error = call->err.code == ERR_NONE && call->response.status >= 500;
-    if (call->redirects.refusal.n && !is_server_error)
-        err_set(&call->err, ERR_REDIRECT, "%.*s", STR(call->redirects.refusal));
+    if (call->redirects.rejection.n && !is_server_error)
+        err_set(&call->err, ERR_REDIRECT, "%.*s", STR(call->redirects.rejection));
 }

@@ -15,7 +15,7 @@ struct call_redirects {
     str first_host;
     bool is_off_host;     // a redirect has left first_host; stays set if a later one returns
     bool has_own_referer; // the caller set a Referer header
-    str refusal;          // the error to report unless a probed redirect leads to a 5xx
+    str rejection;        // the error to report unless a probed redirect leads to a 5xx
 };
 
 bool http_redirect_is_due(const struct http_call *call); // is the response a redirect to follow?

@@ -123,8 +123,8 @@ static void end_round(struct sd_dns *d)
     d->base.on_round(d->base.owner);
 }
 
-static void on_answer(void *owner, const struct dns_record *records, size_t count,
-                      const struct err *err)
+static void on_response(void *owner, const struct dns_record *records, size_t count,
+                        const struct err *err)
 {
     struct dns_name *n = owner;
     n->query = NULL;
@@ -146,7 +146,7 @@ static void on_timer(void *owner)
         bool is_addr = n->conf->kind == DNS_A || n->conf->kind == DNS_AAAA;
         // As upstream, query both address families, and fail the name if either query fails.
         enum dns_kind kind = is_addr ? DNS_ADDR : n->conf->kind;
-        n->query = env_resolve(d->base.env, n->name, kind, LOOKUP_TIMEOUT, on_answer, n);
+        n->query = env_resolve(d->base.env, n->name, kind, LOOKUP_TIMEOUT, on_response, n);
     }
 }
 

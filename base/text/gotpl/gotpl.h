@@ -251,7 +251,7 @@ struct tpl_func {
     const struct tpl_type *params[TPL_PARAMS_MAX]; // the fixed parameters; unused entries are NULL
     const struct tpl_type *variadic;               // type of all further arguments, or NULL
     tpl_call_fn *call;
-    const char *refusal; // if set, calling the function fails with this error
+    const char *rejection; // if set, calling the function fails with this error
 };
 
 struct tpl_funcs {

@@ -275,7 +275,7 @@ static bool check_arity(struct tpl_exec *e, const struct tpl_func *func, size_t 
             return exec_fail(e, ERR_INVALID,
                              "wrong number of args for %.*s: want at least %zu got %u",
                              STR(func->name), fixed, args->count);
-    } else if (given != fixed && !func->refusal) {
+    } else if (given != fixed && !func->rejection) {
         return exec_fail(e, ERR_INVALID, "wrong number of args for %.*s: want %zu got %zu",
                          STR(func->name), fixed, given);
     }
@@ -330,8 +330,8 @@ static bool call_function(struct tpl_exec *e, const struct tpl_func *func,
         fixed++;
     if (!check_arity(e, func, fixed, args))
         return false;
-    if (func->refusal)
-        return exec_fail(e, ERR_INVALID, "%s", func->refusal);
+    if (func->rejection)
+        return exec_fail(e, ERR_INVALID, "%s", func->rejection);
     if (func == &TPL_AND || func == &TPL_OR)
         return eval_short_circuit(e, func == &TPL_OR, args, ret);
     if (func == &TPL_CALL)

@@ -277,16 +277,16 @@ static const struct tpl_func TIME_METHODS[] = {
     METHOD1("After", &TPL_TIME, time_after),
     {NAME("AppendFormat"), .params = {&TPL_BYTES, &TPL_STRING}, .call = time_append_format},
     METHOD1("Before", &TPL_TIME, time_before),
-    {NAME("Clock"), .refusal = "function Clock has 3 return values; should be 1 or 2"},
+    {NAME("Clock"), .rejection = "function Clock has 3 return values; should be 1 or 2"},
     METHOD1("Compare", &TPL_TIME, time_compare),
-    {NAME("Date"), .refusal = "function Date has 3 return values; should be 1 or 2"},
+    {NAME("Date"), .rejection = "function Date has 3 return values; should be 1 or 2"},
     METHOD("Day", time_day),
     METHOD1("Equal", &TPL_TIME, time_equal),
     METHOD1("Format", &TPL_STRING, time_format),
     METHOD("GoString", time_go_string),
     METHOD("Hour", time_hour),
-    {NAME("ISOWeek"), .refusal = "invalid function signature for ISOWeek: second return value "
-                                 "should be error; is int"},
+    {NAME("ISOWeek"), .rejection = "invalid function signature for ISOWeek: second return value "
+                                   "should be error; is int"},
     METHOD1("In", &TPL_LOCATION, time_in),
     METHOD("IsDST", time_is_dst),
     METHOD("IsZero", time_is_zero),
@@ -310,10 +310,10 @@ static const struct tpl_func TIME_METHODS[] = {
     METHOD("Weekday", time_weekday),
     METHOD("Year", time_year),
     METHOD("YearDay", time_year_day),
-    {NAME("Zone"), .refusal = "invalid function signature for Zone: second return value should "
-                              "be error; is int"},
-    {NAME("ZoneBounds"), .refusal = "invalid function signature for ZoneBounds: second return "
-                                    "value should be error; is time.Time"},
+    {NAME("Zone"), .rejection = "invalid function signature for Zone: second return value should "
+                                "be error; is int"},
+    {NAME("ZoneBounds"), .rejection = "invalid function signature for ZoneBounds: second return "
+                                      "value should be error; is time.Time"},
 };
 
 // The internal fields of time.Time, which verbs other than %s and %v print. `ext` counts seconds

@@ -153,7 +153,7 @@ static bool use_credential_source(struct planning *p, str name)
                          "'AWS_CONTAINER_CREDENTIALS_RELATIVE_URI' was not set");
 }
 
-static bool refuse(struct planning *p, str profile, const char *what)
+static bool reject(struct planning *p, str profile, const char *what)
 {
     return err_set(p->err, ERR_UNSUPPORTED, "profile %.*s: %s is not supported", STR(profile),
                    what);
@@ -170,9 +170,9 @@ static bool use_profile(struct planning *p, str name, const struct aws_profile *
         return use_web_identity(p, profile->web_identity_token_file, profile->role_arn,
                                 profile->role_session_name);
     if (profile->sso_session.n || profile->sso_start_url.n)
-        return refuse(p, name, "single sign-on");
+        return reject(p, name, "single sign-on");
     if (profile->credential_process.n)
-        return refuse(p, name, "credential_process");
+        return reject(p, name, "credential_process");
     if (aws_variable(p->vars, AWS_VAR_CONTAINER_RELATIVE_URI).n)
         return use_container(p);
     return url.n ? use_container_url(p, url) : use_ec2(p);
@@ -240,7 +240,7 @@ static bool follow_profiles(struct planning *p, str name)
     }
 }
 
-static bool choose_source(struct planning *p, const struct aws_wish *wish, str profile)
+static bool choose_source(struct planning *p, const struct aws_settings *wish, str profile)
 {
     if (wish->access_key.n)
         return use_keys(p, wish->access_key, wish->secret_key, S(""));
@@ -258,8 +258,9 @@ static bool choose_source(struct planning *p, const struct aws_wish *wish, str p
     return true;
 }
 
-bool aws_plan_make(struct env *env, const struct aws_environment *vars, const struct aws_wish *wish,
-                   struct arena *mem, struct aws_plan *ret, struct err *err)
+bool aws_plan_make(struct env *env, const struct aws_environment *vars,
+                   const struct aws_settings *wish, struct arena *mem, struct aws_plan *ret,
+                   struct err *err)
 {
     struct planning p = {.env = env, .vars = vars, .mem = mem, .plan = ret, .err = err};
     *ret = (struct aws_plan){0};

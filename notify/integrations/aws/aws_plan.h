@@ -29,7 +29,7 @@ struct aws_role {
 };
 
 // The settings from the receiver's configuration. Empty ones are not set.
-struct aws_wish {
+struct aws_settings {
     str region, access_key, secret_key, profile, role_arn, external_id;
 };
 
@@ -48,8 +48,9 @@ struct aws_plan {
 // Reads the shared files, which may be missing unless a profile is named. The plan's strings are in
 // `mem`, or borrowed from `wish` and `vars`. Errors: ERR_NOT_FOUND (no such profile), ERR_INVALID,
 // ERR_LIMIT, ERR_UNSUPPORTED.
-bool aws_plan_make(struct env *env, const struct aws_environment *vars, const struct aws_wish *wish,
-                   struct arena *mem, struct aws_plan *ret, struct err *err);
+bool aws_plan_make(struct env *env, const struct aws_environment *vars,
+                   const struct aws_settings *wish, struct arena *mem, struct aws_plan *ret,
+                   struct err *err);
 
 // Returns a URL such as "https://sns.eu-central-1.amazonaws.com/", unless the environment overrides
 // it. `own` is the service's own endpoint variable. Error: ERR_INVALID (not a region name).

@@ -175,7 +175,7 @@ static void on_container_keys(struct notify_attempt *a, const struct http_respon
         take_json_keys(a, response->body);
 }
 
-static void ask_container(struct notify_attempt *a)
+static void query_container(struct notify_attempt *a)
 {
     struct aws_session *s = session_of(a);
     str token = attempt_secret(a, s->plan.authorization, s->plan.authorization_file,
@@ -199,7 +199,7 @@ static void ask_container(struct notify_attempt *a)
 }
 
 // Gets a path from the metadata service, with the token that its version 2 requires.
-static void ask_ec2(struct notify_attempt *a, str path, attempt_response_fn *on_reply)
+static void query_ec2(struct notify_attempt *a, str path, attempt_response_fn *on_reply)
 {
     struct aws_session *s = session_of(a);
     const struct http_header token = {S("X-aws-ec2-metadata-token"), s->ec2_token};
@@ -235,7 +235,7 @@ static void on_ec2_roles(struct notify_attempt *a, const struct http_response *r
     struct buf path = {.mem = a->mem};
     buf_put(&path, S(EC2_ROLES_PATH));
     buf_put_path_escaped(&path, role);
-    ask_ec2(a, buf_str(&path), on_ec2_keys);
+    query_ec2(a, buf_str(&path), on_ec2_keys);
 }
 
 // Version 1 of the metadata service has no tokens.
@@ -246,10 +246,10 @@ static void on_ec2_token(struct notify_attempt *a, const struct http_response *r
         return;
     str token = is_without ? S("") : str_trim(response->body);
     session_of(a)->ec2_token = arena_str(a->mem, token);
-    ask_ec2(a, S(EC2_ROLES_PATH), on_ec2_roles);
+    query_ec2(a, S(EC2_ROLES_PATH), on_ec2_roles);
 }
 
-static void ask_ec2_token(struct notify_attempt *a)
+static void request_ec2_token(struct notify_attempt *a)
 {
     static const struct http_header LIFETIME = {S_INIT("X-aws-ec2-metadata-token-ttl-seconds"),
                                                 {EC2_TOKEN_SECONDS, sizeof(EC2_TOKEN_SECONDS) - 1}};
@@ -279,10 +279,10 @@ void aws_session_start(struct notify_attempt *a, struct aws_session *s)
         exchange_identity(a);
         return;
     case AWS_SOURCE_CONTAINER:
-        ask_container(a);
+        query_container(a);
         return;
     case AWS_SOURCE_EC2:
-        ask_ec2_token(a);
+        request_ec2_token(a);
         return;
     }
 }

@@ -234,7 +234,7 @@ static const struct httpconf *client_of(struct notify_attempt *a)
     if (!conf->use_aws_http_client && bundle.n == 0)
         return http;
     *http = (struct httpconf){
-        .tls = http->tls, .proxy = http->proxy, .refusal = http->refusal, .no_redirects = true};
+        .tls = http->tls, .proxy = http->proxy, .rejection = http->rejection, .no_redirects = true};
     if (bundle.n && !httpconf_is_given(&http->tls.ca))
         http->tls.ca.file = bundle;
     return http;
@@ -243,12 +243,12 @@ static const struct httpconf *client_of(struct notify_attempt *a)
 static bool make_plan(struct notify_attempt *a, struct aws_session *s)
 {
     const struct sns_sigv4 *c = &((const struct sns_conf *)a->integration->conf)->sigv4;
-    const struct aws_wish wish = {.region = c->region,
-                                  .access_key = c->access_key,
-                                  .secret_key = c->secret_key,
-                                  .profile = c->profile,
-                                  .role_arn = c->role_arn,
-                                  .external_id = c->external_id};
+    const struct aws_settings wish = {.region = c->region,
+                                      .access_key = c->access_key,
+                                      .secret_key = c->secret_key,
+                                      .profile = c->profile,
+                                      .role_arn = c->role_arn,
+                                      .external_id = c->external_id};
     if (!aws_plan_make(a->integration->context->env, s->vars, &wish, a->mem, &s->plan, &a->err))
         return err_wrap(&a->err, "failed to load final config for SNS");
     if (s->plan.region.n == 0)

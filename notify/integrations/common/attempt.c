@@ -186,8 +186,8 @@ static void fail_redirected(struct notify_attempt *a)
             "%.*s; if the server processes a notification before it redirects, set "
             "accept_redirects: true",
             STR(err_str(&cause)));
-    a->is_unanswered = false;
-    attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+    a->has_no_response = false;
+    attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
 }
 
 static void on_http_done(void *owner, const struct http_response *response, const struct err *why)
@@ -195,7 +195,7 @@ static void on_http_done(void *owner, const struct http_response *response, cons
     struct notify_attempt *a = owner;
     a->call = NULL;
     span_http_end(take(&a->span), response, why);
-    a->is_unanswered =
+    a->has_no_response =
         a->is_request_started && (!response || response->status == 502 || response->status == 504);
     a->status = response ? response->status : 0;
     if (response) {
@@ -319,7 +319,7 @@ void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum n
     bool is_rejected = a->err.code != ERR_REDIRECT &&
                        (verdict != FAIL_AND_RETRY || may_be_about_content(a->status));
     a->result = (struct notify_result){.may_retry = verdict == FAIL_AND_RETRY,
-                                       .is_unanswered = a->is_unanswered,
+                                       .has_no_response = a->has_no_response,
                                        .is_rejected = is_rejected,
                                        .is_too_large = a->status == 413,
                                        .retry_after = a->retry_after,
@@ -352,7 +352,7 @@ void attempt_judge(struct notify_attempt *a, const struct retrier *r,
     a->err = verdict.err;
     if (prefix.n)
         err_wrap(&a->err, "%.*s", STR(prefix));
-    attempt_fail(a, verdict.may_retry ? FAIL_AND_RETRY : FAIL_FOR_GOOD, verdict.failure);
+    attempt_fail(a, verdict.may_retry ? FAIL_AND_RETRY : FAIL_PERMANENTLY, verdict.failure);
 }
 
 void attempt_judge_plain(struct notify_attempt *a, const struct http_response *response)

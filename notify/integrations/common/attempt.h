@@ -14,7 +14,7 @@
 //       struct json_writer w = attempt_json(a);
 //       ...
 //       if (attempt_failed(a))
-//           attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+//           attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
 //       else
 //           attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
 //                        on_response);
@@ -67,7 +67,7 @@ struct notify_attempt {
     dur_ns retry_after;      // as the last response requested
     bool is_begun;           // begin() has returned
     bool is_request_started; // the first request has begun to be written
-    bool is_unanswered;      // the last request got no response, or a gateway's 502 or 504
+    bool has_no_response;    // the last request got no response, or a gateway's 502 or 504
     int status;              // the last response's status; 0: none
     struct timer timer;      // for attempt_wait, and to defer an end inside begin()
     struct notify_result result;
@@ -143,7 +143,7 @@ void attempt_wait(struct notify_attempt *a, dur_ns delay, attempt_fn *on_waited)
 
 // ---- ending ------------------------------------------------------------------------------------
 
-enum attempt_verdict { FAIL_FOR_GOOD, FAIL_AND_RETRY };
+enum attempt_verdict { FAIL_PERMANENTLY, FAIL_AND_RETRY };
 
 void attempt_succeed(struct notify_attempt *a);
 // Fails the attempt with a->err, which must be set.

@@ -93,7 +93,7 @@ static void post(struct notify_attempt *a)
 
     str url = attempt_secret(a, m->webhook_url, m->webhook_url_file, "read webhook_url_file");
     if (attempt_failed(a))
-        attempt_fail(a, FAIL_FOR_GOOD, FAILURE_OTHER);
+        attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
     else
         attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
                      on_response);

@@ -305,14 +305,14 @@ static void on_sent(void *owner, const struct smtp_result *sent)
         request_token(a);
         return;
     }
-    if (sent->is_delivered && sent->refusal->code != ERR_NONE)
+    if (sent->is_delivered && sent->rejection->code != ERR_NONE)
         log_warn(&env_of(a)->log, "The mail server rejected a recipient; the others got the mail",
                  LOG_STR("receiver", a->integration->receiver),
-                 LOG_STR("err", secrets_mask(&a->secrets, err_str(sent->refusal))));
+                 LOG_STR("err", secrets_mask(&a->secrets, err_str(sent->rejection))));
     struct notify_result result = {
         .is_delivered = sent->is_delivered,
         .may_retry = sent->may_retry,
-        .is_unanswered = sent->is_unanswered,
+        .has_no_response = sent->has_no_response,
         .failure = FAILURE_OTHER,
         .err = *sent->err,
         .memos = a->message.memos,

@@ -6,7 +6,7 @@
 #include "notify/integrations/email/smtp_internal.h"
 
 // ---- finishing ----------------------------------------------------------------------------------
-// Each event handler calls turn_over() last, and only that frees the client. The other functions
+// Each event handler calls finish_event() last, and only that frees the client. The other functions
 // therefore never see a freed client.
 
 static void release(struct smtp *c)
@@ -26,13 +26,13 @@ void smtp_cancel(struct smtp *c)
     release(c);
 }
 
-static void turn_over(struct smtp *c)
+static void finish_event(struct smtp *c)
 {
     if (c->state != SMTP_OVER)
         return;
-    struct err err = c->err, refusal = c->refusal;
-    struct smtp_result result = {c->is_delivered,  c->may_retry, &err,
-                                 c->is_unanswered, &refusal,     c->is_login_rejected};
+    struct err err = c->err, rejection = c->rejection;
+    struct smtp_result result = {c->is_delivered,    c->may_retry, &err,
+                                 c->has_no_response, &rejection,   c->is_login_rejected};
     void (*on_done)(void *, const struct smtp_result *) = c->opt.on_done;
     void *owner = c->opt.owner;
     release(c);
@@ -92,7 +92,7 @@ void smtp_fail(struct smtp *c)
         err_wrap(&c->err, "%s auth", smtp_auth_type(c->auth.mechanism));
     else
         err_wrap(&c->err, "%s", step_name(c));
-    c->is_unanswered = c->state == SMTP_BODY;
+    c->has_no_response = c->state == SMTP_BODY;
     smtp_fail_plainly(c, true);
 }
 
@@ -106,7 +106,7 @@ void smtp_succeed(struct smtp *c)
 // ---- input --------------------------------------------------------------------------------------
 
 // An unparsable reply to EHLO counts as a rejection, so HELO follows.
-static void on_nonsense(struct smtp *c)
+static void on_bad_reply(struct smtp *c)
 {
     if (c->state == SMTP_EHLO && c->stream && c->err.code == ERR_SYNTAX) {
         err_clear(&c->err);
@@ -127,7 +127,7 @@ static void read_replies(struct smtp *c, str data)
         if (got == SMTP_READ_REPLY)
             smtp_on_reply(c, &reply, &data);
         else
-            on_nonsense(c);
+            on_bad_reply(c);
     }
 }
 
@@ -135,7 +135,7 @@ static void on_data(void *owner, str data)
 {
     struct smtp *c = owner;
     read_replies(c, data);
-    turn_over(c);
+    finish_event(c);
 }
 
 static void on_open(void *owner) // the STARTTLS handshake is complete
@@ -143,7 +143,7 @@ static void on_open(void *owner) // the STARTTLS handshake is complete
     struct smtp *c = owner;
     c->is_encrypted = true;
     smtp_say_hello(c, SMTP_EHLO_IN_TLS);
-    turn_over(c);
+    finish_event(c);
 }
 
 static void on_close(void *owner, const struct err *why)
@@ -160,7 +160,7 @@ static void on_close(void *owner, const struct err *why)
             err_set(&c->err, ERR_NETWORK, "EOF");
         smtp_fail(c);
     }
-    turn_over(c);
+    finish_event(c);
 }
 
 static const struct stream_events EVENTS = {on_open, on_data, on_close};
@@ -179,7 +179,7 @@ static void on_not_connected(void *owner, const struct err *why)
     struct smtp *c = owner;
     c->err = *why;
     smtp_fail(c);
-    turn_over(c);
+    finish_event(c);
 }
 
 static void on_timer(void *owner)
@@ -190,7 +190,7 @@ static void on_timer(void *owner)
         env_stream_close(c->opt.env, take(&c->stream)); // close it without QUIT
         smtp_fail(c);
     }
-    turn_over(c);
+    finish_event(c);
 }
 
 // ---- lifecycle ----------------------------------------------------------------------------------
@@ -201,7 +201,7 @@ struct smtp *smtp_start(const struct smtp_options *opt)
     c->opt = *opt;
     err_clear(&c->err);
     err_clear(&c->hello_err);
-    err_clear(&c->refusal);
+    err_clear(&c->rejection);
     timer_init(&c->timer, on_timer, c);
     c->connecting = (struct connecting){.env = opt->env};
     timer_init(&c->connecting.timer, NULL, NULL);

@@ -29,8 +29,8 @@ struct smtp_result {
     bool is_delivered;
     bool may_retry; // it failed, but another attempt may succeed
     const struct err *err;
-    bool is_unanswered;        // the mail was sent, but the server did not reply
-    const struct err *refusal; // a rejected recipient while others got the mail; or ERR_NONE
+    bool has_no_response;        // the mail was sent, but the server did not reply
+    const struct err *rejection; // a rejected recipient while others got the mail; or ERR_NONE
     bool is_login_rejected;
 };
 

@@ -38,11 +38,11 @@ struct smtp {
     unsigned auth_rounds;
     struct smtp_mail mail;
     size_t rcpt; // the index of the next recipient
-    size_t refused_count;
-    struct err refusal; // the latest rejection of a recipient
+    size_t rejected_rcpt_count;
+    struct err rejection; // the latest rejection of a recipient
     struct timer timer;
 
-    bool is_delivered, may_retry, is_unanswered, is_login_rejected;
+    bool is_delivered, may_retry, has_no_response, is_login_rejected;
     struct err err;
 };
 

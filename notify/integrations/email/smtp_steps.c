@@ -10,7 +10,7 @@ static void fail_with_reply(struct smtp *c, const struct smtp_reply *reply)
 {
     smtp_reply_error(reply, &c->err);
     smtp_fail(c);
-    c->is_unanswered = false;
+    c->has_no_response = false;
 }
 
 // ---- commands -----------------------------------------------------------------------------------
@@ -309,10 +309,11 @@ static bool is_wanted(const struct smtp *c, unsigned code)
 // all of them.
 static bool is_passed_over(struct smtp *c, const struct smtp_reply *reply)
 {
-    if (c->state != SMTP_RCPT || reply->code / 100 != 5 || ++c->refused_count == c->mail.to_count)
+    if (c->state != SMTP_RCPT || reply->code / 100 != 5 ||
+        ++c->rejected_rcpt_count == c->mail.to_count)
         return false;
-    smtp_reply_error(reply, &c->refusal);
-    err_wrap(&c->refusal, "RCPT TO:<%.*s>", STR(c->mail.to[c->rcpt - 1]));
+    smtp_reply_error(reply, &c->rejection);
+    err_wrap(&c->rejection, "RCPT TO:<%.*s>", STR(c->mail.to[c->rcpt - 1]));
     return true;
 }
 

@@ -203,7 +203,7 @@ const char *rig_check_series(const struct rig *r, const cJSON *want, const struc
 bool rig_evaluate(struct rig *r, const struct query_result *result, time_ns ts, int64_t limit,
                   struct series_list *out, struct err *err)
 {
-    struct rule_queries queries = {.mem = r->mem, .refusal = "no queries here"};
+    struct rule_queries queries = {.mem = r->mem, .rejection = "no queries here"};
     struct alert_inputs inputs = {0};
     struct err template_err = ERR_INIT;
     if (!alerting_prepare(r->alerting, result, ts, &queries, r->mem, &(struct quota){0}, NULL,

@@ -81,7 +81,7 @@ static const char *run_range(struct rig *r, const cJSON *c)
     for (size_t i = 0; i < result.count; i++)
         points += result.series[i].sample_count;
     struct replay_point *got = arena_array(r->mem, struct replay_point, points + 1);
-    struct rule_queries queries = {.mem = r->mem, .refusal = "no queries here"};
+    struct rule_queries queries = {.mem = r->mem, .rejection = "no queries here"};
     struct series_list out = {.mem = r->mem};
     struct err err = ERR_INIT;
     const char *why = NULL;
@@ -221,7 +221,7 @@ static const char *run_limit(struct rig *r, const cJSON *c)
 static const char *run_labels(struct rig *r, const cJSON *c)
 {
     struct query_result result = rig_result(case_get(c, "data"), r->mem);
-    struct rule_queries queries = {.mem = r->mem, .refusal = "no queries here"};
+    struct rule_queries queries = {.mem = r->mem, .rejection = "no queries here"};
     struct alert_labels in;
     struct err err = ERR_INIT;
     alerting_labels(r->alerting, &result.series[0], &queries, r->mem, &in, &err);

@@ -61,7 +61,7 @@ static const char *check(const struct rig *r, const cJSON *states, const struct 
 static const char *run_range(struct rig *r, const cJSON *range)
 {
     struct query_result result = rig_result(case_get(range, "data"), r->mem);
-    struct rule_queries queries = {.mem = r->mem, .refusal = "no queries here"};
+    struct rule_queries queries = {.mem = r->mem, .rejection = "no queries here"};
     struct series_list out = {.mem = r->mem};
     struct err err = ERR_INIT;
     size_t points = 0;

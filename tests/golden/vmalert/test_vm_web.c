@@ -46,7 +46,7 @@ static void fire(struct world *w, struct group *g)
     static const struct sample ONE = {1, 0};
     struct series series = {.samples = &ONE, .sample_count = 1};
     const struct query_result result = {.series = &series, .count = 1};
-    struct rule_queries queries = {.mem = &w->mem, .refusal = "no queries here"};
+    struct rule_queries queries = {.mem = &w->mem, .rejection = "no queries here"};
     struct alert_inputs inputs = {0};
     struct err err = ERR_INIT;
     alerting_prepare(g->rules[0].alerting, &result, w->fake.now, &queries, &w->mem,

@@ -77,7 +77,7 @@ FAULTS = [
     Fault("no-flush-after-silence", "alertmanager/dispatch/dispatch_schedule.c",
           "!has_been_unmuted(g)", "(has_been_unmuted(g) || true)"),
     Fault("claims-ignored", "notify/delivery/claims.c",
-          "return o && stands_in_our_way(c, o) &&", "return false && stands_in_our_way(c, o) &&"),
+          "return o && blocks_local_claim(c, o) &&", "return false && stands_in_our_way(c, o) &&"),
     Fault("no-hand-over", "notify/delivery/delivery_attempt.c",
           "if (d->claim.state == CLAIM_RELEASED)", "if (true)"),
     Fault("starts-not-replicated", "alertmanager/alerts/alert_replication.c",

@@ -61,7 +61,7 @@ struct http_call {
     const struct receiver_request *request;
     bool is_too_late;
     size_t bytes_max;
-    struct err refusal; // why it cannot be sent
+    struct err rejection; // why it cannot be sent
     http_done_fn *on_done;
     void *owner;
 };
@@ -71,7 +71,7 @@ static inline void receiver_call_end(void *owner)
     struct http_call *call = owner;
     struct receiver_world *w = call->w;
     struct http_response response = {.status = 200};
-    struct err err = call->refusal;
+    struct err err = call->rejection;
     bool ok = err.code == ERR_NONE;
     if (ok && call->is_too_late)
         ok = err_set(&err, ERR_TIMEOUT, "context deadline exceeded");
@@ -150,7 +150,7 @@ static inline struct http_call *receiver_http(struct env *e, const struct http_r
     struct http_call *call = mem_new(struct http_call);
     size_t bytes_max = r->response_bytes_max ? r->response_bytes_max : HTTP_RESPONSE_BYTES_MAX;
     *call = (struct http_call){
-        .w = w, .on_done = on_done, .owner = owner, .bytes_max = bytes_max, .refusal = ERR_INIT};
+        .w = w, .on_done = on_done, .owner = owner, .bytes_max = bytes_max, .rejection = ERR_INIT};
     timer_init(&call->timer, receiver_call_end, call);
     assert_true(w->request_count < RECEIVER_REQUESTS_MAX);
     struct receiver_request *kept = &w->requests[w->request_count];
@@ -158,11 +158,11 @@ static inline struct http_call *receiver_http(struct env *e, const struct http_r
                                       .url = arena_str(&w->mem, r->url),
                                       .body = http_request_body(r, owner, &w->mem)};
     struct url url;
-    if (r->conf && r->conf->refusal.n)
-        err_set(&call->refusal, ERR_INVALID, "%.*s", STR(r->conf->refusal));
-    else if (url_parse(kept->url, &w->mem, &url, &call->refusal))
-        receiver_headers(w, r, kept, &call->refusal);
-    if (call->refusal.code == ERR_NONE)
+    if (r->conf && r->conf->rejection.n)
+        err_set(&call->rejection, ERR_INVALID, "%.*s", STR(r->conf->rejection));
+    else if (url_parse(kept->url, &w->mem, &url, &call->rejection))
+        receiver_headers(w, r, kept, &call->rejection);
+    if (call->rejection.code == ERR_NONE)
         w->request_count++;
     call->request = kept;
     call->is_too_late = r->timeout > 0 && r->timeout < w->delay;

@@ -53,7 +53,7 @@ static void defaults_say_little(void **state)
     assert_int_equal(l.http->header_count, 0);
     assert_false(l.http->proxy.from_environment);
     check_str(l.http->proxy.url, S(""));
-    check_str(l.http->refusal, S(""));
+    check_str(l.http->rejection, S(""));
     unload(&l);
     load(&l, "      follow_redirects: false\n      enable_http2: false\n");
     assert_true(l.http->no_redirects);
@@ -198,7 +198,7 @@ static void references_need_a_manager(void **state)
         struct buf want = {0};
         load(&l, cases[i].http);
         buf_printf(&want, "%s: cannot use secret ref without manager", cases[i].want);
-        check_str(l.http->refusal, buf_str(&want));
+        check_str(l.http->rejection, buf_str(&want));
         buf_done(&want);
         unload(&l);
     }

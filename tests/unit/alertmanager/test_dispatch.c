@@ -160,7 +160,7 @@ static void at_most_so_many_flushes_begin_per_turn(void **state)
         struct group *g;
         for (size_t i = 0; (g = dispatcher_next(w.dispatcher, &i)) != NULL;)
             now += !list_is_empty(&g->flushes);
-        assert_in_range(now - flushing, 0, DISPATCH_FLUSHES_PER_TURN);
+        assert_in_range(now - flushing, 0, DISPATCH_FLUSHES_PER_ITERATION);
         turns += now > flushing;
         flushing = now;
     }

@@ -272,7 +272,7 @@ static void a_timestamp_that_nothing_could_replace_is_refused(void **state)
     bad.fake.now = STORE_VERSION_MAX + 1;
     peer_write(&bad, S("k"), NULL, 0);
     assert_int_equal(peer_take(&p, buf_str(&bad.sent)), 0);
-    assert_int_equal(nflog_stats(p.log)->store.merge_refused, 1);
+    assert_int_equal(nflog_stats(p.log)->store.merge_rejected, 1);
     peer_done(&bad);
     peer_done(&p);
 }

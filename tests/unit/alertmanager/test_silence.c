@@ -321,7 +321,7 @@ static void check_lifted_on_a_bad_disk(enum lifting how, bool is_hanging)
     other.fake.now = p.fake.now += DUR_MINUTES(2);
     assert_int_equal(mute_count(&p, "a=1") + mute_count(&other, "a=1"), 0);
     for (int i = 0; i < 12; i++)
-        fake_env_advance(&p.fake, JOURNAL_ANSWER_MAX / 10);
+        fake_env_advance(&p.fake, JOURNAL_RESPONSE_MAX / 10);
     assert_int_equal(p.answers, how == BY_PEER ? 1 : 2);
     assert_int_equal(p.errors, 0);
     p.fake.is_disk_hanging = p.fake.is_disk_full = false;

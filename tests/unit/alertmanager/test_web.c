@@ -127,7 +127,7 @@ static void get_concurrency(void **state)
     check_answer(&w, "GET", "/-/healthy", NULL, 503,
                  "Limit of concurrent GET requests reached (1), try again later.\n\n");
     check_answer(&w, "HEAD", "/-/healthy", NULL, 200, "");
-    assert_int_equal(w.am->web.counts.gets_refused, 1);
+    assert_int_equal(w.am->web.counts.gets_rejected, 1);
     held.done(held.owner);
     w.is_stream_held = false;
     check_answer(&w, "GET", "/-/healthy", NULL, 200, "OK");

@@ -8,7 +8,7 @@ struct world {
     struct fake_env fake;
     struct arena mem;
     struct aws_environment vars;
-    struct aws_wish wish;
+    struct aws_settings wish;
     struct aws_plan plan;
 };
 
@@ -111,7 +111,8 @@ static void sources_in_their_order(void **state)
     plan(&w);
     check_keys(&w, "P", "");
 
-    w.wish = (struct aws_wish){.access_key = S("C"), .secret_key = S("s"), .region = S("eu-conf")};
+    w.wish =
+        (struct aws_settings){.access_key = S("C"), .secret_key = S("s"), .region = S("eu-conf")};
     plan(&w);
     check_keys(&w, "C", "");
     check_str(w.plan.region, S("eu-conf"));
@@ -138,7 +139,8 @@ static void profiles_asked_for_must_be_there(void **state)
     plan(&w);
     set(&w, AWS_VAR_PROFILE, "gone");
     check_refused(&w, "failed to get shared config profile, gone");
-    w.wish = (struct aws_wish){.access_key = S("C"), .secret_key = S("s"), .profile = S("other")};
+    w.wish =
+        (struct aws_settings){.access_key = S("C"), .secret_key = S("s"), .profile = S("other")};
     check_refused(&w, "failed to get shared config profile, other");
     end(&w);
 }
@@ -157,8 +159,8 @@ static void roles_are_assumed_from_the_inside(void **state)
                     "role_session_name=n\nduration_seconds=10\n"
                     "[profile base]\n" KEYS("B")));
     set(&w, AWS_VAR_CONFIG_FILE, "/c");
-    w.wish =
-        (struct aws_wish){.profile = S("outer"), .role_arn = S("arn:mine"), .external_id = S("e")};
+    w.wish = (struct aws_settings){
+        .profile = S("outer"), .role_arn = S("arn:mine"), .external_id = S("e")};
     plan(&w);
     check_keys(&w, "B", "");
     assert_int_equal(w.plan.role_count, 3);

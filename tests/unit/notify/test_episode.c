@@ -182,7 +182,7 @@ static void play(struct ledger_episode e, const char *input, struct buf *out)
     else if (has_word(input, "delivered"))
         episode_delivered(&e, &a, DUR_SECONDS(PLANNED_AT));
     else if (has_word(input, "unanswered"))
-        episode_unanswered(&e, &a, DUR_SECONDS(PLANNED_AT));
+        episode_note_no_response(&e, &a, DUR_SECONDS(PLANNED_AT));
     else if (has_word(input, "logged"))
         e.state = episode_logged_state(&e);
     else

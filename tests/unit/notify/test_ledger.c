@@ -145,7 +145,7 @@ static void play(struct rig *r, const char *script)
             plan_delivered(&p->input, &p->plan, &p->alerts, &(struct notify_result){0});
             ledger_log_notification(p->input.record, &r->group, NULL, NULL);
         } else if (str_eq(word, S("timeout"))) {
-            plan_unanswered(&p->input, &p->plan, &p->alerts);
+            plan_note_no_response(&p->input, &p->plan, &p->alerts);
         } else if (str_eq(word, S("intent"))) {
             p->input.record->has_intent = true;
         } else if (str_eq(word, S("crash"))) {

@@ -20,7 +20,7 @@ struct desk {
     const char *compose_error, *secret_error;
     int composed, done;
     size_t bytes_max;
-    struct err refusal;
+    struct err rejection;
     bool is_delivered, may_retry;
     struct err err;
 };
@@ -49,7 +49,7 @@ static void on_done(void *owner, const struct smtp_result *result)
     d->is_delivered = result->is_delivered;
     d->may_retry = result->may_retry;
     d->err = *result->err;
-    d->refusal = *result->refusal;
+    d->rejection = *result->rejection;
 }
 
 static void desk_init(struct desk *d)
@@ -277,7 +277,7 @@ static void one_refused_address_keeps_the_mail_from_no_other(void **state)
 {
     (void)state;
     static const struct {
-        const char *first, *second, *refusal, *why; // why: nobody gets it
+        const char *first, *second, *rejection, *why; // why: nobody gets it
     } CASES[] = {
         {"550 gone", NULL, "RCPT TO:<a@example.com>: 550 gone", ""},
         {NULL, "550 gone", "RCPT TO:<b@example.com>: 550 gone", ""},
@@ -290,10 +290,10 @@ static void one_refused_address_keeps_the_mail_from_no_other(void **state)
         d.smtp.refusals[0] = (struct fake_smtp_refusal){"RCPT TO:<a@example.com>", CASES[i].first};
         d.smtp.refusals[1] = (struct fake_smtp_refusal){"RCPT TO:<b@example.com>", CASES[i].second};
         desk_run(&d);
-        assert_int_equal(d.is_delivered, CASES[i].refusal != NULL);
+        assert_int_equal(d.is_delivered, CASES[i].rejection != NULL);
         check_str(err_str(&d.err), str_c(CASES[i].why));
-        if (CASES[i].refusal)
-            check_err(&d.refusal, CASES[i].refusal);
+        if (CASES[i].rejection)
+            check_err(&d.rejection, CASES[i].rejection);
         desk_done(&d);
     }
 }
@@ -469,7 +469,7 @@ static void tls_that_fails_ends_it(void **state)
 {
     (void)state;
     static const struct {
-        struct fake_smtp_refusal refusal;
+        struct fake_smtp_refusal rejection;
         const char *tls_refusal, *breaks_at, *why;
     } CASES[] = {
         {{"STARTTLS", "454 later"}, NULL, NULL, "send STARTTLS command: 454 later"},
@@ -484,7 +484,7 @@ static void tls_that_fails_ends_it(void **state)
         desk_init(&d);
         d.opt.requires_tls = true;
         d.smtp.extensions = "STARTTLS";
-        d.smtp.refusals[0] = CASES[i].refusal;
+        d.smtp.refusals[0] = CASES[i].rejection;
         d.smtp.tls_refusal = CASES[i].tls_refusal;
         d.smtp.breaks_at = CASES[i].breaks_at;
         desk_run(&d);
@@ -663,7 +663,7 @@ static void what_keeps_from_authenticating_is_told(void **state)
     (void)state;
     static const struct {
         const char *offer, *host, *password, *secret_error;
-        struct fake_smtp_refusal refusal;
+        struct fake_smtp_refusal rejection;
         const char *why;
     } CASES[] = {
         {"AUTH CRAM-MD5 PLAIN X",
@@ -741,13 +741,13 @@ static void what_keeps_from_authenticating_is_told(void **state)
         d.password = str_c(CASES[i].password);
         d.secret = S("");
         d.secret_error = CASES[i].secret_error;
-        d.smtp.refusals[0] = CASES[i].refusal;
+        d.smtp.refusals[0] = CASES[i].rejection;
         desk_run(&d);
         check_failed(&d, CASES[i].why, true);
         assert_int_equal(d.composed, 0);
         if (strstr(CASES[i].why, "535"))
             assert_true(d.smtp.is_auth_aborted);
-        assert_true(str_ends(buf_str(&d.smtp.commands), S("QUIT\n")) || CASES[i].refusal.command);
+        assert_true(str_ends(buf_str(&d.smtp.commands), S("QUIT\n")) || CASES[i].rejection.command);
         desk_done(&d);
     }
 }

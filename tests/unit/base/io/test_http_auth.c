@@ -419,9 +419,9 @@ static void a_refusal_is_every_requests_error(void **state)
     struct auth_rig r;
     auth_rig_init(&r);
     const struct httpconf conf = {
-        .refusal = S("unable to use credentials: cannot use secret ref without manager")};
+        .rejection = S("unable to use credentials: cannot use secret ref without manager")};
     ask(&r, &conf);
-    check_str(err_str(&r.a.err), conf.refusal);
+    check_str(err_str(&r.a.err), conf.rejection);
     auth_rig_done(&r);
 }
 
@@ -900,7 +900,7 @@ struct proxy {
     struct addr addr;
     struct stream *client, *target;
     struct buf head; // of the newest request
-    const char *refusal;
+    const char *rejection;
     bool is_tunnel;
     int connects;
 };
@@ -946,8 +946,8 @@ static void client_on_data(void *owner, str data)
         return;
     }
     p->connects++;
-    if (p->refusal) {
-        env_stream_write(p->l->env, p->client, str_c(p->refusal));
+    if (p->rejection) {
+        env_stream_write(p->l->env, p->client, str_c(p->rejection));
         return;
     }
     str line = str_skip(buf_str(&p->head), strlen("CONNECT "));
@@ -1057,7 +1057,7 @@ static void tls_goes_through_a_tunnel(void **state)
     assert_true(proxy_saw(&p, "\r\nProxy-Authorization: Basic bWU6cHc=\r\n"));
     assert_false(proxy_saw(&p, "inner")); // the credentials are for the server
 
-    p.refusal = "HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n";
+    p.rejection = "HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n";
     ask_with(&r, (struct http_request){.url = str_c(target), .conf = &conf});
     check_str(err_str(&r.a.err), S("Forbidden"));
     secure_server_stop(server);
