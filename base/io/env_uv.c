@@ -71,7 +71,8 @@ static void on_timer(uv_timer_t *timer)
 {
     struct env_uv *e = timer->data;
     mono_ns began = (mono_ns)uv_hrtime();
-    e->env.slices_end = 0; // timers get their own time slice, whatever the sockets used
+    // Timers get a new time slice, even if socket callbacks have used up the last one.
+    e->env.slices_end = 0;
     uint64_t round = timer_queue_round(&e->timers);
     while (timer_queue_run_one(&e->timers, began, round)) {
         if ((mono_ns)uv_hrtime() - began >= SLICE_TIME)
@@ -272,8 +273,9 @@ static bool process_init(struct err *err)
 {
     signal(SIGPIPE, SIG_IGN);
 #ifdef M_MMAP_THRESHOLD
-    // Fix both thresholds. Otherwise glibc raises the mmap threshold whenever a large block is
-    // freed, and then keeps the memory that tables have outgrown.
+    // Set both thresholds to constants. Otherwise glibc raises the mmap threshold whenever a large
+    // block is freed, and then no longer returns to the OS the old memory of a table that has
+    // grown.
     mallopt(M_MMAP_THRESHOLD, MMAP_BYTES_MIN);
     mallopt(M_TRIM_THRESHOLD,
             TRIM_BYTES_MIN); // avoids returning memory to the OS after every request

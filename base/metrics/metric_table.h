@@ -24,6 +24,7 @@ struct metric_value {
 void metrics_set(struct metrics *m, const struct metric_value *rows, size_t count,
                  const char *label_names, const str *label_values);
 
-// Returns a counter or gauge family without any series, for one whose series come and go.
+// Registers a counter or gauge family and removes all its series. A collector calls this at each
+// scrape for a family whose series come and go.
 struct metric_family *metrics_emptied(struct metrics *m, enum metric_kind kind, const char *name,
                                       const char *label_names, const char *help);

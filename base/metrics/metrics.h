@@ -15,13 +15,13 @@ enum metric_kind {
     METRIC_GAUGE,
     METRIC_HISTOGRAM,
     METRIC_SUMMARY,   // without quantiles
-    METRIC_VMRANGE,   // see vmrange_get
-    METRIC_QUANTILES, // see quantile_summary_get
+    METRIC_VMRANGE,   // VictoriaMetrics' histogram with logarithmic buckets
+    METRIC_QUANTILES, // VictoriaMetrics' summary with quantiles
 };
 
 #define METRIC_LABELS_MAX  8
 #define METRIC_BUCKETS_MAX 32
-// Per family. Further series share one child whose label values are all "overflow".
+// The most series per family. Further series share one child whose label values are all "overflow".
 #define METRIC_CHILDREN_MAX 100000
 
 struct metric { // counter or gauge
@@ -31,7 +31,7 @@ struct metric { // counter or gauge
 struct histogram {        // without bounds, it is a summary without quantiles
     const double *bounds; // ascending upper bounds, without +Inf
     size_t bound_count;
-    uint64_t *counts; // bound_count + 1
+    uint64_t *counts; // observations per bucket; bound_count + 1 elements
     uint64_t count;
     double sum;
 };

@@ -7,7 +7,7 @@
 #include "base/io/dns/dns_lookup.h"
 #include "base/metrics/metrics.h"
 
-#define ENTRY_BLOCK_BYTES 256 // most names have a few records
+#define ENTRY_BLOCK_BYTES 256 // the block size of an entry's arena; most names have few records
 
 struct dns {
     struct env_uv *env;
@@ -53,16 +53,16 @@ struct entry {
     struct list link; // dns.waiting
     struct dns_lookup *lookup;
     mono_ns lookup_began_at;
-    dur_ns wait; // how long DNS_HOST queries wait for it, from lookup_began_at
+    dur_ns wait; // how long after lookup_began_at DNS_HOST queries stop waiting
 
     // The history of DNS_HOST queries.
-    mono_ns dialled_at; // the time of the last one; 0: none
+    mono_ns dialled_at; // the time of the last DNS_HOST query; 0: none
     mono_ns redial_until;
     bool has_failed_request; // a request has failed since the last good result
 };
 
-// The timer starts as the query's timeout. A result makes it fire at once, so the callback always
-// comes from the event loop.
+// One caller's wait for an entry's result. The timer is first set to the query's timeout. A result
+// makes the timer fire at once, so the callback always comes from the event loop.
 struct dns_query {
     struct entry *entry;
     bool is_for_host;
@@ -281,9 +281,11 @@ static void log_change(struct entry *e)
         log_warn(log, "DNS lookup failed; using the last good addresses", name, error);
         e->is_logged = true;
         return;
+    // No warning: the name was unused for so long that no connection can be open. Probably a pod
+    // was removed.
     case NAME_GONE:
         if (!e->is_logged && e->changed_at - e->dialled_at > DNS_REDIAL_IDLE_MAX)
-            return; // no connection can be open; probably a pod was removed
+            return;
         log_warn(log, "DNS name no longer exists; open connections stay in use", name, error);
         e->is_logged = true;
         return;

@@ -12,47 +12,57 @@
 //   stale     failed or timed out      the last good addresses, however old
 //   gone      NXDOMAIN or no records   ERR_NOT_FOUND, with the addresses for open connections
 //
-// If a name has expired addresses, a DNS_HOST query waits a limited time for the lookup and then
-// uses them. The wait grows with their age, and is skipped if the last lookup was slow to fail.
-// Such a name is also refreshed in the background.
+// If a name's cached addresses have expired, a DNS_HOST query waits a limited time for the lookup
+// and then uses the expired addresses. The wait grows with their age, and is skipped if the last
+// lookup was slow to fail. A name that DNS_HOST queries use is also refreshed in the background.
 #pragma once
 #include "base/env/dns.h"
 #include "base/io/loop/io.h"
 
 #define DNS_TTL_MIN DUR_SECONDS(1)
-// Docker's TTL is ten minutes, but it reassigns addresses sooner.
+// The longest time for which addresses are cached. Docker's TTL is ten minutes, but Docker
+// reassigns addresses sooner.
 #define DNS_TTL_MAX DUR_SECONDS(30)
 
-#define DNS_WAIT_MIN DUR_MS(500)    // the wait for a lookup is this plus the last one's duration
+// A query that could use expired addresses first waits for the new lookup: for DNS_WAIT_MIN plus
+// the duration of the previous lookup, but at most DNS_WAIT_MAX.
+#define DNS_WAIT_MIN DUR_MS(500)
 #define DNS_WAIT_MAX DUR_SECONDS(2) // RFC 8767 §5 suggests 1.8 s
-// The longest wait if the addresses are old and may have been reassigned. It outlasts the timeout
-// of a dead name server.
-#define DNS_WAIT_OLD_MAX     DUR_SECONDS(8)
-#define DNS_WAIT_OLD_DIVISOR 4 // the wait is the time since expiry divided by this
+// The longest wait for a lookup if the cached addresses expired long ago and may have been
+// reassigned. It is longer than the timeout for a dead name server.
+#define DNS_WAIT_OLD_MAX DUR_SECONDS(8)
+// With old addresses, the wait for a lookup is the time since they expired divided by this.
+#define DNS_WAIT_OLD_DIVISOR 4
 
 #define DNS_REFRESH       DUR_MINUTES(5)
 #define DNS_REFRESH_STALE DUR_SECONDS(30)
 #define DNS_KEEP_HOST     DUR_DAYS(30) // how long addresses are kept after the last DNS_HOST query
 #define DNS_KEEP_OTHER    DUR_HOURS(1)
 
-// Go keeps an idle connection for up to 5 minutes, and Tocsin's HTTP client for 55 s. After an idle
-// time between the two, Go would still use its connection to a name that no longer exists. To match
-// that, the old address may be dialled until a request fails, but for at most DNS_REDIAL_FOR,
-// because it may be reassigned.
+// Go keeps an idle connection for up to 5 minutes, and Tocsin's HTTP client for 55 s. Suppose a
+// name is deleted from DNS and the next request comes after 2 minutes. Go would still use its open
+// connection, but Tocsin has closed its own. To match Go, a request after such an idle time may
+// dial the name's old address. That ends when a request fails, or DNS_REDIAL_FOR after the name
+// disappeared, because the address may be reassigned.
 #define DNS_REDIAL_IDLE_MIN DUR_SECONDS(55)
 #define DNS_REDIAL_IDLE_MAX DUR_MINUTES(5)
-#define DNS_REDIAL_WINDOW   DUR_SECONDS(10) // for requests that start together
-#define DNS_REDIAL_FOR      DUR_HOURS(1)
+// Requests that start within this time of the first one may dial the old address too.
+#define DNS_REDIAL_WINDOW DUR_SECONDS(10)
+#define DNS_REDIAL_FOR    DUR_HOURS(1)
 
-#define DNS_LOOKUPS_MAX 64   // concurrent lookups; each has up to two c-ares channels
-#define DNS_ENTRIES_MAX 4096 // names with addresses to connect to are evicted last
+#define DNS_LOOKUPS_MAX 64 // concurrent lookups; each has up to two c-ares channels
+// The most cached names. Eviction spares those that have addresses for DNS_HOST queries as long as
+// possible.
+#define DNS_ENTRIES_MAX 4096
 
 struct dns *dns_new(struct env_uv *e);
-void dns_free(struct dns *dns);          // queries are dropped without callbacks
-bool dns_is_busy(const struct dns *dns); // getaddrinfo is running: dns_free has to wait
+void dns_free(struct dns *dns); // queries are dropped without callbacks
+// Returns true while a getaddrinfo call is running, in which case dns_free has to wait.
+bool dns_is_busy(const struct dns *dns);
 
 struct dns_query *dns_resolve(struct env *env, str name, enum dns_kind kind, dur_ns timeout,
                               dns_fn *fn, void *owner);
 void dns_cancel(struct dns_query *query);
-// A request to this name's addresses has failed: the next query starts a lookup.
+// Call this when a request to the name's addresses has failed, so that the next query starts a
+// lookup.
 void dns_expire(struct env *env, str name);

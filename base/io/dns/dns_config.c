@@ -7,7 +7,7 @@
 #include "base/io/files/files.h"
 
 #define RESOLV_CONF    "/etc/resolv.conf"
-#define FILE_BYTES_MAX ((size_t)64 << 20) // a hosts file may be a block list
+#define FILE_BYTES_MAX ((size_t)64 << 20) // large, because a hosts file may be a block list
 #define DNS_PORT       53
 #define NDOTS_MAX      15
 #define TIMEOUT_S_MAX  30 // as in libc
@@ -197,7 +197,8 @@ str *dns_config_candidates(const struct dns_config *c, str name, struct arena *m
 
 // ---- the hosts file ------------------------------------------------------------------------
 
-// "a.b." and "a.b" are one name, but "a." and "a" are two.
+// Returns the form in which names are compared in the hosts file. "a.b." equals "a.b", but "a."
+// differs from "a".
 static str hosts_key(str name)
 {
     str bare = str_trim_right(name, '.');

@@ -18,8 +18,8 @@ struct dns_exchange {
     struct env_uv *env;
     struct dns_question question;
     ares_channel channel;
-    // The timeout. A response makes it fire at once, because a c-ares channel cannot be destroyed
-    // from its own callback.
+    // The exchange's timeout. The timer also delivers a response, by firing at once, because a
+    // c-ares channel cannot be destroyed from its own callback.
     struct timer timer;
     struct dns_response response;
     dns_response_fn *on_response;

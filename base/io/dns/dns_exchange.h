@@ -7,10 +7,11 @@
 #pragma once
 #include "base/io/dns/dns_config.h"
 
-// In order of precedence: if the A and AAAA outcomes differ, the earlier one applies to the name.
+// The outcomes are listed in order of precedence: if the A and AAAA queries end differently, the
+// outcome listed first applies to the name.
 enum dns_outcome { DNS_ANSWERED, DNS_FAILED, DNS_TIMED_OUT, DNS_NO_RECORDS, DNS_NO_SUCH_NAME };
 
-static inline bool dns_is_failure(enum dns_outcome outcome) // true if the name's state is unknown
+static inline bool dns_is_failure(enum dns_outcome outcome) // true if DNS gave no answer
 {
     return outcome == DNS_FAILED || outcome == DNS_TIMED_OUT;
 }

@@ -6,7 +6,7 @@
 
 #include "base/core/alloc.h"
 
-// The query for one record type of the current candidate.
+// The query for one record type of the fully qualified name (candidate) that is being tried.
 struct question {
     struct dns_lookup *lookup;
     enum dns_kind kind;
@@ -30,7 +30,7 @@ struct dns_lookup {
     size_t candidate_count, candidate_index;
     struct question questions[2]; // A and AAAA, or a single type
     size_t question_count, open_count;
-    struct dns_response verdict; // the result if no candidate has records
+    struct dns_response verdict; // the result if no name of the search list has records
     bool is_verdict_final;       // `verdict` is the response for known_fqdn
     uv_getaddrinfo_t libc_request;
 };
@@ -63,7 +63,8 @@ static bool is_global_ipv6(const struct addr *a) // ::1 counts as global too
     return a->ip_bytes == 16 && ((a->ip[0] & 0xe0) == 0x20 || addr_is_loopback(a));
 }
 
-// Connecting a datagram socket sends nothing: it only selects a route and a source address.
+// Ranks an address by whether and how this host can reach it. The function connects a datagram
+// socket, which sends nothing and only selects a route and a source address.
 static enum rank rank_of(struct addr to)
 {
     struct sockaddr_storage sa;
@@ -131,8 +132,8 @@ static void on_libc_done(uv_getaddrinfo_t *request, UNUSED int status, struct ad
     finish(l, (struct dns_result){.response = r.count ? r : l->verdict});
 }
 
-// Falls back to getaddrinfo, and returns true if it started. It is not used for a name known to be
-// in DNS, because libc would only wait for the same servers.
+// Falls back to getaddrinfo, and returns true if the call has started. A name that DNS has resolved
+// before gets no fallback, because libc would only wait for the same name servers.
 static bool query_libc(struct dns_lookup *l)
 {
     struct dns_resolver *r = l->resolver;

@@ -7,7 +7,7 @@
 // attempt, moves on to the next candidate. Every lookup rereads the configuration (dns_config.h).
 //
 // Where DNS fails and the configuration needs libc, getaddrinfo is the last resort for addresses.
-// It blocks one of libuv's threads, which nothing else uses.
+// It blocks a thread of libuv's pool, which nothing else uses.
 #pragma once
 #include "base/io/dns/dns_exchange.h"
 
@@ -23,7 +23,7 @@ struct dns_resolver {
 
 struct dns_result {
     struct dns_response response; // addresses are in the order in which to try them
-    str fqdn;                     // the candidate that has the records; empty: not from DNS
+    str fqdn; // the fully qualified name that has the records; empty: they are not from DNS
     // For a partial success: 4 or 16 if the query for that address family failed. response.why and
     // response.server then describe the failure.
     uint8_t failed_ip_bytes;
@@ -32,8 +32,9 @@ struct dns_result {
 // The lookup is freed when this callback returns.
 typedef void dns_result_fn(void *owner, const struct dns_result *result);
 
-// known_fqdn is dns_result.fqdn of an earlier lookup, or empty. If no candidate has records, the
-// result is the response for known_fqdn, so a later candidate's NXDOMAIN cannot mask its failure.
+// Starts a lookup. known_fqdn is dns_result.fqdn of an earlier lookup, or empty. If no name of the
+// search list has records, the result is the response for known_fqdn. So a timeout for that name is
+// not hidden by the NXDOMAIN for a name that is tried after it.
 struct dns_lookup *dns_lookup_start(struct dns_resolver *r, str name, enum dns_kind kind,
                                     str known_fqdn, dns_result_fn *on_result, void *owner);
 void dns_lookup_cancel(struct dns_lookup *l); // NULL is fine

@@ -3,7 +3,7 @@
 // disk never blocks the event loop.
 //
 // Group commit: appends that arrive while the worker is busy are queued, and then share one sync.
-// The first error is sticky, because data after a gap would be useless.
+// After the first error every append fails, because data after a gap would be useless.
 //
 // A file without write permission is replaced by a copy, which needs only a writable directory.
 #include <errno.h>
@@ -14,7 +14,8 @@
 #include "base/core/alloc.h"
 #include "base/io/files/files.h"
 
-#define JOINED_BYTES_MAX ((size_t)64 << 10) // short appends share a write
+// Short appends are joined into writes of up to this size.
+#define JOINED_BYTES_MAX ((size_t)64 << 10)
 #define COPY_PIECE_BYTES ((size_t)256 << 10)
 
 struct append {
@@ -34,11 +35,11 @@ struct appender {
     file_done_fn *on_closed;
     void *owner;
 
-    bool is_busy; // a worker owns the members below
+    bool is_busy; // while true, a worker thread owns the members below
     int fd;       // -1: not open yet
     uint64_t bytes_kept;
     struct list writing;
-    bool is_last;   // close the file after this group
+    bool is_last;   // close the file after the appends in `writing`
     struct err err; // the first error
 };
 
@@ -171,7 +172,7 @@ struct appender *appender_open(struct env *env, str path, uint64_t bytes_kept)
     a->bytes_kept = bytes_kept;
     list_init(&a->waiting);
     list_init(&a->writing);
-    group_start(a); // an empty group, which only opens the file
+    group_start(a); // with nothing to append yet, the worker only opens the file
     return a;
 }
 

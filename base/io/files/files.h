@@ -35,7 +35,8 @@ void appender_close(struct appender *a, file_done_fn *fn, void *owner);
 // ---- shared with appender.c and replacement.c ----------------------------------------------
 
 enum err_code file_error_code(int errnum);
-// On the heap; a name that files_tidy recognizes.
+// Returns a name for a temporary file next to `path`, on the heap. files_tidy removes files with
+// such names.
 char *file_temporary_path(struct env *env, str path);
 bool file_write_all(int fd, str data); // sets errno on failure
 bool dir_sync(const char *path);       // syncs the directory that holds path

@@ -64,7 +64,8 @@ static bool put_in_place(struct replacement *r)
     return dir_sync(r->path) || err_os(&r->err, ERR_IO, errno, "sync directory of %s", r->path);
 }
 
-// Writes a piece. It is also freed here, because freeing a large one would delay the core thread.
+// Writes one piece of the file and frees it. Freeing a large piece on the core thread would delay
+// the event loop.
 static void piece_run(void *job)
 {
     struct replacement *r = job;

@@ -30,7 +30,7 @@ static void fetch_free(struct auth_fetch *f)
     mem_free(f);
 }
 
-// Evicts the least recently used idle fetch if the table is full.
+// If the cache is full, evicts the least recently used token or secret that no call is waiting for.
 static void make_room(struct http_auth *a)
 {
     if (a->map.count < HTTP_FETCHES_MAX)
@@ -63,8 +63,8 @@ struct auth_fetch *auth_fetch_get(struct http_auth *a, const uint8_t key[SHA256_
     return f;
 }
 
-// A value that arrived after the call requested it is valid for that call, however short its
-// lifetime.
+// Returns true if the call can use the cached token or secret. A value that arrived after the call
+// requested it is usable for that call, however short its lifetime.
 bool auth_fetch_has_value(const struct auth_fetch *f, const struct http_call *call)
 {
     return f->fetched_at >= call->credentials.wanted_since || (mono_ns)uv_hrtime() < f->good_until;
@@ -117,7 +117,7 @@ void http_auth_leave(struct http_call *call)
     if (!f || !list_is_empty(&f->waiters) || !f->call)
         return;
     http_client_cancel(take(&f->call)); // no other call is waiting for the fetch
-    f->style = TOKEN_STYLE_UNKNOWN;     // the probe had no result
+    f->style = TOKEN_STYLE_UNKNOWN;     // the cancelled request did not show which style works
     f->is_probing = false;
     fetch_clear_request(f);
 }
@@ -247,7 +247,9 @@ static enum auth_status credentials_header(struct http_call *call, str *ret)
     return AUTH_READY;
 }
 
-// Prometheus' client prefers the URL's user info to everything but OAuth2.
+// Computes the value of the Authorization header. *ret stays unset if the request's own header, or
+// the URL's user info, takes precedence. Prometheus' client prefers the user info to every
+// configured method except OAuth2.
 static enum auth_status authorization(struct http_call *call, str *ret)
 {
     enum auth_status status = AUTH_READY;

@@ -21,17 +21,18 @@
 
 enum auth_status {
     AUTH_READY,
-    AUTH_WAITING, // call->link is among a fetch's waiters
+    AUTH_WAITING, // the call waits for a token or a secret, in auth_fetch.waiters
     AUTH_FAILED,  // call->err says why
 };
 
 enum token_style { TOKEN_STYLE_UNKNOWN, TOKEN_STYLE_HEADER, TOKEN_STYLE_BODY };
 
 struct call_credentials {
-    struct auth_fetch *fetch;        // the fetch that the call is waiting for, or NULL
-    mono_ns wanted_since;            // a fetch result after this time is accepted even if expired
+    struct auth_fetch *fetch; // the token or secret request that the call waits for, or NULL
+    // A token or secret that was fetched after this time is used even if it has already expired.
+    mono_ns wanted_since;
     str token;                       // the Authorization header, if it holds an OAuth2 token
-    uint8_t token_key[SHA256_BYTES]; // the key of that token's fetch
+    uint8_t token_key[SHA256_BYTES]; // that token's key in the cache (auth_fetch.key)
     str rejected;                    // the token that a server has rejected; empty: none
     bool is_applied;                 // the configuration's headers and certificates are in the call
 };
@@ -52,7 +53,7 @@ struct auth_fetch {
     str url, client_id, client_secret, user_agent;
     struct httpconf_pair *params; // the form parameters, without the client's credentials
     size_t param_count;
-    bool is_probing; // the other token_style is tried if this request fails
+    bool is_probing; // the credentials go in a header; if that fails, they go in the body
     enum httpconf_dialect dialect;
 
     // The last value, which a failed request does not remove.
@@ -64,8 +65,8 @@ struct auth_fetch {
     struct err err;
     mono_ns failed_at, retry_at;
 
-    // Replacing a token that has not expired.
-    uint32_t reload_count; // env.reload_count when it was fetched
+    // The state that limits how often a token is replaced before it expires.
+    uint32_t reload_count; // env.reload_count when the token was fetched
     mono_ns burst_full_at; // when HTTP_TOKEN_REPLACE_BURST replacements are allowed again
 };
 
@@ -78,15 +79,17 @@ struct http_auth {
 };
 
 struct http_auth *http_auth_new(struct env_uv *e);
-void http_auth_close(struct http_auth *a); // cancels the fetches; call it before freeing the calls
-void http_auth_free(struct http_auth *a);  // call it after freeing the calls
+// Cancels the token and secret requests. Call it before freeing the calls.
+void http_auth_close(struct http_auth *a);
+void http_auth_free(struct http_auth *a); // call it after freeing the calls
 
-// Adds headers and loads certificates. After AUTH_WAITING it runs again when the fetch has ended.
+// Adds the configuration's headers and certificates to the call. After AUTH_WAITING, the function
+// is called again when the token or secret request has ended.
 enum auth_status http_auth_begin(struct http_call *call);
 // Returns true if the response rejects an OAuth2 token that may be replaced. The call must then be
 // authorized and sent again. This happens at most once per call.
 bool oauth2_take_rejection(struct http_call *call);
-void http_auth_leave(struct http_call *call); // the call stops waiting
+void http_auth_leave(struct http_call *call); // stops waiting for a token or a secret
 
 // ---- shared by http_auth.c, http_oauth2.c and http_jwt.c ---------------------------------------
 
@@ -97,7 +100,8 @@ struct auth_fetch *auth_fetch_get(struct http_auth *a, const uint8_t key[SHA256_
 bool auth_fetch_has_value(const struct auth_fetch *f, const struct http_call *call);
 bool auth_fetch_has_failed(const struct auth_fetch *f, const struct http_call *call);
 enum auth_status auth_fetch_wait(struct auth_fetch *f, struct http_call *call);
-// End a fetch and resume its waiters. The caller has set f->value or f->err.
+// These end a token or secret request and resume the calls that wait for it. The caller has set
+// f->value or f->err.
 void auth_fetch_succeed(struct auth_fetch *f, dur_ns good_for);
 void auth_fetch_fail(struct auth_fetch *f, dur_ns retry_after);
 

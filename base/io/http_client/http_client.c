@@ -9,8 +9,9 @@
 
 // The most calls started per loop iteration. curl sets up all new calls at once, at 25 µs each.
 #define CALLS_PER_ITERATION 32
-// The limit while responses are waiting. Starting more calls than end would open thousands of
-// connections, and each open connection makes all calls slower.
+// The most calls started per loop iteration while responses are waiting to be read. Starting calls
+// faster than they end would open thousands of connections, and each open connection makes all
+// calls slower.
 #define CALLS_PER_ITERATION_BUSY 2
 
 static struct http_client *client_new(struct env_uv *e);
@@ -20,8 +21,8 @@ static void call_take_response(struct http_call *call);
 
 // ---- sockets -------------------------------------------------------------------------------
 
-// A socket is known once it has carried a request. curl reports closing a known socket, but may
-// close one that is still connecting without a callback (7.88).
+// A socket is SOCKET_UNKNOWN until it has carried a request. Only then is it tracked, because curl
+// 7.88 may close a socket that is still connecting without calling the close callback.
 enum socket_state { SOCKET_UNKNOWN, SOCKET_OPEN, SOCKET_METERED };
 
 static enum socket_state socket_state(const struct http_client *c, int fd)
@@ -54,7 +55,9 @@ static void note_socket(const struct http_call *call, int fd)
         socket_set_state(call->client, fd, call->request.is_metered ? SOCKET_METERED : SOCKET_OPEN);
 }
 
-// Whether CURLINFO_REQUEST_SIZE includes the body depends on the body's size and curl's version.
+// Adds the transfer's sent bytes and its connection to the env's counters. The larger of two sizes
+// is taken, because CURLINFO_REQUEST_SIZE includes the body only for some body sizes and curl
+// versions.
 static void meter_transfer(struct http_call *call)
 {
     curl_socket_t fd = CURL_SOCKET_BAD;
@@ -137,7 +140,8 @@ static void call_end_later(struct http_call *call)
     timer_queue_set(&call->client->env->timers, &call->deadline, (mono_ns)uv_hrtime());
 }
 
-// A server may send a success before it has read the request, which must still arrive whole.
+// Returns true if a 2xx status arrived while the request is still being sent. The call must not end
+// yet, because the server still needs the whole request.
 static bool is_success_premature(const struct http_call *call)
 {
     return call->response.status / 100 == 2 && http_transfer_is_uploading(call);
@@ -252,7 +256,8 @@ static void call_enqueue(struct http_call *call)
 
 // ---- curl ----------------------------------------------------------------------------------
 
-// The response ends the call, unless it is a redirect to follow or rejects a replaceable token.
+// Handles a complete response. The call ends, unless the response is a redirect to follow or
+// rejects an OAuth2 token that may be replaced.
 static void call_take_response(struct http_call *call)
 {
     struct http_client *c = call->client;
@@ -281,7 +286,8 @@ static void on_body_overdue(void *owner)
         call_take_response(call);
 }
 
-// Runs after curl has returned, because the owner's callback may start and cancel calls.
+// Takes the response of a finished transfer, retries it, or reports its error. This runs after curl
+// has returned, because the owner's callback may start and cancel calls.
 static void call_finish(struct http_call *call)
 {
     struct http_client *c = call->client;
@@ -335,8 +341,9 @@ static void on_iteration(void *owner)
     c->sockets_end = 0;
 }
 
-// A response causes more work, usually the next request, so responses share a time slice. A socket
-// that is skipped is reported again in the next loop iteration.
+// Lets curl handle a ready socket. All sockets share one time slice per loop iteration, because
+// each response causes more work, usually the next request. A socket that is skipped is reported
+// again in the next iteration.
 static void on_socket(void *owner, int fd, int events)
 {
     struct http_client *c = owner;
@@ -349,7 +356,7 @@ static void on_socket(void *owner, int fd, int events)
     }
     int flags = (events & POLL_READ ? CURL_CSELECT_IN : 0) |
                 (events & POLL_WRITE ? CURL_CSELECT_OUT : 0) |
-                // Reading reveals the error.
+                // curl has to read in order to learn what the error is.
                 (events & POLL_ERROR ? CURL_CSELECT_ERR | CURL_CSELECT_IN : 0);
     client_act(c, fd, flags);
 }
@@ -359,15 +366,17 @@ static void on_curl_timer_fired(void *owner)
     client_act(owner, CURL_SOCKET_TIMEOUT, 0);
 }
 
-// A kept connection stays watched until it becomes readable. Usually the next request comes first,
-// and stopping and restarting a watch takes seven system calls.
+// Stops watching an idle keep-alive connection that has become readable. Until then it stays
+// watched, because the next request usually comes first, and stopping and restarting a watch takes
+// seven system calls.
 static void on_kept_socket(void *owner, int fd, UNUSED int events)
 {
     const struct http_client *c = owner;
     poll_drop(c->env, fd);
 }
 
-// Never fails: after a negative return value curl abandons every transfer.
+// curl's socket callback. It always returns 0, because after a negative return value curl abandons
+// every transfer.
 static int on_curl_socket(CURL *easy, curl_socket_t fd, int what, void *owner,
                           UNUSED void *socket_data)
 {
@@ -493,7 +502,8 @@ static struct http_client *client_new(struct env_uv *e)
     curl_multi_setopt(c->multi, CURLMOPT_SOCKETDATA, c);
     curl_multi_setopt(c->multi, CURLMOPT_TIMERFUNCTION, on_curl_timer);
     curl_multi_setopt(c->multi, CURLMOPT_TIMERDATA, c);
-    // curl's default is four times the transfers, which closes warm connections after a burst.
+    // Limit the kept connections by the memory budget. curl's default limit is four times the
+    // running transfers, so it would close reusable connections after a burst.
     uint64_t affordable = budget_share(e->env.budget, BUDGET_WORK) / 8 / HTTP_CONNECTION_BYTES;
     curl_multi_setopt(c->multi, CURLMOPT_MAXCONNECTS,
                       (long)CLAMP(affordable, HTTP_UNBUDGETED, HTTP_CONNECTIONS_KEPT));

@@ -11,31 +11,35 @@
 //
 // A connection ends when the peer's kernel acknowledges nothing for HTTP_ACK_TIMEOUT. If a name has
 // several addresses, each gets HTTP_DIAL_SHARE to connect, and an unresponsive address is tried
-// last for HTTP_UNRESPONSIVE_FOR. Only the deadline ends a call to a process that hangs, or does
-// not read, on a live node.
+// last for HTTP_UNRESPONSIVE_FOR. If the server's machine is alive but its process hangs or does
+// not read, only the deadline ends the call.
 #pragma once
 #include "base/env/http_client.h"
 #include "base/io/loop/io.h"
 
 #define HTTP_PER_QUEUE_MAX 64   // calls in flight per queue
 #define HTTP_IN_FLIGHT_MAX 4096 // over all queues
-// Calls in flight that need no memory budget; twice as many for idle queues.
+// A call starts without a check of the memory budget while fewer than this many calls are in
+// flight. The limit is twice as high for a call whose queue has nothing in flight.
 #define HTTP_UNBUDGETED       16
 #define HTTP_CALLS_MAX        100000 // waiting and in flight; more are ERR_LIMIT
 #define HTTP_REDIRECTS_MAX    10
 #define HTTP_HEADER_BYTES_MAX ((size_t)256 << 10) // all headers of a response; curl allows 300 KiB
-#define HTTP_CONNECTIONS_KEPT 1024 // fewer if they would exceed an eighth of the memory budget
-#define HTTP_CONNECTION_AGE_S 55   // the idle limit, below the usual server timeout
+// The most connections kept for reuse; fewer if they would exceed an eighth of the memory budget.
+#define HTTP_CONNECTIONS_KEPT 1024
+// The longest idle time of a kept connection, below the usual timeout of servers.
+#define HTTP_CONNECTION_AGE_S 55
 #define HTTP_CONNECT_TIMEOUT  DUR_SECONDS(30) // covers all addresses, TLS and a proxy's response
-#define HTTP_DIAL_SHARE       DUR_SECONDS(4)  // per address; enough for three SYNs
+#define HTTP_DIAL_SHARE       DUR_SECONDS(4) // the connect time for each address; enough for three SYNs
 #define HTTP_ACK_TIMEOUT      DUR_SECONDS(10)
 #define HTTP_BODY_GRACE       DUR_SECONDS(1) // the wait for a response body that is not needed
 #define HTTP_UNRESPONSIVE_FOR DUR_MINUTES(1)
-#define HTTP_UNRESPONSIVE_MAX 64 // addresses; the oldest is forgotten
+#define HTTP_UNRESPONSIVE_MAX 64 // addresses remembered as unresponsive; the oldest is dropped
 
 struct http_call *http_client_start(struct env *env, const struct http_request *request,
                                     http_done_fn *fn, void *owner);
 void http_client_cancel(struct http_call *call);
 
-// The first request creates the client, because libcurl and its dependencies take 3 MB.
-void http_client_free(struct http_client *c); // frees pending calls without their callbacks
+// Frees the client and its pending calls, without their callbacks. There is no constructor: the
+// first request creates the client, because libcurl and its dependencies take 3 MB.
+void http_client_free(struct http_client *c);

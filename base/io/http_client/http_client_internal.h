@@ -23,7 +23,7 @@ struct http_client {
     struct http_queues queues;
     struct unresponsive_addrs unresponsive;
     struct list calls;    // struct http_call.in_client
-    struct list finished; // curl is done with them; the owners have not been called yet
+    struct list finished; // calls that curl has finished, whose owners have not been called yet
     uint32_t call_count;
     bool is_closing;
 
@@ -31,8 +31,8 @@ struct http_client {
     struct iteration_hook hook;
     struct timer pump_timer; // starts more calls in the next iteration
     uint32_t started_count;  // calls started since pump_timer fired
-    mono_ns sockets_end;     // the end of this iteration's slice for responses; 0: not begun
-    bool is_behind;          // a response was deferred since pump_timer fired
+    mono_ns sockets_end;     // when this iteration's time slice for responses ends; 0: not begun
+    bool is_behind;          // a ready socket was skipped for lack of time since pump_timer fired
 
     CURLM *multi;
     struct timer curl_timer;
@@ -75,5 +75,6 @@ struct http_call {
     struct err err;
 };
 
-void http_call_resume(struct http_call *call); // the fetch that the call waited for has ended
+// Continues a call whose token or secret request has ended.
+void http_call_resume(struct http_call *call);
 void http_client_socket_closed(struct http_client *c, int fd);

@@ -51,7 +51,8 @@ void http_dial_explain_lookup(struct http_call *call, enum err_code code)
         err_wrap(&call->err, "proxyconnect tcp");
 }
 
-// Unresponsive addresses go last, the most recently tried at the very end.
+// Copies the addresses into the call, in the order in which to try them. Unresponsive addresses go
+// last, and the one that failed most recently goes at the very end.
 static void take_addresses(struct http_call *call, const struct dns_record *records, size_t count)
 {
     call->dial.addrs = arena_array(&call->mem, struct addr, count);
@@ -124,7 +125,7 @@ bool http_dial_give_up_addr(struct http_call *call)
     const struct addr *first = call->dial.addrs;
     mark_unresponsive(call, first);
     for (size_t i = 1; i < call->dial.addr_count; i++) {
-        if (call->dial.addrs[i].ip_bytes != first->ip_bytes) { // curl raced this one too
+        if (call->dial.addrs[i].ip_bytes != first->ip_bytes) { // curl also tried the other family
             mark_unresponsive(call, &call->dial.addrs[i]);
             break;
         }
@@ -188,8 +189,9 @@ void http_dial_watch(struct http_call *call)
     env_timer_after(&call->env->env, &call->dial.watch_timer, HTTP_ACK_TIMEOUT / 4);
 }
 
-// TCP_USER_TIMEOUT also ends a connection whose window stays closed for that long, so it is off
-// while the peer is busy. If a call ends meanwhile, the next call on the connection turns it on.
+// Turns TCP_USER_TIMEOUT off while the server is alive but not reading, and on again afterwards.
+// The kernel would otherwise also end a connection whose receive window stays closed for that long.
+// If a call ends while the option is off, the next call on the connection turns it on.
 void http_dial_on_watch(void *owner)
 {
     struct http_call *call = owner;
@@ -206,8 +208,9 @@ static int on_new_socket(void *owner, curl_socket_t fd, UNUSED curlsocktype purp
         http_dial_explain_lookup(call, ERR_NOT_FOUND);
         return CURL_SOCKOPT_ERROR;
     }
-    // A kept connection ended during the request, and curl is about to retry with the same address
-    // first. The client retries instead, with the addresses in a new order.
+    // If the transfer already has a peer, a reused connection ended during the request, and curl is
+    // about to retry with the same address first. Refuse the socket, so that this client retries
+    // instead, with the addresses in a new order.
     if (find_peer(call, &peer)) {
         http_dial_note_failure(call);
         call->transfer.was_cut_off = true;

@@ -20,13 +20,14 @@ struct unresponsive_addrs {
 
 struct call_dial {
     struct dns_query *query;
-    // If set along with addrs, the name is gone and only open connections may be used.
+    // The DNS error. If there are addrs as well, the name no longer exists in DNS, and only
+    // connections that are already open may be used.
     str lookup_error;
     struct addr *addrs; // the host's or proxy's addresses, in the order to try
     size_t addr_count;
     size_t attempts;          // dial attempts since connect_by was set
     mono_ns connect_by;       // 0: not dialled yet
-    struct timer share_timer; // ends the share of the first address
+    struct timer share_timer; // limits the time for connecting to the first address
     struct timer watch_timer; // runs http_dial_on_watch while the request is in flight
     int fd;                   // the socket that curl last reported; -1: none
 };
@@ -42,5 +43,6 @@ bool http_dial_give_up_addr(struct http_call *call);
 void http_dial_watch(struct http_call *call);
 void http_dial_on_watch(void *owner);                          // watch_timer's callback
 bool http_dial_has_unacked_data(const struct http_call *call); // checks the socket's send buffer
-// After a failure: remembers the peer's address if its node has stopped responding.
+// Call this after a failed transfer. It marks the server's address as unresponsive if the server's
+// machine has stopped acknowledging packets.
 void http_dial_note_failure(struct http_call *call);

@@ -35,7 +35,8 @@ static void explain_broken(struct http_call *call, const char *operation, int fa
            ends.p, operation);
 }
 
-// The proxy rejected the tunnel. For CONNECT, Go's error is the status text alone.
+// Sets the error and returns true if the proxy rejected the tunnel. For CONNECT, Go's error is the
+// status text alone.
 static bool explain_proxy(struct http_call *call)
 {
     long code = 0;
@@ -55,7 +56,8 @@ static bool explain_proxy(struct http_call *call)
     return true;
 }
 
-// The server closed the connection during the handshake, or OpenSSL rejected its messages.
+// Sets the error for a failed TLS handshake: the server closed the connection, or OpenSSL rejected
+// the server's messages.
 static void explain_handshake(struct http_call *call)
 {
     str text = str_c(call->transfer.error_text);

@@ -5,7 +5,8 @@
 #include "base/core/hash.h"
 #include "base/io/http_client/http_client_internal.h"
 
-#define CALL_BYTES ((uint64_t)16 << 10) // allocated when a call starts, before its connection
+// The memory that a call allocates when it starts, without that of its connection.
+#define CALL_BYTES ((uint64_t)16 << 10)
 
 // The calls of one requester to one origin.
 struct http_queue {
@@ -113,8 +114,8 @@ void http_queues_join(struct http_queues *all, struct http_call *call)
     queue_update(all, call->queue);
 }
 
-// Busy queues may use only three quarters of the limit, so that slow responses to some requesters
-// leave room for all others.
+// Returns the queue to serve next, or NULL. Queues that already have calls in flight may use only
+// three quarters of the limit, so that slow responses to some requesters leave room for all others.
 static struct list *next_queue(struct http_queues *all)
 {
     if (!list_is_empty(&all->paced) && all->in_flight < all->in_flight_max)
@@ -133,8 +134,9 @@ bool http_queues_have_next(struct http_queues *all)
     return next_queue(all) != NULL;
 }
 
-// Connections may use at most half of the free memory: a call starts only if the memory that the
-// calls in flight may need stays free. A `sending` queue needs room only for its own connection.
+// Returns true if the memory budget allows the queue's first call to start. After the call's own
+// allocation, HTTP_CONNECTION_BYTES must stay free for each call in flight, so connections use at
+// most half of the free memory. A call of a `sending` queue needs room only for its own connection.
 static bool has_memory(const struct http_queues *all, const struct http_queue *q)
 {
     if (q->ready_list == &all->paced ||
@@ -154,7 +156,7 @@ struct http_call *http_queues_take_next(struct http_queues *all)
     struct list *first = list_take_first(&q->waiting);
     q->in_flight++;
     all->in_flight++;
-    list_remove(&q->link); // moves to the end of its list
+    list_remove(&q->link); // round-robin: the queue goes to the end of its list
     q->ready_list = NULL;
     queue_update(all, q);
     return list_item(first, struct http_call, link);

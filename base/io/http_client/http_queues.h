@@ -10,8 +10,9 @@
 
 struct http_queues {
     struct map by_key; // struct http_queue
-    // The queues whose first call may start, by priority. `sending` holds the idle queues whose
-    // call has a body, so that an alert does not wait behind 10,000 queries.
+    // The queues whose first call may start, in order of priority. `paced`: the call has is_paced
+    // set. `sending`: the queue has nothing in flight and the call has a body, so that an alert
+    // does not wait behind 10,000 queries. `idle`: nothing in flight. `busy`: all others.
     struct list paced, sending, idle, busy;
     struct env *env;
     uint32_t in_flight, in_flight_max, per_queue_max;

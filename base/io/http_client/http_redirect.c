@@ -15,7 +15,8 @@ bool http_redirect_is_due(const struct http_call *call)
 
 // ---- the destination ----------------------------------------------------------------------------
 
-// Errors do not show the Location, which often repeats a secret path.
+// Resolves the Location header against the current URL. Errors do not show the Location, which
+// often repeats a secret path.
 static bool resolve_location(struct http_call *call, struct http_url *ret)
 {
     const struct http_url *from = &call->request.url;
@@ -51,7 +52,7 @@ static bool leaves_host(const struct http_call *call, const struct http_url *to)
 enum redirect_step {
     STEP_REPEAT, // the same method and body
     STEP_GET,    // a GET without a body
-    STEP_PROBE,  // a GET that only checks whether the redirect leads to a 5xx
+    STEP_PROBE,  // a GET; the call fails anyway, but a 5xx is reported as such
     STEP_PROCESSED,
     STEP_LOSES_BODY,
     STEP_LOSES_QUERY,
@@ -65,8 +66,8 @@ static str path_of(const struct http_url *url)
     return path;
 }
 
-// Returns true if the redirect only changes the scheme or a trailing slash. Such a redirect never
-// points to a request's result, whatever its status.
+// Returns true if the redirect only changes the scheme or a trailing slash. Such a redirect means
+// that the server has not processed the request, even if the status is 303.
 static bool only_corrects_url(const struct http_url *from, const struct http_url *to)
 {
     str a = path_of(from), b = path_of(to);

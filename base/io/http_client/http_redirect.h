@@ -15,7 +15,10 @@ struct call_redirects {
     str first_host;
     bool is_off_host;     // a redirect has left first_host; stays set if a later one returns
     bool has_own_referer; // the caller set a Referer header
-    str rejection;        // the error to report unless a probed redirect leads to a 5xx
+    // Set after a 302 that would turn a POST into a GET and lose the body. The call fails with this
+    // error text, but first sends the GET to see whether the server is only down: if the GET
+    // returns a 5xx, that response is reported instead, so that the caller retries.
+    str rejection;
 };
 
 bool http_redirect_is_due(const struct http_call *call); // is the response a redirect to follow?
@@ -23,4 +26,6 @@ bool http_redirect_is_due(const struct http_call *call); // is the response a re
 // Follows a redirect that is due. Returns true if call->request is the next request, or false if
 // the call has ended, with call->err or call->response.
 bool http_redirect_follow(struct http_call *call);
-void http_redirect_conclude(struct http_call *call); // when the call ends; may set call->err
+// Call this when the call ends. It sets call->err from `rejection`, unless the last response is a
+// 5xx.
+void http_redirect_conclude(struct http_call *call);

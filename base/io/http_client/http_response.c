@@ -18,7 +18,7 @@ static void header_add(struct http_call *call, str name, str value)
         (struct http_header){arena_str(&call->mem, name), arena_str(&call->mem, value)};
 }
 
-// As in Go, a decoded body loses the headers that describe its encoded form.
+// Removes the headers that describe the compressed body, as Go does when it decompresses one.
 static void drop_encoding_headers(struct call_response *r)
 {
     r->header_count = http_header_drop(r->headers, r->header_count, S("Content-Encoding"));
@@ -72,8 +72,8 @@ static bool give_piece(struct http_call *call, str piece)
            err_set(&call->err, ERR_CANCELED, "the response is no longer needed");
 }
 
-// Reserves budget for `more` bytes. A growing buffer may be copied, which needs room for both
-// copies.
+// Reserves memory budget for `more` bytes of the response body. If the buffer has to grow it may be
+// copied, which needs room for both the old and the new buffer.
 static bool has_memory_for(struct http_call *call, size_t more)
 {
     const struct buf *body = &call->response.body;

@@ -26,7 +26,9 @@ static bool load(struct http_call *call, size_t which, const struct httpconf_sec
         return true;
     struct http_file *file = http_file_get(&call->client->auth->files, s->file);
     call->tls.files[which] = file;
-    if (file->err.code == ERR_NONE || (which == FILE_CA && s->text.n)) // see find_trust
+    // A CA file that cannot be read is no error if the CA is also given as text, which find_trust
+    // then uses.
+    if (file->err.code == ERR_NONE || (which == FILE_CA && s->text.n))
         return true;
     call->err = file->err;
     if (call->conf->dialect == HTTPCONF_VM)
@@ -75,9 +77,9 @@ static bool may_be_address(str host)
     return str_find(host, ':') != STR_NONE || (label.n && char_is_digit(label.p[0]));
 }
 
-// curl does not report whether a handshake is with the proxy or the origin server. SNI
-// distinguishes them, unless both hosts are IP addresses. Only then does curl check the names; the
-// policy still checks everything else.
+// Returns true if curl, and not tls_policy_check, has to check the names in the certificates. With
+// an HTTPS proxy there are two handshakes, and curl does not report which one is running. SNI tells
+// them apart, unless both hosts are IP addresses. tls_policy_check still checks everything else.
 static bool does_curl_check_names(const struct http_call *call)
 {
     return has_two_handshakes(call) && may_be_address(call->proxy.host) &&
@@ -94,8 +96,9 @@ static str expected_name(const struct http_call *call, const SSL *ssl)
     return may_be_address(call->proxy.host) ? call->proxy.host : call->tls.host;
 }
 
-// A connection outlives its call, so it keeps the accepted leaf in a store of its own. A server
-// that renegotiates must present that leaf again.
+// Verifies the server's certificate chain. A server that renegotiates must present the same leaf
+// certificate again. That can happen after the call has ended, so the accepted leaf is kept in the
+// connection's own certificate store.
 static int on_chain(X509_STORE_CTX *verification, void *context)
 {
     struct http_call *call = SSL_CTX_get_app_data((SSL_CTX *)context);
@@ -122,7 +125,8 @@ static int on_chain(X509_STORE_CTX *verification, void *context)
     return true;
 }
 
-// As in Go, a server without RFC 5746 is accepted, but may not renegotiate.
+// Forbids renegotiation if the server lacks secure renegotiation (RFC 5746). As in Go, the
+// connection itself is accepted.
 static void on_handshake_step(const SSL *constant, int where, UNUSED int result)
 {
     SSL *ssl = (SSL *)(uintptr_t)constant;
@@ -155,8 +159,8 @@ static str material(const struct http_call *call, size_t which, const struct htt
     return call->tls.files[which] ? buf_str(&call->tls.files[which]->content) : s->text;
 }
 
-// curl compares blobs by their bytes when it looks for a connection to reuse: a rotated certificate
-// gets a connection of its own.
+// Passes a PEM certificate or key to curl. curl compares these bytes when it looks for a connection
+// to reuse, so a rotated certificate gets a new connection.
 static void set_blob(CURL *easy, CURLoption option, CURLoption proxy_option, str pem)
 {
     if (pem.n == 0)
@@ -215,7 +219,8 @@ static bool set_server_name(struct http_call *call, str name)
     return ok;
 }
 
-// A CA that has both a file and a text falls back on the text (client_auth_read_ca).
+// Returns the CAs to trust. If the configuration has both a CA file and a CA text, as
+// client_auth_read_ca sets them, the text is used when the file holds no certificate.
 static struct tls_trust *find_trust(struct http_call *call, const struct httpconf_secret *ca)
 {
     if (!httpconf_is_given(ca))
@@ -227,9 +232,10 @@ static struct tls_trust *find_trust(struct http_call *call, const struct httpcon
     return tls_trust_of_pem(call->env, ca->text);
 }
 
-// curl gets no CAs, because on_chain does the verification. But curl must not reuse a connection
-// that was verified with other CAs or another server_name. It compares CURLOPT_CAPATH before reuse,
-// so it gets a nonexistent path that encodes both.
+// Sets curl's options for verifying the server. curl gets no CAs, because on_chain does the
+// verification. But curl must not reuse a connection that was verified with other CAs or another
+// server_name. curl compares CURLOPT_CAPATH before reuse, so that option is set to a nonexistent
+// path that encodes the CAs and the server_name.
 static void set_trust(struct http_call *call, const struct httpconf_tls *tls)
 {
     CURL *easy = call->transfer.easy;
@@ -240,7 +246,8 @@ static void set_trust(struct http_call *call, const struct httpconf_tls *tls)
     curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYHOST, checks_names);
     curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context);
     curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, call);
-    curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L); // a resumed session skips the policy
+    // No session resumption, because a resumed session skips the certificate check.
+    curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
     if (tls->insecure_skip_verify) {
         curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
         curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYPEER, 0L);

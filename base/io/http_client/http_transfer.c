@@ -112,7 +112,8 @@ static void set_headers(struct http_call *call)
         add_header(call, h->name, h->value.n ? S(": ") : S(";"), h->value);
     }
     arena_rewind(&call->mem, mark);
-    // Firewalls reject requests without a User-Agent. curl also puts this one into a CONNECT.
+    // Firewalls reject requests without a User-Agent. curl also sends this option's value in a
+    // CONNECT request to a proxy.
     if (call->proxy.is_used || !http_request_has_header(r, S("User-Agent")))
         curl_easy_setopt(call->transfer.easy, CURLOPT_USERAGENT, "Go-http-client/1.1");
     if (call->transfer.host_line)
@@ -127,8 +128,9 @@ static void set_headers(struct http_call *call)
         curl_easy_setopt(call->transfer.easy, CURLOPT_ACCEPT_ENCODING, "gzip");
 }
 
-// curl 8.14 gives an http:// request an open TLS connection to the same port, and with it the
-// client certificate of that connection.
+// Returns true if a plain http:// request has been put on a TLS connection. curl 8.14 reuses an
+// open TLS connection to the same port for such a request, and with it that connection's client
+// certificate.
 static bool is_on_foreign_tls(const struct http_call *call)
 {
     struct curl_tlssessioninfo *tls = NULL;
@@ -210,8 +212,8 @@ bool http_transfer_is_uploading(const struct http_call *call)
            http_dial_has_unacked_data(call);
 }
 
-// A kept connection may end just as it is reused. If no byte of the response arrived, any request
-// is retried once, as in curl and Go. Otherwise only an idempotent request is.
+// A keep-alive connection may end just as it is reused. If no byte of the response arrived, any
+// request is retried once, as in curl and Go. Otherwise only an idempotent request is retried.
 bool http_transfer_may_retry(const struct http_call *call)
 {
     if (call->transfer.is_retry || call->response.has_given_piece || call->err.code != ERR_NONE)

@@ -8,9 +8,10 @@
 struct call_transfer {
     CURL *easy;
     struct curl_slist *header_list, *resolve_list, *connect_list, *proxy_list;
-    const char *host_line;         // a Host header that differs from curl's URL; NULL: none
-    size_t next_piece, piece_sent; // of a long body
-    struct timer body_timer;       // ends the wait for a response body that the call does not need
+    const char *host_line; // a Host header that differs from curl's URL; NULL: none
+    // Progress in a long_body: next piece, bytes sent of the current one.
+    size_t next_piece, piece_sent;
+    struct timer body_timer; // ends the wait for a response body that the call does not need
     // Headers received before this is set are a proxy's response to CONNECT.
     bool is_request_started;
     bool is_retry;

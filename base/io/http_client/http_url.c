@@ -44,7 +44,7 @@ str http_basic_authorization(str user, str password, struct arena *mem)
     return buf_str(&value);
 }
 
-// Text with a malformed escape is taken literally.
+// Decodes percent escapes. Text with a malformed escape is returned unchanged.
 static str unescaped(str text, struct arena *mem)
 {
     struct buf out = {.mem = mem};
@@ -93,7 +93,8 @@ static bool parse_authority(const struct url_pieces *p, struct arena *mem, struc
 
 // ---- the whole URL -----------------------------------------------------------------------------
 
-// Go sends a query as it is written, but a space would end the request line's target.
+// Writes the query unchanged, as Go does, except that spaces are escaped: a space would end the
+// target in the request line.
 static void put_query(struct buf *b, str query)
 {
     str word;

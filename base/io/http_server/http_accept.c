@@ -23,7 +23,7 @@ struct pending_connection {
     char header[PROXY_HEADER_BYTES_MAX];
 };
 
-// Returns the descriptor, which the caller passes on or closes.
+// Frees `p`, and returns its descriptor, which the caller passes on or closes.
 static int pending_release(struct pending_connection *p)
 {
     int fd = p->slot.fd;
@@ -108,7 +108,7 @@ static void on_first_byte(void *owner, int fd, UNUSED int events)
     poll_set(s->env, fd, POLL_READ, on_linger, p);
 }
 
-static void on_no_first_byte(void *owner) // leave the wait to microhttpd
+static void on_no_first_byte(void *owner) // microhttpd takes over the silent connection
 {
     struct pending_connection *p = owner;
     struct http_server *s = p->server;

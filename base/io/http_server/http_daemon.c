@@ -36,7 +36,8 @@ static void on_iteration(void *owner)
 
 // ---- connections ---------------------------------------------------------------------------
 
-// By the end of this loop iteration, microhttpd has closed the socket and released the TLS session.
+// Returns a closed connection to the core thread, which frees it. The message is sent at the end of
+// this loop iteration, when microhttpd has closed the socket and released the TLS session.
 static void connection_give_back(struct connection *c)
 {
     struct env_uv *core = c->daemon->server->env;
@@ -46,7 +47,9 @@ static void connection_give_back(struct connection *c)
                           c);
 }
 
-// microhttpd 0.9 reports a connection while it is being added, 1.0 in its next run.
+// Finds the struct connection for a connection that microhttpd reports. It is searched by
+// descriptor, because microhttpd 0.9 reports a connection while it is being added, but 1.0 only in
+// its next run.
 static struct connection *connection_find(struct http_daemon *d, struct MHD_Connection *connection)
 {
     int fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;

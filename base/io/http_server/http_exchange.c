@@ -75,7 +75,8 @@ static void count_body(struct exchange *x, size_t bytes)
     x->body_counted = bytes;
 }
 
-// Runs on the core thread, because the reply's owner may use the exchange until reply.done.
+// Calls reply.done and frees the exchange. This runs on the core thread, because the handler that
+// replied may use the exchange until reply.done.
 static void on_last_visit(void *exchange)
 {
     exchange_call_done(exchange);
@@ -162,7 +163,8 @@ static int connection_fd(const struct exchange *x)
     return MHD_get_connection_info(x->connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 }
 
-// Only shuts the sockets down: microhttpd notices that, and closes them itself.
+// Ends the connections whose request has made no progress for receive_idle. The sockets are only
+// shut down: microhttpd notices that, and closes them itself.
 static void on_receive_timer(void *owner)
 {
     struct http_daemon *d = owner;
@@ -269,9 +271,9 @@ static const struct rejection NO_MEMORY = {
     MHD_HTTP_SERVICE_UNAVAILABLE, "Service Unavailable",
     "the memory budget has no room for a request body of this size\n"};
 
-// x->response rejects a request whose body is unread. microhttpd closes the connection after such
-// a response, and a client that is still writing may then see only the reset. So a body of moderate
-// length is read and discarded first.
+// Sends x->response, an error for a request whose body has not been read. microhttpd closes the
+// connection after such an early response, and a client that is still writing may then see only a
+// reset. So a body of moderate length is read and discarded first.
 static enum MHD_Result respond_before_body(struct exchange *x)
 {
     const struct http_exchange *p = &x->public;
@@ -365,7 +367,9 @@ static enum MHD_Result on_checked(struct exchange *x)
     return x->response ? respond_before_body(x) : begin_body(x);
 }
 
-// A small body is read before the access check, which saves one message to the core thread.
+// Validates the headers, and has the core thread check access before a large body is read. A small
+// body is read first and checked with the whole request, which saves one message to the core
+// thread.
 static enum MHD_Result on_headers(struct exchange *x, const char *method)
 {
     const struct http_exchange *p = &x->public;
@@ -457,7 +461,7 @@ void exchange_return(struct exchange *x)
         loop_queue_send_later(&x->core->queue, &x->env->queue, &x->message, on_return, x);
 }
 
-// The kernel's time is used because the kernel also receives while the process is paused.
+// The time comes from TCP_INFO, because the kernel receives data even while this process is paused.
 mono_ns socket_received_at(int fd)
 {
     struct tcp_info info;
@@ -467,8 +471,9 @@ mono_ns socket_received_at(int fd)
     return (mono_ns)uv_hrtime() - DUR_MS(info.tcpi_last_data_recv) + KERNEL_TICK_MAX;
 }
 
-// A client that was waiting when its connection was accepted may have been unable to send the
-// request, because of the TLS handshake or a full socket buffer.
+// Returns when the client sent the request. For the first request of a client that waited long to
+// be accepted, the time of that wait counts: the TLS handshake or a full socket buffer may have
+// kept the client from sending earlier.
 static mono_ns request_arrived_at(const struct exchange *x)
 {
     const struct connection *c = container_of(x->slot, struct connection, slot);

@@ -13,8 +13,9 @@ struct http_server {
     struct env_uv *env;
     struct list link;               // env_uv.servers
     struct http_server_options opt; // `listen` and `web_config` are cleared; `counts` is never NULL
-    struct http_server_counts own_counts; // used if the options have no counts, and after the stop
-    struct web_access *access;            // NULL: no access checks and no TLS
+    // Used if the options have no counts, and after http_server_stop.
+    struct http_server_counts own_counts;
+    struct web_access *access; // NULL: no access checks and no TLS
     bool has_tls;
     dur_ns receive_idle;     // HTTP_SERVER_RECEIVE_IDLE
     size_t bodies_bytes_max; // HTTP_SERVER_BODIES_BYTES_MAX
@@ -65,13 +66,16 @@ struct connection {
     struct client_slot slot;
     struct addr peer;
     mono_ns opened_at;
-    mono_ns waiting_since; // socket_received_at at accept time; 0: the client had not waited
+    // If the client had waited long before accept, the result of socket_received_at at that moment;
+    // otherwise 0.
+    mono_ns waiting_since;
     uint64_t request_count;
     struct web_tls *tls; // NULL: plain HTTP
 };
 
-// Returns when the kernel last received data on the socket or, without data, the connection. The
-// result is at most 10 ms late. Returns 0 if the socket is not TCP.
+// Returns when the kernel last received data on the socket. If it has received none, returns when
+// the connection was established. The result is at most 10 ms late. Returns 0 if the socket is not
+// TCP.
 mono_ns socket_received_at(int fd);
 
 enum exchange_state {
@@ -114,7 +118,7 @@ struct exchange {
     struct list link;         // http_daemon.active, .kept or env_uv.abandoned
     struct list receive_link; // http_daemon.receiving
     mono_ns last_progress;
-    size_t body_counted; // the bytes that it has added to http_server.bodies_bytes
+    size_t body_counted; // this exchange's part of http_server.bodies_bytes
     bool is_suspended;
 };
 
@@ -139,8 +143,8 @@ void exchanges_init(struct http_daemon *d);
 void exchanges_abort(struct http_daemon *d);
 void exchanges_free(struct http_daemon *d); // after microhttpd has stopped
 
-// Runs fn(x) on the core thread, which calls exchange_return at once or later. Returns true if that
-// has already happened. Otherwise the connection is suspended until it does.
+// Runs fn(x) on the core thread, which calls exchange_return at once or later. Returns true if
+// exchange_return has already been called. Otherwise the connection is suspended until that call.
 bool exchange_visit_core(struct exchange *x, void (*fn)(void *exchange));
 void exchange_return(struct exchange *x);
 

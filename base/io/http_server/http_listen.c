@@ -131,7 +131,8 @@ static bool is_stale_socket(const struct sockaddr_un *sa)
     return is_stale;
 }
 
-// No client can connect before listen(), so the file's mode before chmod does not matter.
+// Binds a Unix socket and sets its file's mode. No client can connect before listen(), so the mode
+// between bind and chmod does not matter.
 static bool bind_unix(int fd, str path)
 {
     struct sockaddr_un sa = {.sun_family = AF_UNIX};
@@ -161,8 +162,8 @@ int http_listen_unix(str path, struct err *err)
     return -1;
 }
 
-// The file is removed before the close. While the socket listens, no successor process can have
-// replaced the file.
+// A Unix socket's file is removed before the socket is closed. After the close, a newly started
+// process could replace the file, and this one would remove the new file.
 void http_close_socket(int fd, const struct http_server_options *options)
 {
     struct sockaddr_un sa = {0};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Turns a reply into a microhttpd response, whole or streamed. microhttpd accepts a response only
-// inside its request callback, so a later reply resumes the connection and waits for that callback.
+// Turns a handler's reply into a microhttpd response, whole or streamed. microhttpd accepts a
+// response only inside its request callback. So if the handler replies after that callback has
+// returned, the connection is resumed and the response waits for the next callback.
 #include "base/core/alloc.h"
 #include "base/io/http_server/http_exchange.h"
 

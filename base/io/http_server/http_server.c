@@ -6,12 +6,15 @@
 #include "base/core/alloc.h"
 #include "base/io/http_server/http_exchange.h"
 
-#define SLOTS_PER_LOOP_MIN 64 // fewer slots mean fewer loops, since each needs six descriptors
+// The server uses at most one event loop per this many allowed connections, because each loop needs
+// six descriptors.
+#define SLOTS_PER_LOOP_MIN 64
 #define STOP_LOOK_PAUSE    DUR_MS(2) // how often a stopping server checks for open requests
 
 // ---- connections ---------------------------------------------------------------------------
 
-#define ACCEPT_DELAY_MIN DUR_MS(500) // a connection that has waited this long follows a pause
+// If a connection has waited this long to be accepted, the process was probably paused.
+#define ACCEPT_DELAY_MIN DUR_MS(500)
 
 static bool start_daemon(struct http_server *s, size_t number)
 {
@@ -125,7 +128,7 @@ static void on_stop_timer(void *owner)
 void http_server_stop(struct http_server *s, dur_ns grace, void (*on_stopped)(void *), void *owner)
 {
     assert(!timer_is_set(&s->stop_timer));
-    s->opt.counts = &s->own_counts; // the caller may free its own counts from here on
+    s->opt.counts = &s->own_counts; // the caller may free its struct of counts from here on
     s->is_ending = grace <= 0;      // without a grace period, never call the handler again
     s->grace_end = add_saturated(env_mono(&s->env->env), grace);
     s->on_stopped = on_stopped;
@@ -138,7 +141,8 @@ void http_server_stop(struct http_server *s, dur_ns grace, void (*on_stopped)(vo
 
 void http_servers_drop(struct env_uv *e)
 {
-    list_each (node, &e->servers) // mark all first: freeing one server runs every server's messages
+    // Mark all servers first, because freeing one of them runs the queued messages of all.
+    list_each (node, &e->servers)
         list_item(node, struct http_server, link)->is_ending = true;
     list_each_safe (node, &e->servers)
         server_free(list_item(node, struct http_server, link));

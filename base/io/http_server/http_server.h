@@ -8,8 +8,9 @@
 //
 // There is one listening socket, and all limits apply to the whole server. Waking another thread
 // costs more than reading a typical request, so the core thread serves the first few plain
-// connections itself. TLS connections go to side loops if there are any, because a handshake would
-// block the core thread too long. A side loop starts with its first connection.
+// connections itself. TLS connections go to the event loops of other threads (side loops) if there
+// are any, because a handshake would block the core thread too long. A side loop starts with its
+// first connection.
 //
 // For a request with a large or chunked body, the core thread checks authentication and the rate
 // limit before the body is read. Bodies use the memory budget once they exceed
@@ -22,11 +23,13 @@
 #include "base/env/http_server.h"
 #include "base/io/loop/io.h"
 
-#define HTTP_SERVER_CORE_CONNECTIONS  8                   // per server, on the core thread
+// The plain connections of a server that the core thread serves itself.
+#define HTTP_SERVER_CORE_CONNECTIONS  8
 #define HTTP_SERVER_CONNECTION_BYTES  ((size_t)128 << 10) // per connection; limits the headers
 #define HTTP_SERVER_BODIES_BYTES_MAX  ((size_t)1 << 30)   // all request bodies together, then 503
 #define HTTP_SERVER_BODIES_BYTES_FREE ((size_t)2 << 20)
-#define HTTP_SERVER_SMALL_BODY_BYTES  ((size_t)64 << 10) // a body up to this size always has room
+// A body up to this size is accepted without a check of the memory budget.
+#define HTTP_SERVER_SMALL_BODY_BYTES ((size_t)64 << 10)
 #define HTTP_SERVER_DISCARDED_BYTES_MAX                                                            \
     ((size_t)1 << 20)                                  // the most that is read of a rejected body
 #define HTTP_SERVER_RECEIVE_IDLE       DUR_SECONDS(60) // the longest pause within a request

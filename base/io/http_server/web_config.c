@@ -12,7 +12,8 @@
 
 #define VERDICT_BYTES 32
 
-// A hash with the usual cost. It is checked for unknown users, so that timing does not reveal them.
+// A bcrypt hash with the usual cost. The password of an unknown user is checked against it, so that
+// the response time does not reveal which users exist.
 static const char DUMMY_HASH[] = "$2b$10$8iH9r6x363h/H96dklUOOOzjK28VUlWluPAy3OrjjFhLnW9qZVCvS";
 
 struct verdict {
@@ -262,7 +263,8 @@ static void access_compare_next(struct web_access *a)
 {
     while (!a->is_comparing && !list_is_empty(&a->logins)) {
         struct login *l = list_item(a->logins.next, struct login, link);
-        const struct verdict *v = verdict_find(a, l->key); // it may have been cached meanwhile
+        // An equal login may have been checked meanwhile.
+        const struct verdict *v = verdict_find(a, l->key);
         if (v) {
             l->is_good = v->is_good;
             login_conclude(l);
@@ -432,7 +434,7 @@ void web_access_free(struct web_access *a)
             respond_unauthorized(x); // the server is gone, so this only releases the exchange
         bool is_at_worker = a->is_comparing && a->logins.next == node;
         if (is_at_worker)
-            continue; // the worker's completion callback frees it
+            continue; // login_compared frees this login when the worker is done
         list_remove(&l->link);
         a->login_count--;
         login_free(l);

@@ -14,7 +14,8 @@
 
 #define FRAMES_MAX         64
 #define SIGNAL_STACK_BYTES ((size_t)64 << 10)
-#define REPORT_SECONDS_MAX 5 // a report can hang on a full pipe or the unwinder's lock
+// The time limit for a crash report, which can hang on a full pipe or on the unwinder's lock.
+#define REPORT_SECONDS_MAX 5
 
 static const struct {
     int number;
@@ -27,7 +28,7 @@ static struct {
     struct sigaction former[ARRAY_LEN(SIGNALS)]; // the default, or a sanitizer's handler
     char path[PATH_MAX];                         // empty: crashes are not recorded
     enum safe_mode mode;
-    atomic_int signal; // the first fatal one
+    atomic_int signal; // the first fatal signal; 0: none yet
 } process;
 
 // ---- the handler: only async-signal-safe calls -------------------------------------------------
@@ -37,7 +38,8 @@ static void put(int fd, const char *text)
     UNUSED ssize_t written = write(fd, text, strlen(text));
 }
 
-// Nothing is recorded at the last safe mode level, so a crash loop cannot fill the disk.
+// Appends the current time to the crash file. Nothing is appended at the highest safe mode level,
+// so a crash loop cannot fill the disk.
 static void record_crash(void)
 {
     if (!process.path[0] || process.mode == SAFE_MODE_EMPTY)
@@ -79,7 +81,9 @@ static void on_fatal_signal(int signum, siginfo_t *info, UNUSED void *context)
     sigaction(signum, &process.former[i], NULL);
     if (signum == SIGSEGV && info->si_code > 0) {
         alarm(0); // a sanitizer's report or a core dump may take longer
-        return;   // the instruction faults again, so that report shows its address
+        // The instruction faults again, so the sanitizer's report or the core dump shows the real
+        // address.
+        return;
     }
     raise(signum);
     exit_as_crashed(signum); // PID 1 of a container ignores the signals that it raises

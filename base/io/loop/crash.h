@@ -9,16 +9,16 @@
 #include "base/core/safe_mode.h"
 #include "base/metrics/metrics.h"
 
-// Installs the signal handlers, and tolerates failed invariants unless the environment has
-// TOCSIN_ABORT_ON_BUG=1. Call it before any other thread exists.
+// Installs the signal handlers. It also lets the process continue after a failed invariant check,
+// unless the environment has TOCSIN_ABORT_ON_BUG=1. Call it before any other thread exists.
 void crash_catch(const char *program);
 
-// Runs a thread's function with a stack for the handler, which can then report a stack overflow.
-// crash_catch provides the main thread's.
+// Runs a thread's function with an alternate signal stack, so that the crash handler can report a
+// stack overflow. The main thread gets its signal stack from crash_catch.
 void crash_run_thread(void (*run)(void *job), void *job);
 
-// Reads earlier crashes from the directory, and records later ones there. Call it once the
-// directory is locked.
+// Reads the record of earlier crashes from the directory, and returns the safe mode that they call
+// for. Future crashes are recorded there too. Call this once the directory is locked.
 enum safe_mode crash_file_open(str directory);
 // Call after an orderly shutdown. In safe mode it removes the file, so the next start is normal.
 void crash_file_close(void);

@@ -42,19 +42,20 @@ struct env_uv {
     uv_timer_t timer;                 // fires for the earliest of `timers`
     mono_ns timer_armed_at;           // the deadline for which `timer` is armed
     struct timer_queue timers;        // all timers, of base/io and of its callers
-    struct known_offset offsets[256]; // a cache by second; API lists format many recent times
+    struct known_offset offsets[256]; // a cache, indexed by second; API responses format many times
     struct rand rand;
     bool is_stopping;
     bool is_closing; // inside env_uv_free
 
     struct list iteration_hooks;
-    struct list signals;        // struct signal_handler
-    struct list udps;           // struct udp
-    struct list listeners;      // struct listener
-    struct list streams;        // struct stream
-    struct list servers;        // struct http_server
-    struct list abandoned;      // exchanges that outlived their server
-    struct list replaces;       // struct replacement: those with a piece to write, one at a time
+    struct list signals;   // struct signal_handler
+    struct list udps;      // struct udp
+    struct list listeners; // struct listener
+    struct list streams;   // struct stream
+    struct list servers;   // struct http_server
+    struct list abandoned; // HTTP exchanges whose connection closed before the reply
+    // File replacements that have a piece to write; one piece is written at a time.
+    struct list replaces;
     struct list acceptors;      // struct acceptor
     struct list idle_slots;     // struct client_slot, longest idle first
     uv_mutex_t idle_slots_lock; // guards idle_slots, which side loops also change

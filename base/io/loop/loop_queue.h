@@ -20,7 +20,7 @@ struct loop_queue {
     uv_async_t wakeup;
     uv_mutex_t lock; // guards `incoming`
     struct list incoming;
-    struct list outgoing; // sent by this loop at the end of its iteration
+    struct list outgoing; // messages that this loop sends at the end of its iteration
 };
 
 void loop_queue_init(struct loop_queue *q, uv_loop_t *loop);
@@ -31,10 +31,12 @@ void loop_queue_flush(struct loop_queue *q);   // sends `outgoing`
 // Sends a message immediately. Any thread may call this.
 void loop_queue_send(struct loop_queue *to, struct loop_message *m, void (*run)(void *owner),
                      void *owner);
-// Sent at the end of this iteration, so callers up the stack may still use the object.
+// Sends a message at the end of this loop iteration, so callers up the stack may still use the
+// object until then.
 void loop_queue_send_later(struct loop_queue *from, struct loop_queue *to, struct loop_message *m,
                            void (*run)(void *owner), void *owner);
-// Runs fn on the loop of `to` and waits for it; both loops' earlier messages are sent first. Only
-// the core thread may call this. `to` may equal `from`.
+// Runs fn on the loop of `to` and waits until it returns. The `outgoing` messages of `from` are
+// sent before, and those of `to` after it. Only the core thread may call this. `to` may equal
+// `from`.
 void loop_queue_call(struct loop_queue *from, struct loop_queue *to, void (*fn)(void *owner),
                      void *owner);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// A side loop is a bare environment on its own thread. It lives until the core environment is
-// freed, because an exchange may outlive its server.
+// A side loop is an additional event loop for HTTP servers, on its own thread, with only timers,
+// polling and a message queue. It lives until the core environment is freed, because a request in
+// progress may outlive its server.
 #define BANNED_ALLOW_IMPURE
 #include <pthread.h>
 #include <sched.h>

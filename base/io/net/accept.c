@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #define ACCEPTS_PER_ITERATION 64
-#define RETRY_PAUSE           DUR_MS(100) // unless a slot is released earlier
+#define RETRY_PAUSE           DUR_MS(100) // the pause in accepting after a failure; a closed client ends it
 #define LOG_INTERVAL          DUR_MINUTES(1)
 
 // ---- client slots --------------------------------------------------------------------------
@@ -41,8 +41,8 @@ void slot_acquire(struct env_uv *e, struct client_slot *slot, int fd)
     e->kept_slot_count += slot->is_kept;
 }
 
-// Resumes paused acceptors through their timers, by which time the caller has closed the
-// descriptor.
+// Paused acceptors are resumed through their timers and not at once, because the caller closes the
+// descriptor only after this call.
 void client_slot_release(struct env_uv *e, struct client_slot *slot)
 {
     slot_mark_busy(e, slot);
@@ -129,7 +129,8 @@ static void on_success(struct acceptor *a)
     a->failing_since = 0;
 }
 
-// The margin covers the clients accepted in this iteration, whose memory is not in use yet.
+// Returns true if the connection limit and the memory budget allow another client. The budget must
+// keep a margin for the clients accepted in this loop iteration, whose memory is not in use yet.
 static bool has_room(const struct env_uv *e)
 {
     return e->slot_count < e->slot_max &&
@@ -144,7 +145,7 @@ static void on_acceptable(void *owner, int listen_fd, UNUSED int events)
     const struct env_uv *e = a->env;
     for (int i = 0; i < ACCEPTS_PER_ITERATION && a->fd >= 0; i++) {
         if (a->uses_slots && !has_room(e)) {
-            if (i == 0) // only the first pass knows that a client is waiting
+            if (i == 0) // only before the first accept is a client certain to be waiting
                 on_slots_exhausted(a);
             return;
         }

@@ -8,14 +8,16 @@
 // which leaves the rest for files and outgoing connections. When the slots or the memory budget are
 // exhausted, the longest idle client is evicted for a new one.
 //
-// microhttpd touches a connection's whole buffer when it keeps the connection alive. Keep-alive
-// connections may use a quarter of the budget; further connections are closed after one response.
+// microhttpd writes to a connection's whole buffer when it keeps the connection alive, which makes
+// that memory resident. Keep-alive connections may use a quarter of the memory budget; further
+// connections are closed after one response.
 #pragma once
 #include "base/env/http_server.h"
 #include "base/io/loop/io.h"
 
-#define LISTEN_BACKLOG    4096
-#define CLIENT_SLOTS_MAX  8192 // or half of the descriptors, if that is less
+#define LISTEN_BACKLOG 4096
+// The most client connections; half of the descriptor limit if that is less.
+#define CLIENT_SLOTS_MAX  8192
 #define CLIENT_SLOT_BYTES ((size_t)128 << 10)
 #define CLIENT_IDLE_MIN   DUR_SECONDS(1) // a client idle for less is never evicted
 
@@ -52,5 +54,5 @@ struct acceptor {
 // Returns a bound, listening socket, or -1 with errno. An IPv6 socket also accepts IPv4 if it can.
 int socket_listen(const struct addr *a, struct addr *ret_bound /* may be NULL */);
 
-void acceptor_start(struct acceptor *a); // first set the members from `env` to `counts`
+void acceptor_start(struct acceptor *a); // the caller first sets the members from `env` to `counts`
 void acceptor_stop(struct acceptor *a);  // call before closing the socket; idempotent

@@ -33,8 +33,9 @@ struct stream {
     bool has_ended;  // the peer has closed its side, or reading has stopped
     bool starts_tls; // SHAKING: the handshake begins when `timer` fires
     size_t dropped;  // bytes read while CLOSING
-    // In OPEN and DIALLING it reports `failure` asynchronously. In SHAKING it is the handshake
-    // deadline, and in CLOSING it limits the flush and the linger.
+    // The timer's meaning depends on the state. OPEN and DIALLING: it reports `failure` from the
+    // event loop. SHAKING: it is the handshake deadline. CLOSING: it limits the time for sending
+    // pending data and for waiting until the peer closes.
     struct timer timer;
     int failure;         // a negative libuv error code; 0: none
     const char *failing; // the operation that failed: "dial", "read", "write"
@@ -62,7 +63,8 @@ struct listener {
 struct stream *stream_new(struct env_uv *e, enum stream_state state);
 void stream_opened(struct stream *s); // starts reading on a connected stream
 void stream_write_raw(struct stream *s, str data);
-void stream_end(struct stream *s); // calls on_close, so never call it inside an owner's call
+// Ends the stream and calls on_close. Never call it from a function that the owner has called.
+void stream_end(struct stream *s);
 void stream_fail_later(struct stream *s, const char *failing, int failure);
 void stream_set_timer(struct stream *s, dur_ns delay);
 void stream_destroy(struct stream *s);

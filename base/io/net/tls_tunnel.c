@@ -8,7 +8,8 @@
 #include "base/core/alloc.h"
 #include "base/io/net/stream.h"
 
-#define STALL_CHECK_INTERVAL DUR_MS(10) // streams do not report that their queue has drained
+// How often a full stream is checked for room; streams do not report that their queue has drained.
+#define STALL_CHECK_INTERVAL DUR_MS(10)
 
 struct tls_tunnel {
     struct env_uv *env;
@@ -18,7 +19,7 @@ struct tls_tunnel {
     struct list relays;
 };
 
-// One connection.
+// One connection from the library to a server.
 struct relay {
     struct loop_message message;
     struct list link; // tls_tunnel.relays
@@ -48,7 +49,8 @@ static void relay_free(struct relay *r)
     mem_free(r);
 }
 
-// During the handshake, the library's bytes are buffered in the stream's `head`.
+// Returns true if the stream to the server can buffer more. During the handshake, the library's
+// bytes are buffered in the stream's `head`.
 static bool has_room(const struct relay *r)
 {
     return r->stream->head.n + net_stream_pending(r->stream) < TLS_TUNNEL_BUFFER_BYTES;
@@ -68,7 +70,8 @@ static ssize_t copy_to_server(struct relay *r)
 
 static void on_library_ready(void *owner, int fd, int events);
 
-// Moves what can be moved in both directions, then waits for the rest or frees the relay.
+// Copies the available data in both directions. Then it waits for the socket pair, or frees the
+// relay if the connection has ended.
 static void relay_run(void *owner)
 {
     struct relay *r = owner;

@@ -14,7 +14,8 @@
 #include "base/env/env.h"
 
 #define TLS_TUNNEL_BUFFER_BYTES ((size_t)256 << 10)
-#define TLS_TUNNEL_STALL_MAX    DUR_MINUTES(1) // the limit for a server that reads nothing
+// A connection ends if the server reads nothing this long.
+#define TLS_TUNNEL_STALL_MAX DUR_MINUTES(1)
 
 struct tls_tunnel;
 typedef void tls_tunnel_error_fn(void *owner, const struct err *why);

@@ -14,7 +14,7 @@
 #include "base/model/tlsconf.h"
 
 #define LIBRARY       "librdkafka.so.1"
-#define POLL_INTERVAL DUR_MS(10) // while records are pending
+#define POLL_INTERVAL DUR_MS(10) // how often librdkafka is polled while records are pending
 #define ERROR_BYTES   512
 
 // clang-format off
@@ -160,7 +160,7 @@ static bool set_all(struct kafka *k, const struct outlet_kafka *c, rd_kafka_conf
         {"enable.idempotence", waits_for_all ? S("true") : S("")},
         {"compression.codec", c->compression},
         {"partitioner", S("murmur2_random")}, // chooses the same partition as upstream
-        {"message.timeout.ms", S("0")},       // no timeout: wait for a broker
+        {"message.timeout.ms", S("0")},       // no timeout: records wait until a broker is up
         {"queue.buffering.max.messages", arena_printf(&k->mem, "%u", c->waiting_max)},
         {"queue.buffering.max.kbytes",
          arena_printf(&k->mem, "%zu", OUTLET_WAITING_BYTES_MAX >> 10)},

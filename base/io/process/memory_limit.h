@@ -18,13 +18,13 @@ struct memory_flags {
 };
 
 struct memory_budget_sizes {
-    uint64_t bytes, load_bytes; // see struct budget
+    uint64_t bytes, load_bytes; // as the members of these names in struct budget
 };
 
 struct memory_limits memory_limits_read(void);
 
-// Computes the budget. Upstream treats GOMEMLIMIT as a soft limit, so a cgroup limit overrides it,
-// except in load_bytes.
+// Computes the memory budget from the limits. Upstream treats GOMEMLIMIT as a soft limit, so
+// `bytes` ignores it if there is a cgroup limit. `load_bytes` always respects GOMEMLIMIT.
 struct memory_budget_sizes memory_budget_sizes(struct memory_limits limits,
                                                struct memory_flags flags);
 

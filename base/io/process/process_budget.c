@@ -9,9 +9,11 @@
 
 #include "base/core/alloc.h"
 
-#define REFRESH_INTERVAL DUR_SECONDS(10) // Kubernetes resizes running pods
+// How often the memory limit is reread, because Kubernetes resizes running pods.
+#define REFRESH_INTERVAL DUR_SECONDS(10)
 
-// malloc_trim walks the whole heap, so it is limited to a twentieth of the time.
+// The pause between calls of malloc_trim: at least RECLAIM_GAP_MIN, and RECLAIM_GAP_FACTOR times
+// the duration of the last call, because it walks the whole heap.
 #define RECLAIM_GAP_MIN    DUR_MS(10)
 #define RECLAIM_GAP_FACTOR 20
 

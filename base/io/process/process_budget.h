@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // process_budget.h: the memory budget (base/core/budget.h) of a real process.
 //
-// It measures the anonymous resident memory, which the kernel cannot reclaim, and follows a limit
-// that changes while the process runs.
+// The budget measures the anonymous resident memory, which the kernel cannot reclaim. It adapts if
+// the memory limit changes while the process runs.
 #pragma once
 #include "base/env/env.h"
 #include "base/io/process/memory_limit.h"

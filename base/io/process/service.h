@@ -16,7 +16,8 @@ struct service {
 };
 
 // Call before any other thread exists. Until env_uv_on_signal takes over, SIGHUP stays pending, and
-// SIGTERM and SIGINT exit with status 0. Without a handler, PID 1 of a container would ignore them.
+// SIGTERM and SIGINT exit with status 0. These two need a handler, because PID 1 of a container
+// ignores signals that have none.
 void service_catch_signals(void);
 
 void service_ready(struct service *s, struct env *env);

@@ -95,4 +95,5 @@ gnutls_certificate_request_t tls_certificate_request(const struct tlsconf *conf)
 void tls_ignore_key_usage(gnutls_session_t session);
 bool tls_verify(const struct tlsconf *conf, const struct tls_creds *creds, gnutls_session_t session,
                 str server_name, struct err *err);
-void tls_put_peer_name(gnutls_session_t session, struct buf *out); // see tls_names_put_holder
+// Writes the common name of the peer's certificate, or else its first SAN.
+void tls_put_peer_name(gnutls_session_t session, struct buf *out);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// This file removes its errors from OpenSSL's error queue, or libcurl would blame the handshake.
+// This file removes its errors from OpenSSL's error queue. Otherwise libcurl would report them as
+// errors of the handshake.
 #include "base/io/tls/tls_anchors.h"
 
 #include <openssl/err.h>

@@ -183,7 +183,7 @@ static bool uses_system_trust(const struct tlsconf *c)
            (c->is_server ? c->client_auth >= TLS_VERIFY_IF_GIVEN : !c->insecure_skip_verify);
 }
 
-// Returns the number of CAs.
+// Makes `trust` the CAs of the credentials, and returns the number of CAs.
 static size_t use_trust(struct tls *t, struct tls_creds *c, struct tls_trust *trust /* takes */)
 {
     c->trust = trust;
@@ -220,7 +220,9 @@ static struct tls_creds *creds_new(void)
 
 bool tls_creds_load(struct tls *t, struct err *err)
 {
-    files_changed(t); // stamp first, so that a change during the read is seen next time
+    // Record the files' metadata before reading them, so that a change during the read is seen next
+    // time.
+    files_changed(t);
     struct tls_creds *c = creds_new();
     if (!load_pair(t, c, err) || !load_authorities(t, c, err)) {
         tls_creds_unref(c);

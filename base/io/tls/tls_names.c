@@ -67,7 +67,8 @@ static bool matches_san(const GENERAL_NAME *san, str name, bool accepts_legacy)
     return addr_eq(&wanted, &given);
 }
 
-// The last common name counts, as the most specific one.
+// Compares `name` with the certificate's common name. If there are several, the last one is used,
+// because it is the most specific.
 static bool matches_common_name(const X509 *certificate, str name)
 {
     const X509_NAME *subject = X509_get_subject_name(certificate);

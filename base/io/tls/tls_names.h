@@ -13,8 +13,9 @@ enum tls_name_match { TLS_NAME_NONE, TLS_NAME_SAN, TLS_NAME_COMMON };
 enum tls_name_match tls_names_match(const X509 *certificate, str name, bool accepts_legacy,
                                     struct err *err);
 
-// Do a CA's constraints allow the name that matched? Checking the SANs alone would let a wildcard,
-// a trailing dot or a common name reach a forbidden host.
+// Returns true if a CA's name constraints allow the host name that is being verified. Checking only
+// the SANs would let a certificate reach a forbidden host through a wildcard, a trailing dot or a
+// common name.
 bool tls_names_is_permitted(const NAME_CONSTRAINTS *constraints, str name,
                             enum tls_name_match match);
 

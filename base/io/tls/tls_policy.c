@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Paths are built from the leaf upwards by names, and checked from the anchor downwards.
+// Candidate certificate paths are built from the leaf upwards by issuer name, and each is checked
+// from the trusted certificate downwards.
 #define BANNED_ALLOW_IMPURE // certificates expire by the real clock, on any thread
 #include "base/io/tls/tls_policy.h"
 
@@ -91,7 +92,8 @@ static bool may_sign(const struct search *s, size_t at)
            ((flags & EXFLAG_V1) || (s->policy->accepts_legacy && (flags & EXFLAG_KUSAGE)));
 }
 
-// RFC 5280 §4.2.1.9: a certificate that a CA has issued to itself does not count.
+// Checks the path length constraint of the CA at `at`. Certificates that a CA has issued to itself
+// do not count (RFC 5280 §4.2.1.9).
 static bool is_within_path_length(const struct search *s, size_t at)
 {
     long limit = X509_get_pathlen(s->path[at]), intermediates = 0;

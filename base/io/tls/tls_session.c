@@ -145,8 +145,9 @@ static enum tls_step session_fail(struct tls_session *s, int rc, struct err *err
     return TLS_FAILED;
 }
 
-// The configured suites restrict only TLS 1.2 and older; see put_suite() for why this check is
-// needed.
+// Returns true if the negotiated cipher suite is one of the configured ones, which restrict only
+// TLS 1.2 and older. GnuTLS cannot enforce that list itself: it allows every combination of the
+// suites' key exchanges, ciphers and MACs.
 static bool suite_is_allowed(struct tls_session *s)
 {
     const struct str_list *allowed = &s->tls->conf.cipher_suites;

@@ -26,7 +26,7 @@ struct tls_trusts { // the cache of one environment
     struct map by_pem;
     struct tls_trust *system; // NULL: not read yet
     struct buf system_paths;  // the paths that `system` depends on, each ending in a NUL
-    uint64_t system_stamp;    // a hash of the stamps of those paths
+    uint64_t system_stamp;    // a hash of those paths' metadata, for detecting changes
     mono_ns checked_at;
 };
 

@@ -37,7 +37,8 @@ static bool has_changed(const struct tls_trusts *all)
     return stamp != all->system_stamp;
 }
 
-// Records a path's stamp. Call it before reading the path, so that a concurrent change is noticed.
+// Adds a path to those that are checked for changes. Call it before reading the path, so that a
+// concurrent change is noticed.
 static void watch(struct tls_trusts *all, str path)
 {
     all->system_stamp = add_stamp(all->system_stamp, path);

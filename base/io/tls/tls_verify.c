@@ -8,8 +8,9 @@
 
 #define SENT_MAX 32 // certificates of a peer; further ones are ignored
 
-// Only GnuTLS' compatibility mode skips the key usage check. It is enabled after the hello
-// messages, because in them it would disable the extended master secret and encrypt-then-MAC.
+// Turns on GnuTLS' compatibility mode, the only way to skip the key usage check. That happens when
+// the certificate arrives, because during the hello messages the mode would also disable the
+// extended master secret and encrypt-then-MAC.
 static int on_certificate_message(gnutls_session_t session, UNUSED unsigned type,
                                   UNUSED unsigned when, unsigned is_incoming,
                                   UNUSED const gnutls_datum_t *message)
