@@ -42,7 +42,9 @@ struct tlsconf {
     // Client settings.
     str server_name;           // expected in the server's certificate; empty: the dialled address
     bool insecure_skip_verify; // accept any certificate
-    bool accepts_legacy;       // see base/io/tls/tls_policy.h; no file can set it
+    // Also accept certificates that only OpenSSL accepts (tls_policy.accepts_legacy); no YAML key
+    // sets this.
+    bool accepts_legacy;
     str ca_ref, cert_ref, key_ref; // secret manager references, which are always rejected
 };
 

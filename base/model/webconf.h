@@ -9,8 +9,9 @@
 
 // The value of http_server_options.web_config: either a file, or only TLS settings.
 struct web_config {
-    str path;                  // read again when it changes; borrowed for the server's life
-    const struct tlsconf *tls; // in place of `path`; its certificates are reloaded too
+    str path; // read again when it changes; borrowed for the server's life
+    // Used instead of `path`; the certificate files are reloaded when they change.
+    const struct tlsconf *tls;
 };
 
 struct web_rate_limit {

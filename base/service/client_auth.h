@@ -56,8 +56,9 @@ bool client_auth_build(const struct client_auth *a, struct arena *mem, struct ht
 bool client_oauth2_build(const struct client_oauth2 *o, struct arena *mem,
                          struct httpconf_oauth2 *ret, struct err *err);
 
-// Stores the current content of the CA file as a fallback. Requests follow changes of the file, and
-// use the fallback while it is missing or holds no certificate.
+// Stores the current content of the CA file in conf->tls.ca.text, as a fallback. Requests still use
+// the file and notice its changes. They use the fallback while the file is missing or holds no
+// certificate.
 bool client_auth_read_ca(struct env *env, struct httpconf *conf, struct arena *mem,
                          struct err *err);
 

@@ -8,7 +8,7 @@
 
 #define CODE_BYTES   5 // the length of "\033[00m"
 #define BAR_CELLS    20
-#define LEFT_SECONDS 3.6e6 // a longer estimate is unreliable and not shown
+#define LEFT_SECONDS 3.6e6 // an estimate of the remaining time is shown only below this
 
 void terminal_paint(struct buf *b, size_t from, enum paint paint)
 {

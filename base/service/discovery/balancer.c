@@ -13,7 +13,7 @@ struct server {
     struct list link; // in balancer.servers while DNS lists the server
     uint32_t request_count;
     mono_ns skipped_until;
-    bool is_verified_by_name; // its certificate is checked against NAME, not against `address`
+    bool is_verified_by_name; // check the certificate against balancer.name instead of `address`
     char *address;            // "host:port"
 };
 
@@ -25,7 +25,8 @@ struct balancer {
     uint16_t port;
     bool uses_ipv6;
     const struct httpconf *conf;
-    // `conf` with NAME as the TLS server name; NULL for plain HTTP or a configured server name.
+    // A copy of `conf` with `name` as the TLS server name. NULL for plain HTTP, or if a server name
+    // is configured.
     const struct httpconf *conf_by_name;
 
     struct list servers; // the least recently chosen first
@@ -113,7 +114,9 @@ static str address_of(const struct balancer *b, const struct dns_record *r, stru
     return buf_str(&text);
 }
 
-// The SRV target "." means that there is no such service (RFC 2782).
+// Returns the "host:port" of each usable record. IPv6 addresses are skipped if there are IPv4 ones,
+// unless uses_ipv6 is set. The SRV target "." is skipped, because it means that there is no such
+// service (RFC 2782).
 static str *addresses_of(const struct balancer *b, const struct dns_record *records, size_t count,
                          struct arena *mem, size_t *ret_count)
 {
@@ -308,7 +311,8 @@ static void log_lookup(struct balancer *b, bool is_failing, const struct err *wh
     b->is_lookup_failing = is_failing;
 }
 
-// Sends or fails the waiting requests. A request that a callback starts waits for the next lookup.
+// Sends the requests that waited for a DNS lookup, or fails them if no server is known. A new
+// request that an on_done callback starts here waits for the next lookup.
 static void end_waiting(struct balancer *b, const struct err *why)
 {
     struct list waiting;
@@ -342,7 +346,8 @@ static void on_records(void *owner, const struct dns_record *records, size_t cou
     end_waiting(b, &why);
 }
 
-// The lookup has no timeout, so that a slow walk through the search list can still succeed.
+// Starts a DNS lookup unless one is running. It has no timeout, so that it can still succeed if
+// trying each domain of the search list is slow.
 static void look_up(void *owner)
 {
     struct balancer *b = owner;

@@ -76,8 +76,8 @@ struct sd_hub { // must outlive every discovery that uses it
 // Registers tocsin_discovery_… with `metrics`, which may be NULL.
 void sd_hub_init(struct sd_hub *hub, const struct sd_environment *from, struct metrics *metrics);
 
-// The final number of targets of one discovery. It feeds a metric, and a warning when it drops to
-// 0.
+// The number of targets that one discovery has left after filtering and relabeling. It is exported
+// as a metric, and a warning is logged when it drops to 0.
 struct sd_yield {
     struct list link;
     str sought; // a description of the search, used as the metric's label; borrowed
@@ -112,7 +112,7 @@ struct sd { // the first member of every kind's state
     struct env *env;
     const struct yaml_list *confs;
     struct sd_targets *inherited; // per item, the targets from before a reload; may be NULL
-    sd_round_fn *on_round; // called after the first round, and whenever something may have changed
+    sd_round_fn *on_round; // called after the first poll, and whenever the targets may have changed
     void *owner;
 };
 
@@ -132,9 +132,9 @@ struct sd_kind {
     void (*stop)(struct sd *sd);
     bool (*is_ready)(const struct sd *sd); // Has every item had its first response or failure?
     void (*targets)(const struct sd *sd, size_t conf_index, struct sd_targets *out);
-    // Returns true if the source that would list this target (a name, file, URL, service or
-    // namespace of the item) has never been read successfully. A NULL target means any source of
-    // the item.
+    // Returns true if the source that would list this target has never been read successfully. A
+    // source is one DNS name, file, URL, Consul service or namespace of the configuration item.
+    // With a NULL target, it returns true if any source of the item has not been read.
     bool (*is_pending)(const struct sd *sd, size_t conf_index, const struct label_list *target);
 };
 
@@ -161,11 +161,13 @@ bool sd_is_ready(const struct sd *sd); // true for NULL
 
 // ---- reloads (sd_inherit.c) --------------------------------------------------------------------
 
-// Call when `sd` replaces `old` of the same kind. Each item that has a pending source copies the
-// targets of its predecessors. Either argument may be NULL.
+// Call this when a reload replaces `old` by `sd`, of the same kind. Each configuration item of `sd`
+// that has not read all its sources yet copies the targets of the corresponding items of `old`.
+// Either argument may be NULL.
 void sd_inherit(struct sd *sd, struct sd *old);
-// Appends to `found` the inherited targets whose source is still pending, and forgets the others.
-// If `found` is empty and any source is pending, it appends all inherited targets.
+// Appends to `found` the targets from before the reload whose source (DNS name, file, URL, …) has
+// not been read yet, and forgets the other old targets. If `found` is empty and any source is
+// unread, it appends all old targets.
 void sd_add_inherited(struct sd *sd, size_t conf_index, struct sd_targets *found);
 
 // ---- static_configs (sd.c) ---------------------------------------------------------------------

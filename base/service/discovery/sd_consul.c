@@ -7,8 +7,9 @@
 #include "base/text/json/json.h"
 #include "base/text/web/url.h"
 
-#define POLL_TIMEOUT  DUR_MINUTES(10)
-#define WAIT_DEFAULT  (POLL_TIMEOUT - POLL_TIMEOUT / 8) // Consul adds up to a sixteenth
+#define POLL_TIMEOUT DUR_MINUTES(10)
+// The default wait time of a long poll; Consul adds up to a sixteenth to it.
+#define WAIT_DEFAULT  (POLL_TIMEOUT - POLL_TIMEOUT / 8)
 #define WAIT_MIN      DUR_SECONDS(1)
 #define AGENT_TIMEOUT DUR_SECONDS(30)
 
@@ -25,7 +26,7 @@ struct consul_poll {
 };
 
 struct consul_service {
-    struct consul_poll poll; // see service_of()
+    struct consul_poll poll; // the long poll for the service's nodes
     char *name;              // heap
     struct sd_targets targets;
     bool is_listed; // the latest catalog response lists the service
@@ -167,7 +168,8 @@ static void log_failure(struct consul_poll *p, const struct err *err)
                    service_of(p)->name, STR(shown), STR(err_str(err)));
 }
 
-// Applies Consul's rules for blocking queries: an index that goes backwards is reset to 0.
+// Returns the index for the next blocking query, by Consul's rules: an index below 1 becomes 1, and
+// one that goes backwards is reset to 0.
 static int64_t next_index(const struct consul_poll *p, const struct http_response *r)
 {
     int64_t index;
@@ -281,7 +283,7 @@ static void poll_start(void *owner)
         .timeout = p->item->datacenter ? POLL_TIMEOUT : AGENT_TIMEOUT,
         .response_bytes_max = SD_RESPONSE_BYTES_MAX,
         .conf = &c->client.conf,
-        .requester = p, // its own requester, because a long poll takes minutes
+        .requester = p, // each poll has its own request queue, because it lasts minutes
         .no_redirects = c->client.conf.no_redirects,
     };
     p->started = env_mono(sd->base.env);

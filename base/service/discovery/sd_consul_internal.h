@@ -17,7 +17,7 @@ struct consul_sd_conf {
     bool allow_stale, has_allow_stale;
 
     // Set by consul_sd_prepare():
-    str names_args; // query parameters that follow "?dc=…", which may not be known yet
+    str names_args; // the query parameters for listing services, without the datacenter
     str nodes_args;
 };
 

@@ -62,7 +62,7 @@ static bool prepare(void *conf, const struct sd_environment *from, str dir, stru
 
 // ---- lookups ------------------------------------------------------------------------------------
 
-struct dns_name { // one name of one item
+struct dns_name { // one DNS name of one item of dns_sd_configs
     struct sd_dns *owner;
     const struct dns_sd_conf *conf;
     size_t conf_index;

@@ -39,7 +39,7 @@ struct target_file {
     struct list link;
     size_t conf_index;
     char *path;     // heap
-    uint64_t round; // the last round in which the file existed
+    uint64_t round; // the number of the last scan that found the file
     bool is_read;   // the file has been parsed successfully at least once
     struct sd_targets targets;
 };

@@ -41,8 +41,9 @@ static bool passes(enum pod_filter filter, const struct label_list *pod)
     return false;
 }
 
-// Kubernetes marks running pods as not ready when their node misses its heartbeats, as every node
-// does while the API server is down.
+// Chooses which pods to use: the ready ones, or the running ones if none is ready. Kubernetes marks
+// running pods as not ready when their node misses its heartbeats, as every node does while the API
+// server is down.
 static enum pod_filter choose_filter(const struct sd_finder_options *opt,
                                      const struct sd_targets *t)
 {

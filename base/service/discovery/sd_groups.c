@@ -34,7 +34,8 @@ static bool add_group(const struct target_group *g, struct label origin, struct 
     return true;
 }
 
-// JSON needs its own parser, because the YAML parser rejects surrogate pair escapes.
+// Adds the target groups of a JSON document. JSON is not read as YAML, because the YAML parser
+// rejects surrogate pair escapes.
 static bool add_json(const json *groups, struct label origin, struct sd_targets *out,
                      struct err *err)
 {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The targets that a reloaded section takes over, until its own sources have responded.
+// After a configuration reload, a discovery keeps the targets of the one that it replaces until it
+// has read its own sources.
 #include "base/core/alloc.h"
 #include "base/service/discovery/sd.h"
 
@@ -18,8 +19,9 @@ static bool seeks(const struct sd *sd, str sought)
     return false;
 }
 
-// Returns true if new item i inherits from old item j. An item without an equal on the other side
-// was edited, added or removed. These cases look alike, so every unmatched new item inherits from
+// Returns true if item i of the new configuration takes over the targets of item j of the old one.
+// That is the case if both search for the same thing. An item without such a match was edited,
+// added or removed. These cases cannot be told apart, so every unmatched new item takes over from
 // every unmatched old item.
 static bool succeeds(const struct sd *sd, size_t i, const struct sd *old, size_t j)
 {
@@ -61,8 +63,8 @@ void sd_inherit(struct sd *sd, struct sd *old)
                 continue;
             old->kind->targets(old, j, &found);
             sd_add_inherited(old, j, &found);
-            // Skip addresses from earlier predecessors, or equal items would multiply at each
-            // reload.
+            // Skip addresses that another old item has already supplied. Otherwise, with two equal
+            // items, the targets would double at each reload.
             size_t of_others = to->count;
             for (size_t k = 0; k < found.count && to->count < SD_TARGETS_MAX; k++) {
                 if (!has_address(to, of_others, &found.items[k]))

@@ -46,7 +46,7 @@ static bool frame_is_valid(str frame)
     return crc32_ieee(crc32_ieee(0, str_slice(frame, 0, 4)), cursor_rest(&c)) == crc;
 }
 
-// The payload is valid until the next peek.
+// Consumes the next frame if it is valid. The payload is valid until the reader's next peek.
 static bool frame_take(struct file_reader *file, str *ret_payload)
 {
     str frame;
@@ -124,7 +124,8 @@ static void scan_records(struct frames_scan *s, struct file_reader *file,
 }
 
 // Returns true if the file holds only part of a header and then zeros, as after a crash during its
-// creation. The last zeros of each piece are not skipped, because a frame may begin with zeros.
+// creation. While skipping zeros, the function leaves the last few unread, because they may be the
+// start of a valid frame.
 static bool is_header_torn(struct file_reader *file)
 {
     const size_t zeros_kept = FRAMES_HEAD_BYTES;

@@ -22,7 +22,9 @@ void frames_put_header(struct buf *out, str kind, uint64_t generation);
 
 // The result of reading a file.
 struct frames_scan {
-    uint64_t generation;    // 0 if the file has no valid header and cannot be appended to
+    // The number in the file's header; 0 if there is no valid header, and the file cannot be
+    // appended to.
+    uint64_t generation;
     uint64_t good_bytes;    // the offset at which appending may continue
     uint64_t torn_bytes;    // bytes after good_bytes with no valid frame: an interrupted append
     uint64_t skipped_bytes; // damaged bytes that precede valid frames

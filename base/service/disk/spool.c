@@ -3,7 +3,8 @@
 #include "base/core/invariant.h"
 #include "base/service/disk/spool_internal.h"
 
-#define SEGMENTS_MIN       16 // segments per size limit, so that dropping one loses little
+// A segment holds at most 1/16 of the size limit, so that dropping one loses little.
+#define SEGMENTS_MIN       16
 #define COMPLAINT_INTERVAL DUR_MINUTES(1)
 
 // ---- lifecycle ----------------------------------------------------------------------------------

@@ -39,10 +39,11 @@ struct spool_block {
 };
 
 struct spool_stats {
-    uint64_t confirmed, taken, put; // row numbers
-    uint64_t unwritten_rows;        // the rows that a crash would lose
-    uint64_t dropped_rows;          // since spool_open, for lack of space or through damage
-    time_ns damaged_at;             // when a file was last found damaged or unreadable; 0: never
+    // The row numbers up to which rows are confirmed, taken and appended.
+    uint64_t confirmed, taken, put;
+    uint64_t unwritten_rows; // the rows that a crash would lose
+    uint64_t dropped_rows;   // since spool_open, for lack of space or through damage
+    time_ns damaged_at;      // when a file was last found damaged or unreadable; 0: never
     uint64_t bytes;
     bool is_failing; // the disk returns errors or does not respond
     bool is_busy;    // a disk operation is in progress

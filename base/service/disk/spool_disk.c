@@ -8,8 +8,8 @@
 #define RETRY_PAUSE       DUR_MS(500)
 #define SILENCE_MAX       DUR_SECONDS(5)
 #define LOAD_ATTEMPTS_MAX 20
-// A younger segment is not dropped when the disk is full, so a reader that keeps up loses nothing
-// if another program fills the disk.
+// When the disk is full, only a segment of at least this age is dropped to make room. So a reader
+// that keeps up loses nothing if another program fills the disk.
 #define DROP_AGE_MIN DUR_SECONDS(5)
 
 static str path_of(const struct spool *s, const struct segment *g, struct buf *path)
@@ -26,7 +26,8 @@ static void warn(const struct spool *s, const struct err *err)
                    STR(err_str(err)));
 }
 
-// Rows lost at the end of the last file are not counted, because their number is unknown.
+// Logs a damaged file, and records the time. Rows lost at the end of the last file are not added to
+// dropped_rows, because their number is unknown.
 static void note_damage(struct spool *s, const struct err *err)
 {
     if (err->code != ERR_NONE)
@@ -140,7 +141,8 @@ static void on_written(void *owner, const struct err *err)
     struct spool *s = owner;
     struct segment *g = end_request(s);
     if (err->code == ERR_NONE) {
-        size_t bytes = MIN(s->writing_bytes, g->bytes - g->written_bytes); // 0 if it was discarded
+        // 0 if the segment was dropped during the write.
+        size_t bytes = MIN(s->writing_bytes, g->bytes - g->written_bytes);
         g->written_bytes += bytes;
         tally_subtract(s->unwritten_bytes, bytes);
         s->written_row = s->writing_row;
@@ -225,7 +227,8 @@ static bool reject_newer(str path, struct err *err)
                    STR(path));
 }
 
-// Adds the segment of a file. Its name gives its start, and so the end of the previous segment.
+// Adds the segment for a file. The file's name holds the segment's first byte offset and row
+// number, which are also where the previous segment ends.
 static bool add_file(struct spool *s, str path, struct err *err)
 {
     struct segment *before = list_is_empty(&s->segments) ? NULL : spool_last(s);

@@ -20,10 +20,10 @@ struct spool {
     struct appender *file;    // NULL: none is open
     uint64_t file_first_byte; // first_byte of the segment to which `file` belongs
     size_t writing_bytes;
-    // The end row of the running write, and of the last finished one.
+    // The row number after the last row of the running write, and of the last finished write.
     uint64_t writing_row, written_row;
     struct buf loaded;
-    bool wants_load; // the front segment has to be loaded
+    bool wants_load; // spool_take waits for its segment to be read from the disk
     uint32_t load_failures;
     struct timer write_pause, load_pause;
     bool is_failing, is_stopped;

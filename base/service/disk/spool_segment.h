@@ -27,7 +27,8 @@ struct segment {
 void buf_put_segment_name(struct buf *b, const struct segment *g);
 bool segment_parse_name(struct segment *g, str name); // sets first_byte and first_row
 
-// Appends a record to a loaded segment. A record with 0 rows only stores `confirmed`.
+// Appends a record to a loaded segment. Each record also stores `confirmed`, the row number up to
+// which rows are delivered. A record with 0 rows stores only that.
 void segment_append(struct segment *g, str block, uint32_t rows, uint64_t confirmed);
 
 struct segment_contents {

@@ -28,7 +28,7 @@ struct k8s_objects {
     size_t bytes;
 };
 
-struct k8s_store { // a zeroed store is empty and needs a list
+struct k8s_store { // a zeroed store is empty and needs a list request
     uint64_t seed;
     struct k8s_objects objects, listed;
     struct buf version;   // the resourceVersion to watch from; empty: a list is needed
@@ -49,7 +49,8 @@ bool k8s_store_take_page(struct k8s_store *s, str body, struct err *err);
 bool k8s_store_take_events(struct k8s_store *s, str piece, struct err *err);
 
 void k8s_store_end_events(struct k8s_store *s); // discards an incomplete event when the stream ends
-// Requires a new list. The current objects are kept until that list is complete.
+// Makes the next request a list instead of a watch. The current objects are kept until that list is
+// complete.
 void k8s_store_start_over(struct k8s_store *s);
 
 const struct k8s_object *k8s_store_find(const struct k8s_store *s, str namespace, str name);

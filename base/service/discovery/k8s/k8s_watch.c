@@ -34,7 +34,9 @@ struct k8s_watch {
     uint64_t notified_changes;
     bool is_ready, has_listed;
     mono_ns listed_at;
-    mono_ns list_due_at; // MONO_NEVER: no watch was interrupted since the last list
+    // When to list again after an interrupted watch; MONO_NEVER: no watch was interrupted since the
+    // last list.
+    mono_ns list_due_at;
 
     struct http_call *call;
     bool is_listing; // `call` is a list request, not a watch
@@ -166,7 +168,8 @@ static void on_response(void *owner, const struct http_response *r, const struct
         send_request(w);
         return;
     }
-    // The stored version may be too old, which is routine, or too new (504) after an etcd restore.
+    // The API may reject the stored resourceVersion as too old (410), which is routine, or as too
+    // new (504) after an etcd restore. Both cases need a new list.
     bool is_outdated = status == 410 || w->rejection.code == ERR_NOT_FOUND;
     bool is_routine = is_outdated && !w->is_listing;
     if (is_outdated || status == 504)

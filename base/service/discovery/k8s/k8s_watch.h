@@ -7,18 +7,22 @@
 // kept while the API is down or rejects requests. This module logs its failures.
 //
 // After etcd is restored from a backup, the API accepts a watch from the last known version and
-// skips every event up to that version. A restore interrupts all watches, so a new list follows
-// each interruption.
+// skips every event up to that version. A restore interrupts all watches, so the objects are listed
+// again after any watch that ends early.
 #pragma once
 #include "base/service/discovery/k8s/k8s_store.h"
 #include "base/service/discovery/sd.h"
 #include "base/service/discovery/sd_client.h"
 
-#define K8S_PAGE_OBJECTS      100
-#define K8S_SILENCE_MAX       DUR_SECONDS(90) // ends a silent watch; bookmarks come every minute
-#define K8S_PAUSE_MIN         DUR_MS(100)     // between requests; doubles with each quick retry
-#define K8S_PAUSE_MAX         DUR_SECONDS(15)
-#define K8S_LIST_INTERVAL_MIN DUR_MINUTES(2) // limits relisting if a proxy interrupts every watch
+#define K8S_PAGE_OBJECTS 100
+// A watch without data for this long is restarted; the API sends a bookmark every minute.
+#define K8S_SILENCE_MAX DUR_SECONDS(90)
+// The first pause before a retry; it doubles while requests fail quickly.
+#define K8S_PAUSE_MIN DUR_MS(100)
+#define K8S_PAUSE_MAX DUR_SECONDS(15)
+// The minimum time between lists that follow interrupted watches, in case a proxy interrupts every
+// watch.
+#define K8S_LIST_INTERVAL_MIN DUR_MINUTES(2)
 #define K8S_RETRY_AFTER_MAX   DUR_MINUTES(5)
 
 enum k8s_role {
@@ -45,7 +49,7 @@ struct k8s_query {
 // A subscription to a watch. The caller embeds it, and fills in query, on_change and owner.
 struct k8s_reader {
     const struct k8s_query *query;
-    void (*on_change)(void *owner); // must do no more than set a timer
+    void (*on_change)(void *owner); // called when the objects change; it may only set a timer
     void *owner;
     struct k8s_watch *watch;
     struct list link;

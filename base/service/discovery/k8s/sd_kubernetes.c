@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Discovery by the Kubernetes API, compatible with vmagent. In each namespace, an item becomes one
-// query for its role and one for each kind of object that the role refers to.
+// Discovery by the Kubernetes API, compatible with vmagent. For each of its namespaces, an item of
+// kubernetes_sd_configs makes one query for its role, and one for each related kind of object, such
+// as the pods of endpoints.
 #include "base/core/alloc.h"
 #include "base/service/discovery/k8s/k8s_access.h"
 #include "base/service/discovery/k8s/k8s_targets.h"
 
 #define NAMESPACES_MAX ((size_t)256) // per item; each namespace needs up to three connections
-#define GATHER_TIME    DUR_MS(50)    // a delay that batches a burst of changes into one round
-#define ROUND_SHARE    10            // rebuilding the targets may use at most 1/10 of the time
+// The delay before targets are rebuilt, so that a burst of changes causes one rebuild.
+#define GATHER_TIME DUR_MS(50)
+#define ROUND_SHARE 10 // rebuilding the targets may use at most 1/10 of the time
 
 // ---- an item -----------------------------------------------------------------------------------
 
@@ -209,7 +211,7 @@ struct kubernetes_item {
 
 struct sd_kubernetes {
     struct sd base;
-    struct timer timer; // starts the next round
+    struct timer timer; // fires when the targets are to be rebuilt
     mono_ns not_before;
     size_t count;
     struct kubernetes_item items[];
@@ -272,7 +274,7 @@ static struct sd *start(const struct sd *base, const struct yaml_list *confs,
             k8s_watch_join(&readers[j], base->hub);
         }
     }
-    on_change(sd); // a shared watch may already have all objects
+    on_change(sd); // a watch that others already use may have all objects
     return &sd->base;
 }
 
