@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // alloc.h: heap allocation. Running out of memory aborts the process with a message, so callers
-// need no error paths. Every input is bounded, so it indicates a configuration error.
+// need no error paths. All inputs are bounded, so a lack of memory indicates a configuration error.
 #pragma once
 #include "base/core/str.h"
 

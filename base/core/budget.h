@@ -3,7 +3,8 @@
 //
 // The budget is compared with the memory that the process really uses, so allocator overhead and
 // libraries count too. A measurement costs a system call. It is repeated after BUDGET_STEP_BYTES
-// have been taken, and before each rejection. Freed memory needs no call: a measurement finds it.
+// have been taken, and before each rejection. Callers do not report freed memory: the next
+// measurement sees it.
 //
 // Thread: any. A NULL budget has room for everything.
 #pragma once
@@ -45,9 +46,10 @@ static inline bool budget_take(struct budget *b, enum budget_class class, uint64
     return budget_take_leaving(b, class, bytes, 0);
 }
 
-// Changes a reservation of *held bytes, 0 at first, to `bytes`. It is for memory that is certain to
-// be allocated later, and counts as used until it is set to 0. BUDGET_ESSENTIAL ignores
-// reservations, so that they do not block the allocations that they were made for.
+// Reserves budget for memory that is certain to be allocated later. *held is the caller's current
+// reservation, 0 at first, and is changed to `bytes`. A reservation counts as used until it is set
+// to 0. BUDGET_ESSENTIAL ignores reservations, so that a reservation does not block the allocation
+// that it was made for.
 void budget_set_reserved(struct budget *b, uint64_t *held, uint64_t bytes);
 
 uint64_t budget_measure(struct budget *b); // the bytes in use or reserved; 0 for NULL

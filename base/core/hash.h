@@ -6,7 +6,8 @@
 #pragma once
 #include "base/core/str.h"
 
-// Based on wyhash (Wang Yi 2019), like Go's maps. Never expose a result: it may reveal the seed.
+// A keyed hash based on wyhash (Wang Yi 2019), like that of Go's maps. Never expose a result: it
+// may reveal the seed.
 uint64_t hash_seeded(uint64_t seed, str s);
 
 // Mixes the bits of a number or of several hashes into a table hash.

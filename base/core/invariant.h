@@ -23,7 +23,7 @@ struct invariant { // one check in the source
     bool is_logged;
 };
 
-// Yields the condition.
+// Checks the condition, records a failure, and evaluates to the condition's value.
 #define invariant(condition)                                                                       \
     ({                                                                                             \
         static struct invariant check_ = {LOG_WHERE, #condition, 0, NULL, false};                  \

@@ -177,7 +177,7 @@ static void put_vm_message(struct buf *b, const struct log *log, const char *fro
     put_attrs(b, false, attrs);
 }
 
-// Offsets are written without the colon: +0200.
+// Writes the current time as VictoriaMetrics does, with no colon in the UTC offset: +0200.
 static void put_vm_now(struct buf *b, const struct log_sink *sink)
 {
     size_t begin = b->n;

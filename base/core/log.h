@@ -25,9 +25,9 @@ struct log_sink {
     bool no_timestamps;
     // LOG_VM_JSON's keys for time, level, caller and message. NULL selects the default.
     const char *json_names[4];
-    // An optional filter for the VictoriaMetrics formats. It sees every line, also those below the
-    // level (is_urgent is false), which are never written. Returns a prefix for the message, or
-    // NULL to suppress the line.
+    // An optional filter for the VictoriaMetrics formats. It is called for every line, even for one
+    // below `level`, which is never written and has is_urgent false. It returns a prefix for the
+    // message, or NULL to suppress the line.
     const char *(*admit)(void *owner, enum log_level, const char *where, bool is_urgent);
     time_ns (*now)(void *owner);
     int32_t (*utc_offset_s)(void *owner, time_ns t);      // NULL: UTC

@@ -43,7 +43,7 @@ static size_t map_count_items(const struct map *m, size_t from, size_t end)
     return count;
 }
 
-// Adjusts each walk's position for the removal of the empty slots.
+// Adjusts the position of each running iteration before a rehash removes the empty slots.
 static void map_squeeze_walks(struct map *m)
 {
     for (struct map_walk *w = m->walks; w; w = w->next) {

@@ -19,7 +19,7 @@ struct map {
     uint32_t slot_cap;
     uint32_t index_cap;     // power of two
     uint32_t count;         // live items
-    struct map_walk *walks; // the active walks
+    struct map_walk *walks; // the iterations (struct map_walk) in progress
 };
 
 // Returns true if the item has that key.

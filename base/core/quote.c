@@ -190,7 +190,8 @@ static void put_marked(struct buf *b, const char *fmt)
     buf_put_c(b, '\0');
 }
 
-// Values of more than `bytes_max` bytes are cut.
+// Writes the message, and quotes each value that is between OPENS and CLOSES. A value is truncated
+// to `bytes_max` bytes.
 static void put_message(struct buf *out, str marked, size_t bytes_max)
 {
     str part;
@@ -204,7 +205,8 @@ static void put_message(struct buf *out, str marked, size_t bytes_max)
     buf_put(out, part);
 }
 
-// Replacing the quotes with placeholders leaves the format's conversions, and so `args`, valid.
+// The quotes in the format are replaced by placeholder bytes before formatting. The conversions
+// stay the same, so `args` still matches.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wformat-nonliteral"
 int message_vprint(char *text, size_t size, const char *fmt, va_list args)

@@ -8,8 +8,8 @@
 
 typedef bool rune_test_fn(uint32_t rune);
 
-// Go's strconv.Quote: "…" with \a \b \f
-// \r \t \v \\ \" \xHH \uHHHH \UHHHHHHHH. Runes for which is_print returns true are not escaped.
+// Writes s in double quotes like Go's strconv.Quote, with the escapes \a, \b, \f, \n, \r, \t, \v,
+// \\, \", \xHH, \uHHHH and \UHHHHHHHH. Runes for which is_print returns true are not escaped.
 void buf_put_quoted_by(struct buf *b, str s, rune_test_fn *is_print);
 
 // Go's strconv.Unquote of a "…" or `…` literal, quotes included. False if it is not one.

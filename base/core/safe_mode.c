@@ -8,6 +8,7 @@ void crash_series_add(struct crash_series *t, time_ns crashed_at)
     time_ns oldest = t->latest[SAFE_MODE_CRASHES - 1];
     if (t->mode != SAFE_MODE_OFF)
         t->mode = SAFE_MODE_EMPTY;
+    // The division accepts a negative difference too, in case the clock was set back.
     else if (oldest != 0 && sub_saturated(crashed_at, oldest) / SAFE_MODE_WINDOW == 0)
-        t->mode = SAFE_MODE_ON; // the clock may have been set back, so the difference has any sign
+        t->mode = SAFE_MODE_ON;
 }

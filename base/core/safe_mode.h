@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // safe_mode.h: how much stored state a server trusts after repeated crashes.
 //
-// Stored state may lead every start into the same bug, and peers share their state. A server that
-// keeps crashing therefore starts with less of it. docs/crashes.md says what each level leaves
-// out.
+// Stored state may trigger the same bug at every start, and peers pass their state on to each
+// other. A server that keeps crashing therefore loads less of its state. docs/crashes.md says what
+// each level leaves out.
 #pragma once
 #include "base/core/time.h"
 

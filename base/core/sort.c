@@ -4,10 +4,11 @@
 #include "base/core/alloc.h"
 
 #define INSERTION_MAX 24
-#define BITS_MAX      10 // per pass, so that the buckets being written fit in the cache
+#define BITS_MAX      10 // key bits per pass; few enough that the buckets fit in the cache
 #define PASSES_MAX    3
 
-// Items are rows of `width` words.
+// The functions below treat each item as a row of `width` 64-bit words, of which the first is the
+// key.
 
 static int compare_hashes(const void *a, const void *b)
 {

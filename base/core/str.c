@@ -139,7 +139,8 @@ bool str_to_i64(str s, int64_t *ret)
     return true;
 }
 
-// strtod accepts more than Go does (white space, "nan(…)") and needs a terminated string.
+// strtod is only the fallback. The text is checked and copied for it, because strtod accepts more
+// than Go does (white space, "nan(…)") and needs a terminating NUL.
 bool str_to_f64(str s, double *ret)
 {
     char text[512];

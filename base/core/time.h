@@ -65,7 +65,8 @@ bool time_parse_rfc3339(str s, struct zoned_time *ret);
 #define FRACTION_SHORTEST (-1)
 void buf_put_time(struct buf *b, time_ns t, int32_t offset_s, int digits);
 
-// floor(t, d) as Go's Time.Truncate: multiples of d counted from 0001-01-01T00:00:00Z. d <= 0: t.
+// Rounds t down to a multiple of d, counted from 0001-01-01T00:00:00Z like Go's Time.Truncate.
+// Returns t if d <= 0.
 time_ns time_truncate(time_ns t, dur_ns d);
 
 // Go's duration text: 0s, 1.5ms, 1m0s, 1h30m0s, -2.5s.

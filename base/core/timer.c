@@ -24,7 +24,7 @@ mono_ns timer_queue_next(const struct timer_queue *q)
     return first ? first->key : MONO_NEVER;
 }
 
-// Timers that a callback sets belong to the next round, so a timer that re-arms itself with no
+// A timer that was set after timer_queue_round is not run, so a timer that re-arms itself with no
 // delay cannot starve the event loop.
 bool timer_queue_run_one(struct timer_queue *q, mono_ns now, uint64_t round)
 {

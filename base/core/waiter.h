@@ -10,7 +10,7 @@ struct waiter {
     void *owner;
 };
 
-// Wakes the current waiters. One that is added meanwhile stays in the list.
+// Calls and removes all waiters of the list. A waiter that a callback adds stays in the list.
 static inline void waiters_wake(struct list *waiters)
 {
     struct list woken;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/env/backoff.h"
 
-#define STEPS_MAX 256 // an interval that grows at all has reached any maximum by then
+#define STEPS_MAX 256 // after this many retries, any growing interval has reached its maximum
 
 static dur_ns share(dur_ns d, uint8_t percent)
 {

@@ -5,9 +5,9 @@
 #include "base/env/env.h"
 
 enum dns_kind {
-    // The addresses to connect to. While lookups fail, the result is the last good one.
-    // ERR_NOT_FOUND may come with the name's former addresses, which are valid only for connections
-    // that are already open.
+    // The addresses to connect to. While lookups fail, the result is that of the last successful
+    // lookup. ERR_NOT_FOUND may come with the name's former addresses, which are valid only for
+    // connections that are already open.
     DNS_HOST,
     // The remaining kinds are for service discovery, and report every failure.
     DNS_ADDR, // A and AAAA

@@ -26,9 +26,10 @@ struct env {
     struct log log;
     struct budget *budget; // NULL: memory is unlimited
     struct http_meter metered;
-    uint32_t reload_count; // configuration reloads so far; a reload discards rejected tokens
-    bool has_slices;       // all slices of one event loop iteration share SLICE_TIME
-    mono_ns slices_end;    // the deadline of this iteration's slices; 0: no slice has begun
+    // Configuration reloads so far; after a reload, a rejected OAuth2 token is replaced at once.
+    uint32_t reload_count;
+    bool has_slices;    // all time slices (slice.h) of one event loop iteration share SLICE_TIME
+    mono_ns slices_end; // when this iteration's time slices end; 0: none has begun
 };
 
 static inline time_ns env_now(struct env *e) // the wall clock, which may jump

@@ -19,16 +19,18 @@ struct http_long_body {
 // redirect that the policy does not allow ends the call with ERR_REDIRECT.
 enum http_redirect_policy {
     HTTP_REDIRECT_INTACT, // the method and body must arrive unchanged
-    // A 303, or the 302 of Google Apps Script, leads to the request's result, which a GET fetches.
-    // Another 302 is allowed only to a 5xx, such as a maintenance page.
+    // A 303, or the 302 of Google Apps Script, means that the request was processed and points to
+    // its result, which a GET fetches. Any other 302 fails the call, unless it leads to a 5xx, such
+    // as a maintenance page, which is then the response.
     HTTP_REDIRECT_TO_RESULT,
     HTTP_REDIRECT_AS_GET, // as in Go
-    // The request only reads. After a 301 or 302 a request with a body is sent again whole. No
-    // redirect but a 303 may drop the query string.
+    // For a request that only reads data. After a 301 or 302, a request with a body is sent again
+    // with that body. Only a 303 may drop the query string.
     HTTP_REDIRECT_QUERY,
 };
 
-// The callbacks get the call's owner, and must not start or cancel calls.
+// An outgoing request. Its callbacks get the `owner` that was passed to env_http, and must not
+// start or cancel calls.
 struct http_request {
     str method; // empty: GET
     str url;
@@ -36,8 +38,9 @@ struct http_request {
     size_t header_count;
     str body;
     struct http_long_body long_body; // in place of `body`
-    // Covers credentials, the queue, DNS, connecting, redirects and the whole response. 0: none;
-    // the call still fails when the server's node acknowledges nothing for 10 s.
+    // The time limit for the whole call: credentials, the queue, DNS, connecting, redirects and the
+    // response. 0: none; the call still fails when the server's machine acknowledges nothing for 10
+    // s.
     dur_ns timeout;
     size_t response_bytes_max;   // 0: HTTP_RESPONSE_BYTES_MAX; a longer body is ERR_LIMIT
     const struct httpconf *conf; // borrowed until the call ends
@@ -45,14 +48,15 @@ struct http_request {
     // env_http), so that slow responses delay no other requester. NULL is one shared requester.
     const void *requester;
     enum http_redirect_policy redirect_policy;
-    bool no_redirects;   // a redirect is the response
+    bool no_redirects;   // a redirect is returned as the response, not followed
     bool is_body_secret; // the request's body is never redirected to another host
-    // The status is the outcome. If the response's body is broken, too long or late, the response
-    // has the part that arrived.
+    // The caller needs only the status. If the response's body is broken, too long or late, the
+    // call still succeeds, with the part of the body that arrived.
     bool is_body_optional;
-    bool new_connection; // do not reuse a connection, which may have made the last attempt fail
-    bool is_paced;       // the requester limits its own concurrency and has reserved the budget
-    bool is_metered;     // the request counts in env.metered
+    bool new_connection; // do not reuse a connection, in case it caused the last failure
+    // Exempt from the per-requester limit and the budget check, which the requester does itself.
+    bool is_paced;
+    bool is_metered; // the request counts in env.metered
     // Only obtains credentials, for other protocols that use the same tokens. Nothing is sent: the
     // response has no status, and contains the headers that the request would have had.
     bool credentials_only;
@@ -66,7 +70,7 @@ struct http_request {
 };
 
 #define HTTP_RESPONSE_BYTES_MAX ((size_t)64 << 20)
-// A longer body reserves memory budget as it grows.
+// A response body above this size takes memory budget as it grows.
 #define HTTP_RESPONSE_SMALL_BYTES ((size_t)64 << 10)
 // The memory of a TLS connection with an active request.
 #define HTTP_CONNECTION_BYTES ((size_t)96 << 10)

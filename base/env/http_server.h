@@ -33,9 +33,11 @@ struct http_exchange {
     // The basic authentication user, else the name in a verified client certificate; may be empty.
     str user;
     mono_ns connected_at; // when its connection was accepted; 0: not known
-    mono_ns arrived_at;   // when a request with a body began to wait for this process; 0: not known
-    struct arena *mem;    // lives as long as the exchange
-    void *prepared;       // the result of the server's prepare(); may be NULL
+    // For a request with a body, when it reached this host, which may be long before it was read;
+    // 0: not known.
+    mono_ns arrived_at;
+    struct arena *mem; // lives as long as the exchange
+    void *prepared;    // the result of the server's prepare(); may be NULL
     // Must be called exactly once, during handle() or later.
     void (*reply)(struct http_exchange *, const struct http_reply *);
 };

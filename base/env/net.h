@@ -87,9 +87,9 @@ static inline struct stream *env_dial_tls(struct env *e, const struct addr *to, 
 // Upgrades an open plain stream to TLS (STARTTLS), as server or client according to `tls`. Only a
 // dialled stream can be a client. on_open is called again after the handshake, and nothing may be
 // written until then. Call this at the point of the protocol after which the peer may send no more
-// plain text. The caller must discard any bytes that it has received beyond that point, or an
-// attacker's plain text would pass for the peer's (RFC 3207 §6). Later input is either decrypted or
-// ends the stream.
+// plain text. The caller must discard any bytes that it has received beyond that point, or plain
+// text that an attacker injected would be taken as the peer's (RFC 3207 §6). Later input is either
+// decrypted or ends the stream.
 static inline void env_stream_starttls(struct env *e, struct stream *s, struct tls *tls)
 {
     e->ops->stream_starttls(s, tls);

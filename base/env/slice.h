@@ -15,8 +15,9 @@
 // A slice is limited by steps as well as by time, because a clock may stand still during a call, as
 // the simulator's does. Slices that begin in the same event loop iteration share its time. Each
 // still gets a few steps, so that all make progress.
-#define SLICE_TIME        DUR_MS(1) // per loop iteration; its timers get the same amount again
-#define SLICE_CLOCK_STEPS 4         // steps between two readings of the clock
+// The time for slices in one event loop iteration; timers get this much again.
+#define SLICE_TIME        DUR_MS(1)
+#define SLICE_CLOCK_STEPS 4 // steps between two readings of the clock
 
 struct slice {
     struct env *env;

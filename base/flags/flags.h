@@ -45,7 +45,7 @@ struct flag_bools {
 
 struct flag_i64s {
     int64_t *items;
-    str *texts; // as given, in canonical spelling
+    str *texts; // each item as text, in canonical spelling
     size_t count;
     int64_t item_default;
 };

@@ -38,12 +38,14 @@ void span_rename(struct span *s, str name);
 void span_set_text(struct span *s, const char *key, str value); // set each key only once
 void span_set_int(struct span *s, const char *key, uint64_t value);
 void span_set_bool(struct span *s, const char *key, bool value);
-void span_link(struct span *s, const struct span *cause); // ignored within the same trace
-void span_fail(struct span *s, str why);                  // does nothing if `why` is empty
+// Links `s` to a span of another trace; ignored within one trace.
+void span_link(struct span *s, const struct span *cause);
+void span_fail(struct span *s, str why); // does nothing if `why` is empty
 
 // Starts the span of an outgoing request, and appends the Traceparent header at headers[*count].
 // The header's value lives as long as the span.
 struct span *span_http_begin(struct span_place parent, str method, struct http_header *headers,
                              size_t *count);
-// Ends that span, given the arguments of the request's http_done_fn.
+// Ends the span from span_http_begin. `response` and `why` are the arguments of the request's
+// http_done_fn.
 void span_http_end(struct span *s, const struct http_response *response, const struct err *why);

@@ -23,7 +23,7 @@ struct tracer_options {
     bool is_compressed;
     double sampling_fraction;    // the share of new traces that is recorded
     dur_ns timeout;              // per request; 0: 10 s
-    const struct httpconf *http; // only tls, headers and refusal are used
+    const struct httpconf *http; // only its tls, headers and rejection are used
 };
 
 // Creates a tracer that is off until tracer_configure. The strings become the resource attributes

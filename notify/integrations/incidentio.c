@@ -7,7 +7,8 @@
 #include "notify/integrations/webhook.h"
 
 #define BODY_BYTES_MAX ((size_t)512 << 10)
-// Encoding stops here; such a body is too large anyway.
+// Encoding of a body stops at this size. The body is then over the limit anyway, and is rebuilt
+// with one alert.
 #define MEASURED_BYTES_MAX (2 * BODY_BYTES_MAX)
 
 static const int RETRY_CODES[] = {429};
@@ -54,7 +55,8 @@ static void log_cut(struct notify_attempt *a, size_t before, size_t after)
                         LOG_INT("max_size", BODY_BYTES_MAX)));
 }
 
-// A payload that is too large keeps only its first new alert, from which most incidents are made.
+// Builds the request body. If it exceeds BODY_BYTES_MAX, only one alert is sent, preferably a new
+// one, because incident.io creates most incidents from the first alert.
 static str make_body(struct notify_attempt *a)
 {
     const struct incidentio_conf *conf = a->integration->conf;
@@ -107,7 +109,8 @@ static void incidentio_begin(struct notify_attempt *a)
         attempt_fail(a, FAIL_PERMANENTLY, FAILURE_OTHER);
         return;
     }
-    // The file existed when the configuration was loaded, so a read error is probably temporary.
+    // The token file existed when the configuration was loaded, so a read error is probably
+    // temporary and is retried.
     str token = attempt_secret(a, conf->alert_source_token, conf->alert_source_token_file,
                                "failed to read alert_source_token_file");
     if (attempt_failed(a)) {

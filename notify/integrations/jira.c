@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The sequence of requests. Each step names the function that handles its response:
+// The sequence of requests for one notification:
 //
 //   search ─┬─ none, resolved ──────────────────────────────► done
 //           ├─ none, firing ──► create ─────────────────────► done
@@ -9,8 +9,8 @@
 // After a failure the next attempt starts from the top, and its search finds what was already done.
 //
 // Jira Cloud's search lags by seconds or minutes, so an issue that was just created would not be
-// found, and be created again. The notification log therefore stores its ID ("issueId"), and the
-// search is asked to use that issue's current state ("reconcileIssues").
+// found, and would be created again. The notification log therefore stores the issue's ID
+// ("issueId"), and the search is asked to use that issue's current state ("reconcileIssues").
 #include "notify/integrations/jira.h"
 
 #include "base/text/web/url.h"
@@ -26,7 +26,7 @@ static const struct retrier RETRIER = {.retry_codes = RETRY_CODES, .retry_code_c
 struct conversation {
     str prefix; // the prefix for errors of the current request
     bool is_cloud;
-    str known_id; // the issue ID that the search reconciles; may be empty
+    str known_id; // the issue ID from the notification log; may be empty
     bool has_issue;
     str key;              // the issue's key, e.g. "OPS-1"
     bool has_status;      // the search result included the issue's status
@@ -271,7 +271,8 @@ static void on_search(struct notify_attempt *a, const struct http_response *resp
         save(a);
 }
 
-// Service accounts use api.atlassian.com instead of the site's own host.
+// Returns true if the server is Jira Cloud. Service accounts reach it at api.atlassian.com instead
+// of the site's own host.
 static bool is_cloud(struct notify_attempt *a)
 {
     const struct jira_conf *conf = a->integration->conf;

@@ -10,7 +10,7 @@
 
 #define SUMMARY_RUNES_MAX     255
 #define DESCRIPTION_RUNES_MAX 32767
-#define SEARCH_RESULTS_MAX    2 // a second result only causes a warning
+#define SEARCH_RESULTS_MAX    2 // only the first result is used; a second one causes a warning
 
 static const struct jira_conf *conf_of(const struct notify_attempt *a)
 {
@@ -119,7 +119,7 @@ static str json_of_labels(struct notify_attempt *a, const struct str_list *label
     return buf_str(&list);
 }
 
-// Jira rejects an issue if a label contains white space.
+// Replaces white space in a label by '_', because Jira rejects an issue with such a label.
 static str without_space(str label, struct arena *mem)
 {
     struct buf out = {.mem = mem};
@@ -201,7 +201,7 @@ static str render_description(struct notify_attempt *a) // returns JSON, or "" f
     return text.n ? json_of_text(a, text) : S("");
 }
 
-// Jira rejects an issue whose summary is empty or has several lines.
+// Renders the summary as one line that is not empty, because Jira rejects any other summary.
 static str render_summary(struct notify_attempt *a)
 {
     str line =

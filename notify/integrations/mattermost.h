@@ -28,7 +28,8 @@ struct mattermost_conf {
     struct yaml_url webhook_url;                       // a secret
     str webhook_url_file;                              // read at each attempt
     str channel, username, icon_url, icon_emoji, type; // templated
-    // The only attachment if `attachments` is empty. Otherwise just its text is sent, as the
+    // The attachment fields that are set directly in the receiver's configuration. If `attachments`
+    // is empty, they form the only attachment. Otherwise only their `text` is sent, as the
     // message's text.
     struct mattermost_attachment own;
     struct yaml_list attachments;         // struct mattermost_attachment
