@@ -10,7 +10,8 @@
 
 // ---- attachments -------------------------------------------------------------------------------
 
-// Set may_be_empty if other parts of the message describe the alerts.
+// Writes one attachment. If its title and text render empty, a fallback text is used, unless
+// may_be_empty says that other parts of the message describe the alerts.
 static void put_attachment(struct notify_attempt *a, struct json_writer *w,
                            const struct mattermost_attachment *m, bool may_be_empty)
 {
@@ -60,8 +61,9 @@ static str render_priority(struct notify_attempt *a, str text)
 {
     struct buf lower = {.mem = a->mem};
     str rendered;
+    // If the template fails, use the highest priority so that the alert is not missed.
     if (!text_render(&a->texts, "priority", text, false, &rendered))
-        return S("urgent"); // after a template error, too urgent is better than missed
+        return S("urgent");
     buf_put_lower(&lower, rendered);
     str priority = buf_str(&lower);
     if (str_eq(priority, S("urgent")) || str_eq(priority, S("important")) ||

@@ -158,8 +158,8 @@ static void plan_close(struct notify_attempt *a, struct plan *p)
     add_request(a, p, "POST", alert_url(a, "close"));
 }
 
-// Opsgenie rejects an alert with a priority other than P1 to P5, so that is left out. The default
-// is P3.
+// Returns the priority, or "" unless it is P1 to P5, because Opsgenie rejects an alert with any
+// other. Without a priority Opsgenie uses P3.
 static str render_priority(struct notify_attempt *a)
 {
     const struct opsgenie_conf *conf = a->integration->conf;
@@ -189,7 +189,8 @@ static void plan_create(struct notify_attempt *a, struct plan *p, str message, s
     add_request(a, p, "POST", endpoint_append(conf->api_url.text, S("v2/alerts"), a->mem));
 }
 
-// Creating an existing alert only increases its count, so its texts need separate updates.
+// Adds a request that updates the alert's message or description. Creating an alert that already
+// exists only increases its count, and leaves these texts unchanged.
 static void plan_update(struct notify_attempt *a, struct plan *p, const char *what, str text)
 {
     struct json_writer w = attempt_json(a);

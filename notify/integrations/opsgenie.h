@@ -2,14 +2,15 @@
 // opsgenie.h: keeps one Opsgenie alert per group, identified by its alias. Each firing notification
 // creates it and, with update_alerts, updates its texts. It is closed when the group has resolved.
 //
-// Jira Service Management has the same API for integrations, and Opsgenie's own ends on 5 April
-// 2027 (developer.atlassian.com, "Integration events" of Jira Service Management ops;
+// Opsgenie's API ends on 5 April 2027. Its successor, Jira Service Management, has the same API for
+// integrations (developer.atlassian.com, "Integration events" of Jira Service Management ops;
 // support.atlassian.com, "What happens when Opsgenie is turned off").
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"
 
-#define OPSGENIE_SUCCESSOR_PATH "/jsm/ops/integration/" // at api.atlassian.com
+// The path of Jira Service Management's API at api.atlassian.com.
+#define OPSGENIE_SUCCESSOR_PATH "/jsm/ops/integration/"
 
 struct opsgenie_responder {
     str id, name, username, type; // templated; a responder is left out if all render empty

@@ -215,7 +215,8 @@ static str read_key(struct notify_attempt *a, str key, str file, const char *usa
     return attempt_secret(a, key, key.n ? S("") : file, usage);
 }
 
-// PagerDuty rejects an event without a summary, a source or a valid severity.
+// This and the next two functions fall back to a default, because PagerDuty rejects an event
+// without a summary, a source or a valid severity.
 static str render_description(struct notify_attempt *a, const char *what)
 {
     const struct pagerduty_conf *conf = a->integration->conf;

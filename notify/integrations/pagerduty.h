@@ -14,8 +14,8 @@ struct pagerduty_link {
     str href, text; // templated; the link is left out if href renders empty
 };
 
-// upstream: config.PagerdutyConfig. At least one of the four keys is set, and at most one of each
-// pair.
+// upstream: config.PagerdutyConfig. At least one of service_key, routing_key and their files is
+// set. A key and its file are never both set.
 struct pagerduty_conf {
     struct integration_conf base;
     str service_key, service_key_file; // selects v1; templated; the file is read at each attempt

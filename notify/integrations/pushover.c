@@ -11,7 +11,8 @@
 #define MESSAGE_RUNES_MAX 1024
 #define URL_RUNES_MAX     512
 
-#define RETRY_MIN  DUR_SECONDS(30) // Pushover rejects an emergency with a shorter retry
+// Pushover rejects a message of emergency priority with a shorter retry interval.
+#define RETRY_MIN  DUR_SECONDS(30)
 #define EXPIRE_MAX DUR_SECONDS(10800)
 
 #define PARAMS_MAX 14
@@ -39,8 +40,8 @@ static str render_message(struct notify_attempt *a)
     return message.n ? message : S("(no details)"); // Pushover rejects an empty message
 }
 
-// Pushover rejects a message with an invalid priority, so that is replaced by the default:
-// emergency while an alert fires, and normal otherwise.
+// Pushover rejects a message with an invalid priority, so an invalid one is replaced by the
+// default: emergency (2) while an alert fires, and normal (0) otherwise.
 static str render_priority(struct notify_attempt *a)
 {
     const struct pushover_conf *conf = a->integration->conf;

@@ -18,8 +18,8 @@ struct rocketchat_conf {
     struct integration_conf base;
     struct yaml_url api_url;
     str token, token_file, token_id, token_id_file; // files are read at each attempt
-    bool has_token, has_token_id;                   // given, perhaps empty
-    // These and the next line are templated.
+    bool has_token, has_token_id; // the setting is present, though it may be empty
+    // The strings on the next two lines are templated.
     str channel, message_text, color, title, title_link, text;
     str emoji, icon_url, image_url, thumb_url;
     struct yaml_list fields;  // struct chat_field

@@ -7,7 +7,8 @@
 #define TITLE_RUNES_MAX 1024
 #define POST_METHOD     S("/chat.postMessage")
 
-// The keys of the memos. They are upstream's, since both programs read the same notification log.
+// The keys under which the message's location is stored in the notification log. They are
+// upstream's, because Tocsin and upstream read the same log.
 #define MEMO_TIMESTAMP "threadTs"
 #define MEMO_CHANNEL   "channelId"
 
@@ -116,7 +117,7 @@ static void put_message(struct notify_attempt *a, const struct slack_message *m)
     json_object_end(&w);
 }
 
-// ---- memos --------------------------------------------------------------------------------------
+// ---- the message's location in the notification log ---------------------------------------------
 
 static bool is_followed_up(const struct slack_conf *conf)
 {
@@ -167,7 +168,8 @@ static enum attempt_verdict verdict_on(str error)
     return FAIL_PERMANENTLY;
 }
 
-// The group's message may have been deleted, or be too old to edit. A new one is posted then.
+// Handles an error from Slack. If an edit or a reply is rejected permanently, a new message is
+// posted instead, because the group's message may have been deleted or be too old to edit.
 static void on_rejection(struct notify_attempt *a, str error)
 {
     const struct slack_message *m = a->state;

@@ -27,7 +27,7 @@ struct slack_conf {
     str api_url_file;        // read at each attempt
     str app_token, app_token_file;
     struct yaml_url app_url;
-    // These and the next two lines are templated.
+    // The strings on the next three lines are templated.
     str channel, username, icon_emoji, icon_url, message_text;
     str color, title, title_link, pretext, text, footer, fallback, callback_id;
     str image_url, thumb_url;

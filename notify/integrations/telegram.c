@@ -115,12 +115,13 @@ static bool drop_markup(struct notify_attempt *a, str description)
     return true;
 }
 
-// A group that has become a supergroup has a new ID. Returns true if the message should be sent
-// again to that.
+// A Telegram group chat that has become a supergroup has a new ID. Returns true if the rejection
+// names such an ID, to which the message should then be sent.
 static bool follow_chat(struct notify_attempt *a, const json *parameters)
 {
     struct telegram_message *m = a->state;
-    double id = json_number(json_get(parameters, S("migrate_to_chat_id"))); // at most 52 bits
+    // Chat IDs have at most 52 bits, so a double is exact.
+    double id = json_number(json_get(parameters, S("migrate_to_chat_id")));
     str chat_id = arena_printf(a->mem, "%.0f", id);
     if (id == 0 || m->has_moved)
         return false;
@@ -142,7 +143,8 @@ static str describe(str description)
     return str_find_str(rest, S(": ")) == STR_NONE ? rest : description;
 }
 
-// The error code in the body decides, since a compatible server may respond with status 200.
+// Handles a response with "ok": false. The error_code in the body is used instead of the HTTP
+// status, because a Telegram-compatible server may respond with status 200.
 static void on_rejection(struct notify_attempt *a, const json *parsed)
 {
     const json *code = json_get_nocase(parsed, S("error_code"));

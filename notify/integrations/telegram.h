@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // telegram.h: sends a bot's message to a chat (https://core.telegram.org/bots/api#sendmessage).
 //
-// A rejection may give the chat's new ID, report invalid markup, or say how long to wait. All three
-// are acted on.
+// If Telegram rejects the message, its response may give the chat's new ID, report invalid markup,
+// or say how long to wait. The message is then sent to the new ID, without markup, or after the
+// wait.
 #pragma once
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"

@@ -30,7 +30,7 @@ static bool read_number(str digits, uint32_t *ret)
     return number > 0 && number <= 0x10FFFF;
 }
 
-// s begins with '&'.
+// Reads an entity such as "&lt;" at the start of s, which must be '&'. Returns false if it is none.
 static bool read_entity(str s, struct piece *ret)
 {
     static const struct {
@@ -53,7 +53,8 @@ static bool read_entity(str s, struct piece *ret)
     return false;
 }
 
-// s begins with '<'. A '>' in the quotes of an attribute does not end the tag.
+// Reads a tag at the start of s, which must be '<'. A '>' in the quotes of an attribute does not
+// end the tag.
 static bool read_tag(str s, struct piece *ret)
 {
     bool is_closing = str_starts(s, S("</"));

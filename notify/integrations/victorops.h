@@ -11,7 +11,7 @@ struct victorops_conf {
     struct yaml_url api_url;                      // its path ends in a slash
     str routing_key, message_type, state_message; // these and all strings below are templated
     str entity_display_name, monitoring_tool;
-    struct yaml_str_map custom_fields; // templated values; no key is that of a fixed field
+    struct yaml_str_map custom_fields; // templated values; no key collides with a built-in field
 };
 
 extern const struct integration_ops VICTOROPS_OPS;

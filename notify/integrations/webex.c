@@ -12,8 +12,8 @@ static size_t count_bytes(str s)
     return s.n;
 }
 
-// If the room's template fails, so does the attempt. Upstream sends the message without a room,
-// where it reaches no reader.
+// If the template of room_id fails, the attempt fails. Upstream sends the message without a room
+// instead, so nobody receives it.
 static void webex_begin(struct notify_attempt *a)
 {
     static const struct fit FIT = {

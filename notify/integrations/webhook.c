@@ -8,9 +8,10 @@
 
 #define VERSION S("4")
 
-// A body with more alerts is encoded in pieces while it is sent.
+// A body with more than this many alerts is encoded in pieces while it is sent.
 #define PIECE_ALERTS 64
-#define PIECE_BYTES  ((size_t)64 << 10) // a piece also ends at this size of annotations
+// A piece has fewer alerts if their annotations reach this size.
+#define PIECE_BYTES ((size_t)64 << 10)
 
 // ---- the standard body -------------------------------------------------------------------------
 
@@ -103,7 +104,8 @@ struct pieces { // notify_attempt.state
     struct buf head, tail;
 };
 
-// Estimates the piece size from the first alerts, which are usually like the others.
+// Returns how many alerts go into each piece of the body. The number is estimated from the first
+// alerts, which are usually like the others.
 static size_t alerts_per_piece(const struct notify_message *m)
 {
     size_t count = 0, bytes = 0;
@@ -144,9 +146,11 @@ static struct tplkv copy_kv(struct tplkv kv, struct arena *mem) // the strings s
     return (struct tplkv){memcpy(arena_alloc_raw(mem, bytes), kv.items, bytes), kv.count};
 }
 
-// Receivers expect a Content-Length, so all pieces are encoded once beforehand. Each piece is also
-// reduced to one alert with its common labels and annotations. Summarizing those alerts gives the
-// same status and common values as the whole message would.
+// Prepares a body that is sent in pieces. Receivers expect a Content-Length, so all pieces are
+// encoded once here to measure them. The body also needs the status, common labels and common
+// annotations of all alerts. To get them without holding all alerts in memory, each piece is
+// reduced to one stand-in alert with the piece's common values, and the stand-ins are then
+// summarized.
 static struct http_long_body measure_pieces(struct notify_attempt *a, size_t alerts_each)
 {
     struct pieces *p = a->state = arena_new(a->mem, struct pieces);

@@ -60,7 +60,8 @@ static void keep_token(const struct notify_attempt *a, str token)
     t->taken_at = env_mono(a->integration->context->env);
 }
 
-// Drops the cached token only if it is still `token`: another group may have got a new one.
+// Drops a rejected token from the cache, unless a notification for another group has already
+// replaced it.
 static void drop_token(const struct notify_attempt *a, str token)
 {
     const struct wechat_conf *conf = a->integration->conf;
@@ -72,7 +73,7 @@ static void on_token(struct notify_attempt *a, const struct http_response *respo
 {
     const struct wechat_conf *conf = a->integration->conf;
     str token = S("");
-    // Regardless of the status.
+    // The body is parsed whatever the HTTP status is.
     const json *parsed = json_parse(response->body, true, a->mem, &a->err);
     if (parsed && !response_text(parsed, S("access_token"), &token))
         err_set(&a->err, ERR_INVALID, "json: cannot unmarshal access_token into a string");
@@ -88,7 +89,8 @@ static void on_token(struct notify_attempt *a, const struct http_response *respo
     send_message(a, token);
 }
 
-// The credentials replace any query of the configured URL.
+// Returns the URL for requesting an access token. The credentials replace any query of the
+// configured URL.
 static str token_url(struct notify_attempt *a, str corp_id, str secret)
 {
     const struct wechat_conf *conf = a->integration->conf;

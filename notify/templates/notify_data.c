@@ -4,10 +4,10 @@
 #include "notify/templates/tplcache.h"
 #include "notify/templates/tplfuncs.h"
 
-// A rendered text needs this many times its size: it grows by copying, and is then parsed, escaped
-// or encoded, and copied for sending.
+// Sending a rendered text needs this many times its size in memory: its buffer grows by copying,
+// and the text is then parsed, escaped or encoded, and copied for sending.
 #define TEXT_EXPANSION    16
-#define SCRATCH_EXPANSION 8 // the part of that factor that the template's execution may use
+#define SCRATCH_EXPANSION 8 // a template may use this many times its output limit as working memory
 
 static struct gotime alert_time(struct zoned_time t)
 {
@@ -99,7 +99,7 @@ struct rendering {
     str text;
 };
 
-// A failure leaves nothing in the arena.
+// Renders with an output limit of bytes_max. A failure leaves nothing allocated in the arena.
 static bool render_within(const struct rendering *r, size_t bytes_max, str *ret, struct err *err)
 {
     const struct notify_context *c = r->context;
@@ -133,7 +133,8 @@ static size_t affordable_text_bytes(struct budget *budget)
     return bytes;
 }
 
-// Nearly all texts are small, so the budget is consulted only after a first try has hit that limit.
+// Renders with a limit of NOTIFY_TEXT_SMALL_BYTES, which nearly all texts fit. Only a text that
+// exceeds it is rendered again, with as high a limit as the memory budget allows.
 static bool render(const struct rendering *r, str *ret, struct err *err)
 {
     struct budget *budget = r->context->env->budget;

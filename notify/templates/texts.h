@@ -22,9 +22,9 @@ str text_detail(const struct texts *t, const char *field, str text);
 str text_heading(const struct texts *t, const char *field, str text);
 str text_main(const struct texts *t, const char *field, str text);
 
-// Returns `text`, or the fallback text if it is blank and may_be_empty is false. A misspelt name
-// renders as an empty string without an error. Set may_be_empty if another field describes the
-// alerts.
+// Returns `text`, or the fallback text if `text` is blank and may_be_empty is false. A template
+// with a misspelt label name, for example, renders as an empty string without an error. Set
+// may_be_empty if another field describes the alerts.
 str text_or_plain(const struct texts *t, str text, bool may_be_empty);
 
 // The fallback texts, for a service that requires a field whose template renders empty.

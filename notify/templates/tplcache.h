@@ -3,7 +3,7 @@
 //
 // The cache is keyed by the text, so receivers with equal fields share one entry. A text that does
 // not parse is cached with its error. Texts come from the configuration and from files that it
-// names, so there are few. Beyond the limits, a text is compiled at each use.
+// names, so there are few. Once the cache is full, a new text is compiled at each use.
 //
 // Thread: core. The cache lives as long as the configuration; the base set must outlive it.
 #pragma once

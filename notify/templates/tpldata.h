@@ -26,7 +26,7 @@ struct tpldata_alert {
     struct gotime ends_at; // gotime_zero() while it fires
     str generator_url;
     str fingerprint; // 16 hex digits
-    bool is_known;   // not a change for the destination; hidden from templates
+    bool is_known;   // the destination was already notified of this state; hidden from templates
 };
 
 struct tpldata {
@@ -46,8 +46,8 @@ str tpldata_quote_receiver(str name, struct arena *mem);
 // Fills status, common_labels and common_annotations from the alerts.
 void tpldata_summarize(struct tpldata *d, struct arena *mem);
 
-// Replaces d->alerts by a sorted copy, for a text that has no room for all: new ones first, and
-// firing ones before resolved ones.
+// Replaces d->alerts by a sorted copy, for a text that has no room for all alerts. Alerts that are
+// new to the destination come first, and within each kind firing ones come before resolved ones.
 void tpldata_put_new_first(struct tpldata *d, struct arena *mem);
 
 struct tpl_value tpldata_value(const struct tpldata *d);       // *template.Data, for notifications

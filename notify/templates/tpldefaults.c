@@ -133,9 +133,9 @@ static const struct {
     {"mattermost.default.text", MARKDOWN},
 };
 
-// The number of line breaks between the definitions in upstream's files. An HTML field without
-// content of its own renders them, since the HTML engine does not replace the root template by an
-// empty one.
+// The number of line breaks between the definitions in upstream's template files. They form the
+// root template. The HTML engine does not replace the root template by an empty one, so in upstream
+// an HTML field without content of its own renders these line breaks. Tocsin reproduces that.
 #define ROOT_LINE_ENDS 81
 
 bool tpldefaults_parse(struct tpl_set *set, struct err *err)

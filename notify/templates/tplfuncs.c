@@ -373,7 +373,8 @@ static bool fn_humanize_duration(TPL_ARGS)
 
 // ---- route labels -----------------------------------------------------------------------------
 
-// A route label that is rendered on demand. A reference to it before is_done is a cycle.
+// A route label whose template is rendered when another template first uses it. If the label is
+// used again before is_done is set, the labels refer to each other in a cycle.
 struct tplfuncs_route_label {
     struct tplfuncs_route_label *next; // newest first
     str name, text;

@@ -35,7 +35,7 @@ struct aws_caller { // must be the first member of notify_attempt.state
 // If no try gets a response, the attempt fails and may be retried.
 void aws_call(struct notify_attempt *a, const struct aws_call *call);
 
-// Fails the attempt with the error in a response other than 2xx: "unexpected status code 403:
-// <message>". The status decides about a retry. A response that is not an AWS error is always
-// retried.
+// Fails the attempt with the error from a response whose status is not 2xx: "unexpected status code
+// 403: <message>". The status decides whether the attempt is retried. If the body is not an AWS
+// error document, the attempt is always retried.
 void aws_call_rejected(struct notify_attempt *a, const struct http_response *response);

@@ -16,7 +16,7 @@ struct planning {
     struct env *env;
     const struct aws_environment *vars;
     struct arena *mem;
-    str config, credentials; // the contents of the shared files
+    str config, credentials; // the contents of ~/.aws/config and ~/.aws/credentials
     struct aws_plan *plan;
     struct err *err;
 };
@@ -88,8 +88,9 @@ static bool use_container(struct planning *p)
     return true;
 }
 
-// Without TLS the token could be intercepted, so only the local host and the addresses of ECS and
-// EKS are allowed.
+// Returns true if a container credentials endpoint may be used without TLS. The authorization token
+// could be intercepted, so only the local host and the link-local addresses of ECS and EKS are
+// allowed.
 static bool is_near(const struct url *u)
 {
     static const char *const ADDRESSES[] = {"169.254.170.2", "169.254.170.23", "fd00:ec2::23"};
@@ -188,7 +189,8 @@ static bool add_role(struct planning *p, const struct aws_profile *profile)
                        "assume role with MFA enabled, but a token cannot be entered here");
     if (!str_to_u64(profile->duration_seconds, &seconds) || seconds < ROLE_SECONDS)
         seconds = ROLE_SECONDS;
-    if (p->plan->role_count == AWS_ROLES_MAX - 1) // one slot is kept for the configuration's role
+    // One slot is kept for the receiver's own role_arn.
+    if (p->plan->role_count == AWS_ROLES_MAX - 1)
         return err_set(p->err, ERR_LIMIT, "more than %d roles to assume", AWS_ROLES_MAX - 1);
     p->plan->roles[p->plan->role_count++] =
         (struct aws_role){.arn = profile->role_arn,
@@ -208,8 +210,8 @@ static void reverse_roles(struct aws_plan *plan)
     }
 }
 
-// Follows the chain of source_profile, and collects its roles, outermost first. A profile that
-// occurs a second time provides only its keys.
+// Follows the chain of source_profile settings, and collects each profile's role, starting with
+// that of `name`. A profile that occurs a second time ends the chain, and provides only its keys.
 static bool follow_profiles(struct planning *p, str name)
 {
     str names[AWS_ROLES_MAX];
@@ -287,7 +289,7 @@ bool aws_plan_make(struct env *env, const struct aws_environment *vars,
 
 // ---- endpoints ---------------------------------------------------------------------------------
 
-static bool is_region(str name) // it becomes part of a host name
+static bool is_region(str name) // checked because the region goes into a host name
 {
     for (size_t i = 0; i < name.n; i++) {
         char c = name.p[i];

@@ -1,19 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // aws_plan.h: decides where the credentials for AWS come from, before any request is made.
 //
-// The first of these is used: keys in the configuration; its profile; keys in the environment; a
-// web identity in the environment; the profile that the environment names, or "default". A profile
-// leads, possibly through other profiles, to keys, a web identity, or the container's or machine's
-// credentials. Roles are assumed on top of that. This is the order of AWS' SDKs. Their single
-// sign-on and helper programs (credential_process) are rejected as unsupported.
+// The first of these that exists is used, in the order of AWS' SDKs: keys in the receiver's
+// configuration; the profile that the receiver names; keys in the environment; a web identity in
+// the environment; the profile that the environment names, or "default". A profile leads, possibly
+// through other profiles, to keys, a web identity, or the container's or machine's credentials. Any
+// roles are then assumed with those credentials. Single sign-on and helper programs
+// (credential_process) are rejected as unsupported.
 #pragma once
 #include "base/core/arena.h"
 #include "base/env/env.h"
 #include "notify/integrations/aws/aws_environment.h"
 #include "notify/integrations/aws/sigv4.h"
 
-#define AWS_FILE_BYTES_MAX ((size_t)1 << 20) // for the shared files and token files
-#define AWS_ROLES_MAX      8                 // roles in one chain
+// The size limit for AWS' config, credentials and token files.
+#define AWS_FILE_BYTES_MAX ((size_t)1 << 20)
+#define AWS_ROLES_MAX      8 // roles in one chain
 
 enum aws_source {
     AWS_SOURCE_KEYS,

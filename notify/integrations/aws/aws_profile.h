@@ -6,8 +6,9 @@
 //   role_arn = arn:aws:iam::1:role/x    ; a comment
 //   source_profile = default
 //
-// Settings in "credentials" win; the two keys count as one setting. Indented lines, which belong to
-// another setting, and settings that are not needed here are skipped.
+// Settings in "credentials" override those in "config". The access key and the secret key are
+// always taken from the same file. Indented lines, which belong to another setting, and settings
+// that are not needed here are skipped.
 #pragma once
 #include "base/core/str.h"
 

@@ -9,7 +9,7 @@
 #include "notify/integrations/aws/aws_xml.h"
 #include "notify/integrations/common/endpoint.h"
 
-#define NEAR_TIMEOUT DUR_SECONDS(5) // for the local credentials endpoints
+#define NEAR_TIMEOUT DUR_SECONDS(5) // the timeout for container and EC2 metadata endpoints
 
 #define EC2_TOKEN_SECONDS "300"
 #define EC2_ROLES_PATH    "/latest/meta-data/iam/security-credentials/"
@@ -238,7 +238,8 @@ static void on_ec2_roles(struct notify_attempt *a, const struct http_response *r
     query_ec2(a, buf_str(&path), on_ec2_keys);
 }
 
-// Version 1 of the metadata service has no tokens.
+// Takes the session token of the EC2 metadata service. A 403, 404 or 405 means that the service is
+// version 1, which needs no token.
 static void on_ec2_token(struct notify_attempt *a, const struct http_response *response)
 {
     bool is_without = response->status == 403 || response->status == 404 || response->status == 405;

@@ -15,7 +15,8 @@
 #define SUBJECT_RUNES_MAX 99
 #define ATTRIBUTE_TYPE    S("String")
 
-#define ATTRIBUTES_BYTES_MAX (MESSAGE_BYTES_MAX / 2) // not AWS' limit: it leaves room for the text
+// Tocsin's own limit for the attributes, which leaves room for the text.
+#define ATTRIBUTES_BYTES_MAX (MESSAGE_BYTES_MAX / 2)
 
 #define PARAMS_FIXED         9 // parameters other than the attributes
 #define PARAMS_PER_ATTRIBUTE 3
@@ -90,9 +91,10 @@ static void render_attributes(struct notify_attempt *a, struct sns_message *m)
     }
 }
 
-// In a FIFO topic, each group is a message group. Such a topic drops a message with the
-// deduplication ID of one from the last five minutes, so the ID is the notification's key. With
-// upstream's group hash, it would drop a quick resolution.
+// Adds the topic, phone number or target. In a FIFO topic, each alert group is one message group.
+// Such a topic drops a message whose deduplication ID it has seen in the last five minutes.
+// Upstream uses the group's hash as that ID, so a resolution soon after the firing notification is
+// dropped. Here the ID is the notification's key, which differs between the two.
 static void put_target(struct notify_attempt *a, struct sns_message *m)
 {
     const struct sns_conf *conf = a->integration->conf;
@@ -129,7 +131,7 @@ static str cut_between_runes(str text, size_t bytes_max)
     return str_slice(text, 0, bytes_max);
 }
 
-// Halves the longest value. Returns false if that is too short already.
+// Halves the longest attribute value. Returns false if even that value is too short to halve.
 static bool shorten_attributes(struct sns_message *m)
 {
     str *longest = &m->attributes.items[0].value;
@@ -276,7 +278,8 @@ static bool choose_url(struct notify_attempt *a, const struct aws_session *s, st
     return true;
 }
 
-// As in upstream, every failure here is retried, even that of a target's template.
+// As in upstream, every failure here is retried, even an error in the template of topic_arn,
+// phone_number or target_arn.
 static void sns_begin(struct notify_attempt *a)
 {
     const struct sns_conf *conf = a->integration->conf;

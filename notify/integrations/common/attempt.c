@@ -161,7 +161,8 @@ static str read_if_possible(void *owner, str file)
     return str_trim_unicode(buf_str(&content));
 }
 
-// The HTTP client has masked its credentials in every response but a successful one.
+// Returns the secrets to mask in the last response. The credentials of http_config are added only
+// after a 2xx, because the HTTP client has already masked them in any other response.
 static const struct secrets *all_secrets(struct notify_attempt *a)
 {
     if (a->status / 100 == 2)
@@ -225,7 +226,8 @@ static void on_http_done(void *owner, const struct http_response *response, cons
         attempt_fail(a, FAIL_AND_RETRY, FAILURE_OTHER);
 }
 
-// is_wanted is checked only before the first request. Once begun, an attempt sends all of them.
+// Called before each request is written. The first request is cancelled if the notification is no
+// longer wanted. Once that one has been sent, the attempt sends all its other requests.
 static bool may_send(void *owner)
 {
     struct notify_attempt *a = owner;

@@ -45,7 +45,8 @@ struct notify_attempt {
     struct buf body;            // the request body being built; in mem
     void *state;                // the integration's own state between its requests; in mem
 
-    // The memos to store for the next notification, if this one is delivered.
+    // Key-value pairs, such as a Slack message's ID, that are stored in the notification log for
+    // the group's next notification if this one is delivered.
     const struct notify_memo *memos;
     size_t memo_count;
 
@@ -60,16 +61,17 @@ struct notify_attempt {
         const char *name; // e.g. "webhook"; NULL: errors do not mention the timeout
         dur_ns after;     // 0: only the attempt's deadline applies
     } timeout;
-    struct secrets secrets;      // those read or sent so far; masked in errors and the witness
-    const struct httpconf *http; // the last request's; its secrets are added on demand
+    struct secrets secrets; // those read or sent so far; masked in errors and recorded responses
+    // The last request's settings; their secrets join `secrets` when needed.
+    const struct httpconf *http;
     str method, url, prefix;
     bool is_url_shown;
-    dur_ns retry_after;      // as the last response requested
+    dur_ns retry_after;      // the wait that the last response asked for
     bool is_begun;           // begin() has returned
     bool is_request_started; // the first request has begun to be written
     bool has_no_response;    // the last request got no response, or a gateway's 502 or 504
     int status;              // the last response's status; 0: none
-    struct timer timer;      // for attempt_wait, and to defer an end inside begin()
+    struct timer timer; // for attempt_wait, and to delay on_done if the attempt ends inside begin()
     struct notify_result result;
 };
 
@@ -90,8 +92,9 @@ static inline bool attempt_failed(const struct notify_attempt *a)
     return a->err.code != ERR_NONE;
 }
 
-// Renders a field that selects the destination, so that an error fails the attempt. The content of
-// a message is rendered by texts.h instead. The result is in a->mem, and is empty after a failure.
+// Renders a field that selects the destination, such as a channel or a URL. A template error fails
+// the attempt, unlike in message content, which texts.h renders with a fallback. The result is in
+// a->mem, and is empty after a failure.
 str attempt_render(struct notify_attempt *a, str text);
 
 // Returns `value`, or the trimmed content of `file` if that is given. A read error is prefixed with
@@ -135,7 +138,8 @@ struct attempt_request {
 };
 
 // Sends a request. Without a response, the attempt fails and may be retried: `Post "<redacted>":
-// <cause>`. A redirect that would drop the body fails it until the next flush.
+// <cause>`. After a redirect that would drop the body, the attempt fails and is not retried until
+// the group's next flush.
 void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
                   attempt_response_fn *on_response);
 // Calls on_waited after a delay. No request may be under way.
@@ -150,7 +154,8 @@ void attempt_succeed(struct notify_attempt *a);
 void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum notify_failure why);
 // Fails with a->err before any request, because the message cannot be built with so many alerts.
 void attempt_fail_too_large(struct notify_attempt *a);
-// Sets the retry delay from a value in the response's body. If Retry-After is longer, that stays.
+// Sets the retry delay from a value in the response's body, unless the Retry-After header asked for
+// a longer one.
 void attempt_retry_after(struct notify_attempt *a, double seconds);
 // Ends the attempt according to the status (retrier.h). The error gets `prefix`, such as `channel
 // "x"`, unless that is empty.

@@ -20,7 +20,7 @@ static str print(const struct url *u, struct arena *mem)
 static void append_path(struct url *u, str path, struct arena *mem)
 {
     u->path = arena_printf(mem, "%.*s%.*s", STR(u->path), STR(path));
-    u->raw_path = S(""); // it spelled the old path
+    u->raw_path = S(""); // raw_path is the escaped form of the old path
 }
 
 str endpoint_append(str base, str path, struct arena *mem)

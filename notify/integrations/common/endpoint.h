@@ -13,7 +13,7 @@ str endpoint_append_with(str base, str path, str name, str value, struct arena *
 str endpoint_with_slash(str base, struct arena *mem); // makes its path end in a slash
 
 // Like Go's u.JoinPath: cleans empty, "." and ".." segments from the base's path, and appends a
-// slash and `path`. That must be escaped and clean already.
+// slash and `path`. `path` must already be escaped and free of such segments.
 str endpoint_join(str base, str path, struct arena *mem);
 
 // Returns whether `piece` is the last segment of the base's path, ignoring trailing slashes.

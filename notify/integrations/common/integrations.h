@@ -16,7 +16,7 @@ struct integration_conf {
     bool send_resolved;
     bool send_resolved_when_muted; // Tocsin only
     bool accept_redirects; // Tocsin only: follow any 301 or 302 with a GET, as upstream does
-    struct http_conf *written_http; // its own or the global http_config; for alertmanager/config
+    struct http_conf *written_http; // the integration's or the global http_config, as parsed
     const struct httpconf *http;    // compiled from written_http; NULL: defaults
     dur_ns timeout; // for one request, if the service has this setting; see integration.timeout
 };

@@ -42,8 +42,8 @@ static bool is_text(const struct yaml_node *v) // as in Go, a timestamp stays a 
     return str_eq(tag, S("!!str")) || str_eq(tag, S("!!timestamp"));
 }
 
-// Returns the YAML value that the whole text forms, or NULL. For "[FIRING:1] Disk full", upstream
-// would send the list and drop the rest.
+// Parses the text as one YAML value. Returns NULL unless the whole text is that value. So
+// "[FIRING:1] Disk full" stays a string, whereas upstream would send the list and drop the rest.
 static const struct yaml_node *parse_whole(struct payload *p, str text)
 {
     static const struct yaml_node NOTHING = {.kind = YAML_NULL, .is_plain = true};

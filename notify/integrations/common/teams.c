@@ -23,7 +23,8 @@ static size_t count_json_bytes(str text)
     return out.n - S("\"\"").n;
 }
 
-// Cuts at the end of a line, unless that would lose more than half of what fits.
+// Cuts the text to `max` bytes of JSON and appends MARK. The cut is at the end of a line, unless
+// that would lose more than half of what fits.
 static str cut_lines(str text, size_t max, bool *ret_is_cut, struct arena *mem)
 {
     size_t width, bytes = count_json_bytes(S(MARK)), end = 0, line_end = 0;

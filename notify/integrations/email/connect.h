@@ -12,7 +12,7 @@ struct connecting {
     // Set by the caller. Exactly one of on_open and on_fail is called, once.
     struct env *env;
     struct tls *tls;    // borrowed; NULL: no TLS
-    mono_ns give_up_at; // the time until then is divided among the addresses
+    mono_ns give_up_at; // the deadline; the time left is divided among the addresses
     // Called when the stream is open, after any TLS handshake. The callee owns it, and must set its
     // events.
     void (*on_open)(void *owner, struct stream *stream);

@@ -133,8 +133,9 @@ static void put_written_headers(struct notify_attempt *a, struct buf *out)
     }
 }
 
-// The ID is the same for every attempt and peer, because many mailboxes then drop a duplicate. So
-// it must not contain this machine's name.
+// Writes the Message-Id header. Every attempt and every peer uses the same ID for one notification,
+// because many mailboxes then drop duplicates. The ID therefore must not contain this machine's
+// name.
 static void put_message_id(struct notify_attempt *a, str sender, struct buf *out)
 {
     str user, domain;
@@ -145,8 +146,8 @@ static void put_message_id(struct notify_attempt *a, str sender, struct buf *out
     buf_printf(out, "Message-Id: <%.*s@%.*s>\r\n", STR(a->message.key), STR(domain));
 }
 
-// A group's mails are replies to a mail that was never sent, so that mail clients show them as one
-// thread.
+// Writes the threading headers. All mails of an alert group are marked as replies to the same mail,
+// which is never sent, so that mail clients show them as one thread.
 static void put_thread(struct notify_attempt *a, const struct civil *now, struct buf *out)
 {
     const struct email_conf *c = conf_of(a);
@@ -208,7 +209,8 @@ static str render_html(struct notify_attempt *a)
     return text_render(&a->texts, "html", conf_of(a)->html, true, &body) ? body : plain_html(a);
 }
 
-// The preferred alternative comes last (RFC 2046 §5.1.4).
+// Writes the text part and then the HTML part, because the preferred alternative comes last (RFC
+// 2046 §5.1.4).
 static void put_parts(struct notify_attempt *a, bool is_plain, struct mime_parts *parts)
 {
     const struct email_conf *c = conf_of(a);

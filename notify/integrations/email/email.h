@@ -24,8 +24,9 @@ struct email_conf {
     str auth_username, auth_identity;
     str auth_password, auth_password_file; // if both are set, the file wins
     str auth_secret, auth_secret_file;
-    struct oauth2_conf *auth_oauth2; // Tocsin only; replaces the four above; NULL: none
-    const struct httpconf *oauth2;   // compiled from auth_oauth2
+    // Tocsin only; used instead of a password or secret; NULL: none.
+    struct oauth2_conf *auth_oauth2;
+    const struct httpconf *oauth2; // compiled from auth_oauth2
     struct yaml_str_map headers; // canonical names, templated values; includes Subject, To and From
     str html, text;              // templated; empty: no such part
     struct opt_bool require_tls; // always set after loading
@@ -34,7 +35,7 @@ struct email_conf {
         bool is_enabled;
         str by_date; // "none", "daily"
     } threading;
-    struct tls_conf *written_tls; // its own or the global tls_config; for alertmanager/config
+    struct tls_conf *written_tls; // the integration's or the global tls_config, as parsed
     const struct tlsconf *tls;    // compiled from written_tls
 };
 

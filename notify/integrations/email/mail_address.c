@@ -192,8 +192,8 @@ static bool phrase_word(struct parser *p, str *ret, bool *ret_is_encoded)
     return dot_atom(p, true, ret) && decode_word(p, ret, ret_is_encoded);
 }
 
-// Reads a display name. Its words are joined by spaces, except adjacent encoded words. It ends
-// where no word can be read, which is an error only for the first.
+// Reads a display name. Its words are joined by spaces, except adjacent encoded words. The name
+// ends where no further word can be read. It is an error if not even one word can be read.
 static bool phrase(struct parser *p, str *ret)
 {
     struct buf out = {.mem = p->mem};
@@ -344,7 +344,8 @@ static bool group(struct parser *p)
     }
 }
 
-// A bare address has the narrower grammar, so it is tried first.
+// Reads one mailbox, or a group if may_be_group is set. A bare address is tried first, because its
+// grammar is the narrower one.
 static bool mailbox_or_group(struct parser *p, bool may_be_group)
 {
     str name = S(""), address = S("");

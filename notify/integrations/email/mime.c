@@ -184,8 +184,8 @@ static void quoted_release(struct quoted *q)
 
 static void quoted_end_line(struct quoted *q)
 {
-    // Trailing white space must be escaped. If a literal would have needed a soft break, the escape
-    // gets one too.
+    // White space at the end of a line must be escaped. If the line is already full, a soft line
+    // break comes first.
     if (q->held && q->line_bytes == LINE_BYTES_MAX - 1) {
         buf_put(q->out, S("=\r\n"));
         q->line_bytes = 0;

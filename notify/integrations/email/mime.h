@@ -38,7 +38,6 @@ struct mime_parts { // the writer of a multipart body
 };
 
 struct mime_parts mime_parts_begin(struct env *env, struct buf *out);
-// Appends a part. Its headers are sorted by name, as in Go.
-// Encodes it as quoted-printable.
+// Appends a text part, encoded as quoted-printable. Its headers are sorted by name, as in Go.
 void mime_put_text_part(struct mime_parts *p, str content_type, str text);
 void mime_parts_end(struct mime_parts *p);

@@ -37,7 +37,9 @@ struct smtp_result {
 struct smtp_options {
     struct env *env;
     str host, port; // without brackets; see connect.h
-    str hello;      // the name for EHLO; if empty, "localhost", whose rejection is reported at MAIL
+    // The name for EHLO; if empty, "localhost" is sent, and a rejection is reported as an error of
+    // MAIL.
+    str hello;
     bool is_implicit_tls; // use TLS from the first byte
     bool requires_tls;    // without implicit TLS: require STARTTLS, which is otherwise not used
     const struct tlsconf *tls; // an empty server_name means `host`
@@ -48,7 +50,7 @@ struct smtp_options {
     // reject more than bytes_max (RFC 1870). If this fails, the error is permanent.
     bool (*compose)(void *owner, size_t bytes_max, struct smtp_mail *ret, struct err *err);
     void (*on_taken)(void *owner, unsigned code, str text); // the mail was accepted; may be NULL
-    // The client has been freed by then.
+    // Reports the result. The SMTP client has been freed when this is called.
     void (*on_done)(void *owner, const struct smtp_result *result);
     void *owner;
 };

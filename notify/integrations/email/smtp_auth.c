@@ -149,7 +149,7 @@ bool smtp_auth_respond(const struct smtp_auth *a, str challenge, struct buf *out
         return respond_login(a, buf_str(&decoded), out, err);
     case SMTP_XOAUTH2: // the challenge is an error text; an empty reply gets the error code
         return true;
-    case SMTP_PLAIN: // the AUTH command had everything
+    case SMTP_PLAIN: // PLAIN sends all credentials with the AUTH command
     case SMTP_NO_AUTH:
         break;
     }

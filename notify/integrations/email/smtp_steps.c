@@ -31,7 +31,8 @@ static void say(struct smtp *c, enum smtp_state state, const char *command, str 
         return;
     }
     defer(buf_wipe) struct buf line = {0};
-    buf_reserve(&line, argument.n + 256); // no reallocation may leave a copy of a secret
+    // Reserve once, so that no reallocation leaves a copy of a secret.
+    buf_reserve(&line, argument.n + 256);
     buf_put(&line, str_c(command));
     buf_put(&line, argument);
     buf_put(&line, str_c(behind));
@@ -113,8 +114,9 @@ static bool is_ascii(str s)
     return true;
 }
 
-// Headers and bodies are encoded as ASCII, so only an address can need SMTPUTF8 (RFC 6531). A mail
-// that requests it needlessly is rejected by any later relay that does not support it.
+// Returns true if the mail needs SMTPUTF8 (RFC 6531). Headers and bodies are encoded as ASCII, so
+// only an address can need it. If a mail requests it needlessly, any later relay without SMTPUTF8
+// rejects the mail.
 static bool needs_utf8(const struct smtp_mail *mail)
 {
     bool is_plain = is_ascii(mail->from);
