@@ -11,7 +11,7 @@ unsigned flag_digit_value(char c)
     return lower >= 'a' && lower <= 'z' ? (unsigned)(lower - 'a') + 10 : 99;
 }
 
-// The capacity is implicit: the array is full when its count is a power of two.
+// No capacity is stored: the array is full whenever its count is a power of two.
 void *flag_list_grown(void *items, size_t count, size_t item_bytes, struct arena *mem)
 {
     if (count & (count - 1))

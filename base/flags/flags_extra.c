@@ -104,8 +104,9 @@ static void put_script(struct buf *out, const struct flags *f, const char *text)
     }
 }
 
-// The script passes only whole words to the program. It replaces the word at the cursor with "" or
-// "--", and filters the results itself. --flag=value is passed as two words.
+// The bash completion script for kingpin programs. It passes only finished words to the program:
+// the word at the cursor is replaced with "" or "--", and the script filters the results itself.
+// --flag=value is passed as two words.
 
 static const char BASH[] =
     "_{}_complete() {\n"
@@ -129,8 +130,9 @@ static const char BASH[] =
     "}\n"
     "complete -F _{}_complete -o default {}\n";
 
-// When zsh autoloads a #compdef file, it runs the file as the function's body, so that must call
-// the real function. A sourced file registers it instead.
+// The end of a zsh completion script. When zsh autoloads a #compdef file, it runs the file as the
+// completion function's body, so the file must call the real function. If the file is sourced, it
+// registers the function instead.
 #define ZSH_END                                                                                    \
     "if [[ $funcstack[1] == _{} ]]; then\n"                                                        \
     "    _{} \"$@\"\n"                                                                             \
@@ -174,7 +176,7 @@ static const char FISH[] =
     "end\n"
     "complete -c {} -f -a '(__{}_complete)'\n";
 
-// Go's flags begin with one dash or two.
+// The bash completion script for Go-style programs, whose flags begin with one dash or two.
 
 static const char GO_BASH[] =
     "_{}_complete() {\n"

@@ -66,7 +66,8 @@ void flag_take_given(const struct flag *flag, size_t index, void *to, struct are
 {
     struct flag elsewhere = *flag;
     elsewhere.to = to;
-    flag_set(FLAGS_GO, &elsewhere, flag->given->items[index], mem, NULL); // it parsed before
+    // Cannot fail: the value has been parsed before.
+    flag_set(FLAGS_GO, &elsewhere, flag->given->items[index], mem, NULL);
 }
 
 static bool is_help(str name)

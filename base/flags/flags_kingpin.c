@@ -6,7 +6,7 @@
 #include "base/core/vec.h"
 #include "base/flags/flags_internal.h"
 
-// With this switch, the command line is completed for a shell and not run.
+// With this switch, the program prints shell completions for the command line instead of running.
 #define COMPLETION S("completion-bash")
 
 enum token_kind { TOKEN_END, TOKEN_LONG, TOKEN_SHORT, TOKEN_ARG };
@@ -29,7 +29,7 @@ struct parser {
     struct err *err;
     struct flags_chosen *chosen;
     struct flag_strs stack; // arguments still to be read, the next one last
-    size_t arg_count;       // read so far, those of files included
+    size_t arg_count;       // arguments read so far, including those from @files
     bool only_args;         // "--" was seen
     bool has_peeked;
     struct token peeked;
@@ -244,7 +244,8 @@ static const struct flags_command *find_command(struct commands c, str name)
     return NULL;
 }
 
-// Returns the default subcommand, or NULL. Help describes only what was typed, so it takes none.
+// Returns the default subcommand, or NULL. With --help it returns NULL, so that the help describes
+// only the command that was typed.
 static const struct flags_command *default_command(const struct parser *p, struct commands c)
 {
     for (size_t i = 0; i < c.count && !p->chosen->wants_help; i++)
