@@ -9,9 +9,9 @@
 #pragma once
 #include "base/core/arena.h"
 
-// Upstream's two HTTP clients differ in error texts and in a few rules: which of two credentials
-// wins, how a secret file is trimmed, and whether compressed responses are requested (only VM
-// does).
+// Which upstream HTTP client to imitate. The two differ in error texts and in a few rules: which of
+// two credentials wins, how a secret file is trimmed, and whether compressed responses are
+// requested (only VictoriaMetrics' client does).
 enum httpconf_dialect {
     HTTPCONF_PROMETHEUS, // Prometheus' common library: alertmanager
     HTTPCONF_VM,         // VictoriaMetrics: vmalert
@@ -55,8 +55,8 @@ enum httpconf_tls_version {
 };
 
 struct httpconf_tls {
-    // PEM. If unset, the system's CAs are used. If both members are set, the text is the fallback
-    // for the file.
+    // The trusted CAs, in PEM. If unset, the system's CAs are used. If both ca.file and ca.text are
+    // set, the text is used while the file is missing or holds no certificate.
     struct httpconf_secret ca;
     struct httpconf_secret cert, key; // PEM; both or none
     str server_name;                  // expected in the certificate, sent as SNI; empty: the host
@@ -106,8 +106,8 @@ struct httpconf {
     struct httpconf_secret credentials;
     const struct httpconf_oauth2 *oauth2;
 
-    // Appended to the request's headers in this order. The VM dialect skips names that it already
-    // has.
+    // Headers that are appended to those of each request, in this order. The VM dialect skips a
+    // name that the request already has.
     const struct httpconf_header *headers;
     size_t header_count;
 

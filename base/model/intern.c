@@ -109,8 +109,9 @@ void intern_remove(struct intern *all, uint64_t hash, const void *item)
     intern_close_gap(t, at);
     t->count--;
     all->count--;
+    // Release memory, for example after an alert storm.
     if (t->cap > CAP_FIRST && t->count < t->cap / 8)
-        intern_resize(t, MAX(CAP_FIRST, t->cap / 2)); // shrink after an alert storm
+        intern_resize(t, MAX(CAP_FIRST, t->cap / 2));
 }
 
 void intern_prefetch(const struct intern *all, uint64_t hash)

@@ -8,7 +8,8 @@
 
 void label_list_add(struct label_list *l, str name, str value)
 {
-    vec_reserve_in(l, l->mem, MAX(l->count + 1, 16)); // most lists never grow again
+    // Start with room for 16, which is enough for most lists.
+    vec_reserve_in(l, l->mem, MAX(l->count + 1, 16));
     l->items[l->count++] = (struct label){name, value};
 }
 

@@ -13,7 +13,7 @@ struct label_list {
 };
 
 void label_list_add(struct label_list *l, str name, str value);
-// The strings are shared.
+// Copies the labels. The copies point to the same strings.
 void label_list_copy(struct label_list *to, const struct label_list *from);
 // The value of the first label of that name, or the empty slice.
 str label_list_get(const struct label_list *l, str name);

@@ -179,7 +179,7 @@ struct labels *labels_new_loose(struct label_store *s, const struct label *sorte
 void labels_prefetch(const struct label_store *s, uint64_t hash)
 {
     intern_prefetch(&s->sets, hash);
-    __asm__ volatile(""); // keeps GCC from removing calls as free of side effects
+    __asm__ volatile(""); // keeps GCC from dropping calls of a function that only prefetches
 }
 
 struct labels *labels_get_hashed(struct label_store *s, const struct label *sorted, size_t count,

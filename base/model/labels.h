@@ -27,14 +27,14 @@ struct label_names {
 struct label_store {
     struct symbol_table symbols;
     struct intern sets, names;
-    uint32_t number_last;    // see labels_number
+    uint32_t number_last;    // the highest number given to a set so far (labels_number)
     struct buf free_numbers; // a uint32_t array of the numbers of freed sets, for reuse
     size_t bytes;            // held by all sets, symbols and names excluded
 };
 
 struct labels {
     struct label_names *names;
-    uint64_t fingerprint; // see label_fingerprint; 0 for a loose set
+    uint64_t fingerprint; // the result of label_fingerprint; 0 for a set from labels_new_loose
     uint32_t refs : 31;
     uint32_t is_loose : 1;
     uint32_t count;
@@ -60,8 +60,8 @@ void labels_prefetch(const struct label_store *s, uint64_t hash);
 struct labels *labels_get_hashed(struct label_store *s, const struct label *sorted, size_t count,
                                  uint64_t hash);
 
-// Creates a loose set, for data that is never looked up, such as annotations. It is not canonical,
-// and its values are loose symbols (see symbol.h).
+// Creates a loose set, for data that is never looked up, such as annotations. Unlike a canonical
+// set, it is not shared with equal sets, and its values are not interned (loose symbols, symbol.h).
 struct labels *labels_new_loose(struct label_store *s, const struct label *sorted, size_t count);
 bool labels_are(const struct labels *l, const struct label *sorted, size_t count);
 

@@ -127,7 +127,7 @@ static bool add_list(struct matcher_list *list, str s, struct arena *mem, struct
             is_escaped = false;
         }
     }
-    // Only the last item is trimmed, which is visible in error messages.
+    // Only the last item is trimmed. The difference shows in error messages, which quote the item.
     str last = str_trim_unicode(str_skip(s, from));
     return last.n == 0 || add_classic(list, last, mem, err);
 }

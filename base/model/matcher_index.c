@@ -5,7 +5,9 @@
 #include "base/core/invariant.h"
 #include "base/text/regex/regex_set.h"
 
-#define EXPRESSION_HANDICAP 4 // prefer an equality to a regex unless this many more lists share it
+// When a list's bucket is chosen, a regex matcher counts as shared by this many more lists, so that
+// an equality is preferred.
+#define EXPRESSION_HANDICAP 4
 
 struct name { // a label name that has buckets
     uint64_t hash;
@@ -116,8 +118,9 @@ static void bucket_free(struct matcher_index *x, struct matcher_bucket *b)
 
 // ---- entries ------------------------------------------------------------------------------------
 
-// A matcher that accepts the empty value also matches an absent label, which no bucket lookup would
-// find.
+// Returns true if a list can be indexed by this matcher. A matcher that accepts the empty value
+// cannot be used: it also matches an absent label, and lookups go through only the labels that are
+// present.
 static bool demands_value(const struct matcher *m)
 {
     bool is_findable = m->op == MATCH_EQ || (m->op == MATCH_RE && regex_set_takes(m->regex));

@@ -2,10 +2,11 @@
 // matcher_index.h: finds the matcher lists that may match a label set, without testing them all.
 // Silences, inhibition rules and routes use it.
 //
-// Each list is filed in the bucket of one of its = or =~ matchers that require a non-empty value,
-// choosing the matcher that the fewest other lists share. A lookup finds the buckets of a set's
-// label values through a hash table and a regex_set per label name. A list without such a matcher
-// is always a candidate. An index is not thread-safe.
+// Each list is stored under one of its matchers, an = or =~ matcher that requires a non-empty
+// value. Lists that are stored under the same matcher form a bucket, and the matcher with the
+// smallest bucket is chosen. A lookup finds the buckets that match a label set's values, through a
+// hash table and a regex_set per label name. A list without a suitable matcher is always a
+// candidate. An index is not thread-safe.
 #pragma once
 #include "base/core/list.h"
 #include "base/model/matcher.h"

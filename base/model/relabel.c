@@ -34,7 +34,8 @@ struct groups {
     size_t count; // 0: no match
 };
 
-// Finds no groups if the value matches only when '.' includes newlines (see vm_regex.h).
+// Matches the rule's regex against the value, and stores the capture groups. Unlike in a plain
+// match test, '.' does not match a newline here, so a value with a newline may yield no groups.
 static void find_groups(const struct relabel_rule *r, str value, struct groups *ret)
 {
     ret->count = MIN(regex_group_count(r->whole.plain) + 1, ARRAY_LEN(ret->spans));

@@ -45,7 +45,8 @@ struct relabel_rule {
     struct vm_regex whole;
     struct regex *search; // unanchored, for replace_all and labelmap_all
 
-    // A fast path: labelmap with regex prefix(.*) or prefix(.+) and $1 only removes the prefix.
+    // A fast path for labelmap: with the regex prefix(.*) or prefix(.+) and the replacement $1, the
+    // rule only removes the prefix from a name.
     bool is_cut;
     str cut_prefix;
     size_t cut_rest_bytes_min;

@@ -194,7 +194,8 @@ static str without_anchors(str expr)
     return expr;
 }
 
-// Removes an enclosing group that makes no difference to ".*": "(", "(?:", "(?P<name>", "(?s:".
+// Removes a group that encloses the whole expression and begins with "(", "(?:", "(?P<name>" or
+// "(?s:". Such a group does not change whether the expression is the match-all ".*".
 static str without_group(str expr)
 {
     if (!str_starts(expr, S("(")) || !str_ends(expr, S(")")))
@@ -254,8 +255,8 @@ static bool fail_regex(str expr, struct err *err)
     return err_wrap(err, "cannot parse `regex` %.*s", STR(buf_str(&quoted)));
 }
 
-// Strips the expression's anchors, unless the action is replace_all or labelmap_all in lower case.
-// Those search within the value.
+// Compiles the rule's regex. Its anchors are stripped, unless the action is replace_all or
+// labelmap_all, spelled in lower case. These two actions search within the value.
 static bool compile_regex(struct relabel_rule *r, const struct relabel_conf *c, struct arena *mem,
                           struct err *err)
 {
@@ -308,7 +309,7 @@ static bool compile_selectors(struct relabel_rule *r, const struct relabel_if *w
     return true;
 }
 
-// keep_metrics and drop_metrics are keep and drop by the metric's name.
+// Turns keep_metrics and drop_metrics into keep and drop with the source label __name__.
 static void name_source(struct relabel_rule *r, struct arena *mem)
 {
     bool is_keep = r->action == RELABEL_KEEP_METRICS;
