@@ -55,8 +55,8 @@ static uint32_t *encoder_slot(struct encoder *e, uint32_t pair)
     return &e->pairs[at];
 }
 
-// Counts the code that the decoder assigns at this point. Returns false if the table was full and
-// has been cleared instead.
+// Advances the code counter, as the decoder will after reading the code just written. Returns false
+// if the table was full and has been cleared instead.
 static bool encoder_count_code(struct encoder *e)
 {
     e->hi++;
@@ -73,8 +73,8 @@ static bool encoder_count_code(struct encoder *e)
 
 void lzw_encode(str data, struct buf *out)
 {
-    // Each byte adds at most one pair, so a short input uses a smaller table. For a ping, clearing
-    // the full table would be most of the work.
+    // Each byte adds at most one pair, so a short input uses a smaller table. For a short message
+    // such as a gossip ping, clearing the full table would be most of the work.
     uint32_t pairs[1 << PAIRS_BITS_MAX];
     struct encoder e = {.out = out, .pairs = pairs, .pairs_bits = PAIRS_BITS_MAX};
     while (e.pairs_bits > 4 && data.n <= (size_t)1 << (e.pairs_bits - 4))

@@ -8,8 +8,8 @@
 // protobuf-c differs from other protobuf libraries in three ways:
 // - It rejects groups, known fields with the wrong wire type, and overlong tags and lengths.
 // - It loses numeric fields when a nested message is split into several pieces.
-// - It accepts varints of more than 64 bits. A peer would reject a whole exchange that forwards
-//   one.
+// - It accepts varints of more than 64 bits. If such a record were forwarded, the receiving peer
+//   would reject the whole exchange.
 // So each message is checked first, and rewritten if protobuf-c would mishandle it.
 
 static enum pb_wire_type wire_type_of(ProtobufCType type)

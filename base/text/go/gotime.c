@@ -80,7 +80,7 @@ dur_ns gotime_sub(const struct gotime *a, const struct gotime *b)
     return (dur_ns)CLAMP(d, (i128)INT64_MIN, (i128)INT64_MAX);
 }
 
-// Returns another instant in the zone of t.
+// Returns the given instant in the time zone of t.
 static struct gotime at_instant(struct gotime t, int64_t unix_s, int32_t nanos)
 {
     t.unix_s = CLAMP(unix_s, -UNIX_S_MAX, UNIX_S_MAX);

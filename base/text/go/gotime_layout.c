@@ -81,7 +81,7 @@ static enum element element_at(str s, struct chunk *c, size_t *ret_n)
         const char *text;
         enum element element;
     } PLAIN[] = {
-        // An element must precede any other that is a prefix of it.
+        // The first match wins, so "January" must come before its prefix "Jan".
         {"January", EL_LONG_MONTH}, {"Jan", EL_MONTH},          {"Monday", EL_LONG_WEEKDAY},
         {"Mon", EL_WEEKDAY},        {"MST", EL_ZONE},           {"15", EL_HOUR},
         {"1", EL_NUM_MONTH},        {"2006", EL_LONG_YEAR},     {"2", EL_DAY},

@@ -69,7 +69,7 @@ void buf_put_humanized_percentage(struct buf *b, double v)
 static void put_long_duration(struct buf *b, double v)
 {
     double magnitude = fabs(v);
-    // Overflows as Go does on amd64.
+    // A value beyond int64 becomes INT64_MIN, as in Go on amd64.
     int64_t s = magnitude < 0x1p63 ? (int64_t)magnitude : INT64_MIN;
     long long days = s / 86400, hours = s / 3600 % 24, minutes = s / 60 % 60, seconds = s % 60;
     if (v < 0)

@@ -297,7 +297,8 @@ static bool eval_call_args(struct tpl_exec *e, const struct tpl_func *func, size
                       args->count < fixed ? func->params[args->count] : func->variadic);
 }
 
-// Kept out of line so that the large `why` is not in the caller's stack frame, which is recursive.
+// Calls a template function. This is not inlined, so that the large `why` stays out of the stack
+// frame of the caller, which is recursive.
 static __attribute__((noinline)) bool invoke(struct tpl_exec *e, const struct tpl_func *func,
                                              const struct tpl_value *self, const struct node *at,
                                              const struct tpl_value *argv, size_t count,

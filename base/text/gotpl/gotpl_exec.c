@@ -164,7 +164,7 @@ bool exec_pipeline(struct tpl_exec *e, const struct node *pipe, struct tpl_value
     if (!enter(e))
         return false;
     e->node = pipe;
-    *ret = tpl_nothing(); // built in place, because copying a fresh value stalls the CPU
+    *ret = tpl_nothing(); // built in place, because copying a value just written stalls the CPU
     bool is_good = exec_step(e);
     for (uint32_t i = 0; is_good && i < pipe->pipe.command_count; i++) {
         struct tpl_value final;
@@ -350,7 +350,7 @@ static const struct tpl_tree *find_tree(const struct tpl_exec *e, str name)
     return map_find(e->escaped, tpl_name_hash(name), tpl_tree_has_name, &name);
 }
 
-// Runs a template, after its prelude (see tpl_set_head).
+// Runs a template, after its prelude: the variable declarations from tpl_set_head.
 static enum walk walk_tree(struct tpl_exec *e, const struct tpl_tree *tree)
 {
     if (tree->head && walk_list(e, tree->head) == WALK_FAILED)

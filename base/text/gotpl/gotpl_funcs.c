@@ -273,7 +273,7 @@ static bool fn_urlquery(TPL_ARGS)
 
 #define NAME(text) .name = {text, sizeof(text) - 1}
 
-// These have no callback: the executor evaluates their arguments itself.
+// and, or and call have no callback: the executor evaluates their arguments itself.
 const struct tpl_func TPL_AND = {NAME("and"), .params = {&TPL_RAW}, .variadic = &TPL_RAW};
 const struct tpl_func TPL_OR = {NAME("or"), .params = {&TPL_RAW}, .variadic = &TPL_RAW};
 const struct tpl_func TPL_CALL = {NAME("call"), .params = {&TPL_RAW}, .variadic = &TPL_RAW};

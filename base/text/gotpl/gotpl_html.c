@@ -8,7 +8,9 @@
 #include "base/core/vec.h"
 #include "base/text/unicode.h"
 
-#define ANALYSIS_STEPS_MAX  500000 // nodes and text; nested range bodies count repeatedly
+// The work limit for escaping one template, in nodes and pieces of text; a nested range body counts
+// each time it is analysed.
+#define ANALYSIS_STEPS_MAX  500000
 #define TEXT_BYTES_PER_STEP 64
 #define ANALYSIS_DEPTH_MAX  1000 // nested node lists, across template calls
 
@@ -36,9 +38,10 @@ struct loop {
 struct escaper {
     const struct tpl_set *set;
     struct arena *mem;
-    VEC(struct derived *) derived; // truncated again when an attempt is discarded
+    // The escaped template variants; try_body removes those of a failed try.
+    VEC(struct derived *) derived;
     struct loop *loop;
-    VEC(str) called; // the names of called templates, in order; truncated likewise
+    VEC(str) called; // the names of called templates, in order; try_body truncates this too
     uint32_t steps_left, depth_left;
 };
 
@@ -152,8 +155,9 @@ static bool was_called(const struct escaper *e, size_t since, str name)
     return false;
 }
 
-// Escapes a body on the assumption that it ends in its start context, which recursive calls rely
-// on. Templates derived meanwhile are kept only if the assumption held or was never used.
+// Escapes a template's body. A recursive call in the body needs the body's end context before that
+// is known, so the end context is assumed to equal the start context. The template variants that
+// are escaped meanwhile are kept only if the assumption held, or if there was no recursive call.
 static bool try_body(struct escaper *e, struct derived *d, const struct node *root,
                      struct html_context start, struct html_context *ret)
 {

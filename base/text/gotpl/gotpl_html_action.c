@@ -75,7 +75,8 @@ static void append_command(struct node *pipe, struct node *command)
 
 #define ACTION_ESCAPERS_MAX 3
 
-// {{html a b}} becomes {{join a b | html}}, so that html can be merged with what follows.
+// Rewrites {{html a b}} as {{join a b | html}}, so that `html` can be merged with the escapers that
+// are appended to the pipeline.
 static void split_predefined(struct arena *mem, struct node *pipe)
 {
     const struct node *command = pipe->pipe.commands[0];

@@ -225,7 +225,7 @@ static struct html_context block_comment(struct html_context c, str s, size_t *r
     return c;
 }
 
-// The line terminator is not part of the comment.
+// Scans to the end of a line comment. The line terminator is not part of the comment.
 static struct html_context line_comment(struct html_context c, str s, size_t *ret_n)
 {
     bool is_css = c.state == ST_CSS_LINE_CMT;

@@ -6,7 +6,7 @@
 
 // ---- sets ------------------------------------------------------------------------------------
 
-// A parsed prelude (see tpl_set_head).
+// A parsed prelude: the variable declarations that tpl_set_head puts before every text.
 struct tpl_head {
     const struct node *root;
     str *names; // the variables that it declares

@@ -298,8 +298,8 @@ static bool parse_top(struct parser *p, str name)
 
 // ---- adding to the set --------------------------------------------------------------------------
 
-// Returns the prelude's declarations whose variable the text mentions. Running the others would
-// cost more than most texts do.
+// Returns those declarations of the prelude (tpl_set_head) whose variable the text mentions.
+// Running the unused ones would take longer than running most texts.
 static const struct node *head_in_use(struct parser *p)
 {
     struct node *list = arena_new(p->mem, struct node);

@@ -314,8 +314,8 @@ static void add_decl(struct parser *p, struct node *pipe, struct token variable)
     parser_declare(p, variable.text);
 }
 
-// "$x :=", "$x =", in a range also "$i, $x :=". Three tokens of look-ahead: in "$x foo" the
-// variable is an argument.
+// Parses the declarations that may begin a pipeline: "$x :=", "$x =", and in a range also "$i, $x
+// :=". This needs three tokens of look-ahead, because in "$x foo" the variable is an argument.
 static bool parse_declarations(struct parser *p, struct node *pipe, const char *context)
 {
     while (parser_peek_nonspace(p).kind == TOK_VARIABLE) {

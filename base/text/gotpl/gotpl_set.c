@@ -4,7 +4,7 @@
 #include "base/core/hash.h"
 #include "base/text/gotpl/gotpl_internal.h"
 
-// Names come from configuration, not from clients: an unkeyed hash will do.
+// Template names come from the configuration, not from clients, so the hash needs no random seed.
 uint64_t tpl_name_hash(str name)
 {
     return fnv1a64(FNV1A64_INIT, name);

@@ -11,7 +11,8 @@
 
 // ---- cJSON's memory -----------------------------------------------------------------------------
 
-// NULL outside json_parse, which selects the heap.
+// The arena from which cJSON allocates during json_parse. At other times it is NULL, and cJSON uses
+// the heap.
 static _Thread_local struct arena *arena_of_parse;
 
 static void *json_alloc(size_t bytes)
@@ -33,8 +34,9 @@ __attribute__((constructor)) static void json_set_hooks(void)
 
 // ---- texts with NUL bytes -----------------------------------------------------------------------
 
-// cJSON's strings end at a NUL. json_rewrite therefore encodes \u0000 as JSON_NUL, and such a
-// string is then stored with a length prefix. Two unused bits of `type` mark those strings.
+// cJSON's strings end at a NUL. json_rewrite therefore encodes \u0000 as JSON_NUL, and after
+// parsing such a string is decoded and stored with a length prefix. These two bits, unused in
+// cJSON's `type`, mark a value or key that is stored this way.
 #define TEXT_IS_COUNTED (1 << 16)
 #define KEY_IS_COUNTED  (1 << 17)
 

@@ -9,7 +9,8 @@
 
 // ---- strings ------------------------------------------------------------------------------------
 
-// One bit per escape profile, so that a single table lookup decides whether a byte is special.
+// One bit for each enum json_escape, so that a single table lookup decides whether a byte needs
+// attention.
 enum {
     SPECIAL_HTML = 1 << JSON_ESCAPE_HTML,
     SPECIAL_GO = 1 << JSON_ESCAPE_GO,
@@ -17,7 +18,7 @@ enum {
     SPECIAL_ALL = SPECIAL_HTML | SPECIAL_GO | SPECIAL_VM
 };
 
-// Non-ASCII bytes are special in Go's profiles, which validate UTF-8.
+// Non-ASCII bytes are marked for the two Go styles of escaping, which validate UTF-8.
 static const uint8_t SPECIAL[256] = {
     [0 ... 0x1f] = SPECIAL_ALL, ['"'] = SPECIAL_ALL,
     ['\\'] = SPECIAL_ALL,       ['<'] = SPECIAL_HTML | SPECIAL_VM,
@@ -50,7 +51,7 @@ static void put_special_rune(struct buf *b, uint32_t rune)
         buf_put(b, rune == 0x2028 ? S("\\u2028") : S("\\u2029"));
 }
 
-static inline bool has_special(bytes16 b) // special in any escape profile
+static inline bool has_special(bytes16 b) // true if any enum json_escape would escape a byte
 {
     bytes16 hits = (b < ' ') | (b == '"') | (b == '\\') | ((b | 2) == '>') | ((b | 1) == '\'');
     return bytes16_first(hits) < sizeof(b); // the last two tests also match '<' and '&'
@@ -87,8 +88,8 @@ static __attribute__((noinline)) void put_escaped(struct buf *b, enum json_escap
     buf_put_c(b, '"');
 }
 
-// Copies s while scanning it. Returns false, with an incomplete copy, if any profile escapes a
-// byte.
+// Copies s while scanning it. Returns false, with an incomplete copy, if any enum json_escape would
+// escape one of its bytes.
 static inline bool copy_plain(char *to, str s)
 {
     if (s.n < 8) {

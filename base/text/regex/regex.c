@@ -97,8 +97,9 @@ static bool may_ignore_case(str p)
 
 static void syntax_walk(struct syntax *s, str p)
 {
-    // libre2 before 2024 merges the alternatives "a|[Aa]" into a class without the "A". It does not
-    // merge an alternative that ends with an empty group.
+    // Work around a bug of libre2 before 2024, which merges the alternatives "a|[Aa]" into a class
+    // without the "A". It does not merge an alternative that ends with an empty group, so "(?:)" is
+    // inserted before each '|'.
     bool keeps_alternatives_apart = may_ignore_case(p);
     size_t depth = 0, from = 0;
     for (size_t at = 0; at < p.n;) {
@@ -122,7 +123,7 @@ static void syntax_walk(struct syntax *s, str p)
     buf_put(&s->out, str_skip(p, from));
 }
 
-// Avoids a NULL pointer, which is how libre2 marks a group that did not match.
+// Replaces a NULL text pointer by "", because libre2 uses NULL to mark a group that did not match.
 static str with_bytes(str s)
 {
     return s.p ? s : S("");

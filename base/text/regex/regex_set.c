@@ -7,7 +7,8 @@
 
 #define BLOCK_MEMBERS_MIN 4 // a smaller block is faster to match one by one
 #define BLOCK_MEMBERS_MAX 256
-#define BLOCK_SIZE_MAX    8192              // the approximate number of instructions
+// The limit for a block's patterns, in libre2 instructions (approximate).
+#define BLOCK_SIZE_MAX    8192
 #define BLOCK_BYTES_MAX   ((size_t)4 << 20) // includes the automaton's state cache
 #define TRIES_PER_COMPILE 32                // compiling an expression costs about this many matches
 
@@ -25,7 +26,7 @@ struct block {
     size_t count, live_count, size;
     struct re2_set *automaton; // NULL if not compiled yet, or too large for libre2
     size_t compiled_count;     // the automaton covers this many leading members
-    size_t tries;              // individual matches of the other members since the last compilation
+    size_t tries;              // members offered one by one since the last compilation
 };
 
 void regex_set_init(struct regex_set *s)
@@ -129,7 +130,8 @@ static void offer(const struct block *b, size_t at, regex_candidate_fn *on_candi
 void regex_set_candidates(struct regex_set *s, str text, regex_candidate_fn *on_candidate,
                           void *owner)
 {
-    // Otherwise all members are candidates, for regex_matches to decide.
+    // The automata are not used for an empty text or invalid UTF-8. All members are then
+    // candidates, and the caller decides with regex_matches.
     bool is_plain = text.n > 0 && utf8_is_valid(text);
     bool may_compile = true; // compile at most one block per lookup
     list_each (node, &s->blocks) {

@@ -311,8 +311,9 @@ static void mark(const struct layer *l, size_t from, size_t to, bool *is_secret)
     memset(is_secret + origin_of(l, from), true, origin_of(l, to) - origin_of(l, from));
 }
 
-// A prefix match masks the rest of its token too. Otherwise a sender whose alert the server echoes
-// could guess the secret byte by byte, from where the mask ends.
+// Marks each occurrence of a secret for masking. If only the secret's first PREFIX_BYTES match, the
+// rest of that token is masked too. Otherwise someone whose alert text the server echoes could
+// guess the secret byte by byte, by watching where the mask ends.
 static void mark_pattern(const struct layer *l, const struct pattern *p, bool *is_secret)
 {
     str text = l->text, prefix = str_slice(p->text, 0, PREFIX_BYTES);

@@ -67,8 +67,8 @@ static bool is_name_byte(char c)
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-';
 }
 
-// Without a colon, the value may be anywhere after the first word. That word is shown only if it
-// looks like a header's name, and not like a token.
+// In a header line without a colon, a secret value may begin anywhere after the first word. So the
+// error shows only that word, and only if it looks like a header name and not like a token.
 bool err_malformed_header(struct err *err, str line)
 {
     size_t n = 0;

@@ -183,9 +183,10 @@ static bool parse_without_fragment(str s, struct arena *mem, struct url *u, stru
     return parse_hierarchy(before, mem, u, err);
 }
 
-// Wraps the error in Go's form, `parse "text": cause`. A common cause is a password with an
-// unescaped '/', '#' or '%', which the cause would quote. So the text between the user name and the
-// last '@' is hidden, and the cause is derived again from the redacted URL.
+// Wraps the error in Go's form, `parse "text": cause`. Parsing often fails because a password has
+// an unescaped '/', '#' or '%', and the cause would then quote part of the password. So the text
+// between the user name and the last '@' is hidden, and the redacted URL is parsed again to get the
+// cause.
 static bool parse_fail(str whole, str shown, struct arena *mem, struct err *err)
 {
     size_t scheme = str_find_str(whole, S("://"));

@@ -40,7 +40,8 @@ struct yaml_member {
     bool is_replaced; // a later member with the same key overrides it; only its type is checked
 };
 
-// Merge keys are applied in order, and later entries win. A key thus overrides a merge before it.
+// Merge keys (<<) are applied in order, and later entries win. So an ordinary key overrides the
+// same key from a merge that precedes it.
 struct yaml_options {
     // If true, the last of duplicate keys wins, and the others are marked is_replaced. If false,
     // the first wins, the others are marked is_repeated, and yaml_bind reports them as errors.

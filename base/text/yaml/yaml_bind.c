@@ -152,7 +152,8 @@ struct yaml_str_map yaml_str_map_merge(struct yaml_str_map under, struct yaml_st
     return merged;
 }
 
-// Merges the pairs that the map already held into *to. This is needed if its key occurs twice.
+// Merges the pairs that the map held before into *to. This is needed if the map's field occurs
+// twice in the YAML mapping.
 static void add_pairs(struct yaml_binder *b, const struct yaml_str_map *held,
                       struct yaml_str_map *to)
 {

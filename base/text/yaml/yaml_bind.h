@@ -85,7 +85,7 @@ struct yaml_field {
     yaml_bind_fn *bind;            // the reader of a CUSTOM field
     const char *go_type;           // overrides the Go type named in errors
     const char *item_type;         // overrides the Go type named for a STR_MAP's values
-    size_t seen_end; // set by YAML_SEEN: locates a bool that is set for a non-null value
+    size_t seen_end; // set by YAML_SEEN: where to set a bool if the field has a non-null value
     unsigned mark;   // free for the application's use; 0 by default
     bool is_inline;  // STRUCT whose fields stand in the parent's mapping
     bool is_hidden;  // read, but never printed back
