@@ -151,7 +151,8 @@ static size_t value_bytes(const struct metric_family *f)
     return 0;
 }
 
-// Allocates the child together with its label values and their text. The number is separate.
+// Allocates a series together with its label values and their text. The series' value is allocated
+// separately.
 static struct metric_child *child_new(const struct metric_family *f, const struct child_key *key)
 {
     size_t text_bytes = 0;

@@ -30,7 +30,7 @@
 // The longest idle time of a kept connection, below the usual timeout of servers.
 #define HTTP_CONNECTION_AGE_S 55
 #define HTTP_CONNECT_TIMEOUT  DUR_SECONDS(30) // covers all addresses, TLS and a proxy's response
-#define HTTP_DIAL_SHARE       DUR_SECONDS(4) // the connect time for each address; enough for three SYNs
+#define HTTP_DIAL_SHARE       DUR_SECONDS(4)  // connect time per address; fits three SYNs
 #define HTTP_ACK_TIMEOUT      DUR_SECONDS(10)
 #define HTTP_BODY_GRACE       DUR_SECONDS(1) // the wait for a response body that is not needed
 #define HTTP_UNRESPONSIVE_FOR DUR_MINUTES(1)

@@ -78,8 +78,9 @@ static bool may_be_address(str host)
 }
 
 // Returns true if curl, and not tls_policy_check, has to check the names in the certificates. With
-// an HTTPS proxy there are two handshakes, and curl does not report which one is running. SNI tells
-// them apart, unless both hosts are IP addresses. tls_policy_check still checks everything else.
+// an HTTPS proxy there are two handshakes, and curl does not report which one is running. SNI
+// distinguishes them, unless both hosts are IP addresses. tls_policy_check still checks everything
+// else.
 static bool does_curl_check_names(const struct http_call *call)
 {
     return has_two_handshakes(call) && may_be_address(call->proxy.host) &&

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #define ACCEPTS_PER_ITERATION 64
-#define RETRY_PAUSE           DUR_MS(100) // the pause in accepting after a failure; a closed client ends it
+#define RETRY_PAUSE           DUR_MS(100) // accept() pauses this long, or until a client leaves
 #define LOG_INTERVAL          DUR_MINUTES(1)
 
 // ---- client slots --------------------------------------------------------------------------

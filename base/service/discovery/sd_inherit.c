@@ -21,8 +21,8 @@ static bool seeks(const struct sd *sd, str sought)
 
 // Returns true if item i of the new configuration takes over the targets of item j of the old one.
 // That is the case if both search for the same thing. An item without such a match was edited,
-// added or removed. These cases cannot be told apart, so every unmatched new item takes over from
-// every unmatched old item.
+// added or removed. These cases cannot be distinguished, so every unmatched new item takes over
+// from every unmatched old item.
 static bool succeeds(const struct sd *sd, size_t i, const struct sd *old, size_t j)
 {
     return str_eq(sought_at(sd, i), sought_at(old, j)) ||
