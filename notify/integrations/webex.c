@@ -13,7 +13,7 @@ static size_t count_bytes(str s)
 }
 
 // If the template of room_id fails, the attempt fails. Upstream sends the message without a room
-// instead, so nobody receives it.
+// instead, so the message is lost.
 static void webex_begin(struct notify_attempt *a)
 {
     static const struct fit FIT = {

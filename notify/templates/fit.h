@@ -2,9 +2,9 @@
 // fit.h: renders the main text of a notification within a service's size limit.
 //
 // A text that is too long is rendered again with fewer alerts, and ends with the number that were
-// left out. Alerts that the destination was already notified of are left out first. Markup and
-// alerts thus stay intact; the text itself is cut only if a single alert is too long. This costs
-// about as much as rendering the whole text twice.
+// left out. Alerts that are not new to the destination are left out first. Markup and alerts thus
+// stay intact; the text itself is cut only if a single alert is too long. This costs about as much
+// as rendering the whole text twice.
 #pragma once
 #include "notify/templates/texts.h"
 

@@ -26,7 +26,8 @@ struct tpldata_alert {
     struct gotime ends_at; // gotime_zero() while it fires
     str generator_url;
     str fingerprint; // 16 hex digits
-    bool is_known;   // the destination was already notified of this state; hidden from templates
+    // The alert has no change to report to the destination; templates cannot read this.
+    bool is_known;
 };
 
 struct tpldata {
