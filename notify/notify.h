@@ -24,7 +24,8 @@ struct tzone;
 enum notify_evidence {
     EVIDENCE_OBSERVED, // a sender posted this version, here or to a peer
     EVIDENCE_RESTORED, // loaded from the disk, and senders have had time to correct it
-    // Causes no notification until senders or peers have had time to update it.
+    // The alert may be outdated, as after a restore. It causes no notification until senders or
+    // peers have had time to update it.
     EVIDENCE_UNCONFIRMED,
     EVIDENCE_LOCAL, // expired here, and the peers cannot be queried; "resolved" is not sent
 };
@@ -35,10 +36,11 @@ enum notify_mute { MUTE_NONE, MUTE_BY_CONFIG /* inhibition, time interval */, MU
 // roles in this order.
 enum notify_role {
     ROLE_NEW_FIRING,
-    ROLE_LATE_FIRING, // resolved while "firing" was owed; shown as firing
+    ROLE_LATE_FIRING, // it resolved before "firing" was delivered, so it is shown as firing
     ROLE_NEW_RESOLVED,
-    ROLE_FIRING,   // the destination already knows that it fires
-    ROLE_RESOLVED, // the destination never had it; listed, but causes no notification
+    ROLE_FIRING, // the destination already knows that it fires
+    // The destination never got it as firing; it is listed, but causes no notification.
+    ROLE_RESOLVED,
     // The remaining roles do not appear in the notification.
     ROLE_UNWANTED, // resolved, and send_resolved is off
     ROLE_MUTED,
@@ -57,13 +59,15 @@ struct notify_alert {
     uint64_t hash;      // labels_xxh64
     time_ns updated_at; // when this version arrived
     time_ns changed_at; // when the alert began to fire, or resolved, by this peer's clock
-    // If not NULL, an edit has routed the alert elsewhere, and only this record still needs it.
+    // If not NULL, a configuration change has routed the alert to another group. It is listed here
+    // only for this ledger record, whose destination still needs a notification about it.
     const struct ledger_record *only_for;
     bool is_resolved;
-    bool has_expired;          // its endsAt passed without a resolution from a sender
-    bool is_overdue;           // restored, past its endsAt, and no sender has resent it in time
-    bool is_acknowledged;      // it fires, and a person has acknowledged this episode
-    bool follows_acknowledged; // it fires, and a person had acknowledged an earlier episode
+    bool has_expired;     // its endsAt passed without a resolution from a sender
+    bool is_overdue;      // restored, past its endsAt, and no sender has resent it in time
+    bool is_acknowledged; // it fires, and a person has acknowledged this period of firing
+    // The alert fires, and a person had acknowledged an earlier period of firing.
+    bool follows_acknowledged;
     enum notify_evidence evidence : 8;
     enum notify_mute mute : 8; // set by mute_alerts
     enum notify_role role : 8; // set by plan_make
@@ -115,11 +119,12 @@ str notify_reason_str(enum notify_reason reason); // "first notification", …; 
 struct notify_group {
     str receiver;
     str group_key;
-    str group_key_alt; // the key of versions up to 0.27 where it differs, else empty
+    // The group key as upstream up to 0.27 writes it, if that differs; otherwise empty.
+    str group_key_alt;
     const struct labels *group_labels;
     str route_id;
     dur_ns group_interval, repeat_interval;
-    bool is_escalation; // acknowledged alerts are not notified
+    bool is_escalation; // the group is an escalation, which does not notify acknowledged alerts
     const struct integration *const *integrations;
     size_t integration_count;
     time_ns flush_phase; // when the last regular flush was due
@@ -133,8 +138,10 @@ struct notify_group {
     // Renders the route's labels for these alerts. Returns a reference that the caller releases, or
     // NULL.
     struct labels *(*route_labels)(struct notify_group *, const struct notify_alerts *);
-    // Returns the record that a flush uses for a destination: `own` or, after an edit of the route,
-    // the record of an incident that is still open. If this is NULL, `own` is always used.
+    // Returns the ledger record that a flush uses for a destination. That is normally `own`, the
+    // record under the current group key. After an edit of the route it may be the record of an
+    // incident that is still open under the former key. If this function is NULL, `own` is always
+    // used.
     struct ledger_record *(*choose_record)(struct notify_group *, struct ledger_record *own);
 };
 
@@ -157,10 +164,12 @@ struct notify_cluster { // without a cluster: all functions NULL, position 0, se
     void (*wait_settled)(void *owner, struct waiter *w); // wakes w once the cluster has settled
     uint32_t (*position)(void *owner); // call delivery_peers_changed when it changes
     dur_ns peer_timeout;
-    // The longest position wait of an upstream peer, which then sends what it read before the wait.
-    // It is 0 if the cluster has no such peer.
+    // Returns the longest position wait of any upstream Alertmanager in the cluster, or 0 if there
+    // is none. Such a peer reads its alerts before the wait, so what it sends may be outdated by
+    // this long.
     dur_ns (*stale_send_window)(void *owner);
-    // The additional wait while this peer's probes fail, since it may then be missing gossip.
+    // Returns how much longer to wait before sending while this peer's gossip probes fail. The peer
+    // may then be missing log entries of the others.
     dur_ns (*health_delay)(void *owner);
     bool (*has_peers)(void *owner);
     // Requests the notification log from the peers with lower positions. Returns true if there are
@@ -190,7 +199,8 @@ struct notify_log_entry {
     size_t firing_count, resolved_count;
     const struct notify_memo *memos;
     size_t memo_count;
-    str ledger; // the writer's episodes (ledger/ledger_wire.h); empty in upstream's entries
+    // The writer's state of each alert (ledger/ledger_wire.h); empty in upstream's entries.
+    str ledger;
 };
 
 typedef void notify_logged_fn(void *owner, const struct err *err);
@@ -198,7 +208,8 @@ typedef void notify_logged_fn(void *owner, const struct err *err);
 struct notify_log_update {
     struct notify_log_entry entry; // its timestamp and version are ignored
     dur_ns expiry;
-    bool is_amendment;           // stamped just after the entry that it replaces, instead of now
+    // The entry logs no notification, so it is stamped just after the entry that it replaces.
+    bool is_amendment;
     notify_logged_fn *on_logged; // called when the entry is on the disk
     void *owner;
 };
@@ -292,7 +303,8 @@ typedef void notify_done_fn(void *owner, const struct notify_result *result);
 struct notify_context {
     struct env *env;
     const struct tpl_set *templates, *html_templates;
-    // Caches of fields compiled against those two sets. If NULL, a field is parsed at each use.
+    // Caches of configuration fields that were compiled against `templates` and `html_templates`.
+    // If NULL, a field is parsed at each use.
     struct tplcache *texts, *html_texts;
     // Counts the fields that could not be rendered (texts.h), by receiver, integration, field and
     // template. May be NULL.
@@ -331,7 +343,8 @@ struct integration {
     str receiver;
     uint32_t idx;        // its index among the receiver's integrations of this kind
     uint32_t kind_count; // the number of the receiver's integrations of this kind
-    // A hash of where it delivers; unique in the receiver, and independent of its position.
+    // A hash of the settings that say where the integration delivers, such as its URL. It is unique
+    // in the receiver, and does not depend on the integration's position there.
     uint64_t destination;
     bool send_resolved, send_resolved_when_muted;
     dur_ns timeout;   // the configured limit for one request; 0: only the attempt's deadline
