@@ -5,8 +5,9 @@
 
 enum { KEY = 1, STATE = 2, FAILURES = 3, FILTER = 5 }; // protobuf field numbers
 
-// Peers without a ledger wait only for a claim whose Bloom filter has their alerts, so a filter
-// that matches everything is sent.
+// A peer of an earlier release waits for a claim only if the claim's Bloom filter contains the
+// alerts that this peer wants to send. Every claim therefore carries a filter that matches
+// everything.
 #define FILTER_OF_ALL S("\xff\xff\xff\xff\xff\xff\xff\xff")
 
 static void put_number(struct buf *out, unsigned field, uint64_t value)

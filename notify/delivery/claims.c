@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/text/codec/pb_wire.h"
 
-// A peer's claim. If several peers claim one key, the claim that goes first is kept.
+// A peer's claim. If several peers claim one key, only the claim with the highest priority is kept.
 struct peer_claim {
     uint64_t key;
     str owner; // the peer's name; owned
@@ -83,7 +83,8 @@ static void others_end(struct claims *all, struct peer_claim *o, bool has_lapsed
     mem_free(o);
 }
 
-// on_timer scans every claim, so wake-ups are at least CLAIM_SPREAD apart.
+// Makes the timer fire by `at`, but no sooner than CLAIM_SPREAD from now, because on_timer scans
+// every claim.
 static void wake_at(struct claims *all, mono_ns at)
 {
     at = MAX(at, env_mono(all->env) + CLAIM_SPREAD);
@@ -106,7 +107,8 @@ static void others_take(struct claims *all, struct peer_claim *o, str owner,
     }
     o->state = h->state;
     o->failures = h->failures;
-    // A wanted claim gets a full lease too, since the one packet that says "held" may be lost.
+    // A claim in CLAIM_WANTED also gets a full lease, because the packet that announces its change
+    // to CLAIM_HELD may be lost.
     o->until = env_mono(all->env) + CLAIM_LEASE;
     wake_at(all, o->until);
 }
@@ -128,8 +130,9 @@ static void receive_one(struct claims *all, str owner, const struct claim_record
         return;
     }
     struct claim *ours = map_find(&all->ours, h->key, local_has_key, &h->key);
+    // The peer has missed the announcement of the local claim, so repeat it.
     if (ours && ours->state == CLAIM_HELD && h->state == CLAIM_WANTED)
-        announce(all, ours); // the peer has missed this claim
+        announce(all, ours);
     if (o && !is_theirs && !is_better(h, owner, o))
         return;
     if (!o) {
@@ -176,13 +179,15 @@ static void forget(struct claim *c)
     c->state = CLAIM_RELEASED;
 }
 
-// A process that was paused for a whole lease has lost its claims: the peers have continued.
+// Returns whether the claim was not announced for a whole lease, as after a pause of the process.
+// The peers have then stopped waiting for it.
 static bool is_lost(const struct claim *c)
 {
     return env_mono(c->all->env) - c->announced_at >= CLAIM_LEASE;
 }
 
-// A wanted claim is resent often and its holder replies to each, so one lost packet is harmless.
+// Returns when to announce the claim again. A claim in CLAIM_WANTED is announced often, and a peer
+// that holds the key replies to each announcement, so one lost packet is harmless.
 static mono_ns next_announcement(const struct claim *c)
 {
     return c->announced_at + (c->state == CLAIM_HELD ? CLAIM_RENEWAL : CLAIM_WANT_INTERVAL);
@@ -218,7 +223,9 @@ static size_t listeners(const struct claims *all, size_t *ret_ahead)
     return all && all->out.count ? all->out.count(all->out.owner, ret_ahead) : 0;
 }
 
-// The later claim waits. Both peers order two simultaneous claims in the same way.
+// Returns whether the local claim `c` must wait for the peer's claim `o`. The claim that has
+// advanced further (released, wanted, held) wins. For equal states, both peers apply the same
+// tie-break: fewer failures, then the lower peer name.
 static bool blocks_local_claim(const struct claim *c, const struct peer_claim *o)
 {
     if (o->until <= env_mono(c->all->env) || o->state < c->state)
@@ -227,8 +234,10 @@ static bool blocks_local_claim(const struct claim *c, const struct peer_claim *o
            goes_before(o->failures, o->owner, c->failures, c->all->name);
 }
 
-// A delivery makes at least one attempt before its deadline. After that, the wait starts again for
-// each peer, since the attempts of several peers may together take more than CLAIM_PATIENCE.
+// Returns the time at which the delivery stops waiting for the peer's claim `o`. The wait before
+// the first attempt ends early enough for one attempt before the deadline. After a failed attempt,
+// the wait starts again for each peer, since the attempts of several peers may together take more
+// than CLAIM_PATIENCE.
 static mono_ns patience(const struct claim *c, const struct peer_claim *o, struct claim_wait wait)
 {
     if (c->failures > 0)
@@ -285,7 +294,8 @@ dur_ns claim_take(struct claim *c)
             return 0;
         }
         map_insert(&c->all->ours, c->key, c);
-        bool is_first = ahead == 0 && c->failures == 0; // no peer could object
+        // No peer can have priority, so do not wait for objections.
+        bool is_first = ahead == 0 && c->failures == 0;
         become(c, is_first ? CLAIM_HELD : CLAIM_WANTED);
         return is_first ? 0 : CLAIM_WINDOW;
     }

@@ -38,13 +38,16 @@
 #include "notify/delivery/claim_record.h"
 #include "notify/notify.h"
 
-#define CLAIM_LEASE           DUR_SECONDS(3) // a peer's claim lapses this long after its last announcement
-#define CLAIM_RENEWAL         DUR_SECONDS(1)
-#define CLAIM_WINDOW          DUR_MS(300)    // the time that peers have to object to a wanted claim
-#define CLAIM_WANT_INTERVAL   DUR_MS(30)     // the interval between announcements of a wanted claim
-#define CLAIM_SPREAD          DUR_MS(20)     // announcements within this time share a message
-#define CLAIM_PASS            DUR_SECONDS(1) // the minimum pause after handing a claim over
-#define CLAIM_FAILURES_MAX    2              // failed attempts after which a claim is handed over
+// How long a peer's claim stays valid after its last announcement, unless it is renewed.
+#define CLAIM_LEASE         DUR_SECONDS(3)
+#define CLAIM_RENEWAL       DUR_SECONDS(1)
+#define CLAIM_WINDOW        DUR_MS(300) // the time that peers have to object to a wanted claim
+#define CLAIM_WANT_INTERVAL DUR_MS(30)  // the interval between announcements of a wanted claim
+#define CLAIM_SPREAD        DUR_MS(20)  // announcements within this time share a message
+// A delivery that has handed its claim over to the peers waits at least this long before it
+// retries.
+#define CLAIM_PASS            DUR_SECONDS(1)
+#define CLAIM_FAILURES_MAX    2 // failed attempts after which a claim is handed over
 #define CLAIM_PATIENCE        DUR_SECONDS(60)
 #define CLAIM_LAST_CALL       DUR_SECONDS(3)
 #define CLAIMS_MAX            16384
@@ -54,8 +57,9 @@
 
 struct claims_out { // the connection to the other peers that support claims
     void *owner;
-    size_t (*count)(void *owner, size_t *ret_ahead); // ret_ahead: those with a lower position
-    void (*send)(void *owner, str message);          // sends to all of them at once
+    // Returns the number of these peers, and in *ret_ahead how many have a lower position.
+    size_t (*count)(void *owner, size_t *ret_ahead);
+    void (*send)(void *owner, str message); // sends to all of them at once
 };
 
 struct claims_stats {
@@ -90,7 +94,9 @@ struct claim {
     struct claims *all;
     uint64_t key;         // notify_log_key_id
     struct waiter waiter; // woken when the peer's claim that blocks this one has ended
-    bool has_lapsed;      // that claim's lease ran out; its result may be only in other peers' logs
+    // The lease of the blocking claim ran out. Its peer may have sent the notification, and the log
+    // entry may have reached only other peers.
+    bool has_lapsed;
 
     enum claim_state state;
     mono_ns since, announced_at; // when it entered `state`, and when it was last announced
@@ -99,27 +105,30 @@ struct claim {
 };
 
 struct claim_wait {
-    mono_ns ready_at; // since when the delivery could send if there were no claims
+    mono_ns ready_at; // the time from which only claims have kept the delivery from sending
     mono_ns deadline; // the deadline of its flush
 };
 
-// Returns 0 if no peer's claim goes first. Otherwise releases this claim, registers its waiter, and
-// returns the latest time until which to wait.
+// Returns 0 if no peer's claim has priority over `c`. Otherwise releases `c`, registers its waiter,
+// and returns the latest time until which to wait.
 mono_ns claim_must_wait(struct claim *c, struct claim_wait wait);
-// Like claim_must_wait, but changes nothing. For a request that is about to be written.
+// Returns whether claim_must_wait would make the delivery wait, but changes nothing. Call it just
+// before a request is written.
 bool claim_is_beaten(const struct claim *c, struct claim_wait wait);
 
-// Takes the claim before an attempt. Returns 0 if the attempt may start. Otherwise call it again
-// after the returned time, unless a peer's claim goes first by then.
+// Takes the claim before an attempt. Returns 0 if the attempt may start. Otherwise returns how long
+// the peers may still object; call it again after that time, unless a peer's claim has priority by
+// then.
 dur_ns claim_take(struct claim *c);
-// Holds the claim again, for a request that has connected after its claim was handed over. The
-// caller has checked claim_is_beaten.
+// Takes the claim back at once. This is for a request that was so slow to connect that its claim
+// was released, and that has now connected. The caller has checked claim_is_beaten.
 void claim_resume(struct claim *c);
 
 // Records a failed attempt whose retry is due at next_at. Returns when to retry, which may be later
 // if the claim is handed over to the peers.
 mono_ns claim_failed(struct claim *c, mono_ns next_at);
 
-// Peers keep waiting until the log entry arrives, or the lease ends.
+// Ends the claim after a successful delivery, without announcing a release. Peers therefore keep
+// waiting until the notification log entry arrives, or the lease ends.
 void claim_delivered(struct claim *c);
 void claim_end(struct claim *c); // releases the claim and stops waiting; may be called repeatedly

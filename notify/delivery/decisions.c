@@ -47,7 +47,7 @@ void decisions_done(struct decisions *all)
     map_done(&all->subjects);
 }
 
-// ---- subjects ----------------------------------------------------------------------------------
+// ---- the table of groups and integrations -------------------------------------------------------
 
 static bool has_key(const void *item, const void *key)
 {
@@ -104,13 +104,14 @@ static struct decision *last_of(struct decided *d)
     return d->count ? &d->items[d->count - 1] : NULL;
 }
 
-static bool is_counted(enum decision_kind kind) // consecutive ones are merged
+// Returns whether consecutive decisions of this kind are merged into one.
+static bool is_counted(enum decision_kind kind)
 {
     return kind != DECISION_NOTIFIED && kind != DECISION_NOTIFIED_BY_PEER;
 }
 
-// Returns whether `last` is a notification that was sent during the flush that now finds nothing
-// new.
+// Returns whether the decision `last` already explains `what`: a flush finds nothing new because
+// the notification `last` was sent after that flush began.
 static bool is_outcome(const struct decision *last, const struct decision *what)
 {
     return last && !is_counted(last->kind) && what->kind == DECISION_NOTHING_NEW &&

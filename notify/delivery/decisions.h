@@ -3,13 +3,14 @@
 // notification was or was not sent.
 //
 // The last DECISIONS_KEPT are kept across reloads, but not across restarts. Consecutive decisions
-// of one kind (nothing new, muted, failed) are merged and counted. A wait is replaced by its
-// outcome. If a flush finds nothing new because its notification was sent meanwhile, that
-// notification stands as its outcome.
+// of one kind (nothing new, muted, failed) are merged and counted. A decision to wait is replaced
+// by the decision that follows it. If a flush finds nothing new because its notification was sent
+// while it waited, only that notification is recorded.
 //
-// Thread: core. Memory: about 450 bytes for a group and integration, at most 2 KB and its key; so
-// usually 9 MB for DECISION_SUBJECTS_MAX of them, and 40 MB at the worst. A small budget keeps
-// fewer. Beyond that number, the one with the oldest decision is dropped.
+// Thread: core. Memory: about 450 bytes for each pair of group and integration (a "subject"), at
+// most 2 KB and its key. DECISION_SUBJECTS_MAX subjects usually take 9 MB, and 40 MB at the worst.
+// A small memory budget keeps fewer. When the table is full, the subject that has been unchanged
+// for longest is dropped.
 #pragma once
 #include "base/core/map.h"
 #include "notify/notify.h"

@@ -6,10 +6,16 @@
 #include "notify/delivery/delivery_internal.h"
 #include "notify/ledger/ledger_log.h"
 
-#define INTENT_WAIT_MAX   DUR_SECONDS(1) // a slow disk must not hold back a notification
-#define INTENT_WAITS_MAX  2              // the alerts may have changed during the first
-#define PEER_REQUESTS_MAX 2 // consecutive requests of a peer to wait for; a backlog takes two
-#define PAUSES_MAX        2 // pauses that make it query the peers again; a starved process always pauses
+#define INTENT_WAIT_MAX DUR_SECONDS(1) // a slow disk must not hold back a notification
+// The most waits for the disk before one attempt. A second wait is needed if the alerts changed
+// during the first.
+#define INTENT_WAITS_MAX 2
+// The most consecutive requests of a peer that a delivery waits for. A backlog takes two: "firing"
+// and then "resolved".
+#define PEER_REQUESTS_MAX 2
+// After a pause of this process, a delivery queries the peers again, but at most this many times. A
+// process that is short of CPU pauses constantly, and would otherwise never send.
+#define PAUSES_MAX 2
 
 #define NEW_FIRING_ROLES   (ROLE_BIT(ROLE_NEW_FIRING) | ROLE_BIT(ROLE_LATE_FIRING))
 #define FIRING_ROLES       (NEW_FIRING_ROLES | ROLE_BIT(ROLE_FIRING))
@@ -62,10 +68,12 @@ static void stop_being_sender(struct delivery *d);
 void delivery_enter(struct delivery *d, enum delivery_state state, mono_ns until)
 {
     assert((state == LOGGING) == (d->write != NULL));
-    // Waits need the runtime's inhibitor, which is freed.
+    // A draining delivery must not go back to waiting. It would then mute alerts with the inhibitor
+    // of the old configuration, which has been freed.
     assert(state >= CONNECTING || !d->is_draining);
     bool is_sender = d->opt.record->sender == d;
-    invariant(state < AWAIT_RETRY || is_sender); // the worst result is a duplicate
+    // A violation causes at most a duplicate notification.
+    invariant(state < AWAIT_RETRY || is_sender);
     if (!invariant(state >= AWAIT_RETRY || (!is_sender && d->claim.state == CLAIM_RELEASED)))
         stop_being_sender(d);
     if (is_waiting(state) || state == LOGGING)
@@ -102,7 +110,7 @@ static void stop_being_sender(struct delivery *d)
     }
 }
 
-// ---- the delivery's scope -----------------------------------------------------------------------
+// ---- the alerts that the delivery has to notify -------------------------------------------------
 
 static size_t select_hashes(const struct notify_alerts *alerts, unsigned roles, uint64_t *ret)
 {
@@ -152,8 +160,9 @@ static bool is_due(const struct delivery *d)
     return is_firing_due(d) || (d->scope.is_repeat && plan_is_repeat_due(&in));
 }
 
-// A log entry under the group key of an old upstream version is not merged on arrival, so the log
-// is read again here.
+// Returns whether the delivery still has something to send. Log entries are normally merged into
+// the ledger when they arrive, but not those under the group key of an old upstream version
+// (group_key_alt). For such a group the log is read again first.
 static bool is_still_due(struct delivery *d)
 {
     if (d->opt.group->group_key_alt.n > 0)
@@ -178,7 +187,8 @@ static struct claim_wait claim_wait_of(const struct delivery *d)
 static mono_ns peer_claim_end(struct delivery *d)
 {
     mono_ns until = claim_must_wait(&d->claim, claim_wait_of(d));
-    // The claim's owner may have logged the notification at other peers only.
+    // The peer's claim expired without a result. That peer may have sent the notification, and its
+    // log entry may have reached only other peers, so their logs are requested again.
     if (d->claim.has_lapsed) {
         d->claim.has_lapsed = false;
         d->position.asked_at = 0;
@@ -244,7 +254,8 @@ static struct step step_before_plan(struct delivery *d, mono_ns now)
     mono_ns until = peer_claim_end(d);
     if (until)
         return (struct step){AWAIT_PEER_CLAIM, until};
-    // Only the slot is missing after these two waits. A plan made without it would be discarded.
+    // After these two waits the delivery only needs a slot (slots.h), so it gets one before it
+    // collects the alerts. A plan that was made without a slot would be discarded.
     if ((d->state == AWAIT_INTENT || d->state == AWAIT_SLOT) && !has_slot(d))
         return step_into_queue(d, (struct step){AWAIT_SLOT, MONO_NEVER}, now);
     until = delivery_memory_wait(d, now);
@@ -280,8 +291,9 @@ static struct step step_after_plan(struct delivery *d, mono_ns now)
     if (until)
         return (struct step){AWAIT_PEER_CLAIM, until};
     if (!has_peer_state(d, now)) {
-        // An upstream peer ignores claims, so this peer's entry must be logged before that peer's
-        // wait ends.
+        // An upstream Alertmanager does not wait for claims, and sends a duplicate unless it has
+        // this peer's log entry when its position wait ends. If the cluster has one, the wait for
+        // the peers' logs is therefore kept short.
         bool is_urgent = pipeline_stale_send_window(d->opt.pipeline) > 0;
         return (struct step){AWAIT_PEER_STATE,
                              is_urgent ? now + cluster_of(d)->peer_timeout / 4 : MONO_NEVER};
@@ -323,7 +335,8 @@ static void mute_and_plan(struct delivery *d, mono_ns now)
         d->memory.alert_count = a->alerts.total;
         a->route_labels = group->route_labels ? group->route_labels(group, &a->alerts) : NULL;
     }
-    // A time interval that began after the flush does not stop the flush's firing notification.
+    // If "firing" is due, time intervals are checked at the time of the flush. An interval that
+    // began later therefore does not stop that notification.
     time_ns muted_at = is_firing_due(d) ? d->opt.tick : env_now(delivery_env(d));
     if (!mute_alerts(d->opt.pipeline, group, muted_at, &a->alerts, &a->muting, NULL)) {
         delivery_enter(d, MUTING, now);
@@ -345,7 +358,8 @@ static void mute_and_plan(struct delivery *d, mono_ns now)
         take_step(d, step);
 }
 
-// A delivery that only waited for another one, or for a Retry-After, has not failed.
+// Ends the delivery at its deadline. This is not a failure if no attempt has failed and the
+// delivery was only waiting for an earlier delivery or for a Retry-After.
 static void expire(struct delivery *d)
 {
     if (!d->retries.error && (d->state == AWAIT_EARLIER || d->state == AWAIT_RETRY))
@@ -385,7 +399,8 @@ static void on_timer(void *owner)
         delivery_attempt_on_timer(d);
 }
 
-// The peer's request has succeeded, so the wait for its next request starts from the beginning.
+// Restarts the wait for a peer's claim. The peer has just completed one request, and may have
+// another to send, such as "resolved" after "firing".
 static void await_next_request(struct delivery *d)
 {
     mono_ns now = env_mono(delivery_env(d));
@@ -396,8 +411,9 @@ static void await_next_request(struct delivery *d)
     delivery_wake(d);
 }
 
-// In a cluster with an upstream peer, a delivery completes its position wait, so that it can
-// correct that peer's outdated entry.
+// A delivery with nothing left to send is woken, so that it ends. If the cluster has an upstream
+// Alertmanager, the delivery first completes its position wait. That peer may still notify outdated
+// alerts, which this delivery then corrects.
 void delivery_record_changed(struct ledger_record *r)
 {
     list_each (node, &r->deliveries) {
@@ -411,7 +427,8 @@ void delivery_record_changed(struct ledger_record *r)
     }
 }
 
-// Each peer that still has a lower position gets a whole peer timeout from now on.
+// Restarts the position wait after this peer's position has changed. Each peer with a lower
+// position gets a whole peer timeout from now, but the wait never ends later than first planned.
 static void change_position(struct delivery *d, uint32_t position)
 {
     struct delivery_position *p = &d->position;
@@ -453,15 +470,18 @@ static bool is_under_way(const struct delivery_options *opt)
     return false;
 }
 
-// An upstream peer sends what it read before its wait, which may be older than the last entry.
+// Returns whether an upstream Alertmanager in the cluster may still contradict the last
+// notification. Such a peer reads its alerts before its position wait, so it may send a state that
+// is older than that notification.
 static bool may_be_contradicted(const struct delivery_options *opt)
 {
     dur_ns window = pipeline_stale_send_window(opt->pipeline);
     return window > 0 && sub_saturated(opt->tick, opt->record->last.sent_at) < window;
 }
 
-// Returns a hash of the route and an alert name (slots.h). The name is that of the alert which a
-// shortened notification would keep first.
+// Returns the key of the queue in which the delivery waits for a slot (slots.h): a hash of the
+// route and an alert name. The name is that of the most important alert, by the order of enum
+// notify_role.
 static uint64_t flow_key(const struct delivery_options *opt, const struct notify_alerts *alerts)
 {
     const struct notify_alert *first = alerts->items;
@@ -494,8 +514,9 @@ struct delivery *delivery_start(const struct delivery_options *opt, struct notif
     const struct plan_input in = delivery_plan_input(opt);
     struct plan plan = plan_make(&in, alerts);
     delivery_report_plan(opt, &plan, alerts);
-    // If the record is under a former key and a notification is due, no amendment is logged. Peers
-    // would consider that incident closed, and also notify under the new key.
+    // After an edit of the route, the record may be under the former group key. If a notification
+    // is due, such a record gets no amendment in the log. Peers would conclude from the amendment
+    // that the incident under the former key is closed, and would also notify under the new key.
     if (plan.reason == NOTIFY_NONE || str_eq(opt->record->key.group_key, opt->group->group_key))
         ledger_log_amendment(opt->record, opt->group);
     if (plan.reason == NOTIFY_NONE ? !may_be_contradicted(opt)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// delivery.h: one integration's part of a flush. It begins when a notification is due, and ends
-// when the ledger owes nothing that this flush saw, or at the flush's deadline.
+// delivery.h: one integration's part of a flush. A delivery begins when a notification is due. It
+// ends when every change that the flush saw has been notified, or at the flush's deadline.
 //
-// What is owed is kept in the ledger, not in the delivery. If a delivery gives up, the next flush,
-// configuration or process continues from there.
+// The notifications that are still owed are recorded in the ledger, not in the delivery. If a
+// delivery gives up, the next flush sends them, also after a reload or a restart.
 #pragma once
 #include "base/env/backoff.h"
 #include "notify/delivery/pipeline.h"
@@ -18,7 +18,8 @@ extern const struct backoff DELIVERY_BACKOFF; // between attempts, as in upstrea
 // The memory that one group needs per integration, measured with group keys of 100 bytes.
 #define DELIVERY_WAITING_BYTES 1300 // while a notification waits: the flush and its delivery
 #define DELIVERY_RECORD_BYTES  1650 // afterwards: the ledger record, log entry and decisions
-// For each alert in the list of a flush, with its references, key and log entry.
+// The memory that a flush needs for each alert: the list item, its references, and its part of the
+// idempotency key and of the log entry.
 #define DELIVERY_ALERT_BYTES (sizeof(struct notify_alert) + 32)
 
 struct delivery;
@@ -46,10 +47,11 @@ bool delivery_drain(struct delivery *d);
 
 void delivery_wake(void *delivery); // makes a waiting delivery check its condition again
 
-// Like ledger_move, but also moves the deliveries under way. At most one of the records may have a
-// sender.
+// Like ledger_move, but also moves the deliveries under way. At most one of the two records may
+// have its `sender` set.
 void delivery_move_record(struct ledger_record *to, struct ledger_record *from);
-// Call it when a log entry has changed the record. Deliveries with nothing left to send then end.
+// Call it when a notification log entry has changed the record. The record's deliveries that have
+// nothing left to send then end.
 void delivery_record_changed(struct ledger_record *r);
 // Call it when peers have joined or left. Position waits are recomputed, but never end later than
 // first planned.

@@ -6,7 +6,8 @@
 #include "notify/ledger/ledger_log.h"
 #include "notify/ledger/ledger_wire.h"
 
-#define PARTS_MAX 32 // notifications of one delivery; the next flush sends the rest
+// The most notifications that one delivery sends; the next flush sends the rest.
+#define PARTS_MAX 32
 
 const struct backoff DELIVERY_BACKOFF = {.first = DUR_MS(500),
                                          .max = DUR_SECONDS(60),
@@ -35,7 +36,9 @@ static void try_again(struct delivery *d, mono_ns at)
 
 // ---- success -----------------------------------------------------------------------------------
 
-// The resolutions of a backlog, and changes that did not fit, are sent next without a pause.
+// Called when a delivered notification is in the log. If more is owed, the next notification starts
+// at once. That is the case for alerts that were shown as firing although they have resolved, and
+// for changes that did not fit.
 static void on_logged(void *owner, const struct err *err)
 {
     struct delivery *d = owner;
@@ -47,7 +50,8 @@ static void on_logged(void *owner, const struct err *err)
         mem_free(d->retries.error);
         d->retries = (struct delivery_retries){.alerts_max = d->retries.alerts_max,
                                                .parts = d->retries.parts};
-        d->memory.alerts_max += d->memory.alerts_max / 4; // the shortage may be over
+        // Allow more alerts, since the memory shortage may be over.
+        d->memory.alerts_max += d->memory.alerts_max / 4;
         d->opt.deadline = MAX(d->opt.deadline, now + FLUSH_TIME_MIN);
         try_again(d, now);
     } else if (err->code == ERR_NONE) {
@@ -82,8 +86,10 @@ static void record_no_response(struct delivery *d)
     plan_note_no_response(&in, &d->attempt.plan, &d->attempt.alerts);
 }
 
-// A backlog that the destination rejects must not hold back current alerts, so retries alternate
-// between including and omitting it. Returns false if the next attempt is no smaller than this one.
+// Makes the next attempt smaller after a failure, and returns false if that is not possible. A "too
+// large" response halves the number of alerts. If the destination has rejected a notification with
+// a backlog (alerts that resolved before "firing" was delivered), retries alternately omit and
+// include the backlog, so that it does not block current alerts.
 static bool shrink(struct delivery *d, const struct notify_result *result)
 {
     const struct plan_input in = delivery_plan_input(&d->opt);
@@ -160,10 +166,12 @@ static void on_result(void *owner, const struct notify_result *result)
 
 // ---- requests that hang ------------------------------------------------------------------------
 
-// Returns when to release the claim, so that the peers stop waiting for this request. A request
-// that has not connected gets one peer timeout, which overlaps the next peer's position wait, but
-// it keeps its claim while other requests to the destination do connect. A stalled peer claims only
-// briefly, so that two peers do not start at once.
+// Returns when to release the claim, so that the peers stop waiting for this request.
+// - If requests to this destination are known to hang (is_stalled), the claim lasts one lease. That
+//   is just enough to keep two peers from starting at once.
+// - A request that was written gets CLAIM_PATIENCE.
+// - A request that has not connected gets one peer timeout, which overlaps the next peer's position
+//   wait. That time restarts whenever another request to the destination connects.
 static mono_ns hand_over_at(const struct delivery *d, enum delivery_state state)
 {
     if (d->claim.state == CLAIM_RELEASED)
@@ -230,7 +238,9 @@ void delivery_attempt_on_timer(struct delivery *d)
 
 // ---- sending -----------------------------------------------------------------------------------
 
-// Getting a connection takes time, during which a peer may have sent the notification.
+// Called just before the first byte of the request is written; returns whether to write it. The
+// check is repeated here because a peer may have sent the notification while this one was
+// connecting.
 static bool on_connected(void *owner)
 {
     struct delivery *d = owner;
@@ -241,7 +251,8 @@ static bool on_connected(void *owner)
         return false;
     }
     claim_resume(&d->claim);
-    delivery_memory_reserve(d, 0); // the template data exists by now, or is made right after this
+    // End the reservation: the template data exists by now, or is made right after this.
+    delivery_memory_reserve(d, 0);
     delivery_egress(d)->connected_at = env_mono(delivery_env(d));
     d->attempt.plan.sent_at = env_now(delivery_env(d));
     d->position.pauses = 0;
@@ -255,7 +266,8 @@ static mono_ns response_deadline(const struct delivery *d)
                          d->opt.integration->timeout);
 }
 
-// After an edit of the route, the destination still knows an open incident by its old key.
+// Returns a copy of the group with the group key of the ledger record. The keys differ after an
+// edit of the route, when the destination still knows an open incident by its old key.
 static struct notify_group *group_as_known(struct delivery *d)
 {
     struct notify_group *known = arena_new(&d->attempt.mem, struct notify_group);
@@ -319,8 +331,8 @@ void delivery_attempt_cancel(struct delivery *d)
         d->opt.record->ledger->opt.log.forget(take(&d->write));
 }
 
-// The next configuration waits for this response, so the flush's deadline no longer extends the
-// request's time limit.
+// After a reload, the new configuration waits for this request's response. The request's time limit
+// is therefore reduced to response_deadline, even if the flush's deadline is later.
 bool delivery_drain(struct delivery *d)
 {
     if (d->state < CONNECTING)

@@ -15,15 +15,15 @@
 enum delivery_state {
     AWAIT_CLUSTER,  // the cluster has not settled since startup
     AWAIT_POSITION, // peers with a lower position go first
-    AWAIT_EARLIER,  // another delivery of this process is the record's sender
+    AWAIT_EARLIER,  // another delivery in this process is sending for the same ledger record
 
-    // From here on the delivery is the record's sender.
-    AWAIT_RETRY,      // the backoff, or the destination's Retry-After
+    // From here on the delivery is ledger_record.sender, the only one that may make requests.
+    AWAIT_RETRY,      // waits for the backoff delay, or the destination's Retry-After
     AWAIT_PEER_CLAIM, // a peer is sending
     AWAIT_MEMORY,     // other large notifications have to end first
-    MUTING,           // the current alerts, in slices; then the plan is made
+    MUTING, // the current alerts are muted in time slices; then the notification is planned
     AWAIT_PEER_STATE, // the log is being fetched from peers with lower positions
-    AWAIT_INTENT,     // the record is written to the disk
+    AWAIT_INTENT,     // the ledger record is being written to the disk before the request
     AWAIT_SLOT,       // the integration has its maximum of requests under way
     AWAIT_OWN_CLAIM,  // peers may still object to this delivery's claim
 
@@ -34,8 +34,8 @@ enum delivery_state {
     LOGGING,    // the destination has accepted it; the log entry is written to the disk
 };
 
-// The alerts that the delivery has to notify. Later changes are included in its notifications, but
-// do not keep it running.
+// The alerts that the delivery has to notify; it ends when they are notified. Alerts that change
+// after the flush are included in its notifications, but do not keep it running.
 struct delivery_scope {
     uint64_t *firing, *resolved; // hashes, in one heap block
     size_t firing_count, resolved_count;
@@ -44,8 +44,9 @@ struct delivery_scope {
 
 struct delivery_position {
     uint32_t position;
-    mono_ns ready_at, latest_at; // the end of the position wait: now, and as first planned
-    mono_ns asked_at;            // when the peers' logs were requested; 0: not yet
+    // The end of the position wait: as currently planned, and as first planned.
+    mono_ns ready_at, latest_at;
+    mono_ns asked_at;       // when the peers' logs were requested; 0: not yet
     uint32_t pauses;        // pauses of this process, after which the logs were requested again
     uint32_t peer_requests; // requests that peers completed while this delivery waited for them
 };
@@ -66,9 +67,11 @@ struct delivery_retries {
     uint32_t count;        // attempts that have ended
     uint32_t intent_waits; // waits for the disk since the last attempt
     mono_ns next_at;
-    size_t alerts_max;  // set by a "too large" response; 0: no limit
-    uint32_t parts;     // notifications that were delivered
-    bool omits_backlog; // the last attempt was rejected with a backlog, so the next one omits it
+    size_t alerts_max; // set by a "too large" response; 0: no limit
+    uint32_t parts;    // notifications that were delivered
+    // The last attempt was rejected, so the next omits alerts that resolved before they were
+    // notified.
+    bool omits_backlog;
     enum notify_failure failure;
     char *error; // the last attempt's error; owned. NULL if none has failed
 };
@@ -99,7 +102,9 @@ struct delivery {
     struct delivery_position position;
     struct claim claim;
     struct slot slot;
-    mono_ns queued_at; // AWAIT_SLOT, AWAIT_MEMORY: the wait is accounted for up to this time
+    // The start of the wait in AWAIT_SLOT or AWAIT_MEMORY. That wait is later added to the
+    // deadline.
+    mono_ns queued_at;
     struct delivery_memory memory;
     struct delivery_attempt attempt;
     struct delivery_retries retries;

@@ -2,8 +2,8 @@
 // Budgets the memory of a large notification: its list of alerts and its template data. Rendered
 // texts are budgeted separately (notify_data.h).
 //
-// A delivery that finds too little room waits for other large ones to end. After WAIT_MAX it takes
-// what there is, and sends its alerts in several notifications.
+// A delivery that finds too little free memory waits for other large deliveries to end. After
+// WAIT_MAX it uses the memory that is free, and sends its alerts in several notifications.
 #include "notify/delivery/delivery_internal.h"
 #include "notify/templates/notify_data.h"
 
@@ -18,7 +18,7 @@ static struct budget *budget_of(const struct delivery *d)
     return delivery_env(d)->budget;
 }
 
-// Another 50 % must stay free for the rendered texts.
+// Returns whether the memory budget has room for `bytes`, plus 50 % for the rendered texts.
 static bool has_room(const struct delivery *d, size_t bytes)
 {
     return bytes <= SMALL_BYTES ||

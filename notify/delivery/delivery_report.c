@@ -179,7 +179,7 @@ void delivery_report_result(struct delivery *d, const struct notify_result *resu
     report_outcome(d, result);
     if (result->is_delivered) {
         report_delivered(d);
-    } else if (!d->is_draining) { // after a reload, the new runtime reports its own attempt
+    } else if (!d->is_draining) { // after a reload, the new configuration reports its own attempt
         outages_failed(d->opt.pipeline->opt.outages, d->opt.integration, d->opt.group->group_key,
                        d->attempt.plan.made_at, &result->err);
         record_decision(&d->opt, decision_of(d, DECISION_FAILED), &result->err);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // egress.h: whether this peer's requests get through to a destination, over all groups.
 //
-// Peers wait for a claim (claims.h), so a peer whose requests hang has to release its claims. One
-// slow request is not enough to show that, since others may succeed meanwhile.
+// Peers wait while this peer has claimed a notification (claims.h), so this peer has to release its
+// claims if its requests hang. One slow request does not show that they do, since other requests to
+// the destination may succeed meanwhile.
 //
 // Thread: core. Memory: 32 bytes per destination; egress_gc drops those unused for a day.
 #pragma once

@@ -33,12 +33,12 @@ void outages_done(struct outages *o);
 void outages_failed(struct outages *o, const struct integration *in, str group_key,
                     time_ns started_at, const struct err *why);
 void outages_delivered(struct outages *o, const struct integration *in, str group_key);
-// Reports that the group owes nothing any more: a peer has sent it, or its alerts resolved or are
-// muted.
+// Reports that the group's failed notification is no longer needed: a peer has sent it, or its
+// alerts resolved or are muted.
 void outages_settled(struct outages *o, const struct integration *in, str group_key);
 
-// Call it after a reload. Forgets the waiting groups, since the new ones report for themselves, and
-// drops the outages for which `is_there` returns false.
+// Call it after a reload. Forgets the waiting groups, since the groups of the new configuration
+// report their own failures. Drops the outages for which `is_there` returns false.
 void outages_reloaded(struct outages *o, bool (*is_there)(void *owner, const struct outage *),
                       void *owner);
 

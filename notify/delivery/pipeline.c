@@ -85,7 +85,8 @@ uint32_t pipeline_position(const struct pipeline *p)
     return c->position ? c->position(c->owner) : 0;
 }
 
-// The health delay is at most half a peer timeout, so it does not change the order of the peers.
+// Each position adds one peer timeout. The extra delay while gossip probes fail (health_delay) is
+// limited to half a peer timeout, so that it does not change the order of the peers.
 dur_ns pipeline_position_wait(const struct pipeline *p, uint32_t position)
 {
     const struct notify_cluster *c = &p->opt.cluster;
@@ -146,8 +147,9 @@ static void on_delivery_done(void *owner, const struct err *err)
         flush_end(f);
 }
 
-// The log identifies an integration by its position, so all records are opened, which updates their
-// positions, before any of them reads the log.
+// Finds the ledger record of each integration, and merges its notification log entry. The log
+// identifies an integration by its position in the receiver, which an edit may have changed. All
+// records are therefore opened, which updates their positions, before any of them reads the log.
 static void open_records(struct flush *f)
 {
     struct notify_group *group = f->group;

@@ -3,9 +3,9 @@
 //
 //   collect ─► mute ─► for each integration: record in the ledger ─► delivery, if one is due
 //
-// A flush records what it sees at once, whatever earlier flushes still wait for, so a slow or
-// failing destination delays no other one and loses no episode. Per group and destination one
-// request is under way at a time.
+// A flush records the state of its alerts in the ledger at once, even if earlier flushes are still
+// waiting. A slow or failing destination therefore delays no other destination, and misses no
+// period of firing. Per group and destination, one request is under way at a time.
 //
 // Thread: core. Everything runs in callbacks of env; nothing blocks.
 #pragma once
@@ -75,7 +75,8 @@ void pipeline_free(struct pipeline *p); // all flushes have ended or were cancel
 typedef void flush_done_fn(void *owner, const struct err *err);
 
 // Starts a flush, which the group must outlive. Repeats and time intervals are judged at the time
-// `tick`. Waiting and retrying end pipeline_flush_time after the position wait.
+// `tick`. The flush waits and retries until its deadline, which is the position wait plus
+// pipeline_flush_time.
 struct flush *pipeline_flush_start(struct pipeline *p, struct notify_group *group, time_ns tick,
                                    flush_done_fn *on_done, void *owner);
 // Returns true while the flush has not yet recorded its alerts in the ledger.
@@ -94,7 +95,8 @@ size_t pipeline_queued_count(const struct pipeline *p); // deliveries that wait 
 
 const struct notify_muters *pipeline_muters(const struct pipeline *p);
 
-// See notify_cluster; these also work without a cluster.
+// These call the functions of notify_cluster with the same names. Without a cluster they return
+// true, false and 0.
 bool pipeline_is_settled(const struct pipeline *p);
 bool pipeline_has_peers(const struct pipeline *p);
 dur_ns pipeline_stale_send_window(const struct pipeline *p);

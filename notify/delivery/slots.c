@@ -104,8 +104,9 @@ static void set_linked(struct list *head, struct list *node, bool is_wanted)
         list_append(head, node);
 }
 
-// Adds the flow and its queue to the lists where they belong, or removes them. Those that are
-// already listed keep their places.
+// Updates the two waiting lists: the flow's place in its integration's list, and the integration's
+// place in slots.ready. Each is listed only while it could use a slot. An item that is already
+// listed keeps its place.
 static void relist(struct slots *all, struct slot_flow *f)
 {
     struct slot_queue *q = f->queue;
@@ -118,7 +119,8 @@ static void relist(struct slots *all, struct slot_flow *f)
     }
 }
 
-// Connections get at most half of the free memory: as much as they may hold has to stay free.
+// Returns whether another slot of this kind may be granted. As much memory must stay free as the
+// connections of the held slots may use, so connections get at most half of the free memory.
 static bool has_room(struct slots *all, enum slot_kind kind)
 {
     size_t held = all->held[SLOT_FIRST] + all->held[SLOT_FURTHER];
@@ -157,7 +159,8 @@ static void grant_next(struct slots *all, enum slot_kind kind)
         all->on_granted(slot->owner);
 }
 
-// If a slot stays waiting, another one is held, and its release calls this again.
+// Grants slots while the limits allow. No timer is needed for the rest: a delivery only keeps
+// waiting while some slot is held, and releasing that slot calls this function again.
 static void grant(struct slots *all)
 {
     for (enum slot_kind kind = 0; kind < SLOT_KINDS; kind++) {

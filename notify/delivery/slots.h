@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // slots.h: which waiting delivery may render its notification and connect next.
 //
-// A delivery holds a slot from before it renders until the response. The deliveries of one
-// integration wait in flows, one per route and alert name, so that a storm delays only itself:
+// A delivery holds a slot from before it renders its notification until the response. The
+// deliveries of one integration wait in separate queues, called flows, one per route and alert
+// name. A storm of one alert therefore does not delay other alerts:
 //
 //   first slot of a flow   is granted before any further one, and has a reserve of its own. The
 //                          oldest and the newest waiting flow take turns, so a storm of many names
@@ -18,9 +19,13 @@
 #include "base/core/map.h"
 
 #define SLOTS_PER_INTEGRATION 64
-#define SLOTS_RESERVE         16   // additional slots per integration, only for first slots
-#define SLOTS_MAX             3072 // for all integrations; a third is reserved for first slots
-#define SLOTS_UNBUDGETED      16   // slots of each kind that are granted regardless of the budget
+// Additional slots per integration. They are only for flows (queues by route and alert name) that
+// hold no slot yet.
+#define SLOTS_RESERVE 16
+// The most slots of all integrations together. A third is reserved for flows that hold no slot yet.
+#define SLOTS_MAX 3072
+// Slots of each slot_kind that are granted regardless of the memory budget.
+#define SLOTS_UNBUDGETED 16
 
 enum slot_kind { SLOT_FIRST, SLOT_FURTHER, SLOT_KINDS };
 
@@ -36,7 +41,7 @@ enum slot_state { SLOT_NONE, SLOT_REQUESTED /* inside slot_take */, SLOT_WAITING
 
 struct slot { // embedded in its owner
     void *owner;
-    uint64_t flow_key; // a hash
+    uint64_t flow_key; // a hash of the route and alert name, which selects the flow
     enum slot_state state;
     enum slot_kind kind;    // valid in SLOT_HELD
     struct slot_flow *flow; // NULL in SLOT_NONE
