@@ -33,7 +33,8 @@ static enum episode_origin origin_after(const struct ledger_episode *previous, t
 
 // ---- what a flush sees -------------------------------------------------------------------------
 
-// A peer has notified the resolution since this copy of the alert was posted.
+// Returns whether the firing alert `a` is an outdated copy: the resolution of the same episode was
+// recorded in `e` after `a` was posted. That happens when a peer notifies the resolution first.
 static bool is_outdated_firing(const struct ledger_episode *e, const struct notify_alert *a)
 {
     bool is_same_episode = e->starts_at == TIME_UNSET ? a->evidence != EVIDENCE_OBSERVED
@@ -41,10 +42,12 @@ static bool is_outdated_firing(const struct ledger_episode *e, const struct noti
     return is_same_episode && e->at > a->updated_at;
 }
 
-// A later episode has been notified since this copy of the alert resolved. A posted resolution
-// ends every episode that began or was notified before its endsAt; a startsAt may lie in the
-// future. An expiry is notified once: a peer that then notifies "firing" has a sender that this
-// peer lacks.
+// Returns whether the resolved alert `a` is an outdated copy: `e` is a later episode, which was
+// notified as firing after `a` resolved. Two cases are special:
+// - If a sender posted the resolution, it ends every episode that began or was notified before its
+//   endsAt. The time of the notification counts too, because a startsAt may lie in the future.
+// - If `a` only expired here and a peer has since notified "firing" with the same startsAt, that
+//   peer gets posts that this peer does not. The expiry is then not notified a second time.
 static bool is_outdated_resolution(const struct ledger_episode *e, const struct notify_alert *a)
 {
     bool is_posted = a->evidence == EVIDENCE_OBSERVED && a->ends_at.t < a->updated_at;
@@ -62,12 +65,14 @@ static void owe_firing(struct ledger_episode *e, const struct notify_alert *a, t
     if (!episode_owes_firing(e))
         e->may_be_open = episode_is_shown(e);
     e->origin = origin_after(e, a->starts_at.t);
+    // A peer closed the episode, but here the alert never stopped firing.
     if (e->state == EPISODE_CLOSED && e->starts_at == a->starts_at.t && a->changed_at < e->at)
-        e->origin = ORIGIN_RELISTED; // only a peer has seen it resolve
+        e->origin = ORIGIN_RELISTED;
     e->state = EPISODE_OWED;
     e->starts_at = a->starts_at.t;
-    // Only its time identifies an episode with the same startsAt, and a peer may have got the same
-    // post a little earlier.
+    // If the new episode has the startsAt of the previous one, only e->at distinguishes them. A
+    // peer may have received the same post a little earlier, so e->at is set back a little. The
+    // notification of that peer then still counts for this episode.
     dur_ns doubt = e->origin == ORIGIN_SAME_START ? SAME_POST_WITHIN : 0;
     e->at = MIN(MAX(sub_saturated(a->changed_at, doubt), e->at + 1), now);
 }
@@ -218,14 +223,14 @@ static void firing_delivered(struct ledger_episode *e, const struct notify_alert
         else
             enter(e, e->state == EPISODE_OWED ? EPISODE_SENT : EPISODE_RESOLVING, a, planned_at);
         return;
-    case EPISODE_NONE: // silenced during the request
+    case EPISODE_NONE: // the alert was silenced during the request
     case EPISODE_OPEN:
         enter(e, a->role == ROLE_LATE_FIRING ? EPISODE_OPEN : EPISODE_SENT, a, planned_at);
         return;
     case EPISODE_UNSENT:
         enter(e, EPISODE_SUPPRESSED, a, planned_at);
         return;
-    case EPISODE_CLOSED: // a peer has closed it, and its request may have overtaken this one
+    case EPISODE_CLOSED: // a peer has sent "resolved", which may have arrived before this "firing"
         enter(e, EPISODE_RESOLVING, a, planned_at);
         return;
     case EPISODE_SENT:
@@ -255,7 +260,8 @@ void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, t
     case ROLE_LATE_FIRING:
         firing_delivered(e, a, planned_at);
         return;
-    case ROLE_FIRING: // a peer may have reported the end of an earlier episode meanwhile
+    case ROLE_FIRING:
+        // A peer may have logged the resolution of an earlier episode during the request.
         if (e->state == EPISODE_SENT || (a->starts_at.t > e->starts_at && e->at <= planned_at))
             enter(e, EPISODE_SENT, a, planned_at);
         return;
@@ -300,7 +306,9 @@ enum episode_state episode_logged_state(const struct ledger_episode *e)
     return e->state == EPISODE_UNSENT ? EPISODE_NONE : e->state;
 }
 
-// Peers' clocks differ, and senders' replicas name different starts, so either time is enough.
+// Returns whether `logged` is about the episode `e` or a later one. Either `at` or `starts_at` may
+// show that, since neither is reliable: peers' clocks differ, and replicas of a sender report
+// different starts.
 static bool is_same_or_later(const struct ledger_episode *logged, const struct ledger_episode *e)
 {
     return logged->at >= e->at ||
@@ -338,7 +346,9 @@ static bool replaces(const struct ledger_episode *logged, const struct ledger_ep
     return false;
 }
 
-// An entry without episodes is about the current one, unless a later one is known to be owed.
+// Fills in the times of `logged` if it comes from a log entry that has only hashes, such as
+// upstream's. It is then assumed to be about the episode `e`, unless `e` is still owed and so may
+// be newer than the entry.
 static void assume_current(struct ledger_episode *logged, const struct ledger_episode *e)
 {
     if (logged->starts_at != TIME_UNSET || e->state == EPISODE_NONE || episode_owes_firing(e))
@@ -349,7 +359,9 @@ static void assume_current(struct ledger_episode *logged, const struct ledger_ep
         logged->starts_at = e->starts_at;
 }
 
-// A peer may have sent the episode and then left it out. It stays owed only while it fires.
+// Updates an episode whose "firing" is still owed from a logged state that does not replace it. If
+// a peer has already sent this episode and then left it out of a notification, the episode gets
+// ORIGIN_RELISTED. "Firing" then stays owed only while the alert fires.
 static void note_while_owed(struct ledger_episode *e, const struct ledger_episode *logged)
 {
     e->may_be_open = logged->state != EPISODE_CLOSED;
@@ -367,7 +379,9 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
         return;
     }
     bool is_sent = logged.state == EPISODE_SENT;
-    // A peer that sent "firing" after the last flush here has seen the alert fire again.
+    // Decide whether the logged episode is one that has already resolved here, so that "resolved"
+    // is owed. It is not if the peer sent "firing" after the last local flush: that peer has then
+    // seen the alert fire again.
     bool has_resolved = e->state == EPISODE_OWED_RESOLVED
                             ? logged.starts_at <= e->starts_at &&
                                   logged.at < DUR_SECONDS(e->seen_s + 1) + SAME_POST_WITHIN

@@ -2,8 +2,9 @@
 // episode.h: what one destination has received, and is still owed, about one alert.
 //
 // An episode is one firing period of a label set. A resolution that a flush has seen separates two
-// episodes; a different startsAt does not, because replicas of a sender disagree about it. After an
-// acknowledged episode a later startsAt is enough: the person may believe that the outage is over.
+// episodes. A different startsAt does not, because replicas of a sender disagree about startsAt.
+// The exception is an episode that a person has acknowledged: a later startsAt then begins a new
+// episode, since that person may assume that the outage is over.
 //
 //          fires          delivered           resolves                delivered
 //   NONE ─────────► OWED ───────────► SENT ──────────────► RESOLVING ───────────► CLOSED
@@ -60,10 +61,13 @@ enum episode_state {       // the numbers are stored and gossiped
 
 // How an episode differs from the previous one. The numbers are stored.
 enum episode_origin {
-    ORIGIN_FIRST,      // the ledger knows no earlier episode
-    ORIGIN_NEW_START,  // it has a later startsAt
-    ORIGIN_SAME_START, // only its time differs: the sender kept startsAt, as after an expiry
-    ORIGIN_RELISTED,   // it is the same one: sent, then left out of a notification or closed
+    ORIGIN_FIRST,     // the ledger knows no earlier episode
+    ORIGIN_NEW_START, // it has a later startsAt
+    // The episode has the same startsAt and only `at` differs, as when an alert expires and is
+    // resent.
+    ORIGIN_SAME_START,
+    // The episode is not new: it was sent, and then left out of a notification or closed.
+    ORIGIN_RELISTED,
 };
 
 struct ledger_episode {
@@ -73,7 +77,8 @@ struct ledger_episode {
     uint32_t seen_s;   // Unix time of the last flush or notification that had the alert
     enum episode_state state : 8;
     enum episode_origin origin : 8;
-    bool may_be_open; // while "firing" is owed: the destination may show the alert already
+    // While "firing" is owed: an earlier request may have delivered the alert already.
+    bool may_be_open;
 };
 
 struct episode_policy {
@@ -82,8 +87,10 @@ struct episode_policy {
 };
 
 bool episode_owes_firing(const struct ledger_episode *e);
-bool episode_is_open(const struct ledger_episode *e); // does the destination still need the alert?
-// Open or suppressed: the destination may show the alert as firing, now or later.
+// Returns whether the destination may still need a notification about the alert.
+bool episode_is_open(const struct ledger_episode *e);
+// Returns whether the destination may show the alert as firing, now or later: episode_is_open is
+// true, or the state is EPISODE_SUPPRESSED.
 bool episode_is_shown(const struct ledger_episode *e);
 
 // Updates the episode when a flush or an attempt sees the alert. Returns false if an owed
@@ -97,11 +104,13 @@ void episode_cancel_firing(struct ledger_episode *e); // requires episode_owes_f
 enum notify_role episode_role(const struct ledger_episode *e, const struct notify_alert *a,
                               const struct episode_policy *policy);
 
-// The destination accepted a notification that was planned at `planned_at`, with the alert in
-// a->role. Later flushes and peers may have changed the episode during the request.
+// Updates the episode after the destination has accepted a notification. The notification was
+// planned at `planned_at`, and had the alert in a->role. Later flushes and peers may have changed
+// the episode during the request.
 void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, time_ns planned_at);
 
-// A request with the alert in a->role got no response, and may have arrived.
+// Updates the episode after a request that had the alert in a->role got no response. The request
+// may have arrived.
 void episode_note_no_response(struct ledger_episode *e, const struct notify_alert *a,
                               time_ns planned_at);
 

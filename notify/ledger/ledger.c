@@ -110,9 +110,11 @@ struct ledger_record *ledger_open(struct ledger *l, str group_key, const struct 
         }
         r = r ? r : ledger_add(l, &key, in->destination);
         r->key.idx = in->idx;
-        r->is_log_stale = r->count > 0; // another record may overwrite its former entry
+        // Another record may overwrite the log entry at this record's former position.
+        r->is_log_stale = r->count > 0;
     }
-    if (r->destination != in->destination) { // an earlier release stored it
+    // An earlier release stored the record with a different high half of the hash.
+    if (r->destination != in->destination) {
         r->destination = in->destination;
         ledger_changed(r);
     }
@@ -196,8 +198,8 @@ void ledger_edit_end(struct ledger_edit *edit)
     buf_done(&edit->added);
 }
 
-// Versions are compared first, since a peer whose clock is behind records too early a time for
-// another peer's notification.
+// Returns whether notification `a` is later than `b`. Versions are compared before sent_at, because
+// a peer whose clock is behind records too early a sent_at for another peer's notification.
 static bool is_later(const struct ledger_notification *a, const struct ledger_notification *b)
 {
     return a->version != b->version ? a->version > b->version : a->sent_at > b->sent_at;
@@ -217,8 +219,9 @@ void ledger_move(struct ledger_record *to, struct ledger_record *from)
         moved->state = EPISODE_UNSENT;
     }
     ledger_edit_end(&edit);
+    // Leave nothing behind: the old token may be restored while these alerts still fire.
     if (ledger_identity(to->destination) != ledger_identity(from->destination))
-        from->count = 0; // the former token may return while these alerts still fire
+        from->count = 0;
     if (is_later(&from->last, &to->last)) {
         str memos = to->memos;
         to->memos = from->memos;

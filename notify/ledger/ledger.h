@@ -14,10 +14,13 @@
 #include "base/core/map.h"
 #include "notify/ledger/episode.h"
 
-// How long a finished episode is kept. Senders resend a resolved alert for 15 minutes.
+// How long the ledger at least remembers an alert that has resolved and needs no more
+// notifications. Senders resend a resolved alert for 15 minutes.
 #define LEDGER_FINISHED_KEPT_MIN DUR_HOURS(1)
-#define LEDGER_SAVE_DELAY        DUR_MS(50) // for changes that no request waits for
-#define LEDGER_IDX_NONE          UINT32_MAX // key.idx after another destination took the record's position
+// The delay before a change is saved, unless a request waits for it.
+#define LEDGER_SAVE_DELAY DUR_MS(50)
+// key.idx of a record whose position in the receiver now belongs to another destination.
+#define LEDGER_IDX_NONE UINT32_MAX
 
 struct delivery;
 
@@ -29,26 +32,32 @@ struct ledger_notification { // a record's latest notification, by any peer; all
 
 struct ledger_record {
     struct ledger *ledger;
-    // As the destination and the peers know the group; without group_key_alt.
+    // The key under which the destination and the peers know the group. Its group_key_alt is empty.
     struct notify_log_key key;
     uint64_t destination; // integration.destination
     uint32_t kind_count;  // integration.kind_count
-    // As of the last flush, for use when the route is gone; 0 before any flush.
+    // The group_interval at the last flush, or 0 before any. It is used once the route has been
+    // removed from the configuration.
     dur_ns group_interval;
 
     uint32_t count;
     struct ledger_episode *episodes; // [count], sorted by hash, none in EPISODE_NONE
     struct ledger_notification last;
-    str memos;           // the encoded memos of `last`; owned
+    str memos; // what the integration saved with `last` (struct notify_memo), encoded; owned
     time_ns log_version; // the version of the newest log entry that was merged or written
-    uint32_t merged_idx; // the position of the last merged entry that lacked this destination's tag
-    uint64_t number;     // a sequence number; of two stored copies, the higher one wins
-    bool is_firing;      // `last` showed a firing alert, and the group has not been empty since
-    bool has_intent;     // requests are under way: after a crash, what is owed may have arrived
+    // The integration index of the last log entry that was merged only because of its position,
+    // without this destination's tag (ledger_log.h).
+    uint32_t merged_idx;
+    uint64_t number; // a sequence number; of two stored copies, the higher one wins
+    bool is_firing;  // `last` showed a firing alert, and the group has not been empty since
+    // A request is under way, so after a crash the owed notifications may have been delivered.
+    bool has_intent;
 
     // The remaining members are not stored on the disk.
-    bool is_last_own;        // this process sent `last`
-    bool is_log_stale;       // the log entry lists a finished alert, or the integration has moved
+    bool is_last_own; // this process sent `last`
+    // The log entry must be rewritten, for example because it lists a finished alert as firing or
+    // the integration's position has changed.
+    bool is_log_stale;
     time_ns logged_at;       // when this process last wrote or renewed the log entry
     uint32_t refs;           // a record in use is not collected
     struct list unsaved;     // in ledger.unsaved
@@ -96,8 +105,8 @@ struct ledger_record *ledger_find(const struct ledger *l, const struct notify_lo
                                   uint64_t destination);
 struct ledger_record *ledger_add(struct ledger *l, const struct notify_log_key *key,
                                  uint64_t destination); // the record must not exist yet
-// Finds or adds the record for an integration of the active configuration, and moves it to the
-// integration's position.
+// Finds or adds the record for an integration of the active configuration, and sets its key.idx to
+// the integration's position in the receiver.
 struct ledger_record *ledger_open(struct ledger *l, str group_key, const struct integration *in);
 
 // Returns the first record of a group, receiver and kind of integration for which `accepts` is
@@ -110,7 +119,8 @@ struct ledger_record *ledger_search(const struct ledger *l, const struct notify_
 const struct ledger_episode *ledger_episode(const struct ledger_record *r, uint64_t hash);
 // True if episode_is_shown holds for any episode.
 bool ledger_is_open(const struct ledger_record *r);
-// Returns true if no episode can have reached the destination, so that no peer knows any.
+// Returns true if the record has sent nothing and is not sending. Neither the destination nor a
+// peer then knows any of its episodes.
 bool ledger_is_unsent(const struct ledger_record *r);
 
 // ---- changing episodes -------------------------------------------------------------------------
@@ -125,12 +135,13 @@ struct ledger_episode *ledger_edit(struct ledger_edit *edit, uint64_t hash);
 // Inserts the new episodes in order, and drops those in EPISODE_NONE.
 void ledger_edit_end(struct ledger_edit *edit);
 
-// Moves the episodes of `from` to `to`, after an edit has changed the key or a token of the
-// destination.
+// Moves the episodes of `from` to `to`. This is needed after a configuration change has altered the
+// group key, or a token in the destination's URL.
 void ledger_move(struct ledger_record *to, struct ledger_record *from);
 
-// Copies the open episodes of a replaced destination: `to` is owed what `from` was owed, and may
-// show what `from` showed.
+// Copies the open episodes from the record of a replaced destination to that of its replacement.
+// Notifications that `from` was owed are then owed to `to`, and alerts that `from` showed as firing
+// are treated as possibly shown by `to`.
 void ledger_inherit(struct ledger_record *to, const struct ledger_record *from);
 
 static inline uint32_t ledger_seconds(time_ns t)
@@ -143,13 +154,13 @@ static inline uint32_t ledger_seconds(time_ns t)
 void ledger_changed(struct ledger_record *r); // schedules saving it within LEDGER_SAVE_DELAY
 void ledger_save(struct ledger *l);           // saves all changed records now
 
-// Call it before a request. Sets has_intent, and returns true if the record is already on the disk
-// with it. Otherwise `w` is woken when it is.
+// Call it before a request. Sets r->has_intent, and returns true if the record is already on the
+// disk with that flag. Otherwise `w` is woken when the record has been written.
 bool ledger_intent_is_durable(struct ledger_record *r, struct waiter *w);
 void ledger_intent_end(struct ledger_record *r); // call it once all outcomes are recorded
 
 dur_ns ledger_finished_kept(const struct ledger *l);
-// Starts a garbage collection, which runs in slices. It drops finished episodes after
-// ledger_finished_kept, other episodes when no flush has seen their alert for the retention, and
-// then empty records.
+// Starts a garbage collection, which runs in time slices. It drops the state of an alert (its
+// episode) that no flush has seen for a while: for ledger_finished_kept if the alert needs no more
+// notifications, and otherwise for --data.retention. It then drops the records that are empty.
 void ledger_gc(struct ledger *l);

@@ -3,7 +3,8 @@
 
 #include "notify/ledger/ledger_wire.h"
 
-// Entries without episodes list notified alerts that are muted in this memo, in hexadecimal.
+// The key of a memo in log entries that have no episodes. Its value lists the hashes, in
+// hexadecimal, of alerts that were notified and are now muted.
 #define MUTED_MEMO  S("tocsin_muted")
 #define HASH_DIGITS 16
 
@@ -38,7 +39,8 @@ bool ledger_entry_is_amendment(const struct notify_log_entry *entry)
     return incoming_from(entry, 0).summary.last.version != 0;
 }
 
-// An amendment has the timestamp of its notification, so the episodes' times count too.
+// The result is the latest of the entry's timestamp and its episodes' times. The timestamp alone is
+// too early for an amendment, which keeps the timestamp of the last notification.
 time_ns ledger_entry_finished_at(const struct notify_log_entry *entry)
 {
     if (entry->firing_count > 0)
@@ -65,8 +67,8 @@ static bool has_position(const struct ledger_record *r, const void *incoming)
     return r->key.idx == in->idx && (!in->has_summary || in->summary.kind_count == r->kind_count);
 }
 
-// Returns whether the record merged the entry while it had that position, before an edit of the
-// receiver.
+// Returns whether the record has already merged this entry, at a time when its integration had the
+// entry's position. An edit of the receiver has moved the integration since.
 static bool had_position(const struct ledger_record *r, const void *incoming)
 {
     const struct incoming *in = incoming;
@@ -74,8 +76,8 @@ static bool had_position(const struct ledger_record *r, const void *incoming)
            r->log_version >= in->entry->version;
 }
 
-// Returns whether a rotated token has moved the episodes of `from` to `to`. A peer may still use
-// the former token.
+// Returns whether the episodes of `from` were moved to `to` because a token in the destination's
+// URL changed. A peer may still write log entries for the former token.
 static bool is_rotated(const struct ledger_record *from, const struct ledger_record *to)
 {
     return to && ledger_differ_only_in_secrets(from->destination, to->destination) &&
@@ -99,12 +101,14 @@ static struct ledger_record *find_owner(struct ledger *l, const struct notify_lo
 struct merge {
     struct ledger_edit edit;
     time_ns now, sent_at;
-    bool knows_local;   // the writer knew the record's last notification
-    bool *is_mentioned; // one flag for each episode that the record had
+    bool knows_local;   // the peer that wrote the entry knew of the record's last notification
+    bool *is_mentioned; // for each episode that the record had: whether the entry mentions it
 };
 
-// Across a partition, this peer may have sent "firing" after the writer's "resolved". The writer's
-// later notification shows that the order is not merely that of a clock that is behind.
+// Returns whether to ignore a logged "resolved" because this peer sent "firing" after it. During a
+// partition the order can be: the other peer sends "resolved" (logged->at), this peer sends
+// "firing" (e->at), and the other peer notifies again (m->sent_at). The third step is required,
+// because without it the other peer's clock might merely be behind.
 static bool is_closed_too_early(const struct merge *m, const struct ledger_episode *logged,
                                 const struct ledger_episode *e)
 {
@@ -132,8 +136,10 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
         m->is_mentioned[e - r->episodes] = true;
     logged.at = MIN(logged.at, m->now);
     logged.seen_s = MIN(logged.seen_s, ledger_seconds(m->now));
+    // If the "firing" of this peer may have arrived last, the episode stays open. Its time is moved
+    // past the "resolved", so that later entries that repeat the "resolved" do not close it either.
     if (has_crossed_local(m, &logged, e))
-        e->at = MAX(e->at, logged.at + 1); // so the writer's later entries do not close it either
+        e->at = MAX(e->at, logged.at + 1);
     else if (episode_logged_state(&logged) == logged.state && !is_closed_too_early(m, &logged, e))
         episode_merge(e, logged);
 }
@@ -178,8 +184,9 @@ static void merge_memos(struct merge *m, const struct notify_log_entry *entry, s
     ledger_memos_set(m->edit.record, memos, count);
 }
 
-// Marks sent episodes that the entry does not mention as EPISODE_OPEN. The writer has forgotten
-// them or never knew them, so the alert must be notified whether it fires or has resolved.
+// Marks sent episodes that the log entry does not mention as EPISODE_OPEN. The peer that wrote the
+// entry has forgotten them or never knew them, so its notification left them out. Each of these
+// alerts must be notified again, whether it fires or has resolved.
 static void doubt_unmentioned(struct merge *m)
 {
     struct ledger_record *r = m->edit.record;
@@ -205,7 +212,8 @@ static void merge_entry(struct ledger_record *r, struct incoming *in)
         merge_episode(&m, logged);
     merge_memos(&m, in->entry, &mem);
     time_ns version = last.version ? last.version : in->entry->version;
-    // False for an amendment to a known notification.
+    // This is false if the entry only amends the entry of a notification that the record already
+    // knows.
     bool is_new_notification = version > r->last.version;
     if (is_new_notification)
         doubt_unmentioned(&m);
@@ -251,8 +259,9 @@ bool ledger_sync(struct ledger_record *r, const struct notify_group *group)
 
 // ---- writing -----------------------------------------------------------------------------------
 
-// Returns the time from which finished episodes are included in the entry. They show a peer that
-// was down what became of the alerts that it has stored.
+// Returns a Unix time: the log entry includes the finished episodes whose alerts a flush has seen
+// since then. The time is chosen so that at most LEDGER_LOGGED_FINISHED_MAX of them have left the
+// group. A peer that was down learns from these episodes that its stored alerts have resolved.
 static uint32_t finished_since_s(const struct ledger_record *r)
 {
     uint32_t sent_s = ledger_seconds(r->last.sent_at);

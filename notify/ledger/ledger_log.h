@@ -2,21 +2,25 @@
 // ledger_log.h: converts between the ledger and the notification log, which peers exchange.
 //
 // The log has one entry per position of an integration in a receiver. An entry that Tocsin writes
-// has upstream's two lists of hashes and, in a field that upstream passes on unread, a tag of the
-// destination and the writer's episodes. Each entry is merged into a record once, on arrival, so
-// that nothing is lost when a later entry replaces it or when it expires.
+// has upstream's two lists of alert hashes, firing and resolved. In a field that upstream passes on
+// unread, it also has a tag (a short hash of the destination) and the writer's episodes. Each entry
+// is merged into a record once, on arrival, so that nothing is lost when a later entry replaces it
+// or when it expires.
 //
-// An entry belongs to the record with its tag. If there is none, it belongs to the record at its
-// position, as in upstream, since peers may reach one service by different URLs.
+// An entry belongs to the record whose destination has the entry's tag. If there is no such record,
+// it belongs to the record at the entry's position, as in upstream, since peers may reach one
+// service by different URLs.
 //
-// An amendment is an entry without a notification: an alert finished unnotified, or the
-// integration moved. It is stamped just after the entry it replaces, so it restarts no
-// repeat_interval and loses against any notification.
+// An amendment is an entry that is written without a notification, because an alert resolved
+// without one or the integration's position changed. It is stamped just after the entry that it
+// replaces. It therefore does not restart repeat_interval, and the entry of any later notification
+// replaces it.
 #pragma once
 #include "notify/ledger/ledger.h"
 
-#define LEDGER_LOGGED_MAX 100000 // with more episodes, an entry has only the two lists
-// Finished episodes per entry whose alerts have left the group.
+// A record with more episodes logs only upstream's two lists of hashes.
+#define LEDGER_LOGGED_MAX 100000
+// The most episodes in one log entry that are finished and whose alerts have left the group.
 #define LEDGER_LOGGED_FINISHED_MAX 256
 
 // Merges a log entry into its record. Returns that record, or NULL if there is none or the entry is
@@ -34,7 +38,8 @@ bool ledger_entry_is_amendment(const struct notify_log_entry *entry);
 // alerts, or TIME_MAX if it still needs one.
 time_ns ledger_entry_finished_at(const struct notify_log_entry *entry);
 
-// Logs r->last, which plan_delivered has recorded; see notify_log.write.
+// Writes the log entry for the notification r->last, which plan_delivered has recorded. on_logged
+// is called when the entry is on the disk.
 struct notify_log_write *ledger_log_notification(struct ledger_record *r,
                                                  const struct notify_group *group,
                                                  notify_logged_fn *on_logged, void *owner);

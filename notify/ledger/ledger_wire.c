@@ -5,7 +5,7 @@
 #include "base/text/codec/pb_wire.h"
 
 #define RECORD_VERSION    1
-#define SUMMARY_VERSION   2 // 1 lacks `follows`
+#define SUMMARY_VERSION   2 // version 1 lacks ledger_summary.follows
 #define EPISODE_BYTES_MIN 12
 
 enum { HAS_INTENT = 1, IS_FIRING = 2 };

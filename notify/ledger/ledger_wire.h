@@ -9,23 +9,26 @@ void ledger_record_put(struct buf *out, const struct ledger_record *r);
 // Adds a stored record to the ledger, unless a newer copy is there.
 // Errors: ERR_UNSUPPORTED (another version), ERR_SYNTAX.
 bool ledger_record_load(struct ledger *l, str bytes, struct err *err);
-// Inspects a stored record before it is loaded. Returns the ledger's copy or NULL, and in ret_count
-// an upper bound of the stored one's episodes. Records that are saved later get higher numbers,
-// even if this one is not loaded.
+// Inspects a stored record before it is loaded. Returns the record with the same key that the
+// ledger already has, or NULL. Sets *ret_count to an upper bound of the stored record's episodes.
+// Also advances the ledger's sequence number, so that records saved later supersede this one even
+// if it is not loaded.
 const struct ledger_record *ledger_record_peek(struct ledger *l, str bytes, uint32_t *ret_count);
 
-// The head of notify_log_entry.ledger. Episodes follow it, unless they are too many for an entry.
+// The first part of notify_log_entry.ledger. The encoded episodes follow it, unless there are too
+// many for a log entry.
 struct ledger_summary {
     uint16_t tag;        // ledger_tag of the destination
     uint32_t kind_count; // integrations of that kind in the writer's receiver
-    // `version` is 0 where the entry itself logs this notification, and set in an amendment.
+    // The last notification. Its `version` is 0 if this log entry was written for that
+    // notification. In an amendment, it is the version of the notification's own entry.
     struct ledger_notification last;
     time_ns follows; // the version of the previous notification that the writer knew; 0: unknown
 };
 
-// The low half of a destination's hash identifies it. The high half leaves out the secret
-// parameters of URLs, so a rotated token keeps it. Release 0.2.0 stored a high half that includes
-// them.
+// Returns the low half of a destination's hash, which identifies the destination. The high half is
+// computed without the secret parameters of URLs, so it stays the same when a token is rotated. In
+// records of release 0.2.0, the high half includes those parameters.
 static inline uint32_t ledger_identity(uint64_t destination)
 {
     return (uint32_t)destination;
@@ -36,8 +39,8 @@ static inline bool ledger_differ_only_in_secrets(uint64_t a, uint64_t b)
     return a >> 32 == b >> 32;
 }
 
-// A tag has enough bits to distinguish a receiver's destinations, and too few to confirm a guessed
-// secret.
+// Returns the part of a destination's hash that is sent to the peers. It has enough bits to
+// distinguish a receiver's destinations, and too few to confirm a guessed secret.
 static inline uint16_t ledger_tag(uint64_t destination)
 {
     return (uint16_t)destination;

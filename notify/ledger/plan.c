@@ -20,8 +20,9 @@ size_t plan_resolved_count(const struct plan *plan)
     return plan->counts[ROLE_NEW_RESOLVED] + plan->counts[ROLE_RESOLVED];
 }
 
-// A request that directly followed its flush counts from the flush. Otherwise a repeat_interval
-// that is a multiple of group_interval would always be one flush late.
+// repeat_interval normally counts from the last request. If that request directly followed its
+// flush, it counts from the flush instead. Otherwise a repeat_interval that is a multiple of
+// group_interval would always be one flush late.
 bool plan_is_repeat_due(const struct plan_input *in)
 {
     const struct ledger_notification *last = &in->record->last;
@@ -70,7 +71,8 @@ static void report_given_up(const struct plan_input *in, size_t count)
               LOG_STR("aggrGroup", in->group->group_key), LOG_INT("alerts", count));
 }
 
-// An escalation treats an acknowledged alert as silenced, unless it has already notified it.
+// Returns the alert as this group should treat it. For an escalation group, an acknowledged alert
+// is returned as a silenced copy, unless the escalation has already notified that alert.
 static const struct notify_alert *as_seen_by(const struct plan_input *in,
                                              const struct ledger_episode *e,
                                              const struct notify_alert *a,
@@ -83,8 +85,9 @@ static const struct notify_alert *as_seen_by(const struct plan_input *in,
     return copy;
 }
 
-// Without repeats the log entry would expire. A new peer would then send a first notification of an
-// acknowledged alert, and no resolution of a muted one.
+// Returns whether to rewrite the log entry although no notification is sent. Acknowledged and muted
+// alerts are not repeated, so their entry would expire. A peer that joins later would then notify
+// an acknowledged alert as new, and would not notify the resolution of a muted one.
 static bool needs_renewed_entry(const struct plan_input *in, const struct plan *plan)
 {
     bool is_withheld = plan->acknowledged_count > 0 || plan->counts[ROLE_MUTED] > 0;
@@ -225,10 +228,11 @@ static void record_outcome(struct ledger_record *r, const struct plan *plan,
     ledger_changed(r);
 }
 
-// Marks sent episodes that this notification did not list as EPISODE_OPEN. A firing alert that only
-// a peer knows stays sent, or the two peers would notify alternately. That ends after
-// repeat_interval, or with a notification that closes the group's incident. An entry without
-// episodes may list alerts that resolved long ago, so those do not stay sent.
+// After a delivered notification, marks the sent episodes that it did not list as EPISODE_OPEN. A
+// firing alert that only a peer knows is an exception and stays EPISODE_SENT; otherwise the two
+// peers would keep notifying in turn. The exception ends after repeat_interval, or when a
+// notification has no firing alert. It does not apply to an episode from a log entry that has only
+// hashes, since such an entry may list alerts that resolved long ago.
 static void expire_unlisted(const struct plan_input *in, const struct plan *plan)
 {
     time_ns kept_since = sub_saturated(plan->made_at, in->group->repeat_interval);

@@ -9,8 +9,9 @@ struct plan_input {
     struct ledger_record *record;
     const struct notify_group *group;
     const struct integration *integration;
-    time_ns tick;       // the time of the flush, which decides whether a repeat is due
-    bool omits_backlog; // resolved alerts that the destination never got are left for later
+    time_ns tick; // the time of the flush, which decides whether a repeat is due
+    // Alerts that resolved before the destination got them are left for a later notification.
+    bool omits_backlog;
 };
 
 struct plan {
@@ -29,7 +30,8 @@ size_t plan_firing_count(const struct plan *plan);   // alerts that the notifica
 size_t plan_resolved_count(const struct plan *plan); // alerts that it shows as resolved
 bool plan_is_repeat_due(const struct plan_input *in);
 
-// Returns whether the notification has a backlog, and also a reason to be sent without it.
+// Returns whether the notification has a backlog (alerts that resolved before "firing" was
+// delivered), and would also be due without those alerts.
 bool plan_can_omit_backlog(const struct plan_input *in, const struct plan *plan);
 
 // Moves the alerts of the notification to the front of the list, keeping their order, and returns
@@ -40,9 +42,9 @@ size_t plan_arrange(struct notify_alerts *alerts);
 // owed, and no alert that was left out is logged as resolved.
 void plan_defer_truncated(struct notify_alerts *alerts, const struct notify_message *sent);
 
-// Returns notify_message.key, allocated in `mem`. It is derived from what all peers agree on: the
-// record's key, its previous notification, the firing alerts with their starts, and the new
-// resolutions.
+// Returns notify_message.key, allocated in `mem`. It is derived only from facts that all peers
+// share: the record's key, the version of its previous notification, the firing alerts with their
+// startsAt, and the newly resolved alerts.
 str plan_idempotency_key(const struct ledger_record *r, const struct notify_alert *alerts,
                          size_t count, struct arena *mem);
 
