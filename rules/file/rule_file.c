@@ -29,8 +29,9 @@ static bool has_name(const void *source, const void *other)
                   ((const struct group_source *)other)->raw->name);
 }
 
-// Only groups that share a name keep their scope. The ID of any other group then survives a
-// renaming of its manifest.
+// Clears the scope (the name of the enclosing manifest) of each group whose name is unique in the
+// file. The scope is part of the group ID, so such a group keeps its ID when its manifest is
+// renamed.
 static void drop_needless_scopes(struct group_sources *sources, struct arena *mem)
 {
     defer(map_done) struct map first_by_name = {0};
@@ -111,8 +112,8 @@ static void reserve_groups(struct reader *r, size_t count)
                                sizeof(*out->groups));
 }
 
-// `known` holds the file's earlier groups. Fails only if the group cannot be built at all;
-// validation problems go to r->problems.
+// Builds a group and appends it to r->out. `known` holds the file's earlier groups. Fails only if
+// the group cannot be built at all; validation problems go to r->problems.
 static bool add_group(struct reader *r, const struct group_source *source, str shown_file,
                       struct map *known, struct err *err)
 {

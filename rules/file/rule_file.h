@@ -39,7 +39,8 @@ struct rule_conf {
 
 struct group_conf {
     str file, name;
-    // The enclosing manifest or namespace. Set only if another group of the file has the same name.
+    // The Kubernetes manifest or Mimir namespace that contains the group. It is set only if another
+    // group of the file has the same name.
     str scope;
     struct rule_lines lines;
     str shard_key; // groups with equal keys run on the same shard members; empty: none
@@ -55,7 +56,8 @@ struct group_conf {
     struct url_params params;
     struct http_header *headers, *notifier_headers;
     size_t header_count, notifier_header_count;
-    bool has_source_tenants; // the last of `headers` lists them; remote read omits that header
+    // The last of `headers` lists the source_tenants; remote read omits that header.
+    bool has_source_tenants;
     bool debug;
     const struct rule_conf *rules;
     size_t rule_count;
@@ -76,7 +78,8 @@ struct rule_files {
     size_t group_count;
     struct invalid_file *invalid; // sorted by name; only with skips_invalid
     size_t invalid_count;
-    struct map invalid_words; // the set of hashes of all words in the invalid files
+    // Hashes of all words in the invalid files, for rule_files_invalid_may_have.
+    struct map invalid_words;
 };
 
 struct rule_file_text {
@@ -102,8 +105,8 @@ struct rule_file_options {
 // group "G" in file "F": line 7: …".
 struct rule_files *rule_files_parse(const struct rule_file_text *files, size_t count,
                                     const struct rule_file_options *opt, struct err *err);
-// Copies one group into a block of exactly its size. A running group holds such a copy, so that it
-// does not keep the configuration of other groups in memory.
+// Copies one group into an allocation of exactly its size. A running group holds such a copy, so
+// that it does not keep the configuration of other groups in memory.
 struct rule_files *rule_files_of_group(const struct group_conf *g);
 // Updates `lines` and `lint_disabled` in a copy made by rule_files_of_group. `g` must have the same
 // checksum. Nothing else changes in a rule_files once it is shared.

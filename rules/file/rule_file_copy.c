@@ -97,7 +97,7 @@ void rule_files_update_layout(struct rule_files *f, const struct group_conf *g)
 {
     assert(f->group_count == 1);
     if (f->groups->rule_count != g->rule_count)
-        return; // a checksum collision
+        return; // only possible if two different groups have the same checksum
     struct rule_conf *rules = (struct rule_conf *)f->groups->rules;
     f->groups->lines = g->lines;
     for (size_t i = 0; i < g->rule_count; i++) {

@@ -106,7 +106,8 @@ static bool make_alignment(struct maker *m)
     return true;
 }
 
-// Adds the query parameters of both Thanos and VictoriaMetrics. Each ignores the other's.
+// Translates partial_response_strategy into query parameters. It adds those of both Thanos and
+// VictoriaMetrics, since each server ignores the other's parameter.
 static bool make_partial_response(struct maker *m)
 {
     static const char KEY[] = "partial_response_strategy";

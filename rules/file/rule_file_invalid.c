@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Records the names of skipped files and the words that occur in them.
+// Records the rule files that were skipped as invalid. Their text cannot be parsed, so the words in
+// it are recorded instead. They show whether a rule that has disappeared may be in one of these
+// files.
 #include "base/core/hash.h"
 #include "rules/file/rule_file.h"
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/file/rule_layout.h"
 
-#define DISABLED_BYTES_MAX 1024 // for one rule: room for every check several times
+// The longest list of disabled checks for one rule; every check fits several times.
+#define DISABLED_BYTES_MAX 1024
 
 enum line_kind {
     LINE_BLANK,
@@ -140,7 +141,8 @@ static void scan_comment(struct scanner *s)
         put_names(&s->file_disabled, names);
 }
 
-// Between scalars every "#" starts a comment.
+// Scans up to the given position. The text on the way is outside any scalar, so every "#" starts a
+// comment.
 static void scan_gap(struct scanner *s, uint32_t line, uint32_t column)
 {
     while (is_before(s, line, column)) {
@@ -151,7 +153,8 @@ static void scan_gap(struct scanner *s, uint32_t line, uint32_t column)
     }
 }
 
-// An alias refers to a node that the scanner has already passed, so it does not move the scanner.
+// Scans up to the end of `node`. A YAML alias refers to a node that the scanner has already passed,
+// so it does not move the scanner.
 static void scan_node(struct scanner *s, const struct yaml_node *node)
 {
     switch (node->kind) {

@@ -10,7 +10,8 @@ struct finder {
     struct rule_documents *found;
     size_t nesting;
     struct map read; // nodes that are rule documents, or that have been searched for them
-    size_t value_count, value_bytes; // totals of ConfigMap values, which aliases can repeat
+    // The number and size of the ConfigMap values read, counting repeats through YAML aliases.
+    size_t value_count, value_bytes;
     struct err *err;
 };
 
@@ -38,7 +39,8 @@ static uint32_t json_escape_at(str s)
     return unit;
 }
 
-// JSON writes a character beyond U+FFFF as a surrogate pair, which YAML rejects.
+// Rewrites each escaped surrogate pair as one \U escape. JSON writes a character beyond U+FFFF as
+// such a pair, which YAML rejects.
 static str with_pairs_joined(str json, struct arena *mem)
 {
     struct buf out = {.mem = mem};
@@ -69,7 +71,7 @@ static bool parse_text(struct finder *f, str text, uint32_t line_offset, struct 
     return yaml_parse_all(ret->text, &opt, f->mem, &ret->docs, &ret->count, f->err);
 }
 
-// ---- rules that would be lost ------------------------------------------------------------------
+// ---- detecting rules that would be skipped by mistake -------------------------------------------
 
 static bool contains(str text, str part)
 {
@@ -174,7 +176,8 @@ static bool find_in_document(struct finder *f, struct rule_document at)
 
 // ---- ConfigMaps --------------------------------------------------------------------------------
 
-// Grafana's alerting files also have `groups`. They are recognized by their `apiVersion`.
+// Returns whether a document in a ConfigMap is a manifest or a rule file. Grafana's alerting files
+// also have `groups`, and are excluded by their `apiVersion`.
 static bool holds_rules(const struct yaml_node *doc)
 {
     return is_manifest(doc) || (yaml_get(doc, S("groups")) && !yaml_get(doc, S("apiVersion")));

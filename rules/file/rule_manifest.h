@@ -16,8 +16,9 @@ struct rule_document {
     const struct yaml_node *node; // expected to be a mapping with `groups`
     str scope;                    // "VMRule/namespace/name"; empty outside manifests
     const struct rule_layout *layout;
-    // Set if the document is inside a quoted or folded value, whose lines differ from the file's:
-    // the line range of that value, and a prefix for errors that locates it.
+    // These are set if the document is the text of a quoted or folded YAML value, so that its line
+    // numbers differ from the file's. They are the line range of that value in the file, and a
+    // prefix for errors that says where the value is.
     struct rule_lines value_lines;
     str value_place;
 };
