@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Moves detached alerts to loaded rules. A rule adopts an alert if it could produce the alert's
-// labels, has not yet been evaluated without the alert, and is most similar to the former rule.
+// Moves detached alerts (those whose rule was edited, moved or removed) to loaded rules. A rule
+// adopts an alert if it could produce the alert's labels, has not already been evaluated without
+// producing the alert, and is the most similar to the alert's former rule.
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "rules/group/detached_internal.h"
 #include "rules/group/group_send.h"
 #include "rules/rule/sorted_labels.h"
 
-#define ADOPTERS_MAX   8   // rules that get a copy of one alert
-#define CANDIDATES_MAX 256 // rules that are tried for one alert at one level
+#define ADOPTERS_MAX   8   // the most rules that get a copy of one alert
+#define CANDIDATES_MAX 256 // the most rules that are tried for one alert at one level of similarity
 
 enum {
     ID = 1 << IDENTITY_ID,
@@ -19,8 +20,9 @@ enum {
     TENANT = 1 << IDENTITY_TENANT,
 };
 
-// Degrees of similarity, best first. The search ends at the first level that has an adopter, but
-// includes the levels directly after it that have joins_previous.
+// Levels of similarity between a former rule and a loaded one, best first. The search ends at the
+// first level where a rule adopts the alert, but also includes the directly following levels that
+// have joins_previous set.
 static const struct level {
     unsigned equal; // the parts of the rule identity that must be equal
     bool joins_previous;
@@ -48,7 +50,8 @@ struct adoption {
     struct group *const *groups;
     size_t group_count;
     struct arena mem;
-    struct map levels[ARRAY_LEN(LEVELS)]; // the first candidate of each key
+    // For each level of similarity: the first candidate of each key.
+    struct map levels[ARRAY_LEN(LEVELS)];
     bool is_indexed[ARRAY_LEN(LEVELS)];
     struct map stored; // firing alerts of the state file, by ID and tenant
 };
@@ -93,7 +96,8 @@ static void index_group(struct adoption *d, size_t level, struct group *g)
     }
 }
 
-// A level is indexed when it is first needed: a restart needs only the first.
+// Returns the first loaded rule that matches the former rule `p` at this level of similarity, or
+// NULL. A level's index is built on first use, since a restart needs only the first level.
 static const struct candidate *first_candidate(struct adoption *d, size_t level,
                                                const struct detached_rule *p)
 {
@@ -184,8 +188,9 @@ static struct rule_alert *add_relabeled(struct alerting_rule *into, const struct
     return relabeled;
 }
 
-// Only a new rule can be the moved one. A rule that is already running has the same text by chance,
-// perhaps with different `params`.
+// Returns whether the candidate rule has not been evaluated yet and does not have the alert. Only
+// such a new rule can be the one that was moved. A rule that is already running has the same text
+// by coincidence, perhaps with different `params`.
 static bool is_unevaluated(const struct candidate *c, const struct rule_alert *a)
 {
     const struct alerting_rule *r = c->group->is_resting ? NULL : c->group->rules[c->rule].alerting;
@@ -193,8 +198,8 @@ static bool is_unevaluated(const struct candidate *c, const struct rule_alert *a
 }
 
 // When a rule moves to another group, its alerts get a different alertgroup label and so are new
-// alerts. They inherit the age, so that they do not wait for `for` again. The old alert stays
-// detached.
+// alerts. This gives the moved rule a pending alert with the activeAt of `a`, so that it does not
+// wait for `for` again. The old alert `a` stays detached.
 static void pass_age_on(struct adoption *d, struct detached_rule *p, const struct rule_alert *a)
 {
     struct alerting_rule carrier = {.rule.shared = d->shared,
@@ -225,8 +230,8 @@ static void adopt(struct adoption *d, struct detached_rule *p)
 {
     map_each (struct rule_alert, a, &p->rule->alerts) {
         struct adopters adopters = find_adopters(d, p, a);
-        // A resolved alert is not given to several rules: the wrong one would resend the resolution
-        // while the right one fires again.
+        // A resolved alert is not given to several rules. A rule that did not produce it would keep
+        // resending the resolution, even while the rule that did produce it fires again.
         if (adopters.count == 0 || (adopters.count > 1 && a->state == ALERT_INACTIVE))
             continue;
         if (rule_identity_tenant(adopters.items[0]->group->conf) !=

@@ -5,7 +5,8 @@
 
 #define RETRY_INTERVAL_MAX DUR_SECONDS(10) // between retries of alerts that a notifier missed
 #define WITHDRAWN_RETRIES  DUR_MINUTES(1)
-#define ONLY_IF_MISSED     INT64_MAX // a resend delay that never passes
+// A resend delay that never passes, so only alerts that a notifier missed are sent.
+#define ONLY_IF_MISSED INT64_MAX
 
 static void on_timer(void *owner);
 
@@ -14,7 +15,7 @@ static struct env *detached_rule_env(const struct detached_rule *p)
     return p->all->shared->env;
 }
 
-// ---- life --------------------------------------------------------------------------------------
+// ---- lifecycle ----------------------------------------------------------------------------------
 
 struct detached_alerts *detached_alerts_new(const struct rules_shared *shared,
                                             const struct group_hooks *hooks)
@@ -58,7 +59,7 @@ void detached_alerts_free(struct detached_alerts *o)
 void detached_alerts_take(struct detached_alerts *o, struct alerting_rule *r)
 {
     const struct rule *old = &r->rule;
-    r->complete_at = TIME_UNSET; // what it will produce is not known
+    r->complete_at = TIME_UNSET; // the changed rule has not been evaluated yet
     if (r->alerts.count == 0)
         return;
     struct rule_identity identity = rule_identity_of(old->group, old->conf);
@@ -142,7 +143,7 @@ static void withdraw(struct detached_rule *p)
     map_each (struct rule_alert, a, &p->rule->alerts) {
         if (a->state == ALERT_FIRING) {
             a->resolved_at = now;
-            // Listings round endsAt.
+            // A notifier's alert listing rounds endsAt, so a margin of 1 ms is added.
             a->withdrawn_below = add_saturated(p->promised_until, DUR_MS(1));
             a->owed_to = a->missed_by = ALERT_TO_ALL;
         }
@@ -191,8 +192,9 @@ static void on_timer(void *owner)
 
 // ---- after a reload ----------------------------------------------------------------------------
 
-// Finds the notifier_headers of alerts from the state file. The file has only their hash, but a
-// loaded group may have the same headers.
+// Gives alerts from the state file a group to send them with, which needs their notifier_headers.
+// The file has only a hash of the headers, so they are copied from a loaded group with the same
+// hash. If there is none, p->group stays NULL.
 static void find_tenant(struct detached_rule *p, struct map *tenants, struct group *const *groups,
                         size_t group_count)
 {

@@ -37,8 +37,9 @@ void detached_alerts_take(struct detached_alerts *o, struct alerting_rule *r);
 void detached_alerts_add_stored(struct detached_alerts *o, struct alerting_rule *r /* takes */,
                                 const struct rule_identity *identity);
 
-// Called at the end of a start or reload. Moves alerts to the rules that adopt them, waking resting
-// groups, and holds or expires the rest. `files` supplies the list of invalid files.
+// Called at the end of a start or reload. Moves alerts to the rules that adopt them, and creates
+// the rules of their groups if necessary (group_wake). The remaining alerts become HELD or
+// EXPIRING. `files` supplies the list of invalid files.
 void detached_alerts_settle(struct detached_alerts *o, struct group *const *groups,
                             size_t group_count, const struct rule_files *files);
 

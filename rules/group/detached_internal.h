@@ -16,8 +16,11 @@ struct detached_rule {
     bool is_stored;       // the alerts come from the state file
     bool is_file_invalid; // the rule's file was invalid at the last reload
     bool may_be_skipped;  // the rule may be in an invalid file, its own or another
-    dur_ns overlap;       // extra grace, so that a copy in another group can fire first
-    struct group *group;  // a resting group used only for sending; NULL if the tenant is unknown
+    // Added to DETACHED_GRACE, so that the rule's new alerts in another group can fire first.
+    dur_ns overlap;
+    // A group that is never evaluated, and only supplies the settings for sending the alerts. It is
+    // NULL if their notifier_headers are unknown.
+    struct group *group;
 
     struct timer timer;
     mono_ns state_ends_at;  // when HELD, EXPIRING or WITHDRAWN ends

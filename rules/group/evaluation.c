@@ -45,8 +45,9 @@ static void on_template_query(void *owner, const struct query_outcome *outcome,
     } else {
         q->error = arena_str(&e->mem, err_str(err));
     }
-    // A lack of memory fails the evaluation. Rendering the error into the template would change
-    // labels, and so resolve the rule's alerts.
+    // If a template's query runs out of memory, the whole evaluation fails. Other errors are
+    // rendered into the template's output, but that could change labels, and so resolve the rule's
+    // alerts.
     if (!outcome->result && err->code == ERR_BUDGET) {
         e->err = *err;
         err_wrap(&e->err, "query \"%.*s\" of a template", STR(q->expr));
@@ -169,7 +170,8 @@ static void on_query(void *owner, const struct query_outcome *outcome, const str
     e->query = NULL;
     span_end(take(&e->query_span));
     e->duration = outcome->duration;
-    if (!outcome->result && err->code == ERR_BUDGET) { // the datasource has responded
+    // The datasource has responded, but the result exceeds the memory budget.
+    if (!outcome->result && err->code == ERR_BUDGET) {
         e->result.series = arena_new(&e->mem, struct series);
         e->err = *err;
         evaluation_end(e);

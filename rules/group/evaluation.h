@@ -35,8 +35,9 @@ struct evaluation {
     dur_ns duration; // how long the query took
     struct query *query;
     struct span *span, *query_span;
-    struct arena mem;   // holds the query result and all that is derived from it
-    struct quota quota; // accounts for `mem` and for the results of template queries
+    struct arena mem; // holds the query result and all that is derived from it
+    // Counts `mem` and the results of template queries against the memory budget.
+    struct quota quota;
     struct query_result result;
     struct alert_inputs inputs; // alerting rules only
     struct alert_moves moves;   // alerting rules only

@@ -115,7 +115,8 @@ static void rule_update(struct any_rule *r, const struct group *g, const struct 
     alerting_update(r->alerting, g->files, g->conf, conf);
 }
 
-// Makes the rules that have not been evaluated yet restore their state as of just before eval_ts.
+// Sets the time at which rules that have not been evaluated yet look up their alerts in remote
+// read: one second before the query time of the evaluation at eval_ts.
 static void restore_rules_before(struct group *g, time_ns eval_ts)
 {
     time_ns ts = group_query_ts(g->conf, g->shared->eval_delay, eval_ts);
@@ -362,7 +363,8 @@ static void group_iterate(struct group *g)
     case GROUP_TICK_ON_TIME:
         break;
     case GROUP_TICK_MISSED:
-        g->stats.missed += !g->is_late; // for a late group, on_tick has counted it
+        // If the group is late, on_tick has already counted the missed evaluation.
+        g->stats.missed += !g->is_late;
         break;
     case GROUP_TICK_RESET:
         g->stats.resets++;

@@ -10,7 +10,8 @@
 
 struct group;
 
-#define GROUP_STATE_WAIT_MAX DUR_SECONDS(5) // the wait is also limited to half an interval
+// The longest wait for alert state before an evaluation; also at most half an interval.
+#define GROUP_STATE_WAIT_MAX DUR_SECONDS(5)
 
 // The services that the program provides to its groups. Groups borrow this struct.
 struct group_hooks {
@@ -18,9 +19,10 @@ struct group_hooks {
     struct datasource datasource;
     const struct datasource *remote_read; // for restoring alert state; NULL: none
     dur_ns remote_read_lookback;
-    // This process is a shard member, so another vmalert may have run the group. The first
-    // evaluation then waits for remote read, and the first after a pause of the process waits for
-    // the peers' alerts. Both waits last at most GROUP_STATE_WAIT_MAX.
+    // True if this process shares its groups with other vmalerts, one of which may have run the
+    // group before. The group's first evaluation then waits for remote read. The first evaluation
+    // after a pause of the process waits for the other vmalerts to send their alerts. Both waits
+    // last at most GROUP_STATE_WAIT_MAX.
     bool is_member;
     // Takes the alerts out of a rule that a reload changes or removes. NULL: they are lost.
     void (*on_detach)(void *owner, struct alerting_rule *r);
@@ -29,7 +31,8 @@ struct group_hooks {
     bool (*push)(void *owner, const struct series *series, size_t count, size_t pushed_before,
                  struct err *err);
     // Hands alerts to the notifiers; NULL if there are none. Evaluation never waits for a notifier.
-    // One that misses an alert is noted in alert.missed_by, and the rule's next evaluation retries.
+    // A notifier that misses an alert is noted in alert.missed_by, and the rule's next evaluation
+    // sends the alert again.
     void (*send)(void *owner, const struct group *g, const struct alerting_rule *rule,
                  const struct alert_due *due, size_t count);
     // Called after each iteration, so that the program can record its duration.
@@ -59,9 +62,11 @@ struct group {
     struct any_rule *rules; // in the order of the file
     size_t rule_count;
     struct group_stats stats;
-    // Another shard member evaluates the group; here it has no rules and no schedule.
+    // True if this process does not evaluate the group, usually because another shard member does.
+    // The group then has no rule objects and no schedule.
     bool is_resting;
-    struct buf waiting_states; // received states to merge after the iteration (group_state.h)
+    // Alert state from other shard members, to merge after the iteration (group_state.h).
+    struct buf waiting_states;
 
     // Schedule.
     uint64_t phase; // position in the interval, as a fraction of 2^64; the group ID by default
@@ -88,13 +93,14 @@ void group_free(struct group *g); // cancels running work and sends nothing
 struct group *group_new_resting(const struct rules_shared *shared, const struct group_hooks *hooks,
                                 struct rule_files *files, const struct group_conf *conf,
                                 bool strip_path);
-// Appends to g->file, to distinguish it from another file that is shown the same way. Call before
-// group_wake.
+// Appends `suffix` to g->file, to distinguish two files whose displayed names are equal. Call
+// before group_wake.
 void group_add_file_suffix(struct group *g, str suffix);
-void group_wake(struct group *g); // creates the rules of a resting group
+void group_wake(struct group *g); // creates the group's rules if g->is_resting
 void group_rest(struct group *g); // frees the rules and their alerts; sends nothing
 
-// Schedules the first evaluation. The pending alerts that it finds get their age from remote read.
+// Schedules the first evaluation. The pending alerts of that evaluation get their activeAt from
+// remote read.
 void group_start(struct group *g);
 // Like group_start, but continues the schedule of another vmalert whose next evaluation is at
 // eval_ts. If that time has passed, the group evaluates at once.

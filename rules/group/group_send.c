@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/group/group_send.h"
 
-// Alerts are queued about as fast as a notifier's requests send them, so its queue stays small and
-// in the CPU cache.
+// These limit the alerts that are queued per event loop iteration to about what a notifier's
+// requests send in that time. The notifier's queue then stays small and in the CPU cache.
 #define SENDS_PER_SLICE 3
 #define ALERTS_PER_SEND 64
 
@@ -16,8 +16,9 @@ struct alert_round group_send_begin(const struct group *g, struct alerting_rule 
     return round;
 }
 
-// If a queue has no room for all alerts of a rule, the next round starts with the first batch that
-// did not fit. Otherwise the same alerts would always be left out, and would expire.
+// If a notifier's queue has no room for all alerts of a rule, this makes the next pass over the
+// alerts start with the first batch that did not fit. Otherwise the same alerts would always be
+// left out, and would expire.
 static void note_postponed(struct alerting_rule *r, struct alert_round *round, size_t place,
                            const struct alert_due *due, size_t count)
 {

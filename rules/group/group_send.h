@@ -5,7 +5,8 @@
 
 struct alert_round group_send_begin(const struct group *g, struct alerting_rule *r,
                                     enum alert_round_kind kind);
-// Continues the round. Returns false if the time slice ends before the round does.
+// Continues one pass over the rule's alerts, and sends those that are due. Returns false if the
+// time slice ends before the pass does.
 bool group_send(const struct group *g, struct alerting_rule *r, struct alert_round *round);
 
 // Resends the alerts of all rules without evaluating them, so that their endsAt does not pass

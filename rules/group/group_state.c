@@ -12,7 +12,8 @@ void group_state_put_length(struct buf *out, size_t start)
     buf_insert(out, start, buf_str(&length));
 }
 
-// If an iteration is running, the receiver repeats it, because the state may lack its results.
+// The state begins with the time of the next evaluation. If an iteration is running, that is the
+// time of this iteration: the state may lack its results, so the receiving vmalert repeats it.
 void group_state_put(const struct group *g, size_t bytes_max, struct buf *out)
 {
     bool is_done = g->stats.iterations > 0 && !g->iteration;
@@ -28,7 +29,8 @@ void group_state_put(const struct group *g, size_t bytes_max, struct buf *out)
     }
 }
 
-// The search starts at *at, where the previous one ended, because both sides use file order.
+// Returns the alerting rule with this ID, or NULL. The search starts at index *at, where the
+// previous search ended, because sender and receiver both have the rules in file order.
 static struct alerting_rule *find_rule(const struct group *g, uint64_t id, size_t *at)
 {
     for (size_t i = 0; i < g->rule_count; i++) {
@@ -47,8 +49,9 @@ static bool has_state_of(str rules, uint64_t id)
     return cursor_left(&c) > 0;
 }
 
+// Returns the local rule that is an edited version of the sender's rule with this `state`, or NULL.
 // While an edit is rolled out, shard members know one rule by two IDs. Edited rules keep their
-// order, so this search also starts at *at.
+// order, so the search starts at index *at.
 static struct alerting_rule *find_edited_rule(const struct group *g, str rules, str state,
                                               size_t *at)
 {

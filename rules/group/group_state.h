@@ -10,9 +10,10 @@ void group_state_put(const struct group *g, size_t bytes_max, struct buf *out);
 // Inserts at `start` the length of the bytes that follow it, as a uvarint.
 void group_state_put_length(struct buf *out, size_t start);
 
-// Merges a received state (alerting_state_take). A resting group wakes up; a group with a running
-// iteration merges afterwards. The alerts of a rule that only the sender has go to an edited rule
-// that could produce them. Returns false if the state is malformed.
+// Merges a state that another vmalert wrote with group_state_put. If this process was not
+// evaluating the group, it starts to. If an iteration is running, the merge is done after it. The
+// alerts of a rule that only the sender has go to an edited rule that could produce them. Returns
+// false if the state is malformed.
 bool group_state_take(struct group *g, str state);
 
 void group_state_merge_waiting(struct group *g); // group.c calls this after an iteration

@@ -7,7 +7,8 @@
 // PromQL, and vice versa. Each group remembers its dialect, since its headers may select a
 // different server.
 //
-// A pass before the first evaluation queries all rules that have no state yet.
+// If a pass runs before the group's first evaluation, it queries every alerting rule that has no
+// state yet, since the pending alerts are not known.
 #pragma once
 #include "rules/group/group.h"
 
