@@ -50,8 +50,8 @@ static void apply_filter(struct flow *f, const struct mql_expr *e, const struct 
     shape_put(s, f->mem, fact);
 }
 
-// A filter on a label that the recording rules do not write suggests that the metric has another
-// source.
+// Returns whether a filter uses a label that the metric's recording rules do not write. That
+// suggests that the metric also has another source.
 static bool filters_other_labels(const struct shape *recorded, const struct mql_filters *filters)
 {
     for (size_t i = 0; i < filters->count; i++) {

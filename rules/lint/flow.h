@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // flow.h: follows labels through a MetricsQL expression, from its selectors to its result.
 //
-// The shapes hold for VictoriaMetrics and for Prometheus. Where the two differ, both outcomes are
-// possible: VictoriaMetrics, for example, lets one series without labels match every series.
+// The result is a set of shapes (shape.h), which say what labels the series can have. They hold for
+// VictoriaMetrics and for Prometheus. Where the two differ, both outcomes are possible:
+// VictoriaMetrics, for example, lets one series without labels match every series.
 // Cost: linear in the size of the expression. After FLOW_BYTES_MAX of memory, the remaining shapes
 // are unknown.
 #pragma once
@@ -15,12 +16,13 @@
 struct mismatch {
     const struct mql_expr *operation;
     struct label_fact left, right; // the differing label; no name means that a side has no labels
-    bool is_certain;               // true for any data; false if only for likely data
+    bool is_certain; // true if the sides never match; false if a match is only unlikely
 };
 
 struct flow {
     struct arena *mem;
-    // Returns the shape of a metric that recording rules write, or NULL. The function may be NULL.
+    // Returns what is known about the labels of a metric that recording rules write, or NULL. The
+    // function may be NULL.
     const struct shape *(*find_recorded)(const void *owner, str metric);
     const void *owner;
 
@@ -29,7 +31,8 @@ struct flow {
     size_t bytes_max; // the limit for mem->used_bytes
 };
 
-// Returns the shapes of the result, allocated in f->mem. Adds to f->mismatches.
+// Returns the label sets that the result of `e` can have, allocated in f->mem. Adds to
+// f->mismatches.
 struct shapes flow_follow(struct flow *f, const struct mql_expr *e);
 
 // Returns whether `query` has a result whenever `given` has one. `given` may be NULL. A filter

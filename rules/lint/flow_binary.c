@@ -16,7 +16,7 @@ static enum match match_one_way(const struct label_fact *a, const struct label_f
     return is_missed ? MATCH_UNLIKELY : MATCH_POSSIBLE;
 }
 
-// One shape from each side of an operator.
+// One possible label set (shape) from each side of an operator.
 struct pair {
     const struct mql_expr *operation;
     const struct shape *left, *right;
@@ -42,8 +42,8 @@ static void compare_label(struct pair *p, str name)
     }
 }
 
-// Scraped series have labels even if the expression names none, so they are unlikely to match a
-// side without labels.
+// Marks the pair as unlikely to match if one side has no labels and the other is scraped. Scraped
+// series have labels such as `instance` even if the expression names none.
 static void compare_with_no_labels(struct pair *p)
 {
     bool left_has_none = shape_presence_max(p->left) == LABEL_ABSENT;
@@ -136,7 +136,8 @@ static struct shape join(struct flow *f, const struct mql_binary *b, struct shap
     return many;
 }
 
-// Without modifiers the result has the left labels, or the right ones if the left is a scalar.
+// Returns the labels of the result of an operator without modifiers: those of the left side, or of
+// the right side if the left is a scalar.
 static struct shape plain_result(struct flow *f, const struct pair *p)
 {
     enum presence left = shape_presence_max(p->left), right = shape_presence_max(p->right);
@@ -182,8 +183,8 @@ static void add_mismatch(struct flow *f, const struct pair *p)
             p->operation, p->left_fact, p->right_fact, p->match == MATCH_IMPOSSIBLE};
 }
 
-// Returns the result shapes of all pairs that can match, and records a mismatch if none is likely
-// to.
+// Compares each possible label set of the left side with each of the right side, and returns the
+// result's labels for the pairs that can match. Records a mismatch if no pair is likely to match.
 static struct shapes match_sides(struct flow *f, const struct mql_expr *e, struct shapes left,
                                  struct shapes right)
 {
@@ -212,7 +213,8 @@ static bool is_list(const struct mql_expr *e)
     return flow_is_call_of(e, S("")) || flow_is_call_of(e, S("union"));
 }
 
-// VictoriaMetrics swaps the sides of `1 < on(a) b`, but not the modifiers.
+// Returns whether this is a comparison like `1 < on(a) b`. VictoriaMetrics swaps its sides, but not
+// its modifiers.
 static bool swaps_sides(const struct mql_binary *b)
 {
     return mql_op_is_comparison(b->op) && b->group.kind != MQL_MODIFIER_NONE &&

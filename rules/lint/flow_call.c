@@ -12,7 +12,7 @@ struct call {
     size_t text_count;
 };
 
-// Turns the shape of an argument's series into that of the result.
+// Changes *s from the labels of an argument's series to the labels of the call's result.
 typedef void edit_fn(const struct call *c, struct shape *s);
 
 // ---- aggregates --------------------------------------------------------------------------------
@@ -41,7 +41,8 @@ static void forget_all(UNUSED const struct call *c, struct shape *s)
     *s = SHAPE_UNKNOWN;
 }
 
-// A third argument adds a series with the sum of the rest.
+// topk_avg() and similar functions keep the labels. With a third argument they add a series with
+// the sum of the rest, so the labels are unknown.
 static void keep_ranked(const struct call *c, struct shape *s)
 {
     if (c->e->call.count > 2)
@@ -74,8 +75,8 @@ static void merge_buckets(const struct call *c, struct shape *s)
     forget_named(c, s);
 }
 
-// Prometheus takes the series as the first argument, and MetricsQL as the last. Only the second
-// form is followed.
+// histogram_quantiles() takes the series as its first argument in Prometheus, and as its last in
+// MetricsQL. Only the MetricsQL form is analyzed; otherwise the labels are unknown.
 static void histogram_quantiles(const struct call *c, struct shape *s)
 {
     if (c->e->call.args[0]->kind == MQL_STRING)
@@ -135,8 +136,8 @@ static void label_change_case(const struct call *c, struct shape *s)
     }
 }
 
-// If the source value is known, the result is computed. For example, label_replace(q, "a", "b", "",
-// "") sets a label.
+// The target label gets a known value only if the source label's value is known. For example,
+// label_replace(q, "a", "b", "", "") sets a="b".
 static void label_replace(const struct call *c, struct shape *s)
 {
     str target = c->texts[0], replacement = c->texts[1];
@@ -172,8 +173,9 @@ static size_t count_filters_on(const struct mql_filters *filters, str label)
     return count;
 }
 
-// The equality filters of the selector become labels. Prometheus and VictoriaMetrics differ if a
-// label has several filters or absent() gets an offset, so the label is unknown then.
+// absent() turns the equality filters of its selector into labels. Prometheus and VictoriaMetrics
+// differ if a label has several filters or the selector has an offset, so the label is unknown
+// then.
 static void absent(const struct call *c, struct shape *s)
 {
     if (c->e->call.count != 1)
@@ -203,7 +205,7 @@ static void absent(const struct call *c, struct shape *s)
     }
 }
 
-// ---- the table ---------------------------------------------------------------------------------
+// ---- the effect of each function on labels ------------------------------------------------------
 
 enum input {
     FROM_SERIES,  // the argument that holds the series, or all of them
@@ -218,8 +220,8 @@ struct effect {
     size_t texts_min;
 };
 
-// An unlisted function keeps its labels if filters can be pushed through it (funcs.h). The labels
-// of other unlisted functions and aggregates are unknown.
+// A function that is not listed here keeps its argument's labels if filters can be pushed through
+// it (funcs.h). The labels of other unlisted functions and aggregates are unknown.
 static const struct effect EFFECTS[] = {
     {" sum avg count min max group quantile stddev stdvar distinct geomean mad median mode sum2 ",
      .edit = group},
@@ -269,7 +271,8 @@ static struct effect effect_of(struct arena *mem, const struct mql_call *call)
     return (struct effect){.edit = keeps ? keep : forget_all};
 }
 
-// Follows every argument, since each may hold an operator whose sides cannot match.
+// Returns the possible labels of the arguments that hold the call's series. The other arguments are
+// analyzed too, since each may contain an operator whose sides cannot match.
 static struct shapes follow_args(struct flow *f, const struct mql_call *call)
 {
     struct shapes series = {0};

@@ -6,13 +6,15 @@
 #include "base/core/hash.h"
 #include "rules/lint/lint_live_internal.h"
 
-#define STEP_MIN         DUR_MINUTES(1)
-#define FIRST_POINTS     60
-#define POINTS_MAX       2880 // in one range query
-#define POINTS_GROWTH    6
-#define STRETCHES_MAX    5000            // in the result of one range query
-#define INSTANT_COST_MAX DUR_SECONDS(5)  // a slower rule is not queried over a range
-#define COST_MAX         DUR_SECONDS(20) // total query time for one rule
+#define STEP_MIN      DUR_MINUTES(1)
+#define FIRST_POINTS  60
+#define POINTS_MAX    2880 // the most steps in one range query
+#define POINTS_GROWTH 6
+// The most periods of activity (struct live_stretch) in the result of one range query.
+#define STRETCHES_MAX 5000
+// A rule whose instant query takes longer is not queried over a range.
+#define INSTANT_COST_MAX DUR_SECONDS(5)
+#define COST_MAX         DUR_SECONDS(20) // the limit for the total time of one rule's range queries
 
 #define TOO_SLOW  S("the query is too slow")
 #define TOO_LARGE S("the query returns too many series")
@@ -62,7 +64,8 @@ bool live_keep_stretches(struct live_response *r, const struct query_result *res
     return true;
 }
 
-// Returns false if the check must return, as when live_fetch returns NULL.
+// Queries the last week, and adds the periods in which each series had a result to `h`. Returns
+// false if a response is still awaited or the datasource has failed; the caller must then return.
 static bool collect(struct live_worker *w, struct backtest *h)
 {
     // Aligned to the step, as VictoriaMetrics would do.
@@ -110,8 +113,8 @@ static dur_ns between(int64_t from_ms, int64_t to_ms)
     return mul_saturated(sub_saturated(to_ms, from_ms), DUR_MS(1));
 }
 
-// Returns whether `next` belongs to the same alert. A stretch may be split between two range
-// queries, and keep_firing_for bridges the gaps of a firing alert.
+// Returns whether the period `next` continues `alert`, instead of starting a new alert. One period
+// may be split between two range queries, and keep_firing_for bridges the gaps of a firing alert.
 static bool continues(const struct live_stretch *alert, const struct live_stretch *next,
                       const struct rule_conf *rule, dur_ns step)
 {

@@ -22,9 +22,9 @@
 
 #define LIVE_LOOKBACK DUR_DAYS(7)
 
-// ---- sites -------------------------------------------------------------------------------------
+// ---- sites: the selectors and joins of an expression --------------------------------------------
 
-#define LIVE_SITES_MAX 100 // selectors, and joins, per rule; further ones are not checked
+#define LIVE_SITES_MAX 100 // the most selectors, and the most joins, that are checked per rule
 
 enum site_role {
     SITE_REQUIRED,    // the rule needs its series
@@ -35,10 +35,11 @@ enum site_role {
 struct site {
     const struct mql_expr *expr; // a selector, or an operation that joins two vectors
     enum site_role role;
-    const struct mql_expr *fallback; // for SITE_ALTERNATIVE: the right side
-    dur_ns lookback;                 // the sum of the enclosing ranges and offsets
-    const struct mql_expr *call;     // the call f in f(selector[range]); otherwise NULL
-    dur_ns range;                    // the range in f(selector[range])
+    // For SITE_ALTERNATIVE: the right side of that `or` or `default`.
+    const struct mql_expr *fallback;
+    dur_ns lookback;             // the sum of the enclosing ranges and offsets
+    const struct mql_expr *call; // the call f in f(selector[range]); otherwise NULL
+    dur_ns range;                // the range in f(selector[range])
 };
 
 struct sites {
@@ -72,7 +73,7 @@ struct live_failure {
     int status; // 0: there was no HTTP error status
     enum err_code code;
     str text;
-    size_t rule_count; // rules that were left unchecked because of it
+    size_t rule_count; // the number of rules that were left unchecked because of this failure
     bool is_reported;
 };
 
@@ -200,14 +201,16 @@ const struct live_response *live_fetch(struct live_worker *w, const struct live_
 // NULL.
 const struct live_response *live_query(struct live_worker *w, str expr);
 #define LIVE_QUERY(w, ...) live_query((w), arena_printf(&(w)->mem, __VA_ARGS__))
-// Fetches a listing over LIVE_LOOKBACK. It may be rejected, because proxies often allow only
-// queries.
+// Fetches a list of label names, label values or metric types for the last LIVE_LOOKBACK. The
+// response may be RESPONSE_REJECTED, because proxies often allow only queries.
 const struct live_response *live_list(struct live_worker *w, enum query_kind kind, str selector,
                                       str label);
 bool live_has_name(const struct live_response *r, str name);
 
 struct live_source *live_source_of(struct lint_live *run, const struct group_conf *g);
-bool live_source_is_ready(struct live_worker *w); // if false, the caller must return
+// Probes the rule's datasource if that has not been done yet. Returns false while the probe runs,
+// or if the datasource has failed; the caller must then return.
+bool live_source_is_ready(struct live_worker *w);
 void live_sources_done(struct lint_live *run);
 
 // ---- checks ------------------------------------------------------------------------------------
@@ -225,7 +228,8 @@ void live_check_join_error(struct live_worker *w, const struct site *none);
 void live_check_backtest(struct live_worker *w, const struct site *none);
 void live_check_group_time(struct lint_live *run, struct live_rule *rules, size_t count);
 
-// Stores the result of a range query as stretches. Returns false if there are too many.
+// Stores the result of a range query in `r`, as the periods in which each series had samples.
+// Returns false if there are too many periods.
 bool live_keep_stretches(struct live_response *r, const struct query_result *result);
 
 // The best match so far for a name that does not exist. Initialize it as {.wanted = name}.

@@ -35,7 +35,9 @@ static str modifier_text(const struct mql_modifier *m, struct arena *mem)
     return buf_str(&text);
 }
 
-// VictoriaMetrics accepts series that differ in the labels which group_left(…) copies.
+// Returns the by(…) or without(…) that groups series as the join matches them. With with_copied, it
+// also groups by the labels that group_left(…) copies, since VictoriaMetrics accepts duplicates
+// that differ in those.
 static str grouping_text(const struct mql_binary *b, bool with_copied, struct arena *mem)
 {
     bool is_on = b->group.kind == MQL_MODIFIER_ON;
@@ -67,8 +69,8 @@ static const struct mql_expr *without_thresholds(const struct mql_expr *e)
     return e;
 }
 
-// Looks for duplicates that match nothing now but will later, because a threshold hides their match
-// or the other side has no series yet.
+// Looks for duplicate series on one side of a join that do not make the query fail yet. They match
+// nothing now because a threshold filters their match out, or the other side has no series yet.
 static const struct live_response *query_hidden(struct live_worker *w, const struct side *s)
 {
     str duplicates = duplicates_text(s, true, &w->mem);

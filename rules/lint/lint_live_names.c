@@ -2,7 +2,8 @@
 // Finds the existing name that the author of a rule most likely meant.
 #include "rules/lint/lint_live_internal.h"
 
-#define DIFFERING_BYTES_MAX 64 // of two names, without their common prefix and suffix
+// The longest names that are compared, not counting their common prefix and suffix.
+#define DIFFERING_BYTES_MAX 64
 #define TOO_FAR             ((size_t)1000)
 
 // Suffixes that metrics gain or lose when they are renamed, and that authors forget.

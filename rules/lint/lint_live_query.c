@@ -5,12 +5,14 @@
 #include "rules/lint/lint_live_internal.h"
 #include "rules/rule/rule.h"
 
-#define PROBE_QUERY      S("count(tocsin_lint_probe)") // unlike a constant, it reaches the storage
-#define FAILURES_MAX     3 // consecutive failures before a source is given up
+// A query with a selector, because a constant would not reach the storage.
+#define PROBE_QUERY S("count(tocsin_lint_probe)")
+// After this many consecutive failed queries, the datasource is not queried again in this run.
+#define FAILURES_MAX     3
 #define RULE_TIMEOUT_MAX DUR_MINUTES(2)
 #define ERROR_BYTES_MAX  400
 
-// ---- sources -----------------------------------------------------------------------------------
+// ---- datasources --------------------------------------------------------------------------------
 
 static uint64_t hash_pair(uint64_t hash, str name, str value)
 {
@@ -85,7 +87,8 @@ static void note_failure(struct live_response *r, int status, enum err_code code
         r->run->outage = r->failure;
 }
 
-// Returns whether the response ends the rule's checks. Otherwise the check handles it.
+// Returns whether the response ends all checks of the rule. Otherwise the check that sent the query
+// deals with the response.
 static bool is_failure(const struct live_response *r)
 {
     switch (r->wanted.purpose) {
@@ -146,7 +149,8 @@ static void settle(struct live_response *r, enum live_state state, int status, e
     env_timer_cancel(env, &r->timeout);
     r->query = NULL;
     r->state = state;
-    if (r->wanted.purpose != PURPOSE_BACKTEST) // range queries often hit server limits
+    // Range queries often hit server limits, so they do not count.
+    if (r->wanted.purpose != PURPOSE_BACKTEST)
         r->source->failures_in_a_row += state == RESPONSE_FAILED || state == RESPONSE_TIMED_OUT;
     if (is_failure(r)) {
         note_failure(r, status, code);

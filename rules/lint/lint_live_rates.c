@@ -3,8 +3,8 @@
 // few.
 #include "rules/lint/lint_live_internal.h"
 
-#define GAUGE_DROPS_MIN 5               // decreases of one series in an hour
-#define RANGE_MAX       DUR_HOURS(1)    // a longer range is assumed to hold two samples
+#define GAUGE_DROPS_MIN 5            // a series that decreases this often in an hour may be a gauge
+#define RANGE_MAX       DUR_HOURS(1) // a longer range is assumed to hold two samples
 #define MEASURED_MIN    DUR_MINUTES(30) // shortest time over which the scrape interval is measured
 
 static const char *const COUNTER_FUNCTIONS[] = {"rate", "irate", "increase", NULL};
@@ -33,7 +33,8 @@ static bool is_named_like_counter(str metric)
     return false;
 }
 
-// Targets may declare different types for one metric, and many declare none.
+// Returns whether the metadata declares `type` for the metric, and no other type. Targets may
+// declare different types for one metric, and many declare none.
 static bool is_declared_only_as(const struct live_response *types, str type)
 {
     for (size_t i = 0; i < types->name_count; i++) {
@@ -43,8 +44,8 @@ static bool is_declared_only_as(const struct live_response *types, str type)
     return types->name_count > 0;
 }
 
-// Queries how often the series decreases. A counter does so only when its process restarts, which
-// is far rarer than its increments.
+// Queries whether a series decreases too often to be a counter. A counter decreases only when its
+// process restarts, which is far rarer than its increments.
 static const struct live_response *query_drops(struct live_worker *w, const struct site *s)
 {
     str selector = live_selector_text(s->expr, &w->mem);
@@ -61,8 +62,8 @@ void live_check_gauge(struct live_worker *w, const struct site *selector)
     const struct live_response *types = live_list(w, QUERY_METRIC_TYPES, metric, S(""));
     if (!types || live_has_name(types, S("counter")) || live_has_name(types, S("histogram")))
         return;
-    // Name, metadata and samples can each mislead; for example, exporters declare counters as
-    // gauges.
+    // A warning needs more than one sign, since name, metadata and samples can each mislead. For
+    // example, some exporters declare counters as gauges.
     bool is_declared = is_declared_only_as(types, S("gauge"));
     bool is_counter_name = is_named_like_counter(metric);
     if (is_counter_name && !is_declared)

@@ -9,7 +9,7 @@
 
 #define INSTANT_LOOKBACK DUR_MINUTES(5)
 #define VALUES_SHOWN_MAX 5
-#define FILTERS_MAX      16 // filters of one selector that are tested individually
+#define FILTERS_MAX      16 // the most filters of one selector that are tested individually
 
 // Series with these words in the metric's name, or in a filter, often exist only during an outage.
 static const char *const OUTAGE_WORDS[] = {"err",       "fail",    "timeout", "panic",  "crash",
@@ -32,13 +32,14 @@ struct suspect {
     struct arena *mem;
     const struct site *site;
     str text, metric;
-    // The name filter comes first; NULL if the selector has another form.
+    // The selector's filters, beginning with the metric name. NULL if the selector has several
+    // alternatives or does not name one metric.
     const struct mql_filter *filters;
     size_t filter_count;
     str metric_text; // a selector with only the metric name
 };
 
-// ---- outages -----------------------------------------------------------------------------------
+// ---- series that exist only during an outage ----------------------------------------------------
 
 // Matches only at the start of a word, so "interrupts" does not count as "err".
 static bool has_outage_word(str text)
@@ -77,7 +78,8 @@ static bool has_outage_filter(const struct suspect *s)
 
 // ---- queries ------------------------------------------------------------------------------------
 
-// After PRESENCE_UNKNOWN, the check must return.
+// PRESENCE_UNKNOWN means that the query has no response yet or has failed. The check must then
+// return.
 enum presence { PRESENCE_UNKNOWN, ABSENT, PRESENT };
 
 static enum presence presence_of(const struct live_response *r)
@@ -185,8 +187,9 @@ static struct verdict blame_filter(const struct suspect *s, const struct mql_fil
     return v.nearest.n || !is_outage_filter(f) ? v : (struct verdict){0};
 }
 
-// Tests each filter on its own. An outage filter that matches nothing is normal, and must not hide
-// a later filter that is wrong.
+// Finds the filter that makes the selector match nothing, by testing each filter on its own. A
+// filter that only matches during an outage, such as status="500", is not reported. The search then
+// continues, since a later filter may be wrong.
 static struct verdict blame_filters(const struct suspect *s)
 {
     for (size_t i = 1; i < MIN(s->filter_count, FILTERS_MAX); i++) {
@@ -272,8 +275,9 @@ static enum presence query_fallback(struct live_worker *w, const struct mql_expr
     return needs_series ? ABSENT : PRESENT;
 }
 
-// Rules use `old or new` to survive the renaming of a metric, so a similar name that the fallback
-// contains is not a typo.
+// Returns whether the missing name on the left of `or` looks like a typo of an existing name. It is
+// not a typo if the right side uses that existing name: rules use `old or new` to survive the
+// renaming of a metric.
 static bool is_typo(const struct suspect *s, const struct verdict *v)
 {
     return v->nearest.n &&

@@ -7,14 +7,17 @@
 #include "rules/metricsql/metricsql.h"
 #include "rules/metricsql/node.h"
 
-#define LATER_RULES_MAX 64 // rules of one name and group that a selector is compared with
+// The check record-order compares a selector with the later rules of its group that record the
+// selector's metric. It looks at no more than this many of them.
+#define LATER_RULES_MAX 64
 
 struct recorder {
     const struct group_conf *group;
     const struct rule_conf *rule;
     size_t index; // subject.index
     struct shape shape;
-    bool reads_itself;                   // if so, the metric usually has another source too
+    // The rule reads the metric that it records, which then usually has another source too.
+    bool reads_itself;
     const struct recorder *duplicate_of; // an earlier rule with the same series, or NULL
 };
 
@@ -26,10 +29,11 @@ struct recorded_metric {
     struct metric_key key;
     struct recorder *recorders; // sorted by index
     size_t count, expected_count;
-    struct shape shape; // merged from all recorders
+    struct shape shape; // the labels that any of the recorders can write
 };
 
-// A placeholder for the `cause` in stored shapes. A selector that reads the metric replaces it.
+// Stored label facts outlive their expression, so their `cause` points to this placeholder. It is
+// replaced by the selector that reads the metric.
 static const struct mql_expr STORED = {.kind = MQL_SELECTOR};
 
 void records_done(struct records *r)
@@ -67,7 +71,8 @@ void records_expect(struct records *r, const struct group_conf *group, const str
     metric->expected_count++;
 }
 
-// Adds the rule's labels as recording.c does: an overwritten label is kept as exported_<name>.
+// Returns the labels that the recording rule writes: those of its result, plus the rule's labels.
+// As in recording.c, an overwritten label is kept as exported_<name>.
 static struct shape written_shape(const struct subject *s)
 {
     struct shape shape = shapes_merge(s->result, s->mem);
@@ -105,7 +110,8 @@ static void add_writer(struct records *r, uint64_t hash, struct recorder *record
         map_insert(&r->writers, hash, recorder);
 }
 
-// Each rule is indexed twice: by its series, and by its series and subset together.
+// Looks for an earlier rule that writes the same series, and then indexes this rule. Each rule is
+// indexed twice: by id.series alone, and by id.series and id.subset together.
 static void find_duplicate(struct records *r, struct recorder *recorder, struct record_identity id)
 {
     uint64_t of_subset = hash_mix(id.series, id.subset), of_all = hash_mix(id.series, 0);

@@ -19,8 +19,8 @@ void records_expect(struct records *r, const struct group_conf *group,
                     const struct rule_conf *rule);
 void records_add(struct records *r, const struct subject *s);
 
-// Returns NULL if no rule of the tenant records the metric. The shape is unknown until all rules
-// that record it have been added.
+// Returns what is known about the labels of a recorded metric, or NULL if no rule of the tenant
+// records it. The labels are unknown until all rules that record the metric have been added.
 const struct shape *records_find_shape(const struct records *r, str tenant, str metric);
 
 void records_check_duplicate(const struct records *r, const struct subject *s);
@@ -33,5 +33,5 @@ struct record_identity {
     uint64_t subset; // hash of the filters that narrow the series; 0: none
 };
 
-// `written` is the shape of the rule's result, including the labels that vmalert adds.
+// `written` describes the labels of the rule's result, including those that vmalert adds.
 struct record_identity record_identity_of(const struct subject *s, const struct shape *written);

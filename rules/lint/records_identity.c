@@ -9,7 +9,7 @@
 
 struct reading {
     const struct shape *written;
-    bool has_own_labels;           // the series differ in labels that come from the data
+    bool has_own_labels; // the result has labels that come from the data, not only from the rule
     str first_metric, last_metric; // the alphabetically first and last metric that is read
     uint64_t metrics;              // sum of the hashes of the metric names
     uint64_t filters;              // sum of the hashes of the filters that can keep series apart
@@ -21,8 +21,9 @@ static uint64_t hash_pair(uint64_t hash, str name, str value)
     return hash_seeded(hash_seeded(hash, name), value);
 }
 
-// A filter on one of these labels separates series even if the label is dropped, because different
-// targets have different pods, devices and so on.
+// Returns whether the label identifies a scrape target. Rules that filter on different values of
+// such a label write different series even if they drop the label, because different targets have
+// different pods, devices and so on.
 static bool names_target(str label)
 {
     const str names[] = {S("job"), S("instance"), S("namespace"), S("cluster")};
@@ -68,7 +69,8 @@ static void read_node(void *owner, const struct mql_expr *e, UNUSED const struct
     }
 }
 
-// A tenant, parameters such as extra_label, and headers can make the same query read other series.
+// Hashes the group's type, tenant, parameters and headers. Each of them, such as the parameter
+// extra_label, can make the same query read other series.
 static uint64_t hash_source(const struct group_conf *g)
 {
     uint64_t hash = hash_seeded(g->type, g->tenant);
@@ -91,9 +93,10 @@ static uint64_t hash_label_names(const struct shape *shape)
     return sum;
 }
 
-// Rules often record the metrics of several exporters under one name, and those series differ. The
-// first word of a metric names its exporter, so only that word is hashed. With several metrics, or
-// a recorded one, the full names are hashed, since any of them may cover only some targets.
+// Hashes the metrics that the rule reads. Rules often record the metrics of several exporters under
+// one name, and those series differ. For a single metric only its first word is hashed, which names
+// the exporter. For several metrics, or a recorded one, the full names are hashed, since any of
+// them may cover only some targets.
 static uint64_t hash_metrics(const struct reading *r)
 {
     str name = r->first_metric;

@@ -39,7 +39,7 @@ static bool passes(const struct mql_filter *f, str value)
     if (!f->is_regexp)
         return str_eq(f->value, value) != f->is_negative;
     // Prometheus and VictoriaMetrics differ on whether "." matches a newline, and on !~ for a
-    // missing label.
+    // missing label. In these cases the value is assumed to pass.
     if (str_find(value, '\n') != STR_NONE || (f->is_negative && value.n == 0))
         return true;
     struct regex *r = regex_new(f->value, REGEX_WHOLE, NULL);

@@ -12,8 +12,8 @@
 #include "base/core/arena.h"
 #include "rules/metricsql/ast.h"
 
-#define SHAPE_FACTS_MAX 48 // further labels are unknown
-#define SHAPES_MAX      8  // shapes per result; further ones are merged
+#define SHAPE_FACTS_MAX 48 // the most labels that a shape tracks; further labels are unknown
+#define SHAPES_MAX      8  // the most shapes per result; further ones are merged
 
 enum presence {
     LABEL_ABSENT,
@@ -33,8 +33,8 @@ struct label_fact {
 struct shape {
     const struct label_fact *facts;
     size_t count;
-    // The node whose result has no labels besides those in `facts`. If NULL, any other label is
-    // possible.
+    // The expression node, such as sum by(…), whose result has no labels besides those in `facts`.
+    // If NULL, any other label is possible.
     const struct mql_expr *closed_by;
     bool is_scraped; // read from a metric that looks as if an exporter wrote it
     // The shape comes from a recording rule. It is wrong if something else also writes the metric,
@@ -45,7 +45,7 @@ struct shape {
 #define SHAPE_UNKNOWN ((struct shape){0})
 
 struct label_fact shape_get(const struct shape *s, str name);
-// Returns the highest presence of any label.
+// Returns the highest `enum presence` of any label; LABEL_ABSENT means that there are no labels.
 enum presence shape_presence_max(const struct shape *s);
 // Returns whether the label can have this value. An empty value stands for an absent label.
 bool label_fact_admits(const struct label_fact *fact, str value);
@@ -61,7 +61,8 @@ void shape_keep_only(struct shape *s, struct arena *mem, const str *names, size_
                      const struct mql_expr *cause);
 // Returns a shape that fits the series of both `a` and `b`.
 struct shape shape_merge(const struct shape *a, const struct shape *b, struct arena *mem);
-// Returns a copy in `mem` that does not point into the expression: `cause` replaces every node.
+// Returns a copy in `mem` that does not point into the expression: every pointer to an expression
+// node is replaced by `cause`.
 struct shape shape_detach(const struct shape *s, struct arena *mem, const struct mql_expr *cause);
 
 struct shapes { // an empty list means that the result is always empty

@@ -17,7 +17,7 @@ struct subject {
     size_t index;                // the rule's position among the rules of all groups
     const struct mql_expr *expr; // NULL: not MetricsQL
     struct flow flow;            // holds the mismatches of the expression
-    struct shapes result;        // the shapes of the expression's result
+    struct shapes result;        // the label sets that the expression's result can have
     struct yaml_str_map labels;  // what vmalert adds: external labels, the group's, the rule's
 };
 

@@ -3,8 +3,8 @@
 
 #include "base/text/gotpl/gotpl_tree.h"
 
-#define VARIABLES_MAX 64 // variables in scope; the walk ends if there are more
-#define DEPTH_MAX     64 // of nested nodes and calls
+#define VARIABLES_MAX 64 // the most variables in scope; the walk ends if there are more
+#define DEPTH_MAX     64 // the deepest nesting of nodes and template calls that is followed
 
 enum value_kind {
     VALUE_UNKNOWN,
@@ -22,10 +22,12 @@ enum tests { TESTS_MISSING_LABEL = 1, TESTS_RESULT = 2 };
 struct value {
     enum value_kind kind;
     str text;
-    str query;                       // the query that a result, sample or label comes from
-    const struct node *node;         // where a missing label was read
-    const struct node *changing;     // the node that brought in a changing value, or NULL
-    enum template_event_kind change; // the kind of that changing value
+    str query;               // the query that a result, sample or label comes from
+    const struct node *node; // where a missing label was read
+    // The node that read something that changes between evaluations, such as $value; or NULL.
+    const struct node *changing;
+    // What `changing` read: the alert's value, the time or a sample.
+    enum template_event_kind change;
     unsigned tests; // what the value tests when it is used as a condition (enum tests)
 };
 
@@ -118,7 +120,7 @@ static struct value read_variable(struct walk *w, const struct node *n)
     const struct value *found = find_variable(w, n->chain.names[0]);
     struct value v = found ? *found : (struct value){0};
     if (v.changing)
-        v.changing = n; // $value is declared outside the text
+        v.changing = n; // report this use, since $value is declared outside the rule's text
     return fields_of(w, v, n, 1);
 }
 
@@ -130,7 +132,8 @@ static void declare(struct walk *w, str name, struct value v)
         w->variables[w->variable_count++] = (struct variable){name, v};
 }
 
-// An assignment may be conditional, so the variable is unknown afterwards.
+// Binds the variables that the pipeline declares or assigns. An assignment may be conditional, so
+// an assigned variable's value is unknown afterwards.
 static void bind(struct walk *w, const struct node *pipe, struct value v)
 {
     for (uint32_t i = 0; i < pipe->pipe.decl_count; i++) {
@@ -174,13 +177,13 @@ static void add_arg(struct walk *w, struct call *c, struct value v)
         c->all.change = v.change;
     }
     if (is_one_of(c->name, "and or"))
-        w->guards |= v.tests; // guards the following arguments
+        w->guards |= v.tests; // in `and` and `or`, a test also protects the following arguments
     else if (!is_one_of(c->name, "not len eq ne match"))
         use(w, &v);
 }
 
-// A comparison with "" tests whether the label exists. A comparison with other text relies on the
-// label.
+// Reports a missing label that is compared with a non-empty string. A comparison with "" is fine,
+// since it only tests whether the label exists.
 static void compare(struct walk *w, const struct call *c)
 {
     if (c->first.kind == VALUE_STRING && c->first.text.n)
@@ -306,13 +309,15 @@ static void walk_branch(struct walk *w, const struct node *n)
     bind(w, n->branch.pipe, inner);
     if (n->kind != NODE_IF)
         w->dot = inner;
-    // `with query …` tests only its own result, which becomes the dot. It guards no other query.
+    // `with query …` tests only its own result, which becomes the dot. Other queries in its body
+    // still count as untested.
     bool is_direct = n->kind != NODE_IF && is_result &&
                      n->branch.pipe->pipe.commands[0]->command.args[0]->kind != NODE_VARIABLE;
     w->guards |= is_direct ? 0 : condition.tests;
     walk_list(w, n->branch.list);
     w->dot = dot;
-    if (condition.kind == VALUE_MISSING_LABEL) // the else branch always runs, unguarded
+    // The else branch always runs, and the test protects nothing in it.
+    if (condition.kind == VALUE_MISSING_LABEL)
         w->guards = guards;
     walk_list(w, n->branch.otherwise);
     w->guards = guards;

@@ -6,7 +6,8 @@
 #include "rules/metricsql/metricsql.h"
 
 #define TEXT_FINDINGS_MAX 16
-#define TEXT_QUERIES_MAX  8 // queries per text whose labels are followed
+// The most queries in one label or annotation whose result labels are analyzed.
+#define TEXT_QUERIES_MAX 8
 
 struct query_labels {
     str query;
@@ -42,8 +43,9 @@ static bool is_added_by_vmalert(const struct subject *s, str label)
            str_eq(label, S("alertgroup"));
 }
 
-// Returns NULL if the query cannot be analyzed. In a printf format with a label function, a verb
-// such as %s could be a label's name or value.
+// Parses the query of a template. Returns NULL if it cannot be analyzed. That includes a printf
+// format that calls a label_… function, since a verb such as %s could stand for a label's name or
+// value.
 static const struct mql_expr *parse_query(const struct subject *s, str query)
 {
     bool is_unclear =
@@ -51,8 +53,8 @@ static const struct mql_expr *parse_query(const struct subject *s, str query)
     return is_unclear || s->group->type != RULE_PROMETHEUS ? NULL : mql_parse(query, s->mem, NULL);
 }
 
-// Returns the shapes of a template's query, or of the rule's expression if `query` is empty. An
-// empty list means unknown.
+// Returns the possible label sets of a template's query, or of the rule's expression if `query` is
+// empty. An empty list means unknown.
 static struct shapes result_of(struct text *t, str query)
 {
     if (query.n == 0)
@@ -156,7 +158,8 @@ static bool may_be_empty(const struct subject *s, str query)
     buf_put(&text, query);
     query = buf_str(&text);
     const struct mql_expr *e = mql_parse(query, s->mem, NULL);
-    // A printf format may not parse as an expression.
+    // A printf format may not parse as an expression. It then counts as possibly empty unless it
+    // has vector().
     return e ? !flow_has_result(e, s->expr) : str_find_str(query, S("vector(")) == STR_NONE;
 }
 
