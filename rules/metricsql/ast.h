@@ -77,7 +77,8 @@ struct mql_tokens {
 
 struct mql_string {
     str value;
-    // `value` is valid if empty, or for the one token of __name__="value".
+    // The unexpanded parts of the string. `value` is valid if there are none, or if this is the
+    // single token of __name__="value".
     struct mql_tokens source_tokens;
 };
 

@@ -81,7 +81,7 @@ static double scan_operand(struct scanner *s)
         s->depends_on_query = true;
         return 0;
     }
-    // Earlier releases of Prometheus 3 spell them without "_of".
+    // Earlier releases of Prometheus 3 spell min_of and max_of as min and max.
     if (accept(s, S("min_of")) || accept(s, S("min")))
         return scan_pair(s, fmin);
     if (accept(s, S("max_of")) || accept(s, S("max")))

@@ -6,11 +6,12 @@
 
 enum mql_func_class { MQL_FUNC_ROLLUP, MQL_FUNC_TRANSFORM, MQL_FUNC_AGGREGATE };
 
-// How label filters can be pushed down through a call (optimize.c).
+// How label filters can be pushed down through a call into its arguments (optimize.c). The comments
+// show the form of the call, and which filters may be pushed into its series argument q.
 enum mql_push {
-    MQL_PUSH_NONE,          // not at all
-    MQL_PUSH_SERIES,        // into the argument series_arg
-    MQL_PUSH_ALL,           // into every argument
+    MQL_PUSH_NONE,          // no filter can be pushed down
+    MQL_PUSH_SERIES,        // all filters, into the argument at index series_arg
+    MQL_PUSH_ALL,           // all filters, into every argument
     MQL_PUSH_LABEL_SET,     // (q, name, value, …): except the set labels, whose values are known
     MQL_PUSH_LABEL_REPLACE, // (q, name, …): except the label `name`
     MQL_PUSH_LABEL_COPY,    // (q, from, to, …): except the target labels

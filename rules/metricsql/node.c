@@ -88,7 +88,8 @@ static uint32_t height_of_children(const struct mql_expr *e)
 
 bool mql_node_measure(struct mql_expr *e, struct err *err)
 {
-    bool is_transparent = e->kind == MQL_PARENS && e->call.count == 1; // mql_simplify drops it
+    // Single parentheses add no height, since mql_simplify drops them.
+    bool is_transparent = e->kind == MQL_PARENS && e->call.count == 1;
     e->height = height_of_children(e) + !is_transparent;
     return e->height <= MQL_HEIGHT_MAX ||
            err_set(err, ERR_LIMIT, "the expression nests more than %d levels deep", MQL_HEIGHT_MAX);

@@ -12,7 +12,7 @@ static bool is_hex_digit(char c)
     return char_is_digit(c) || ((c | 0x20) >= 'a' && (c | 0x20) <= 'f');
 }
 
-static char at(str s, size_t i) // NUL past the end
+static char at(str s, size_t i) // Returns the byte at index i, or NUL past the end.
 {
     if (i < s.n)
         return s.p[i];
@@ -230,7 +230,7 @@ size_t mql_duration_scan(str s)
     return n;
 }
 
-// Replaces the error with upstream's if a part has no digits, as in "-m".
+// Replaces *err with upstream's error text if a part of the duration has no digits, as in "-m".
 static bool check_parts(str s, struct err *err)
 {
     for (size_t n = 0; s.n; s = str_skip(s, n)) {

@@ -288,8 +288,9 @@ const struct mql_expr *mql_push_filters(const struct mql_expr *e, struct mql_fil
     return copy;
 }
 
-// With fill(), series without a match stay in the result. Filters may then only go from a side
-// whose series all stay to the other side.
+// Pushes filters into the operands of one binary operation. With fill(), series without a match
+// stay in the result. Filters may then only go from a side whose series all stay in the result to
+// the other side.
 static void optimize_operands(struct arena *mem, struct mql_expr *e)
 {
     struct mql_binary *b = &e->binary;

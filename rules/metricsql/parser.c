@@ -113,7 +113,7 @@ struct mql_expr *mql_read_from(const struct mql_parser *p, uint32_t begin, struc
 
 static struct mql_expr *parse_single(struct mql_parser *p);
 
-// The token is the name, and "(" follows.
+// Parses the number of a fill modifier. The current token is the modifier's name, and "(" follows.
 static struct mql_expr *parse_fill_value(struct mql_parser *p)
 {
     if (!mql_next(p))
@@ -225,7 +225,8 @@ struct mql_expr *mql_parse_expr(struct mql_parser *p)
 
 // ---- operands ----------------------------------------------------------------------------------
 
-static bool is_with(struct mql_parser *p) // as opposed to a metric named "with"
+// Returns whether a WITH expression starts here, as opposed to a metric named "with".
+static bool is_with(struct mql_parser *p)
 {
     if (!mql_is_word(p, S("with")))
         return false;

@@ -48,9 +48,9 @@ bool mql_parse_modifier(struct mql_parser *p, bool may_be_star, struct mql_modif
 struct mql_expr *mql_parse_selector(struct mql_parser *p);
 struct mql_expr *mql_parse_string(struct mql_parser *p); // "a" + name + …
 
-// The token is "[", "@", offset, anchored or smoothed.
+// Returns whether the current token is "[", "@", offset, anchored or smoothed.
 bool mql_rollup_starts(const struct mql_parser *p);
-// The token is a "[" with a colon before its "]".
+// Returns whether the current token is a "[" with a colon before its "]".
 bool mql_subquery_starts(const struct mql_parser *p);
 struct mql_expr *mql_parse_rollup(struct mql_parser *p, struct mql_expr *operand);
 struct mql_expr *mql_parse_duration(struct mql_parser *p); // without a sign

@@ -121,7 +121,7 @@ static str without_quotes(str literal)
     return str_slice(literal, 1, literal.n - 1);
 }
 
-// Lists are limited because their names are compared in pairs.
+// Limits the length of a list of names, because checking the names takes quadratic time.
 static bool check_length(struct mql_parser *p, size_t count)
 {
     return count <= MQL_LIST_MAX ||

@@ -131,7 +131,7 @@ static bool parse_window(struct mql_parser *p, struct mql_rollup *r)
     if (!mql_next(p))
         return false;
     if (str_eq(p->token.text, S("$__interval"))) {
-        if (!mql_next(p)) // same as no window: the engine chooses one
+        if (!mql_next(p)) // [$__interval] is treated as no window, so the evaluator chooses one
             return false;
     } else if (!starts_step(p)) {
         uint32_t begin = p->token.begin;

@@ -82,8 +82,9 @@ static bool parse_filter(struct mql_parser *p, struct mql_source_filter *f)
         return false;
     f->value = &value->string;
     const struct mql_tokens *tokens = &value->string.source_tokens;
+    // The printer needs the name; errors are reported later.
     if (tokens->count == 1 && mql_is_quoted(tokens->items[0]) &&
-        str_eq(f->label, METRIC_NAME_LABEL)) // for printing; errors are reported later
+        str_eq(f->label, METRIC_NAME_LABEL))
         mql_unquote(p->mem, tokens->items[0], &value->string.value, NULL);
     return true;
 }

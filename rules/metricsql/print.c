@@ -20,7 +20,8 @@ static const struct mql_expr *shown(const struct mql_expr *e)
     return e;
 }
 
-static bool is_signed(const struct mql_expr *e) // a minus would be read back as an operation
+// Returns whether e is a negative constant, whose minus would be read back as an operator.
+static bool is_signed(const struct mql_expr *e)
 {
     return e->kind == MQL_NUMBER && e->number.text.n == 0 && signbit(e->number.value) &&
            !isnan(e->number.value);

@@ -4,7 +4,9 @@
 #include "rules/metricsql/metricsql.h"
 #include "rules/metricsql/parser.h"
 
-#define EXPANSION_DEPTH_MAX (3 * MQL_HEIGHT_MAX) // each level may add its own parentheses
+// The recursion limit of the expansion. It exceeds the tree's height limit because parentheses are
+// nodes at this stage, and each level of templates may add more.
+#define EXPANSION_DEPTH_MAX (3 * MQL_HEIGHT_MAX)
 
 struct mql_expr *const MQL_NO_ARGS[1] = {NULL};
 
@@ -50,7 +52,8 @@ static bool find_builtin(struct mql_expander *x, struct mql_scope scope, str nam
             struct mql_expr *e = mql_parse_text(BUILTINS[i].text, x->mem, x->err);
             if (!e)
                 return false;
-            mql_visit(e, forget_place, NULL); // its ranges are not in the user's text
+            // The text ranges of a built-in template do not refer to the user's text.
+            mql_visit(e, forget_place, NULL);
             x->builtins[i] = &e->with.templates[0];
         }
         *ret = (struct mql_found){x->builtins[i], {NULL, i}};
@@ -271,8 +274,9 @@ static struct mql_expr *expand_call(struct mql_expander *x, struct mql_scope sco
 static struct mql_expr *expand_parens(struct mql_expander *x, struct mql_scope scope,
                                       const struct mql_expr *e)
 {
+    // Drop doubled parentheses, which arise when arguments are expanded again.
     if (e->call.count == 1 && e->call.args[0]->kind == MQL_PARENS)
-        return mql_expand_in(x, scope, e->call.args[0]); // re-expanded arguments add layers
+        return mql_expand_in(x, scope, e->call.args[0]);
     struct mql_expr *copy = mql_node_copy(x->mem, e);
     return expand_args(x, scope, &copy->call) ? finish(x, copy) : NULL;
 }

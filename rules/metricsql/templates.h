@@ -34,8 +34,9 @@ struct mql_found {
     const struct mql_template *template; // NULL if no template has the name
     struct mql_scope scope;              // the scope of the template's body
 };
+// Returns false on an error; an unknown name is not one.
 bool mql_find_template(struct mql_expander *x, struct mql_scope scope, str name,
-                       struct mql_found *ret); // false on errors, not for an unknown name
+                       struct mql_found *ret);
 
 // Expands the template's body with these arguments, which are already expanded. `args` is NULL if
 // the name has no parentheses; the name of a template with parameters is then a metric name.

@@ -203,7 +203,7 @@ static struct mql_expr *expand_source(struct mql_expander *x, struct mql_scope s
 
 // ---- the metric's name -------------------------------------------------------------------------
 
-// Looks through a rollup; NULL if e is no selector.
+// Returns the selector that e is, or that the rollup e applies to. Returns NULL otherwise.
 static struct mql_selector *selector_of(struct mql_expr *e)
 {
     if (e->kind == MQL_ROLLUP)
@@ -211,8 +211,8 @@ static struct mql_selector *selector_of(struct mql_expr *e)
     return e->kind == MQL_SELECTOR ? &e->selector : NULL;
 }
 
-// Combines the filters of `body` with those of `s`, except the name in `s`. At most one of the two
-// has several alternatives.
+// Combines the filters of a template's `body` with those of the selector `s` that uses it, except
+// the name in `s`. At most one of the two has several alternatives.
 static struct mql_expr *merge(struct mql_expander *x, const struct mql_selector *body,
                               const struct mql_selector *s)
 {
