@@ -29,8 +29,10 @@ struct aggr_func {
     aggr_group_fn *group;
     bool (*read)(struct aggr *a); // reads the other arguments; NULL if all are series
     size_t args_min, args_max;
-    bool keeps_labels;   // results keep their own labels, instead of the group's
-    bool is_incremental; // see takes_empty in aggr.c
+    bool keeps_labels; // results keep their own labels, instead of the group's
+    // Upstream computes it incrementally, which keeps series without values (takes_empty in
+    // aggr.c).
+    bool is_incremental;
     double (*statistic)(struct aggr *a, const double *values); // what topk_avg and the like rank by
     bool is_bottom;
 };

@@ -215,7 +215,7 @@ struct fence {
     double lower, upper;
 };
 
-// Adds the series that are outside the fences at any point.
+// Adds to `ret` the series that have a value below the lower or above the upper limit at any point.
 static bool add_outside(struct aggr *a, const struct mql_vec *group, const struct fence *fences,
                         struct mql_vec *ret)
 {

@@ -79,7 +79,9 @@ struct made {
     bool failed;
 };
 
-static struct mql_series *made_at(struct made *m, str value) // NULL if a limit is exceeded
+// Returns the output series for this label value, creating it if needed. Returns NULL if a limit is
+// exceeded.
+static struct mql_series *made_at(struct made *m, str value)
 {
     struct mql_group *g = mql_groups_find(m->groups, value);
     if (g)

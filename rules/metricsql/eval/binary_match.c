@@ -79,7 +79,8 @@ static void join_labels(const struct operation *o, struct mql_series *to,
 
 // ---- duplicates --------------------------------------------------------------------------------
 
-#define OVERLAP_MAX 2 // points that two series may share because of staleness
+// The most points at which two series may both have a value and still be merged.
+#define OVERLAP_MAX 2
 
 // Fills the gaps of `to` from `from`, if the two series hardly overlap in time. Otherwise returns
 // false.
@@ -286,7 +287,8 @@ bool binary_match(struct operation *o, struct matches *ret)
 
 // ---- common filters ----------------------------------------------------------------------------
 
-#define FILTER_VALUES_MAX 100 // values of one label; a longer regexp costs more than it saves
+// The most values of one label in a filter; a longer regexp costs more than it saves.
+#define FILTER_VALUES_MAX 100
 
 static void put_quoted_meta(struct buf *b, str s)
 {

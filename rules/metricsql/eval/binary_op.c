@@ -29,7 +29,7 @@ static double divide(double a, double b)
 
 static double power(double a, double b)
 {
-    return isnan(a) ? NAN : pow(a, b); // in C, pow(NaN, 0) is 1
+    return isnan(a) ? NAN : pow(a, b); // NaN must stay NaN, but in C pow(NaN, 0) is 1
 }
 
 static const struct {
@@ -174,7 +174,7 @@ static bool eval_computed(struct operation *o, struct mql_vec *ret)
     const struct mql_binary *b = operation_of(o);
     struct computing c = computing_of(b);
     c.drops_nan = c.comparison && !b->fill_right && is_comparison_of_vectors(b->right);
-    if (c.arithmetic) { // in comparisons, NaN may be a real value
+    if (c.arithmetic) { // comparisons keep all-NaN series, since NaN may be a real value there
         mql_vec_remove_empty(&o->left, o->range->points);
         mql_vec_remove_empty(&o->right, o->range->points);
     }

@@ -196,7 +196,8 @@ bool eval_absent(struct eval *q, const struct range *r, const struct mql_expr *e
     return true;
 }
 
-// Combines the per-series results: a point is absent only if it is absent in every series.
+// Computes absent_over_time from the per-series results: a point is absent only if it is absent in
+// every series.
 static bool absent_of_all(struct eval *q, const struct range *r, const struct mql_expr *e,
                           const struct mql_vec *all, struct mql_vec *ret)
 {
@@ -221,7 +222,7 @@ static bool eval_moved(struct eval *q, const struct range *r, struct rollup_plan
     if (!duration_of(q, src->offset, r->step, &offset))
         return false;
     if (p->func->flags & ROLLUP_CANDLESTICK)
-        offset -= r->step; // a candle is shown at its start
+        offset -= r->step; // rollup_candlestick reports each window at its start, not its end
     struct range moved;
     if (!range_init(&moved, r->start - offset, r->end - offset, r->step, r->points_max, q->err))
         return false;

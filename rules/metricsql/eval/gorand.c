@@ -3,8 +3,9 @@
 
 #include <math.h>
 
-#define TAP       273
-#define MIX       (GORAND_LENGTH - TAP) // x^607 = x^334 + 1
+#define TAP 273
+// The generator's recurrence corresponds to the polynomial x^607 = x^334 + 1.
+#define MIX       (GORAND_LENGTH - TAP)
 #define LCG_M     INT32_MAX
 #define LCG_A     48271 // the multiplier of the seeding generator (Park, Miller)
 #define LCG_SKIP  20

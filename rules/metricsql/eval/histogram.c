@@ -52,8 +52,8 @@ static bool has_hits(const struct mql_series *s, size_t points)
     return false;
 }
 
-// Merges buckets with the same end as upstream does: one fills the gaps of the other, unless they
-// overlap.
+// Merges two buckets with the same upper bound as upstream does: `from` fills the gaps of `to`,
+// unless the two overlap in time.
 static void merge_into(struct mql_series *to, const struct mql_series *from, size_t points)
 {
     size_t overlaps = 0;
@@ -195,7 +195,7 @@ static struct histogram *histogram_of(struct eval *q, struct mql_groups *groups,
                                       struct histograms *list, str key)
 {
     struct mql_group *g = mql_groups_get(groups, key);
-    if (g->series.count == 0) { // a 1-based index, as in list_of
+    if (g->series.count == 0) { // series.count holds the 1-based index of the group's histogram
         vec_push_in(list, q->mem, (struct histogram){0});
         g->series.count = list->count;
     }

@@ -11,7 +11,7 @@
 #include "rules/metricsql/eval/stored_value.h"
 #include "rules/metricsql/node.h"
 
-#define HASH_SEED 0x6d656d73746f7265 // can be fixed: the labels are trusted
+#define HASH_SEED 0x6d656d73746f7265 // a fixed seed is safe, since the labels are trusted
 
 struct stored {
     struct label *labels; // one heap block that also holds the strings

@@ -21,7 +21,7 @@ struct memstore_limits { // a member that is 0 takes the default
 #define MEMSTORE_LABELS_MAX  1000 // per series
 
 struct memstore *memstore_new(const struct memstore_limits *limits); // NULL: defaults
-// Stops rounding later samples, like Prometheus.
+// Stores the samples that are added from now on without rounding, as Prometheus does.
 void memstore_keep_exact_values(struct memstore *m);
 void memstore_free(struct memstore *m); // NULL is fine
 DEFER_PTR(struct memstore, memstore_free)

@@ -5,7 +5,8 @@
 
 // ---- samples before windows --------------------------------------------------------------------
 
-#define PARTIAL_RESET_RATIO 8 // a drop of less than 1/8 is a partial reset, not one to 0
+// A counter that drops by less than 1/8 of its value is not assumed to have restarted at 0.
+#define PARTIAL_RESET_RATIO 8
 
 void rollup_remove_resets(double *values, size_t count)
 {
@@ -99,7 +100,8 @@ static int64_t scrape_interval(const int64_t *timestamps, size_t count, int64_t 
     return interval > 0 ? interval : otherwise;
 }
 
-// Adds a margin for jitter, which is relatively larger for short intervals.
+// Returns the scrape interval plus a margin for jitter, which is relatively larger for short
+// intervals.
 static int64_t widened(int64_t interval)
 {
     static const struct {

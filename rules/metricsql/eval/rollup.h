@@ -82,7 +82,7 @@ const struct rollup_func *rollup_func_find(str name); // case-insensitive; NULL 
 // Finds a function that aggr_over_time accepts, or returns NULL.
 const struct rollup_func *rollup_func_find_in_aggr(str name);
 
-struct rollup_step { // each step yields one output series per input series
+struct rollup_step { // One function of a rollup call. It yields one output series per input series.
     rollup_fn *fn;
     str tag; // the value of the label "rollup"; empty: no such label
 };

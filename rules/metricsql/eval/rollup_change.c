@@ -24,7 +24,9 @@ static double last_of(const struct rollup_window *w)
     return w->values[w->count - 1];
 }
 
-#define SAME_COUNTER_RATIO 10 // a first value this many times its next step is an old counter
+// A counter whose first value is about this many times its next increase is assumed to have existed
+// before the window.
+#define SAME_COUNTER_RATIO 10
 
 // Returns the increase of a counter that first appears in this window. It is assumed to start at 0,
 // unless its first value suggests that it is older.
@@ -123,7 +125,8 @@ double rollup_rate_over_sum(const struct rollup_window *w)
 
 // ---- counting changes --------------------------------------------------------------------------
 
-#define CHANGE_MIN 1e-12 // relative to the value; less is a rounding error
+// The smallest change that counts, relative to the value; less is a rounding error.
+#define CHANGE_MIN 1e-12
 
 static bool is_rounding(double a, double b)
 {

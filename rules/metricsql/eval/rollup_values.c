@@ -138,7 +138,8 @@ double rollup_range(const struct rollup_window *w)
     return rollup_max(w) - rollup_min(w);
 }
 
-#define IQR_FENCE 1.5 // an outlier is this many interquartile ranges out (Tukey)
+// An outlier is this many interquartile ranges beyond a quartile (Tukey's fences).
+#define IQR_FENCE 1.5
 
 double rollup_outlier_iqr(const struct rollup_window *w)
 {
@@ -163,7 +164,8 @@ double rollup_zscore(const struct rollup_window *w)
 
 // ---- candlesticks ------------------------------------------------------------------------------
 
-// Counts the samples without those exactly at the point, which belong to the next candle.
+// Returns the number of samples in the window, not counting those exactly at its end. Those belong
+// to the next candlestick.
 static size_t candle_count(const struct rollup_window *w)
 {
     size_t count = w->count;

@@ -35,7 +35,7 @@ bool mql_vec_is_scalar(const struct mql_vec *v);
 str mql_series_get(const struct mql_series *s, str label); // empty if the label is absent
 void mql_series_set(struct mql_series *s, struct arena *mem, str label,
                     str value); // an empty value removes the label
-// Keeps an empty value.
+// Like mql_series_set, but an empty value is stored instead of removing the label.
 void mql_series_put(struct mql_series *s, struct arena *mem, str label, str value);
 void mql_series_remove(struct mql_series *s, str label);
 void mql_series_keep_only(struct mql_series *s, const str *names, size_t count);

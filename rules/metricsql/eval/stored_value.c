@@ -43,7 +43,8 @@ static struct decimal from_integer(uint64_t x)
     return d;
 }
 
-// Shifts by two digits at a time, until the fraction is negligible compared with the integer part.
+// Converts x to a decimal. It multiplies by 100 until the fraction is negligible compared with the
+// integer part.
 static struct decimal from_fraction(double x)
 {
     struct decimal d = {0};

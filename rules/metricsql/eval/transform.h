@@ -39,7 +39,7 @@ const struct transform_func *transform_find(str name); // case-insensitive; NULL
 // Shorthands for arguments.
 bool transform_scalar(struct transform *t, size_t index, const double **ret);
 bool transform_string(struct transform *t, size_t index, str *ret);
-// Removes the name unless the function or the call keeps it.
+// Removes the metric name from s, unless the function keeps it or the call has keep_metric_names.
 void transform_drop_name(const struct transform *t, struct mql_series *s);
 static inline bool transform_add_arg(struct transform *t, size_t index, struct mql_vec *ret)
 {

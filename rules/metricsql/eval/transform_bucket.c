@@ -204,7 +204,7 @@ static void count_hits(struct histogram *h, size_t points)
     }
 }
 
-#define HITS_MIN 1e-9 // less is a rounding error
+#define HITS_MIN 1e-9 // a bucket with fewer hits counts as empty; the rest is a rounding error
 
 static bool is_unused(const struct bucket *b)
 {

@@ -66,8 +66,8 @@ bool transform_label_keep(struct transform *t, struct mql_vec *ret)
     return edit_each(t, mql_series_keep_only, ret);
 }
 
-// Implements label_copy, and label_move (flag), which also removes the source. A missing source
-// leaves the target unchanged.
+// Implements label_copy and, if t->func->flag is set, label_move, which also removes the source
+// label. A missing source leaves the target unchanged.
 bool transform_label_copy(struct transform *t, struct mql_vec *ret)
 {
     str *pairs = NULL;
@@ -99,7 +99,7 @@ bool transform_label_map(struct transform *t, struct mql_vec *ret)
         str value = mql_series_get(s, label), mapped = value;
         for (size_t j = 0; j < count; j += 2) {
             if (str_eq(pairs[j], value))
-                mapped = pairs[j + 1]; // the last one wins
+                mapped = pairs[j + 1]; // if several pairs match, the last one wins
         }
         mql_series_set(s, t->q->mem, label, mapped);
     }
@@ -214,8 +214,9 @@ static struct regex *compile(struct transform *t, str pattern, enum regex_anchor
     return r;
 }
 
-// Each byte of a label value or a replacement that is read counts as a sample. The memory limit
-// does not bound this work, because a long replacement can expand to nothing.
+// Replaces regex matches in the label `from`, and stores the result in the label `to`. Each byte of
+// a label value or a replacement that is read counts against the limit on samples. The memory limit
+// would not bound this work, because a long replacement can expand to nothing.
 static bool replace(struct transform *t, str from, const struct regex *r, enum regex_anchor anchor,
                     str to, str replacement, struct mql_vec *ret)
 {

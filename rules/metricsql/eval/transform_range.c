@@ -55,7 +55,8 @@ void series_last(struct transform *t, double *values)
         fill(values, t->range->points, values[end - 1]);
 }
 
-// Implements running_…, and range_… (flag), which repeats the final value at every point.
+// Implements the running_… functions and, if t->func->flag is set, the range_… functions. Those
+// repeat the final value at every point.
 bool transform_running(struct transform *t, struct mql_vec *ret)
 {
     for (size_t i = 0; i < t->args[0].count; i++) {
@@ -122,8 +123,9 @@ void series_remove_resets(struct transform *t, double *values)
         if (isnan(v))
             continue;
         double d = v - previous;
+        // A drop of less than 1/8 is only a partial reset.
         if (d < 0)
-            correction += -d * 8 < previous ? previous - v : previous; // see rollup_remove_resets
+            correction += -d * 8 < previous ? previous - v : previous;
         previous = v;
         values[i] = v + correction;
     }

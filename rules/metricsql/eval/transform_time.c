@@ -92,14 +92,15 @@ int64_t civil_year(const struct civil *c)
     return c->year;
 }
 
-#define CYCLE_YEARS 400 // the calendar repeats after this, weekdays included
+#define CYCLE_YEARS 400 // the Gregorian calendar repeats after this many years, weekdays included
 #define CYCLE_S     (INT64_C(146097) * 86400)
 
 static struct civil civil_at(double unix_s)
 {
     int64_t s = mql_to_int(unix_s), cycles = s / CYCLE_S;
     s %= CYCLE_S;
-    if (s > CYCLE_S / 2 || s < -CYCLE_S / 2) { // a whole cycle in ns overflows 64 bits
+    // Keep s within half a cycle, since a whole cycle in ns overflows 64 bits.
+    if (s > CYCLE_S / 2 || s < -CYCLE_S / 2) {
         int64_t step = s > 0 ? 1 : -1;
         s -= step * CYCLE_S;
         cycles += step;
