@@ -38,11 +38,13 @@ struct query_request {
     bool is_range; // use start, end and step instead of ts
     time_ns start, end;
     dur_ns step;
-    // A datasource may skip the series of a result that has more than this. 0: unlimited.
+    // If the result has more series than this, a datasource may only count them. 0: unlimited.
     uint64_t series_max;
-    uint64_t held_bytes; // memory that the evaluation already holds; counts in the response's quota
+    // Memory that the evaluation already holds; it counts against the response's quota.
+    uint64_t held_bytes;
     const struct url_params *params; // the group's parameters, or NULL
-    const void *requester;           // identifies the group; see http_request.requester
+    // Identifies the group. Each requester has its own limit of HTTP requests in flight.
+    const void *requester;
     const struct http_header *headers;
     size_t header_count;
 };

@@ -16,10 +16,11 @@
 // This much is granted even when the budget is full. It is about the size of a rule's
 // configuration.
 #define QUOTA_GRANTED_BYTES ((uint64_t)4 << 10)
-// Up to this size BUDGET_WORK applies, and beyond it BUDGET_STATE.
+// A quota up to this size draws on the budget class BUDGET_WORK, and a larger one on BUDGET_STATE.
 #define QUOTA_SMALL_BYTES ((uint64_t)64 << 10)
 
-#define MAP_ITEM_BYTES 32 // a slot and its part of the index, in a map that is half full
+// The memory of one map item: a slot and its part of the index, in a half-full map.
+#define MAP_ITEM_BYTES 32
 
 struct quota {
     struct budget *budget; // NULL: unlimited

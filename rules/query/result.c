@@ -7,7 +7,8 @@
 #include "base/text/json/json_reader.h"
 #include "rules/query/warning.h"
 
-#define ITEM_BYTES_PER_CHARGE (16 << 10) // a series is charged each time it grows by this much
+// While a series is read, its memory is charged to the quota in steps of this size.
+#define ITEM_BYTES_PER_CHARGE (16 << 10)
 
 double stale_nan(void)
 {
@@ -276,7 +277,8 @@ static bool read_series(struct response *a, struct err *err)
         return err_set(err, ERR_SYNTAX, "no `metric` object");
     if (a->samples.n == 0)
         return err_set(err, ERR_SYNTAX, "metric contains no values");
-    if (a->result->has_histograms) // a range lists histograms and floats separately
+    // A range query lists histograms and floats separately, so sort them by time.
+    if (a->result->has_histograms)
         qsort(a->samples.p, a->samples.n / sizeof(struct sample), sizeof(struct sample),
               compare_times);
     return add_series(a, err);
@@ -309,7 +311,8 @@ static bool read_result(struct response *a, str type, struct err *err)
 
 struct envelope {
     str status, error_type, error, result_type, series_fetched;
-    str unread_result; // a result to parse again, because it failed or preceded its type
+    // The JSON of `result`, if it must be parsed again: it failed, or came before resultType.
+    str unread_result;
 };
 
 static void read_data(struct response *a, struct envelope *e)

@@ -6,8 +6,9 @@
 #include "base/model/labels.h"
 #include "rules/query/quota.h"
 
-#define RESULT_SERIES_MAX     10000000
-#define RESULT_NOTES_MAX      20 // warnings kept, and separately infos; the rest are dropped
+#define RESULT_SERIES_MAX 10000000
+// The most warnings that are kept, and likewise infos; the rest are dropped.
+#define RESULT_NOTES_MAX      20
 #define RESULT_NOTE_BYTES_MAX 1024
 
 struct sample {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/query/warning.h"
 
-// These may occur anywhere in the text, because a querier that forwards a warning adds a prefix.
+// Texts that mark a warning as a harmless annotation of the PromQL engine. They may occur anywhere
+// in the warning, because a querier that forwards it adds a prefix.
 static const str ANNOTATION_MARKS[] = {S("PromQL info"), S("PromQL warning")};
 
 static const str FAILURE_WORDS[] = {
@@ -45,7 +46,7 @@ bool warning_reports_missing_data(str warning)
         if (str_find_str(warning, ANNOTATION_MARKS[i]) != STR_NONE)
             return false;
     }
-    bool is_quoted = false; // a metric may be called "errors"
+    bool is_quoted = false; // quoted text is skipped, since a metric may be called "errors"
     for (size_t i = 0; i < warning.n; i++) {
         if (warning.p[i] == '"')
             is_quoted = !is_quoted;
