@@ -263,8 +263,9 @@ void alerting_pause_pending(struct alerting_rule *r)
     }
 }
 
-// The pause is rounded to whole intervals. Its first interval does not count as missed, because a
-// regular evaluation ends it.
+// Moves active_at forward by the evaluations that were missed since paused_at. That time is rounded
+// to whole intervals. One interval is subtracted, since it would also have passed between two
+// regular evaluations.
 time_ns alert_resumed_active_at(const struct rule_alert *a, time_ns now, dur_ns interval)
 {
     if (a->state != ALERT_PENDING || a->paused_at == TIME_UNSET)
@@ -279,7 +280,8 @@ static void take_input(struct alerting_rule *r, const struct alert_input *in, do
     struct rule_alert *a = in->active ? in->active : alerting_find(r, in->id);
     if (!a)
         a = alert_new(r, in);
-    // A pending alert changes with every evaluation, because its observed duration grows.
+    // Report a change unless the alert simply keeps firing. A pending alert changes with every
+    // evaluation, because the time for which it has been pending grows.
     if (a->state != ALERT_FIRING || a->keep_firing_since != TIME_UNSET)
         rules_note_alerts_changed(r->rule.shared);
     if (a->copies)
@@ -302,8 +304,8 @@ static void take_input(struct alerting_rule *r, const struct alert_input *in, do
         set_annotations(a, &r->annotations, in->annotations);
 }
 
-// Returns whether the alert may be in the missing part of a partial response. It is not if an
-// earlier evaluation found it absent.
+// Returns whether an alert that a partial response lacks may still be active. That is assumed for
+// partial_response_hold, unless an earlier evaluation has already found the alert absent.
 static bool is_maybe_there(const struct alerting_rule *r, struct rule_alert *a, time_ns ts)
 {
     if (a->keep_firing_since != TIME_UNSET)
@@ -430,8 +432,9 @@ static void note_growth(const struct alerting_rule *r, const struct alert_input 
         in->active ? annotations - MIN(annotations, held_annotation_bytes(in->active)) : bytes;
 }
 
-// Estimates the rule's size from the alerts that change. Alerts that this evaluation resolves do
-// not count, so a rule can always shrink.
+// Returns whether the memory budget allows the growth of the rule's alerts. The rule's total size
+// is extrapolated from the alerts that change. Alerts that this evaluation resolves do not count,
+// so a rule can always shrink.
 static bool take_growth(const struct alerting_rule *r, size_t series_count, struct alert_moves *m)
 {
     uint64_t bytes = m->changed_bytes / m->changed_count * (series_count + m->lingering_count);
@@ -440,8 +443,8 @@ static bool take_growth(const struct alerting_rule *r, size_t series_count, stru
     return quota_take(&m->quota, m->growth_bytes);
 }
 
-// The growth is reserved in advance, because other rules use the budget between the slices that
-// create the alerts.
+// Reserves the memory for the new and changed alerts. It is reserved in advance because the alerts
+// are created over several time slices, between which other rules use the budget too.
 static bool reserve_growth(struct alerting_rule *r, size_t series_count, struct alert_moves *m,
                            struct err *err)
 {
@@ -457,7 +460,7 @@ static bool reserve_growth(struct alerting_rule *r, size_t series_count, struct 
     return true;
 }
 
-// Releases the share of the reservation that belongs to one of the remaining inputs.
+// Releases one input's share of the reserved memory. `inputs_left` includes that input.
 static void release_growth(struct alert_moves *m, size_t inputs_left)
 {
     if (m->reserved_bytes == 0)

@@ -12,9 +12,9 @@
 // An alert that is missing from a partial response is not absent yet. For
 // shared->partial_response_hold it keeps its state, and neither resolves nor starts to fire.
 //
-// A pending alert from the state file or from another shard member is paused. The next evaluation
-// that returns it moves active_at forward by the missed evaluations, so they do not count towards
-// `for`.
+// A pending alert from the state file or from another shard member is paused: it was not evaluated
+// for a while. The next evaluation that returns it moves active_at forward by the missed
+// evaluations, so they do not count towards `for`.
 //
 // An alert is sent as "observed" if an evaluation has just produced its state. It is sent as
 // "remembered" if the rule's query fails or hangs, or if it is only missing from a partial
@@ -35,12 +35,12 @@ str rule_alert_state_str(enum rule_alert_state s);
 
 struct rule_alert {
     uint64_t id;
-    uint32_t refs; // one for the rule, and one for each queued notice
+    uint32_t refs; // one for the rule, and one for each entry in a notifier's queue
     enum rule_alert_state state;
     bool is_restored;
     bool is_unconfirmed; // read from the state file, and not yet returned by an evaluation
     bool is_seen;        // returned by the current evaluation
-    bool is_remembered;  // last sent as remembered, not as observed
+    bool is_remembered;  // it was last sent without a fresh evaluation ("remembered")
     uint32_t episode;    // how many times it has started to fire
     struct labels *labels;
     struct label *annotations; // sorted by name; one heap block that also holds the strings
@@ -49,29 +49,37 @@ struct rule_alert {
     // Each of these times is TIME_UNSET until its event has happened.
     time_ns active_at, start, end, resolved_at, last_sent, keep_firing_since;
     time_ns missing_since; // since when it has been missing from partial responses
-    // When another process last saw it pending. TIME_UNSET once this process has evaluated it.
+    // When another process last evaluated the pending alert. TIME_UNSET once this process has
+    // evaluated it.
     time_ns paused_at;
     // Nonzero if the alert was resolved because its rule is gone. The resolution is sent only to
     // notifiers that list the alert with an endsAt before this time, which shows that no other
     // sender has refreshed it.
     time_ns withdrawn_below;
-    struct alert_copies *copies; // set while several adopting rules hold unconfirmed copies
-    uint64_t missed_by;          // the notifiers that did not get what was last sent
-    uint64_t owed_to; // the notifiers to which its start or resolution has not been delivered
+    // Set if a reload has given this alert to several rules that could produce it. Cleared once an
+    // evaluation shows whether this rule does.
+    struct alert_copies *copies;
+    uint64_t missed_by; // a bit mask of the notifiers that did not get what was last sent
+    uint64_t owed_to; // a bit mask of the notifiers that have not received its start or resolution
 };
 
 struct alerting_rule {
     struct rule rule;
     struct rule_texts labels, annotations;
-    bool reads_series;   // false for a heartbeat like vector(1), which is never remembered
-    struct map alerts;   // by id, in order of creation
-    uint64_t unknown_to; // notifiers that were added since the last round
-    size_t send_from;    // the position in `alerts` at which the next round starts
+    // False for a heartbeat like vector(1), whose alert is never resent without an evaluation.
+    bool reads_series;
+    struct map alerts; // by id, in order of creation
+    // A bit mask of the notifiers that were added since the alerts were last sent.
+    uint64_t unknown_to;
+    size_t send_from; // the position in `alerts` at which the next pass of sending starts
     // The time as of which remote read is queried for pending alerts. It precedes everything that
     // this process has written. TIME_UNSET if no restore is needed any more.
     time_ns restore_at;
-    struct forgotten_ids *forgotten; // NULL until a fired alert has been deleted
-    time_ns complete_at; // the first evaluation with a complete response; later alerts are new
+    // The IDs of deleted alerts that had fired; NULL until there is one.
+    struct forgotten_ids *forgotten;
+    // The time of the first evaluation with a complete response, or TIME_UNSET. An alert that
+    // becomes active after it cannot predate this process.
+    time_ns complete_at;
 };
 
 struct alerting_rule *alerting_new(const struct rules_shared *shared, struct rule_files *files,
@@ -83,15 +91,15 @@ void alerting_update(struct alerting_rule *r, struct rule_files *files,
 // NULL if there is none.
 struct rule_alert *alerting_find(const struct alerting_rule *r, uint64_t id);
 // Returns whether the ID belongs to one of the last ALERTING_FORGOTTEN_MAX deleted alerts that had
-// fired. Links in notifications outlive their alerts.
+// fired. The IDs are kept because links in notifications outlive their alerts.
 #define ALERTING_FORGOTTEN_MAX 63
 bool alerting_has_had(const struct alerting_rule *r, uint64_t id);
 // Sorts `labels` and adds an inactive alert with them. Returns NULL if the alert exists already.
 struct rule_alert *alerting_add(struct alerting_rule *r, struct label *labels, size_t count);
 size_t alerting_count(const struct alerting_rule *r, enum rule_alert_state state);
 
-// Pauses the pending alerts as of the rule's good_at, for a state that another process has
-// evaluated.
+// Sets paused_at of the pending alerts to the rule's last successful evaluation. Call it for alerts
+// that another process has evaluated, so that the time since then does not count towards `for`.
 void alerting_pause_pending(struct alerting_rule *r);
 
 // Estimates the memory that an alert takes.
@@ -136,8 +144,9 @@ struct alert_input {
 struct alert_inputs {
     struct alert_input *items; // NULL before the first slice
     size_t count;              // inputs prepared so far
-    size_t expected;           // the position of the alert that the next series probably matches
-    bool is_pending;           // templates need queries: run them, then start over
+    // The position in the rule's alerts of the alert that the next series probably matches.
+    size_t expected;
+    bool is_pending; // templates need queries: run them, then start over
 };
 
 // Prepares the series of a result until the slice ends; with a NULL slice, all of them. `mem` is
@@ -157,12 +166,13 @@ struct alert_moves {
     size_t next;     // the index of the next input, or the position in the rule's alerts
     struct map seen; // inputs without an active alert, by ID
 
-    size_t lingering_count;  // alerts that stay without a series
-    size_t changed_count;    // inputs that create an alert or change its annotations
-    uint64_t changed_bytes;  // the size of those alerts after the change
-    uint64_t growth_bytes;   // how much of that size is new
-    struct quota quota;      // accounts for the rule's alerts
-    uint64_t reserved_bytes; // growth that is reserved in the budget but not yet allocated
+    size_t lingering_count; // alerts that are kept although their series is gone
+    size_t changed_count;   // inputs that create an alert or change its annotations
+    uint64_t changed_bytes; // the size of those alerts after the change
+    uint64_t growth_bytes;  // how much of that size is new
+    struct quota quota;     // accounts for the rule's alerts
+    // Bytes that are reserved in the memory budget for new alerts, but not yet allocated.
+    uint64_t reserved_bytes;
 };
 
 void alert_moves_done(struct alert_moves *m); // may be called between slices
@@ -205,7 +215,7 @@ struct alert_round {
     size_t first, next;  // positions in the rule's alerts
     bool has_wrapped;    // the pass has continued from position 0
     bool has_postponed;  // a notifier's queue had no room for an alert
-    uint64_t unknown_to; // the rule's unknown_to at the start of the round
+    uint64_t unknown_to; // the notifiers that were new to the rule at the start of this pass
     enum alert_round_kind kind;
     bool is_over;
 };
@@ -215,8 +225,8 @@ struct alert_round alerting_round(struct alerting_rule *r, time_ns now, dur_ns r
 
 // Examines the next `count` alerts, stores those that must be sent in ret[count], marks them as
 // sent, and returns their number. An alert is due for all notifiers if its state is new, if
-// resend_delay has passed, or if it is observed after being sent as remembered. Otherwise it is due
-// only for the notifiers that missed it.
+// resend_delay has passed, or if it has been evaluated again after being resent without an
+// evaluation. Otherwise it is due only for the notifiers that missed it.
 size_t alerting_collect(struct alerting_rule *r, struct alert_round *round, size_t count,
                         struct alert_due *ret);
 
@@ -225,8 +235,8 @@ size_t alerting_collect(struct alerting_rule *r, struct alert_round *round, size
 // whether that applies now.
 bool alerting_may_repeat(const struct alerting_rule *r);
 
-// Returns the time until which the episode of a remembered alert is known to have lasted.
-// `evaluated_at` is the good_at of its rule.
+// Returns the last time at which an alert is known to have fired, for when it is resent without an
+// evaluation. `evaluated_at` is the last successful evaluation of its rule (good_at).
 time_ns alert_observed_until(const struct rule_alert *a, time_ns evaluated_at);
 
 // Code that keeps an alert beyond the call that passed it must hold a reference.
@@ -250,9 +260,9 @@ bool alerting_may_adopt(const struct alerting_rule *r, uint64_t alert_id);
 void alerting_adopt(struct alerting_rule *const *adopters, size_t count, struct alerting_rule *from,
                     struct rule_alert *a);
 
-// A stored or received state has an alert once for each rule that held a copy. Calling this for
-// each rule links them as copies again. `seen` starts empty; `tenant` is any number that identifies
-// the rule's tenant.
+// A state file or another vmalert lists an alert once for each rule that had a copy of it (see
+// alerting_adopt). Calling this for each rule links these alerts as copies again. `seen` starts
+// empty; `tenant` is any number that identifies the rule's tenant.
 void alerting_link_copies(struct alerting_rule *r, uint64_t tenant, struct map *seen);
 
 // Deletes the alerts of which other rules have a copy.
@@ -272,7 +282,8 @@ void alerting_restore_from(struct alerting_rule *r, time_ns at);
 // Sets active_at of pending alerts from the result of the restore query. Returns how many were
 // restored.
 size_t alerting_restore(struct alerting_rule *r, const struct query_result *result);
-bool alerting_wants_restore(struct alerting_rule *r); // a pending alert may predate this process
+// Returns whether remote read should be queried, because a pending alert may predate this process.
+bool alerting_wants_restore(struct alerting_rule *r);
 
 // alerting_replay runs the rule over [start, end], treating each sample of each series as one
 // evaluation. Alerts that are still active at `end` are kept for the next range. If ret_points is

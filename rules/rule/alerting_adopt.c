@@ -4,7 +4,7 @@
 #include "base/core/hash.h"
 #include "rules/rule/alerting_internal.h"
 
-// ---- copies ------------------------------------------------------------------------------------
+// ---- copies of one alert in several rules -------------------------------------------------------
 
 void alert_confirm_copy(struct rule_alert *a)
 {
@@ -131,8 +131,8 @@ static void put_alert(struct alerting_rule *r, struct rule_alert *a /* takes */)
     map_insert(&r->alerts, a->id, a);
 }
 
-// The first rule that lacks the alert gets the original object, because notifier queues may refer
-// to it.
+// The first adopting rule that lacks the alert gets the original object, because notifier queues
+// may refer to it. Further rules get copies.
 void alerting_adopt(struct alerting_rule *const *adopters, size_t count, struct alerting_rule *from,
                     struct rule_alert *a)
 {

@@ -3,18 +3,22 @@
 #pragma once
 #include "rules/rule/alerting.h"
 
-// Shared by the copies of one alert.
+// Shared by the copies of one alert. After a reload, each rule that could have produced the alert
+// has a copy.
 struct alert_copies {
     uint32_t refs;
-    uint32_t holders; // rules that have not found the alert absent
+    uint32_t holders; // the number of rules with a copy that have not yet found the alert absent
 };
 
-void alert_confirm_copy(struct rule_alert *a); // called when the copy's rule has returned it
-// Called when the copy's rule did not return it. Returns true if another rule still may, in which
-// case this copy must not be resolved.
+// Called when an evaluation of the copy's rule has returned the alert. Unlinks it from the other
+// copies.
+void alert_confirm_copy(struct rule_alert *a);
+// Called when an evaluation of the copy's rule did not return the alert. Returns true if another
+// rule with a copy still may, in which case this copy must not be resolved.
 bool alert_give_up_copy(struct rule_alert *a);
 
-// Returns the active_at that a paused alert gets if it is observed again at `now`.
+// Returns the active_at that a pending alert from another process (see paused_at) gets if an
+// evaluation returns it at `now`.
 time_ns alert_resumed_active_at(const struct rule_alert *a, time_ns now, dur_ns interval);
 
 void alerting_delete(struct alerting_rule *r, struct rule_alert *a);

@@ -32,7 +32,8 @@ static void add_problem(struct err_list *problems, const struct rule_text *text,
     err_list_add(problems, buf_str(&line));
 }
 
-// If several series have problems, the last one's are reported, as upstream does.
+// Sets *err to the template problems of one series, if there are any. A later series overwrites
+// them, so the last series' problems are reported, as upstream does.
 static void end_problems(struct err_list *problems, const char *what, struct err *err)
 {
     if (problems->count == 0)
@@ -109,13 +110,15 @@ struct preparation {
     struct rule_queries *queries;
     struct rule_template_data data; // the data for annotation templates
     struct arena scratch;           // cleared after each series
-    struct arena *mem;              // holds what is kept
+    struct arena *mem;              // holds the labels and annotations that outlive `scratch`
     size_t *expected;               // alert_inputs.expected
-    struct series kept;             // the last kept labels, whose strings the next series shares
+    // The labels last copied to `mem`; the next series shares equal strings with them.
+    struct series kept;
 };
 
-// Datasources return series in a stable order, which is also the order of the alerts. Trying the
-// next alert first saves two cache misses in a large table.
+// Returns the pending or firing alert with this ID, or NULL. Datasources return series in a stable
+// order, which is also the order of the alerts. The alert after the previous match is therefore
+// tried first, which saves two cache misses in a large table.
 static struct rule_alert *find_active(struct preparation *p, uint64_t id)
 {
     size_t place = *p->expected;
@@ -167,7 +170,8 @@ static bool has_annotations(const struct rule_alert *a, const struct rule_texts 
     return is_same;
 }
 
-// Keeps only what is new. Most series are alerts already, with unchanged annotations.
+// Fills in *in for one series. Labels and annotations are copied only if they are new: most series
+// are alerts already, with unchanged annotations.
 static bool prepare_series(struct preparation *p, const struct series *s, struct alert_input *in,
                            struct err *err)
 {

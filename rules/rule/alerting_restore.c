@@ -25,8 +25,8 @@ bool alerting_awaits_restore(const struct alerting_rule *r, const struct rule_al
     return r->restore_at != TIME_UNSET && is_restorable(r, a);
 }
 
-// Restoring goes on until an evaluation has had a complete response, because more old alerts may
-// appear until then.
+// Ends the restore from remote read, but only once an evaluation has had a complete response. Until
+// then, more alerts from before the restart may appear.
 static void end_restore(struct alerting_rule *r)
 {
     if (r->complete_at != TIME_UNSET)
@@ -52,7 +52,8 @@ static void put_matcher(struct buf *out, bool *is_first, str name, str value)
     *is_first = false;
 }
 
-// The selector only narrows the result, so labels whose names are invalid in PromQL can be omitted.
+// Writes the selector for the rule's ALERTS_FOR_STATE series. Its matchers only narrow the result,
+// so labels whose names are invalid in PromQL can be omitted.
 static void put_selector(const struct alerting_rule *r, struct buf *out)
 {
     bool is_first = true;
@@ -70,10 +71,13 @@ static void put_selector(const struct alerting_rule *r, struct buf *out)
     buf_put_c(out, '}');
 }
 
-// last_over_time ignores stale markers, and would give a resolved alert's age to its successor. An
-// instant selector honors them: a series ends at its marker, which follows the last sample within
-// an interval, or otherwise after Prometheus's lookback delta of 5 minutes. The subquery
-// distinguishes the two cases by the age of the last sample when the series disappeared.
+// Writes the restore query in PromQL. last_over_time alone ignores stale markers, so a new alert
+// would get the activeAt of an earlier one that has resolved.
+//
+// The query therefore keeps only series that still exist, or that ended without a marker. To an
+// instant selector, a series with a marker disappears within an interval of its last sample, and
+// one without only after Prometheus's lookback delta of 5 minutes. The subquery distinguishes the
+// two by the age of the last sample when the series disappeared.
 static void put_promql(const struct alerting_rule *r, str selector, long long lookback_s,
                        struct buf *out)
 {

@@ -24,7 +24,8 @@ time_ns alert_observed_until(const struct rule_alert *a, time_ns evaluated_at)
 
 static bool is_remembered_in(const struct alert_round *round, const struct rule_alert *a)
 {
-    if (a->is_unconfirmed && a->state == ALERT_FIRING) // firing only because of keep_firing_for
+    // An alert from the state file is not observed until an evaluation has returned it.
+    if (a->is_unconfirmed && a->state == ALERT_FIRING)
         return true;
     switch (round->kind) {
     case ALERT_ROUND_COMPLETE:
@@ -37,6 +38,7 @@ static bool is_remembered_in(const struct alert_round *round, const struct rule_
     return true;
 }
 
+// Returns whether the alert is due for all notifiers. An alert that was never sent is due, because
 // TIME_UNSET is earlier than every instant, as Go's zero time is.
 static bool needs_sending(const struct rule_alert *a, time_ns now, dur_ns resend_delay)
 {
@@ -91,7 +93,8 @@ size_t alerting_collect(struct alerting_rule *r, struct alert_round *round, size
         bool is_due =
             needs_sending(a, now, round->resend_delay) || (a->is_remembered && !is_remembered);
         a->missed_by |= round->unknown_to;
-        if (is_remembered) // a notifier added since the last observation missed no change
+        // An alert that was not just evaluated has no start or resolution for new notifiers.
+        if (is_remembered)
             a->owed_to &= ~round->unknown_to;
         if (a->state == ALERT_PENDING || (!is_due && !a->missed_by))
             continue;

@@ -43,8 +43,8 @@ bool alerting_put_series(const struct alerting_rule *r, size_t *place, time_ns t
     const struct rule_alert *a = map_next(&r->alerts, place);
     if (!a)
         return false;
-    // Omit ALERTS_FOR_STATE while remote read has yet to supply the real age. Otherwise a second
-    // restart would restore the wrong one.
+    // Omit ALERTS_FOR_STATE while remote read has yet to supply the alert's real activeAt.
+    // Otherwise the provisional activeAt would be written, and a second restart would restore it.
     if (a->active_at == ts && alerting_awaits_restore(r, a))
         put_alerts_series(a, ts, out);
     else if (a->state != ALERT_INACTIVE)

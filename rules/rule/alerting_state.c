@@ -53,7 +53,8 @@ void alerting_state_put(const struct alerting_rule *r, size_t bytes_max, struct 
     map_each (const struct rule_alert, a, &r->alerts) {
         size_t before = out->n;
         alert_state_put(a, out);
-        // The quota's margin covers the copy that the HTTP server makes.
+        // The HTTP server copies the output. That copy is not counted here, since quota_take leaves
+        // a margin.
         if (out->n - start > MAX(bytes_max, QUOTA_GRANTED_BYTES) ||
             !quota_take(&(struct quota){.budget = budget, .bytes = before - start},
                         out->n - before)) {
@@ -153,8 +154,9 @@ static bool has_unknown_start(const struct alerting_rule *r, const struct rule_a
     return r->complete_at == TIME_UNSET || a->active_at <= r->complete_at;
 }
 
-// Returns whether an alert that only the other state has is worth keeping. A firing one must at
-// least be resolved. `lead` is how much newer the state of `r` is.
+// Returns whether `r` should take over an alert that only the other vmalert's state has. A firing
+// alert is usually taken, since its resolution must be sent even if it has ended. `lead` is how
+// much newer the state of `r` is.
 static bool is_worth_taking(const struct alerting_rule *r, const struct rule_alert *a, dur_ns lead)
 {
     switch (a->state) {
@@ -168,7 +170,8 @@ static bool is_worth_taking(const struct alerting_rule *r, const struct rule_ale
     return false;
 }
 
-// Takes over the episodes that `r` has not seen. Its next evaluation continues or resolves them.
+// Adds the alerts that are active in `other` and that `r` has missed. The next evaluation of `r`
+// continues or resolves them.
 static void take_unseen(struct alerting_rule *r, const struct alerting_rule *other, dur_ns lead)
 {
     map_each (struct rule_alert, a, &other->alerts) {

@@ -4,8 +4,8 @@
 #pragma once
 #include "rules/rule/alerting.h"
 
-// Appends the rule's state. Alerts beyond bytes_max or the rule's quota are omitted, and that is
-// logged.
+// Appends the rule's state. Alerts beyond bytes_max or the rule's memory quota are omitted, and
+// that is logged.
 void alerting_state_put(const struct alerting_rule *r, size_t bytes_max, struct buf *out);
 // Returns whether the rule could have produced the first alert in `state`.
 bool alerting_state_fits(const struct alerting_rule *r, str state);
@@ -17,11 +17,12 @@ void alert_state_put(const struct rule_alert *a, struct buf *out);
 // alerts may have been added.
 bool alerting_state_add(struct alerting_rule *r, str alerts, struct quota *quota);
 
-// Merges a received state. Must be called between evaluations.
-// - A state that is at least two evaluations newer replaces the local one. Before the first
-//   complete local evaluation, any newer state does.
+// Merges a state that another vmalert has sent. Must be called between evaluations.
+// - A received state that is at least two evaluations newer replaces the local one. Before the
+//   first complete local evaluation, any newer state does.
 // - If the states are about equally old, alerts that both have get the earlier active_at.
-// - An older state supplies active_at only for alerts whose start the newer one did not see.
+// - Otherwise the older state supplies active_at only for alerts that were already active when the
+//   vmalert with the newer state first evaluated the rule.
 // - Firing alerts that only one side has are kept.
 //
 // Alerts beyond the rule's quota are omitted, and that is logged. Returns false, and changes

@@ -105,8 +105,8 @@ static void reject_twin(const struct series *s, const struct labels *l, struct e
 
 // ---- evaluation --------------------------------------------------------------------------------
 
-// Only the count of a native histogram is parsed, and it must not be recorded as if it were the
-// histogram.
+// Fails if the result has native histograms. Only their counts are parsed, and a count must not be
+// recorded as if it were the histogram.
 static bool check_is_recordable(const struct query_result *result, struct err *err)
 {
     return !result->has_histograms ||
@@ -208,7 +208,8 @@ bool recording_apply_slice(struct recording_rule *r, const struct query_result *
     return false;
 }
 
-// r->previous begins with the label sets of the result, in the result's order.
+// The labels come from r->previous, whose first entries are the label sets of `result`, in the same
+// order.
 bool recording_put_series(const struct recording_rule *r, const struct query_result *result,
                           size_t *place, struct series_list *out)
 {

@@ -9,7 +9,8 @@
 
 struct recording_rule {
     struct rule rule;
-    struct map previous; // struct labels * of the last successful evaluation, by their hash
+    // The label sets (struct labels *) of the last successful evaluation, by their hash.
+    struct map previous;
 };
 
 struct recording_rule *recording_new(const struct rules_shared *shared, struct rule_files *files,

@@ -39,7 +39,7 @@ void series_list_keep_texts(struct series_list *l, size_t first)
     }
 }
 
-// ---- updates ------------------------------------------------------------------------------------
+// ---- the history of recent evaluations ----------------------------------------------------------
 
 void rule_updates_init(struct rule_updates *h, size_t cap)
 {

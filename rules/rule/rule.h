@@ -13,7 +13,8 @@ struct series_list {
     struct arena *mem;
     struct series *items;
     size_t count, cap;
-    struct series kept; // the last series whose strings were copied to `mem`
+    // The last series whose strings were copied to `mem`; the next one shares equal strings.
+    struct series kept;
 };
 
 // Adds a series of one sample. Borrows the labels, which are sorted by name.
@@ -26,7 +27,7 @@ void series_list_add_set(struct series_list *l, const struct labels *set, double
 // label sets.
 void series_list_keep_texts(struct series_list *l, size_t first);
 
-// ---- updates: a record of each recent evaluation ------------------------------------------------
+// ---- the history of recent evaluations, which the API calls updates -----------------------------
 
 struct rule_update {
     time_ns time;    // wall clock at the start
@@ -104,7 +105,7 @@ struct rule {
     // The outcome of the last evaluation.
     int64_t last_samples, last_series_fetched; // -1: not reported
     time_ns partial_since;    // start of the current run of partial responses, or TIME_UNSET
-    str last_error;           // points into the newest update; empty: none
+    str last_error;           // points into the newest entry of `updates`; empty: none
     bool is_too_large;        // the evaluation failed for lack of memory
     struct rule_notes *notes; // NULL: none
 };
@@ -113,16 +114,16 @@ void rule_init(struct rule *r, const struct rules_shared *shared, struct rule_fi
                const struct group_conf *group, const struct rule_conf *conf);
 void rule_done(struct rule *r);
 // Applies a reloaded configuration with the same rule ID. Labels, annotations and durations may
-// differ. Clears the updates.
+// differ. Clears the history of recent evaluations (r->updates).
 void rule_update_conf(struct rule *r, struct rule_files *files, const struct group_conf *group,
                       const struct rule_conf *conf);
 // Builds an instant query with the group's type, tenant, parameters and headers.
 struct query_request rule_group_request(const struct group_conf *g, str expr, time_ns ts);
 // Builds the request for the rule's own expression, or for a query of one of its templates.
 struct query_request rule_request(const struct rule *r, str expr, time_ns ts);
-// Checks the result against the group's limit (0: none). Unlike upstream, this does not count
-// alerts that are resolved or kept firing. They cannot change while the rule fails, so counting
-// them would keep it failing.
+// Checks the number of series in the result against the group's limit (0: none). Unlike upstream,
+// this does not count alerts that are resolved or kept firing. Those alerts cannot change while the
+// rule fails, so counting them would keep the rule failing.
 bool rule_check_limit(const struct rule *r, const struct query_result *result, int64_t limit,
                       struct err *err);
 // Records a finished evaluation in `updates`, `errors` and the last_… members. `error` may be

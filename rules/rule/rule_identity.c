@@ -51,7 +51,8 @@ struct fit {
     const struct labels *alert;
 };
 
-// Applies the same precedence as alerting_labels. `value` is used if nothing overrides it.
+// Returns whether the alert's label `name` has the value that the rule would give it. That is
+// `value`, unless the group or rule overrides it, with the precedence of alerting_labels.
 static bool label_fits(const struct fit *f, str name, str value)
 {
     const str *written = yaml_str_map_find(&f->conf->labels, name);

@@ -2,8 +2,9 @@
 // rule_identity.h: how an alerting rule is recognized after a reload or a restart.
 //
 // The rule ID that the API shows changes with the expression, so alerts cannot be tied to it. An
-// identity has several parts, each a hash, and detached_adopt.c compares fewer and fewer of them.
-// They are stored (docs/wire/state.md), so their definitions must not change.
+// identity instead has several parts, each a hash. To find an alert's rule, detached_adopt.c first
+// requires all parts to match, and then fewer and fewer. The hashes are stored
+// (docs/wire/state.md), so their definitions must not change.
 #pragma once
 #include "rules/rule/rule.h"
 
