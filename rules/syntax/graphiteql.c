@@ -279,8 +279,8 @@ static bool parse_args(struct graphite_parser *p, size_t *ret_count) // the toke
     }
 }
 
-// Parses and prints name or name(args). Sets *ret_name only for a path, not for a call or a
-// constant.
+// Parses and prints name or name(args). Sets *ret_name only if this is a metric path, not a call or
+// a constant.
 static bool parse_name(struct graphite_parser *p, str *ret_name)
 {
     str token = p->token, name = unescape(p, token);
@@ -344,7 +344,7 @@ static bool parse_operand(struct graphite_parser *p, str *ret_name)
                    STR(quote(p, p->token)));
 }
 
-// Sets *ret_name only if the expression is just a path.
+// Parses and prints an expression. Sets *ret_name only if the expression is just a metric path.
 static bool parse_expr(struct graphite_parser *p, str *ret_name)
 {
     size_t from = p->out.n;

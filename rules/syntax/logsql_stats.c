@@ -22,7 +22,7 @@ static bool names_has(const struct names *l, str name)
 static void names_add(struct names *l, str name)
 {
     if (!names_has(l, name))
-        l->items[l->count++] = name; // there is room for every token
+        l->items[l->count++] = name; // the array has room for as many names as the query has tokens
 }
 
 static void names_remove(struct names *l, str name)
@@ -278,7 +278,7 @@ static bool apply_pipe(struct results *r, const struct logsql_pipe *p, struct ar
 
 // ---- the query ---------------------------------------------------------------------------------
 
-// Stores the last stats pipe from the "|" at t on. Leaves *ret unchanged if there is none.
+// Finds the last stats pipe, starting at the "|" token t. Leaves *ret unchanged if there is none.
 static bool find_stats(const struct results *r, const struct logsql_token *t,
                        struct logsql_pipe *ret)
 {
