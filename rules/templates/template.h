@@ -11,8 +11,9 @@
 #include "base/text/yaml/yaml_bind.h"
 #include "rules/query/datasource.h"
 
-#define RULE_QUERIES_MAX      1000 // different `query` texts in one evaluation of one rule
-#define RULE_QUERY_ROUNDS_MAX 16   // depth of queries whose text depends on other queries
+#define RULE_QUERIES_MAX 1000 // the most different `query` texts in one evaluation of one rule
+// The longest chain of queries whose text depends on another query's result.
+#define RULE_QUERY_ROUNDS_MAX 16
 
 // ---- queries of templates -----------------------------------------------------------------------
 
@@ -69,7 +70,7 @@ bool rule_template_check(const struct tpl_set *base, str text, struct err *err);
 bool rule_template_try(const struct rule_template_env *te, str text, struct arena *mem,
                        struct err *err);
 
-// Borrows the strings.
+// Borrows the strings of `texts`.
 struct rule_texts rule_texts_new(const struct yaml_str_map *texts);
 void rule_texts_done(struct rule_texts *t);
 
