@@ -221,14 +221,15 @@ static void on_server_stopped(void *owner)
         notifiers_drain(v->notifiers, on_drained, v);
     }
     v->stop.drains_open += vmalert_write_drain(&v->write, on_drained, v);
-    on_drained(v); // balances the initial count of vmalert_stop
+    on_drained(v); // releases the initial count of 1 that vmalert_stop gave drains_open
 }
 
 static void on_delay_over(void *owner)
 {
     struct vmalert *v = owner;
     v->stop.phase = STOP_CLOSING;
-    v->stop.servers_open = v->web.listener_count + 1; // one extra, so that 0 listeners work too
+    // One extra, released below, so that this also works without listeners.
+    v->stop.servers_open = v->web.listener_count + 1;
     vmalert_servers_stop(v, on_server_stopped);
     on_server_stopped(v);
 }
@@ -258,7 +259,9 @@ void vmalert_stop(struct vmalert *v, void (*on_stopped)(void *owner), void *owne
     v->stop = (struct vmalert_stop){
         .phase = STOP_LEAVING, .drains_open = 1, .on_stopped = on_stopped, .owner = owner};
     vmalert_reload_cancel_read(&v->reload);
-    if (v->state) { // before the handover, since the groups return after a restart
+    // Save the alerts before other members take the groups over, since the groups come back to this
+    // member after a restart.
+    if (v->state) {
         v->stop.drains_open++;
         state_file_close(v->state, on_drained, v);
     }

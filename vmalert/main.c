@@ -30,8 +30,8 @@
 
 #define PROGRESS_EVERY DUR_MS(200)
 
-// Upstream sizes only its caches by -memory.allowedBytes, so existing command lines may give a
-// value that is too small for a whole process.
+// The lower limit for the memory budget from -memory.allowedBytes. Upstream sizes only its caches
+// by that flag, so existing command lines may give a value that is too small for a whole process.
 #define ALLOWED_BYTES_MIN ((int64_t)32 << 20)
 
 struct program {
@@ -175,8 +175,8 @@ static bool is_same_directory(str a, str b)
            x.st_dev == y.st_dev && x.st_ino == y.st_ino;
 }
 
-// Fails only if another process holds the lock. Other problems with the directory are reported by
-// the state file.
+// Locks -storageDataPath. Fails only if another process holds the lock. Other problems with the
+// directory are reported when the state file is used.
 static bool lock_storage(struct env *env, const struct vmalert_options *opt, struct err *err)
 {
     str path = opt->storage_data_path;
@@ -189,8 +189,8 @@ static bool lock_storage(struct env *env, const struct vmalert_options *opt, str
     return err_wrap(err, "cannot use -storageDataPath");
 }
 
-// Exits at once if a disk hangs, because freeing would wait for it. The hang has been logged
-// already.
+// Frees the app. If a write to the disk hangs, exits at once instead, because freeing would wait
+// for that write. The hang has been logged already.
 static void free_app(struct program *p)
 {
     if (vmalert_write_stats(&p->app->write).is_disk_busy || state_file_is_writing(p->app->state))
