@@ -8,7 +8,7 @@
 #define RESPONSE_BYTES_SOFT ((size_t)1 << 20) // no group is added to a response of this size
 #define RESPONSE_BYTES_MAX  ((size_t)1 << 30)
 
-// The pending or running request to one member number.
+// The pending or running request to one other member.
 struct fetch {
     struct handover *handover;
     const struct peer *peer; // set only until the request is sent
@@ -100,7 +100,8 @@ static void on_response(void *owner, const struct http_response *response, const
     h->opt.on_done(h->opt.owner);
 }
 
-// The response and the alerts that are decoded from it must fit into memory together.
+// Returns the largest response to ask for. That is half of the available memory, because the
+// response and the alerts that are decoded from it must fit together.
 static size_t wanted_bytes_max(struct budget *b)
 {
     uint64_t half = budget_available(b, BUDGET_STATE) / 2;
@@ -119,7 +120,7 @@ static void fetch_send(struct fetch *f)
         .url = buf_str(&url),
         .body = buf_str(&body),
         .timeout = f->handover->opt.timeout,
-        // Older members ignore max_bytes.
+        // Members of older releases ignore max_bytes, so a larger response is accepted.
         .response_bytes_max = MIN(2 * bytes_max, RESPONSE_BYTES_MAX),
     };
     f->call = roster_request(take(&f->peer), request, on_response, f);

@@ -4,12 +4,12 @@
 // docs/wire/members.md.
 //
 // A failed request is not retried here. The caller requests the group again for as long as the
-// other member reports that it holds it.
+// other member reports that it evaluates the group.
 #pragma once
 #include "vmalert/cluster/roster.h"
 
 #define HANDOVER_PATH       "/api/v1/cluster/states"
-#define HANDOVER_GROUPS_MAX 64 // in one request
+#define HANDOVER_GROUPS_MAX 64 // the most groups in one request
 
 struct handover;
 
@@ -17,8 +17,8 @@ struct handover_options {
     struct env *env;
     dur_ns timeout;     // for each request
     dur_ns retry_after; // the pause after a request that brought no state
-    // Receives the state of the local group `key` from member `number`. Returns false if it is
-    // malformed.
+    // Receives the state of the local group `key` from the member whose -cluster.memberNum is
+    // `number`. Returns false if the state is malformed.
     bool (*on_state)(void *owner, unsigned number, uint64_t key, str state);
     void (*on_done)(void *owner); // called when a request ends
     void *owner;

@@ -18,8 +18,9 @@ void source_health_observe(struct source_health *h, const struct group *g)
 {
     dur_ns window = add_saturated(g->conf->interval, g->conf->interval / 2);
     time_ns now = env_now(g->shared->env);
-    // A pending tick alone is not enough: an evaluation that started late meets its next tick
-    // early.
+    // An evaluation is overdue if it has run for a whole interval. A pending tick alone does not
+    // show that, since an evaluation that started late has less than an interval until the next
+    // tick.
     bool is_overdue =
         g->has_pending_tick && sub_saturated(now, g->stats.last_evaluation) >= g->conf->interval;
     time_ns since = is_overdue ? sub_saturated(now, window) : TIME_UNSET;
@@ -61,7 +62,9 @@ enum notifier_state notifier_health_at(const struct notifier_health *h, mono_ns 
 
 // ---- both --------------------------------------------------------------------------------------
 
-// While the notifiers are changing, a holder keeps its group and a probing member does not get it.
+// NOTIFIERS_CHANGING counts as healthy for the member that evaluates the group, and as unhealthy
+// for a member that only probes it. The group therefore stays where it is until the notifiers'
+// state has settled.
 enum health health_of(enum source_state source, enum notifier_state notifiers, bool is_held)
 {
     bool is_probing = !is_held && source != SOURCE_UNTESTED;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// health.h: how well this member can evaluate one group, whether it holds the group or not.
+// health.h: how well this member can evaluate one group, whether it currently holds (evaluates) the
+// group or not.
 //
 // Health has two inputs. The datasource is rated per group, since tenants and query languages fail
-// separately. A held group is rated by its evaluations, and any other by probes (prober.h). The
-// notifiers are rated for the member as a whole.
+// separately. A held group is rated by its evaluations, and any other by test queries (probes,
+// prober.h). The notifiers are rated for the member as a whole.
 //
-// Members notice the start and the end of a shared outage at different times, and that must not
-// move a group. A member therefore reports better health only after the holder has had time to
-// retry.
+// If an outage affects all members, they notice its start and end at different times, and that must
+// not move a group. A member therefore reports better health only after the member that holds the
+// group has had time to retry.
 #pragma once
 #include "rules/group/group.h"
 
@@ -21,8 +22,8 @@ enum health { // from worst to best; the numbers are on the wire
 
 // ---- the datasource ----------------------------------------------------------------------------
 
-// The best response to any rule of the group, so that one broken rule does not lower a member's
-// health.
+// The state of the datasource for one group. It is that of the best response to any of the group's
+// rules, so that one broken rule does not lower a member's health.
 enum source_state { SOURCE_UNTESTED, SOURCE_FAILING, SOURCE_PARTIAL, SOURCE_COMPLETE };
 
 struct source_health {
@@ -31,19 +32,21 @@ struct source_health {
     bool is_stalled; // the running evaluation gets no response, so probes set the state
 };
 
-// Updates the state from the evaluations of a held group. Without a new result, as after a reload,
-// the state is kept.
+// Updates the state from the evaluations of a group that this member evaluates. Without a new
+// result, as after a reload, the state is kept.
 void source_health_observe(struct source_health *h, const struct group *g);
 
-// With needs_repeat, a better state counts only when two probes in a row have shown it.
+// Updates the state from the result of a test query. With needs_repeat, a better state counts only
+// when two test queries in a row have shown it.
 void source_health_note_probe(struct source_health *h, enum source_state result, bool needs_repeat);
 
 // ---- the notifiers -----------------------------------------------------------------------------
 
 enum notifier_state {
     NOTIFIERS_UNTESTED,
-    NOTIFIERS_UP,       // at least one works
-    NOTIFIERS_CHANGING, // the result has changed within the settling time
+    NOTIFIERS_UP, // at least one works
+    // They went up or down so recently that other members may not have noticed yet.
+    NOTIFIERS_CHANGING,
     NOTIFIERS_DOWN,
 };
 
@@ -57,5 +60,6 @@ enum notifier_state notifier_health_at(const struct notifier_health *h, mono_ns 
 
 // ---- both --------------------------------------------------------------------------------------
 
-// Anything untested is presumed to work. Pass NOTIFIERS_UP for a group that needs no notifier.
+// Combines both inputs. Anything untested is presumed to work. `is_held` says whether this member
+// evaluates the group. Pass NOTIFIERS_UP for a group that needs no notifier.
 enum health health_of(enum source_state source, enum notifier_state notifiers, bool is_held);

@@ -17,8 +17,8 @@ uint64_t placement_seed(const struct group_conf *conf, uint64_t key)
     return conf->shard_key.n ? fnv1a64(FNV1A64_INIT, conf->shard_key) : key;
 }
 
-// Returns output `number` + 1 of SplitMix64 (Steele, Lea, Flood 2014). No two members get the same
-// score.
+// Returns the score of the member with this index. It is output `number` + 1 of SplitMix64 (Steele,
+// Lea, Flood 2014), so no two members get the same score.
 static uint64_t score(uint64_t seed, int number)
 {
     uint64_t x = seed + (uint64_t)(number + 1) * 0x9e3779b97f4a7c15;
@@ -29,7 +29,7 @@ static uint64_t score(uint64_t seed, int number)
 
 uint64_t placement_phase(uint64_t key)
 {
-    return score(key, -1); // -1 is no member's number
+    return score(key, -1); // no member has the index -1, so the phase is independent of the scores
 }
 
 uint64_t placement_highest(uint64_t seed, uint64_t candidates, unsigned replicas)
@@ -73,7 +73,8 @@ uint64_t placement_owners(uint64_t seed, const struct candidates *c, unsigned re
         return home;
     uint64_t substitutes = (degraded & c->holding ? c->tested : all) & ~c->fixed;
     uint64_t eligible = home | c->holding | substitutes;
-    uint64_t preferred = c->holding | (home & ~c->tested); // a new member gets its home groups
+    // A member that has just started gets the groups for which it scores highest.
+    uint64_t preferred = c->holding | (home & ~c->tested);
     uint64_t owners = placement_highest(seed, eligible & c->by_health[HEALTH_GOOD], replicas);
     for (size_t health = HEALTH_GOOD; health-- > 0;) {
         owners = fill_up(owners, seed, preferred & c->by_health[health], replicas);

@@ -12,27 +12,30 @@
 // share a name, so that moving a group between files does not move it between members.
 uint64_t placement_key(const struct group_conf *conf, bool has_namesake);
 
-// Returns the input for the scores. It is the same for all groups with one shard_key.
+// Returns the hash from which the members' scores for a group are computed. All groups with one
+// shard_key get the same hash, and so the same members.
 uint64_t placement_seed(const struct group_conf *conf, uint64_t key);
 
 // Returns the value for group.phase, so that a group keeps its evaluation times when it moves.
 uint64_t placement_phase(uint64_t key);
 
-// Returns the `replicas` candidates with the highest scores, or all if there are fewer. A set of
-// members has one bit per member number.
+// Returns the `replicas` candidates with the highest scores, or all if there are fewer. In a set of
+// members, bit n stands for the member with -cluster.memberNum n.
 uint64_t placement_highest(uint64_t seed, uint64_t candidates, unsigned replicas);
 
 // The members that could own a group.
 struct candidates {
     uint64_t by_health[HEALTH_COUNT]; // each candidate is in exactly one of these sets
     uint64_t holding;
-    uint64_t tested; // their health is known, not presumed
-    uint64_t fixed;  // members that ignore health, and so start only their home groups
+    uint64_t tested; // members whose health is known, not presumed
+    // Members of older releases or not seen yet; they are never chosen as substitutes.
+    uint64_t fixed;
 };
 
 uint64_t candidates_all(const struct candidates *c);
 
-// Returns the healthiest candidates, with ties decided by score. There are two exceptions. A member
-// that is only presumed to be healthy does not replace a holder, and a degraded member does not
-// take a group back from an equally degraded one.
+// Returns the members that should evaluate the group: the healthiest candidates, with ties decided
+// by score. There are two exceptions. A member whose health is untested does not replace one that
+// is evaluating the group. A degraded member does not take a group back from an equally degraded
+// one.
 uint64_t placement_owners(uint64_t seed, const struct candidates *c, unsigned replicas);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/cluster/prober.h"
 
-#define INTERVALS_AFTER_TIMEOUT 4 // the datasource may still be working on the query
+// After a timeout, the next probe waits this many intervals, since the datasource may still be
+// working on the query.
+#define INTERVALS_AFTER_TIMEOUT 4
 
 static void start_next(void *owner);
 
@@ -14,7 +16,8 @@ static void slot_release(struct prober_slot *slot, dur_ns pause)
     env_timer_after(slot->prober->opt.env, &slot->timer, pause);
 }
 
-// The next probe waits until the holder has evaluated the group again and its report has arrived.
+// Records a probe's result. The group is not probed again until the member that evaluates it has
+// had time for another evaluation, and for reporting the outcome.
 static void slot_finish(struct prober_slot *slot, enum source_state result, int64_t intervals)
 {
     struct prober *p = slot->prober;

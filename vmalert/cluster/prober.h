@@ -11,13 +11,14 @@
 #include "base/core/list.h"
 #include "vmalert/cluster/health.h"
 
-#define PROBER_SLOTS       4
-#define PROBER_TIMEOUT_MAX DUR_MINUTES(2) // also limited to the group's interval
+#define PROBER_SLOTS 4
+// The longest timeout of a probe's query; it is also at most the group's interval.
+#define PROBER_TIMEOUT_MAX DUR_MINUTES(2)
 
 struct probe {
     const struct group *group;
     struct source_health *health; // receives the results
-    bool needs_repeat;            // passed to source_health_note_probe
+    bool needs_repeat; // a better result counts only when two probes in a row have shown it
 
     struct list link;         // in the queue
     struct prober_slot *slot; // NULL unless the probe is running
@@ -51,5 +52,6 @@ void prober_done(struct prober *p); // all probes must be cancelled first
 
 // Queues the probe if it is due. The probe must not move in memory until it is cancelled.
 void prober_request(struct prober *p, struct probe *probe);
-// The probe may be idle, and its group may have been freed.
+// Stops the probe if it is queued or running. It may also be idle, and its group may have been
+// freed.
 void prober_cancel(struct prober *p, struct probe *probe);

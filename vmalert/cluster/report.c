@@ -8,8 +8,8 @@
 
 #define MAGIC S("TCM") // followed by the format's digit
 
-// The wire layout, which equals the in-memory layout on a little-endian machine. Every review reads
-// every group of every report, so it is decoded with a single copy.
+// The wire layout, which equals the in-memory layout on a little-endian machine. A group is decoded
+// with a single copy, because shares_review reads every group of every report each time it runs.
 struct __attribute__((packed)) wire_group {
     uint64_t key;
     uint8_t flags;
@@ -147,8 +147,9 @@ static void put_groups_in_format_1(const struct report *r, struct buf *out)
     }
 }
 
-// Returns whether this member can serve none of its tested groups. It then reports itself as
-// leaving in format 1, because members that ignore health take over only from a leaving one.
+// Returns whether this member lacks the datasource or the notifiers for every group whose health it
+// has tested. It then reports itself as leaving in format 1, because members that use that format
+// ignore health, and take groups over only from a leaving member.
 static bool is_out_of_service(const struct report *r)
 {
     bool is_tested = false;

@@ -6,18 +6,19 @@
 #include "base/core/err.h"
 #include "vmalert/cluster/health.h"
 
-#define CLUSTER_NUMBERS_MAX 64                 // a set of members is a uint64_t
+// The most members; a set of members is a uint64_t with one bit for each.
+#define CLUSTER_NUMBERS_MAX 64
 #define REPORT_BYTES_MAX    ((size_t)64 << 20) // enough for 1.7 million groups
 
 enum report_format {
-    REPORT_FORMAT_1 = 1, // only keys and flags; its members ignore health
+    REPORT_FORMAT_1 = 1, // only keys and flags; members that use this format ignore health
     REPORT_FORMAT_2,
 };
 
 enum report_flag {
     REPORT_KNOWN = 1,      // the member's files have the group
     REPORT_HELD = 2,       // the member evaluates it, or starts to within an interval
-    REPORT_OFFERED = 4,    // the member holds it, but other members own it
+    REPORT_OFFERED = 4,    // the member evaluates it, but wants to hand it over to its owners
     REPORT_EVALUATED = 8,  // the member has evaluated it at least once
     REPORT_RESPONDED = 16, // evaluated, and the datasource responds
     REPORT_TAKEN = 32,     // the member has fetched the alerts of all members that offer it
@@ -31,7 +32,7 @@ struct report_group {
     uint32_t file;       // hash of the path
     uint64_t name;       // hash of the name and tenant
     uint64_t checksum;   // the checksum of the group's definition
-    uint64_t taken_from; // the members whose offers REPORT_TAKEN refers to
+    uint64_t taken_from; // the members whose alerts it has fetched for REPORT_TAKEN, as a bit mask
 };
 
 struct report {
@@ -68,14 +69,15 @@ static inline bool report_is_sealed(const struct report *r)
 // group is missing.
 struct report_group report_find_group(const struct report *r, uint64_t key, size_t *at);
 
-// Finds the same group under another key, for members that differ in its shard_key or in whether
-// another group shares its name. It is the group with that name in the same file, or the only one
-// with that name on both sides.
+// Finds the group `local` in a report that has it under another key. Keys differ if the two
+// members' files differ in the group's shard_key, or in whether another group shares its name. The
+// match is the group with that name in the same file, or else the only one with that name on both
+// sides.
 struct report_group report_find_rekeyed(const struct report *r, const struct report_group *local,
                                         bool has_namesake);
 
-// Encodes the report. The groups are omitted if their sum equals `known_sum`, since the requester
-// has them already.
+// Encodes the report. The groups are omitted if their checksum equals `known_sum`, since the
+// requester has them already.
 void report_put(const struct report *r, enum report_format format, uint64_t known_sum,
                 struct buf *out);
 // Updates *r from an encoded report. On error (ERR_SYNTAX), *r is unchanged.

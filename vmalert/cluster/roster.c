@@ -238,8 +238,8 @@ static void on_found(void *owner, const str *addresses, size_t count)
     r->opt.on_change(r->opt.owner);
 }
 
-// A lost peer is kept while it responds. DNS drops a pod when it starts to terminate, which is when
-// it has groups to hand over.
+// A peer that discovery no longer finds is kept while it responds. DNS drops a pod as soon as it
+// starts to terminate, but the pod then still has groups to hand over.
 void roster_tidy(struct roster *r)
 {
     for (size_t i = r->count; i-- > 0;) {

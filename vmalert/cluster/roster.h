@@ -16,18 +16,21 @@ enum peer_state { PEER_UNKNOWN, PEER_PRESENT, PEER_AWAY, PEER_SELF };
 
 struct peer {
     struct roster *roster;
-    const struct roster_search *search; // the search that found it; NULL for a static address
+    // The service discovery that found the peer; NULL for a static address.
+    const struct roster_search *search;
     struct arena mem;
     str url, shown;
     struct report report; // the latest report
     enum peer_state state;
     bool is_current;       // the state is newer than the last roster_refresh
-    bool is_lost;          // its search no longer finds it
+    bool is_lost;          // service discovery no longer finds the peer
     unsigned failures;     // consecutive failed polls
     char *error;           // heap; why it is away
     const char *conflict;  // how its settings conflict with the local ones, or NULL
     mono_ns same_files_at; // when its rule files last matched the local ones, or it appeared
-    bool has_other_files;  // they have differed for longer than a rolling reload may take
+    // The peer's rule files have differed from the local ones for longer than a rolling reload may
+    // take.
+    bool has_other_files;
     struct http_call *call;
     mono_ns polled_at;
     struct timer timer;
@@ -49,7 +52,7 @@ struct roster {
     size_t count;
     struct list searches;
     mono_ns refreshed_at;
-    uint64_t caller_life; // the process ID (life) of the last unknown member that polled
+    uint64_t caller_life; // the random process ID of the last unknown member that polled this one
     mono_ns caller_seen_at;
 };
 
@@ -64,7 +67,8 @@ bool roster_add_url(struct roster *r, str url, struct err *err);
 bool roster_add_search(struct roster *r, struct sd_finder_options finder, struct sd_url url,
                        struct err *err);
 
-void roster_tidy(struct roster *r); // removes the peers that are both lost and away
+// Removes the peers that do not respond and that discovery no longer finds.
+void roster_tidy(struct roster *r);
 
 // Polls all addresses now, for a decision that must not rest on old reports.
 void roster_refresh(struct roster *r);
@@ -73,8 +77,8 @@ void roster_refresh(struct roster *r);
 bool roster_is_current(const struct roster *r);
 bool roster_are_present_current(const struct roster *r);
 
-// Records a poll from another member. An unknown one may be starting, or have an address that
-// discovery has not found yet.
+// Records that the member with the process ID `life` has polled this one. If the roster does not
+// know that member, it may be starting, or have an address that discovery has not found yet.
 void roster_note_caller(struct roster *r, uint64_t life);
 bool roster_has_unknown_caller(const struct roster *r);
 

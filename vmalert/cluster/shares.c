@@ -6,8 +6,9 @@
 #include "vmalert/cluster/shares_internal.h"
 
 // These two are multiples of shares_options.timeout.
-#define STATES_TIMEOUT          2
-#define NOTIFIERS_SETTLING_TIME 2 // time for every member to probe and report
+#define STATES_TIMEOUT 2
+// Long enough for every member to probe its notifiers and report the result.
+#define NOTIFIERS_SETTLING_TIME 2
 
 static int compare_keys(const void *a, const void *b)
 {
@@ -42,8 +43,8 @@ void shares_put_states(const struct shares *s, str keys, size_t bytes_max, struc
     handover_respond(keys, bytes_max, find_group, s, out);
 }
 
-// Evaluates at once after a failover, because the former holder's last evaluation failed or reached
-// no notifier.
+// Makes the group evaluate at once after a failover. The last evaluation on the member that had the
+// group failed, or its alerts reached no notifier.
 static void repeat_last_evaluation(struct group *g)
 {
     env_timer_cancel(g->shared->env, &g->tick);
@@ -54,7 +55,7 @@ static bool on_state(void *owner, unsigned number, uint64_t key, str state)
 {
     struct share *share = share_find(owner, key);
     if (!share)
-        return true; // a reload has removed it
+        return true; // a reload has removed the group
     bool was_resting = share->group->is_resting;
     if (!group_state_take(share->group, state))
         return false;
@@ -91,7 +92,8 @@ static void share_init(struct share *share, bool has_namesake)
         group_start(g);
 }
 
-// A reload does not affect the datasource, so what is known about its health is kept.
+// Carries a group's state over a reload. A reload does not affect the datasource, so what is known
+// about its health is kept.
 static void share_inherit(struct share *share, const struct share *old)
 {
     share->merged_from = old->merged_from;

@@ -12,11 +12,11 @@
 // unless it sees a better owner. Differing views (a partition, other flags, other rule files)
 // therefore cause duplicate evaluations, but never leave a group unevaluated.
 //
-// A member probes a group (health.h) that it would own if it were healthier, or had proven its
-// health.
+// If this member would own a group but for its bad or untested health, it probes the group's query
+// (health.h) to find out whether it could take over.
 //
-// When two replicas of a group meet, they fetch each other's alerts once, because one of them may
-// have started without state or missed evaluations.
+// When two members find that they both evaluate a group, they fetch each other's alerts once,
+// because one of them may have started without state or missed evaluations.
 #pragma once
 #include "vmalert/cluster/handover.h"
 
@@ -30,15 +30,18 @@ struct shares_options {
     const struct datasource *datasource; // for probes
     uint8_t number, count, replicas;
     uint64_t labels_sum;
-    dur_ns timeout; // -cluster.peerTimeout; unseen members keep their groups this long
+    // -cluster.peerTimeout; after startup, members that were never seen keep their groups this
+    // long.
+    dur_ns timeout;
     void (*on_rest)(void *owner, const struct group *g);
     void *owner;
 };
 
 struct shares_groups { // numbers of groups
     size_t owned, offered;
-    size_t awaited;     // owned here, but not yet taken over
-    size_t failed_over; // home groups of this member that healthier members own
+    size_t awaited; // groups that this member should evaluate, but has not taken over yet
+    // Groups that would belong to this member, but that healthier members evaluate.
+    size_t failed_over;
 };
 
 struct shares_stats {
@@ -56,8 +59,8 @@ void shares_free(struct shares *s); // NULL is fine
 struct roster *shares_roster(struct shares *s);
 struct shares_stats shares_stats(const struct shares *s);
 
-// Sets all loaded groups, which are borrowed until the next call. Starts those that are awake but
-// not yet scheduled.
+// Sets all loaded groups, which are borrowed until the next call. Starts the groups that already
+// have their rules (group_wake) but no schedule yet.
 void shares_set_groups(struct shares *s, struct group *const *groups, size_t count);
 
 // Records the result of a notifier probe. One is expected at least every 1.5 timeouts.
@@ -67,8 +70,8 @@ void shares_note_notifiers(struct shares *s, bool is_any_up);
 // SHARES_LEAVE_MAX.
 void shares_leave(struct shares *s, void (*on_left)(void *owner));
 
-// Returns the best other member that holds the group, or NULL. The pointer is valid within this
-// event loop iteration.
+// Returns the other member that evaluates the group, or NULL. Of several, it is the one likely to
+// have the most recent alerts. The pointer is valid within this event loop iteration.
 const struct peer *shares_find_holder(const struct shares *s, const struct group *g);
 
 // These write the responses to other members. shares_put_report returns false if there are no

@@ -8,11 +8,12 @@
 
 struct share {
     struct group *group;
-    struct report_group own; // as of the last review
+    struct report_group own; // this member's report about the group, as of the last shares_review
     uint64_t seed;
     bool has_namesake, has_alerts;
-    // The members whose alerts have been fetched since they were seen to hold the group, and since
-    // they were seen to offer it.
+    // Bit masks of the members whose alerts this member has fetched. For merged_from, the fetch
+    // came after the member was seen to evaluate the group. For taken_from, it came after the
+    // member was seen to offer the group for handover.
     uint64_t merged_from, taken_from;
     bool is_failover; // the group is being fetched from a less healthy member
     struct source_health source;

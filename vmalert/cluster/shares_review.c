@@ -4,16 +4,18 @@
 #include "vmalert/cluster/placement.h"
 #include "vmalert/cluster/shares_internal.h"
 
-#define MOVES_MAX 64 // groups that start or stop in one review
+#define MOVES_MAX 64 // the most groups that are started or stopped in one review
 
 struct review {
     size_t places[ROSTER_PEERS_MAX]; // a cursor in each peer's report, for report_find_group
-    uint64_t self;                   // this member's bit as a candidate; 0 if it is leaving
-    uint64_t continuous;             // members whose process is the same as at the last review
+    // This member's bit in a set of members; 0 if it is leaving, and so cannot own a group.
+    uint64_t self;
+    uint64_t continuous; // members whose process is the same as at the last review
     enum notifier_state notifiers;
-    size_t moves;    // moves wanted; only the first MOVES_MAX are made
-    size_t untaken;  // offered groups whose alerts a staying member still lacks
-    size_t unplaced; // offered groups that no staying member has in its files
+    size_t moves; // the number of groups that should start or stop; only the first MOVES_MAX do
+    // Groups offered for handover whose alerts a remaining member has not fetched yet.
+    size_t untaken;
+    size_t unplaced; // groups offered for handover that no remaining member has in its files
 };
 
 // ---- what the others report about a group ------------------------------------------------------
@@ -25,25 +27,28 @@ struct holder {
 
 struct view {
     struct candidates candidates;
-    // These sets include members with any version of the group.
+    // The members that have the group and are not leaving, those that evaluate it, and those that
+    // offer it for handover. These sets include members with any version of the group.
     uint64_t staying, holding, offering;
-    uint64_t taken;         // members that have fetched the alerts that this member offers
-    uint64_t proven;        // members that have evaluated the group and know their health
-    struct holder best;     // the best holder to fetch the alerts from
-    struct holder unmerged; // a holder whose alerts have not been fetched yet
+    uint64_t taken;  // members that have fetched the alerts that this member offers
+    uint64_t proven; // members that have evaluated the group and know their health
+    // Of the members that evaluate the group, the best one to fetch the alerts from.
+    struct holder best;
+    // A member that evaluates the group, and whose alerts have not been fetched yet.
+    struct holder unmerged;
 };
 
 static void add_candidate(struct candidates *c, uint64_t bit, const struct report_group *g)
 {
     if (candidates_all(c) & bit)
-        return; // two members have the same number
+        return; // two members have the same -cluster.memberNum
     c->by_health[g->health] |= bit;
     c->holding |= g->flags & REPORT_HELD ? bit : 0;
     c->tested |= g->flags & REPORT_TESTED ? bit : 0;
 }
 
-// Ranks holders by how recent their alerts are: first those that have evaluated the group, then by
-// health.
+// Ranks a member that runs the group by how recent its alerts are likely to be. Members that have
+// completed an evaluation come first, and then health decides.
 static unsigned rank_of(const struct report_group *g)
 {
     return (g->flags & REPORT_EVALUATED ? HEALTH_COUNT : 0) + g->health;
@@ -106,7 +111,8 @@ static enum notifier_state notifiers_for(const struct share *share, const struct
     return share->has_alerts ? r->notifiers : NOTIFIERS_UP;
 }
 
-// Sets share->own, except for the handover flags.
+// Updates the health and the flags that this member reports for the group (share->own).
+// REPORT_OFFERED and REPORT_TAKEN are set later.
 static void assess(struct share *share, const struct review *r)
 {
     const struct group *g = share->group;
@@ -115,8 +121,9 @@ static void assess(struct share *share, const struct review *r)
     if (!g->is_resting)
         source_health_observe(&share->source, g);
     enum source_state source = share->source.state;
+    // Fetch the other members' alerts again: they may have evaluated during the failure.
     if (was_failing && source != SOURCE_FAILING)
-        share->merged_from = 0; // a replica has seen what this member missed
+        share->merged_from = 0;
     bool is_evaluated = g->stats.iterations > (g->iteration ? 1U : 0U);
     bool is_tested = source != SOURCE_UNTESTED && notifiers != NOTIFIERS_UNTESTED;
     share->own.health = health_of(source, notifiers, !g->is_resting);
@@ -126,8 +133,8 @@ static void assess(struct share *share, const struct review *r)
                        (is_tested ? REPORT_TESTED : 0);
 }
 
-// Returns the owners as they would be if this member reported `own`. Another member with the same
-// number is ignored.
+// Returns the group's owners as they would be if this member reported `own`. Another member with
+// the same -cluster.memberNum is ignored.
 static uint64_t owners_with(const struct shares *s, const struct share *share, const struct view *v,
                             const struct review *r, const struct report_group *own)
 {
@@ -148,8 +155,9 @@ static bool would_own(const struct shares *s, const struct share *share, const s
     return owners_with(s, share, v, r, &own) & r->self;
 }
 
-// Returns whether a probe could change the placement. A resting group that this member cannot get
-// at all forgets its probe results, which would be outdated by the time they are needed.
+// Returns whether the result of a probe could change which members own the group. If this member
+// does not evaluate the group and has no need to probe it, earlier probe results are dropped, since
+// they would be outdated by the time they are needed.
 static bool needs_probe(struct shares *s, struct share *share, const struct view *v,
                         const struct review *r, bool is_owner)
 {
@@ -170,8 +178,9 @@ static bool needs_probe(struct shares *s, struct share *share, const struct view
 static void review_probe(struct shares *s, struct share *share, const struct view *v,
                          const struct review *r, bool is_owner)
 {
-    // Requiring a repeat gives the holder time to retry its datasource. That is pointless if the
-    // holder lacks notifiers.
+    // Before this member takes the group over, two probes in a row must succeed. That gives the
+    // member that evaluates the group time to retry its datasource. The wait is pointless if that
+    // member's problem is its notifiers.
     const struct candidates *c = &v->candidates;
     share->probe.needs_repeat =
         share->group->is_resting && !(c->holding & c->by_health[HEALTH_NO_NOTIFIER]);
@@ -213,7 +222,8 @@ static void review_held_for_others(struct shares *s, struct share *share, const 
         assess(share, r);
         return;
     }
-    // No owners means that this member is leaving and is the last with its version of the group.
+    // If the group has no owners, this member is leaving and is the last with its version of the
+    // group. It then waits until a member with another version has fetched the alerts.
     r->untaken += owners ? (owners & ~v->taken) != 0 : v->staying && !(v->staying & v->taken);
     r->unplaced += !v->staying;
     s->groups.offered++;
@@ -276,7 +286,8 @@ static void log_failover(const struct shares *s, size_t before, enum notifier_st
         log_printf(&s->env->log, LOG_INFO, LOG_WHERE, "no group is failed over any more");
 }
 
-// The roster must be current, because a member that has just started may be missing from it, and
+// Returns whether this member has handed everything over and may exit. That is decided only on
+// fresh polls of the other members: one that has just started may be missing from the roster, and
 // one that is listed may have died.
 static bool may_leave(const struct shares *s, const struct review *r)
 {
