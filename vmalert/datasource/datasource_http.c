@@ -130,7 +130,8 @@ static void rename_metric(struct query_result *result)
     }
 }
 
-// Adds the tenant labels back. vminsert has stripped them, and alerts are restored by their labels.
+// Adds the tenant labels back to the result's series. vminsert strips them, but an alert is
+// restored by matching all its labels.
 static bool add_tenant_labels(struct query *q, struct quota *quota)
 {
     const struct label added[] = {

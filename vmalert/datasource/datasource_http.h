@@ -9,8 +9,9 @@
 
 // The default timeout is far above what slow queries need. It exists so that a query that never
 // gets a response (from a stopped process or a faulty proxy) cannot block its group forever.
-#define QUERY_TIMEOUT_MIN       DUR_MINUTES(5)
-#define QUERY_TIMEOUT_INTERVALS 10 // intervals of the group, if that is longer
+#define QUERY_TIMEOUT_MIN DUR_MINUTES(5)
+// The default timeout is this many group intervals, but at least QUERY_TIMEOUT_MIN.
+#define QUERY_TIMEOUT_INTERVALS 10
 
 struct http_datasource;
 

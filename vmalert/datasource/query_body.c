@@ -90,7 +90,8 @@ static bool keep(struct query_body *b, str piece)
     return false;
 }
 
-// Cuts the text back to the start of the array. Part of what precedes it may still be in `piece`.
+// Drops the series collected so far, by cutting the text back to the "[" of data.result. Part of
+// the text before that bracket may still be in `piece`.
 static void begin_skipping(struct query_body *b, str piece)
 {
     struct buf head = {0};
