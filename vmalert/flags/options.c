@@ -295,7 +295,8 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
         copy[i].is_set = &is_set[i];
         if (str_starts(str_c(copy[i].name), S("remoteWrite.")) &&
             copy[i].to != &o->remote_write_tmp_data_path)
-            copy[i].given = arena_new(mem, struct flag_strs); // keeps one value per URL
+            // Record every value of a repeated flag, since there may be one per -remoteWrite.url.
+            copy[i].given = arena_new(mem, struct flag_strs);
     }
     return (struct flags){
         .style = FLAGS_GO,
@@ -342,7 +343,7 @@ static bool is_secret(const struct flag *flag, const struct vmalert_options *o)
     return is_secret;
 }
 
-// The items of -rule may be URLs with passwords.
+// Writes the value of -rule with passwords masked, since its items may be URLs.
 static void put_rule_flag(struct buf *b, const struct flag *flag, const struct flag_strs *rule)
 {
     defer(arena_done) struct arena mem = {0};

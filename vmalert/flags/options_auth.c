@@ -130,7 +130,7 @@ static bool parse_params(str text, const char *prefix, struct arena *mem, struct
     return true;
 }
 
-// An empty text yields one empty scope, which is sent as it is.
+// Splits OAuth2 scopes at ";". An empty text yields one empty scope, which is sent as it is.
 static struct str_list split_scopes(str text, struct arena *mem)
 {
     struct str_list list = {.items = arena_array(mem, str, text.n + 1)};

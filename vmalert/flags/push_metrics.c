@@ -21,7 +21,7 @@
     }
 
 static const struct push_flag {
-    struct flag flag; // push_flags_put sets its `to`
+    struct flag flag; // push_flags_put fills in flag.to, the address of the value
     size_t offset;
 } FLAGS[] = {
     F("pushmetrics.disableCompression", FLAG_BOOL, disable_compression, "false",

@@ -13,7 +13,7 @@
     }
 
 static const struct server_flag {
-    struct flag flag; // server_flags_put sets its `to`
+    struct flag flag; // server_flags_put fills in flag.to, the address of the value
     size_t offset;    // in struct server_flags
 } FLAGS[] = {
     F("enableTCP6", FLAG_BOOL, enable_tcp6, "false",

@@ -8,7 +8,7 @@
 
 struct server_flags {
     struct flag_strs http_listen_addr;
-    // These and the next four have one item per address.
+    // These three flags and the four on the next line have one value per listen address.
     struct flag_bools use_proxy_protocol, tls, mtls;
     struct flag_strs tls_cert_file, tls_key_file, tls_min_version, mtls_ca_file;
     struct flag_strs tls_cipher_suites; // for all addresses
@@ -22,7 +22,8 @@ struct server_flags {
     str header_csp, header_frame_options, header_hsts;
     bool header_disable_server_hostname;
 
-    str auth_username, auth_password; // the password and keys are sources for password.h
+    // The password and the keys below may also be file:// or http(s) URLs (password.h).
+    str auth_username, auth_password;
     str flags_auth_key, metrics_auth_key, pprof_auth_key, reload_auth_key;
 };
 
