@@ -206,7 +206,8 @@ static bool find_files(struct search *q, str pattern, struct err *err)
 
 #define DATA_LINK S("..data")
 
-// Also matches "..data_tmp", the second link that exists during an update.
+// Returns whether this is the name of a revision directory of a Kubernetes volume, such as
+// "..2026_01_01_00_00_00.1". It also matches "..data_tmp", a link that exists during an update.
 static bool is_revision(str name)
 {
     const str form = S("..0000_00_00_00_00_00.0");

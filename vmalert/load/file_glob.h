@@ -16,10 +16,10 @@
 
 struct env;
 
-#define FILE_GLOB_BYTES_MAX    4096  // the length of a pattern
-#define FILE_GLOB_PATTERNS_MAX 1000  // patterns after brace expansion
-#define FILE_GLOB_DEPTH_MAX    40    // directory levels that ** matches
-#define FILE_GLOB_LOOKUPS_MAX  10000 // calls of env_glob
+#define FILE_GLOB_BYTES_MAX    4096  // the longest pattern
+#define FILE_GLOB_PATTERNS_MAX 1000  // the most patterns after brace expansion
+#define FILE_GLOB_DEPTH_MAX    40    // the most directory levels that ** matches
+#define FILE_GLOB_LOOKUPS_MAX  10000 // the most calls of env_glob for one pattern
 
 // Returns the matching paths in `mem`, sorted and without duplicates. No match is not an error.
 // Errors: ERR_SYNTAX, ERR_LIMIT.

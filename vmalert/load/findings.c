@@ -75,7 +75,8 @@ static void check(void *owner)
 
 // ---- jobs --------------------------------------------------------------------------------------
 
-// Copies the structs, because a reload updates lines and comments in place. The strings are shared.
+// Copies the group and its rules for the worker, because a reload updates their line numbers and
+// lint comments in place. The strings are shared.
 static const struct group_conf *shallow_copy(const struct group_conf *g, struct arena *mem)
 {
     struct group_conf *copy = arena_new(mem, struct group_conf);

@@ -11,7 +11,8 @@
 #include "rules/group/group.h"
 #include "rules/lint/lint.h"
 
-#define FINDINGS_MAX 10000 // beyond this, errors are preferred
+// The most findings that are kept; if there are more, errors are kept first.
+#define FINDINGS_MAX 10000
 
 struct findings_job;
 
@@ -46,7 +47,8 @@ struct findings {
 };
 
 void findings_init(struct findings *f, const struct rule_template_env *templates);
-// No request may be waiting, and the active templates must have been retired.
+// No request may be waiting, and the active templates must have been passed to
+// findings_retire_templates.
 void findings_done(struct findings *f);
 
 // Call after every change to the rules, their comments or the templates. Borrows the array until

@@ -31,8 +31,9 @@ bool rule_outputs_check(const struct rule_outputs *outputs, const struct group_c
     return true;
 }
 
-// Missing notifiers are a mistake in the flags, not in a file. They must still stop the start, so
-// they do not make a file invalid.
+// Checks that a group with recording rules has remote write. Missing notifiers are not reported
+// here: that would only make the file invalid, but it is a mistake in the flags, which must stop
+// the start.
 static bool check_group(void *owner, const struct group_conf *g, struct err *err)
 {
     const struct checker *c = owner;
@@ -229,7 +230,8 @@ static void wrap_with_sources(const struct vmalert_options *opt, struct err *err
     err_wrap(err, "failed to parse [%.*s]", STR(buf_str(&shown)));
 }
 
-// Two patterns may match two names of one file in a mounted ConfigMap.
+// Returns whether the file was also found under its other name. Kubernetes mounts a ConfigMap's
+// file as both "a.yml" and "..data/a.yml", and two patterns may match one each.
 static bool is_read_by_other_name(struct rule_reader *r, str path)
 {
     str other = file_glob_mounted_name(path, &r->mem);

@@ -12,7 +12,9 @@ struct skipped_files {
     struct invalid_file *items; // passwords in URLs are masked
     size_t count;
     bool has_unreadable;
-    bool was_ever_empty; // if false, some file may never have been loaded
+    // True once a start or reload has skipped no file. Until then, a file may never have been
+    // loaded.
+    bool was_ever_empty;
 };
 
 // Replaces the list with the invalid files of `files`, and logs each.
