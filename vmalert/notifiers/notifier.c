@@ -222,14 +222,15 @@ static struct notifier *only_one_at(struct notifier *const *items, size_t count,
         if (!str_eq(items[i]->url, url))
             continue;
         if (found)
-            return NULL; // ambiguous: they may have different tenants
+            return NULL; // ambiguous: notifiers with one URL may have different tenants
         found = items[i];
     }
     return found;
 }
 
-// A reload recreates all notifiers. The alerts that wait for a URL, and their order, must survive
-// that.
+// Moves the queue of the old notifier with the same URL to the new notifier `to`. Returns false
+// unless exactly one old and one new notifier have that URL. A reload recreates all notifiers, and
+// the waiting alerts and their order must survive it.
 static bool take_over_queue(struct notifiers *n, struct notifier *to, struct notifier *const *old,
                             size_t old_count)
 {
@@ -274,7 +275,7 @@ void notifiers_replace(struct notifiers *n, struct notifier *const *items, size_
 
 // ---- sending -----------------------------------------------------------------------------------
 
-// Notifiers without their own relabeling share the same notices.
+// The alerts are serialized once for all notifiers that have no relabeling of their own.
 void notifiers_send(struct notifiers *n, const struct group *g, const struct alerting_rule *rule,
                     const struct alert_due *due, size_t count)
 {

@@ -32,11 +32,12 @@ struct notifier_options {
 };
 
 struct notifier_stats {
-    uint64_t sent, errors;       // numbers of alerts
-    uint64_t put_off;            // alerts for which the queue had no room
-    uint64_t rejected;           // new alerts for which the notifier had no memory
-    uint64_t reads, read_errors; // requests for its active alerts
-    struct vmrange *duration;    // of its requests; may be NULL
+    uint64_t sent, errors; // numbers of alerts
+    uint64_t put_off;      // alerts for which the queue had no room
+    uint64_t rejected;     // new alerts for which the notifier had no memory
+    // GET requests for the notifier's active alerts, and those that failed.
+    uint64_t reads, read_errors;
+    struct vmrange *duration; // the durations of the notifier's requests; may be NULL
 };
 
 #define NOTIFIER_SHEDDING_SHOWN DUR_MINUTES(5)
@@ -53,9 +54,9 @@ struct notifier {
     str shown; // the URL with its password masked, unless -notifier.showURL
     struct notifier_options opt;
     struct notifier_stats stats;
-    struct notifier_queue *queue; // NULL unless it is in a set
+    struct notifier_queue *queue; // NULL unless the notifier is in a struct notifiers
     mono_ns read_error_logged_at;
-    uint64_t bit;     // its bit in masks of notifiers (alert_due.to)
+    uint64_t bit;     // the notifier's bit in masks of notifiers, such as alert_due.to
     char *last_error; // the error of the latest request, or NULL; heap
     struct notifier_shedding shedding;
     struct arena mem;

@@ -35,7 +35,8 @@ static void change_labels(struct label_list *l, const struct relabel *relabel)
 void alert_batch_init(struct alert_batch *b, const struct alert_due *due, size_t count,
                       const struct relabel *relabel)
 {
-    const struct label_names *valid = NULL; // the last names found valid; alerts mostly share them
+    // The label names last found valid; most alerts share them, so the check is skipped.
+    const struct label_names *valid = NULL;
     *b = (struct alert_batch){0};
     b->due = arena_array(&b->mem, struct alert_due, count);
     b->labels = arena_array(&b->mem, struct label_list, count);
@@ -170,7 +171,7 @@ struct notices *notices_new(struct alert_batch *batch, const struct relabel *rel
         if (due->alert->is_remembered)
             n->lifetime = group_alert_lifetime(w->group);
         arena_rewind(&batch->mem, mark);
-        if (i == 0) // assume that the others have a similar size
+        if (i == 0) // reserve room for the other alerts, assuming that they have a similar size
             buf_reserve(&text, text.n * (batch->count - 1) / 16 * 17);
     }
     n->text = text.p;

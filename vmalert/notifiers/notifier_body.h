@@ -46,10 +46,11 @@ struct notices {
     size_t rule_alert_count;
     uint64_t rule_key;       // identifies the rule
     struct span_place trace; // the evaluation's span
-    time_ns evaluated_at;    // the rule's good_at
-    dur_ns lifetime;         // group_alert_lifetime; set only if a notice is remembered
-    char *text;              // the JSON of all notices
-    size_t bytes;            // the total size, including `text`
+    time_ns evaluated_at;    // the start of the rule's last successful evaluation
+    // The time from sending to endsAt; set only if an alert is resent without an evaluation.
+    dur_ns lifetime;
+    char *text;   // the JSON of all notices
+    size_t bytes; // the total size, including `text`
     size_t count;
     struct notice items[];
 };

@@ -136,7 +136,8 @@ static bool prepare_client(const struct client_auth *given, struct env *env, str
                            struct notifier_client *ret, struct err *err)
 {
     struct client_auth auth = without_empty(given);
-    auth.headers = (struct str_list){0}; // added to each request, so that groups can override them
+    // The headers are added to each request instead, so that groups can override them.
+    auth.headers = (struct str_list){0};
     if (!client_headers_parse(&given->headers, mem, &ret->headers, &ret->header_count, err) ||
         !client_auth_build(&auth, mem, &ret->conf, err))
         return err_wrap(err, "failed to configure auth");

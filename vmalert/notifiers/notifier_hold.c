@@ -7,19 +7,20 @@
 
 #define DECISIONS_PER_SLICE 1024
 
-// What successful reads have shown about an alert.
+// What the notifier's list of active alerts has shown about a held alert.
 enum held_state {
     HELD_OWN,       // no other sender is known to refresh it
     HELD_REFRESHED, // another sender refreshes it
-    HELD_RESOLVED,  // the notifier does not have this episode
+    HELD_RESOLVED,  // the notifier does not list the alert, or lists a later period of firing
 };
 
 struct held {
     struct notice *notice; // the newest notice; one reference
     enum held_state state;
-    uint64_t key;           // its listed_alert.key
-    time_ns observed_until; // a listed episode that starts after this is a later one
-    time_ns own_end_bound;  // every copy that this vmalert delivered ends before this
+    uint64_t key; // the hash of its labels, as in listed_alert.key
+    // A listed alert that starts after this time is a later period of firing.
+    time_ns observed_until;
+    time_ns own_end_bound; // a listed endsAt at or after this time must come from another sender
 };
 
 enum read_result {
@@ -28,14 +29,15 @@ enum read_result {
     READ_REJECTED, // the notifier only accepts POST
 };
 
-// A hold cycles: it reads the active alerts, decides on each held one, and waits. It frees itself
+// The alerts that are held back from one notifier tenant. The hold repeats three steps: it reads
+// the notifier's active alerts, decides whether to send each held one, and waits. It frees itself
 // when nothing is held.
 struct notifier_hold {
     struct notifier_tenant *tenant;
     struct notifier *notifier; // the notifier of the tenant's queue
     struct env *env;
     struct map held; // by the alert's labels
-    dur_ns lifetime; // the shortest lifetime of any alert that was held
+    dur_ns lifetime; // the shortest time from sending to endsAt of any alert that was held
 
     struct timer timer;
     struct http_call *call;
@@ -140,8 +142,8 @@ bool notifier_hold_put(struct notifier_tenant *tenant, struct notice *notice, bo
 void notifier_hold_remove(struct notifier_hold *h, const struct notice *newer)
 {
     struct held *held = find_held(h, newer);
-    // Two rules can have alerts with the same labels. The resolution of one must not remove the
-    // other.
+    // Two rules can have alerts with the same labels. The resolution of one rule's alert must not
+    // remove the other rule's held alert.
     if (held && (newer->is_firing || held->notice->alert == newer->alert))
         held_free(h, held);
 }
@@ -193,7 +195,8 @@ static void decide_firing(struct notifier_hold *h, struct held *held,
     }
 }
 
-// If the request fails, the next evaluation hands the resolution over again.
+// Sends a held resolution if the notifier still needs it, and removes it from the hold. If the
+// request fails, the next evaluation hands the resolution over again.
 static void decide_resolved(struct notifier_hold *h, struct held *held)
 {
     if (held->state != HELD_OWN)

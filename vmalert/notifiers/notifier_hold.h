@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// notifier_hold.h: holds back remembered alerts from a notifier that cannot distinguish them from
-// observed ones.
+// notifier_hold.h: holds back remembered alerts (resent without a fresh evaluation) from a notifier
+// that cannot distinguish them from observed ones (just evaluated).
 //
-// At such a notifier, a remembered copy would undo what another replica has observed. The copies
-// are therefore held, and the notifier's active alerts are read. After each read:
+// At such a notifier, a remembered copy could make an alert fire again that another vmalert has
+// resolved. The copies are therefore held back, and the notifier's active alerts are read. An
+// episode below is one period of firing. After each read:
 //
 //   held copy                        the notifier has                the copy is
 //   firing                           the episode, close to endsAt    sent
@@ -15,24 +16,28 @@
 //   resolution, delivered            (not read)                      dropped
 //
 // A resolution is also dropped if partial responses caused it and another sender refreshes the
-// alert. The same goes for the resolution of a removed rule's alert (rule_alert.withdrawn_below),
-// which is held for every notifier.
+// alert. The resolution of a removed rule's alert (rule_alert.withdrawn_below) is dropped on the
+// same condition; it is held for every notifier, also those that accept remembered alerts.
 //
-// A failed read must not make alerts resolve, so the copies are then sent. The exceptions are
-// firing alerts that an earlier read has shown to be resolved or refreshed by another sender.
-// Unless the notifier rejects reads altogether, a firing copy is also held once the last delivered
-// one has expired.
+// A failed read must not make alerts resolve, so the copies are then sent. A firing copy is still
+// held in two cases. The first is that an earlier read has shown the alert to be resolved, or
+// refreshed by another sender. The second is that the endsAt last delivered has passed, unless the
+// notifier rejects reads altogether.
 //
 // Each notifier tenant has its own hold, which exists only while something is held. Reads use their
 // own connections. An alert leaves the hold when it is observed again, or when its copy expires.
 #pragma once
 #include "base/core/time.h"
 
-// These are fractions of an alert's lifetime, the time from sending it to its endsAt. A healthy
-// sender resends before half of it has passed.
-#define HOLD_EXTEND_WITHIN(lifetime) ((lifetime) / 16 * 7) // before the listed endsAt
-#define HOLD_READ_GAP(lifetime)      MIN((lifetime) / 8, DUR_SECONDS(30)) // between reads
-#define HOLD_READ_TIMEOUT(lifetime)  ((lifetime) / 5) // or the notifier's timeout, if less
+// The times below are fractions of an alert's lifetime, the time from sending it to its endsAt. A
+// healthy sender resends before half of it has passed.
+
+// A held alert is sent when the endsAt that the notifier lists is at most this far away.
+#define HOLD_EXTEND_WITHIN(lifetime) ((lifetime) / 16 * 7)
+// The pause between two reads of the notifier's active alerts, which is at most 30 seconds.
+#define HOLD_READ_GAP(lifetime) MIN((lifetime) / 8, DUR_SECONDS(30))
+// The timeout of a read, unless the notifier's timeout is shorter.
+#define HOLD_READ_TIMEOUT(lifetime) ((lifetime) / 5)
 // Shorter lifetimes count as this one, which limits the frequency of reads.
 #define HOLD_LIFETIME_MIN DUR_SECONDS(1)
 
@@ -40,8 +45,9 @@ struct notifier_tenant;
 struct notice;
 struct notifier_hold;
 
-// Holds a remembered notice in tenant->hold, replacing an older one for the same alert. Returns
-// false if the alert is new to the hold, and the hold is full or has no memory.
+// Holds back an alert that is resent without an evaluation. It is stored in tenant->hold, and
+// replaces an older notice of the same alert. Returns false if the alert is not held yet and the
+// hold is full or has no memory.
 bool notifier_hold_put(struct notifier_tenant *tenant, struct notice *notice, bool has_memory);
 // Removes the held copy when a newer notice of the alert goes directly to the notifier.
 void notifier_hold_remove(struct notifier_hold *h, const struct notice *newer);

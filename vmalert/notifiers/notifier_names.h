@@ -3,8 +3,8 @@
 //
 // Such a name usually stands for all peers of an Alertmanager cluster, but a request reaches only
 // one of them. Peers start one by one, so a name is looked up regularly until the warning has been
-// logged. The first lookup also caches addresses for a DNS outage that begins before the first
-// alert.
+// logged. The first lookup also fills the DNS cache, in case DNS fails before the first alert is
+// sent.
 #pragma once
 #include "base/core/map.h"
 #include "base/env/env.h"

@@ -12,8 +12,9 @@ struct attempt {
 
 struct notifier_probe {
     struct notifier_probe_options opt;
-    struct list attempts;     // the requests of the running probe
-    struct notifier *last_up; // one reference; NULL: the last probe failed
+    struct list attempts; // the requests of the running probe
+    // The notifier that accepted the last probe (one reference); NULL: the probe failed.
+    struct notifier *last_up;
     size_t failures;
     struct timer timer;
 };

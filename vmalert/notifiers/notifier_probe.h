@@ -13,8 +13,8 @@ struct notifier_probe_options {
     struct env *env;
     struct notifiers *notifiers;
     dur_ns interval, timeout;
-    // Returns the group whose notifier_headers to send, a different one after each failure. NULL
-    // skips this probe.
+    // Returns the group whose notifier_headers the probe sends, a different group after each
+    // failure. If it returns NULL, this probe is skipped.
     const struct group_conf *(*pick_group)(void *owner, size_t failures);
     void (*on_result)(void *owner, bool is_any_up);
     void *owner;

@@ -79,8 +79,9 @@ void notifier_queue_close(struct notifier_queue *q)
     free_if_finished(q);
 }
 
-// The holds are freed because their reads borrow the old notifier's credentials. Their alerts are
-// due at the new notifier anyway.
+// Held-back alerts (notifier_hold.h) are dropped, because the requests that read the notifier's
+// alerts for them borrow the old notifier's credentials. The rules send all their alerts to a new
+// notifier anyway.
 void notifier_queue_set_notifier(struct notifier_queue *q, struct notifier *n)
 {
     free_holds(q);
@@ -123,7 +124,7 @@ void notifier_queue_put(struct notifier_queue *q, struct notices *notices)
 {
     struct notifier_tenant *tenant = tenant_for(q, notices->group);
     size_t queued_count = send_order_count(&tenant->order, notices->rule_key);
-    if (notices->lifetime) // some notices are remembered
+    if (notices->lifetime) // some alerts are resent without an evaluation, and may be in the hold
         queued_count += MIN(notifier_hold_count(tenant->hold), notices->rule_alert_count);
     bool has_memory = notifier_tenant_has_memory(tenant, notices, queued_count);
     for (size_t i = 0; i < notices->count; i++) {
@@ -201,8 +202,9 @@ static void start_request(struct notifier_tenant *tenant)
     struct list *part = list_take_first(&tenant->parts);
     tenant->request_count++;
     q->request_count++;
-    // A request belongs to only one trace, so it is limited to one evaluation if another request
-    // can start at once. Alerts never wait for the sake of tracing.
+    // A request can belong to only one trace. If another request can start at once, this one
+    // therefore takes only the alerts of one evaluation. Otherwise it takes all that fit: alerts
+    // never wait for the sake of tracing.
     bool may_start_more = tenant->request_count < TENANT_REQUESTS_MAX && has_shared_requests(q);
     struct notifier_request *r = part ? list_item(part, struct notifier_request, link)
                                       : notifier_request_new(tenant, may_start_more);

@@ -8,9 +8,9 @@
 // The queue has one tenant (notifier_tenant.h) for each set of `notifier_headers`. Failed requests
 // are not retried: the next evaluation hands over any alert that is still worth sending.
 //
-// A remembered alert (rules/rule/alerting.h) is sent with the member "remembered":true. It is
-// queued if the tenant's last successful response had the header "Tocsin-Accepts: remembered".
-// Otherwise it goes through notifier_hold.h.
+// An alert that is resent without a fresh evaluation is "remembered" (rules/rule/alerting.h), and
+// is sent with the JSON member "remembered":true. It is queued if the tenant's last successful
+// response had the header "Tocsin-Accepts: remembered". Otherwise it goes through notifier_hold.h.
 //
 // There is no room for a notice beyond NOTIFIER_WAITING_MAX, or if its rule exceeds its memory
 // quota (rules/query/quota.h).
@@ -30,14 +30,15 @@
 // The limits on requests in flight, per notifier and per tenant.
 #define NOTIFIER_REQUESTS_MAX 512
 #define TENANT_REQUESTS_MAX   8
-#define TENANT_PARTS_MAX      64 // the tenant's limit while it sends the parts of split requests
+// Replaces TENANT_REQUESTS_MAX while a tenant sends the parts of split requests.
+#define TENANT_PARTS_MAX 64
 
 // Alerts wait this long after the previous request has started, unless NOTIFIER_PLENTY are waiting.
-// A request costs both sides more than ten alerts do, and a group's rules are evaluated in quick
-// succession.
+// The wait collects the alerts of a group's rules, which are evaluated in quick succession, into
+// one request. A request's overhead costs both sides more than ten alerts do.
 #define NOTIFIER_REQUEST_GAP DUR_MS(5)
 #define NOTIFIER_PLENTY      64
-// The same two values for a tenant that has a request in flight.
+// These replace NOTIFIER_REQUEST_GAP and NOTIFIER_PLENTY while the tenant has a request in flight.
 #define NOTIFIER_REQUEST_GAP_BUSY DUR_MS(100)
 #define NOTIFIER_PLENTY_BUSY      1024
 
@@ -72,14 +73,16 @@ struct notifier_queue {
 struct notifier_queue *notifier_queue_new(struct notifier_queues *all, struct notifier *n);
 // Drops the waiting alerts. The queue frees itself after its last request. NULL is fine.
 void notifier_queue_close(struct notifier_queue *q);
-// Switches to a new notifier with the same URL, after a reload. Held alerts are dropped.
+// Switches to a new notifier with the same URL, after a reload. Alerts that are held back
+// (notifier_hold.h) are dropped.
 void notifier_queue_set_notifier(struct notifier_queue *q, struct notifier *n);
 
 // Queues the notices that are for this notifier.
 void notifier_queue_put(struct notifier_queue *q, struct notices *notices);
 // Starts the requests that are due. Call after adding alerts to the tenant.
 void notifier_queue_send(struct notifier_tenant *tenant);
-// Drops held alerts and sends the others. all->on_drained must be set.
+// At shutdown: drops the alerts that are held back (notifier_hold.h), and sends the others.
+// all->on_drained must be set.
 void notifier_queue_drain(struct notifier_queue *q);
 
 struct notifier_queue_stats {

@@ -12,7 +12,7 @@
 // What a request shares with its parts.
 struct request_batch {
     uint32_t refs;
-    uint32_t splits_left; // remaining splits within one rule's alerts
+    uint32_t splits_left; // how many more times the alerts of a single rule may be split
     struct notice **notices;
 };
 
@@ -207,7 +207,8 @@ static bool accepts_remembered(const struct http_response *response)
     return false;
 }
 
-// Only a successful response shows what the notifier accepts, since an error may come from a proxy.
+// Handles a successful response. Only such a response shows whether the notifier accepts remembered
+// alerts (Tocsin-Accepts), since an error may come from a proxy.
 static void on_accepted(struct notifier_request *r, const struct http_response *response)
 {
     struct notifier_tenant *tenant = r->tenant;
@@ -218,7 +219,8 @@ static void on_accepted(struct notifier_request *r, const struct http_response *
     time_ns now = env_now(tenant->queue->all->env);
     for (size_t i = 0; i < r->count; i++) {
         const struct notice *notice = r->notices[i];
-        if (!notice->is_firing || notice->end > now) // an expired copy starts no episode
+        // A firing alert whose endsAt has passed does not count as delivered.
+        if (!notice->is_firing || notice->end > now)
             notice_settle(notice, tenant->queue->notifier);
         if (tenant->hold)
             notifier_hold_on_delivered(tenant->hold, notice);

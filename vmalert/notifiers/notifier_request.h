@@ -15,12 +15,13 @@
 #pragma once
 #include "vmalert/notifiers/notifier_tenant.h"
 
-// The size limit of a request with more than one alert. Proxies accept this much by default.
+// The size limit of a request with more than one alert. Common proxies accept this size by default.
 #define NOTIFIER_BODY_BYTES_MAX ((size_t)256 << 10)
 // Tocsin's Alertmanager always has memory for a body of this size.
 #define NOTIFIER_SMALL_BODY_BYTES_MAX ((size_t)64 << 10)
 #define NOTIFIER_SMALL_BODIES_TIME    DUR_MINUTES(1)
-// The total for a request and all its parts. It is enough to isolate three alerts among a thousand.
+// The most splits within one rule's alerts, for a request and all its parts together. That is
+// enough to isolate three rejected alerts among a thousand.
 #define NOTIFIER_SPLITS_MAX 32
 
 struct notifier_request {

@@ -44,8 +44,8 @@ static void on_found(void *owner, const str *addresses, size_t count)
 {
     struct notifier_search *s = owner;
     // An empty SRV result keeps the last targets, because a name server that has lost its data
-    // denies every name. That is safe: the targets are names too, so they get no new connections
-    // while they do not exist, and their open connections stay in use.
+    // reports every name as missing. That is harmless if the targets are really gone: they are host
+    // names too, so no new connection is made to them. Their open connections stay in use.
     if (count == 0 && s->count > 0 && s->opt.finder.srv_name.n)
         return;
     if (count > NOTIFIER_TARGETS_MAX) {

@@ -10,7 +10,8 @@ struct notifier_search;
 struct notifier_search_options {     // the search borrows everything that these point to
     struct sd_finder_options finder; // its callback is ignored
     struct sd_url url;               // without /api/v2/alerts
-    struct notifier_options each;    // for each notifier; `url` and `kind` are ignored
+    // The options of each discovered notifier; `url` and `kind` are ignored.
+    struct notifier_options each;
     bool show_url;
     void (*on_ready)(void *owner); // called once, when the first result is in the set
     void *owner;

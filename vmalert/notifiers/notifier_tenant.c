@@ -165,9 +165,10 @@ static void mark_missed(const struct notifier_tenant *tenant, struct notice *not
     notice->alert->missed_by |= tenant->queue->notifier->bit;
 }
 
-// Returns whether the older notice must stay. A resolution does not replace another rule's firing
-// alert, and a remembered notice does not replace an observed one, unless the older one has passed
-// its endsAt.
+// Returns whether a queued notice must be kept instead of a newer one with the same labels. A
+// resolution does not replace another rule's firing alert. A notice without a fresh evaluation
+// (remembered) does not replace one that had one. Neither applies if the older notice is firing and
+// its endsAt has passed.
 static bool outranks(const struct notice *older, const struct notice *newer, struct env *env)
 {
     bool is_weaker = (newer->is_remembered && !older->is_remembered) ||

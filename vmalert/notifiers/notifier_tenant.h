@@ -13,7 +13,8 @@
 #include "vmalert/notifiers/notifier_body.h"
 #include "vmalert/notifiers/send_order.h"
 
-// The time between log lines about a tenant that keeps failing or shedding alerts.
+// The time between log lines about a tenant that keeps failing, or rejecting alerts for lack of
+// memory.
 #define TENANT_LOG_INTERVAL DUR_MINUTES(5)
 
 // The outcome of the tenant's latest request.
@@ -31,14 +32,17 @@ struct notifier_tenant {
 
     struct map waiting, in_flight, blocked; // struct notice by labels; one reference each
     struct send_order order;                // the order in which `waiting` is sent
-    bool is_full;                           // a full queue has been logged
-    bool accepts_remembered;                // from its last successful response
-    struct notifier_hold *hold;             // remembered alerts that it does not accept, or NULL
+    bool is_full;                           // the queue is full, and that has been logged
+    // The last successful response had the header "Tocsin-Accepts: remembered".
+    bool accepts_remembered;
+    // Alerts without a fresh evaluation that are held back (notifier_hold.h), or NULL.
+    struct notifier_hold *hold;
 
     enum notifier_tenant_health health;
     time_ns failing_since;
     mono_ns logged_at;
-    mono_ns small_bodies_until; // until then, it has no memory for large bodies
+    // Until then requests are kept small, since the notifier is short of memory.
+    mono_ns small_bodies_until;
 
     // The remaining members belong to the queue's scheduler.
     struct list parts;      // struct notifier_request: parts of split requests, not yet started
@@ -47,7 +51,7 @@ struct notifier_tenant {
     enum queue_priority priority;
     mono_ns emptied_at; // when a request last emptied `waiting`
     struct timer gap;
-    bool was_used; // since the last sweep
+    bool was_used; // the tenant got alerts since the last check for unused tenants
 };
 
 struct notifier_tenant *notifier_tenant_new(struct notifier_queue *q,
@@ -65,11 +69,12 @@ struct http_header *notifier_tenant_headers(const struct notifier_tenant *tenant
 
 // ---- alerts ------------------------------------------------------------------------------------
 
-// Returns whether the budget has room for these notices, in addition to the `queued_count` that
-// their rule already has here.
+// Returns whether the memory budget has room for these notices, in addition to the `queued_count`
+// alerts that their rule already has in this tenant's queue.
 bool notifier_tenant_has_memory(const struct notifier_tenant *tenant, const struct notices *notices,
                                 size_t queued_count);
-// Queues a notice. Without memory, it can only replace an older notice.
+// Queues a notice. If has_memory is false, the notice is only queued if it replaces an older one of
+// the same alert.
 void notifier_tenant_put(struct notifier_tenant *tenant, struct notice *notice, bool has_memory);
 // Records that there is no room for the notice. The next evaluation hands it over again.
 void notifier_tenant_postpone(struct notifier_tenant *tenant, struct notice *notice);
@@ -81,10 +86,11 @@ void notifier_tenant_take_first(struct notifier_tenant *tenant, struct notice *f
 void notifier_tenant_note_missed(struct notifier_tenant *tenant, struct notice *in_flight);
 void notifier_tenant_release(struct notifier_tenant *tenant, struct notice *in_flight);
 
-void notifier_tenant_drop_waiting(struct notifier_tenant *tenant);    // includes blocked notices
-void notifier_tenant_drop_remembered(struct notifier_tenant *tenant); // and marks them as missed
+void notifier_tenant_drop_waiting(struct notifier_tenant *tenant); // includes blocked notices
+// Drops the queued alerts that are resent without an evaluation, and marks them as missed.
+void notifier_tenant_drop_remembered(struct notifier_tenant *tenant);
 
-// Includes blocked notices.
+// Includes the notices that are blocked because the same alert is in flight.
 size_t notifier_tenant_waiting_count(const struct notifier_tenant *tenant);
 bool notifier_tenant_is_idle(const struct notifier_tenant *tenant);
 

@@ -14,15 +14,15 @@ struct generation {
     struct sd_yield *yields[SD_KIND_COUNT]; // one per item of the section; in config->mem
     struct notifier **items;                // one reference each
     size_t count;
-    struct timer timer; // takes effect after NOTIFIER_WATCH_WAIT
+    struct timer timer; // makes this version take effect after NOTIFIER_WATCH_WAIT at the latest
 };
 
 struct notifier_watch {
     struct env *env;
     struct notifier_watch_options opt;
     struct notifiers *notifiers;
-    struct generation *current;    // NULL until the first generation is ready
-    struct generation *next;       // the generation that waits for discovery, or NULL
+    struct generation *current;    // the active version of the file; NULL until the first is ready
+    struct generation *next;       // a newly loaded version that waits for discovery, or NULL
     void (*on_ready)(void *owner); // NULL once it has been called
     void *owner;
 };
@@ -34,10 +34,10 @@ struct builder {
     struct arena mem;
     struct notifier **items;
     size_t count, cap;
-    size_t kind_from;  // the index of the first item of the current kind
+    size_t kind_from;  // the index of the first notifier from the current kind of discovery
     size_t kept_count; // targets of the current config item that relabeling kept
     enum sd_kind_id kind;
-    bool is_inherited; // the current target comes from the previous generation
+    bool is_inherited; // the current target was discovered under the previous version of the file
     bool is_full;      // the limit on targets has been logged
 };
 
@@ -79,7 +79,8 @@ static bool has_room(struct builder *b)
     return false;
 }
 
-// An existing target keeps its notifier, with its errors and counters.
+// Adds the notifier for one target. A target that was discovered before keeps its notifier, with
+// its errors and counters.
 static bool add_target(struct builder *b, str address, const struct label_list *meta,
                        const struct notifier_client *client, const struct relabel *relabel,
                        struct err *err)
@@ -91,7 +92,7 @@ static bool add_target(struct builder *b, str address, const struct label_list *
     if (!notifier_target_make(&rules, address, meta, &b->mem, &target, err))
         return false;
     if (target.url.n == 0 || !has_room(b))
-        return true; // dropped
+        return true; // the target is dropped, which is not an error
     b->kept_count++;
     bool is_static = b->kind == SD_STATIC;
     if (!is_static &&
@@ -185,7 +186,7 @@ static bool add_static(struct builder *b, struct err *err)
     return true;
 }
 
-// Static targets never change within a generation.
+// Carries the notifiers of static targets over to the new set. They only change when the file does.
 static void keep_static(struct builder *b)
 {
     for (size_t i = 0; i < b->g->count; i++) {
@@ -219,7 +220,7 @@ static void refresh(struct generation *g)
     arena_done(&b.mem);
 }
 
-// ---- generations -------------------------------------------------------------------------------
+// ---- loaded versions of the file ----------------------------------------------------------------
 
 static void generation_free(struct generation *g)
 {
@@ -286,7 +287,8 @@ static void start_discovery(struct generation *g)
     env_timer_after(w->env, &g->timer, is_discovering ? NOTIFIER_WATCH_WAIT : 0);
 }
 
-// Starts a new generation, replacing any that is still waiting.
+// Starts discovery for a newly loaded version of the file. It replaces any version that is still
+// waiting for discovery.
 static bool begin(struct notifier_watch *w, struct notifier_config *takes, struct err *err)
 {
     struct generation *g = mem_new(struct generation);

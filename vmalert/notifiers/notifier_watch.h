@@ -3,8 +3,8 @@
 // static targets, and those that discovery finds.
 //
 // A changed file takes effect when its discovery has a first result, or after NOTIFIER_WATCH_WAIT.
-// Until then, or if the file is invalid, the previous configuration stays active. A source that has
-// failed by then keeps its previous targets (sd_inherit).
+// Until then, or if the file is invalid, the previous configuration stays active. A discovery
+// source that has failed by then keeps the targets that it had in the previous configuration.
 #pragma once
 #include "vmalert/notifiers/notifier_config.h"
 

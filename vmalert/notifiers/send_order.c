@@ -75,8 +75,8 @@ size_t send_order_count(const struct send_order *o, uint64_t rule_key)
     return l ? l->end - l->first : 0;
 }
 
-// The line that was served last moves to the back only now, so that it also yields to lines that
-// were added since.
+// Moves the rule that was served last to the back of the order. That is done only when the next
+// request begins, so that rules whose alerts arrived in the meantime also go first.
 void send_order_begin_request(struct send_order *o)
 {
     struct line *l = first_line(o);

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// send_order.h: the order in which a tenant's waiting alerts are sent. Each rule has its own line,
-// and the lines are served round-robin: a rule with many alerts fills one request, and then moves
-// to the back.
+// send_order.h: the order in which a tenant's waiting alerts are sent. Each rule has its own queue
+// (a "line"), and the lines are served round-robin: a rule with many alerts fills one request, and
+// then moves to the back.
 #pragma once
 #include "base/core/list.h"
 #include "base/core/map.h"
 #include "base/model/labels.h"
 
 struct send_order {
-    struct list lines; // only non-empty lines
+    struct list lines; // the queues of the rules that have waiting alerts, in the order of service
     struct map lines_by_rule;
 };
 
