@@ -181,7 +181,7 @@ static void fail(struct rule_run *run, struct err *err)
     end(r);
 }
 
-// ---- pieces ------------------------------------------------------------------------------------
+// ---- range queries ------------------------------------------------------------------------------
 
 static void start_pieces(struct rule_run *run);
 static void send_query(struct piece *p);
@@ -291,8 +291,8 @@ static void start_piece(struct rule_run *run, struct piece *p)
     send_query(p);
 }
 
-// Returns true if it has scheduled the next step for later, because results are still being sent or
-// -replay.rulesDelay must pass after they were.
+// Returns true if it has postponed the next step. It does so while remote write is still sending
+// results, and for -replay.rulesDelay after that.
 static bool waits_for_results(struct replay *r)
 {
     bool was_sending = r->was_sending;
@@ -352,8 +352,8 @@ static void make_run(struct replay *r, const struct rule_conf *conf)
         run->rule.recording = recording_new(r->shared, r->files, group_of(r), conf);
     else
         run->rule.alerting = alerting_new(r->shared, r->files, group_of(r), conf);
-    // The state of a pending alert depends on the previous piece. Such a rule therefore runs its
-    // pieces in order, and repeats them all when a replay is resumed.
+    // The state of a pending alert depends on the previous time range. A rule with `for` therefore
+    // runs its range queries in order, and repeats them all when a replay is resumed.
     bool is_chained = !conf->is_recording && conf->for_ns > 0;
     run->is_started = run->is_done = r->run_count <= r->place.rule;
     if (r->run_count - 1 == r->place.rule)

@@ -9,7 +9,7 @@
 
 struct replay;
 
-// A position in the replay. Everything before it has been pushed.
+// A position in the replay. All results before it have been passed to remote write.
 struct replay_place {
     uint64_t group, rule;
     dur_ns done; // how much of the rule's range is done, counted from `from`
@@ -20,14 +20,15 @@ struct replay_options {
     struct zoned_time from, to; // `from` is before `to`
     int64_t max_datapoints;     // points per query; at least 1
     dur_ns rules_delay;
-    int64_t retry_attempts;     // attempts per piece
-    int64_t rule_concurrency;   // concurrent pieces of one rule; alerting rules with `for` use 1
-    bool continues_with_errors; // skip pieces whose query is rejected (HTTP 400, 422)
+    int64_t retry_attempts; // attempts per range query
+    // Concurrent range queries of one rule; alerting rules with `for` use 1.
+    int64_t rule_concurrency;
+    bool continues_with_errors; // skip the time ranges whose query is rejected (HTTP 400, 422)
     struct datasource datasource;
     bool (*push)(void *owner, const struct series *series, size_t count, struct err *err);
-    bool (*is_busy)(void *owner); // while true, no piece starts; may be NULL
-    // The pause after a rule starts only once this returns false, because the next rule may read
-    // the results. May be NULL.
+    bool (*is_busy)(void *owner); // while true, no query starts; may be NULL
+    // Returns whether remote write is still sending. The pause after a rule starts only once this
+    // is false, because the next rule may read the results. May be NULL.
     bool (*is_sending)(void *owner);
     void (*print)(void *owner, str text);
     void *owner;
@@ -46,6 +47,6 @@ bool replay_read_range(struct replay_options *opt, str from, str to, time_ns now
 // Never calls back before it returns. Borrows shared, files and opt until the end.
 struct replay *replay_start(const struct rules_shared *shared, struct rule_files *files,
                             const struct replay_options *opt, replay_done_fn *on_done, void *owner);
-double replay_progress(const struct replay *r);           // the fraction of pieces that are done
+double replay_progress(const struct replay *r); // the fraction of range queries that are done
 struct replay_place replay_place(const struct replay *r); // the current or final position
 void replay_free(struct replay *r);                       // cancels running queries; NULL is fine
