@@ -46,9 +46,10 @@ void state_encoder_done(struct state_encoder *e)
     *e = (struct state_encoder){0};
 }
 
-// Returns the time of the last good evaluation to store. The file holds no expressions, so a rule
-// that reads no series (a heartbeat) is stored without this time unless it has pending alerts. Its
-// firing alert is then not resent after a restart, even if the rule fails to load.
+// Returns the time of the last successful evaluation to store. After a restart, alerts whose rule
+// fails to load are resent for a while after that time. That must not happen for a rule that reads
+// no series (a heartbeat), and the file has no expressions to recognize one by. Such a rule is
+// therefore stored without the time, unless it has pending alerts.
 static time_ns stored_good_at(const struct alerting_rule *r)
 {
     return r->reads_series || alerting_count(r, ALERT_PENDING) > 0 ? r->rule.good_at : TIME_UNSET;
@@ -164,17 +165,17 @@ static bool read_head(struct cursor *c, struct head *ret)
     return !c->failed && ret->group.interval > 0;
 }
 
-// A write time too far in the future is outdated too, because timestamps from a clock that was far
-// ahead would keep alerts pending.
+// Returns whether the write time is more than `lookback` from now, in either direction. A file from
+// a clock that was far ahead has activeAt times in the future, which would keep alerts pending.
 static bool is_outdated(const struct decoder *d, time_ns written_at)
 {
     time_ns now = env_now(d->shared->env);
     return sub_saturated(MAX(now, written_at), MIN(now, written_at)) > d->lookback;
 }
 
-// Marks the alerts as restored. If their endsAt passed during the downtime, an alert whose series
-// is gone must not fire again for a full keep_firing_for. That period therefore starts at the
-// latest time at which the previous process can have been running.
+// Marks the alerts as restored. If the downtime was so long that their endsAt has passed, an alert
+// whose series is gone must not fire again for a full keep_firing_for. keep_firing_for is then
+// counted from the latest time at which the previous process can have been running.
 static void mark_restored(struct alerting_rule *r, time_ns written_at)
 {
     const struct rules_shared *shared = r->rule.shared;

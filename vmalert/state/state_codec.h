@@ -7,7 +7,8 @@
 
 #define STATE_FILE_BYTES_MAX ((size_t)256 << 20)
 #define STATE_PIECE_BYTES    ((size_t)256 << 10) // how much of the file is in memory at a time
-// The longest time between two writes. A quarter of the lookback applies if that is shorter.
+// The longest time between two writes of the file. A quarter of -remoteRead.lookback applies if
+// that is shorter.
 #define STATE_REFRESH_MAX DUR_MINUTES(1)
 
 // ---- writing -----------------------------------------------------------------------------------

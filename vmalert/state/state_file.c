@@ -19,7 +19,8 @@ struct state_file {
     enum writer_state state;
     struct timer timer; // fires for the next write, the next slice, or a write that takes too long
     struct state_encoder encoder;
-    struct replacement *replacement; // open from the first piece until the last one is submitted
+    // The new file while it is written; NULL once its last piece is submitted.
+    struct replacement *replacement;
     mono_ns write_not_before;
     // changed_at: the oldest change that no write has collected yet. unsaved_since: the oldest
     // change that is not on disk yet. Each is MONO_NEVER if there is no such change.
@@ -66,7 +67,7 @@ static void load(struct state_file *f, struct detached_alerts *into)
     env_file_tidy(f->env, f->path);
     if (is_missing(f, f->path))
         return;
-    if (f->opt.safe_mode) { // The first copy is never overwritten.
+    if (f->opt.safe_mode) { // The first file that safe mode sets aside (.1) is never overwritten.
         bool is_first = is_missing(f, arena_printf(&f->mem, "%.*s.set-aside.1", STR(f->path)));
         set_aside(f, is_first ? ".1" : ".2", "safe mode: no alerts are restored");
         return;
@@ -125,7 +126,8 @@ static void note_outcome(struct state_file *f, const struct err *err)
     if (err->code != ERR_NONE) {
         metric_add(f->write_errors, 1);
         note_failure(f, err_str(err));
-        if (err->code == ERR_NOT_FOUND) // The disk has just responded, so this will not hang.
+        // Recreate the directory; the disk has just responded, so this will not hang.
+        if (err->code == ERR_NOT_FOUND)
             env_dir_make(f->env, f->opt.directory, NULL);
         return;
     }

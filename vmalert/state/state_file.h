@@ -47,7 +47,7 @@ void state_file_note_change(void *state_file); // the rules_shared.on_alerts_cha
 // Writes the current alerts one last time and ignores later changes. Calls on_closed once, within
 // STATE_CLOSE_MAX.
 void state_file_close(struct state_file *f, void (*on_closed)(void *owner), void *owner);
-// After on_closed, true means that the disk hangs.
+// Returns whether a write is in progress. After on_closed, that means that the disk hangs.
 bool state_file_is_writing(const struct state_file *f);
 
 // Call only when no write is in progress, or when the env no longer runs. Accepts NULL.
