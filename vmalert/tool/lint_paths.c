@@ -40,7 +40,8 @@ static void add_path(struct lint_paths *p, str path)
     map_insert(&p->seen, xxh64(key), item);
 }
 
-// A file that cannot be read is kept, so that the error is reported.
+// Returns whether the file contains a rule keyword. It also returns true for a file that cannot be
+// read, so that the error is reported later.
 static bool may_have_rules(struct env *env, str path)
 {
     static const char *const WORDS[] = {"groups", "alert:", "record:"};

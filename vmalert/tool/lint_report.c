@@ -92,8 +92,9 @@ static str take_chars(str text, bool from_end, size_t *chars)
     return from_end ? str_skip(text, text.n - n) : str_slice(text, 0, n);
 }
 
-//    12 |     summary: "{{ $labels.pod }}"
-//       |                  ^~~~~~~~~~~
+// Prints the source line with the finding underlined:
+//     12 |     summary: "{{ $labels.pod }}"
+//        |                  ^~~~~~~~~~~
 static void put_excerpt(struct printer *p, const struct lint_entry *e)
 {
     const struct lint_place *at = &e->place;

@@ -10,7 +10,8 @@
 #include "vmalert/tool/lint_report.h"
 #include "vmalert/wiring/vmalert.h"
 
-#define LOAD_CHECK S("load") // Unlike real checks, this one cannot be disabled.
+// The check name under which load errors are reported; it cannot be disabled.
+#define LOAD_CHECK S("load")
 
 struct file {
     str name, shown_name;

@@ -8,7 +8,7 @@
 #include "rules/metricsql/eval/eval.h"
 #include "rules/query/datasource.h"
 
-// The step of every query, which is how far back a selector looks.
+// The step of every query. It is also how far back a selector without a window looks for a sample.
 #define MEMORY_SOURCE_STEP DUR_MINUTES(5)
 
 struct memory_source {

@@ -108,8 +108,9 @@ static size_t position_of(const struct unittest_file *f, str group)
     return 0;
 }
 
-// Prometheus shows external labels to templates, but adds them to alerts only when it sends them.
-// The rules have already been created with their labels, so this affects only templates.
+// Makes the test's external labels visible to templates without adding them to alerts, as in
+// Prometheus, which adds them only when it sends an alert. The rules have already been created with
+// their labels, so they are not affected.
 static void give_labels_to_templates(struct test_run *t)
 {
     const struct yaml_str_map *own = &t->test->external_labels;
@@ -198,7 +199,8 @@ static bool run_rules(struct test_run *t, const struct group_run *g, time_ns ts,
     return ok;
 }
 
-// In Prometheus, a rule sees what the rules before it in the group have recorded.
+// Evaluates a group. For a promtool test the rules run one by one, because in Prometheus a rule
+// sees what the rules before it in the group have recorded.
 static bool run_group(struct test_run *t, const struct group_run *g, time_ns ts, struct err *err)
 {
     if (!is_promtools(t))
