@@ -231,8 +231,8 @@ static void serve_healthy(struct vmalert *v, struct http_exchange *x)
     web_respond_text(v, x, 200, S("VictoriaMetrics is Healthy.\n"));
 }
 
-// Reports "not ready" without notifiers or with rules missing, so that a rollout does not replace
-// working replicas with such ones.
+// Reports "not ready" while there is no notifier, or a rule file has been invalid since the start.
+// A rollout then does not replace working replicas with broken ones.
 static void serve_ready(struct vmalert *v, struct http_exchange *x)
 {
     if (vmalert_awaits_notifiers(v))

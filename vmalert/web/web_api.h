@@ -9,7 +9,7 @@ void web_respond(struct vmalert *v, struct http_exchange *x, struct http_reply *
 void web_respond_text(struct vmalert *v, struct http_exchange *x, int status, str body);
 void web_respond_json(struct vmalert *v, struct http_exchange *x, str body);
 void web_respond_error(struct vmalert *v, struct http_exchange *x, int status, str text);
-// 401, Basic authentication.
+// Responds with 401, and asks for Basic authentication.
 void web_respond_unauthorized(struct vmalert *v, struct http_exchange *x);
 
 // Reads the parameters of a form body and of the query string, in that order.

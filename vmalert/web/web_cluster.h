@@ -9,9 +9,9 @@
 #include "vmalert/web/web_listing.h"
 #include "vmalert/wiring/vmalert.h"
 
-#define WEB_GATHERINGS_MAX     16 // concurrent requests that wait for other members
+#define WEB_GATHERINGS_MAX     16 // the most concurrent API requests that wait for other members
 #define WEB_GATHERING_TIMEOUT  DUR_SECONDS(20)
-#define WEB_GATHERED_BYTES_MAX ((size_t)256 << 20) // per member's response
+#define WEB_GATHERED_BYTES_MAX ((size_t)256 << 20) // the size limit of each member's response
 
 // The endpoints that members call on each other.
 void web_cluster_report(struct vmalert *v, struct http_exchange *x);

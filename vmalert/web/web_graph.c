@@ -130,8 +130,8 @@ static int compare_lengths(const void *left, const void *right)
     return (a->sample_count < b->sample_count) - (a->sample_count > b->sample_count);
 }
 
-// The top series differ from step to step, so there may be too many. Those with the most points are
-// shown.
+// Writes the series to plot. topk() selects different series at each step, so the result may have
+// too many; those with the most points are written.
 static void put_result(struct json_writer *w, const char *key, const struct query_result *result)
 {
     defer(arena_done) struct arena mem = {0};

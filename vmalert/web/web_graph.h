@@ -7,8 +7,10 @@
 #pragma once
 #include "vmalert/wiring/vmalert.h"
 
-#define WEB_GRAPHS_MAX      4               // concurrent requests; each runs one query at a time
-#define WEB_GRAPH_TIMEOUT   DUR_SECONDS(15) // shorter than WEB_GATHERING_TIMEOUT
+#define WEB_GRAPHS_MAX 4 // the most concurrent graph requests; each runs one query at a time
+// The time limit of a graph request; a member that forwards it waits longer
+// (WEB_GATHERING_TIMEOUT).
+#define WEB_GRAPH_TIMEOUT   DUR_SECONDS(15)
 #define WEB_GRAPH_RANGE_MAX DUR_DAYS(7)
 #define WEB_GRAPH_STEPS_MAX 360
 

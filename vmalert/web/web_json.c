@@ -110,8 +110,9 @@ void api_put_alert(struct api *a, const struct group *g, const struct alerting_r
 
 // ---- rules -------------------------------------------------------------------------------------
 
-// Alerts beyond the memory quota are omitted, so that one large rule cannot hide the other rules or
-// its own error. The quota's margin covers the HTTP server's copy of the whole body.
+// Writes the rule's pending and firing alerts. Alerts beyond the memory quota are omitted, so that
+// one large rule cannot hide the other rules or its own error. The HTTP server copies the whole
+// body; the memory that the quota leaves free covers that copy.
 static void put_alerts_of(struct api *a, const struct group *g, const struct alerting_rule *r)
 {
     size_t left = r->alerts.count - alerting_count(r, ALERT_INACTIVE), start = a->body.n;

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // web_lint.h: the linter's findings in the API (docs/lint.md).
 //
-// Every member of a sharded vmalert has all rules, so these requests are never passed on.
+// Every member of a sharded vmalert has all rules, so these requests are never forwarded to another
+// member.
 #pragma once
 #include "vmalert/wiring/vmalert.h"
 
-#define WEB_LINT_WAITING_MAX  64 // requests that wait for the offline checks
-#define WEB_LINT_LIVE_MAX     2  // concurrent runs; each runs one query at a time
+#define WEB_LINT_WAITING_MAX 64 // the most requests that may wait for the offline checks
+// The most concurrent runs of the live checks; each runs one query at a time.
+#define WEB_LINT_LIVE_MAX     2
 #define WEB_LINT_LIVE_TIMEOUT DUR_MINUTES(3)
 
 // GET /api/v1/lint[?group_id=…[&rule_id=…]]: the offline findings.

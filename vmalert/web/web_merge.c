@@ -105,8 +105,8 @@ static int compare_keys(const struct merged_item *a, const struct merged_item *b
     return order;
 }
 
-// Among replicas of one group, the one with the most healthy rules sorts first, and then the one
-// evaluated most recently.
+// Sorts by the items' keys. If several members list the same group, the copy with the most healthy
+// rules sorts first, and then the one evaluated most recently.
 static int compare_items(const void *a, const void *b)
 {
     const struct merged_item *x = a, *y = b;
