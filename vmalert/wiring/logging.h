@@ -11,7 +11,8 @@
 struct env;
 struct tzone;
 
-#define LOGGING_SPOTS 1024 // source locations; the last slot collects any overflow
+// The most source locations that are counted; the last slot collects all others.
+#define LOGGING_SPOTS 1024
 
 struct logging_spot {
     const char *where; // NULL if the slot is free

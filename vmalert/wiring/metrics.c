@@ -116,7 +116,8 @@ static const struct {
                      "Failed requests for the notifier's active alerts"},
 };
 
-// Notifiers come and go, so their series are rebuilt. Notifiers with the same address are summed.
+// Sets the metrics of the notifiers. Notifiers come and go, so all their series are rebuilt at each
+// scrape. Notifiers with the same address are summed.
 static void collect_notifiers(struct vmalert *v)
 {
     struct metric_family *families[ARRAY_LEN(NOTIFIER_FAMILIES)];

@@ -73,8 +73,9 @@ struct notifier_discovery {
     struct notifier_watch *watch;      // NULL without -notifier.config
     struct notifier_search **searches; // one for -notifier.selector or for each srv+ URL
     size_t search_count;
-    size_t pending_count; // watch and searches that have no result yet; groups start at 0
-    bool has_found_any;   // stays true when the notifiers disappear
+    // Discoveries that have no result yet; the groups start when this reaches 0.
+    size_t pending_count;
+    bool has_found_any; // a notifier has been found at some time, even if none is left
     struct notifier_names names;
 };
 
@@ -107,7 +108,7 @@ struct vmalert_reload {
     } apply;
 
     bool is_queued;    // another reload starts when this one ends
-    bool is_requested; // SIGHUP or /-/reload caused the next read, so it is logged in full
+    bool is_requested; // the next reload was caused by SIGHUP or /-/reload, so it is logged in full
     struct timer check_timer;
     struct timer directory_timer;    // reloads again after a directory has lost all its rules
     mono_ns directory_missing_since; // 0: no directory has lost its rules

@@ -8,7 +8,8 @@
 
 #define PORT_DEFAULT 8880
 #define TIMEOUT_MIN  DUR_MS(500)
-#define TIMEOUT_MAX  DUR_SECONDS(20) // Two polls must fit into SHARES_LEAVE_MAX.
+// The largest -cluster.peerTimeout. Two poll intervals must fit into SHARES_LEAVE_MAX.
+#define TIMEOUT_MAX DUR_SECONDS(20)
 
 // ---- metrics -----------------------------------------------------------------------------------
 
@@ -128,9 +129,9 @@ static uint64_t sum_labels(const struct rule_template_env *t)
     return alert_id(t->external_labels, t->external_label_count);
 }
 
-// The other members are assumed to use the scheme and port of this member's first TCP listener. If
-// it has none, they are assumed to run behind a proxy, on the port named "http" or the default
-// port.
+// Discovers the other members by -cluster.selector. They are assumed to use the scheme and port of
+// this member's first TCP listener. If it has none, they are assumed to run behind a proxy, on the
+// port named "http" or the default port.
 static bool add_selector(struct vmalert *v, struct roster *roster, struct err *err)
 {
     const struct server_flags *server = &v->opt->server;

@@ -12,7 +12,8 @@
 // running for this long.
 #define DIRECTORY_GRACE DUR_SECONDS(5)
 
-#define UNREADABLE_RETRY DUR_SECONDS(5) // for a file skipped by -rule.skipInvalidFiles
+// The delay before an unreadable file that -rule.skipInvalidFiles skipped is read again.
+#define UNREADABLE_RETRY DUR_SECONDS(5)
 
 #define GROUPS_PER_SLICE 256
 
@@ -69,7 +70,8 @@ static struct group *add_group(struct vmalert *v, const struct group_conf *conf)
     buf_put_rule_url_number(&number, &v->opt->rule, conf->file);
     if (number.n && !v->opt->rule_strip_file_path)
         group_add_file_suffix(g, buf_str(&number));
-    if (conf->scope.n) { // Metrics identify a group by its name and file.
+    // Metrics identify a group by name and file, so add the scope to keep them apart.
+    if (conf->scope.n) {
         group_add_file_suffix(g, S("#"));
         group_add_file_suffix(g, conf->scope);
     }
@@ -86,8 +88,9 @@ static void update_group(struct group *g, const struct group_conf *conf)
     group_update(g, own, own->groups);
 }
 
-// Groups are matched by ID, and existing ones keep their schedule. The alerts of changed or removed
-// rules are detached, and then given to the matching rules in whatever group these now are.
+// Makes the running groups match `files`. Groups are matched by ID, and existing ones keep their
+// schedule. The alerts of changed or removed rules are taken from them, and then given to the
+// loaded rules that could produce them, in any group.
 static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
                         bool templates_changed)
 {
@@ -226,7 +229,8 @@ static void use_templates(struct vmalert *v, struct tpl_set *templates)
 {
     v->config.templates = templates;
     v->shared.templates.base = templates;
-    // The link was compiled with the old templates. It compiled before, so it compiles again.
+    // Recompile -external.alert.source, which was compiled with the old templates. It compiled
+    // before, so it compiles again.
     rule_texts_done(&v->config.link);
     vmalert_link_init(v, NULL);
 }
@@ -284,7 +288,8 @@ static bool has_name(const void *conf, const void *name)
     return str_eq(((const struct group_conf *)conf)->name, *(const str *)name);
 }
 
-// `valid` maps names to the groups of the valid files.
+// Returns whether the running group `g` may have moved into a file that is now invalid. `valid`
+// maps names to the groups of the valid files.
 static bool may_have_moved_to_invalid(const struct group_conf *g, const struct rule_files *files,
                                       const struct map *valid)
 {
@@ -419,7 +424,7 @@ static void on_reload_urls(void *owner)
     struct err err = ERR_INIT;
     bool is_requested = v->reload.is_requested;
     v->reload.is_requested = false;
-    vmalert_start_groups(v); // in case they still wait for discovery
+    vmalert_start_groups(v); // in case the groups still wait for notifier discovery
     if (v->notifier_discovery.watch && !notifier_watch_reload(v->notifier_discovery.watch, &err)) {
         err_wrap(&err, "failed to reload notifier config");
         end_reload(v, &err);
@@ -456,7 +461,8 @@ void vmalert_reload(struct vmalert *v, bool is_requested)
         v->reload.is_requested = true;
         log_printf(&v->env->log, LOG_INFO, LOG_WHERE, "SIGHUP received. Going to reload rules ...");
     }
-    // The running reload may have read the files before they changed.
+    // If a reload is running, queue another: the running one may have read the files before they
+    // changed.
     if (v->reload.phase != RELOAD_IDLE)
         v->reload.is_queued = true;
     else

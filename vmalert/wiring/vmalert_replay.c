@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Replay mode: runs a replay from the flags, until the last sample is sent.
 //
-// With -remoteWrite.tmpDataPath, the replay saves its position in a note whenever all earlier
-// samples are on disk. It then also waits indefinitely for an unreachable target, and resumes from
-// the note after a restart.
+// With -remoteWrite.tmpDataPath, the replay saves its position in a file (replay_note.h) whenever
+// all earlier samples are on disk. It then also waits indefinitely for an unreachable target, and
+// resumes from the saved position after a restart.
 #include "base/core/alloc.h"
 #include "vmalert/replay/replay_note.h"
 #include "vmalert/wiring/vmalert.h"
@@ -19,7 +19,8 @@ struct replay_job {
     struct err err;   // why the replay failed, or ERR_NONE
     size_t draining;  // the number of targets still draining
 
-    str directory; // If the directory is empty, the members from here to has_gap are unused.
+    // -remoteWrite.tmpDataPath. If it is empty, the members from here to has_gap are unused.
+    str directory;
     struct timer check_timer;
     struct replay_note note;
     struct replay_place reached; // the position to save once reached_samples are on disk
@@ -82,7 +83,7 @@ static bool is_sending(void *owner)
     return vmalert_write_stats(&job->app->write).pending > 0;
 }
 
-// ---- the note ----------------------------------------------------------------------------------
+// ---- saving the position ------------------------------------------------------------------------
 
 static uint64_t task_of(const struct vmalert *v)
 {
@@ -134,7 +135,8 @@ static void reach(struct replay_job *job)
     job->reached_samples = job->samples;
 }
 
-// Returns whether all samples up to `reached` are on disk. Unsaved samples are always the newest.
+// Returns whether all samples up to the position `reached` are on disk. The samples that are not on
+// disk are always the newest, so comparing their number is enough.
 static bool is_reached_safe(const struct replay_job *job)
 {
     for (size_t i = 0; i < job->app->write.count; i++) {

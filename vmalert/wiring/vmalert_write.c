@@ -131,8 +131,8 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
     return true;
 }
 
-// Warns about queues that belong to no target. They are not removed, because a URL may just have
-// been mistyped.
+// Warns about disk queues that belong to no target. They are not removed, because a URL may just
+// have been mistyped.
 static void warn_of_strays(struct vmalert *v)
 {
     defer(arena_done) struct arena mem = {0};
