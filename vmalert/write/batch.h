@@ -22,7 +22,7 @@ enum batch_form {
 enum batch_encoding { ENCODING_ZSTD, ENCODING_SNAPPY };
 
 struct batch_row {
-    uint64_t rule; // encoded_series.rule
+    uint64_t rule; // a hash that identifies the rule that wrote the sample
     int64_t ts_ms;
     str field; // points into batch.bytes
 };
@@ -32,11 +32,12 @@ struct batch {
     struct buf bytes;
     enum batch_form form;
     size_t rows;        // the number of series, with one sample each
-    uint64_t first_row; // the row number in the spool, if the batch came from there
+    uint64_t first_row; // the first row's number in the disk queue, if the batch came from there
 
     struct batch_row *index; // `rows` entries in sending order; NULL until needed
     size_t done;             // the number of rows in finished parts
-    // A stack of size_t, with the current part's end on top; the last part has no entry.
+    // The ends of the parts, as a stack of size_t row indexes with the current part's end on top.
+    // The last part has no entry.
     struct buf part_ends;
 
     struct buf body;
@@ -49,7 +50,8 @@ struct batch {
     void *owner;
 };
 
-// Safe during a job, whose callback is then not called. Accepts NULL.
+// Frees the batch. If a job is running, the batch is freed when it ends, and its callback is not
+// called. Accepts NULL.
 void batch_free(struct batch *b);
 
 // ---- jobs, which may set the form to BATCH_DAMAGED ----------------------------------------------
@@ -67,7 +69,7 @@ void batch_make_index(struct batch *b, struct env *env, void (*on_done)(void *ow
 size_t batch_part_rows(const struct batch *b);
 void batch_finish_part(struct batch *b);
 
-// The functions below require the index.
+// The functions below require b->index, which batch_make_index builds.
 struct batch_extent {
     uint64_t rule_min, rule_max;
     int64_t ts_ms_min, ts_ms_max;

@@ -39,8 +39,9 @@ struct batch *lanes_take(struct lanes *l)
     return link ? list_item(link, struct batch, link) : NULL;
 }
 
-// Series are assigned to lanes round-robin, which fills them more evenly than hashing would. Series
-// whose hashes collide share a lane, which is harmless.
+// Distributes the series over the new batches (lanes). Each new series goes to the next lane in
+// turn, which fills the lanes more evenly than hashing would. Series whose hashes collide share a
+// lane, which is harmless.
 static void regroup(void *job)
 {
     struct lanes *l = job;

@@ -15,7 +15,8 @@ struct lanes {
 };
 
 struct lanes *lanes_new(void);
-// Safe during the job, whose callback is then not called. Accepts NULL.
+// Frees the batches. If the job is running, they are freed when it ends, and its callback is not
+// called. Accepts NULL.
 void lanes_free(struct lanes *l);
 
 void lanes_add(struct lanes *l, struct batch *takes);

@@ -13,8 +13,8 @@ bool rejections_split(const struct rejections *r, struct batch *b, bool has_back
            (!has_backlog && r->parts < REJECTED_PARTS_MAX && batch_split_in_halves(b));
 }
 
-// Resets the counts, so that a few rules that are always rejected do not reach the limits over many
-// flushes.
+// Without a backlog, each batch starts with fresh counts. A few rules that are always rejected then
+// do not add up to the limits over many flushes.
 void rejections_on_batch(struct rejections *r, bool has_backlog)
 {
     if (!has_backlog)
@@ -29,8 +29,9 @@ static bool is_of_last_rule(const struct rejections *r, const struct batch *b)
     return e.rule_min == r->last_rule && e.rule_max == r->last_rule;
 }
 
-// If another replica has written the same series, only each rule's newest samples are accepted. An
-// accepted part of the last rejected rule therefore does not reset the count of rules.
+// An accepted part resets the counts, with one exception: if it belongs to the rule that was
+// rejected last, the count of rejected rules stays. When another replica has written the same
+// series, each rule's newest samples are accepted although its others are rejected.
 void rejections_on_accept(struct rejections *r, const struct batch *b)
 {
     if (is_of_last_rule(r, b))

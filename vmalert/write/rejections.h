@@ -22,10 +22,12 @@
 #define REJECTED_SECONDS_MAX 96
 
 struct rejections {
-    uint32_t parts;        // parts dropped since the target last accepted one
-    uint32_t rules;        // rules with drops since the target last accepted another rule's samples
-    uint64_t last_rule;    // the last rule with a drop; valid if rules > 0
-    uint32_t seconds_left; // While this is above 0, parts are split only by time.
+    uint32_t parts; // parts dropped since the target last accepted one
+    // Rules that had samples dropped since the target last accepted another rule's samples.
+    uint32_t rules;
+    uint64_t last_rule; // the last rule with a drop; valid if rules > 0
+    // While this is above 0, parts are split only by time; each dropped part lowers it.
+    uint32_t seconds_left;
     bool was_age_the_cause;
 };
 

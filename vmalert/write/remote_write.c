@@ -4,12 +4,14 @@
 #include "vmalert/write/remote_write_internal.h"
 #include "vmalert/write/write_request.h"
 
-#define DRAIN_LOOK           DUR_MS(5)
-#define KEPT_BATCH_BYTES_MAX ((size_t)1 << 20) // compressed size; the last block may exceed it
+#define DRAIN_LOOK DUR_MS(5)
+// The most compressed bytes in one batch from the disk queue; its last block may exceed this.
+#define KEPT_BATCH_BYTES_MAX ((size_t)1 << 20)
 
 // ---- in memory ---------------------------------------------------------------------------------
 
-// The limit is half a spool block, which leaves room for the series that crosses it.
+// With a disk queue, a batch is also full at half the size of a disk block. The other half leaves
+// room for the series that crosses the limit.
 static bool is_full(const struct remote_write *w, const struct batch *b)
 {
     return b->rows == w->opt.batch_max ||
@@ -37,8 +39,8 @@ static struct batch *take_from_memory(struct remote_write *w, bool even_small)
     return b;
 }
 
-// Senders take a batch only when they send it, not as series arrive. So what the idle senders could
-// hold is added to the queue's capacity.
+// Returns whether the queue has room for another series. Its capacity is queue_max plus one batch
+// for each idle sender, because senders take a batch only when they send it, not as series arrive.
 static bool has_room(const struct remote_write *w)
 {
     int64_t idle = (int64_t)(w->opt.concurrency - w->busy);
@@ -46,7 +48,8 @@ static bool has_room(const struct remote_write *w)
     return (int64_t)w->queued < add_saturated(room, (int64_t)w->opt.queue_max);
 }
 
-// The pushing rule is charged for its own series in the queue plus half of the whole queue.
+// Returns whether the memory budget allows the rule to queue `count` more series. The rule is
+// charged for its own series in the queue plus half of the whole queue.
 static bool has_memory(const struct remote_write *w, size_t count, size_t pushed_before,
                        struct quota *quota)
 {
@@ -115,7 +118,8 @@ static void keep_next(struct remote_write *w)
         batch_encode(w->keeping, w->env, ENCODING_ZSTD, SIZE_MAX, on_compressed, w);
 }
 
-// A flush waits for the batch that is being compressed, so that it goes into the same request.
+// Returns whether to send from the disk queue: a full batch is waiting, or a flush is due. A flush
+// waits for the batch that is still being compressed, so that it goes into the same request.
 static bool is_due(const struct remote_write *w)
 {
     struct spool_stats s = spool_stats(w->spool);
@@ -157,7 +161,8 @@ bool remote_write_has_backlog(const struct remote_write *w)
     return w->queued + (disk.put - disk.taken) >= w->opt.batch_max;
 }
 
-// VictoriaMetrics accepts samples in any order, so a backlog need not wait for one slow request.
+// Returns whether a request may start while others are in flight. VictoriaMetrics accepts samples
+// in any order, so a backlog need not wait for one slow request.
 static bool may_overtake(const struct remote_write *w)
 {
     return w->protocol == PROTOCOL_VICTORIAMETRICS && !(w->spool && w->stats.is_failing) &&
@@ -173,8 +178,9 @@ static void on_regrouped(void *owner)
     lanes_free(take(&w->lanes));
 }
 
-// Lanes are not used with a disk queue: after a crash it would be unknown which of them had been
-// delivered.
+// Returns whether to regroup the waiting batches by series, so that they can be sent concurrently
+// (lanes.h). That is not done with a disk queue: after a crash it would be unknown which of the
+// batches had been delivered.
 static bool wants_lanes(const struct remote_write *w)
 {
     return !w->spool && w->protocol != PROTOCOL_VICTORIAMETRICS && w->busy == 0 &&

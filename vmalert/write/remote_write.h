@@ -16,8 +16,8 @@
 // up all of that time.
 //
 // With a directory, every series goes through the disk, so it survives a crash whatever state the
-// server was in. A request is retried until the server accepts it, or until the server rejects it
-// but accepts a probe.
+// server was in. A request is retried until the server accepts it. It is dropped only if the server
+// rejects it but accepts a test request (a probe), which shows that the samples are the cause.
 //
 // In both cases Retry-After is honoured, and a rejected request is split (rejections.h).
 #pragma once
@@ -29,11 +29,11 @@
 struct balancer;
 struct remote_write;
 
-// The time at shutdown to send series that are only in memory.
+// How long a shutdown waits to send series that are only in memory.
 #define REMOTE_WRITE_DRAIN_MAX DUR_SECONDS(30)
-// The time at shutdown to send series that are also on disk.
+// How long a shutdown waits to send series that are also on disk.
 #define REMOTE_WRITE_DRAIN_KEPT_MAX DUR_SECONDS(2)
-// The longest time from a push until its write to the spool.
+// The longest time from a push until its write to the disk queue.
 #define REMOTE_WRITE_KEEP_DELAY      DUR_MS(500)
 #define REMOTE_WRITE_RETRY_AFTER_MAX DUR_MINUTES(10)
 
@@ -48,7 +48,7 @@ struct remote_write_options {
     const struct httpconf *conf;
     struct balancer *balancer; // borrowed; NULL if the URL names a single host
     str directory;             // empty if there is no disk queue
-    uint64_t disk_bytes_max;   // spool_options.bytes_max
+    uint64_t disk_bytes_max;   // the size limit of the disk queue
     // Histograms, each of which may be NULL: the series and compressed bytes of an accepted
     // request, the seconds per batch including retries, and the series in memory at each flush.
     struct vmrange *sent_rows, *sent_bytes, *flush_duration, *queue_size;

@@ -28,9 +28,10 @@ struct sender {
         mono_ns started;
         uint32_t attempts;
         uint32_t retry_count;
-        bool is_resent;        // already resent immediately after a cut connection
-        bool has_failed_probe; // If so, the earlier rejection says nothing about the samples.
-        int rejected_with;     // the HTTP status of the last rejection
+        bool is_resent; // already resent immediately after a cut connection
+        // The target also rejected a probe, so its rejection says nothing about the samples.
+        bool has_failed_probe;
+        int rejected_with; // the HTTP status of the last rejection
     } part;
     struct err failure; // the error of the last request with samples
 
@@ -59,9 +60,10 @@ struct remote_write {
 
     // Used with a directory.
     struct spool *spool;
-    struct batch *keeping;   // being compressed for the spool; one at a time, to keep the order
+    // The batch being compressed for the disk queue; one at a time, to keep the order.
+    struct batch *keeping;
     struct timer keep_timer; // While this is set, a partial batch may keep growing.
-    uint64_t due_row;        // Rows before this one are sent even in a partial batch.
+    uint64_t due_row; // rows of the disk queue before this one are sent even in a partial batch
 
     bool is_closed, has_given_up;
     mono_ns closed_at;

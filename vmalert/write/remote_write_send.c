@@ -170,8 +170,8 @@ static void retry(struct sender *s)
     env_timer_after(w->env, &s->timer, delay);
 }
 
-// After a failed probe the part is encoded again, because a target that rejected both encodings may
-// accept either one once it is fixed.
+// Retries the part. After a failed probe the part is encoded again: a target that rejected both
+// zstd and snappy may accept either one once it is fixed.
 static void on_retry_timer(void *owner)
 {
     struct sender *s = owner;
@@ -183,7 +183,8 @@ static void on_retry_timer(void *owner)
 
 // ---- rejections --------------------------------------------------------------------------------
 
-// The first drop of a batch is logged with its metric and the target's response.
+// Drops the current part. The first dropped part of a batch is logged with its metric and the
+// target's response.
 static void drop_part(struct sender *s)
 {
     struct remote_write *w = s->writer;
@@ -357,8 +358,8 @@ static void post_probe(struct sender *s)
     post(s, ENCODING_SNAPPY, buf_str(&body), false);
 }
 
-// During shutdown, samples that are only in memory ignore a Retry-After that ends after they would
-// be dropped.
+// Returns whether the target's Retry-After still forbids a request. During shutdown without a disk
+// queue, a Retry-After is ignored if the samples would be dropped before it ends.
 static bool awaits_retry_after(const struct remote_write *w)
 {
     bool is_too_late =
