@@ -7,7 +7,7 @@
 
 struct item {
     uint64_t fingerprint;
-    time_ns tombstone_until; // TIME_UNSET: the store has the alert
+    time_ns tombstone_until; // when to drop this item; TIME_UNSET while the alert is in the store
     struct alert_merge_state merge_state;
 };
 
@@ -104,8 +104,8 @@ void alert_merge_states_remove(struct alert_merge_states *all, const struct labe
         remove_item(all, item);
 }
 
-// The tombstone lasts until the endsAt that the resolution cut short, since a peer may restore a
-// firing copy until then.
+// The merge state of a resolved alert is kept as a tombstone until the alert would have expired
+// without the resolution. Until then, a peer that restarts may load a firing copy from its disk.
 void alert_merge_states_drop_alert(struct alert_merge_states *all, const struct labels *labels,
                                    time_ns now)
 {

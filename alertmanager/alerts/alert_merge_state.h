@@ -1,56 +1,70 @@
 // SPDX-License-Identifier: Apache-2.0
-// alert_merge_state.h: what a peer knows about a label set beyond its newest alert.
+// alert_merge_state.h: the data that is kept with an alert to merge it with later posts and with
+// the peers' copies: a version, a phase, and the times of the last resolution.
 //
 //             a resolution (R6, R8)
-//   FIRING ◄───────────────────────► RESOLVED        The rows are those of alert_update.h.
+//   FIRING ◄───────────────────────► RESOLVED        R6, R8, F4: rules in alert_update.h
 //                 a report (F4)
 //
 // Expiry is not a phase: the alert's endsAt passes, and a later resend or a peer may extend it
 // again.
 //
-// Most alerts have never resolved. Their merge state follows from the alert and is not stored. The
-// merge state of a resolved alert outlives the alert as its tombstone.
+// Most alerts have never resolved. Their merge state can be computed from the alert and is not
+// stored. When a resolved alert is dropped from the store, its merge state is kept as a tombstone,
+// so that outdated copies of the alert do not fire again.
 //
 // Thread: core. Nothing is kept on disk.
 #pragma once
 #include "alertmanager/states/alert.h"
 #include "base/core/map.h"
 
-// vmalert resends a remembered alert for a day by default.
+// How long a tombstone (the merge state of a resolved and dropped alert) is kept. The minimum
+// covers the day for which vmalert, by default, resends an alert that it cannot evaluate.
 #define TOMBSTONE_KEPT_MIN      DUR_HOURS(25)
 #define TOMBSTONE_KEPT_MAX      DUR_HOURS(120)
-#define TOMBSTONES_MAX          250000 // beyond this, the oldest are dropped early
-#define ALERT_MERGE_STATE_BYTES 144    // including its slot in the table
+#define TOMBSTONES_MAX          250000 // beyond this, the oldest tombstones are dropped early
+#define ALERT_MERGE_STATE_BYTES 144    // memory per merge state, including its slot in the table
 
-enum alert_phase {      // the numbers are gossiped
+enum alert_phase {      // these numbers are part of the wire format
     PHASE_RESOLVED = 0, // a sender has resolved the alert
-    PHASE_FIRING = 3,   // it fires until endsAt
+    PHASE_FIRING = 3,   // the alert fires until its endsAt
 };
 
 struct alert_merge_state {
-    // Orders the states of one label set among all peers. It is a hybrid logical clock: a change
-    // adds one, or advances to the post's startsAt or endsAt, but never beyond the local clock.
-    // Peers that get the same posts therefore assign the same versions.
+    // Decides which of two peers' copies of the alert is newer. It is a hybrid logical clock: a
+    // change adds one, or advances to the post's startsAt or endsAt, but never beyond the local
+    // clock. Peers that get the same posts therefore assign the same versions.
     time_ns version;
     enum alert_phase phase;
 
-    // These two are on the senders' clocks, or TIME_UNSET.
-    time_ns resolved_at;    // the latest endsAt of a resolution; later episodes start after it
-    time_ns promised_until; // the endsAt of the firing report that the resolution cut short
+    // The next two times are as a sender wrote them, not converted to the local clock. They are
+    // TIME_UNSET if there is no such post.
+    // The latest endsAt of any posted resolution. An alert that starts after it is a new episode
+    // (period of firing).
+    time_ns resolved_at;
+    // The endsAt that the alert had while firing, just before it was resolved.
+    time_ns promised_until;
 
     time_ns resolution_seen_at; // when a resolution last arrived at any peer, on the local clock
-    dur_ns clock_shift; // the alert's ends_at minus the sender's endsAt; 0 unless a clock is wrong
+    // The stored ends_at minus the endsAt that the sender posted. It is 0 unless a clock is wrong
+    // or has jumped.
+    dur_ns clock_shift;
 
-    // The following members are not gossiped.
-    bool is_relayed; // a peer has sent the resolution, and no sender has posted it here
-    // How far the local clock is behind a peer's, if a resolution's endsAt has confirmed it.
+    // The following members are not sent to peers.
+    bool is_relayed; // the resolution came from a peer, and no sender has posted it to this process
+    // How far the local clock is behind a peer's. It is set when the peer sends a resolution whose
+    // endsAt is still in the future by the local clock.
     dur_ns clock_lag;
-    dur_ns waited; // how long the latest post waited before updated_at; 0 except after a pause
-    time_ns remembered_until; // until then, a sender resends the resolved episode from memory
+    // How long the latest post waited in the socket before it was read at updated_at. It is 0
+    // unless the process was paused.
+    dur_ns waited;
+    // Until this time the resolved alert stays in the store, because a sender that cannot evaluate
+    // its rule still resends the alert as firing.
+    time_ns remembered_until;
 };
 
-// Returns the merge state of an alert that has none stored. For NULL it is that of an unknown label
-// set.
+// Returns the default merge state, which is computed from the alert alone and need not be stored.
+// If `a` is NULL, returns the merge state of a label set that has never been seen.
 struct alert_merge_state alert_merge_state_implied(const struct alert *a);
 bool alert_merge_state_is_implied(const struct alert_merge_state *h, const struct alert *a);
 
@@ -61,7 +75,7 @@ struct alert_merge_states {
     uint64_t seed;
     size_t tombstone_count;
     size_t tombstones_max; // 0: TOMBSTONES_MAX
-    uint64_t evicted;      // tombstones that this maximum has dropped
+    uint64_t evicted;      // how many tombstones were dropped early because of tombstones_max
     struct map_walk gc_walk;
 };
 
@@ -72,7 +86,8 @@ const struct alert_merge_state *alert_merge_states_find(const struct alert_merge
 void alert_merge_states_put(struct alert_merge_states *all, const struct labels *labels,
                             const struct alert_merge_state *h);
 void alert_merge_states_remove(struct alert_merge_states *all, const struct labels *labels);
-// Call when the alert leaves the store. Its merge state becomes a tombstone if it has a resolution.
+// Call when the alert leaves the store. If the alert was resolved, its merge state is kept as a
+// tombstone; otherwise the merge state is removed.
 void alert_merge_states_drop_alert(struct alert_merge_states *all, const struct labels *labels,
                                    time_ns now);
 

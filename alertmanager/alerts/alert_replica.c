@@ -53,7 +53,9 @@ void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct b
         put_time(out, h->resolution_seen_at);
         put_time(out, 0); // unused
     }
-    alert_record_encode(&posted, r->recipients, out); // earlier releases ignore a replica's number
+    // The record's `number` field carries the recipients hash. Earlier releases ignore that field
+    // when it comes from a peer.
+    alert_record_encode(&posted, r->recipients, out);
 }
 
 // ---- decoding ----------------------------------------------------------------------------------
@@ -78,8 +80,9 @@ static void take_resolution(struct cursor *c, dur_ns skew, time_ns now, struct a
     take_time(c);
 }
 
-// Converts the times to the local clock. If the clocks agree, endsAt stays exactly the sender's. An
-// alert that had resolved when it reached the writer is resolved here too.
+// Converts the times of a peer's alert to the local clock; `skew` is the local clock minus the
+// peer's. If the clocks agree, endsAt stays exactly as it was posted. An alert that was already
+// resolved when it reached the peer stays resolved, whatever the local clock shows.
 static void move_to_our_clock(struct alert *a, struct alert_merge_state *h, dur_ns skew,
                               time_ns now)
 {

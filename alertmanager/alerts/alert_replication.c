@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sends changes of alerts to the peers, and merges theirs.
+// Sends changed alerts to the peers, and merges the alerts that the peers send.
 #include "alertmanager/alerts/alert_replica.h"
 #include "alertmanager/alerts/alert_replication_internal.h"
 #include "base/core/alloc.h"
 #include "base/text/codec/pb.h"
 
-// Annotations that show a value change with every resend. Beyond this rate they reach the peers
-// with the next query, unless that is far away.
+// Annotations that contain a metric's value change with every resend, so only TEXTS_PER_SECOND_MAX
+// such changes are forwarded per second. The others reach the peers when they query the alert
+// before its endsAt. If endsAt is more than TEXTS_LIFETIME_MAX away, the change is always
+// forwarded.
 #define TEXTS_PER_SECOND_MAX 100
 #define TEXTS_LIFETIME_MAX   DUR_MINUTES(10)
 
-#define LOG_INTERVAL DUR_HOURS(1) // between two warnings of one kind
+#define LOG_INTERVAL DUR_HOURS(1) // the minimum time between two warnings of one kind
 
 static bool may_log(const struct alert_replication *r, mono_ns *logged_at)
 {
@@ -56,8 +58,8 @@ static str encode_as(struct alert_replication *r, const struct alert *a, enum re
     return r->record.is_full ? S("") : buf_str(&r->record);
 }
 
-// Returns an empty text if the alert is too large, or would be too large for a query even without
-// annotations.
+// Encodes the alert for the peers. Returns an empty text if the alert cannot be replicated: it
+// exceeds ALERT_REPLICA_BYTES_MAX, or exceeds QUERY_RECORD_BYTES_MAX even without annotations.
 static str encode(struct alert_replication *r, const struct alert *a, enum record_form form)
 {
     str record = encode_as(r, a, form == FOR_QUERY ? WHOLE : form);
@@ -128,8 +130,10 @@ static void on_post(void *owner, const struct alert *known, const struct alert *
                     enum post_effect effect)
 {
     struct alert_replication *r = owner;
-    // The resolution of an unknown alert may end a peer's restored copy. Peers do not take it
-    // otherwise: to a clock that is ahead, a firing report looks like a resolution.
+    // A resolution was posted for an alert that is not in the store. It is sent because a peer may
+    // have loaded that alert from disk as firing. It is marked as for comparison only, so that
+    // other peers do not store it: if the local clock is ahead, the post may really be a firing
+    // report.
     if (effect == POST_RESENT && !known)
         send_alert(r, a, FOR_COMPARISON, NULL);
     if (effect == POST_RESENT && !is_resend_needed(r, known, a))
@@ -151,12 +155,14 @@ static bool next_record(void *owner, struct map_walk *walk, struct channel_recor
 
 struct incoming {
     const struct channel_source *from;
-    struct buf *response; // NULL: the records are not a query
+    struct buf *response; // the response to a peer's query; NULL if the records are not a query
     size_t changed;
 };
 
-// During a rollout, an alert that the peers already share stays shared. Peers whose routes differ
-// for longer serve different senders, and one must not keep the other's alerts from expiring.
+// Returns whether a peer's copy of an alert may be merged, which normally requires equal routes and
+// recipients on both peers. While a new configuration is being rolled out they differ for a short
+// time, so an alert that both peers already have is still merged. Peers that differ for longer are
+// assumed to serve different senders, and must not keep each other's alerts from expiring.
 static bool is_routed_alike(const struct alert_replication *r, const struct alert_replica *replica,
                             const struct alert *known)
 {
@@ -218,7 +224,9 @@ static bool merge_records(struct alert_replication *r, struct incoming *in, str 
     };
     uint64_t malformed = r->stats.malformed;
     alerts_follow_clock(r->opt.alerts);
-    expiry_start(r); // the peer may have gained the capability without a change of the members
+    // The peer may have begun to replicate alerts without joining anew, in which case on_members
+    // has not started the expiry queries.
+    expiry_start(r);
     enum pb_record framing;
     str record;
     while ((framing = pb_take_record(&records, records.n, &record, err)) == PB_RECORD) {

@@ -4,10 +4,10 @@
 //   post ─► alerts ── a start or a resolution ─────► channel ─► peers: merge, and relay what is new
 //             └────── endsAt comes near ─── query ─► channel ─► peers: respond if theirs is later
 //
-// A plain resend is not forwarded, so senders that post to every peer cause no traffic between
-// them. A peer that gets no resends queries the others when half of an alert's lifetime is over,
-// and again just before its endsAt. Until that query has its responses, the alert does not count as
-// expired.
+// A resend that only moves endsAt is not forwarded, so senders that post to every peer cause no
+// traffic between the peers. A peer that gets no resends asks the others for a later endsAt when
+// half of the time from the last post to endsAt has passed, and again just before endsAt. The alert
+// does not count as expired until the peers have responded.
 //
 // A peer accepts alerts only from peers with the same routes and recipients, because some clusters
 // share only silences.
@@ -23,15 +23,17 @@ struct alert_replication;
 struct alert_replication_options {
     struct env *env;
     struct label_store *labels;
-    struct alerts *alerts; // outlives the replication
+    struct alerts *alerts; // must outlive the alert_replication
     struct cluster *cluster;
 };
 
 struct alert_replication_stats {
-    uint64_t sent;         // records; one that goes to several peers counts once
-    uint64_t queried;      // alerts that were included in a query
-    uint64_t too_large;    // alerts that were too large to be sent
-    uint64_t taken, known; // this line and the next count the peers' records by outcome
+    uint64_t sent;      // alerts sent to peers; a broadcast counts once
+    uint64_t queried;   // alerts that were included in a query
+    uint64_t too_large; // alerts that were too large to be sent
+    // Alerts received from peers are counted by outcome, in this line and the next. `taken`:
+    // stored; `known`: not stored, usually because the local copy is as new.
+    uint64_t taken, known;
     uint64_t other_routes, over_limit, malformed;
 };
 
@@ -39,8 +41,9 @@ struct alert_replication_stats {
 struct alert_replication *alert_replication_new(const struct alert_replication_options *opt);
 void alert_replication_free(struct alert_replication *r); // before the cluster; NULL is fine
 
-// Sets the active configuration. When its routes or recipients change, also through the contents of
-// a file, one slow_hash is computed and all alerts are exchanged again.
+// Sets the active configuration. Whenever its routes or recipients change, which includes the
+// contents of a receiver's *_file, slow_hash runs once and all alerts are exchanged with the peers
+// again.
 void alert_replication_set_config(struct alert_replication *r, struct config *config);
 
 const struct alert_replication_stats *alert_replication_stats(const struct alert_replication *r);

@@ -1,19 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
-// Queries the peers before alerts expire. Each round queries them about the alerts that are due, in
-// batches, and then lets alerts expire up to EXPIRY_LEAD after the round's start. Rounds run ahead
-// of the clock, so an expiry is late only while a peer does not respond, or after a pause.
+// Before an alert expires, asks the peers whether one of them has received a resend with a later
+// endsAt.
+//
+// A round runs every second. It sends queries for the alerts that are due, in batches, and then
+// allows the expiry of all alerts that end within EXPIRY_LEAD of the round's start. Since that time
+// is in the future, an expiry is delayed only while a peer does not respond, or after this process
+// was paused.
 #include "alertmanager/alerts/alert_replication_internal.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/env/slice.h"
 
 #define QUERY_BYTES     ((size_t)64 << 10)
-#define SCAN_STEPS_MAX  1024            // steps in one slice
-#define SCAN_STEP_ITEMS 1024            // this many alerts that are not due count as one step
-#define ROUND_TIME_MAX  DUR_SECONDS(10) // a longer round holds back no expiry
-#define PAUSE_MIN       DUR_SECONDS(3)  // a round that is this late follows a pause
-#define RECONNECT_TIME  DUR_SECONDS(5)  // for peers that have declared this one dead
-#define CHECK_NEVER     UINT32_MAX
+#define SCAN_STEPS_MAX  1024 // the most steps of scan() in one event loop iteration
+#define SCAN_STEP_ITEMS 1024 // skipping this many alerts that are not due counts as one step
+// If a round of queries takes longer than this, alerts expire without waiting for it.
+#define ROUND_TIME_MAX DUR_SECONDS(10)
+// If a round starts this much too late, the process may have been paused.
+#define PAUSE_MIN DUR_SECONDS(3)
+// After a pause, the time for the peers to reconnect; they may have declared this process dead.
+#define RECONNECT_TIME DUR_SECONDS(5)
+#define CHECK_NEVER    UINT32_MAX
 
 static void on_timer(void *owner);
 
@@ -39,8 +46,12 @@ static void enter(struct alert_replication *r, enum expiry_state state, mono_ns 
 
 // ---- one alert ---------------------------------------------------------------------------------
 
-// A resend does not touch check_at_s: the check finds the alert renewed, and moves the time then.
-// The query at half of the lifetime leaves enough of it to outlast the peer that gets the resends.
+// Adds the alert to the current query if it is due. Returns the Unix time of its next check.
+//
+// An alert is queried halfway between its last post and its endsAt, and again EXPIRY_LEAD before
+// endsAt. The early query fetches a later endsAt in time, in case the only peer that gets the
+// resends goes down. A resend does not update check_at_s; this function finds the new endsAt at the
+// old time, and returns a later one.
 static uint32_t check_alert(struct alert_replication *r, const struct alert *a)
 {
     struct expiry *x = &r->expiry;

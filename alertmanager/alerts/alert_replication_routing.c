@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The two hashes by which peers find out whether they would notify the same recipients.
+// Computes a hash of the routes and a hash of the recipients. Peers compare these hashes to find
+// out whether they would send an alert to the same place.
 #include "alertmanager/alerts/alert_replica.h"
 #include "alertmanager/alerts/alert_replication_internal.h"
 #include "alertmanager/config/receivers/kinds.h"
@@ -12,8 +13,8 @@
 #define ROLLOUT_TIME_MAX DUR_MINUTES(10)
 #define FILE_BYTES_MAX   ((size_t)64 << 10)
 
-// Files change without a reload, so they are reread. The more files there are, the longer the
-// interval.
+// The receivers' *_file settings are reread at this interval, since the files can change without a
+// reload. The interval grows with the number of files.
 #define REREAD_INTERVAL          DUR_SECONDS(2)
 #define REREAD_INTERVAL_PER_FILE DUR_MS(10)
 
@@ -26,7 +27,7 @@ static void hash_text(struct xxh64 *hash, str text)
 }
 
 // Hashes everything that decides which destination gets an alert, and in which group. A destination
-// may contain a secret, so only its short tag is hashed.
+// (a webhook URL, for example) may contain a secret, so only 16 bits of its hash are used.
 static void hash_route(void *hash, const struct route *route)
 {
     const uint64_t shape[] = {route->child_count, route->is_continue, route->is_grouped_by_all,
@@ -75,7 +76,8 @@ static void put_setting(void *reading, str value, bool is_path)
     buf_put(&in->text, value);
 }
 
-// The receivers' digests are combined in a way that does not depend on their order.
+// Adds a receiver's settings to in->digest. XOR makes the result independent of the receivers'
+// order.
 static void read_receiver(struct reading *in, const struct config_receiver *receiver)
 {
     uint8_t digest[SHA256_BYTES];
@@ -91,7 +93,8 @@ static void read_receiver(struct reading *in, const struct config_receiver *rece
         in->digest[i] ^= digest[i];
 }
 
-// An unreadable file might name any recipient, so the hash is then random and equals no peer's.
+// Returns the hash of the recipients. If a receiver's file cannot be read, the recipients are
+// unknown; the hash is then random, so that it equals no peer's.
 static uint64_t hash_recipients(const struct reading *in, uint64_t salt)
 {
     uint64_t hash;

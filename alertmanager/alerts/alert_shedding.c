@@ -17,7 +17,8 @@ static str shorten(str name)
     return name;
 }
 
-// Returns a free or outdated entry, or that of a much smaller name. Returns NULL if there is none.
+// Returns the entry to use for a new name that has `stored_count` alerts: a free or outdated entry,
+// or else that of a name with less than half as many alerts. Returns NULL if there is none.
 static struct shed_name *choose_place(struct alert_shedding *s, size_t stored_count)
 {
     struct shed_name *smallest = s->names;
@@ -29,7 +30,7 @@ static struct shed_name *choose_place(struct alert_shedding *s, size_t stored_co
     }
     if (s->name_count < SHED_NAMES_MAX)
         return &s->names[s->name_count++];
-    // The margin keeps similar names from alternating.
+    // The factor of two keeps names with similar counts from replacing each other in turn.
     return smallest->stored_count < stored_count / 2 ? smallest : NULL;
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // alert_shedding.h: the alert names whose new alerts are being rejected for lack of memory.
 //
-// states/alert_quota.h decides what is rejected. This module keeps the largest of those names for
-// the log, the metrics and the status page.
+// states/alert_quota.h decides what is rejected. This module lists the rejected names that have the
+// most stored alerts, for the log, the metrics and the status page.
 //
 // Thread: core.
 #pragma once
@@ -14,7 +14,7 @@
 
 struct shed_name {
     char text[SHED_NAME_BYTES_MAX + 1];
-    size_t stored_count; // alerts of this name, at the last rejection
+    size_t stored_count; // how many alerts of this name were stored at the last rejection
     uint64_t rejected_count;
     time_ns since;
     mono_ns last_at;
@@ -25,7 +25,7 @@ struct alert_shedding {
     struct shed_name names[SHED_NAMES_MAX];
     size_t name_count;
     uint64_t rejected_count;     // for all names, since the start
-    uint64_t ignored_text_count; // resends whose new annotations had no room
+    uint64_t ignored_text_count; // resends whose new annotations were dropped for lack of memory
 };
 
 void alert_shedding_record(struct alert_shedding *s, str name, size_t stored_count);

@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// Applies a sender's post to the known state. The row numbers are those of alert_update.h.
+// Applies a sender's post to the stored alert. P1, F1 to F4 and R1 to R8 refer to the table of
+// rules in alert_update.h.
 #include "alertmanager/alerts/alert_update.h"
 
-#define SAME_POST_WITHIN DUR_MS(500) // one post reaches several peers at nearly the same time
-// The gap between two sender replicas' posts of one evaluation.
-#define OVERTAKEN_BY_MAX   DUR_SECONDS(5)
-#define PAUSE_BEGAN_WITHIN DUR_SECONDS(4) // a pause began at most this long before expired_until
+// The most by which the arrival times of one post at several peers are expected to differ.
+#define SAME_POST_WITHIN DUR_MS(500)
+// The most by which the posts of two redundant senders (an HA pair) for one evaluation are expected
+// to differ in time.
+#define OVERTAKEN_BY_MAX DUR_SECONDS(5)
+// A pause of the process is assumed to have begun at most this long before
+// alert_update.expired_until.
+#define PAUSE_BEGAN_WITHIN DUR_SECONDS(4)
 
-// The only function that changes the phase. The version follows the sender's time only up to the
-// post's arrival, so no post can exhaust the versions.
+// Sets the phase and advances the version; no other rule changes the phase. The version, a
+// timestamp, grows by `step` or jumps to `sender_time`, whichever gives more. The jump stops at the
+// post's arrival time, so a post with a time far in the future cannot use up the versions.
 static void enter(struct alert_update *u, enum alert_phase phase, int64_t step, time_ns sender_time)
 {
     struct alert_merge_state *h = &u->merge_state;
@@ -26,8 +32,9 @@ static bool is_of_resolved_episode(const struct alert_merge_state *h, const stru
     return a->starts_at.t < h->resolved_at;
 }
 
-// This is upstream's merge, but startsAt does not move back by a remembered report or across a
-// resolution.
+// Merges the stored alert into u->next. Upstream's merge keeps the earlier of the two startsAt.
+// This one keeps the later startsAt in two cases: a resolution lies between the two, or the earlier
+// one is from a remembered post (which the sender has resent without evaluating its rule).
 static void merge_with_known(struct alert_update *u)
 {
     const struct alert *known = u->known;
@@ -57,8 +64,13 @@ void alert_update_recall_resolution(struct alert_update *u)
 
 // ---- firing reports ----------------------------------------------------------------------------
 
-// A sender posts to each peer on a connection of its own, so a peer's copy of the resolution may
-// overtake the last reports. A peer whose clock is behind has merged the resolution with them.
+// Returns whether a firing report may have been sent before the resolution that a peer has already
+// forwarded. A sender posts to each peer on a separate connection, so its resolution can get here
+// through a peer sooner than its last firing report gets here directly.
+//
+// Such a report arrives shortly after the resolution, and its endsAt is no later than the alert's
+// was while firing. The endsAt is not compared if the local clock is behind, because a peer with
+// such a clock takes the resolution for a firing report and merges the two.
 static bool is_overtaken_report(const struct alert_update *u)
 {
     const struct alert_merge_state *h = &u->merge_state;
@@ -68,7 +80,9 @@ static bool is_overtaken_report(const struct alert_update *u)
             h->clock_lag >= CLOCK_TOLERANCE);
 }
 
-// If the local clock is behind, a resolution looks like a firing report.
+// Returns whether a post that seems to fire is made obsolete by the known resolution. Either the
+// post is itself a resolution, whose endsAt is in the future only because the local clock is
+// behind, or it is a firing report that was sent before the resolution.
 static bool is_covered_by_resolution(const struct alert_update *u)
 {
     const struct alert_merge_state *h = &u->merge_state;
@@ -87,7 +101,9 @@ static bool is_of_finished_episode(const struct alert_update *u)
            (u->known && u->next->starts_at.t < u->known->ends_at.t);
 }
 
-// The resolution stays in the store, and so on the disk, while the sender keeps resending.
+// Ignores a remembered firing report (resent without an evaluation) for an alert that has already
+// ended. While the sender keeps resending it, the resolved alert is kept in the store, and is
+// recreated if it was dropped. The resolution is then on the disk, and still known after a restart.
 static enum post_effect ignore_remembered(struct alert_update *u)
 {
     u->merge_state.remembered_until = MIN(u->next->ends_at.t, u->now + TOMBSTONE_KEPT_MIN);
@@ -106,7 +122,8 @@ static enum post_effect start_firing(struct alert_update *u)
     return POST_CHANGED;
 }
 
-// Would peers prefer the known alert to `next`, if both had one version?
+// Returns whether the change from `known` to `next` needs a new version. It does if the peers,
+// given both alerts with the same version, might keep `known`.
 static bool needs_version(const struct alert *known, const struct alert *next, time_ns posted_end)
 {
     time_ns end = alert_promised_end(known);
@@ -122,7 +139,9 @@ static enum post_effect extend_firing(struct alert_update *u)
     bool is_later_report = posted_end.t > alert_posted_end(u->known, h);
     merge_with_known(u);
     bool is_changed = h->clock_shift == 0 && needs_version(u->known, u->next, posted_end.t);
-    if (is_later_report) // the merge has compared the post with a shifted endsAt
+    // The merge has compared the post with the stored ends_at, which includes clock_shift, and may
+    // have kept that. By the sender's own times the post ends later, so its endsAt is used.
+    if (is_later_report)
         u->next->ends_at = posted_end;
     if (u->next->ends_at.t == posted_end.t)
         h->clock_shift = 0;
@@ -161,8 +180,9 @@ static enum post_effect resolve(struct alert_update *u)
     return POST_CHANGED;
 }
 
-// The post cuts no known report short, so it may be a report that is late, or that has expired by
-// this clock alone. It makes no new version, and so loses against a firing replica.
+// Handles a resolution that does not shorten a firing alert. Such a post may really be a firing
+// report that was delayed, or that has expired only because the local clock is ahead. The version
+// is therefore not incremented, so that a peer's firing copy of the alert still wins.
 static enum post_effect confirm_resolved(struct alert_update *u)
 {
     const struct alert_merge_state *h = &u->merge_state;
@@ -178,8 +198,12 @@ static enum post_effect confirm_resolved(struct alert_update *u)
     return is_changed ? POST_CHANGED : POST_RESENT;
 }
 
-// Returns whether the resolution may be a firing report that expired in the socket during a pause.
-// If its arrival time is unknown, a pause longer than the alert's lifetime suggests that.
+// Returns whether a post that looks like a resolution may really be a firing report, whose endsAt
+// passed while the process was paused and the post was unread.
+//
+// If the arrival time is known, that is so when endsAt is after the arrival. Otherwise endsAt must
+// have passed during the pause. For a firing alert, the time at which a report with this endsAt
+// would have been sent must also lie within the pause.
 static bool may_have_waited(const struct alert_update *u)
 {
     time_ns end = u->next->ends_at.t;
@@ -192,7 +216,10 @@ static bool may_have_waited(const struct alert_update *u)
            sub_saturated(end, lifetime) > u->expired_until - PAUSE_BEGAN_WITHIN;
 }
 
-// Replicas of a sender name both times in every post, and each report has a later endsAt.
+// Returns whether the resolution belongs to an earlier period of firing, and is only being resent
+// by one of several redundant senders (an HA pair). That is so if it ends before the firing alert
+// starts, or if it has been applied before and a report with a later endsAt has followed. Such
+// senders always give startsAt and endsAt, so the result is false if a time was left out.
 static bool is_resent_by_replica(const struct alert_update *u)
 {
     const struct alert_merge_state *h = &u->merge_state;
@@ -203,7 +230,9 @@ static bool is_resent_by_replica(const struct alert_update *u)
     return u->next->starts_at.t < end && !known->is_timeout && (is_before_start || has_counted);
 }
 
-// A sender's own last report arrives after its resolution's endsAt too, by the evaluation delay.
+// Returns whether a sender has evaluated the alert as firing after `end`, the endsAt of a
+// resolution. A margin is needed because senders post with a delay: even the last firing report of
+// the resolving sender may arrive after `end`.
 static bool was_observed_after(const struct alert *known, time_ns end)
 {
     if (known->is_restored)
@@ -221,8 +250,9 @@ static enum post_effect on_resolution(struct alert_update *u)
         return POST_IGNORED;
     if (!alert_update_is_firing(u, known))
         return confirm_resolved(u);
-    // If the local clock is ahead, a report that a slightly later one has overtaken looks like a
-    // resolution.
+    // A resolution must end before the firing alert does. If the local clock is ahead (clock_shift
+    // > 0), firing reports look like resolutions too. Of two reports from redundant senders, the
+    // one with the slightly earlier endsAt could then resolve the alert; the margin prevents that.
     if (end >= alert_posted_end(known, h) - (h->clock_shift > 0 ? OVERTAKEN_BY_MAX : 0)) // R2, R3
         return known->is_restored ? confirm_resolved(u) : POST_IGNORED;
     if (is_resent_by_replica(u)) // R4
@@ -232,8 +262,9 @@ static enum post_effect on_resolution(struct alert_update *u)
     return resolve(u); // R6
 }
 
-// Returns whether the post arrived before the known one. Posts of different episodes need a margin,
-// because peers get the same post at slightly different times.
+// Returns whether the post arrived before the post that the stored alert is from, which may have
+// gone to a peer. If the two are from different periods of firing, a margin applies, because peers
+// get the same post at slightly different times.
 static bool is_overtaken(const struct alert_update *u)
 {
     dur_ns doubt = alert_continues(u->known, u->next) ? 0 : SAME_POST_WITHIN;

@@ -1,79 +1,106 @@
 // SPDX-License-Identifier: Apache-2.0
-// alert_update.h: how a post, or a peer's replica, changes the known state of a label set.
+// alert_update.h: how a post, or a peer's copy of an alert, changes the stored alert.
 //
-// docs/delivery.md has the principles. In short, one sender is believed as upstream believes it,
-// and no rule estimates how often a sender posts. A report is a post that has not expired; a
-// resolution is one whose endsAt has passed. The first row that fits decides, and
-// test_alert_update.c has cases for each.
+// docs/delivery.md has the principles. In short, the posts of a single sender have the same effect
+// as in upstream, and no rule estimates how often a sender posts. The tables use these terms:
 //
-//     state        post                                                     result
-// P1  any          it arrived before an opposite post, here or at a peer    ignored
+//   report      a post whose endsAt is in the future
+//   resolution  a post whose endsAt has passed
+//   episode     one period of firing
+//   remembered  resent by a sender that could not evaluate its rule; the opposite is "observed"
+//   restored    loaded from disk at startup, and not posted since
+//   replica     a peer's copy of the alert
 //
-// F1  resolved     its resolution, which a clock that is behind misreads;   ignored
-//                  or a report that a peer's copy of it may have overtaken
-// F2  any          a remembered report of an episode that is over           ignored
-// F3  firing       a report                                                 merged as upstream
-// F4  not firing   a report                                                 fires
+// The first row that fits decides. test_alert_update.c has cases for each row.
 //
-// R1  paused       it is, or may be, a report that expired in the socket    ignored
-// R2  restored     a resolution that does not bring endsAt forward          as R8
-// R3  firing       the same                                                 ignored
-// R4  firing       a resolution from before startsAt, or one that counted   ignored
-//                  before a later endsAt came; unless a time is missing
-// R5  firing       a remembered resolution from before an observed report   ignored
-// R6  firing       a resolution                                             resolves
-// R7  not firing   one from before startsAt; or a later one that is         ignored
-//                  remembered, or cuts no report short
-// R8  not firing   a resolution                                             stored; no new version
+//     stored alert  post                                                      result
+// P1  any           a report that arrived before the stored resolution did,   ignored
+//                   or the reverse; at this peer or another
 //
-// Replicas are merged by a total order: version, then endsAt, then content. The merge is therefore
-// commutative, associative and idempotent. A peer whose own sender has reported something that the
-// winner lacks applies that post again, which makes a higher version.
+// F1  resolved      the resolution, which looks like a report because the     ignored
+//                   local clock is behind; or a report that may have been
+//                   sent before the resolution that a peer has forwarded
+// F2  any           a remembered report of an episode that has ended          ignored
+// F3  firing        a report                                                  merged as upstream
+// F4  not firing    a report                                                  fires
 //
-//     state        replica                                                  result
-// M1  restored     it fires, or ends no earlier than the restored episode   taken
-// M2  any          it is lower or equal                                     the known state stays
-// M3  posted here  it fires, by a report from before the local resolution   taken; posted again
-// M4  posted here  it is over, since before the local report                taken; posted again
-// M5  posted here  it fires with a later start or an earlier end            taken; local times stay
-// M6  any          it is higher                                             taken
+// R1  any           a post whose endsAt passed, or may have passed, while     ignored
+//                   it was unread because the process was paused
+// R2  restored      a resolution that ends no earlier than the stored alert   as R8
+// R3  firing        a resolution that ends no earlier than the stored alert   ignored
+// R4  firing        a resolution that ends before the stored startsAt, or     ignored
+//                   was already applied before a report with a later endsAt
+//                   came; only if the posts give both startsAt and endsAt
+// R5  firing        a remembered resolution that ends before an observed      ignored
+//                   report arrived
+// R6  firing        any other resolution                                      resolves
+// R7  not firing    a resolution that ends before the stored startsAt; or a   ignored
+//                   later resolution of the resolved episode, if it is
+//                   remembered or ends no earlier than the last report did
+// R8  not firing    any other resolution                                      stored; the version
+//                                                                             is not incremented
 //
-// These functions use no clock and no I/O. alert_update.c has posts, alert_update_replica.c
-// replicas.
+// Of a replica and the stored alert, the greater one wins, by a total order: version, then endsAt,
+// then content. The merge is therefore commutative, associative and idempotent. If the replica
+// wins but lacks a post that this peer has received, the post is applied to it again, which makes
+// a higher version.
+//
+//     stored alert  replica                                                   result
+// M1  restored      fires, or did not end before the restored episode         stored
+// M2  any           is less than or equal to the stored alert                 not stored
+// M3  posted here   fires, by a report from before the local resolution       stored; the local
+//                                                                             post is reapplied
+// M4  posted here   ended before the local report arrived                     as M3
+// M5  posted here   fires, with a later startsAt or an earlier endsAt         stored, with the
+//                                                                             local times
+// M6  any           is greater than the stored alert                          stored
+//
+// These functions use no clock and no I/O. alert_update.c handles posts, and
+// alert_update_replica.c handles replicas.
 #pragma once
 #include "alertmanager/alerts/alert_merge_state.h"
 
 #define LATE_POST_MAX   DUR_SECONDS(5)
-#define CLOCK_TOLERANCE DUR_SECONDS(1) // peers' clocks that differ by less count as equal
+#define CLOCK_TOLERANCE DUR_SECONDS(1) // peers' clocks that differ by less than this count as equal
 
 struct alert_update {
-    const struct alert *known;            // NULL: the store has no such alert
-    struct alert_merge_state merge_state; // that of `known`, and afterwards of the result
-    struct alert *next;                   // owned by the update, which may change or replace it
-    dur_ns waited;                        // how long the post waited before next->updated_at
+    const struct alert *known; // the stored alert; NULL if the store has none with these labels
+    // On input the merge state of `known`, on output that of the result.
+    struct alert_merge_state merge_state;
+    struct alert *next; // the incoming alert; owned by the update, which may change or replace it
+    dur_ns waited; // how long the post waited in the socket before it was read at next->updated_at
     time_ns now;
-    time_ns expired_until;  // see alert_is_over
-    time_ns resuming_until; // a post that was read earlier may have waited through a pause
+    // An alert with a later endsAt has not expired yet, because the peers have not been asked for a
+    // resend.
+    time_ns expired_until;
+    // A post that was read before this time may have waited in the socket while the process was
+    // paused.
+    time_ns resuming_until;
 };
 
 enum post_effect {
-    POST_IGNORED, // `known` stays; the merge state may have changed
-    POST_RESENT,  // `next` is to be stored, and peers need it only before their endsAt
-    POST_CHANGED, // `next` is to be stored, and peers need it at once
+    POST_IGNORED, // keep `known`; the merge state may have changed
+    POST_RESENT,  // store `next`; a resend, which peers need only before their copy expires
+    POST_CHANGED, // store `next`, and send it to the peers at once
 };
 
 enum post_effect alert_update_by_post(struct alert_update *u);
 
 enum replica_effect {
-    REPLICA_KNOWN,   // `known` stays, and the peer has the same
-    REPLICA_SHORTER, // `known` stays; it has the same version and ends later
-    // `known` stays, and the peer needs it; for a tombstone, `next` is its resolution.
+    REPLICA_KNOWN,   // keep `known`; nothing needs to be sent to the peer
+    REPLICA_SHORTER, // keep `known`; the peer's copy has the same version, but usually ends earlier
+    // The peer's copy is outdated: keep `known`, and send it to the peer. If `known` is NULL
+    // because the alert has resolved and was dropped, `next` is set to a resolved alert to store
+    // and send.
     REPLICA_OUTDATED,
-    REPLICA_TAKEN,   // `next` is to be stored
-    REPLICA_AMENDED, // `next` is to be stored; it has a local sender's report, which the peer needs
+    REPLICA_TAKEN, // store `next`, the peer's copy
+    // Store `next` and send it back to the peer. It is the peer's copy, updated with a post that
+    // this process has received and the peer lacks.
+    REPLICA_AMENDED,
 };
 
-// `next` is the replica, converted to the local clock. Without may_take it is only compared.
+// Merges a peer's copy of an alert. u->next is that copy, converted to the local clock. If may_take
+// is false, the copy is only compared with the known alert and never stored.
 enum replica_effect alert_update_by_replica(struct alert_update *u,
                                             const struct alert_merge_state *merge_state,
                                             bool may_take);
@@ -85,19 +112,23 @@ static inline bool alert_update_is_firing(const struct alert_update *u, const st
     return a && !alert_is_over(a, u->now, u->expired_until);
 }
 
-// The alert's endsAt as its sender wrote it.
+// Returns the alert's endsAt as its sender wrote it, without the correction for a wrong clock.
 static inline time_ns alert_posted_end(const struct alert *a, const struct alert_merge_state *h)
 {
     return sub_saturated(alert_promised_end(a), h->clock_shift);
 }
 
-// Returns when the alert's latest post arrived. Posts are ordered by this time, and replicas carry
-// it. Local timers and the ledger use updated_at, when the post was read, so that this peer still
-// notifies a post that only it has received.
+// Returns when the alert's latest post arrived at the socket. This is earlier than updated_at, the
+// time when the post was read, only if the process was paused in between.
+//
+// The arrival time orders the posts, and is sent to the peers. Local timers and the notification
+// ledger use updated_at instead. Otherwise a delayed post that no other peer has received could
+// look too old to be notified.
 static inline time_ns alert_arrived_at(const struct alert *a, const struct alert_merge_state *h)
 {
     return a->has_expired ? a->updated_at : a->updated_at - h->waited;
 }
 
-// Makes `next` the resolution that the tombstone in u->merge_state stands for.
+// Turns u->next into a resolved alert, using the times in u->merge_state. This recreates an alert
+// that has resolved and was then dropped from the store.
 void alert_update_recall_resolution(struct alert_update *u);

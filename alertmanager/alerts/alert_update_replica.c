@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Applies a peer's replica to the known state. The row numbers are those of alert_update.h.
+// Merges a replica (a peer's copy of an alert) with the stored alert. M1 to M6 refer to the table
+// of rules in alert_update.h.
 #include "alertmanager/alerts/alert_update.h"
 
 #define COMPARE(a, b) (((a) > (b)) - ((a) < (b)))
@@ -11,14 +12,18 @@ struct state {
 
 // ---- the order of states -----------------------------------------------------------------------
 
-// The sender's endsAt orders its reports. If peers with different clocks have the same report, the
-// longer remaining lifetime wins, beyond CLOCK_TOLERANCE. An endsAt from resolve_timeout is on some
-// peer's clock, so only its lifetime is compared.
+// Compares two copies of an alert by their end; the later end is greater, and resolved is less than
+// firing.
+// - Normally the endsAt that the sender posted is compared.
+// - If that is equal, peers with different clocks have received the same post. The ends on the
+//   local clock are then compared, and count as equal within CLOCK_TOLERANCE.
+// - An endsAt from resolve_timeout was set by some peer's clock, not by the sender, so only the
+//   ends on the local clock are compared.
 static int compare_ends(struct state a, struct state b)
 {
     bool is_resolved =
         a.merge_state->phase == PHASE_RESOLVED || b.merge_state->phase == PHASE_RESOLVED;
-    if (is_resolved || !a.alert || !b.alert) // a tombstone is resolved too
+    if (is_resolved || !a.alert || !b.alert) // a NULL alert was resolved, then dropped
         return COMPARE(a.merge_state->phase, b.merge_state->phase);
     int order =
         COMPARE(alert_posted_end(a.alert, a.merge_state), alert_posted_end(b.alert, b.merge_state));
@@ -34,7 +39,8 @@ static int compare_texts(const struct alert *a, const struct alert *b)
     return order ? order : str_cmp(symbol_str(a->generator_url), symbol_str(b->generator_url));
 }
 
-// Without an alert, a state is a tombstone.
+// The total order of the copies of one alert; the greater copy wins a merge. A state's alert is
+// NULL if the alert has resolved and was dropped, so that only its merge state is left.
 static int compare(struct state a, struct state b)
 {
     int order = COMPARE(a.merge_state->version, b.merge_state->version);
@@ -47,12 +53,15 @@ static int compare(struct state a, struct state b)
     return order ? order : compare_texts(a.alert, b.alert);
 }
 
-// A restored alert has lost its version, so any replica that is not older replaces it.
+// Returns whether the peer's copy replaces an alert that was loaded from disk. Versions are not
+// stored on disk and cannot be compared, so the copy wins unless it ended before the loaded alert:
+// a resolved copy before that alert's start, an expired copy before its end.
 static bool replaces_restored(const struct alert_update *u,
                               const struct alert_merge_state *merge_state)
 {
-    time_ns starts_at = // a post without startsAt has its endsAt for it
-        MIN(u->known->starts_at.t, u->known->updated_at);
+    // A post without startsAt gets its endsAt as startsAt, which may be in the future, so the time
+    // of its arrival is the limit.
+    time_ns starts_at = MIN(u->known->starts_at.t, u->known->updated_at);
     if (alert_update_is_firing(u, u->next))
         return true;
     if (merge_state->phase == PHASE_RESOLVED)
@@ -60,9 +69,11 @@ static bool replaces_restored(const struct alert_update *u,
     return alert_promised_end(u->known) <= u->next->ends_at.t;
 }
 
-// ---- applying a local sender's report to the winning replica ------------------------------------
+// ---- applying a locally received post to a peer's newer copy ------------------------------------
 
-// Each peer gives a post without startsAt its own arrival time, so a small difference is ignored.
+// Updates the peer's firing copy (u->next) with the earlier startsAt and the later endsAt of the
+// alert that was posted to this process (u->known). A small difference in startsAt is ignored,
+// because each peer fills in a missing startsAt with its own arrival time.
 static void extend_by_own(struct alert_update *u, const struct alert_merge_state *own_state)
 {
     const struct alert *own = u->known;
@@ -159,7 +170,7 @@ enum replica_effect alert_update_by_replica(struct alert_update *u,
                                      (struct state){u->known, &u->merge_state});
     if (order > 0 && may_take) // M3 to M6
         return take_replica(u, merge_state);
-    if (order >= 0) // M2, from here on
+    if (order >= 0) // M2, as are all cases below
         return REPLICA_KNOWN;
     if (u->known)
         return merge_state->version < u->merge_state.version ? REPLICA_OUTDATED : REPLICA_SHORTER;

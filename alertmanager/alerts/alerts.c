@@ -7,16 +7,18 @@
 #include "base/core/invariant.h"
 #include "base/model/labels_map.h"
 
-#define GC_SLICE_ALERTS            4096 // alerts that one loop iteration checks
+#define GC_SLICE_ALERTS            4096 // the most alerts that garbage collection checks in one loop iteration
 #define GC_INTERVAL_WHILE_SHEDDING DUR_SECONDS(10)
 #define TOMBSTONES_BUDGET_DIVISOR  16
 
-// Replicas that began to fire a while ago come from a peer's full state, one batch after another.
+// A backlog is a peer's full set of alerts, which arrives in batches. An alert from a peer is taken
+// to be part of a backlog if it has been firing for longer than this.
 #define BACKLOG_AGE_MIN  DUR_SECONDS(2)
-#define BACKLOG_GAP_MAX  DUR_SECONDS(1) // between two batches
+#define BACKLOG_GAP_MAX  DUR_SECONDS(1) // a backlog is complete if no batch follows within this time
 #define BACKLOG_WAIT_MAX DUR_SECONDS(10)
 #define EXPIRY_RECHECK   DUR_SECONDS(1)
-#define PAUSE_LAG_MIN    DUR_SECONDS(2) // expired_until lags by more only after a pause
+// If expired_until is further in the past, the process was paused.
+#define PAUSE_LAG_MIN DUR_SECONDS(2)
 
 struct alerts {
     struct alerts_options opt;
@@ -27,15 +29,16 @@ struct alerts {
     struct alert_limit limit;
     struct alert_quota quota;
     struct alert_shedding shedding;
-    uint64_t reserved_bytes; // see reserve_merge_states
+    uint64_t reserved_bytes; // memory budget reserved for the merge states of alerts that resolve
     struct alerts_stats stats;
 
     alerts_post_fn *on_post;
     void *post_owner;
     alerts_episode_fn *on_episode;
     void *episode_owner;
-    time_ns expired_until, resuming_until; // see struct alert_update
-    time_ns epoch;                         // env_epoch at the last alerts_follow_clock
+    // Copied into each struct alert_update, which describes them.
+    time_ns expired_until, resuming_until;
+    time_ns epoch; // env_epoch at the last alerts_follow_clock
     time_ns last_put_at;
     mono_ns backlog_began_at, backlog_until;
 
@@ -121,7 +124,9 @@ static void report_expiry(struct alerts *s, struct alert *a)
         report_episode(s, a, OUTCOME_EXPIRED, alert_changed_at(a, TIME_MIN), alert_promised_end(a));
 }
 
-// A peer that gets a resolution late still knows from endsAt when the others got it.
+// Calls on_episode if the update starts or ends a period of firing. The reported end is at most
+// ALERT_EVALUATION_DELAY_MAX after endsAt, so that a peer that gets the resolution late reports
+// about the same time as the others.
 static void report_change(struct alerts *s, const struct alert_update *u)
 {
     struct alert *a = u->next, *known = (struct alert *)u->known;
@@ -169,7 +174,7 @@ static void notify_limited(struct alerts *s, const struct alert *a)
     }
 }
 
-// Resolved alerts otherwise keep their memory until the next regular collection.
+// Brings the next garbage collection forward, to free the memory of resolved alerts.
 static void collect_soon(struct alerts *s)
 {
     mono_ns at = add_saturated(s->gc_started_at, GC_INTERVAL_WHILE_SHEDDING);
@@ -202,8 +207,9 @@ static bool has_same_texts(const struct alert *a, const struct alert *b)
     return a->annotations == b->annotations && a->generator_url == b->generator_url;
 }
 
-// Running flushes and listings reference the known texts, so new texts need room for their whole
-// size. Without room, the alert keeps the known ones.
+// If the memory quota has no room for the new annotations and generator URL, replaces them by those
+// of `known`. The new texts need room for their whole size, because running flushes and API
+// listings may still reference the old ones.
 static void keep_texts_without_room(struct alerts *s, struct alert *next, const struct alert *known)
 {
     struct alert_usage held = alert_quota_usage(&s->quota, alert_name(next));
@@ -213,8 +219,9 @@ static void keep_texts_without_room(struct alerts *s, struct alert *next, const 
     s->shedding.ignored_text_count++;
 }
 
-// Returns whether this version must go to the alert log. A plain resend need not, since a restart
-// derives its endsAt. An earlier or much later endsAt must.
+// Returns whether `next` must be written to the alert log. A resend that only moves endsAt forward
+// is not written, since a restart extends endsAt anyway. It is written if endsAt becomes earlier,
+// or much later.
 static bool is_worth_keeping(const struct alert *known, const struct alert *next, time_ns now)
 {
     if (!known || !has_same_texts(known, next) || known->starts_at.t != next->starts_at.t ||
@@ -262,7 +269,8 @@ static void follow_clock_back(struct alert *a, time_ns now)
     a->updated_at = now;
 }
 
-// The update takes `next`, and references the known version. end_update releases both.
+// Initializes `u`, which takes over the reference to `next` and adds one to `known`. end_update
+// releases both.
 static void begin_update(struct alerts *s, struct alert_update *u, struct alert *known,
                          struct alert *next, time_ns now)
 {
@@ -297,8 +305,9 @@ static void save_merge_state(struct alerts *s, struct alert *a, const struct ale
         alert_merge_states_remove(&s->merge_states, a->labels);
 }
 
-// Keeps the time at which the alert began to fire or resolved, if that state continues. A replica
-// of a later episode has its own.
+// Copies the time at which the alert began to fire, or resolved, from the stored alert to the new
+// version if both are in the same state. The exception is a peer's firing copy with a later
+// startsAt: it is a new period of firing, and keeps the time that the peer has sent.
 static void keep_changed_at(const struct alert_update *u)
 {
     bool is_firing = alert_update_is_firing(u, u->next);
@@ -307,7 +316,8 @@ static void keep_changed_at(const struct alert_update *u)
         alert_set_changed_at(u->next, alert_changed_at(u->known, is_firing ? TIME_MIN : u->now));
 }
 
-// Every alert needs a merge state when it resolves, and a storm resolves all at once.
+// Reserves memory budget for a merge state for each alert that has none yet. An alert needs one
+// when it resolves, and after an alert storm all alerts resolve at once.
 static void reserve_merge_states(struct alerts *s)
 {
     size_t with_state = s->merge_states.items.count - s->merge_states.tombstone_count;
@@ -341,7 +351,7 @@ static bool store_update(struct alerts *s, const struct alert_update *u)
         alert_log_put(s->opt.log, a);
     report_change(s, u);
     notify_stored(s, a, !known);
-    alert_unref(known); // last: subscribers compare the two versions
+    alert_unref(known); // only now, because subscribers compare the old version with the new one
     return true;
 }
 
@@ -515,8 +525,9 @@ bool alerts_inhibits(const struct alerts *s, const struct alert *a, time_ns now)
                           : !alerts_is_over(s, a, now);
 }
 
-// To a clock that is ahead, a first firing report looks like a resolution until a peer's copy
-// comes.
+// Returns whether a resolution that was just posted may really be the alert's first firing report.
+// If the local clock is ahead, the report's endsAt has already passed, and only a peer's copy of
+// the alert shows that it fires. The copy gets EXPIRY_RECHECK to arrive.
 static bool may_be_misread(const struct alerts *s, const struct alert *a, time_ns now)
 {
     if (!alerts_are_replicated(s) || a->is_replica || a->is_restored || !alert_is_resolution(a) ||
@@ -619,8 +630,8 @@ static bool is_garbage(const struct alerts *s, const struct alert *a, time_ns no
     return true;
 }
 
-// Checks up to `count` alerts, and after the last one the tombstones. Returns true when all are
-// done.
+// Garbage-collects up to `count` alerts, and after the last alert the merge states of dropped
+// alerts. Returns true when the whole collection is done.
 static bool gc_slice(struct alerts *s, size_t count)
 {
     time_ns now = env_now(s->opt.env);

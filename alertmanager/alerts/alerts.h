@@ -4,10 +4,11 @@
 // Inhibition and dispatch subscribe to every stored version. Subscribers are called synchronously,
 // in the order in which they subscribed, so versions of one alert cannot overtake each other and
 // nothing is queued, unlike with upstream's channels. A change that must survive a restart goes to
-// the alert log first. alert_update.h decides how a post or a peer's replica changes a known alert.
+// the alert log first. alert_update.h decides how a post or a peer's copy changes a stored alert.
 //
-// When memory is short, states/alert_quota.h rejects new alerts. Known alerts are still refreshed
-// and resolved, but those of a name that uses much memory keep their old annotations.
+// When memory is short, states/alert_quota.h rejects new alerts. Stored alerts are still refreshed
+// and resolved, but if the alerts with one alertname use much memory, they keep their old
+// annotations.
 //
 // Thread: core. Cost of a resent alert: one table lookup and one allocation of 64 bytes. Memory: 80
 // bytes per alert, plus its texts.
@@ -22,7 +23,7 @@
 struct alerts;
 
 #define ALERTS_MAX       2000000 // default of alerts_max
-#define ALERTS_BATCH_MAX 256     // alerts that a walk visits in one loop iteration
+#define ALERTS_BATCH_MAX 256     // the most alerts that an alerts_walk visits in one loop iteration
 
 struct alerts_options {
     struct env *env;
@@ -35,16 +36,16 @@ struct alerts_options {
 
 struct alerts_stats {
     size_t count;             // alerts held
-    size_t unconfirmed;       // restored alerts that no sender or peer has confirmed yet
+    size_t unconfirmed;       // alerts loaded from disk that no sender or peer has sent since
     uint64_t limited;         // rejected by per_alertname_limit
     uint64_t refused_full;    // rejected by alerts_max
     uint64_t merged, created; // stored versions of known alerts, and of new ones
-    uint64_t ignored;         // posts that a later or better report has overruled
-    uint64_t contested;       // episodes that fired again after their resolution
-    uint64_t clock_jumps;     // jumps of the wall clock that alerts_follow_clock has handled
+    uint64_t ignored;         // posts that the rules in alert_update.h have ignored
+    uint64_t contested;   // alerts that fired again with a startsAt from before their resolution
+    uint64_t clock_jumps; // jumps of the wall clock that alerts_follow_clock has handled
     size_t tombstones;
     uint64_t tombstones_evicted;
-    time_ns dropped_end; // the latest endsAt among the collected alerts; 0: none
+    time_ns dropped_end; // the latest endsAt of any garbage-collected alert; 0: none
 };
 
 // The owner fills this struct, and unsubscribes before freeing it.
@@ -70,26 +71,28 @@ void alerts_subscribe(struct alerts *s, struct alerts_subscriber *sub);
 // Does nothing if `sub` is not subscribed.
 void alerts_unsubscribe(struct alerts *s, struct alerts_subscriber *sub);
 
-// Stores completed drafts, in order, with one `now` for all. Drafts over the limit per name are
-// skipped and counted. Returns false if the draft at *ret_done and those after it were not stored;
-// the sender must then get the error: ERR_LIMIT (alerts_max) or ERR_BUDGET.
+// Stores posted alerts, which have passed alert_draft_complete, in order and with one `now` for
+// all. Drafts over the limit per name are skipped and counted. Returns false if the draft at
+// *ret_done and those after it were not stored; the sender must then get the error: ERR_LIMIT
+// (alerts_max) or ERR_BUDGET.
 bool alerts_put(struct alerts *s, const struct alert_draft *drafts, size_t count, time_ns now,
                 size_t *ret_done, struct err *err);
 
 // Restores the alerts from the log, if there is one. Call it once, in the same loop iteration as
 // alert_log_open.
 void alerts_read_log(struct alerts *s);
-// Stores one restored version, merged with what is known. Errors: as for alerts_put.
+// Stores an alert that was loaded from disk, merging it with the stored one if there is one.
+// Errors: as for alerts_put.
 bool alerts_restore(struct alerts *s, struct alert *a /* takes */, struct err *err);
 
 // Returns whether everything stored so far is on the disk. If it is not, `w` is woken when it is.
 bool alerts_are_durable(struct alerts *s, struct waiter *w);
-// Call when a flush has seen this version as resolved. If it expired without a posted resolution,
-// that is recorded, so that a restart does not extend it.
+// Call when a flush has seen `a` as resolved. If the alert has expired without a posted resolution,
+// the expiry is written to the alert log, so that a restart does not make the alert fire again.
 void alerts_record_expiry(struct alerts *s, struct alert *a);
 
-// Called when an episode begins, and when it has resolved. An expiry is reported when a flush sees
-// it, and at the latest before the alert is replaced or dropped.
+// Called when an alert begins to fire, and when it has resolved or expired. An expiry is reported
+// when a flush sees it, and at the latest before the alert is replaced or dropped.
 typedef void alerts_episode_fn(void *owner, struct alert *a, struct alert_episode episode);
 void alerts_on_episode(struct alerts *s, alerts_episode_fn *on_episode, void *owner);
 
@@ -100,16 +103,17 @@ typedef void alerts_post_fn(void *owner, const struct alert *known, const struct
                             enum post_effect effect);
 void alerts_on_post(struct alerts *s, alerts_post_fn *on_post /* or NULL */, void *owner);
 
-// Merges a replica: see alert_update_by_replica. Returns false if a limit leaves no room for the
-// alert.
+// Merges a peer's copy of an alert into the store, and sets *ret to what the merge did. If may_take
+// is false, the copy is only compared. Returns false if a limit leaves no room for the alert.
 bool alerts_merge(struct alerts *s, struct alert *replica /* takes */,
                   const struct alert_merge_state *merge_state, bool may_take,
                   enum replica_effect *ret);
 struct alert_merge_state alerts_merge_state_of(const struct alerts *s,
                                                const struct alert *a); // `a` must be stored
 
-// In a cluster, keeps the remaining lifetimes if the wall clock has jumped. Call it before reading
-// and before a batch of alerts_merge.
+// If the wall clock has jumped and alerts are replicated, shifts the times of the firing alerts by
+// the jump, so that each keeps its remaining time until endsAt. Call it before reading alerts, and
+// before a batch of alerts_merge calls.
 void alerts_follow_clock(struct alerts *s);
 // Declares that the peers have been queried about all alerts that end by `until`, so those may
 // expire. TIME_MAX: there are no peers.
@@ -118,9 +122,9 @@ bool alerts_are_replicated(const struct alerts *s); // is any peer replicating a
 // Has the alert resolved, or expired with no later endsAt at any peer?
 bool alerts_is_over(const struct alerts *s, const struct alert *a, time_ns now);
 bool alerts_inhibits(const struct alerts *s, const struct alert *a, time_ns now);
-// Returns 0, or the time after which to check again if the alert should not cause a notification
-// yet. That is so while the peers are being queried about its expiry, or if it is a replica and
-// more are arriving, one of which may inhibit it.
+// Returns 0 if the alert may cause a notification now, or else how long to wait before asking
+// again. An alert waits while the peers are being queried about its expiry. An alert from a peer
+// also waits while more alerts are arriving from peers, since one of those may inhibit it.
 dur_ns alerts_awaits_peers(const struct alerts *s, const struct alert *a, time_ns now);
 
 // ---- reading -----------------------------------------------------------------------------------
@@ -133,15 +137,16 @@ struct alert *alerts_find(const struct alerts *s, const struct labels *labels);
 // valid while the store changes: an alert that exists throughout is returned once.
 struct alert *alerts_next(const struct alerts *s, size_t *cursor);
 
-// Returns the alert whose labels have that labels_number, or NULL. Numbers are below
-// alerts_numbers_end.
+// Returns the alert for which labels_number(a->labels) is `number`, or NULL. `number` must be less
+// than alerts_numbers_end.
 struct alert *alerts_at(const struct alerts *s, size_t number);
 size_t alerts_numbers_end(const struct alerts *s);
 
 // The index for filters is a signature file (Faloutsos, Christodoulakis 1984). Each label value
 // sets a few of 64 bits, and the store keeps the union for each alert in one array.
 uint64_t alerts_value_bits(str value);
-// Like alerts_next, but skips the alerts that lack one of the bits, in about a nanosecond each.
+// Like alerts_next, but skips the alerts whose signature lacks one of `bits` (from
+// alerts_value_bits). Skipping takes about a nanosecond per alert.
 struct alert *alerts_next_with(const struct alerts *s, uint64_t bits, size_t *cursor);
 
 // Lets a new subscriber visit the stored alerts, ALERTS_BATCH_MAX per loop iteration. Alerts that
@@ -154,7 +159,7 @@ struct alerts_walk {
     void *owner;
 
     struct env *env;
-    const struct alerts *alerts; // NULL: done
+    const struct alerts *alerts; // NULL once the walk is done
     size_t cursor;
     struct timer timer;
 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Visiting all alerts in slices.
+// Visits all alerts, in batches that are spread over event loop iterations.
 #include "alertmanager/alerts/alerts.h"
 
 static void walk_slice(struct alerts_walk *w, size_t count)
