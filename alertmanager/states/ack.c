@@ -8,8 +8,8 @@
 
 #define ACK_BYTES 200 // memory per acknowledgement, without its record
 
-// Every peer gives an ACK_RESOLVED record the previous version plus 1. A user's change adds at
-// least 2, so that it wins against that record.
+// The least by which a user's change raises an acknowledgement's version. When the alert resolves,
+// every peer raises the version by 1; a step of 2 lets a concurrent change by a user win.
 #define VERSION_STEP 2
 
 struct acks {
@@ -234,8 +234,10 @@ static size_t put_successor(const struct acks *acks, struct ack ack, struct buf 
     return record.n;
 }
 
-// Returns the latest startsAt that can belong to this episode. The sender evaluated the alert as
-// firing shortly before its last post, so a later episode starts after that time.
+// Returns the latest startsAt that another sender can have given to the alert's current period of
+// firing. The alert was evaluated as firing shortly before its last post, so a new period can only
+// start after that evaluation. An alert that was resent without an evaluation, or loaded from disk,
+// allows no such conclusion.
 static time_ns latest_start(const struct alert *a)
 {
     if (a->is_remembered || a->is_restored)

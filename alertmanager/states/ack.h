@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// ack.h: acknowledgements: a person has seen an episode of an alert and is working on it.
+// ack.h: acknowledgements. An acknowledgement says that a person has seen an episode (one period of
+// firing) of an alert, and is working on it.
 //
 //                 the episode resolves
 //   ACK_ACTIVE ──────────────────────► ACK_RESOLVED
 //        └───────────────────────────► ACK_UNDONE
 //
-// There is one record per label set, and the highest version wins, so replicas merge to the same
-// state in any order. A record that ends an acknowledgement is kept until the acknowledgement would
-// have expired. In doubt, an alert counts as a new episode that is not acknowledged.
+// There is one record per label set, and the highest version wins, so peers reach the same state in
+// whatever order they merge records. A record that ends an acknowledgement is kept until the
+// acknowledgement would have expired. If it is unclear whether a firing alert is the acknowledged
+// episode, it counts as a new one that is not acknowledged.
 //
 // Thread: core. Memory: about 200 bytes per alert, beside its record. Wire: docs/wire/acks.md.
 #pragma once
 #include "alertmanager/states/alert.h"
 #include "alertmanager/states/journal/store.h"
 
-#define ACKS_STORED_MAX    200000 // acknowledged alerts
-#define ACK_ALERTS_MAX     2000   // alerts in one request
+#define ACKS_STORED_MAX    200000 // the most alerts that can be acknowledged at a time
+#define ACK_ALERTS_MAX     2000   // the most alerts in one request
 #define ACK_TEXT_BYTES_MAX 1024   // the limit for a name or a comment
 #define ACK_DURATION_MAX   DUR_DAYS(30)
 
@@ -33,8 +35,9 @@ struct ack {
     time_ns version; // the time of the change, or just after the previous version if that is later
     time_ns ends_at; // when the acknowledgement expires
     time_ns expires_at; // when the record is dropped
-    // The episode's startsAt, and the latest startsAt that another replica of the sender can have
-    // given the same episode. Both are by the sender's clock.
+    // starts_at is the startsAt of the acknowledged alert. A firing alert whose startsAt is at most
+    // started_by counts as the same period of firing, since redundant senders (an HA pair) give it
+    // different start times. Both are by the sender's clock.
     time_ns starts_at, started_by;
     struct ack_author author; // who made this version; for ACK_UNDONE, who undid it
     str comment;
@@ -86,10 +89,12 @@ bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn
 // not NULL. Takes effect at once, like a shortening in acks_add. Error: ERR_NOT_FOUND.
 bool acks_undo(struct acks *acks, str id, const uint64_t *fingerprint, struct ack_author author,
                file_done_fn *on_done, void *owner, struct err *err);
-// Drops the callbacks to `owner`. Its changes are still made.
+// Cancels the pending on_done callbacks to `owner`. The changes that it has requested are still
+// made.
 void acks_cancel(struct acks *acks, const void *owner);
 
-// Ends the acknowledgement of a resolved alert at once, unless it belongs to a later episode.
+// Ends the acknowledgement of a resolved alert at once, unless the acknowledged alert started after
+// this resolution.
 void acks_resolve(struct acks *acks, const struct alert *resolved);
 
 // Merges a peer's records. Malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).
@@ -101,8 +106,8 @@ bool acks_merge(struct acks *acks, str records, size_t *ret_changed, struct err 
 const struct ack *acks_covering(const struct acks *acks, const struct alert *firing, time_ns now);
 // Returns the record of a label set in any state, or NULL. `acks` may be NULL.
 const struct ack *acks_find(const struct acks *acks, const struct labels *labels);
-// Given the record of a firing alert, these return whether it acknowledges the current episode, and
-// whether it acknowledged an earlier one.
+// Both take the acknowledgement record of a firing alert. ack_covers returns whether it applies to
+// the current period of firing. ack_precedes returns whether it was for an earlier one.
 bool ack_covers(const struct ack *ack, const struct alert *firing, time_ns now);
 bool ack_precedes(const struct ack *ack, const struct alert *firing);
 // Returns the next record in any state, or NULL after the last.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+// The encoding of an acknowledgement. Any bytes after the last field are kept and ignored.
+//
 //   01  state  version[8]  ends_at[8]  expires_at[8]  starts_at[8]  started_by[8]
-//   labels  id  name  user  comment  (what follows is kept and ignored)
+//   labels  id  name  user  comment
 #include "alertmanager/states/ack.h"
 #include "alertmanager/states/alert_wire.h"
 #include "base/core/alloc.h"

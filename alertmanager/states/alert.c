@@ -201,8 +201,9 @@ bool alert_overlaps(const struct alert *known, const struct alert *update)
            (update->starts_at.t > start && update->starts_at.t < end);
 }
 
-// A post without startsAt gets its arrival time, which says nothing about the episode. A startsAt
-// from before the last report comes from another replica of the sender.
+// A later startsAt marks a new period of firing, with two exceptions. If it equals the arrival
+// time, the post had no startsAt. If it is before the known alert's last post, it comes from a
+// second, redundant sender that noticed the same outage later.
 bool alert_continues(const struct alert *known, const struct alert *update)
 {
     bool names_later_start = update->starts_at.t > MAX(known->starts_at.t, known->updated_at) &&

@@ -13,8 +13,8 @@
 
 struct alert {
     struct labels *labels;
-    struct labels *annotations;   // loose (see base/model/labels.h)
-    struct symbol *generator_url; // a loose symbol
+    struct labels *annotations;   // not interned ("loose" in base/model/labels.h)
+    struct symbol *generator_url; // not interned
     struct zoned_time starts_at;
     struct zoned_time ends_at; // always set
     time_ns updated_at;        // when this version arrived
@@ -25,7 +25,7 @@ struct alert {
     uint32_t refs : 28;
     bool is_timeout : 1;  // ends_at was set by resolve_timeout, not by the sender
     bool is_restored : 1; // loaded from the disk; part of a struct alert_restored
-    // How long before updated_at the first version in this state, firing or resolved, arrived.
+    // How long before updated_at the alert entered its current state, firing or resolved.
     uint32_t age_ms : 30;
 };
 
@@ -41,21 +41,22 @@ enum alert_outcome {
     OUTCOME_EXPIRED,
 };
 
-struct alert_episode { // an episode as this peer observed it, by the local clock
+struct alert_episode { // one period of firing, as this peer observed it by the local clock
     enum alert_outcome outcome;
     // ended_at is 0 while the alert fires. The two are equal if the start was not observed.
     time_ns began_at, ended_at;
 };
 
-// An alert that was loaded at startup, until its sender resends or resolves it. A firing one gets a
-// later ends_at (alert_log.h), so that it does not expire before the sender can resend it.
-// promised_end keeps the endsAt that the sender gave.
+// An alert that was loaded from disk at startup, and that its sender has not yet resent or
+// resolved. If it is firing, its ends_at is extended (alert_log.h), so that it does not expire
+// before the sender can resend it. promised_end keeps the endsAt that the sender gave.
 struct alert_restored {
     struct alert alert;
     time_ns promised_end;
-    time_ns confirm_by; // a live sender will have resent the alert by then
+    time_ns confirm_by; // a sender that is still running will have resent the alert by this time
     time_ns inhibits_until;
-    // Set only by records of releases without a ledger: a destination may have been notified.
+    // Whether a notification for the alert may have been sent. Only files from releases without the
+    // notification ledger set these.
     bool may_have_sent_firing, may_have_sent_resolved;
 };
 
@@ -75,7 +76,8 @@ static inline time_ns alert_promised_end(const struct alert *a)
     return a->is_restored ? alert_restored(a)->promised_end : a->ends_at.t;
 }
 
-// An alert that arrived resolved stays resolved if the wall clock is set back.
+// Returns whether endsAt has passed. An alert that arrived resolved stays resolved even if the wall
+// clock is set back.
 static inline bool alert_is_resolved(const struct alert *a, time_ns now)
 {
     return a->ends_at.t != TIME_UNSET && a->ends_at.t <= MAX(now, a->updated_at);
@@ -94,7 +96,8 @@ static inline bool alert_is_over(const struct alert *a, time_ns now, time_ns exp
     return alert_is_resolved(a, now) && a->ends_at.t <= MAX(a->updated_at, expired_until);
 }
 
-// Returns whether the lifetime of `a` is more than twice that of the known version.
+// Returns whether the lifetime of `a` (from its arrival to its endsAt) is more than twice that of
+// `known`.
 static inline bool alert_outlasts(const struct alert *a, const struct alert *known)
 {
     dur_ns lifetime = sub_saturated(alert_promised_end(known), known->updated_at);
@@ -136,7 +139,7 @@ struct alert_draft {
     size_t annotation_count;
     struct zoned_time starts_at, ends_at;
     str generator_url;
-    dur_ns waited; // the time from its arrival to the `now` of alert_draft_complete
+    dur_ns waited; // how long the post had waited unread at the `now` of alert_draft_complete
     bool is_remembered;
     bool is_utf8;    // all strings are known to be valid UTF-8
     bool is_timeout; // set by alert_draft_complete
@@ -175,16 +178,17 @@ struct alert_restored *alert_restored_new(const struct alert *known,
 
 // ---- merging -----------------------------------------------------------------------------------
 
-// Returns whether both versions belong to one episode. Only then are they merged; otherwise the new
-// one replaces the old.
+// Returns whether `update` starts or ends while `known` is firing. Only then are the two merged;
+// otherwise `update` replaces `known`.
 bool alert_overlaps(const struct alert *known, const struct alert *update);
-// Like alert_overlaps, but a later startsAt does not continue a restored alert. It marks a new
-// episode, since the resolution may have been missed during the restart.
+// Like alert_overlaps, but returns false if `known` was loaded from disk and `update` has a later
+// startsAt. The alert may have resolved and fired again while this process was down.
 bool alert_continues(const struct alert *known, const struct alert *update);
 
 // Merges `known` into `update`, which must not be shared yet. The result has the content of the
-// version that was updated later (`update` on a tie), the earlier start, and the end by upstream's
-// rule: a resolution stands, and resolve_timeout does not shorten a sender's endsAt.
+// version that was updated later (`update` on a tie), and the earlier start. The end follows
+// upstream: it is that of the newer version, or the older version's if that is later and either
+// both have resolved, or the newer one fires and the older one's endsAt came from its sender.
 void alert_merge(const struct alert *known, struct alert *update, time_ns now);
 
 // ---- sorting ------------------------------------------------------------------------------------

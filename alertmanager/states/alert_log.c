@@ -39,9 +39,10 @@ static void marshal_alert(struct alert_log *log, const struct alert *a, struct b
         frames_put(out, buf_str(&log->record));
 }
 
-// Resends replace versions without a journal record, so this writes each alert's newest version,
-// not the one from when the compaction began. A record gets the number of the newest journal
-// record, and so supersedes all records up to that one.
+// Appends the next part of the snapshot; returns false after the last alert. Each alert is written
+// as it is now, not as it was when the compaction began, because resends change alerts without a
+// journal record. Each gets the sequence number of the newest journal record, so that at loading it
+// wins against all journal records so far.
 static bool marshal(void *owner, bool is_first, struct buf *out)
 {
     struct alert_log *log = owner;

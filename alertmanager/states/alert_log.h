@@ -5,17 +5,22 @@
 // response once those records are on the disk. A plain resend writes no record: it only moves
 // endsAt, which each snapshot saves.
 //
-// After a restart a firing alert (struct alert_restored) is extended by four lifetimes (one if
-// it has no endsAt), at most ALERT_HOLD_MAX, however old its endsAt is. It causes no new
-// notification before its senders have had time to resend it (ALERT_CONFIRM_MAX), and past its
-// endsAt it inhibits only for a third of its lifetime, and is then left out of notifications.
+// After a restart, a firing alert (struct alert_restored) gets special times. Its lifetime is the
+// time from its last post to its endsAt.
+// - It fires for four more lifetimes (one if it was posted without endsAt), at most ALERT_HOLD_MAX,
+//   however old its endsAt is.
+// - It causes no new notification before its senders have had time to resend it
+//   (ALERT_CONFIRM_MAX).
+// - It inhibits until its original endsAt, or for a third of a lifetime if that is later. After
+//   that it is also left out of notifications.
 //
-// At startup, alerts are loaded as far as alert_quota.h admits them and the holder has room. If any
-// are left out, the files are set aside. Later starts do not merge those copies automatically,
-// since they cannot know which of the alerts have been resolved and dropped meanwhile.
+// At startup, alerts are loaded as far as alert_quota.h admits them and the alert store has room.
+// If any are left out, copies of the files are kept ("set aside"). Later starts do not merge those
+// copies automatically, since they cannot know which of the alerts have been resolved and dropped
+// meanwhile.
 //
-// Safe mode sets the files aside too. At its first level the unexpired firing alerts come back as
-// if a sender had just posted them.
+// Safe mode keeps such copies too. With SAFE_MODE_ON, the firing alerts that have not expired are
+// loaded as if a sender had just posted them.
 //
 // While disk writes fail, alerts are kept in memory only. No POST waits for the disk longer than
 // JOURNAL_RESPONSE_MAX.
@@ -46,7 +51,7 @@ struct alert_log_options {
 struct alert_log_stats {
     uint64_t restored;  // alerts that were restored at startup
     uint64_t too_large; // records over FRAMES_RECORD_BYTES_MAX: these alerts are not durable
-    uint64_t left_out;  // alerts that the last snapshot omitted for that reason
+    uint64_t left_out;  // alerts that the last snapshot omitted because they were too large
 };
 
 // Reads the stored alerts. Damaged files are not an error (see journal_open). Returns NULL with
@@ -57,11 +62,11 @@ struct alert_log *alert_log_open(const struct alert_log_options *opt, struct jou
 struct alert_holder {
     // Adds a restored alert to the store. Returns false if there is no room for it.
     bool (*restore)(void *owner, struct alert *a /* takes */, struct err *err);
-    struct alert *(*next)(void *owner, size_t *cursor); // see alerts_next
+    struct alert *(*next)(void *owner, size_t *cursor); // iterates over the stored alerts
     void *owner;
 };
 
-// Passes the loaded alerts to the holder. Call it once, in the same event loop iteration as
+// Passes the loaded alerts to the alert store. Call it once, in the same event loop iteration as
 // alert_log_open.
 void alert_log_restore(struct alert_log *log, const struct alert_holder *holder);
 

@@ -11,15 +11,17 @@
 struct alerts_loaded {
     struct labels_map by_labels; // struct alert_loaded
     struct alert_quota quota;
-    bool is_counted;     // the quota tracks the alerts; set once memory gets short
-    uint8_t *full_names; // a bit set of alert name hashes; NULL while no record was left out
+    bool is_counted; // whether `quota` counts the loaded alerts; set once memory gets short
+    // A bit set, indexed by the hash of an alert name, of the names that had a record left out for
+    // lack of memory. It is NULL while there are none.
+    uint8_t *full_names;
     struct arena mem;
 };
 
 struct alert_log {
     struct alert_log_options opt;
     struct journal *journal;
-    struct alert_holder holder; // zero before alert_log_restore
+    struct alert_holder holder; // callbacks into the alert store; zero before alert_log_restore
     struct alert_log_stats stats;
     struct log log;
     uint64_t number; // the sequence number of the newest record
@@ -30,7 +32,7 @@ struct alert_log {
     struct buf record; // the record being encoded
     struct journal_batch batch;
 
-    size_t snapshot_cursor; // the position of the compaction, for holder.next
+    size_t snapshot_cursor; // the next alert in the store to write to the snapshot
 
     bool is_closing;
 };

@@ -5,11 +5,12 @@
 #include "base/core/hash.h"
 
 #define FULL_NAMES_BITS (1U << 20)
-// A restored alert is extended by this many lifetimes. A Prometheus that has also restarted may
-// keep the alert pending for ten more minutes, and its default lifetime is four minutes.
+// An alert that is loaded from disk keeps firing for this many times its lifetime (from its last
+// post to its endsAt). A Prometheus that has also restarted may keep the alert pending for ten more
+// minutes, and its default lifetime is four minutes.
 #define HOLD_LIFETIMES 4
 
-#define HOLDER_BYTES 8192 // a generous estimate of what the groups of an alert need
+#define HOLDER_BYTES 8192 // a generous estimate of the memory that dispatching one alert needs
 #define LABEL_BYTES  64   // an estimate of a label's memory, without its text
 
 struct alert_loaded {
@@ -47,8 +48,9 @@ static str draft_name(const struct alert_draft *d)
     return S("");
 }
 
-// Once a record was left out, its alert name counts as full and gets no new label sets. A record
-// that is read later might be an older version of the one that was left out.
+// Returns the bit of the alert's name in full_names. Once a record was left out for lack of memory,
+// no further label sets with its alert name are loaded, because a record that is read later might
+// be an older version of the one that was left out.
 static size_t name_bit(const struct alerts_loaded *all, const struct alert_draft *d)
 {
     return hash_seeded(all->quota.seed, draft_name(d)) % FULL_NAMES_BITS;
@@ -91,7 +93,9 @@ static bool is_memory_ample(struct alerts_loaded *all, const struct alert_record
            budget_take_leaving(budget, BUDGET_LOAD, bytes, budget_share(budget, BUDGET_LOAD) / 4);
 }
 
-// A resolution is about as large as the version that it replaces, and so is not left out.
+// Returns whether the record `r` may be loaded while memory is short. A record that replaces a
+// loaded one needs room only for the difference in size, so the resolution of a loaded alert
+// normally fits.
 static bool admits(struct alerts_loaded *all, const struct alert_record *r,
                    const struct alert_loaded *known, const struct alert_restored *v)
 {
@@ -179,8 +183,9 @@ void alert_log_forget_loaded(struct alert_log *log)
 
 // ---- restoring ----------------------------------------------------------------------------------
 
-// Returns the time within which a live sender resends an alert. Prometheus and vmalert resend four
-// times per lifetime, so a third of the lifetime is enough.
+// Returns the time within which a running sender resends an alert; `lifetime` is the time from a
+// post to its endsAt. Prometheus and vmalert resend four times per lifetime, so a third of it is
+// enough.
 static dur_ns confirm_within(dur_ns lifetime)
 {
     return MIN(lifetime / 3, ALERT_CONFIRM_MAX);
@@ -193,7 +198,7 @@ static bool extend_after_restart(const struct alert_log *log, struct alert_resto
     bool has_ended = a->ends_at.t <= a->updated_at; // resolved by its sender, or seen to expire
     if (a->ends_at.t < sub_saturated(now, log->opt.retention))
         return false;
-    // The arrival time is not stored.
+    // The time at which the alert changed state is not on disk, so endsAt or startsAt is used.
     alert_set_changed_at(a, has_ended ? a->ends_at.t : a->starts_at.t);
     if (has_ended) {
         a->has_expired = a->ends_at.t == a->updated_at;
@@ -224,7 +229,7 @@ static struct alert *as_plain_post(struct alert_restored *takes, time_ns now)
     return a;
 }
 
-// Returns false if the holder has no room for the alert.
+// Passes one loaded alert to the alert store. Returns false if the store has no room for it.
 static bool restore(struct alert_log *log, struct alert_restored *takes, time_ns now)
 {
     if (!extend_after_restart(log, takes, now)) {
@@ -239,8 +244,8 @@ static bool restore(struct alert_log *log, struct alert_restored *takes, time_ns
     return is_taken;
 }
 
-// Restores the remaining alerts of names that hold at most name_bytes_max. Returns how many the
-// holder rejected.
+// Passes the remaining loaded alerts to the alert store, but only those whose alert name uses at
+// most name_bytes_max of memory in total. Returns how many the store rejected.
 static size_t restore_names(struct alert_log *log, uint64_t name_bytes_max, time_ns now)
 {
     struct alerts_loaded *all = &log->loaded;
@@ -254,8 +259,8 @@ static size_t restore_names(struct alert_log *log, uint64_t name_bytes_max, time
     return rejected;
 }
 
-// The holder needs more memory per alert than loading did. If memory may run out, the alert names
-// that use little of it are restored first.
+// The alert store and the dispatcher need more memory per alert than loading did. If memory may run
+// out, the alerts of names that use little memory are restored first.
 void alert_log_restore(struct alert_log *log, const struct alert_holder *holder)
 {
     time_ns now = env_now(log->opt.env);

@@ -7,8 +7,10 @@
 #define ALERT_BYTES 256 // struct alert, and its entries in the store and in a group
 #define LABEL_BYTES 24  // overhead per label, without its text
 
-#define ESSENTIAL_ALERTS_MAX  16   // per alert name
-#define ESSENTIAL_ALERT_BYTES 4096 // an alert with an aggregation group of its own
+// The first alerts of each name, up to this many, are "essential": they are admitted even when
+// memory is short.
+#define ESSENTIAL_ALERTS_MAX  16
+#define ESSENTIAL_ALERT_BYTES 4096 // the memory of an alert that has its own aggregation group
 #define ESSENTIAL_DIVISOR     8    // the essential alerts of all names may use 1/8 of the budget
 
 struct name {

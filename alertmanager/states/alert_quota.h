@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // alert_quota.h: which new alerts get memory when the budget is short.
 //
-// The more an alert name holds, the more memory must stay free for its next alert to be admitted
-// (dynamic thresholds: Choudhury and Hahne, 1998). The largest name is therefore rejected first,
-// and leaves room for the others.
+// The more memory the alerts with one alertname use, the more must stay free for another alert of
+// that name to be admitted (dynamic thresholds: Choudhury and Hahne, 1998). The name that uses the
+// most is therefore rejected first, and leaves room for the others.
 //
 //   a name that holds      is admitted while the use is below
 //   fewer than 16 alerts   100 % of the budget, not counting reservations
 //   up to 64 KiB           95 % to 85 %
 //   more                   85 %, less a quarter of what the name holds
 //
-// With hundreds of names, fewer than 16 alerts of each are essential, and the second row starts at
-// 90 %. With thousands, none is.
+// The alerts in the first row are called essential. With hundreds of names, that row covers fewer
+// than 16 alerts of each, and the second row starts at 90 %. With thousands of names, no alert is
+// essential.
 //
 // Thread: any one. Cost: a table lookup per new or dropped alert. Memory: 100 bytes per name.
 #pragma once
@@ -21,9 +22,9 @@
 
 #define ALERT_QUOTA_SMALL_BYTES ((uint64_t)64 << 10)
 
-// Where an alert comes from. One that a peer or an earlier process has admitted needs only a
-// sixteenth of its name's memory to stay free, not a quarter. Peers therefore keep the same alerts,
-// and a restart keeps them all.
+// Where an alert comes from. For a posted alert, a quarter of the memory that its alert name uses
+// must stay free. For an alert from a peer or from disk, which has been admitted once already, a
+// sixteenth is enough. Peers therefore keep the same alerts, and a restart keeps them all.
 enum alert_origin { ORIGIN_SENDER, ORIGIN_PEER, ORIGIN_DISK };
 
 struct alert_quota {
@@ -42,8 +43,8 @@ void alert_quota_done(struct alert_quota *q);
 // Estimates an alert's memory. Shared strings are counted for each alert that uses them.
 uint64_t alert_quota_bytes(const struct alert *a);
 
-// Returns whether a name whose alert_quota_usage is `held` may grow by `bytes`. If so, the caller
-// adds the alert.
+// Returns whether there is room for `bytes` more for an alert name that currently uses `held`. If
+// so, the caller calls alert_quota_add.
 bool alert_quota_admits(struct alert_quota *q, enum alert_origin origin, struct alert_usage held,
                         uint64_t bytes);
 void alert_quota_add(struct alert_quota *q, const struct alert *a);

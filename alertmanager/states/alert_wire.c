@@ -74,7 +74,8 @@ void alert_record_encode(const struct alert *a, uint64_t number, struct buf *out
     *p++ = a->is_timeout ? FLAG_TIMEOUT : 0;
     p = put_varint(p, number);
     p = put_labels(p, a->labels);
-    // A replicated alert's end is by the local clock, and may precede its start.
+    // The end of a peer's alert has been converted to the local clock, and may precede its start.
+    // The decoder rejects that, so the start is capped.
     time_ns end = alert_promised_end(a);
     p = put_time(p, (struct zoned_time){MIN(a->starts_at.t, end), a->starts_at.offset_s});
     p = put_time(p, (struct zoned_time){end, a->ends_at.offset_s});

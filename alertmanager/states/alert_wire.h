@@ -13,10 +13,10 @@
 
 struct alert_record {
     uint64_t number; // among the records of one label set, the highest number wins
-    // Only releases without a ledger write these three.
+    // The next three flags are set only in files from releases without the notification ledger.
     bool is_removed; // the record has nothing but the number and the labels
     bool may_have_sent_firing, may_have_sent_resolved;
-    struct alert_draft draft; // completed; its arrays are in the arena, its strings in the record
+    struct alert_draft draft; // the alert; its arrays are in the arena, its strings in the record
     time_ns updated_at;
 };
 

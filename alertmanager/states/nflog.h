@@ -2,13 +2,14 @@
 // nflog.h: the notification log: which receiver was notified of which alerts of a group, and when.
 //
 // One entry per (group key, receiver): the last notification, not a history. The newest timestamp
-// wins, so merging replicas in any order gives the same log. Entries are immutable: an update
-// replaces the entry.
+// wins, so peers get the same log in whatever order they merge entries. Entries are immutable: an
+// update replaces the entry.
 //
-// The clocks of peers differ, so an entry has two times. `timestamp` orders replicas. A local write
-// is stamped later than the entry it replaces, if necessary by up to NFLOG_STEP_MAX, so a peer with
-// a fast clock cannot block it. `notified_at` is never later than the entry's arrival on this peer.
-// Repeat notifications are timed by it, so a timestamp from the future does not delay them.
+// The clocks of peers differ, so an entry has two times. `timestamp` decides which entry wins a
+// merge. A local write is stamped later than the entry it replaces, if necessary by up to
+// NFLOG_STEP_MAX, so a peer with a fast clock cannot block it. `notified_at` is never later than
+// the entry's arrival on this peer. Repeat notifications are timed by it, so a timestamp from the
+// future does not delay them.
 //
 // Entries of groups that resolved long ago are evicted when memory is short (nflog_eviction.h).
 //
@@ -32,7 +33,7 @@ struct nflog;
 struct nflog_receiver {
     str name;        // the receiver's name in the configuration
     str integration; // "webhook", "email", …
-    uint32_t idx;    // among the integrations of that type in the receiver
+    uint32_t idx;    // the index among the receiver's integrations of that type
 };
 
 struct nflog_span {
@@ -40,7 +41,7 @@ struct nflog_span {
 };
 
 struct nflog_entry {
-    time_ns timestamp;   // the time of the write, which orders replicas; 1970 if absent
+    time_ns timestamp;   // the time of the write; the latest wins a merge; 1970 if absent
     time_ns notified_at; // the timestamp, or the local arrival time if that is earlier
     time_ns expires_at;
     uint32_t idx;
@@ -58,7 +59,9 @@ struct nflog_entry {
 // The results point into the entry.
 str nflog_entry_record(const struct nflog_entry *e); // the encoded MeshEntry
 str nflog_entry_group_key(const struct nflog_entry *e);
-str nflog_entry_ledger(const struct nflog_entry *e); // empty if the entry's writer has no ledger
+// Returns the per-alert delivery state that Tocsin adds to an entry. It is empty if upstream or an
+// early release wrote the entry.
+str nflog_entry_ledger(const struct nflog_entry *e);
 struct nflog_receiver nflog_entry_receiver(const struct nflog_entry *e);
 
 static inline const uint64_t *nflog_entry_firing(const struct nflog_entry *e)
@@ -115,7 +118,9 @@ struct nflog_options {
     str path;           // "<storage.path>/nflog"; empty: nothing is kept on disk
     dur_ns retention;   // --data.retention: the longest an entry lives
     size_t entries_max; // 0: NFLOG_ENTRIES_MAX
-    dur_ns ahead_max;   // 0: NFLOG_AHEAD_MAX. See nflog_stats.merge_ahead
+    // A peer's entry that is dated further in the future is counted in nflog_stats.merge_ahead. 0:
+    // NFLOG_AHEAD_MAX.
+    dur_ns ahead_max;
     struct nflog_out out;
     nflog_finished_fn *finished_at; // NULL: no entry is evicted
 };
@@ -162,9 +167,11 @@ struct nflog_write {
     const struct nflog_data *data;
     size_t data_count;
     str ledger;
-    time_ns after;     // the timestamp is later than this, and than that of the replaced entry
-    bool is_amendment; // advance the timestamp minimally, so that a peer's notification wins
-    dur_ns expiry;     // the entry lives min(retention, expiry); <= 0: retention
+    time_ns after; // the timestamp is later than this, and than that of the replaced entry
+    // Advance the timestamp by at most NFLOG_AMENDMENT_STEP_MAX instead of to the current time, so
+    // that a peer's entry for a real notification wins against this one.
+    bool is_amendment;
+    dur_ns expiry; // the entry lives min(retention, expiry); <= 0: retention
 };
 
 // Records a delivered notification and returns the entry, which is active and broadcast at once.
@@ -173,7 +180,7 @@ struct nflog_write {
 // ERR_BUDGET.
 const struct nflog_entry *nflog_record(struct nflog *log, const struct nflog_write *w,
                                        file_done_fn *on_done, void *owner, struct err *err);
-void nflog_cancel(struct nflog *log, const void *owner); // drops the callbacks to `owner`
+void nflog_cancel(struct nflog *log, const void *owner); // cancels on_done calls to `owner`
 
 // Merges a peer's records. All or nothing: malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).
 // ret_changed is the number of changed entries, which decides whether the records are gossiped on.

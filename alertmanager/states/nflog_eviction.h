@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // nflog_eviction.h: evicts log entries of long resolved groups, to make room for firing alerts.
 //
-// Such an entry is needed only to update a peer that was down when the group resolved. The log
-// keeps them while it is smaller than an eighth of the free memory and than half of its entry
-// limit. Eviction runs ahead of need, not when an alert is rejected, because freeing entries may
-// not free a whole page.
+// Such an entry is needed only to update a peer that was down when the group resolved. These
+// entries are kept while the log is smaller than an eighth of the free memory and than half of its
+// entry limit. Eviction runs periodically, not when an alert is rejected, because freeing entries
+// may not free a whole page.
 //
-// An evicted entry must not return, and neither must an older one with its key: that would say
-// "firing", and suppress the alert's next episode. A Bloom filter holds the evicted keys. A false
-// positive drops a peer's entry, which causes a duplicate notification at worst.
+// An evicted entry must not be merged again, and neither must an older entry with its key: that one
+// would list the alert as already notified, and suppress the notification when the alert fires
+// again. A Bloom filter holds the evicted keys. A false positive drops a peer's entry, which causes
+// a duplicate notification at worst.
 //
 // Thread: core. Memory: 512 KiB from the first eviction on.
 #pragma once
@@ -25,9 +26,11 @@ struct nflog_eviction {
     struct timer timer;
     struct map_walk walk;
     uint8_t *keys; // the Bloom filter; NULL until the first eviction
-    // The newest evicted timestamp, separately for loading, merging and the periodic check. A
-    // single value would drop the entry of a group that was evicted at startup but had fired again
-    // while this peer was down.
+    // The newest timestamp of any evicted entry; newer entries pass the Bloom filter. There is one
+    // value each for evictions while loading, while merging and by the periodic check. Suppose a
+    // group's entry is evicted at startup, and the group fired again while this peer was down: with
+    // a single value, later evictions could make the filter drop a peer's newer entry for that
+    // group.
     time_ns newest[STORE_FROM_OWNER + 1];
 };
 

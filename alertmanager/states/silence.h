@@ -2,9 +2,9 @@
 // silence.h: the store of silences, which mute matching alerts for a period of time.
 //
 // A silence is immutable. An update replaces it under the same ID, and the newest updated_at wins,
-// so merging replicas in any order gives the same state. A local change is stamped later than the
-// version it replaces, if necessary by up to SILENCE_STEP_MAX, so a peer with a fast clock cannot
-// block later edits.
+// so peers reach the same state in whatever order they merge silences. A local change is stamped
+// later than the version it replaces, if necessary by up to SILENCE_STEP_MAX, so a peer with a fast
+// clock cannot block later edits.
 //
 // What peers send is checked before it is evaluated: a silence whose matchers don't compile, or
 // with an empty matcher set, is inert: kept, shown and forwarded, never evaluated.
@@ -26,9 +26,10 @@
 struct silences;
 
 #define SILENCES_STORED_MAX 500000  // default of stored_max
-#define SILENCES_CACHE_MAX  2000000 // label sets whose matching silences are cached
+#define SILENCES_CACHE_MAX  2000000 // the most label sets whose matching silences are cached
 #define SILENCE_ID_BYTES    36      // the length of a generated ID
-// Matchers in all sets of a silence. With more, a local one is rejected and a peer's is inert.
+// The most matchers in one silence, over all of its sets. A local silence with more is rejected; a
+// peer's is stored, but never evaluated.
 #define SILENCE_MATCHERS_MAX 1000
 #define SILENCE_STEP_MAX     DUR_MS(1)
 
@@ -38,7 +39,8 @@ struct silence_annotation {
 
 struct silence {
     str id;
-    // alternatives: any set may match. Only an inert silence has an empty set.
+    // The silence matches if any one of these sets does. Only an invalid silence (is_inert) has an
+    // empty set.
     const struct matchers *sets;
     size_t set_count;
     time_ns starts_at, ends_at, updated_at;
@@ -47,7 +49,7 @@ struct silence {
     str user; // as the web server authenticated it; may be empty
     const struct silence_annotation *annotations; // sorted by key
     size_t annotation_count;
-    bool is_inert;         // never evaluated
+    bool is_inert;         // the silence is invalid: it is stored and forwarded, but mutes nothing
     const char *inert_why; // "invalid matcher", "no matchers", …; NULL unless inert
 };
 
@@ -97,7 +99,7 @@ struct silences_stats {
     uint64_t queries, query_errors;
     uint64_t evaluated; // silences tried against label sets
     uint64_t skipped;   // silences not tried thanks to the cache or the index
-    // Inert silences: from the disk, and all others.
+    // Silences with invalid matchers: those loaded from disk, and those from any other source.
     uint64_t compile_errors_load, compile_errors_index;
     uint64_t gc_errors; // records without expires_at
 };
@@ -169,7 +171,8 @@ const struct silence *silences_set(struct silences *s, const struct silence_inpu
 // If this returns false, on_done is not called. Error: ERR_NOT_FOUND "silence not found".
 bool silences_expire(struct silences *s, str id, file_done_fn *on_done, void *owner,
                      struct err *err);
-// Drops the callbacks to `owner`. Its changes are still made.
+// Cancels the pending on_done callbacks to `owner`. The changes that it has requested are still
+// made.
 void silences_cancel(struct silences *s, const void *owner);
 
 // Merges a peer's records. All or nothing: malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).

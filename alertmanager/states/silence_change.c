@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Local changes. One that only mutes more takes effect, here and at the peers, once it is on the
-// disk, so a client that gets an error finds what was there before. One that lifts any muting takes
-// effect at once and cannot fail: the journal writes it when the disk is back.
+// Local changes of silences. A change that only mutes more takes effect, here and at the peers,
+// once it is on the disk, so nothing has changed if the client gets an error. A change that ends
+// any muting takes effect at once and cannot fail: if the disk is broken, it is written when the
+// disk works again.
 #include "alertmanager/states/silence_internal.h"
 #include "base/core/alloc.h"
 
@@ -117,7 +118,7 @@ bool silences_expire(struct silences *s, str id, file_done_fn *on_done, void *ow
     struct silence_change *c = change_new(s);
     const struct silence_slot *slot = silences_slot(s, id);
     bool is_over = slot && slot->stored == old && silence_state(&old->pub, now) == SILENCE_EXPIRED;
-    if (is_over) // write it again: the expiry may not be on the disk yet
+    if (is_over) // Write the expired silence again, since its expiry may not be on the disk yet.
         journal_add(s->store.journal, old->record);
     else
         expire(c, old, now);

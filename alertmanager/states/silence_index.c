@@ -3,7 +3,9 @@
 
 #include "base/core/alloc.h"
 
-#define CHANGES_TRIED_MAX 8 // after more changes than this, an index lookup is cheaper
+// If more silences than this have changed since a result was cached, a new index lookup is cheaper
+// than trying each of them.
+#define CHANGES_TRIED_MAX 8
 
 struct silence_ref { // a matcher set in the index
     struct matcher_entry entry;
@@ -108,7 +110,8 @@ void silence_index_advance(struct silence_index *x, const struct map *slots, tim
 
 // ---- matching -----------------------------------------------------------------------------------
 
-// Returns the index at which the serial is in the memo, or would be inserted.
+// Returns the position in m->slots at which the silence with this serial number is, or would be
+// inserted.
 static uint32_t memo_position(const struct silence_memo *m, uint64_t serial)
 {
     uint32_t low = 0, high = m->count;
@@ -153,20 +156,22 @@ static void try_set(void *owner, struct matcher_entry *entry)
         memo_set(m, ref->slot, true);
 }
 
-// Returns the number of sets tried.
+// Computes the cached result anew from the index. Returns the number of matcher sets tried.
 static size_t memo_fill(struct silence_index *x, struct silence_memo *m)
 {
     m->count = 0;
     return matcher_index_candidates(&x->sets, m->labels, try_set, m);
 }
 
-// After many changes the index finds the few that matter sooner than trying each of them.
+// Returns whether so many silences have changed since `m` was cached that a new index lookup is
+// faster than trying each changed silence.
 static bool is_far_behind(const struct silence_index *x, const struct silence_memo *m)
 {
     return x->version - m->version > x->sets.rest_count + CHANGES_TRIED_MAX;
 }
 
-// Tries only the silences that have changed since the memo's version. Returns their number.
+// Updates a cached result by trying only the silences that have changed since it was computed.
+// Returns their number.
 static size_t memo_update(struct silence_index *x, struct silence_memo *m)
 {
     size_t tried = 0;
@@ -203,7 +208,7 @@ static struct silence_memo *memo_get(struct silence_index *x, struct labels *l)
         return m;
     }
     m = slab_alloc(&x->memos, sizeof(*m));
-    // The stale epoch forces a first lookup.
+    // An outdated epoch marks the result as invalid, so that the caller computes it.
     *m = (struct silence_memo){.labels = labels_ref(l), .epoch = x->epoch - 1};
     labels_map_set(&x->cache, l, m);
     x->stats->cached = x->cache.count;

@@ -18,10 +18,10 @@
 struct silence_slot { // the current version of the silence with one ID
     struct silence_stored *stored;
     uint64_t serial;  // insertion order
-    uint64_t version; // the index version at its last change
+    uint64_t version; // silence_index.version when this silence last changed
     struct list by_version;
-    struct heap_node by_end;  // while indexed
-    struct silence_ref *refs; // one per matcher set, while indexed
+    struct heap_node by_end;  // in silence_index.by_end while the silence is pending or active
+    struct silence_ref *refs; // one per matcher set; NULL if the silence is not in the index
 };
 
 struct silence_index {

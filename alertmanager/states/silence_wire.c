@@ -335,7 +335,7 @@ static void times_write(Silencepb__MeshSilence *m, const struct silence_times *t
     m->expires_at = timestamp_write(times->expires_at, mem);
 }
 
-// Builds the message without `user` and without the copy of the first set.
+// Builds the message without `user`, and without the `matchers` field that older peers read.
 static Silencepb__MeshSilence *message_make(const struct silence_input *in, str id,
                                             const struct silence_times *times, struct arena *mem)
 {

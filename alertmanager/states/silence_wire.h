@@ -6,7 +6,9 @@
 // A silence as the store holds it: one heap block and an arena.
 struct silence_stored {
     struct silence pub;
-    str record; // the encoded MeshSilence, with matcher_sets and a copy of the first set
+    // The encoded MeshSilence. It has the first matcher set twice: in matcher_sets, and in
+    // `matchers` for older peers.
+    str record;
     struct arena mem;
 };
 
@@ -24,7 +26,7 @@ void silence_stored_free(struct silence_stored *s); // NULL is fine
 void silence_encode(const struct silence_input *in, str id, const struct silence_times *times,
                     struct arena *scratch, struct buf *out);
 // Returns the size that --silences.max-silence-size-bytes limits: that of the MeshSilence without
-// `user` and without the copy of the first set.
+// `user`, and without the second copy of the first matcher set that older peers read.
 size_t silence_limited_bytes(const struct silence_input *in, str id,
                              const struct silence_times *times, struct arena *scratch);
 // Appends the record of `s` with new times. Everything else is kept, including unknown fields.

@@ -217,8 +217,8 @@ static bool is_disk_behind(const struct journal *j)
                                     JOURNAL_WAITING_BYTES_MAX);
 }
 
-// The commit's callback waits for the compaction that includes its records, which slows down the
-// senders.
+// Drops a commit because too much data is waiting for the disk; the next compaction saves its
+// records instead. The commit's callback waits for that compaction, which slows down the clients.
 static void leave_to_compaction(struct journal *j, file_done_fn *on_done, void *owner)
 {
     struct err err = ERR_INIT;

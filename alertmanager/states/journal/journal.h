@@ -36,13 +36,15 @@
 
 struct journal;
 
-#define SNAPSHOT_PART_BYTES       ((size_t)256 << 10)  // encoded and written at a time
-#define JOURNAL_WAITING_BYTES_MAX ((uint64_t)64 << 20) // however large the budget is
+#define SNAPSHOT_PART_BYTES ((size_t)256 << 10) // the snapshot is written in parts of this size
+// The most bytes that may be waiting for the disk, however large the memory budget is.
+#define JOURNAL_WAITING_BYTES_MAX ((uint64_t)64 << 20)
 #define JOURNAL_COMPACT_BYTES_MIN ((uint64_t)16 << 20) // shorter journals are not compacted early
-#define JOURNAL_FIRST_COMPACTION                                                                   \
-    DUR_SECONDS(10) // the delay after the first record, if the snapshot has upstream's format
-#define JOURNAL_RESPONSE_MAX DUR_SECONDS(5)
-#define JOURNAL_RETRY        DUR_SECONDS(10)
+// If the snapshot has upstream's format, the first one is written this long after the first
+// record.
+#define JOURNAL_FIRST_COMPACTION DUR_SECONDS(10)
+#define JOURNAL_RESPONSE_MAX     DUR_SECONDS(5)
+#define JOURNAL_RETRY            DUR_SECONDS(10)
 
 enum journal_source { FROM_SNAPSHOT, FROM_JOURNAL, FROM_SET_ASIDE };
 
@@ -50,12 +52,13 @@ enum journal_source { FROM_SNAPSHOT, FROM_JOURNAL, FROM_SET_ASIDE };
 struct journal_loading {
     enum journal_source from;
     struct budget *budget;
-    uint64_t margin_bytes; // memory to leave free for the states that load later
+    uint64_t margin_bytes; // memory to leave free for the other stores, which are loaded later
     size_t left_out;       // records that did not fit
 };
 
-// Returns whether a record with a new key may use `bytes` of memory. If not, it counts as left out,
-// and so does every later record with a new key, since that might be an older version of this one.
+// Returns whether a record with a new key may use `bytes` of memory. Once one record has been
+// refused, all later records with a new key are refused too, since any of them might be an older
+// version of the refused one. Refusals are counted in l->left_out.
 bool journal_admits_new(struct journal_loading *l, uint64_t bytes);
 // Like journal_admits_new, for a record that replaces a loaded one and needs `bytes` more.
 bool journal_admits_growth(struct journal_loading *l, uint64_t bytes);
@@ -75,8 +78,9 @@ struct journal_hooks {
 // What a start does with the stored records.
 enum journal_start {
     JOURNAL_LOAD,
-    JOURNAL_LOAD_AND_SET_ASIDE, // the owner keeps only some of them
-    JOURNAL_SET_ASIDE,          // hooks.load is not called
+    // Load the records, and keep copies of the files; the owner drops some records.
+    JOURNAL_LOAD_AND_SET_ASIDE,
+    JOURNAL_SET_ASIDE, // keep copies of the files, and load nothing
 };
 
 struct journal_options {
@@ -85,13 +89,14 @@ struct journal_options {
     const char *meanwhile; // for the log message: the consequence of failing disk writes
     bool is_framed;        // the snapshot consists of frames too, which marshal must append
     bool must_be_readable; // if false, an unreadable file is renamed and counts as damaged
-    // How long later starts merge the files that were set aside. This time must end before the
-    // owner can have dropped a newer version of one of their records.
+    // When records do not fit into memory, copies of the files are kept ("set aside"). Restarts
+    // within this time merge the copies back. The time must end before the owner can have dropped a
+    // newer version of one of their records.
     dur_ns set_aside_merged_for;
     enum journal_start start;
     struct journal_hooks hooks;
-    // Optional, and only with a path: runs inside journal_open, while another thread calls
-    // hooks.load.
+    // An optional task that journal_open runs while another thread calls hooks.load. It runs only
+    // if `path` is set.
     struct task beside;
 };
 
@@ -115,7 +120,7 @@ struct journal_stats {
     uint64_t snapshot_bytes; // the size of the last snapshot written or read
     uint64_t journal_bytes;  // in both journals
     uint64_t left_out;       // records that did not fit into memory at the start
-    unsigned set_aside;      // sets of set-aside copies that are still needed
+    unsigned set_aside;      // how many sets of file copies (*.set-aside.N) are still needed
     struct err damage;       // as in journal_report
     bool is_broken;          // some accepted records are in memory only
     time_ns broken_since;    // valid while is_broken
@@ -141,7 +146,8 @@ void journal_add(struct journal *j, str record);
 // of them are durable, or with the error. It says nothing about earlier commits. The commits of one
 // event loop iteration share one sync.
 void journal_commit(struct journal *j, file_done_fn *on_done, void *owner);
-// Drops the callbacks to `owner`. Its records are still written.
+// Cancels the pending on_done callbacks to `owner`. The records that it has committed are still
+// written.
 void journal_cancel(struct journal *j, const void *owner);
 
 // Writes the state to a new snapshot and empties the journals. on_done may be NULL.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Copies of state files: of one that is damaged, and of all three when their records did not fit
-// into memory or safe mode does not use them. The next compaction makes the copies before it
-// replaces anything, so a crash loses nothing.
+// Makes copies of state files: of a file that is damaged, and of the snapshot and both journals
+// when their records did not fit into memory or safe mode does not use them. The next compaction
+// makes the copies before it replaces anything, so a crash loses nothing.
 //
 //   <path>.set-aside.<n>, ….journal, ….journal.1   the copies
 //   <path>.set-aside.<n>.until                     a Unix time; a start before it merges the copies
@@ -73,7 +73,8 @@ static void plan_until(struct journal *j, unsigned which, int64_t until_s)
 static void plan_copy(struct journal *j, unsigned which)
 {
     struct journal_asides *a = &j->asides;
-    // The copy that is replaced may have the only newer version of a record in the first one.
+    // If an existing second set of copies is overwritten, the first set must never be merged again:
+    // the overwritten files may have had the only newer version of one of its records.
     if (a->states[which] != ASIDE_NONE && a->states[0] == ASIDE_MERGEABLE)
         plan_until(j, 0, 0);
     for (unsigned i = 0; i <= JOURNAL_FILES; i++) {

@@ -5,7 +5,7 @@
 #include "base/env/files.h"
 #include "base/service/disk/frames.h"
 
-// Journals of this size are compacted, however large the snapshot is.
+// Journals that reach this size are compacted, however large the snapshot is.
 #define BYTES_MAX ((uint64_t)256 << 20)
 
 // ---- scheduling ---------------------------------------------------------------------------------
@@ -18,7 +18,9 @@ static bool is_long(const struct journal *j)
            CLAMP(4 * j->stats.snapshot_bytes, JOURNAL_COMPACT_BYTES_MIN, BYTES_MAX);
 }
 
-// Upstream reads only the snapshot, and a user who tries Tocsin may switch back within minutes.
+// Returns whether this process has accepted records but written no snapshot in upstream's format
+// yet. That snapshot is written early, because upstream reads no journals and a user who tries
+// Tocsin may switch back within minutes.
 static bool lacks_first_snapshot(const struct journal *j)
 {
     return !j->is_framed && j->stats.compactions == 0 &&
@@ -79,7 +81,8 @@ static void compaction_succeeded(struct journal *j)
     j->stats.compactions++;
     j->stats.compaction_ns += env_mono(j->env) - j->compaction_start;
     j->stats.snapshot_bytes = j->compaction_bytes;
-    // A gap that opened meanwhile is compacted at once, unless the journals cannot be written.
+    // If records failed to be written during this compaction, the next one may start at once,
+    // unless the journal is still not writable.
     j->retry_at = env_mono(j->env) + (j->files[j->current].appender ? 0 : JOURNAL_RETRY);
     journal_check_health(j);
 }

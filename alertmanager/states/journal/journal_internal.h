@@ -6,8 +6,10 @@
 #include "base/core/arena.h"
 #include "base/core/list.h"
 
-#define JOURNAL_FILES  2
-#define JOURNAL_ASIDES 2 // the first copy is never replaced; the second is the latest
+#define JOURNAL_FILES 2
+// The most sets of copies (*.set-aside.N). The first set is never overwritten; the second is the
+// latest.
+#define JOURNAL_ASIDES 2
 
 // The suffixes that follow the path of the snapshot, or of its copy.
 #define JOURNAL_SUFFIXES ((const char *const[1 + JOURNAL_FILES]){"", ".journal", ".journal.1"})
@@ -23,8 +25,8 @@ struct journal_file {
 
 enum aside_state {
     ASIDE_NONE,
-    ASIDE_KEPT,      // kept only for the operator
-    ASIDE_MERGEABLE, // this start merges it
+    ASIDE_KEPT,      // the copies exist, but are too old to merge; kept for the operator
+    ASIDE_MERGEABLE, // the copies exist, and this start merges their records
 };
 
 // The copies of state files, and the steps that the next compaction takes for them.
@@ -50,12 +52,13 @@ struct journal_wait { // a caller that waits for an append or a compaction
 enum compaction_step {
     COMPACTION_NONE,
     COMPACTION_SETTING_ASIDE, // files are copied
-    // Appends go to the other file, and the previous file completes its last ones. The changes that
-    // the owner makes in their callbacks are therefore part of the state that is encoded next.
+    // Appends go to the other journal, while the previous journal completes its last appends. The
+    // snapshot is encoded only afterwards, so that it includes the changes that the owner makes in
+    // the callbacks of those appends.
     COMPACTION_LEAVING,
-    COMPACTION_WRITING,  // a part is encoded when the one before it is written
+    COMPACTION_WRITING,  // the snapshot is encoded and written, one part at a time
     COMPACTION_REMOVING, // copies that the new snapshot makes obsolete are removed
-    COMPACTION_WRITTEN,  // a file that has failed meanwhile is being closed
+    COMPACTION_WRITTEN,  // the snapshot is done; waits for a failed journal file to close
 };
 
 struct journal {
@@ -82,7 +85,7 @@ struct journal {
 
     struct err why;    // the last disk error
     bool has_gap;      // some accepted records are in memory only
-    struct timer kick; // begins the next compaction, outside of any caller's stack
+    struct timer kick; // starts the next compaction from the event loop
     mono_ns retry_at;  // the earliest next compaction, unless one is requested
 
     enum compaction_step step;
@@ -139,9 +142,12 @@ void journal_file_closed(struct journal *j);
 void journal_asides_find(struct journal *j); // may run on the loading thread, as may the next two
 str journal_aside_path(struct journal *j, unsigned which, const char *suffix);
 void journal_aside_damaged(struct journal *j, str path);
-// Call it after loading. own_left_out counts the records that did not fit, except those of copies.
+// Plans which copies of the state files to make or remove; call it after loading. own_left_out is
+// the number of records from the snapshot and the journals that did not fit into memory.
+// are_all_merged means that all records fit, including those from earlier copies.
 void journal_asides_plan(struct journal *j, size_t own_left_out, bool are_all_merged);
-void journal_set_aside(struct journal *j); // plans a copy of the state's own files, once
+// Makes the next compaction copy the snapshot and the journals first. Further calls do nothing.
+void journal_set_aside(struct journal *j);
 // Runs the steps of the compaction's current phase. on_done is called with the first error, or
 // after the last step.
 void journal_asides_run(struct journal *j, file_done_fn *on_done);

@@ -6,8 +6,9 @@
 #include "base/core/budget.h"
 #include "base/env/files.h"
 
-// 1/8 of the budget is left for the states that load later. Files that were already cut to fit may
-// use half of that margin, so that the next start does not set them aside again.
+// Loading leaves 1/8 of the memory budget free for the stores that are loaded later. If an earlier
+// start has already dropped records to fit, half of that margin is enough, so that the reduced
+// files load completely.
 #define MARGIN_SHARE 8
 
 struct unreadable {
@@ -152,7 +153,8 @@ static void choose_file(struct journal *j, const uint64_t cut[JOURNAL_FILES],
 
 // ---- all files ----------------------------------------------------------------------------------
 
-// Damage was reported by the start that made the copy.
+// Merges the records from a set of copies that an earlier start has made. Damage is not reported,
+// since that start has already reported it.
 static void merge_aside(struct loader *l, unsigned which)
 {
     struct snapshot_report report;
@@ -181,8 +183,8 @@ static void load_files(void *job)
     }
 }
 
-// The records that were read from such a file before the error are in memory only, so a compaction
-// follows.
+// Renames the files that could not be read. Records that were read from them before the error are
+// then in memory only, so a compaction is requested.
 static bool rename_unreadable(struct loader *l, struct err *err)
 {
     struct journal *j = l->journal;

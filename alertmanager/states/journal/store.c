@@ -5,7 +5,9 @@
 #include "base/core/invariant.h"
 #include "base/text/codec/pb.h"
 
-#define MARGIN_SHARE 4  // a store leaves 1/4 of its records' total size free in the budget
+// A new record is admitted only if the free memory budget stays above 1/4 of the size of all
+// records.
+#define MARGIN_SHARE 4
 #define GROWTH_FREE  32 // bytes by which changed timestamps may lengthen a record
 
 struct place { // the result of looking up an item's key in a map

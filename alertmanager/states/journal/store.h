@@ -5,9 +5,9 @@
 //   peers ─ merge ─►├─► items ───┤
 //   owner ─ write ─►┘            └──► peers: broadcast, or the full state by a walk
 //
-// Of two records with one key the higher version wins, so replicas merge to the same state in any
-// order. The owner decodes records into items of its own type, and maintains its indexes in `put`
-// and `remove`. Snapshots have upstream's format of length-prefixed records.
+// Of two records with one key the higher version wins, so peers reach the same state in whatever
+// order they merge records. The owner decodes records into items of its own type, and maintains its
+// indexes in `put` and `remove`. Snapshots have upstream's format of length-prefixed records.
 //
 // New items use the essential class of the memory budget, but a large store leaves a margin for
 // other essential data. A record that is at most edit_bytes_free larger than the one it replaces
@@ -20,7 +20,8 @@
 #include "base/core/map.h"
 
 #define STORE_RECORD_BYTES_MAX ((size_t)4 << 20) // a longer record is rejected, never truncated
-// A peer's record with a later version is rejected, since nothing could ever replace it.
+// A record's version is a timestamp. A peer's record with a version beyond this limit is rejected,
+// because no later version could ever replace it.
 #define STORE_VERSION_MAX (TIME_MAX - DUR_DAYS(366))
 
 // An edit may grow a record by this much regardless of the budget. The record that ends a silence
@@ -69,10 +70,11 @@ struct store_options {
     str path, kind; // as in journal_options
     const char *meanwhile;
     bool must_be_readable;
-    size_t count_max;  // loading ignores it
+    size_t count_max;  // the most items; not enforced while loading from disk
     size_t item_bytes; // estimated memory per item, to which twice its record size is added
     size_t edit_bytes_free;
-    dur_ns retention; // the minimum time for which the record that ends an item is kept
+    // The minimum time for which an item's record is kept after the item has ended.
+    dur_ns retention;
 };
 
 struct store_stats {
@@ -81,7 +83,7 @@ struct store_stats {
     uint64_t merge_errors;     // malformed merges
     uint64_t merge_rejected;   // peers' records with a version after STORE_VERSION_MAX
     uint64_t merge_over_limit; // peers' records dropped for count_max or the memory budget
-    uint64_t write_over_limit; // the owner's records rejected for the same reasons
+    uint64_t write_over_limit; // local writes rejected for count_max or the memory budget
     uint64_t gc_runs, gc_removed;
     dur_ns gc_ns;
 };
@@ -101,7 +103,8 @@ struct store {
 // called in that case too.
 bool store_open(struct store *s, struct env *env, const struct store_options *opt,
                 struct store_stats *stats, struct journal_report *report, struct err *err);
-void store_done(struct store *s); // has the same precondition as journal_free
+// Call it after journal_close has called back, or the env has stopped.
+void store_done(struct store *s);
 
 // Returns whether the owner may write a record of this size in place of `old` (NULL for a new key).
 // Errors: ERR_LIMIT (count_max), ERR_BUDGET.
@@ -119,12 +122,13 @@ void store_commit(struct store *s, struct store_change *c /* takes */, file_done
 // Applies a committed change without waiting for the disk. It is meant for a change that lifts
 // muting, which a broken disk must not prevent. Its on_done still waits, but never gets an error.
 void store_apply_now(struct store_change *c);
-// Drops the callbacks to `owner`. Its changes are still made.
+// Cancels the pending on_done callbacks to `owner`. The changes that it has committed are still
+// made.
 void store_cancel(struct store *s, const void *owner);
 
 // Merges a peer's records. Malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).
 bool store_merge(struct store *s, str records, size_t *ret_changed, struct err *err);
 
-// The item stays on the disk until the next snapshot.
+// Removes an item from memory. It stays on the disk until the next snapshot.
 void store_remove(struct store *s, void *item);
 size_t store_gc(struct store *s); // removes the expired items and returns their number
