@@ -6,9 +6,11 @@
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 
-#define FORGET_SLICE 1024 // alerts that a replaced dispatcher releases per iteration
-// Only one alert in 61 is timed, since reading the clock costs more than dispatching a resend. A
-// prime does not coincide with batch sizes.
+// The most alerts that a replaced dispatcher releases in one loop iteration.
+#define FORGET_SLICE 1024
+// For the metric of dispatch time, only one alert in 61 is timed, since reading the clock costs
+// more than dispatching a resend. The number is prime so that it does not coincide with batch
+// sizes.
 #define TIMED_ONE_IN 61
 
 // ---- placements --------------------------------------------------------------------------------
@@ -121,7 +123,7 @@ void dispatcher_matched(struct dispatcher *d)
 
 static void load(void *owner, struct alert *a)
 {
-    if (!placement_find(owner, a->labels)) // otherwise an update has placed it meanwhile
+    if (!placement_find(owner, a->labels)) // otherwise a post has added it during loading
         on_alert(owner, a, false);
 }
 
@@ -310,7 +312,8 @@ static void count_alert(struct group_entry *placement, time_ns now, size_t ret[A
         ret[highest]++;
 }
 
-// Works in batches to prefetch placements and alerts, which are scattered in memory.
+// Counts in batches, so that the group entries and alerts, which are scattered in memory, can be
+// prefetched.
 bool dispatcher_count_alerts(const struct dispatcher *d, struct slice *slice, struct alert_count *c)
 {
     struct group_entry *row[32];

@@ -6,7 +6,8 @@
 // A group is identified by a route and the values of its group_by labels. It is flushed group_wait
 // after its first firing alert arrived, then every group_interval, even if earlier flushes are
 // still under way. It is also flushed when a silence or time interval ends. A resolved alert leaves
-// the group once the ledger owes no destination a notification about it. An empty group is removed.
+// the group once the ledger, which tracks what each destination has been told, shows that no
+// notification about it is still due. An empty group is removed.
 //
 // A reload creates a new dispatcher, which loads the alerts from the store and continues from the
 // ledger. The old one drains: it is freed when the requests under way have their responses.
@@ -43,8 +44,9 @@ struct dispatcher_options {
     struct ledger *ledger;     // the ledger that the pipeline uses
     const struct acks *acks;   // may be NULL
     mono_ns start_at;          // no flush begins before this time (--dispatch.start-delay)
-    // In safe mode, incidents do not follow an edit of the routes. An expiry is not notified while
-    // there are peers, since one of them may get the resends.
+    // In safe mode, notifications that were sent under earlier routes are not followed up. An
+    // expired alert is not notified as resolved while there are peers, since one of them may still
+    // get the resends.
     bool is_safe_mode;
     struct dispatch_stats *stats;
 
@@ -69,8 +71,8 @@ void dispatcher_free(struct dispatcher *d); // cancels everything; NULL is fine
 // Stops starting flushes; those under way only wait for the responses to their requests. on_drained
 // is called once all have ended, never inside this call. Groups can still be read.
 void dispatcher_drain(struct dispatcher *d, void (*on_drained)(void *owner), void *owner);
-// Makes a draining dispatcher release its alerts, in slices, once a new dispatcher has taken over.
-// on_drained is delayed until the last one is released.
+// Makes a draining dispatcher release its alerts, over several event loop iterations, once a new
+// dispatcher has taken over. on_drained is delayed until the last alert is released.
 void dispatcher_forget_alerts(struct dispatcher *d);
 
 // Returns true once all alerts are loaded and start_at has passed. Until then nothing is flushed,
@@ -90,8 +92,9 @@ void dispatcher_wait_loaded(struct dispatcher *d, struct dispatch_waiter *w);
 // without calling them.
 void dispatcher_move_waiters(struct dispatcher *from, struct dispatcher *to);
 
-// Merges a peer's log entry into the ledger, ends the deliveries that it covers, and aligns the
-// group's flushes with the peer's. Returns the group that the entry is about, or NULL.
+// Merges a peer's notification log entry into the ledger, cancels the local notifications that the
+// peer has already sent, and aligns the group's flush times with the peer's. Returns the group that
+// the entry is about, or NULL.
 struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_log_key *key,
                                      const struct notify_log_entry *entry);
 // Call it when a silence or an acknowledgement has changed. Groups with an alert that is no longer
@@ -148,9 +151,9 @@ void group_count_alerts(const struct group *g, time_ns now, size_t ret[ALERT_STA
 // ---- for muting.c ------------------------------------------------------------------------------
 
 struct group *group_from_notify(struct notify_group *n);
-// Returns the mark of the alert with these labels, or NULL if it is not in the group.
+// Returns the muting state of the alert with these labels, or NULL if it is not in the group.
 struct alert_mark *group_alert_mark(struct group *g, const struct labels *labels);
-// These schedule a check for the end of muting: of a silence that lasts for `left`, and of a time
-// interval.
+// These two schedule a check of whether the group's muting has ended: the first for a silence that
+// lasts for `left`, the second for a time interval.
 void group_silenced_for(struct group *g, dur_ns left);
 void group_time_muted(struct group *g);

@@ -24,8 +24,9 @@ static bool is_needed(const struct group *g, const struct alert *a)
     return false;
 }
 
-// An upstream peer sends what it read before its position wait, so its "firing" may follow this
-// peer's "resolved". The alert stays in the group until the flush that would correct that.
+// Returns how long a resolved alert stays in its group; 0 unless a peer runs upstream Alertmanager.
+// Such a peer reads its alerts before it waits for its turn, so it may send "firing" after this
+// peer has sent "resolved". The alert is kept until a later flush can send "resolved" again.
 static dur_ns time_to_keep(const struct group *g)
 {
     dur_ns window = pipeline_stale_send_window(g->dispatcher->opt.pipeline);
@@ -68,7 +69,8 @@ static void flush_free(struct group_flush *f)
     mem_free(f);
 }
 
-// Until the cluster has settled, a peer's log entry may still show that an alert is needed.
+// Called when a flush has ended; removes the resolved alerts from the group. They stay until the
+// cluster has settled, because a peer's log entry may still show that "resolved" must be sent.
 static void on_flushed(void *owner, const struct err *err)
 {
     struct group_flush *f = owner;
@@ -92,7 +94,7 @@ void group_flush(struct group *g)
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     if (!list_is_empty(&g->flushes) &&
         pipeline_flush_is_muting(list_item(g->flushes.prev, struct group_flush, node)->flush))
-        return; // the previous flush is still muting its alerts
+        return; // the previous flush is still checking silences and inhibitions
     struct group_flush *f = mem_new(struct group_flush);
     *f = (struct group_flush){.group = g, .began_at = env_now(opt->env)};
     list_append(&g->flushes, &f->node);
@@ -125,8 +127,9 @@ void group_cancel_flushes(struct group *g)
 
 // ---- alerts stored by a release without a ledger -----------------------------------------------
 
-// Imports may_have_sent_* into the ledger. These flags name no destination, so they apply to all of
-// the group's destinations if group_wait had passed.
+// Enters an alert's may_have_sent_* flags, from a file of an earlier release, into the ledger. The
+// flags name no destination, so they apply to all of the group's destinations, provided that the
+// alert has fired for at least group_wait.
 void group_import_marks(struct group *g, const struct alert_restored *restored)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;

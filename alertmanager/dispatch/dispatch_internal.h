@@ -6,10 +6,15 @@
 // placement and replaces the versions. Routes are matched, and groups looked up, only for alerts
 // that are in no group.
 //
-// dispatch.c routes and loads, dispatch_group.c has a group's entries, dispatch_schedule.c decides
-// when it is flushed, dispatch_flush.c flushes it, dispatch_view.c lets other modules read it,
-// dispatch_peers.c merges the peers' log entries, dispatch_memory.h reserves memory, and
-// dispatch_rerouted.h follows open incidents through edits of the configuration.
+// The dispatcher's files:
+//   dispatch.c           routes alerts, and loads them from the store
+//   dispatch_group.c     maintains a group's entries
+//   dispatch_schedule.c  decides when a group is flushed
+//   dispatch_flush.c     flushes a group
+//   dispatch_view.c      lets other modules read a group
+//   dispatch_peers.c     merges the peers' notification log entries
+//   dispatch_memory.h    reserves memory
+//   dispatch_rerouted.h  still resolves notified alerts after the routes were edited
 #pragma once
 #include "alertmanager/dispatch/dispatch.h"
 #include "alertmanager/dispatch/dispatch_memory.h"
@@ -25,7 +30,7 @@ struct group_entry {     // an alert in one group
     };
     uint32_t at; // the index in group->entries
     struct alert_mark mark;
-    bool is_last; // the last entry of its placement
+    bool is_last; // the last entry in its alert's array of entries
 };
 
 static inline struct group_entry *entry_next(struct group_entry *m)
@@ -34,7 +39,7 @@ static inline struct group_entry *entry_next(struct group_entry *m)
 }
 
 enum group_state {
-    GROUP_IDLE,    // has only resolved alerts that no destination needs
+    GROUP_IDLE,    // has only resolved alerts, and no notification about them is due
     GROUP_WAITING, // group_wait runs, from the arrival of the first firing alert
     GROUP_ACTIVE,  // is flushed every group_interval
 };
@@ -43,10 +48,13 @@ enum group_state {
 // another.
 enum group_tick {
     TICK_REGULAR, // group_wait, then group_interval
-    // The regular tick of the peer that notified last; local ticks continue from it.
+    // The next flush of the peer that notified last. This group's regular flushes continue from
+    // that time.
     TICK_PEER_PHASE,
-    TICK_CONFIRM, // an unconfirmed alert was confirmed, or the wait for senders and peers is over
-    TICK_UNMUTE,  // a silence or time interval may have ended; flushes only if one has
+    // An alert that was held back may now be notified: its sender has resent it after a restart, or
+    // the wait for senders and peers is over.
+    TICK_CONFIRM,
+    TICK_UNMUTE, // a silence or time interval may have ended; flushes only if one has
     TICK_COUNT
 };
 
@@ -62,15 +70,19 @@ struct group {
     struct notify_group notify; // what the pipeline sees
     struct dispatcher *dispatcher;
     const struct route *route;
-    struct rerouted_incident
-        *rerouted; // If not NULL, the group has no entries and exists only to close this incident.
+    // If not NULL, the group has no entries. It exists only to send "resolved" for alerts that were
+    // notified under its key before the routes were edited.
+    struct rerouted_incident *rerouted;
     uint64_t key_hash; // its hash in dispatcher->keys
 
     struct group_entry **entries;
     uint32_t entry_count, entry_cap;
-    uint32_t marked_next; // the entry that group_alert_mark tries first, since muting goes in order
+    // The index at which group_alert_mark looks first. Alerts are checked for muting in order, so
+    // this is the entry after the last one found.
+    uint32_t marked_next;
     bool is_sorted;
-    // A peer's log entry was merged, which may list alerts routed elsewhere here.
+    // A peer's log entry was merged. It may list alerts that the local routes put into other
+    // groups.
     bool has_merged_entry;
     uint64_t *hashes; // label hashes of the sorted entries, cached during a flush; may be NULL
 
@@ -84,11 +96,14 @@ struct group {
 struct rerouted_incidents {
     struct map all;       // struct rerouted_incident, by group labels and destination
     struct map by_record; // the same incidents, by the address of their record
-    struct map by_alert;  // the same incidents, once for each of their alerts, by its labels
-    struct map unmatched; // ledger records, once for each open episode that no alert has matched
-    struct map routes;    // the routes by their key; filled at first use
+    struct map by_alert;  // the same incidents, by the labels of each of their alerts
+    // Ledger records, by the label hash of each of their open alerts that has not been found in the
+    // alert store yet.
+    struct map unmatched;
+    struct map routes; // the routes by their key; filled at first use
 
-    // A search walks the ledger to fill `unmatched`, then the alerts to empty it.
+    // A search for rerouted incidents first walks the ledger to fill `unmatched`, and then walks
+    // the stored alerts to look each up there.
     struct timer timer;
     struct map_walk records;
     struct alerts_walk alerts;
@@ -98,7 +113,7 @@ struct rerouted_incidents {
 
 enum dispatcher_state {
     DISPATCHER_LOADING,  // the store's alerts are put into groups
-    DISPATCHER_MATCHING, // the first search for rerouted incidents is running
+    DISPATCHER_MATCHING, // the first search for notified alerts whose route has changed is running
     DISPATCHER_DELAYED,  // waiting for start_at
     DISPATCHER_RUNNING,
     DISPATCHER_DRAINING, // no flush begins
@@ -124,7 +139,7 @@ struct dispatcher {
 
     size_t flushes_open;
     struct timer drained_timer; // calls on_drained once flushes_open is 0
-    size_t forgotten;           // the groups before this cursor are empty
+    size_t forgotten; // while draining: the groups before this cursor have released their alerts
     struct timer forget_timer;
 
     struct alerts_walk loading; // walks the alerts that the store held at creation
@@ -135,7 +150,7 @@ struct dispatcher {
 // ---- dispatch.c, dispatch_peers.c --------------------------------------------------------------
 
 struct group_entry *placement_find(const struct dispatcher *d, const struct labels *labels);
-// Frees the placement if its alert is in no group any more.
+// Frees the array of group entries for these labels if the alert is in no group any more.
 void placement_free_if_unused(struct dispatcher *d, struct labels *labels);
 struct group *dispatcher_find_by_key(const struct dispatcher *d, const struct notify_log_key *key);
 void dispatcher_matched(struct dispatcher *d); // a search for rerouted incidents has ended
@@ -151,7 +166,8 @@ void group_dissolve(struct group *g); // the group must have no entries; cancels
 void group_join(struct group *g, struct group_entry *m, struct alert *a);
 // Replaces the entry's alert by a newer version.
 void group_renew(struct group *g, struct group_entry *m, struct alert *a);
-void group_leave(struct group *g, struct group_entry *m); // also frees an unused placement
+// Removes the alert from the group. If that was its last group, its array of entries is freed.
+void group_leave(struct group *g, struct group_entry *m);
 void group_sort(struct group *g); // sorts the entries into the order of a notification
 struct group_entry *group_find_entry(const struct group *g, const struct labels *labels);
 // Returns the ledger record under the group's own key for its i-th integration, or NULL.
@@ -161,15 +177,17 @@ struct ledger_record *group_own_record(const struct group *g, size_t i);
 
 void schedule_init(struct group *g);
 void schedule_cancel(struct group *g);
-void schedule_alert(struct group *g,
-                    const struct alert *a); // call it before the first flush, or while idle
-void schedule_confirmed(struct group *g);   // a sender has resent a restored alert
-void schedule_await_peers(struct group *g, dur_ns wait); // see alerts_awaits_peers
-// Schedules a group that continues an incident from before a reload or restart, or one that a peer
-// opened.
+// Schedules the group for a new or changed alert. Call it before the group's first flush, or while
+// the group is idle.
+void schedule_alert(struct group *g, const struct alert *a);
+void schedule_confirmed(struct group *g); // a sender has resent an alert loaded from disk
+// Flushes the group again after `wait`, for an alert that is held back until peers have responded.
+void schedule_await_peers(struct group *g, dur_ns wait);
+// Schedules the group without group_wait if the ledger shows the alert as notified, or as due to be
+// notified: before a reload or restart, or by a peer.
 void schedule_resume(struct group *g, const struct ledger_record *r,
                      const struct ledger_episode *e);
-// Schedules the first flush of a rerouted incident's new group.
+// Schedules the first flush of a group that was created only to resolve rerouted alerts.
 void schedule_rerouted(struct group *g, const struct ledger_record *r);
 void schedule_follow_peer(struct group *g, const struct ledger_record *r);
 void schedule_start(struct dispatcher *d); // sets up the dispatcher's timers
@@ -194,26 +212,30 @@ void rerouted_init(struct dispatcher *d);
 void rerouted_search(struct dispatcher *d);
 void rerouted_stop(struct dispatcher *d);
 void rerouted_done(struct dispatcher *d); // after all groups were dissolved
-// Adds a newly placed alert to the rerouted incidents that list it.
+// Call when an alert has entered the dispatcher. If it was notified under a group key that it no
+// longer has, it is added to that key's rerouted_incident.
 void rerouted_match(struct dispatcher *d, struct alert *a);
 bool rerouted_need(const struct dispatcher *d, const struct labels *labels);
-// Call it when a peer has changed a record that has no group under its key. Returns the group that
-// inherited the record, or NULL.
+// Call it when a peer has changed a ledger record whose group key no local group has. Returns the
+// group that flushes the record instead, or NULL.
 struct group *rerouted_record_changed(struct dispatcher *d, const struct ledger_record *r);
-// Requests a search if a peer has opened an episode whose alert the flush did not have.
+// Call after a flush. If a peer has notified, under this group's key, an alert that the flush did
+// not include, this requests a search for that alert in the other groups.
 void rerouted_group_flushed(struct group *g, time_ns began_at);
 
 struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_record *own);
 
-struct rerouted_alert { // an alert that is not in the group, but is open in one of its records
+// An alert that was notified under a group's key, but is routed elsewhere now.
+struct rerouted_alert {
     struct alert *alert;
     uint64_t hash;
     const struct ledger_record *record;
 };
 
-// Appends a struct rerouted_alert to `out` for each such alert, and returns their number.
+// Appends a struct rerouted_alert to `out` for each alert that the group's notifications must
+// include although it is routed elsewhere. Returns their number.
 size_t group_put_rerouted_alerts(const struct group *g, struct buf *out);
-// Called at each tick of the incident's own group. Returns false if no flush is needed, in which
-// case the group may have been freed.
+// Called whenever o->group is due for a flush. Returns false if no flush is needed, in which case
+// that group may have been freed.
 bool rerouted_tick(struct rerouted_incident *o);
 void rerouted_free(struct rerouted_incident *o); // called by group_dissolve; NULL is fine

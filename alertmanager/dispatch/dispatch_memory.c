@@ -10,7 +10,7 @@
 #define GROWTH_FACTOR_MAX 64
 #define RELOAD_BYTES_FREE ((uint64_t)1 << 20) // a reload may always add this much
 
-// These two are needed per alert and integration.
+// The memory per alert and integration: in the ledger, and in the notification log.
 #define EPISODE_BYTES        sizeof(struct ledger_episode)
 #define LOGGED_EPISODE_BYTES 48
 
@@ -86,8 +86,8 @@ static void forecast_done(struct group_forecast *f)
     route_list_done(&f->routes);
 }
 
-// A forecast matches all alerts against the routes, which is not worth its cost while memory use is
-// far below the budget.
+// Returns whether memory use is close enough to the budget to estimate what the groups will need.
+// The estimate matches all alerts against the routes, which is expensive.
 static bool needs_forecast(struct budget *budget)
 {
     return budget_measure(budget) > budget_share(budget, BUDGET_LOAD) / GROWTH_FACTOR_MAX;

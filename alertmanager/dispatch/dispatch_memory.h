@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // dispatch_memory.h: memory that aggregation groups will need, reserved in the budget beforehand.
 //
-// An alert costs most after it was admitted: group_wait later, each integration of its groups gets
-// a delivery, a ledger record and a log entry. Without a reservation a storm would be admitted
-// while it is cheap, and exceed the limit at its first flush.
+// An alert needs most of its memory some time after it was admitted: after group_wait, each
+// integration of its groups gets a delivery, a ledger record and a log entry. Without a
+// reservation, all alerts of a storm would be admitted while they use little memory, and exceed the
+// limit at their first flush.
 //
 // Thread: core.
 #pragma once
@@ -15,9 +16,10 @@ struct group;
 
 struct group_reservation {
     uint64_t bytes;
-    // These are as of the last group_reserve_recount.
+    // The counts below were taken by the last group_reserve_recount.
     uint32_t unlogged_count; // integrations without an entry in the notification log
-    // Episodes in the ledger; those also in the notification log.
+    // The alerts in the group's ledger records, summed over its integrations, and how many of those
+    // are also in the notification log.
     uint32_t episode_count, logged_episode_count;
 };
 
@@ -31,16 +33,16 @@ void group_reserve_end(struct group *g);
 struct group_forecast {
     struct label_store *labels;
     const struct route *root;
-    // Groups in this forecast already have records; may be NULL.
+    // The forecast for the active routes, whose groups need no new ledger records. May be NULL.
     const struct group_forecast *before;
 
     struct map groups; // a set of group hashes
     struct route_list routes;
-    uint64_t bytes;        // the estimate, without the records
+    uint64_t bytes;        // the estimate, not counting the ledger records in record_count
     uint64_t record_count; // new ledger records, each with its log entry
 };
 
-// The reservation for restored alerts, which are admitted before there is a dispatcher.
+// Reserves memory for the groups of alerts that are loaded from disk, before there is a dispatcher.
 struct dispatch_restore {
     struct budget *budget;
     struct alerts *alerts;

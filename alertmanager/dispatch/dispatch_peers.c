@@ -41,7 +41,9 @@ static bool has_destination(const void *item, const void *logged)
            integration_for(g->route->receiver, l->entry);
 }
 
-// While a rename is rolled out, peers know one receiver by two names.
+// Returns the local receiver that a peer's log entry is for, or NULL. It is found by name, or else
+// by its destination: while a renamed receiver is being rolled out, peers know it by different
+// names.
 static const struct config_receiver *find_receiver(const struct dispatcher *d,
                                                    const struct notify_log_key *key,
                                                    const struct notify_log_entry *entry)
@@ -79,8 +81,8 @@ static struct group *merge_entry(struct dispatcher *d, const struct notify_log_k
     return g;
 }
 
-// The record is opened here, because the entry may arrive before this peer's first flush and be
-// replaced by then.
+// Creates the ledger record if there is none yet, without waiting for the group's first flush. By
+// then the notification log may have replaced this entry with a later one.
 struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_log_key *key,
                                      const struct notify_log_entry *entry)
 {
@@ -92,7 +94,7 @@ struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_l
     renamed.receiver = in->receiver;
     if (!str_eq(renamed.receiver, key->receiver)) {
         const struct ledger_record *former = ledger_find(d->opt.ledger, key, in->destination);
-        if (former && ledger_is_open(former)) // the incident is still under the old name
+        if (former && ledger_is_open(former)) // still open under the peer's receiver name
             return merge_entry(d, key, entry);
     }
     ledger_open(d->opt.ledger, key->group_key, in);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Which group flushes a rerouted incident, and with which alerts.
+// Decides which group flushes a rerouted incident (see dispatch_rerouted.h), and with which alerts.
 #include "alertmanager/dispatch/dispatch_rerouted.h"
 
 #include "base/core/alloc.h"
@@ -14,7 +14,8 @@ static bool is_same(const void *item, const void *other)
 
 struct inheritance {
     const struct group *heir;
-    struct rerouted_incident **best; // the incident with the lowest key, so that all peers agree
+    // The candidate with the lowest group key, so that all peers choose alike.
+    struct rerouted_incident **best;
 };
 
 static bool consider(const void *item, const void *inheritance)
@@ -39,8 +40,8 @@ bool group_prefers_own(const struct group *g, const struct ledger_record *own,
            (ledger_is_open(own) || own->last.version > o->record->last.version);
 }
 
-// Returns the rerouted incident whose record the group flushes for a destination, or NULL. `own`
-// may be NULL.
+// Returns the rerouted incident whose ledger record the group flushes for a destination, or NULL.
+// `own` is the record under the group's own key, and may be NULL.
 static struct rerouted_incident *rerouted_of(const struct group *g, uint64_t destination,
                                              const struct ledger_record *own)
 {
@@ -110,16 +111,19 @@ bool rerouted_need(const struct dispatcher *d, const struct labels *labels)
     return map_find(&d->rerouted.by_alert, labels_hash(labels), map_eq_any, NULL) != NULL;
 }
 
-// Implements notify_group.choose_record. All of the heir's alerts are added to the rerouted
-// incident, so that it can still close them under the old key if a peer later opens an incident
-// under the heir's own key.
+// Implements notify_group.choose_record: returns the ledger record that a flush uses, which is
+// `own` unless the group has taken over a record with an old group key. In that case all of the
+// group's alerts are added to the rerouted incident. They can then still be resolved under the old
+// key if a peer later starts to notify under the new one.
 struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_record *own)
 {
     struct group *g = group_from_notify(n);
     struct rerouted_incident *o = rerouted_of(g, own->destination, own);
     if (!o || g->rerouted)
         return o ? o->record : own;
-    group_drain(o->group); // that group's notifications would lack this group's alerts
+    // Stop the flushes of the incident's own group, whose notifications would lack the alerts of
+    // `g`.
+    group_drain(o->group);
     if (o->record == own)
         return own;
     bool is_renamed = has_key_of(g, o);
@@ -133,7 +137,9 @@ struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_
     return o->record;
 }
 
-// A rerouted alert that keeps firing must not keep the incident of a group's own alerts open.
+// Returns whether the group's notification includes an alert that is now routed elsewhere. A
+// regular group leaves such an alert out while it keeps firing. Otherwise the group's notification
+// could not become "resolved" when all of its own alerts have resolved.
 static bool is_listed(const struct group *g, const struct rerouted_alert *item)
 {
     const struct ledger_episode *e = ledger_episode(item->record, item->hash);
@@ -159,9 +165,9 @@ size_t group_put_rerouted_alerts(const struct group *g, struct buf *out)
     return out->n / sizeof(struct rerouted_alert);
 }
 
-// Removes the alerts that the incident no longer needs. If its destination was removed, resolved
-// episodes are closed without a notification: an edit may bring the destination back, and a later
-// episode must not look notified then.
+// Removes the alerts that the incident no longer needs. If its destination was removed from the
+// configuration, resolved alerts are marked as ended without a notification. An edit may bring the
+// destination back, and an alert that fires again must not count as already notified then.
 static void drop_finished(struct rerouted_incident *o)
 {
     const struct dispatcher_options *opt = &o->group->dispatcher->opt;
@@ -182,8 +188,8 @@ static void drop_finished(struct rerouted_incident *o)
     ledger_edit_end(&edit);
 }
 
-// Cancels an owed "firing" that was already sent under the heir's own key, by a peer that does not
-// know the rerouted incident.
+// Cancels pending "firing" notifications under the old group key for alerts that were already sent
+// under the new key. A peer that does not know the old key's record sends them that way.
 static void cancel_sent_by_heir(struct rerouted_incident *o)
 {
     const struct group *g =

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// dispatch_rerouted.h: follows open incidents through edits of the configuration.
+// dispatch_rerouted.h: makes sure that alerts which were notified as firing are also notified as
+// resolved, after an edit of the configuration has moved them to other groups.
 //
-// A rerouted incident is a ledger record with open episodes whose alerts are no longer routed to
-// it. Its destination is still owed their resolutions, under the group key that it knows. One group
-// at a time flushes the record, together with those rerouted alerts:
+// A rerouted incident is a ledger record (one group key and destination) with alerts that are still
+// open, but are no longer routed to that group. The destination must still get "resolved" for them,
+// under the group key that it knows. One group at a time flushes the record, together with those
+// rerouted alerts:
 //
 //   1. the group with the record's key, where the route still exists and has other alerts;
 //   2. the heir, where the route is gone: a group with the same labels and destination that now has
@@ -19,20 +21,21 @@
 struct rerouted_incident {
     struct ledger_record *record;          // a reference
     const struct integration *integration; // NULL: the destination left the configuration
-    const struct route *home;              // the record's route; NULL: it is gone
-    const struct route *heir;              // NULL: none
-    struct group *group;                   // the incident's own group, which owns this struct
-    struct map alerts;                     // references to the alerts' struct labels
+    const struct route *home; // the route of the record's group key; NULL if it was removed
+    const struct route *heir; // the route whose group took over the record; NULL: none
+    struct group *group;      // a group without alerts, made for this incident; it owns this struct
+    struct map alerts;        // references to the alerts' struct labels
 };
 
-// Returns whether the group keeps its own record (may be NULL) rather than inherit that of the
-// rerouted incident.
+// Returns whether the group continues with the ledger record under its own key (`own`, which may be
+// NULL), instead of taking over the record of `o`.
 bool group_prefers_own(const struct group *g, const struct ledger_record *own,
                        const struct rerouted_incident *o);
-// Returns the record under the group's own key for the rerouted incident's destination, or NULL.
+// Returns the ledger record that has g's group key and o's destination, or NULL.
 const struct ledger_record *group_own_record_beside(const struct group *g,
                                                     const struct rerouted_incident *o);
-// Returns the regular group that flushes the rerouted incident (case 1 or 2 above), or NULL.
+// Returns the regular group that flushes o's ledger record: the one with the record's key, or the
+// one that took the record over. Returns NULL if there is none.
 struct group *rerouted_find_host(const struct rerouted_incident *o);
 void rerouted_add_alert(struct rerouted_incident *o, struct labels *labels);
 void rerouted_search_soon(struct dispatcher *d);

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the rerouted incidents of the ledger, their alerts and their heirs.
+// Searches the ledger for rerouted incidents (see dispatch_rerouted.h), and finds their alerts and
+// the groups that take them over.
 #include "alertmanager/dispatch/dispatch_rerouted.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "notify/delivery/delivery.h"
 #include "notify/ledger/ledger_log.h"
 
-#define SEARCH_SLICE   1024           // records per iteration of the event loop
+#define SEARCH_SLICE   1024           // the most ledger records visited in one loop iteration
 #define SEARCH_SPACING DUR_SECONDS(1) // the minimum pause between two searches
-#define SEARCH_SHARE   20 // the pause is also at least this many times the last search's duration
+// The pause between two searches is also at least this many times the last search's duration.
+#define SEARCH_SHARE 20
 
 // ---- finding a record's route and integration ---------------------------------------------------
 
@@ -46,7 +48,8 @@ static void index_route(void *owner, const struct route *route)
     map_insert(&d->rerouted.routes, hash_seeded(d->seed, route->key), (void *)route);
 }
 
-// A group key is "<route key>:{<labels>}", and both parts may contain ":{".
+// Returns the route that the record's group key belongs to, or NULL. A group key is "<route
+// key>:{<labels>}". Both parts may contain ":{", so each occurrence is tried.
 static const struct route *find_home(struct dispatcher *d, const struct ledger_record *r)
 {
     const struct route *home = NULL;
@@ -63,8 +66,8 @@ static const struct route *find_home(struct dispatcher *d, const struct ledger_r
 
 // ---- matching ----------------------------------------------------------------------------------
 
-// Returns the integration that an edit has put at the record's position, if its destination is new
-// to the group.
+// Returns the integration that now has the record's type and index in the receiver, or NULL. It is
+// NULL too if the group already has a record for that integration's destination.
 static const struct integration *find_replacement(const struct config *c,
                                                   const struct ledger_record *r)
 {
@@ -82,7 +85,8 @@ static const struct integration *find_replacement(const struct config *c,
 static void pass_to_replacement(struct dispatcher *d, const struct rerouted_incident *o)
 {
     const struct integration *in = find_replacement(d->opt.config, o->record);
-    // So that an integration added here later inherits nothing.
+    // Clear the record's index, so that an integration that is later added at this index does not
+    // take the record over too.
     o->record->key.idx = LEDGER_IDX_NONE;
     ledger_changed(o->record);
     if (!in)
@@ -127,7 +131,9 @@ static struct rerouted_incident *rerouted_get(struct dispatcher *d, struct ledge
     return o;
 }
 
-// Services may route by the receiver's name, so another receiver inherits only after a rename.
+// Returns whether the group may take over the ledger record of a removed route. It must have the
+// same group labels and destination. It must also have the same receiver, unless that was renamed,
+// because the notified service may route by the receiver's name.
 static bool may_inherit(const struct group *g, const struct rerouted_incident *o)
 {
     const struct ledger_record *r = o->record;
@@ -196,8 +202,9 @@ static void on_alert(void *owner, struct alert *a)
     rerouted_match(owner, a);
 }
 
-// Moves the record if the URL at its position differs only in a secret, and the former URL has left
-// the receiver. While both URLs are configured, the token is taken to select the recipient.
+// Moves the record to the new destination if a secret in the integration's URL was rotated. That is
+// assumed if the integration at the same index has a URL that differs only in a secret, and the
+// receiver no longer has the old URL. If it has both, they are taken to be different recipients.
 static void follow_rotation(struct dispatcher *d, struct ledger_record *r)
 {
     if (integration_in(config_find_receiver(d->opt.config, r->key.receiver), r))
@@ -210,7 +217,8 @@ static void follow_rotation(struct dispatcher *d, struct ledger_record *r)
         delivery_move_record(ledger_open(r->ledger, r->key.group_key, in), r);
 }
 
-// Closed episodes follow a renamed receiver too, or a peer's late log entry would reopen them.
+// Moves a record whose alerts have all resolved to the receiver's new name. Otherwise a late log
+// entry from a peer would make those alerts count as firing again.
 static void follow_rename(struct dispatcher *d, struct ledger_record *r)
 {
     if (ledger_is_open(r) || ledger_is_unsent(r))
@@ -223,8 +231,9 @@ static void follow_rename(struct dispatcher *d, struct ledger_record *r)
         delivery_move_record(ledger_open(r->ledger, key.group_key, in), r);
 }
 
-// Closed episodes are indexed too if the record needs an heir, so that the choice does not depend
-// on when a peer searches.
+// Adds the record to `unmatched`, once for each alert that its destination may show as firing. If
+// the record's route is gone, its resolved alerts are added too. Then all peers choose the same
+// group to take the record over, whether they search before or after an alert resolves.
 static void index_record(struct dispatcher *d, struct ledger_record *r)
 {
     size_t shown = 0;
@@ -244,7 +253,7 @@ static void index_record(struct dispatcher *d, struct ledger_record *r)
 static bool index_episodes(struct dispatcher *d)
 {
     if (d->opt.is_safe_mode)
-        return true; // no episode is indexed, so no rerouted incident is found
+        return true; // safe mode does not look for rerouted incidents
     for (struct slice slice = slice_begin(d->opt.env, SEARCH_SLICE); slice_has_time(&slice);) {
         struct ledger_record *r = map_walk_next(&d->opt.ledger->records, &d->rerouted.records);
         if (!r)
@@ -289,7 +298,8 @@ void rerouted_search_soon(struct dispatcher *d)
         env_timer_set(d->opt.env, &all->timer, MAX(all->next_at, env_mono(d->opt.env)));
 }
 
-// During a rollout, and after a start with an empty disk, peers report incidents of other routes.
+// Peers report notifications under unknown group keys while new routes are being rolled out, and
+// after this process has started with an empty disk. Such a record starts a search for its alerts.
 struct group *rerouted_record_changed(struct dispatcher *d, const struct ledger_record *r)
 {
     const struct rerouted_incident *o =
@@ -313,7 +323,7 @@ void rerouted_group_flushed(struct group *g, time_ns began_at)
                 continue;
             if (e->seen_s < ledger_seconds(began_at))
                 rerouted_search_soon(g->dispatcher);
-            else if (e->at >= began_at - DUR_SECONDS(1)) // too recent to judge; check again
+            else if (e->at >= began_at - DUR_SECONDS(1)) // too recent; check at next flush
                 g->has_merged_entry = true;
         }
     }

@@ -3,9 +3,12 @@
 #include "alertmanager/dispatch/dispatch_internal.h"
 
 #define PHASE_TOLERANCE DUR_SECONDS(1)
-#define CONFIRM_DELAY   DUR_SECONDS(1) // a sender's other requests follow within this time
-#define UNMUTE_DELAY    DUR_SECONDS(1) // an edit expires a silence just before it creates the next
-#define SILENCES_SLICE  4096           // groups per iteration of the event loop
+// After an alert from disk was resent, the flush waits this long for the sender's other requests.
+#define CONFIRM_DELAY DUR_SECONDS(1)
+// The delay before a group is flushed for the end of a silence. Editing a silence may expire it
+// just before its replacement is created.
+#define UNMUTE_DELAY   DUR_SECONDS(1)
+#define SILENCES_SLICE 4096 // the most groups checked for unmuting in one loop iteration
 
 static struct env *env_of(const struct group *g)
 {
@@ -76,8 +79,8 @@ static dur_ns time_to_phase(const struct group *g, const struct ledger_record *r
     return since < 0 ? interval : interval - since % interval;
 }
 
-// Aligns the group's ticks with those of the peer that notified last. Otherwise two peers whose
-// ticks are a multiple of the peer timeout apart would send at the same moment.
+// Aligns the group's flush times with those of the peer that notified last. Otherwise two peers
+// whose flushes are a multiple of the peer timeout apart would send at the same moment.
 void schedule_follow_peer(struct group *g, const struct ledger_record *r)
 {
     struct group_schedule *s = &g->schedule;
@@ -179,7 +182,8 @@ static bool is_still_acknowledged(struct group *g, const struct alert *a, time_n
     return ack || alert_is_resolved(a, now);
 }
 
-// As a side effect, the muters schedule the next TICK_UNMUTE for whatever is still muted.
+// Returns whether the group or one of its alerts is no longer muted. As a side effect, the checks
+// schedule the next TICK_UNMUTE for whatever is still muted.
 static bool has_been_unmuted(struct group *g)
 {
     const struct notify_muters *m = pipeline_muters(g->dispatcher->opt.pipeline);

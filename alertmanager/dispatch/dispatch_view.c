@@ -16,15 +16,17 @@ struct alert_refs { // the references that keep a notify_alerts list valid
     struct alert *alerts[];
 };
 
-// A restored firing alert counts as evidence once senders have had time to correct it, and until
-// its endsAt. A restored resolution waits for that time only if a peer may know a later episode.
-// Until the cluster has settled, peers may still appear.
+// Returns whether there are peers, or some may still appear because the cluster has not settled.
 static bool may_have_peers(const struct group *g)
 {
     const struct pipeline *pipeline = g->dispatcher->opt.pipeline;
     return pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline);
 }
 
+// Returns how far a notification may rely on the alert's state. A firing alert that was loaded from
+// disk may be notified once its senders have had time to correct it, and only until its original
+// endsAt. A resolved alert from disk waits for that time only if there may be peers, since one of
+// them may know that the alert has fired again.
 static enum notify_evidence evidence_of(const struct group *g, const struct alert *a, time_ns now)
 {
     const struct alert_restored *r = alert_restored(a);
@@ -38,7 +40,8 @@ static enum notify_evidence evidence_of(const struct group *g, const struct aler
     return is_unconfirmed ? EVIDENCE_UNCONFIRMED : EVIDENCE_RESTORED;
 }
 
-// An escalation is flushed when the acknowledgement ends, as after a silence.
+// Returns whether `ack` applies to the alert. On an escalation route it also schedules a flush for
+// when the acknowledgement ends, as for a silence.
 static bool is_acknowledged(struct group *g, const struct alert *a, const struct ack *ack,
                             time_ns now)
 {
@@ -97,7 +100,8 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
 {
     struct group *g = group_from_notify(n);
     alerts_follow_clock(g->dispatcher->opt.alerts);
-    // Free surplus reservations for a large notification.
+    // Release the memory that is reserved but no longer needed, to make room for a large
+    // notification.
     if (g->entry_count >= RECOUNTED_ENTRIES_MIN)
         group_reserve_recount(g);
     defer(buf_done) struct buf list = {0};

@@ -18,7 +18,7 @@ struct source_set {
 
 struct source { // an alert as a source of one rule
     struct list node;
-    struct list *firing; // the list of its set that holds it while it fires
+    struct list *firing; // the list in `set` that this source is in while it fires
     struct source_set *set;
     struct known *known;
 };
@@ -231,7 +231,8 @@ void inhibitor_free(struct inhibitor *in)
 
 // ---- queries ------------------------------------------------------------------------------------
 
-// Resolved sources are removed from the list, so that later queries do not visit them again.
+// Returns the first alert in `sources` that currently inhibits, or NULL. Resolved sources are
+// removed from the list on the way, so that later queries do not visit them again.
 static const struct alert *first_firing(const struct inhibitor *in, struct list *sources,
                                         time_ns now)
 {

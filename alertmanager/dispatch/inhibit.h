@@ -23,7 +23,7 @@ struct inhibitor_options {
     // The inhibitor subscribes to the store until it is freed. It reads the existing alerts in
     // slices; a query that comes before the last slice reads all the rest.
     struct alerts *alerts;
-    // borrowed; they and their matchers must outlive the inhibitor.
+    // The rules are borrowed; they and their matchers must outlive the inhibitor.
     const struct inhibit_rule *rules;
     size_t rule_count;
 };

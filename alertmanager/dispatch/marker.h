@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // marker.h: an alert's state at the last flush, for the metric alertmanager_alerts{state}. The API
-// does not use it, but queries the muters directly.
+// does not use this state, but checks silences and inhibitions itself.
 #pragma once
 #include "base/core/str.h"
 

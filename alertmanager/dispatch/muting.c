@@ -94,7 +94,8 @@ static void mark_time_muted(const struct muting *m, struct group *g, bool is_mut
     }
 }
 
-// The marks of an active group are updated by is_time_muted, which the pipeline calls next.
+// Returns whether the route is outside of all its active time intervals. If it is inside one, the
+// alerts' muting state is left to is_time_muted, which the pipeline calls next.
 static bool is_inactive(void *owner, struct notify_group *group, time_ns now)
 {
     const struct muting *m = owner;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// muting.h: implements the pipeline's muters with inhibition, time intervals and silences. The
-// results are stored in the group: as marks (marker.h), and as the time at which it may be unmuted.
+// muting.h: implements the callbacks by which the notification pipeline checks inhibitions, time
+// intervals and silences. The results are stored in the group: for each alert (marker.h), and as
+// the time at which the group may be unmuted.
 #pragma once
 #include "alertmanager/dispatch/inhibit.h"
 #include "notify/notify.h"
@@ -16,14 +17,14 @@ bool muting_is_on(const struct route *r, struct env *env, time_ns now);
 struct str_list muting_intervals(const struct route *r, struct env *env, time_ns now,
                                  struct arena *mem);
 
-// The dependencies of one configuration's muters.
+// What the muting callbacks need for one loaded configuration.
 struct muting {
     struct env *env;
     struct inhibitor *inhibitor; // NULL: none
     // Returns for how much longer the alert is silenced, or 0 if it is not. May be NULL.
     dur_ns (*silenced_for)(void *owner, const struct labels *labels);
-    // Called when an alert is muted in a way that it was not at its group's last flush. The route
-    // is NULL unless its time intervals are the cause. May be NULL.
+    // Called when an alert becomes muted for a reason (`how`) that did not apply at its group's
+    // last flush. The route is NULL unless its time intervals are the reason. May be NULL.
     void (*on_newly_muted)(void *owner, const struct route *, const struct labels *,
                            enum notify_suppression how);
     void *owner;
