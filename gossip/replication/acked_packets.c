@@ -5,11 +5,12 @@
 #include "base/core/invariant.h"
 #include "gossip/cluster_internal.h"
 
-// At most this many updates get packets in one BURST_TIME; further ones are batched.
+// Within one BURST_TIME, at most this many updates are sent in packets of their own. Further
+// updates are sent in batches.
 #define BURST_MAX   8
 #define BURST_TIME  DUR_MS(50)
 #define UPDATES_MAX 1024
-#define SEQ_NOS     64 // sequence numbers per update: one for each member bit
+#define SEQ_NOS     64 // ping sequence numbers per update: one for each of the 64 bits in `unacked`
 
 // How long each attempt waits for the acks.
 static const dur_ns ACK_TIMEOUTS[] = {DUR_MS(200), DUR_MS(400), DUR_MS(800)};
@@ -35,7 +36,7 @@ static void update_free(struct packet_update *u)
     mem_free(u);
 }
 
-// Returns NULL if every cursor has passed the change.
+// Returns the update's entry in the change log, or NULL if every peer has it and it was freed.
 static struct change *change_of(const struct packet_update *u)
 {
     const struct change_log *log = &u->channel->log;

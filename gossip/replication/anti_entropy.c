@@ -5,7 +5,7 @@
 #include "base/core/invariant.h"
 #include "gossip/cluster_internal.h"
 
-#define ROUND_SPACING DUR_MINUTES(1)  // the minimum between two rounds with one peer
+#define ROUND_SPACING DUR_MINUTES(1)  // the minimum time between two rounds with one peer
 #define ROUND_SHARE   10              // rounds take at most one tenth of the time
 #define ROUND_RETRY   DUR_SECONDS(10) // the delay after a failed round
 
@@ -95,7 +95,8 @@ static void on_timer(void *owner)
 
 // ---- the steps of a round ------------------------------------------------------------------
 
-// A response without a summary means that another program now has the peer's address.
+// Handles the response to a request for a summary or for records. If no summary came, the round
+// ends: another program, which does not support the request, now has the peer's address.
 static void on_response(void *owner, const struct err *err)
 {
     struct cluster *c = owner;
@@ -124,7 +125,9 @@ static void request_records(struct cluster *c)
 {
     struct anti_entropy *a = &c->replication.anti_entropy;
     struct buckets lacking;
-    size_t response_bytes = state_writer_bytes_max(c, WANTS_NEWEST) / 2; // buckets differ in size
+    // Ask for only half of what a response may hold, since the size of the requested buckets is an
+    // estimate.
+    size_t response_bytes = state_writer_bytes_max(c, WANTS_NEWEST) / 2;
     if (summary_lacks(a->local, a->remote, response_bytes, &a->next_bucket, &lacking))
         send_request(c, (struct full_state_extras){
                             .wants_buckets = str_from(lacking.bits, sizeof(lacking.bits))});

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // anti_entropy.h: fetches the records that did not fit into a peer's push/pull.
 //
-// A Tocsin peer says when it has more records than it could send. A round with that peer requests a
-// summary of its records, compares it with the local one, and requests the buckets in which records
-// are missing here. It requests some megabytes at a time, and more when those are merged. Rounds
-// run one after the other, so that the second peer need not send what the first has sent.
+// A Tocsin peer says when it has more records than it could send. This peer then starts a round
+// with it: it requests a summary of the peer's records (summary.h), compares that with its own, and
+// requests the hash buckets in which it lacks records. It requests a few megabytes at a time, and
+// more when those are merged. Rounds run one after the other, so that a second peer need not send
+// what the first has sent.
 #pragma once
 #include "gossip/membership/swim.h"
 
@@ -26,12 +27,12 @@ enum round_state {
 
 struct anti_entropy {
     enum round_state state;
-    struct peer *from;              // NULL: no round has begun
+    struct peer *from;              // the peer of the current round; NULL: none
     struct session *request;        // while ROUND_REQUESTING
     struct waiter merged;           // while ROUND_MERGING
-    struct local_state own;         // while ROUND_SUMMARIZING; becomes `local`
-    struct summary *local, *remote; // NULL: not known yet
-    unsigned next_bucket;           // the next bucket to compare
+    struct local_state own;         // the local summary being written, during ROUND_SUMMARIZING
+    struct summary *local, *remote; // the summaries of both peers' records; NULL: not known yet
+    unsigned next_bucket;           // the next hash bucket of the two summaries to compare
     mono_ns began;
     struct timer timer; // starts the next round
 };

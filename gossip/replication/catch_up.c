@@ -3,7 +3,7 @@
 
 #include "gossip/cluster_internal.h"
 
-#define CATCH_UP_SPACING  DUR_SECONDS(1)  // the minimum between the starts of two rounds
+#define CATCH_UP_SPACING  DUR_SECONDS(1)  // the minimum time between the starts of two rounds
 #define CATCH_UP_SHARE    10              // rounds take at most one tenth of the time
 #define RECENT_DEATH_TIME DUR_SECONDS(10) // how long all peers are queried after a peer's death
 

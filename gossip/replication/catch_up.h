@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// catch_up.h: implements cluster_is_caught_up by push/pulls with the peers at lower positions.
+// catch_up.h: implements cluster_is_caught_up. It runs push/pulls with the peers that come before
+// this one in the notification order.
 //
 // The push/pulls run in rounds. A round serves the callers that are waiting when it begins. A later
 // caller waits for the next round, because a response that is already on its way may lack what has
@@ -7,7 +8,7 @@
 #pragma once
 #include "gossip/membership/swim.h"
 
-#define CATCH_UP_MEMBERS_MAX 4 // peers queried in one round: the first ones by name
+#define CATCH_UP_MEMBERS_MAX 4 // the most peers queried in one round; the first ones by name
 
 struct cluster;
 

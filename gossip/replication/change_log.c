@@ -6,7 +6,7 @@
 
 #define RING_CAPACITY_MIN  16
 #define RING_CAPACITY_KEPT 1024                        // a larger ring is freed when it is empty
-#define CHANGE_OVERHEAD    (2 * sizeof(struct change)) // the ring may be half empty
+#define CHANGE_OVERHEAD    (2 * sizeof(struct change)) // per change; the ring may be half empty
 
 void change_log_done(struct change_log *log)
 {

@@ -2,8 +2,8 @@
 // change_log.h: the updates of one channel that some peer has not acknowledged yet, oldest first.
 //
 // Changes are numbered by their position. Consecutive updates from one origin are appended to the
-// same change until a cursor reads it, so a million small updates a second need few allocations.
-// Memory: the owner keeps change_log_bytes below change_log_bytes_max by trimming.
+// same change until it is read for sending, so a million small updates a second need few
+// allocations. Memory: the owner keeps change_log_bytes below change_log_bytes_max by trimming.
 #pragma once
 #include "base/core/budget.h"
 #include "base/core/buf.h"
@@ -14,7 +14,7 @@
 #define CHANGE_BYTES_MAX     ((size_t)64 << 10) // a change of this size accepts no further update
 
 enum change_route {
-    CHANGE_IN_PACKETS, // acked_packets.h is sending the change, so it starts no batch
+    CHANGE_IN_PACKETS, // being sent in packets (acked_packets.h), so no batch is needed yet
     CHANGE_IN_BATCHES,
 };
 
@@ -22,7 +22,8 @@ struct change {
     struct buf records;
     enum change_route route;
     uint32_t update_count;
-    uint64_t origin;   // the instance of the peer that sent it and needs no copy; 0: none
+    // The instance ID of the peer that this change came from, which needs no copy; 0: none.
+    uint64_t origin;
     uint64_t acked_by; // a bit for each member that has acknowledged its packet
     uint64_t offset;   // the total bytes of records in all earlier changes
     mono_ns created_at;
@@ -44,7 +45,8 @@ bool change_log_extend(struct change_log *log, str records, uint64_t origin);
 // Adds an update as a new change and returns its position.
 uint64_t change_log_append(struct change_log *log, str records, uint64_t origin,
                            enum change_route route, mono_ns now);
-// Declares that a cursor has read or skipped the changes before `position`, so they must not grow.
+// Declares that the changes before `position` have been sent to a peer or skipped for it. No
+// further update is appended to them.
 void change_log_seal(struct change_log *log, uint64_t position);
 void change_log_trim(struct change_log *log, uint64_t first); // frees the changes before `first`
 

@@ -73,7 +73,8 @@ void channel_trim(struct channel *ch)
     change_log_trim(&ch->log, first);
 }
 
-// Shrinks the log to its limit by moving the cursors that lag most to the end.
+// Shrinks the change log to its limit. The peers that lag most lose their pending changes, and get
+// the full state instead.
 static void enforce_log_limit(struct channel *ch)
 {
     size_t bytes_max = change_log_bytes_max(ch->cluster->env->budget);
@@ -112,7 +113,7 @@ static void log_for_packets(struct channel *ch, str records, uint64_t origin, ui
             peer_schedule(p);
     }
     acked_packets_send(ch, position, receivers);
-    channel_trim(ch); // all receivers may be dead, and so have no cursors
+    channel_trim(ch); // frees the change at once if only dead members get it
     enforce_log_limit(ch);
 }
 
@@ -198,8 +199,8 @@ void channel_send_message(struct channel *ch, str peer, str message)
     }
 }
 
-// Datagrams are never resent, so they also use the link as soon as packets to the peer are in
-// doubt.
+// A datagram is never resent, so a copy goes over the TCP link unless packets are known to reach
+// the peer.
 void channel_send_datagram(struct channel *ch, str peer, str message)
 {
     defer(buf_done) struct buf packet = {0};

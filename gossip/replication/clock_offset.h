@@ -21,7 +21,7 @@ struct clock_offset {
     mono_ns updated_at;
 };
 
-// sent_at is on the peer's clock, and the other times are local. echo is 0 if the peer has read no
-// frame yet.
+// Updates the estimate from one received frame. sent_at is on the peer's clock. `echo` is the local
+// send time of the last frame that the peer has read, or 0 if it has read none.
 void clock_offset_update(struct clock_offset *clock, mono_ns echo, mono_ns sent_at,
                          mono_ns received_at);

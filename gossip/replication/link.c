@@ -5,7 +5,8 @@
 #include "base/core/invariant.h"
 #include "gossip/membership/allowance.h"
 
-// Input up to this size, a usual batch, is accepted without checking the memory budget.
+// Buffered input up to this size, which holds a usual batch, is accepted without checking the
+// memory budget.
 #define GRANTED_BYTES ((size_t)1 << 20)
 
 static const struct stream_events LINK_EVENTS;

@@ -46,7 +46,7 @@ struct link {
     struct links *links;
     struct swim *swim;
     struct list node;  // in links.anonymous
-    struct peer *peer; // NULL: anonymous
+    struct peer *peer; // NULL until an accepted link's hello has identified the peer
     enum link_state state;
     struct stream *stream;
     struct addr remote;
@@ -54,7 +54,7 @@ struct link {
     mono_ns last_sent_at; // sent_at of the last frame read, on the other side's clock
     size_t replies_owed;  // replies that the other side has yet to send
     struct timer deadline;
-    str peer_name; // the receiver's name in the hello; borrowed from the peer
+    str peer_name; // the other side's name, to be sent in the hello; borrowed from the peer
 };
 
 void links_init(struct links *all, const struct link_events *events, void *owner);
@@ -65,8 +65,8 @@ struct link *link_dial(struct links *all, struct swim *s, struct peer *peer,
 // `head` holds the bytes after LINK_MARKER that have already been read from the stream.
 void link_accept(struct links *all, struct swim *s, struct stream *stream, const struct addr *from,
                  str head);
-// Opens the link after the other side's hello was accepted. An anonymous link responds with a
-// hello.
+// Opens the link after the other side's hello was accepted. If the other side has dialled, this
+// sends the local hello in response.
 void link_open(struct link *l, struct peer *peer, const struct member *member);
 void link_close(struct link *l); // no event follows; NULL is fine
 

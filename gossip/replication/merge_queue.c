@@ -7,7 +7,7 @@
 #include "gossip/membership/allowance.h"
 
 #define SLICE_COST  ((size_t)64 << 10) // bytes that take about a millisecond to merge
-#define RECORD_COST ((size_t)200)      // the fixed cost of merging a record, in bytes
+#define RECORD_COST ((size_t)200) // the overhead of merging one record, counted as this many bytes
 
 // Updates up to this total are queued without checking the memory budget.
 #define GRANTED_BYTES ((size_t)2 << 20)
@@ -81,7 +81,7 @@ static struct channel *next_part(struct cluster *c, str *parts, str *ret_records
 
 // ---- the queue -----------------------------------------------------------------------------
 
-// Returns the first lane that is not empty, or LANE_COUNT.
+// Returns the highest-priority queue that is not empty, or LANE_COUNT.
 static enum merge_lane first_lane(const struct merge_queue *q)
 {
     enum merge_lane lane = LANE_HIGH;
@@ -98,7 +98,8 @@ static size_t queued_bytes(const struct merge_queue *q)
     return bytes;
 }
 
-// Returns the bytes of the updates in this lane and in the lanes that are merged before it.
+// Returns the bytes of updates that are queued at this priority or a higher one. Push/pull states
+// do not count.
 static size_t bytes_ahead(const struct merge_queue *q, enum merge_lane lane)
 {
     size_t bytes = 0;

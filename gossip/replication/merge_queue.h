@@ -2,9 +2,10 @@
 // merge_queue.h: received records that wait to be merged into the local states.
 //
 // Merging a hundred thousand records takes longer than a probe waits for its ack, so records are
-// merged in slices, one per event loop iteration. The next slice comes from the first lane that is
-// not empty, and each lane keeps the order of arrival. Records that fit into one slice are merged
-// at once if none wait before them.
+// merged in slices, one per event loop iteration. There is one lane (a FIFO queue) per priority,
+// and the next slice comes from the first lane that is not empty. Records that fit into one slice
+// are merged at once if none wait before them.
+//
 // Memory: at most MERGE_QUEUE_BYTES_MAX, within the memory budget. A lower priority cannot use up
 // the room of a higher one.
 #pragma once
@@ -27,8 +28,8 @@ struct merge_queue {
 void merge_queue_init(struct cluster *c);
 void merge_queue_done(struct cluster *c);
 
-// Copies the records unless they are merged at once. `merged` is woken afterwards, possibly inside
-// this call. `from` and `merged` may be NULL. Error: ERR_LIMIT.
+// Merges the records at once, or queues a copy of them. `merged` is woken when they are merged,
+// possibly inside this call. `from` and `merged` may be NULL. Error: ERR_LIMIT.
 bool merge_queue_add(struct channel *ch, const struct peer *from, str records,
                      struct waiter *merged, struct err *err);
 // Queues the user state of a push/pull. It may take over `home`, the buffer that holds the state.

@@ -9,7 +9,8 @@
 
 #define META_MAGIC S("AMX1")
 
-// The backoff is reset by a link that has stayed open for its maximum interval.
+// The delays between attempts to dial a peer. They start over once a link has stayed open for
+// `max`.
 static const struct backoff DIAL_BACKOFF = {
     .first = DUR_MS(50), .max = DUR_SECONDS(5), .growth_percent = 100, .above_percent = 25};
 
@@ -211,8 +212,9 @@ static struct peer *hello_sender(struct cluster *c, const struct msg_alive *aliv
     return addr_eq(&known, &claimed) ? m->peer : NULL;
 }
 
-// Decides, for a hello on a second link, whether the existing link stays. If it does not, the peer
-// has lost the existing link, or its new link takes precedence.
+// Called for a hello on a second link to the same peer. Returns whether the existing link stays. It
+// does not if it is still being dialled, if both peers have dialled and the other has the lower
+// name, or if the hello is newer than its last frame, which means that the peer has lost it.
 static bool keeps_own_link(const struct peer *p, const struct link_frame *hello)
 {
     if (!p->link)
@@ -248,21 +250,24 @@ static bool on_hello(struct cluster *c, struct link *l, const struct link_frame 
         return false;
     if (!str_eq(f->key, c->swim->self->name) || (l->peer && !str_eq(alive.node, l->peer_name)))
         return err_set(err, ERR_NOT_FOUND, "another member has this address");
+    // Detach this link from the peer first: if the hello reveals a restart, peer_update closes the
+    // peer's link.
     if (l->peer)
-        detach_link(l->peer); // the hello may reveal a restart, which closes the peer's link
+        detach_link(l->peer);
     struct peer *p = hello_sender(c, &alive);
     if (p)
         peer_update(p, peer_meta_read(alive.meta));
     if (!p || !wants_link(p))
         return err_set(err, ERR_NOT_FOUND, "not a live peer that shares a capability");
-    // The dialler closes a link that is not kept, so that it does not count as a failure there.
+    // If the new link is not kept, the peer that dialled it closes it. Closing it here would count
+    // as a failure on that peer.
     if (!keeps_own_link(p, f))
         attach_link(p, l);
     return true;
 }
 
-// A peer may have channels that this one lacks. Its requests get empty replies, so that it does not
-// retry.
+// Handles a frame for a channel that this peer lacks. Batches and queries get empty replies, so
+// that the other peer does not retry.
 static void on_foreign_frame(struct link *l, const struct link_frame *f)
 {
     if (f->type == FRAME_BATCH)

@@ -30,7 +30,7 @@ struct peer {
     struct list node; // in replication.peers
     struct peer_meta meta;
     struct peer_cursor cursors[CLUSTER_CHANNELS_MAX]; // by channel index
-    struct timer timer;                               // sends the next batch, or dials
+    struct timer timer;                               // sends the next batch, or dials the link
 
     struct link *link; // NULL: no link is open or being dialled
     mono_ns linked_at;
@@ -48,12 +48,13 @@ extern const struct link_events peer_link_events; // their owner argument is the
 void peer_new(struct cluster *c, struct member *m);
 void peer_free(struct peer *p); // NULL is fine
 
-// Opens and closes cursors and the link to match the peer's meta data and the local channels and
-// capabilities. A changed instance means that the peer has restarted.
+// Starts or stops the replication of each channel to this peer, and opens or closes the link, to
+// match the peer's meta data and the local channels. A changed meta.instance means that the peer
+// has restarted.
 void peer_update(struct peer *p, struct peer_meta meta);
 void peer_on_suspicion(struct peer *p); // call when a suspicion begins or ends
 
-void peer_schedule(struct peer *p); // call when a cursor may have something to send
+void peer_schedule(struct peer *p); // call when there may be something to send to the peer
 
 static inline bool peer_is_linked(const struct peer *p)
 {

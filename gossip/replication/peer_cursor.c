@@ -9,9 +9,10 @@
 #include "base/text/codec/pb.h"
 #include "gossip/cluster_internal.h"
 
-#define PACKET_GRACE   DUR_MS(20) // the wait for a packet's ack, before a batch repeats the update
-#define STREAM_SPACING DUR_MS(25) // the minimum between two streams, unless the first was full
-#define RECORD_COST    ((size_t)200) // the fixed cost of reading a record, as bytes copied
+#define PACKET_GRACE DUR_MS(20) // the wait for a packet's ack, before a batch repeats the update
+// The minimum time between two streams to one peer, unless the first carried a full batch.
+#define STREAM_SPACING DUR_MS(25)
+#define RECORD_COST    ((size_t)200) // the overhead of reading one record, counted as this many bytes
 
 static const struct backoff STREAM_BACKOFF = {
     .first = DUR_SECONDS(1), .max = DUR_SECONDS(30), .growth_percent = 100, .above_percent = 25};
@@ -122,7 +123,8 @@ static bool is_in_packet(const struct peer_cursor *pc, const struct change *chan
     return change->route == CHANGE_IN_PACKETS && !peer_prefers_link(pc->peer);
 }
 
-// A batch is due when a change needs one, but not before the packets of earlier changes have had
+// Returns when the next batch should be sent, or MONO_NEVER if the peer needs none. Changes that
+// were sent in packets start no batch, and delay a batch of later changes until they have had
 // PACKET_GRACE to be acknowledged.
 static mono_ns batch_due_at(const struct peer_cursor *pc)
 {
@@ -324,7 +326,7 @@ void peer_cursor_resync(struct peer_cursor *pc)
     peer_schedule(pc->peer);
 }
 
-// The batch under way has its own copy of the records, and continues.
+// A batch that is under way is not affected, since it has its own copy of the records.
 void peer_cursor_overflow(struct peer_cursor *pc)
 {
     pc->channel->stats.overflows++;
@@ -348,9 +350,9 @@ static void on_merged(void *owner)
     link_send(pc->peer->link, (struct link_frame){.type = FRAME_ACK, .key = pc->channel->key});
 }
 
-// Both peers usually want an exchange at the same time. The peer's request comes with the start of
-// its own state, so the reply needs no request. A transfer of which the peer has acknowledged
-// nothing yet serves as that reply.
+// Handles the peer's request for the local full state. The request comes with the start of the
+// peer's own state, so the reply need not ask for that. Both peers usually ask at the same time: if
+// the local state has only just begun to be sent (no batch is acknowledged), it is not sent again.
 static void on_state_requested(struct peer_cursor *pc)
 {
     if (!channel_needs_link(pc->channel) || pc->transfer == TRANSFER_STARTED)

@@ -19,7 +19,7 @@
 #include "gossip/cluster.h"
 #include "gossip/replication/query.h"
 
-// A batch has this much of updates, and as much of a full state.
+// A batch holds up to this many bytes of updates, and up to this many again of a full state.
 #define BATCH_BYTES_MAX ((size_t)256 << 10)
 
 struct peer;
@@ -42,7 +42,7 @@ enum state_due {
 
 enum state_transfer {
     TRANSFER_NONE,
-    TRANSFER_STARTED, // the peer has acknowledged none of it
+    TRANSFER_STARTED, // the peer has not yet acknowledged any batch of the full state
     TRANSFER_RUNNING,
 };
 
@@ -59,11 +59,11 @@ struct peer_cursor {
     struct channel *channel;
     struct list node; // in channel.cursors
     enum cursor_state state;
-    uint64_t acked, sent; // positions in the change log
+    uint64_t acked, sent; // the change log positions up to which changes are acknowledged, and sent
     struct batch batch;   // empty while idle
 
     struct session *stream;    // while CURSOR_ON_STREAM
-    mono_ns stream_not_before; // the minimum spacing, or the backoff
+    mono_ns stream_not_before; // the earliest time to open the next stream
     uint32_t failed_streams;   // failures since the last stream that succeeded
 
     enum state_due due;
@@ -74,7 +74,8 @@ struct peer_cursor {
     struct cursor_query query;
 };
 
-// Starts at the end of the log. For a channel that needs a link, an exchange of states is due.
+// Starts replicating the channel to the peer, from the end of the change log. If the channel uses
+// only links, the two peers also exchange their full states.
 void peer_cursor_open(struct peer_cursor *pc, struct peer *p, struct channel *ch);
 void peer_cursor_close(struct peer_cursor *pc); // unacknowledged updates count as dropped
 // Call when the peer has restarted: it needs a new full state, and none of the pending updates.

@@ -126,7 +126,8 @@ bool query_on_response(struct peer_cursor *pc, const struct link_frame *f, struc
 
 // ---- responding ----------------------------------------------------------------------------
 
-// A full buffer ends in a truncated record or length prefix, which this function cuts off.
+// Returns the complete records of a response. If the buffer is full, it ends in a truncated record
+// or length prefix, which is cut off.
 static str whole_records(const struct buf *response)
 {
     if (!response->is_full)

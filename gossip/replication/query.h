@@ -32,7 +32,7 @@ void query_init(struct channel *ch);
 void query_done(struct channel *ch);
 
 void query_send(struct peer_cursor *pc);   // sends the query if it is due; the link must be open
-void query_resend(struct peer_cursor *pc); // the link has closed, so the next one carries the query
+void query_resend(struct peer_cursor *pc); // the link has closed; send the query again on the next
 void query_stop_waiting(struct peer_cursor *pc); // the peer is suspect or unreachable
 void query_forget(struct peer_cursor *pc);       // the cursor is closing
 

@@ -84,7 +84,8 @@ bool replication_has_backlog(const struct cluster *c)
     return any_cursor(c, can_catch_up);
 }
 
-// A peer closes its link when it reads the leave message, but still accepts memberlist streams.
+// Returns whether a batch is pending that can be sent on a memberlist stream. Only those can be
+// sent after the leave message, because a peer closes its link when it reads that.
 static bool has_batch_for_stream(const struct peer_cursor *pc)
 {
     return peer_cursor_has_batch(pc) && !channel_needs_link(pc->channel);

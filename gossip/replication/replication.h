@@ -80,17 +80,17 @@ bool replication_has_backlog(const struct cluster *c);
 // after the leave message.
 bool replication_is_sending(const struct cluster *c);
 
-// These handle a memberlist user message, and the user state of a push/pull. `from` may be NULL.
-// `home` is the buffer that holds the state, and may be taken over. The second returns false if
-// there is no room for the state.
+// replication_on_user handles a memberlist user message, and replication_on_state the user state of
+// a push/pull. `from` may be NULL. `home` is the buffer that holds the state, and may be taken
+// over. replication_on_state returns false if there is no room for the state.
 void replication_on_user(struct cluster *c, str message, const struct member *from);
 bool replication_on_state(struct cluster *c, str full_state, struct buf *home,
                           const struct member *from);
 
 struct channel *channel_find(const struct cluster *c, str key); // or NULL
 
-// Returns whether the channel uses only links. Unlike frames, packets and streams carry no send
-// time.
+// Returns whether the channel may use only the persistent TCP links between Tocsin peers. Their
+// frames carry a send time, which memberlist's packets and streams lack.
 static inline bool channel_needs_link(const struct channel *ch)
 {
     return ch->capability >= CHANNEL_ALERTS;
@@ -99,6 +99,6 @@ static inline bool channel_needs_link(const struct channel *ch)
 // Queues a small update for memberlist's gossip. known_to has a bit for each member that already
 // has the update.
 void channel_gossip(struct channel *ch, str records, uint64_t known_to);
-void channel_schedule(struct channel *ch); // call when its cursors may have something to send
-// Frees the changes that every cursor has passed.
+void channel_schedule(struct channel *ch); // call when there may be something to send to the peers
+// Frees the changes that no peer needs any more.
 void channel_trim(struct channel *ch);

@@ -5,22 +5,25 @@
 #include "gossip/cluster_internal.h"
 #include "gossip/membership/allowance.h"
 
-#define SLICE_COST       ((size_t)512 << 10) // bytes that take under a millisecond to copy
-#define RECORD_COST      ((size_t)300)       // the fixed cost of visiting a record, as bytes copied
+// The bytes written in one loop iteration; copying them takes under a millisecond.
+#define SLICE_COST       ((size_t)512 << 10)
+#define RECORD_COST      ((size_t)300) // the overhead of visiting one record, counted as this many bytes
 #define PART_BYTES       ((size_t)256 << 10) // a new part begins after this many bytes of records
 #define EXTRAS_BYTES_MAX ((size_t)64 << 10)  // reserved for the parts' headers and a summary
 #define LENGTH_BYTES_MAX 4                   // the longest length prefix of a record
 
-// A state uses at most this fraction (1/n) of the free memory: compression and encryption each make
-// a copy, and the peer needs room too. Requested buckets get more, because a truncated response may
-// complete none of them.
+// The state in a push/pull uses at most 1/8 of the free memory: compression and encryption each
+// make a copy, and the peer needs room too. A response to a request for specific hash buckets of
+// records (anti_entropy.h) may use 1/3. If such a response is truncated, it may hold no bucket
+// completely, and the peer has to request them all again.
 #define STATE_SHARE     8
 #define BUCKETS_SHARE   3
 #define STATE_BYTES_MIN (2 * EXTRAS_BYTES_MAX)
 
 // ---- ages ----------------------------------------------------------------------------------
 
-// Classes are logarithmic in milliseconds, with eight for each doubling of the age.
+// Returns the index in a->bytes for a record of this time. The ranges of ages are logarithmic in
+// milliseconds, with eight for each doubling of the age.
 static unsigned age_class(const struct ages *a, time_ns time)
 {
     uint64_t age = (uint64_t)(MAX(sub_saturated(a->now, time), 0) / DUR_MS(1));
@@ -30,7 +33,7 @@ static unsigned age_class(const struct ages *a, time_ns time)
     return (log - 2) * 8 + (unsigned)(age >> (log - 3) & 7);
 }
 
-// Finds how many age classes fit into `room`. Returns true if all do.
+// Finds up to which age the records fit into `room` bytes, newest first. Returns true if all fit.
 static bool ages_fill(struct ages *a, size_t room)
 {
     for (a->full = 0; a->full < AGE_CLASSES && a->bytes[a->full] <= room; a->full++)
@@ -134,13 +137,16 @@ static void record_visit(struct cluster *c, const struct channel *ch,
         return;
     else if (bytes <= room_left(c))
         pb_put_record(&w->part, r->bytes);
+    // The record does not fit after all: it was added after the sizes were summed, or the requested
+    // buckets are larger than the peer estimated.
     else
-        w->is_cut = true; // the record was added after the first walk, or the buckets are uneven
+        w->is_cut = true;
     if (w->part.n >= PART_BYTES)
         part_end(w, ch);
 }
 
-// An empty state is sent too, as an empty part.
+// Ends a walk over a channel's records: the one that sums their sizes, or the one that writes them.
+// A regular push/pull gets a part even for a channel without records.
 static void walk_end(struct cluster *c, const struct channel *ch)
 {
     struct state_writer *w = &c->replication.state_writer;

@@ -14,7 +14,7 @@
 
 struct cluster;
 
-struct ages { // the sizes of a channel's records, by age class
+struct ages { // the total size of a channel's records in each range of ages (class)
     time_ns now;
     uint64_t bytes[AGE_CLASSES]; // newest first
     unsigned full;               // the classes below this one fit entirely
@@ -25,7 +25,7 @@ struct state_writer {
     struct list requests; // struct local_state; the first is being written
     struct timer timer;
     uint64_t last_number;
-    uint64_t number; // the request to which the members below belong; 0: none
+    uint64_t number; // local_state.number of the request that the fields below are for; 0: none
     size_t bytes_max;
     size_t channel; // index in replication.by_priority
     struct map_walk walk;

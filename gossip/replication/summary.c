@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// On the wire: three fields of a protobuf message, two of them packed (cluster.proto).
+// A summary is encoded as a protobuf message with three fields: the total size, and the buckets'
+// sums and counts as packed arrays (cluster.proto).
 #include "gossip/replication/summary.h"
 
 #include "base/core/hash.h"
