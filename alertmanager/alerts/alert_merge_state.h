@@ -37,12 +37,11 @@ struct alert_merge_state {
     time_ns version;
     enum alert_phase phase;
 
-    // The next two times are as a sender wrote them, not converted to the local clock. They are
-    // TIME_UNSET if there is no such post.
-    // The latest endsAt of any posted resolution. An alert that starts after it is a new episode
-    // (period of firing).
+    // The latest endsAt of any posted resolution, by the sender's clock, or TIME_UNSET. An alert
+    // that starts after it is a new episode (period of firing).
     time_ns resolved_at;
-    // The endsAt that the alert had while firing, just before it was resolved.
+    // The endsAt that the alert had while firing, just before it was resolved. It is by the
+    // sender's clock, or TIME_UNSET.
     time_ns promised_until;
 
     time_ns resolution_seen_at; // when a resolution last arrived at any peer, on the local clock

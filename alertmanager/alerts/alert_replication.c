@@ -224,7 +224,7 @@ static bool merge_records(struct alert_replication *r, struct incoming *in, str 
     };
     uint64_t malformed = r->stats.malformed;
     alerts_follow_clock(r->opt.alerts);
-    // The peer may have begun to replicate alerts without joining anew, in which case on_members
+    // The peer may have begun to replicate alerts without joining again, in which case on_members
     // has not started the expiry queries.
     expiry_start(r);
     enum pb_record framing;

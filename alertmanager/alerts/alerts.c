@@ -7,14 +7,16 @@
 #include "base/core/invariant.h"
 #include "base/model/labels_map.h"
 
-#define GC_SLICE_ALERTS            4096 // the most alerts that garbage collection checks in one loop iteration
+// The most alerts that garbage collection checks in one loop iteration.
+#define GC_SLICE_ALERTS            4096
 #define GC_INTERVAL_WHILE_SHEDDING DUR_SECONDS(10)
 #define TOMBSTONES_BUDGET_DIVISOR  16
 
 // A backlog is a peer's full set of alerts, which arrives in batches. An alert from a peer is taken
 // to be part of a backlog if it has been firing for longer than this.
-#define BACKLOG_AGE_MIN  DUR_SECONDS(2)
-#define BACKLOG_GAP_MAX  DUR_SECONDS(1) // a backlog is complete if no batch follows within this time
+#define BACKLOG_AGE_MIN DUR_SECONDS(2)
+// A backlog is complete if no batch follows within this time.
+#define BACKLOG_GAP_MAX  DUR_SECONDS(1)
 #define BACKLOG_WAIT_MAX DUR_SECONDS(10)
 #define EXPIRY_RECHECK   DUR_SECONDS(1)
 // If expired_until is further in the past, the process was paused.
