@@ -11,8 +11,9 @@
 //   however old its endsAt is.
 // - It causes no new notification before its senders have had time to resend it
 //   (ALERT_CONFIRM_MAX).
-// - It inhibits until its original endsAt, or for a third of a lifetime if that is later. After
-//   that it is also left out of notifications.
+// - It inhibits until its original endsAt, or for a third of a lifetime if that is later.
+// - It is left out of notifications once its original endsAt and the time for a resend have both
+//   passed.
 //
 // At startup, alerts are loaded as far as alert_quota.h admits them and the alert store has room.
 // If any are left out, copies of the files are kept ("set aside"). Later starts do not merge those

@@ -156,7 +156,7 @@ static void try_set(void *owner, struct matcher_entry *entry)
         memo_set(m, ref->slot, true);
 }
 
-// Computes the cached result anew from the index. Returns the number of matcher sets tried.
+// Recomputes the cached result from the index. Returns the number of matcher sets tried.
 static size_t memo_fill(struct silence_index *x, struct silence_memo *m)
 {
     m->count = 0;

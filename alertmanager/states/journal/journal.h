@@ -57,8 +57,8 @@ struct journal_loading {
 };
 
 // Returns whether a record with a new key may use `bytes` of memory. Once one record has been
-// refused, all later records with a new key are refused too, since any of them might be an older
-// version of the refused one. Refusals are counted in l->left_out.
+// rejected, all later records with a new key are rejected too, since any of them might be an older
+// version of the rejected one. Rejections are counted in l->left_out.
 bool journal_admits_new(struct journal_loading *l, uint64_t bytes);
 // Like journal_admits_new, for a record that replaces a loaded one and needs `bytes` more.
 bool journal_admits_growth(struct journal_loading *l, uint64_t bytes);
