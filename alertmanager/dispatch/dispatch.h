@@ -6,7 +6,7 @@
 // A group is identified by a route and the values of its group_by labels. It is flushed group_wait
 // after its first firing alert arrived, then every group_interval, even if earlier flushes are
 // still under way. It is also flushed when a silence or time interval ends. A resolved alert leaves
-// the group once the ledger, which tracks what each destination has been told, shows that no
+// the group once the ledger, which tracks what each destination has received, shows that no
 // notification about it is still due. An empty group is removed.
 //
 // A reload creates a new dispatcher, which loads the alerts from the store and continues from the
