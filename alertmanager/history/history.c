@@ -14,10 +14,11 @@
 
 #define QUEUE_BUDGET_SHARE 32
 #define QUEUE_BYTES_MAX    ((uint64_t)64 << 20)
-#define EPISODE_BYTES      128 // a queue entry, and the alert version that it references
-#define BATCH_BYTES        ((size_t)512 << 10)
-#define BATCH_EPISODES     1024
-#define CHUNK_EPISODES     256
+// Memory of a queued start or end of an alert, with the referenced alert.
+#define EPISODE_BYTES  128
+#define BATCH_BYTES    ((size_t)512 << 10)
+#define BATCH_EPISODES 1024
+#define CHUNK_EPISODES 256
 
 enum history_state { HISTORY_OPEN, HISTORY_DRAINING, HISTORY_CLOSING, HISTORY_CLOSED };
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// history.h: the record of past episodes, mutings, notifications, silences and acknowledgements.
+// history.h: the record of when alerts fired and were muted, and of past notifications, silences
+// and acknowledgements.
 //
 //   core:    history_put ─► queues ─► batch ─┐   history_query.h    history_sync.h ◄─► peers
 //                                            ▼        ▼                  ▼
@@ -53,8 +54,8 @@ time_ns history_failing_since(const struct history *h);
 bool history_admits(struct history *h, enum history_kind kind);
 void history_put(struct history *h, const struct history_event *e); // copies the event
 
-// Records that an episode has begun or resolved. The queue references the alert, and builds the
-// event later.
+// Records that an alert has begun to fire, or has resolved. The queue references the alert, and
+// builds the event later.
 void history_put_episode(struct history *h, struct alert *a, struct alert_episode episode);
 
 // ---- tasks, for the other files of this directory ----------------------------------------------

@@ -18,7 +18,7 @@
 // The history leaves a reserve free: this much, or 1/RESERVE_SHARE of a small volume.
 #define RESERVE_BYTES_MAX ((uint64_t)128 << 20)
 #define RESERVE_SHARE     4
-#define SHRINK_SHARE      8 // it shrinks when less than 1/8 of the reserve is free
+#define SHRINK_SHARE      8 // the history shrinks when less than 1/8 of the reserve is free
 #define WAL_BYTES_MAX     ((uint64_t)16 << 20) // counts towards the size limit
 #define WAL_SHARE         4
 
@@ -29,10 +29,13 @@
 
 static const char *const SETTINGS[] = {
     "PRAGMA locking_mode = EXCLUSIVE", // needs no shared memory, so it works on any file system
-    "PRAGMA page_size = 4096",         "PRAGMA auto_vacuum = INCREMENTAL",
+    "PRAGMA page_size = 4096",
+    "PRAGMA auto_vacuum = INCREMENTAL",
     "PRAGMA journal_mode = WAL",
-    "PRAGMA synchronous = NORMAL", // so only checkpoints sync, and compete with the journals
-    "PRAGMA temp_store = MEMORY",      "PRAGMA secure_delete = OFF",
+    // Sync only at checkpoints, so that the history rarely competes with the journals for the disk.
+    "PRAGMA synchronous = NORMAL",
+    "PRAGMA temp_store = MEMORY",
+    "PRAGMA secure_delete = OFF",
 };
 
 static const char *const SCHEMA[] = {
@@ -65,7 +68,7 @@ static void run_all(struct history_db *db, const char *const *statements, size_t
         history_sql_run(db, history_sql(db, statements[i]));
 }
 
-// A pragma takes no parameters.
+// Sets a pragma. The value is formatted into the SQL, because a pragma takes no parameters.
 static void run_pragma(struct history_db *db, const char *name, int64_t value)
 {
     char sql[64];
@@ -215,8 +218,9 @@ static void create_schema(struct history_db *db)
     history_sql_run(db, history_sql(db, "COMMIT"));
 }
 
-// The ID includes the host and path, so copies of one backup differ. Sequence numbers continue from
-// the clock, because peers may have seen rows that a power loss or a restore has removed.
+// Reads the database's ID and last sequence number. The host name and path are mixed into the ID,
+// so that two copies of one backup get different IDs. The sequence number jumps to the current time
+// in microseconds, because peers may have seen rows that a power loss or a restore has removed.
 static void read_state(struct history_db *db)
 {
     char host[256] = "";

@@ -4,9 +4,9 @@
 // history_db.c manages the file and its size, history_db_write.c merges events into it, and
 // history_db_scan.c reads them. Unlike all other state, SQLite reaches the disk without base/env.
 //
-// Every peer sees an alert's episodes for itself and also imports the other peers' events, so
-// writing an event merges it with its duplicates. A row that changes gets the next sequence
-// number, which makes the table its own replication log.
+// Every peer records each period of firing (episode) itself, and also imports the other peers'
+// events, so writing an event merges it with its duplicates. A row that changes gets the next
+// sequence number, which makes the table its own replication log.
 //
 // Errors are sticky: after the first one every call does nothing, until history_db_end reports it.
 //
@@ -19,7 +19,8 @@
 #define HISTORY_DB_CACHE_KIB 2048
 #define HISTORY_DB_BYTES_MIN ((uint64_t)2 << 20)
 
-// If an alert starts this much later than its open episode, that episode's resolution was missed.
+// If an alert starts to fire this much later than a recorded start that has no end yet, the
+// resolution in between is assumed to have been missed.
 #define HISTORY_MISSED_RESOLUTION DUR_MINUTES(10)
 
 struct history_db;
@@ -73,7 +74,7 @@ uint64_t history_db_export(struct history_db *db, uint64_t after, uint64_t reade
 struct history_filter {
     time_ns from, to; // `to` is excluded
     unsigned kinds;   // a mask of HISTORY_KIND_BIT
-    // A notification matches if one of its alerts does. A gap always matches.
+    // A notification matches if one of its alerts does. A HISTORY_GAP event always matches.
     struct matchers matchers;
     bool has_fingerprint;
     uint64_t fingerprint;
@@ -96,14 +97,15 @@ struct history_scan {
     bool (*visit)(struct history_scan *, struct history_db *, struct history_event *);
     enum { SCAN_UNDER_WAY, SCAN_STOPPED, SCAN_EXHAUSTED } state;
 
-    // Private.
+    // The remaining members are private to the scan.
     size_t steps;
     int64_t seq;
     struct map alerts; // caches whether each fingerprint matches
     struct arena alerts_mem, row_mem;
 };
 
-void history_scan_run(struct history_scan *scan, struct history_db *db); // one slice
+// Runs one slice of about 50 ms.
+void history_scan_run(struct history_scan *scan, struct history_db *db);
 void history_scan_done(struct history_scan *scan);
 // Fills in the rest of the event that is being visited, with copies in mem.
 void history_scan_complete(struct history_scan *scan, struct history_db *db, struct arena *mem,

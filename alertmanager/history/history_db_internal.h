@@ -5,7 +5,7 @@
 
 #include "alertmanager/history/history_db.h"
 
-// The test for a gap, and the columns that history_db_row reads.
+// The SQL condition for a HISTORY_GAP event, and the columns that history_db_row reads.
 #define IS_GAP "kind = 8" // a partial index needs a literal number
 static_assert(HISTORY_GAP == 8, "IS_GAP");
 
@@ -21,7 +21,7 @@ struct history_db {
     struct history_db_status status;
     uint64_t spare_bytes; // what the volume can spare for a copy of a file
     time_ns pruned_until; // the time of the newest event that the size limit has dropped
-    bool has_lost_file;   // a file was set aside, and its gap is not written yet
+    bool has_lost_file;   // a damaged file was replaced, and no HISTORY_GAP event records that yet
 
     int error_code; // the first SQLite error since history_db_begin, or SQLITE_OK
     struct err error;

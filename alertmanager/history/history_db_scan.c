@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reading the history. The index by time has the signature and the subject, so an event that does
-// not match costs no visit to the table.
+// Reads events from the history. The index by time includes each event's subject and its signature
+// (a Bloom filter of its labels), so most events that do not match are skipped without reading the
+// table.
 #include "alertmanager/history/history_db_internal.h"
 
 #define SLICE_STEPS       100000 // a slice of this many steps takes about 50 ms
 #define LOOKUP_STEPS      8      // the cost of a table lookup; an index entry costs one step
 #define ALERTS_CACHED_MAX 30000
-#define RETRIED_WITHIN    DUR_HOURS(1) // a later delivery is not a retry of the failed notification
+// A delivery counts as the retry of a failed notification only within this time.
+#define RETRIED_WITHIN DUR_HOURS(1)
 
 struct cached_alert {
     bool matches;
@@ -74,8 +76,9 @@ static const struct cached_alert *find_alert(struct history_scan *scan, struct h
     return alert;
 }
 
-// Matches only if all matchers' labels are present: a label that the alerts do not share may still
-// occur in some of them.
+// Returns whether the labels that all alerts of a notification share are enough to match the
+// filter. It is false if a matcher's label is not among them: some of the alerts may still have
+// that label, so the caller checks each alert.
 static bool shared_labels_match(const struct history_filter *filter, str labels)
 {
     for (size_t i = 0; i < filter->matchers.count; i++) {
@@ -137,7 +140,8 @@ static uint64_t required_signature(const struct history_filter *filter, struct h
     return bits;
 }
 
-// A gap is stored under its end time, so one that ends after the range may still reach into it.
+// Visits the first HISTORY_GAP event that spans the end of the time range. A gap is stored under
+// its end time, so the scan of the range does not find it.
 static void visit_later_gap(struct history_scan *scan, struct history_db *db)
 {
     sqlite3_stmt *s = history_sql(db,

@@ -9,7 +9,8 @@
 #include "base/text/codec/pb.h"
 
 #define FAILURE_UPDATE_EVERY DUR_SECONDS(10)
-#define CANDIDATES_MAX       64 // earlier rows of a subject that an event is compared with
+// The most earlier rows of the same subject that an event is compared with.
+#define CANDIDATES_MAX 64
 // A transaction writes at most 1/64 of the size limit, to keep the WAL small.
 #define TRANSACTION_SHARE 64
 #define EXPORT_ROWS_MAX   20000
@@ -39,7 +40,9 @@ static str details_of(struct writer *w, struct history_event e)
     return buf_str(&w->details);
 }
 
-// A row is not exported to its source, so one that a merge has widened counts as this peer's own.
+// Returns the source database to store with a merged row. A row is never exported back to its
+// source, so a row whose times the merge has changed gets source 0 (this peer), and goes to all
+// peers.
 static uint64_t source_after_merge(const struct writer *w, const struct history_event *given,
                                    const struct history_event *merged)
 {
@@ -92,8 +95,9 @@ static bool is_start_unseen(const struct history_event *e)
     return e->time == e->other_time;
 }
 
-// An open episode includes every later one, unless its resolution was missed: the later one then
-// began much later, by both its arrival and its startsAt.
+// Returns whether two HISTORY_FIRING events are about the same period of firing. If the earlier one
+// has ended, the later one must overlap it. If it has not, the later one belongs to it, unless the
+// later one began much later by both its arrival and its startsAt; a resolution was missed then.
 static bool is_same_episode(const struct history_event *a, const struct history_event *b)
 {
     const struct history_event *first = a->time <= b->time ? a : b, *second = first == a ? b : a;
@@ -114,8 +118,8 @@ static bool widens(const struct history_event *e, const struct history_event *kn
     return !is_start_unseen(e) && e->other_time > known->other_time;
 }
 
-// Merges `known` into `e`. The annotations come from the earlier start. If neither has seen the
-// start, the result has not either.
+// Merges the stored period of firing `known` into `e`. The annotations come from the event that
+// began first. If the start was observed for neither, it stays marked as unobserved.
 static void absorb(struct history_event *e, const struct history_event *known)
 {
     bool stays_unseen = is_start_unseen(e) && is_start_unseen(known);
@@ -144,8 +148,8 @@ static void remove_episode(struct writer *w, const struct stored *episode)
     remove_row(w, episode->seq);
 }
 
-// Finds the stored episodes that `e` merges with. An open episode merges only with the nearest
-// later one, which has resolved it.
+// Finds the stored HISTORY_FIRING events that `e` merges with. If `e` has no end yet, it merges
+// only with the nearest later event, which supplies the end.
 static size_t find_same_episodes(struct writer *w, const struct history_event *e,
                                  struct stored ret[CANDIDATES_MAX])
 {
@@ -189,7 +193,8 @@ static void write_episode(struct writer *w, struct history_event *e)
 
 // ---- other events ------------------------------------------------------------------------------
 
-// The same muting is reported by every peer and every group, and again after each reload.
+// Returns whether two HISTORY_MUTED events are duplicates. The same muting is reported by every
+// peer and every group, and again after each reload.
 static bool is_same_muting(const struct history_event *a, const struct history_event *b)
 {
     const struct history_event *first = a->time <= b->time ? a : b, *second = first == a ? b : a;

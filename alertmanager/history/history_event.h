@@ -14,13 +14,15 @@
 #define HISTORY_MEMBERS_MAX      4000
 #define HISTORY_MEMBER_BYTES     9
 
-// The numbers are stored. For the kinds up to HISTORY_ACK, the subject is an alert's fingerprint.
+// These numbers are stored on disk. For the kinds up to HISTORY_ACK, an event's subject is the
+// alert's fingerprint.
 enum history_kind {
     HISTORY_FIRING = 1,
     HISTORY_RESOLVED, // derived from HISTORY_FIRING by each peer, and never sent
     HISTORY_MUTED,
     HISTORY_ACK,
-    // The subject is the same for all attempts that lead to one destination's next notification.
+    // For the next two kinds, the subject identifies the notification: it is the same for all
+    // attempts to one destination until one succeeds.
     HISTORY_DELIVERED,
     HISTORY_FAILED, // one event for all attempts with one idempotency key
     HISTORY_SILENCE,
@@ -46,8 +48,11 @@ struct history_event {
     enum history_kind kind;
     uint64_t subject;
     time_ns time;
-    // FIRING: when the episode resolved. RESOLVED, MUTED: when the episode began. FAILED: the last
-    // attempt. GAP: its start.
+    // A second time, by kind:
+    // - FIRING: when the alert stopped firing
+    // - RESOLVED, MUTED: when the alert began to fire
+    // - FAILED: the last attempt
+    // - GAP: when the gap began
     time_ns other_time;
     // The alert's labels, the labels that a notification's alerts share, or a silence's equality
     // matchers.

@@ -36,7 +36,8 @@ static bool has_name(const void *item, const void *name)
     return str_eq(((const struct history_name *)item)->name, *(const str *)name);
 }
 
-// Returns the counts of a name, or `spare` for an empty name and for names beyond the limit.
+// Returns the counters for an alert name or receiver name, creating them if necessary. Returns
+// `spare`, whose counts are discarded, if the name is empty or HISTORY_NAMES_MAX is reached.
 static struct history_counts *counts_of(struct history_query *q, struct map *names, str name,
                                         struct history_counts *spare)
 {
@@ -59,7 +60,8 @@ static struct history_counts *bucket_at(struct history_query *q, time_ns time)
     return &q->buckets[sub_saturated(CLAMP(time, f->from, f->to - 1), f->from) / width];
 }
 
-// Until finish_summary, a bucket's `resolved` holds the difference from the previous bucket.
+// Counts one period of firing in every time bucket that it overlaps. Until finish_summary adds them
+// up, each bucket's `resolved` holds only the difference from the previous bucket.
 static void add_episode(struct history_query *q, struct history_counts *name, time_ns began_at,
                         time_ns ended_at)
 {

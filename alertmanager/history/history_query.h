@@ -7,22 +7,25 @@
 #include "alertmanager/history/history.h"
 
 #define HISTORY_PAGE_EVENTS_MAX 1000
-#define HISTORY_PAGE_BYTES_MAX  ((size_t)2 << 20) // a page ends early after this much
+#define HISTORY_PAGE_BYTES_MAX  ((size_t)2 << 20) // a page ends early once it has this many bytes
 #define HISTORY_MEMBERS_SHOWN   10
 #define HISTORY_BUCKETS_MAX     1440
-#define HISTORY_NAMES_MAX       10000 // a summary omits further alert names or receivers
+// A summary counts at most this many alert names, and as many receivers.
+#define HISTORY_NAMES_MAX 10000
 
 struct history_item {
     struct history_event event;
     time_ns delivered_at; // HISTORY_FAILED: when a later attempt succeeded; 0: none did
-    str member_labels[HISTORY_MEMBERS_SHOWN]; // the first members' labels; empty: unknown
+    // The labels of a notification's first alerts; empty: unknown.
+    str member_labels[HISTORY_MEMBERS_SHOWN];
 };
 
 struct history_counts {
-    uint64_t episodes; // the episodes that began
+    uint64_t episodes; // how many times an alert began to fire
     uint64_t delivered, failed;
-    dur_ns firing_ns; // per name: how long its resolved episodes fired within the range
-    int64_t resolved; // per bucket: the episodes that fired in it and have resolved
+    // For an alert name: the time in the range for which its resolved alerts fired.
+    dur_ns firing_ns;
+    int64_t resolved; // for a time bucket: the alerts that fired during it and have resolved since
 };
 
 struct history_name {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Statements of the history's database, with sticky errors.
+// Runs SQL statements on the history's database. After the first error, all further statements do
+// nothing.
 #include "alertmanager/history/history_db_internal.h"
 
 static bool check(struct history_db *db, int code)
@@ -62,7 +63,8 @@ str history_sql_bytes(sqlite3_stmt *s, int column)
     return bytes ? str_from(bytes, (size_t)sqlite3_column_bytes(s, column)) : S("");
 }
 
-// SQLite has no checksums, so a damaged row may have any content.
+// Decodes the current row. The values are checked, because SQLite has no checksums and a damaged
+// row may have any content.
 struct history_event history_db_row(sqlite3_stmt *s, struct arena *mem)
 {
     struct history_event e = {0};

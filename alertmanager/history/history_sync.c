@@ -9,8 +9,9 @@
 #include "base/text/codec/cursor.h"
 #include "base/text/codec/pb.h"
 
-#define RETRY_DELAY    DUR_SECONDS(5)
-#define RETRIES_MAX    3 // after that, the peer's next HAVE restarts the import
+#define RETRY_DELAY DUR_SECONDS(5)
+// Retries of an unanswered WANT; the peer's next HAVE starts the import again.
+#define RETRIES_MAX    3
 #define ANNOUNCE_EVERY DUR_MINUTES(1)
 
 enum message_kind { MESSAGE_HAVE = 1, MESSAGE_WANT, MESSAGE_EVENTS };
@@ -18,7 +19,9 @@ enum message_kind { MESSAGE_HAVE = 1, MESSAGE_WANT, MESSAGE_EVENTS };
 struct message {
     enum message_kind kind;
     uint64_t database, seq;
-    uint64_t argument; // WANT: the reader's database. EVENTS: the last sequence number covered
+    // In a WANT message, the ID of the requesting peer's database. In an EVENTS message, the last
+    // sequence number that it covers.
+    uint64_t argument;
     str events;
 };
 
@@ -39,7 +42,7 @@ struct source { // a peer's database that may have rows that the local one lacks
     unsigned retries;
     struct timer timer;
 
-    // The worker owns these members while importing.
+    // The history's worker thread owns these members during SOURCE_IMPORTING.
     struct history_task task;
     uint64_t cursor, through;
     struct buf events;
@@ -122,7 +125,8 @@ static void want(struct source *source)
     env_timer_after(source->sync->opt.env, &source->timer, RETRY_DELAY);
 }
 
-// The announcement makes the cluster dial the peer again if the link is down.
+// Repeats a WANT that got no response. The HAVE broadcast before it makes the cluster reconnect to
+// the peer if the link is down.
 static void on_no_response(void *owner)
 {
     struct source *source = owner;
@@ -134,8 +138,9 @@ static void on_no_response(void *owner)
     want(source);
 }
 
-// The stored cursor differs from source->cursor before the first import, and after the local
-// database was replaced.
+// Writes the received events, and advances the stored position in the peer's database. If the
+// stored position is not source->cursor, the events are dropped and the import continues from the
+// stored position. That happens before the first import, and after the local database was replaced.
 static void run_import(struct history_task *task, struct history_db *db)
 {
     struct source *source = container_of(task, struct source, task);

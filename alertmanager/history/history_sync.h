@@ -20,7 +20,7 @@ struct history_sync_options {
     struct env *env;
     struct history *history;
     void (*broadcast)(void *owner, str records);      // reaches every live peer
-    void (*send)(void *owner, str peer, str records); // may be lost
+    void (*send)(void *owner, str peer, str records); // sends to one peer; the message may be lost
     void *owner;
 };
 
