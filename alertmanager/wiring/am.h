@@ -40,7 +40,7 @@ struct am_runtime {
     struct pipeline *pipeline;
     struct dispatcher *dispatcher;
     struct receiver_hosts *hosts;
-    struct list tests; // receiver_test.h
+    struct list tests; // the running test notifications (receiver_test.h)
 };
 
 // The cluster's channels and callbacks (am_cluster.c). The pointers are NULL without a cluster.
@@ -54,7 +54,7 @@ struct am_gossip {
 
 // The state of dispatching and delivery that all runtimes share, so that it survives reloads.
 struct am_delivery {
-    struct map egress; // see notify/delivery/egress.h
+    struct map egress; // whether requests get through, for each destination (egress.h)
     struct claims claims;
     struct outages outages;
     struct decisions decisions;
@@ -62,7 +62,7 @@ struct am_delivery {
     uint64_t suppressed[NOTIFY_SUPPRESSION_COUNT]; // alerts that flushes left out, by reason
 };
 
-// The API updates these counts, and the metrics export them.
+// Counts of posted alerts and of GET requests. The API updates them, and the metrics export them.
 struct am_api_counts {
     uint64_t received_firing, received_resolved, invalid; // alerts
     size_t gets_open;
@@ -92,7 +92,8 @@ struct am_reloading {
     time_ns succeeded_at; // when the active configuration was applied
     time_ns failed_since; // AM_RELOAD_FAILED: the first failure after that
     struct err error;     // AM_RELOAD_FAILED: the latest failure
-    struct list retired;  // earlier runtimes whose requests to receivers are still under way
+    // The am_runtime of earlier configurations that still await receivers' responses.
+    struct list retired;
     struct templates builtin_templates; // the base of each configuration's templates
 };
 
@@ -133,7 +134,7 @@ struct am {
     struct acks *acks; // NULL in safe mode, or if their files cannot be read
     struct nflog *nflog;
     struct ledger ledger;    // initialized together with nflog
-    struct am_stores stores; // the files of the five members above
+    struct am_stores stores; // the files that hold the alerts, silences, acks, nflog and ledger
 
     struct cluster *cluster; // NULL: no cluster
     struct am_gossip gossip;

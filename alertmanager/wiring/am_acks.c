@@ -10,8 +10,9 @@ static void broadcast(void *owner, str records)
         channel_broadcast(am->gossip.ack_channel, records);
 }
 
-// The episode may have resolved on this peer while the record was in transit. A resolution from
-// before the acknowledgement belongs to an earlier episode.
+// Called when an acknowledgement has changed. If it came from a peer, the alert may already have
+// resolved here, and the acknowledgement is then ended at once. A resolution from before the
+// acknowledgement is ignored, because it ended an earlier period of firing.
 static void on_change(void *owner, const struct ack *ack)
 {
     struct am *am = owner;

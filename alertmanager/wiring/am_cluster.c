@@ -41,9 +41,10 @@ static bool is_amendment(const struct nflog_entry *e)
     return ledger_entry_is_amendment(&(struct notify_log_entry){.ledger = nflog_entry_ledger(e)});
 }
 
-// Counts a suspected duplicate if a peer has logged the same notification within the position waits
-// of all peers. It would not have sent it that soon had it seen the local entry. Only the peer that
-// sent first counts it.
+// Called when a peer's log entry replaces one that this process wrote. Counts a suspected duplicate
+// if the peer has sent the same notification within (members × peer timeout) of the local one. It
+// would not have repeated it that soon had it seen the local entry. Only the peer that sent first
+// counts the duplicate.
 static void on_own_replaced(void *owner, const struct nflog_entry *own,
                             const struct nflog_entry *by)
 {
@@ -55,7 +56,9 @@ static void on_own_replaced(void *owner, const struct nflog_entry *own,
         am->gossip.suspected_duplicates++;
 }
 
-// A notification from before this process started is not recorded, since its sender is unknown.
+// Passes a peer's log entry to the dispatcher, and records it as the peer's notification for
+// `amtool why` and the history. An entry from before this process started is not recorded, since
+// this peer itself may have sent that notification.
 static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
 {
     struct am *am = owner;
@@ -75,7 +78,8 @@ static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
     am_history_log_entry(am, group_notify(g), &key, &entry);
 }
 
-// `time` ranks the records: pending and active silences first, then the most recently expired.
+// Returns the next silence for a full state. ret->time decides which are sent if not all fit:
+// pending and active silences first, then the most recently expired.
 static bool next_silence(void *owner, struct map_walk *walk, struct channel_record *ret)
 {
     struct am *am = owner;
@@ -118,7 +122,7 @@ static void on_silence_changed(void *owner, const struct silence *silence)
 static bool receive_claims(void *owner, UNUSED const struct channel_source *from, str message,
                            size_t *ret_changed, struct err *err)
 {
-    *ret_changed = 0; // claims are never relayed
+    *ret_changed = 0; // so that the message is not forwarded to other peers
     return claims_receive(&((struct am *)owner)->delivery.claims, message, err);
 }
 
@@ -231,7 +235,7 @@ void am_cluster_join(struct am *am)
                                                           on_silence_changed, am});
     if (!am->cluster)
         return;
-    // Silences go first, since a peer that lacks one sends unwanted notifications.
+    // Silences have the highest priority, since a peer that lacks one sends unwanted notifications.
     am->gossip.silence_channel = cluster_channel(
         am->cluster,
         &(struct channel_options){

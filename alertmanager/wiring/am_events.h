@@ -16,6 +16,7 @@ struct am_events {
 void am_events_configure(struct am *am, struct config *config);
 void am_events_put(struct am *am, struct event *e);
 void am_events_attempt(struct am *am, const struct attempt_report *report);
-// A delivery_observer's on_muted. The owner is the am, whose events must be enabled.
+// Records that an alert was muted; implements delivery_observer.on_muted. `owner` is the struct am,
+// whose event recorder must be enabled.
 void am_events_muted(void *owner, const struct labels *labels, enum notify_suppression how);
 void am_events_free(struct am *am); // call it before the alert store is freed

@@ -3,8 +3,11 @@
 
 #include "base/core/alloc.h"
 
-#define UNCHANGED_MEMBERS_MAX 100 // unchanged alerts are listed until an event has this many
-#define SIGNED_MEMBERS_MAX    32 // with more members, the signature would have nearly every bit set
+// A notification's event lists its unchanged alerts only until it has this many alerts in all.
+#define UNCHANGED_MEMBERS_MAX 100
+// A notification with more alerts than this gets a signature (a Bloom filter of their labels) with
+// all bits set. It would have nearly all set anyway.
+#define SIGNED_MEMBERS_MAX 32
 
 // ---- lifecycle and peers ------------------------------------------------------------------------
 
@@ -95,8 +98,8 @@ static struct arena *begin_event(struct am *am, enum history_kind kind)
     return &am->history->scratch;
 }
 
-// The start of a restored alert is skipped: it was recorded before the restart, or will be with its
-// end.
+// Records that an alert has begun to fire or has ended. The start of an alert that was loaded from
+// disk is skipped: it was recorded before the restart, or will be recorded together with its end.
 void am_history_episode(struct am *am, struct alert *a, struct alert_episode episode)
 {
     if (am->history && !(a->is_restored && episode.outcome == OUTCOME_FIRING))
@@ -257,8 +260,8 @@ static uint64_t signature_of(const struct labels *labels)
     return bits;
 }
 
-// Counts the alerts with roles from `first` to `last`, and lists them until the event has count_max
-// members.
+// Counts the notification's alerts whose role is from `first` to `last`, and appends them to
+// `members` until that lists count_max alerts.
 static void add_members(struct history_event *e, struct buf *members,
                         const struct notify_alerts *alerts, enum notify_role first,
                         enum notify_role last, size_t count_max)
@@ -319,7 +322,8 @@ void am_history_attempt(struct am *am, const struct attempt_report *report)
     history_put(am->history->store, &e);
 }
 
-// Only Tocsin peers write a ledger into their entries.
+// If the history is shared, an entry from a Tocsin peer is skipped, since that peer records the
+// notification itself. Such an entry is recognized by its `ledger` field, which upstream lacks.
 void am_history_log_entry(struct am *am, const struct notify_group *group,
                           const struct notify_log_key *key, const struct notify_log_entry *entry)
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // am_history.h: records what happens in the program as events of the history (history/history.h).
 //
-// Except where a function is a callback of the runtime, it does nothing if the history is disabled.
+// The functions do nothing if the history is disabled.
 #pragma once
 #include "alertmanager/history/history_sync.h"
 #include "alertmanager/wiring/am.h"
@@ -27,6 +27,7 @@ void am_history_silence(struct am *am, const struct silence *s, str expired_by);
 void am_history_log_entry(struct am *am, const struct notify_group *group,
                           const struct notify_log_key *key, const struct notify_log_entry *entry);
 
-// The on_newly_muted of struct muting. The owner is the am.
+// Records that an alert has become muted; implements muting.on_newly_muted. `owner` is the struct
+// am.
 void am_history_muted(void *owner, const struct route *route, const struct labels *labels,
                       enum notify_suppression how);

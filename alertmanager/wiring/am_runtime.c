@@ -217,7 +217,9 @@ void am_runtime_free(struct am_runtime *r)
     mem_free(r);
 }
 
-#define RETIRED_MAX 8 // beyond this, the oldest retired runtime's requests are cancelled
+// The most replaced configurations that may still have requests under way. Beyond this, the oldest
+// one's requests are cancelled.
+#define RETIRED_MAX 8
 
 static void on_drained(void *owner)
 {

@@ -179,7 +179,8 @@ static void log_damage(struct am *am, enum am_store_id id, const struct journal_
                  LOG_INT("bytes", r->torn_bytes));
 }
 
-// Enters a loaded store into am->stores.journals, and logs what its loading has set aside.
+// Enters a loaded store into am->stores.journals, and logs if records did not fit into memory or
+// copies of its files are being kept.
 static void add_store(struct am *am, enum am_store_id id, const struct journal_stats *stats)
 {
     am->stores.journals[id] = stats;

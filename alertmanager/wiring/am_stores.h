@@ -39,8 +39,9 @@ struct am_stores {
     struct timer maintenance_timer;
 };
 
-// Call these three in this order: a store that loads earlier has the first claim on memory.
-// The first loads the silences and the notification log, and starts the periodic maintenance.
+// Call the next three functions in this order, since a store that loads earlier gets memory first.
+// am_stores_open_required loads the silences and the notification log, and starts the periodic
+// maintenance.
 bool am_stores_open_required(struct am *am, struct err *err);
 void am_stores_open_acks(struct am *am); // skipped in safe mode
 void am_stores_open_alerts_and_ledger(struct am *am, const struct config *config);

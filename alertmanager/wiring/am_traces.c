@@ -127,7 +127,7 @@ void am_traces_grouped(struct am_traces *t, const struct notify_group *group, co
     struct span *inserted = span_of_alert(grouped, "dispatch.AggregationGroup.insert", a);
     span_set_text(grouped, "alerting.route.receiver.name", group->receiver);
     span_set_text(inserted, "alerting.aggregation_group.key", group->group_key);
-    if (a->age_ms == 0) // it began to fire or resolved with this post
+    if (a->age_ms == 0) // the alert began to fire or resolved with this post
         wait_for_flush(t, group, inserted ? inserted : t->put);
     span_end(inserted);
     span_end(grouped);

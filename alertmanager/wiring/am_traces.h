@@ -10,8 +10,10 @@
 #include "alertmanager/wiring/am.h"
 #include "base/trace/tracer.h"
 
-#define AM_TRACED_ALERTS_MAX 32    // alerts per slice of a request that get their own spans
-#define AM_TRACED_GROUPS_MAX 10000 // groups with a `wait` span; further ones begin new traces
+// The most alerts that get their own spans, per request and event loop iteration.
+#define AM_TRACED_ALERTS_MAX 32
+// The most groups that may have a `wait` span. The flushes of further groups begin new traces.
+#define AM_TRACED_GROUPS_MAX 10000
 
 struct am_traces {
     struct tracer *tracer;
@@ -27,7 +29,8 @@ void am_traces_configure(struct am *am, const struct config *config);
 void am_traces_end_waits(struct am_traces *t);
 void am_traces_free(struct am_traces *t); // call it after all spans have ended
 
-// These two enclose each slice in which a request stores alerts. `count` is the request's total.
+// Call these two before and after each batch of alerts that a request stores. `count` is the
+// request's total.
 void am_traces_put_begin(struct am_traces *t, const struct span *request, size_t count);
 void am_traces_put_end(struct am_traces *t);
 void am_traces_grouped(struct am_traces *t, const struct notify_group *group,

@@ -38,7 +38,8 @@ static bool is_durable(void *owner, struct waiter *w)
 
 static bool admits(struct ledger *ledger, struct journal_loading *l, str record)
 {
-    // Peeking decodes the record a second time, so it is skipped while the worst case fits.
+    // Finding out how much memory the record needs means decoding it twice, so that is skipped
+    // while the budget has room for the worst case.
     uint64_t worst = sizeof(struct ledger_record) + record.n * sizeof(struct ledger_episode);
     if (l->left_out == 0 &&
         budget_take_leaving(l->budget, BUDGET_LOAD, record.n, l->margin_bytes + worst))
@@ -50,7 +51,8 @@ static bool admits(struct ledger *ledger, struct journal_loading *l, str record)
     return journal_admits_growth(l, (count - MIN(count, old->count)) * sizeof(*old->episodes));
 }
 
-// A record that is left out is later rebuilt from the notification log.
+// Loads one record. A record that does not fit into memory is skipped, and later rebuilt from the
+// notification log.
 static bool load(void *owner, struct journal_loading *l, str record, struct err *err)
 {
     struct ledger *ledger = ((struct ledger_file *)owner)->ledger;

@@ -10,8 +10,8 @@
 
 struct ledger_file;
 
-// Loads the records and becomes the ledger's store. `beside` runs meanwhile and must not use the
-// ledger. Errors (NULL): see journal_open.
+// Loads the ledger's records, and from then on saves its changes. The task `beside` runs in
+// parallel with the loading, and must not use the ledger. Errors (NULL): see journal_open.
 struct ledger_file *ledger_file_open(struct ledger *ledger, str path, enum journal_start start,
                                      struct task beside, struct journal_report *report,
                                      struct err *err);

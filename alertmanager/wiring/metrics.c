@@ -195,7 +195,8 @@ static void collect_alerts(struct am *am)
 
 // ---- dispatcher, configuration -----------------------------------------------------------------
 
-// One thread creates all groups and their number has no limit, so upstream's three counters stay 0.
+// Upstream's three counters of problems in creating groups stay 0, because one thread creates all
+// groups and their number has no limit.
 static void collect_dispatcher(struct metrics *r, const struct am *am)
 {
     const struct dispatch_stats *s = &am->delivery.dispatch_stats;

@@ -14,7 +14,8 @@ struct nflog_adapter {
 struct notify_log nflog_adapter_init(struct nflog_adapter *a, struct env *env, struct nflog *nflog);
 void nflog_adapter_done(struct nflog_adapter *a); // before nflog_free
 
-// Both results borrow from the entry. The memos are valid until the adapter's next use.
+// Both results borrow from the entry. The integrations' stored values (`memos`) are valid until the
+// adapter's next use.
 struct notify_log_key nflog_adapter_key(const struct nflog_entry *e);
 struct notify_log_entry nflog_adapter_entry(struct nflog_adapter *a, const struct nflog_entry *e);
 time_ns nflog_adapter_finished_at(const struct nflog_entry *e); // an nflog_finished_fn

@@ -65,8 +65,10 @@ struct am_options {
     const struct aws_environment *aws; // the AWS environment variables; may be NULL
     const char *(*env_find)(void *owner, const char *name); // like getenv; may be NULL
     const struct outlets *outlets; // for events (base/env/outlet.h); NULL: none
-    bool has_real_files;           // SQLite needs them for a history on disk
-    bool has_history_in_memory;    // for simulations; without either flag there is no history
+    // The env uses the real file system, which SQLite needs for a history on disk.
+    bool has_real_files;
+    // For simulations. If neither this nor has_real_files is set, there is no history.
+    bool has_history_in_memory;
 };
 
 // Parses the comma-separated list of --enable-feature. Error: ERR_INVALID.

@@ -14,11 +14,13 @@
 
 struct peer_searches;
 
-// Moves such values from options->peers to options->searches. The result owns the new arrays.
+// Moves the srv+ and k8s+ values from options->peers to options->searches. The result owns the new
+// arrays.
 struct peer_searches *peer_searches_new(struct cluster_options *options,
                                         const struct sd_environment *from, struct metrics *metrics);
 void peer_searches_free(struct peer_searches *s); // NULL is fine
 
-// Starts the searches for the cluster that was created from those options. It must join in the same
-// event loop iteration. Errors: an invalid port, and those of sd_finder_new.
+// Starts the searches. `cluster` must have been created from the options that were passed to
+// peer_searches_new, and must join in the same event loop iteration. Errors: an invalid port, and
+// those of sd_finder_new.
 bool peer_searches_start(struct peer_searches *s, struct cluster *cluster, struct err *err);

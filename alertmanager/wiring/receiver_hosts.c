@@ -35,7 +35,8 @@ static void add_name(struct receiver_hosts *h, str name)
     h->names[h->count++] = arena_str(&h->mem, name);
 }
 
-// Only the part before the first template action is known.
+// Adds the URL's host to the names to look up. Only the text before the first template action is
+// parsed, since the rest is not known yet.
 static void add_url(struct receiver_hosts *h, str text)
 {
     defer(arena_done) struct arena mem = {0};

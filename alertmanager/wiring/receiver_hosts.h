@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // receiver_hosts.h: looks up the hosts of all receivers ahead of their notifications.
 //
-// The DNS cache keeps a host's last good addresses through an outage. Without this, it would have
-// none for a pager that has not been notified since the start.
+// The DNS cache keeps a host's last good addresses through a DNS outage. Without these lookups, it
+// would have none for a receiver that has not been notified since the start.
 #pragma once
 #include "alertmanager/config/config.h"
 
-#define RECEIVER_HOSTS_MAX      1024 // a quarter of the DNS cache
+// The most hosts that are looked up: a quarter of the DNS cache.
+#define RECEIVER_HOSTS_MAX      1024
 #define RECEIVER_HOSTS_INTERVAL DUR_MINUTES(10)
 
 struct receiver_hosts;

@@ -18,7 +18,8 @@ static struct labels *mark_labels(struct receiver_test *t, const struct alert_dr
     return labels_get(t->labels, labels, d->label_count + 1);
 }
 
-// Templates usually show one of these annotations, so each of them is marked as a test.
+// Returns whether templates usually show this annotation. Such annotations get a text that marks
+// the alert as a test.
 static bool is_displayed(str annotation)
 {
     return str_eq(annotation, S("summary")) || str_eq(annotation, S("description")) ||
@@ -107,7 +108,7 @@ static void on_attempted(void *owner, const struct notify_result *result)
 static void cut_off(struct receiver_test *t, const char *why)
 {
     size_t open = t->open_count;
-    for (size_t i = 0; open > 0; i++) { // ending the last open trial may free the test
+    for (size_t i = 0; open > 0; i++) { // ending the last attempt may free `t`
         struct receiver_trial *trial = &t->trials[i];
         if (!trial->attempt)
             continue;

@@ -60,5 +60,6 @@ struct receiver_test *receiver_test_new(struct am_runtime *runtime, struct label
                                         void (*on_done)(void *owner), void *owner, struct err *err);
 void receiver_test_free(struct receiver_test *t); // cancels a running test without on_done
 
-// Fails all trials that have no response yet, because their configuration is being freed.
+// Fails the test notifications that have no response yet, because their configuration is being
+// freed.
 void receiver_tests_end(struct list *tests);
