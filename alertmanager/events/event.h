@@ -10,13 +10,13 @@ enum event_kind { // the numbers of EventData's fields
     EVENT_STARTUP = 1,
     EVENT_SHUTDOWN,
     EVENT_ALERT_CREATED,
-    EVENT_ALERT_RESOLVED, // a resolved alert has left a group
-    EVENT_ALERT_GROUPED,  // at each post of the alert
+    EVENT_ALERT_RESOLVED, // recorded when a resolved alert has left a group
+    EVENT_ALERT_GROUPED,  // recorded at each post of the alert
     EVENT_NOTIFICATION,
     EVENT_SILENCE_CREATED,
     EVENT_SILENCE_UPDATED,
-    EVENT_SILENCED,  // at each flush that mutes the alert
-    EVENT_INHIBITED, // at each flush that mutes the alert
+    EVENT_SILENCED,  // recorded at each flush that finds the alert silenced
+    EVENT_INHIBITED, // recorded at each flush that finds the alert inhibited
 };
 
 str event_kind_str(enum event_kind kind); // the metric label, e.g. "alert_created"
@@ -42,7 +42,7 @@ struct event {
     enum notify_reason reason;
 };
 
-enum {                     // a form is a combination of these flags
+enum {                     // flags for the `form` argument of buf_put_event
     EVENT_AS_V1 = 1,       // otherwise v2
     EVENT_AS_PROTOBUF = 2, // otherwise JSON, in one line
     EVENT_FORMS = 4,

@@ -18,7 +18,7 @@ struct output {
     struct outlet *outlet; // NULL if the output could not be opened
     struct metric *drops;
     mono_ns quiet_until;
-    mono_ns close_at; // the deadline for draining a retired output
+    mono_ns close_at; // the deadline for draining an output that a reload has removed
 };
 
 struct recorder {
@@ -27,7 +27,7 @@ struct recorder {
     const struct outlets *outlets;
     str instance;
     struct list outputs, retired;
-    struct timer timer; // closes retired outputs once they are drained
+    struct timer timer; // closes the outputs that a reload has removed, once they are drained
     void (*on_drained)(void *owner);
     void *owner;
     struct metric_family *recorded, *bytes, *too_large, *drops, *kafka_errors;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // recorder.h: passes each event to all outputs of the `event_recorder` section.
 //
-// An event is encoded once for each form that an output uses, and the caller does not wait for its
-// delivery. Events that an output drops (outlet.h) are counted, and logged at a limited rate. An
-// output that cannot be opened is logged, but does not make the configuration fail.
+// An event is encoded once for each format that an output uses, and the caller does not wait for
+// its delivery. Events that an output drops (outlet.h) are counted, and logged at a limited rate.
+// An output that cannot be opened is logged, but does not make the configuration fail.
 //
 // Thread: core.
 #pragma once
@@ -11,10 +11,11 @@
 #include "base/env/outlet.h"
 #include "base/metrics/metrics.h"
 
-#define RECORDER_EVENT_BYTES_MAX  ((size_t)8 << 20) // a larger event is dropped
-#define RECORDER_RETIRE_MAX       DUR_SECONDS(30)   // time to drain an output that a reload removes
-#define RECORDER_DRAIN_MAX        DUR_SECONDS(2)    // time to drain the outputs at shutdown
-#define RECORDER_WARNING_INTERVAL DUR_MINUTES(1)    // between error messages about one output
+#define RECORDER_EVENT_BYTES_MAX ((size_t)8 << 20) // a larger event is dropped
+#define RECORDER_RETIRE_MAX      DUR_SECONDS(30)   // time to drain an output that a reload removes
+#define RECORDER_DRAIN_MAX       DUR_SECONDS(2)    // time to drain the outputs at shutdown
+// The minimum time between two error messages about one output.
+#define RECORDER_WARNING_INTERVAL DUR_MINUTES(1)
 
 struct recorder;
 
