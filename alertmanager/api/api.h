@@ -21,8 +21,9 @@
 #define API_LIST_SLICE          1024                // alerts examined per iteration
 #define API_SORT_SLICE          8192                // groups moved per iteration while sorting
 #define API_PIECE_BYTES         ((size_t)128 << 10) // the approximate size of one piece of a list
-#define API_ERRORS_BYTES_MAX    ((size_t)64 << 10) // the limit for all messages about invalid alerts
-#define API_MATCHERS_MAX        1000               // matchers per parameter of a request
+// The limit for all messages about invalid alerts.
+#define API_ERRORS_BYTES_MAX ((size_t)64 << 10)
+#define API_MATCHERS_MAX     1000 // matchers per parameter of a request
 
 // Requests to this path have their own concurrency limit, so that a slow history cannot block other
 // GET requests.
@@ -63,8 +64,8 @@ struct api_list {
     bool is_begun, needs_comma;
 };
 void api_reply_list(struct web_request *r, struct api_list *l);
-// Returns whether the budget lets a list of `count` items collect one more. A short list always
-// may.
+// Returns whether the memory budget lets a list of `count` items add one more. It always does for a
+// short list.
 bool api_list_has_room(const struct am *am, size_t count, size_t item_bytes);
 void api_reply_empty(struct web_request *r, int status);
 // Responds 200 to posted alerts, with the Tocsin-Accepts header.
@@ -92,8 +93,8 @@ struct api_drafts {
 };
 
 // api_decoding_begin reserves memory for decoding a body until api_decoding_end, on any thread. It
-// returns false if the budget has no room. Less than API_DECODING_BYTES_FREE always fits, so that
-// known alerts are refreshed whatever else fills the budget.
+// returns false if the budget has no room. A reservation below API_DECODING_BYTES_FREE always
+// succeeds, so that resends of stored alerts are accepted even when the budget is full.
 enum api_decoder { DECODER_PLAIN, DECODER_TREE }; // plain_alerts.h, or the functions below
 struct api_decoding {
     struct budget *budget;

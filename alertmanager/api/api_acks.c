@@ -82,7 +82,7 @@ void api_get_acks(struct web_request *r, UNUSED str id)
 struct ack_call {
     struct web_request *r;
     struct ack_request request;
-    size_t skipped_count; // alerts that have resolved, or fire in a later episode
+    size_t skipped_count; // alerts that have resolved, or have fired again with a later startsAt
 };
 
 static bool read_text(const json *object, const char *key, str *ret, struct err *err)
@@ -124,7 +124,7 @@ static bool read_end(const json *body, time_ns now, time_ns *ret, struct err *er
     return true;
 }
 
-// *ret is NULL if no stored alert can have these labels.
+// Reads an alert's labels from the request. *ret is NULL if no stored alert can have them.
 static bool read_labels(struct web_request *r, const json *object, struct labels **ret,
                         struct err *err)
 {

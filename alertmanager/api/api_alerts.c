@@ -5,12 +5,13 @@
 //
 // A long list is collected in slices and sorted by a worker. An alert's status is determined when
 // its piece is encoded, and an alert that no longer matches by then is left out. Its endsAt is
-// compared with the time of the request, since a resend does not extend the collected copy.
+// compared with the time of the request, not the current time, because the list holds the version
+// that was collected, which later resends do not extend.
 #include "alertmanager/api/api.h"
 #include "base/core/alloc.h"
 #include "base/core/sort.h"
 
-#define LISTED_ALERT_BYTES 40 // a reference, and a sort item twice
+#define LISTED_ALERT_BYTES 40 // memory per listed alert: a pointer and two sort items
 
 struct sort_item {
     uint64_t fingerprint;
@@ -90,7 +91,7 @@ static bool fits(struct alert_list *l, const struct alert *a, struct api_alert_s
 
 // ---- responding ---------------------------------------------------------------------------------
 
-#define RECEIVERS_SHOWN_MAX 256 // per alert
+#define RECEIVERS_SHOWN_MAX 256 // the most receivers listed for one alert
 
 static void put_alert(struct alert_list *l, struct json_writer *w, struct alert *a)
 {

@@ -245,8 +245,9 @@ static uint64_t count_of(str text, char c)
     return count;
 }
 
-// Strings need at most their own length. The rest grows with the number of values, and a dense body
-// has one value in every two bytes.
+// Estimates the memory for decoding the body, and reserves it. Strings need at most their own
+// length. The rest is estimated from the numbers of commas and brackets, because a dense body can
+// have one value in every two bytes.
 bool api_decoding_begin(struct api_decoding *d, enum api_decoder decoder, str body)
 {
     static const struct {

@@ -5,12 +5,13 @@
 //
 // Every step runs in slices. Filtering also collects the receivers of all groups that an alert is
 // in, since each occurrence of the alert lists them all. An alert's endsAt is compared with the
-// time of the request, since a resend does not extend the collected copy.
+// time of the request, not the current time, because the list holds the version that was collected,
+// which later resends do not extend.
 #include "alertmanager/api/api.h"
 #include "base/core/alloc.h"
 
 #define LISTED_GROUP_BYTES 96
-#define LISTED_ALERT_BYTES 96 // with its receivers
+#define LISTED_ALERT_BYTES 96 // memory per listed alert, including its list of receivers
 
 struct listed_group {
     struct labels *labels;       // a reference
@@ -332,7 +333,8 @@ static void begin_sorting(struct group_list *l)
     sort_slice(l);
 }
 
-// Starts over if the configuration has been reloaded meanwhile.
+// Collects the next few groups. The collection starts over if the configuration has been reloaded
+// meanwhile.
 static void collect_slice(void *owner)
 {
     struct group_list *l = owner;

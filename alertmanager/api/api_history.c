@@ -122,7 +122,8 @@ static void put_time(struct json_writer *w, const char *key, time_ns time)
     json_member_time(w, key, time, 0);
 }
 
-// An episode without a recorded end may have ended during a gap, so the alert store is checked.
+// Returns whether the alert of an event without a recorded end is still firing. The alert store is
+// checked, because the history may have lost the end.
 static bool is_still_firing(struct am *am, const struct history_event *e, struct arena *mem)
 {
     struct buf list = {.mem = mem};

@@ -10,9 +10,10 @@
 #include "alertmanager/wiring/am_traces.h"
 #include "base/core/alloc.h"
 
-#define CODE_NO_MEMORY 503         // the code of an api_problem
-#define WAIT_MIN       DUR_MS(500) // a request that has waited less counts as just arrived
-#define ROW            16          // alerts that are validated and prefetched together, then stored
+#define CODE_NO_MEMORY 503 // the code of an api_problem
+// A request that was unread for less than this counts as just arrived.
+#define WAIT_MIN DUR_MS(500)
+#define ROW      16 // alerts that are validated and prefetched together, then stored
 
 // The part of a request's processing that can run on any thread.
 struct batch {
@@ -33,7 +34,7 @@ struct post {
     size_t next; // the index of the next draft to store
 
     struct zoned_time now;
-    dur_ns waited; // how long the request waited before `now`; see time_waited
+    dur_ns waited; // how long the request was unread before `now`
     dur_ns resolve_timeout;
     struct timer timer; // runs the next slice
     struct buf invalid; // validation errors, one per line
@@ -55,8 +56,8 @@ static struct batch batch_of(const struct am *am, str body, struct arena *mem)
                           .seed = am->labels.symbols.seed};
 }
 
-// Returns false if the budget has no room. A short body in the usual form is not worth a
-// reservation.
+// Decodes the body. Returns false if the memory budget has no room for that. No memory is reserved
+// for a short body that the fast decoder accepts.
 static bool batch_decode(struct batch *b)
 {
     defer(api_decoding_end) struct api_decoding decoding = {.budget = b->budget};
@@ -80,8 +81,8 @@ static void batch_read(void *job)
         alert_draft_prepare(&b->drafts.items[i], b->names, b->seed);
 }
 
-// Runs on an HTTP thread. It guesses the operation from the end of the path, since only the core
-// thread does the routing.
+// Decodes a short POST of alerts on the HTTP thread that received it. The request is recognized by
+// the end of its path, since only the core thread does the routing.
 void am_prepare(const void *owner, struct http_exchange *x)
 {
     if (x->body.n == 0 || x->body.n > API_WORKER_BODY_BYTES ||
@@ -162,7 +163,7 @@ static void store_row(struct post *p)
         labels_prefetch(&p->am->labels, d->hash);
         valid[count++] = d;
     }
-    // Continue after a rejection: the next alert may be a known one, which needs no room.
+    // Continue after a rejection: the next alert may already be stored, and then needs no memory.
     for (size_t i = 0; i < count; i++)
         p->shed_count += !alerts_put(p->am->alerts, valid[i], 1, p->now.t, &done, &p->full);
 }
@@ -209,9 +210,9 @@ static void on_worker_done(void *job)
     mem_free(p);
 }
 
-// Returns how long the request waited to be read. After a pause, posts are read in any order, and
-// the peers may have had later ones. Without peers a post counts from when it is read, as in
-// upstream.
+// Returns how long the request waited to be read, so that it can be ordered by its arrival. After
+// the process was paused, posts are read in any order, and the peers may have received later ones.
+// Without peers this returns 0: a post then counts from when it is read, as in upstream.
 static dur_ns time_waited(const struct am *am, const struct http_exchange *x)
 {
     dur_ns waited = x->arrived_at ? env_mono(am->env) - x->arrived_at : 0;

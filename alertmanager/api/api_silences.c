@@ -12,7 +12,8 @@ static void log_failure(struct web_request *r, const char *what, const struct er
               LOG_ATTRS(LOG_STR("path", r->path), LOG_STR("method", r->x->method), LOG_ERR(err)));
 }
 
-// This version of the API cannot represent several matcher sets. Error: ERR_UNSUPPORTED.
+// Returns whether the API can represent the silence, which it cannot if there are several matcher
+// sets. Error: ERR_UNSUPPORTED.
 static bool can_show(const struct silence *s, struct err *err)
 {
     if (s->set_count <= 1)

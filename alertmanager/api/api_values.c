@@ -67,7 +67,8 @@ bool api_uri_is_valid(str text, str *last_origin)
     *last_origin = plain_origin(text);
     if (is_plain_uri(text, *last_origin) || str_eq(text, S("*")))
         return true;
-    // Go's request parser does not cut off a fragment, but a fragment cannot make a URL invalid.
+    // Cut off a fragment. Go's parser for request URIs does not, but the result is the same, since
+    // a fragment cannot make a URL invalid.
     str before, fragment;
     str_cut(text, '#', &before, &fragment);
     bool ok =

@@ -222,7 +222,8 @@ static bool strip_prefix(struct web_request *r, str *path)
     return false;
 }
 
-// Takes a slot for a GET request. If none is free, responds 503 and returns false.
+// Counts a GET request towards --web.get-concurrency. If that limit is reached, responds 503 and
+// returns false.
 static bool take_slot(struct web_request *r, str path)
 {
     struct api *api = r->am->api;

@@ -22,7 +22,7 @@ struct web_request {
     str path;            // below the route prefix, still percent-encoded; begins with a slash
     const char *handler; // the route's pattern, as a metric label; NULL: not measured
     bool is_routed;      // served by web_routes.c, so the response size is measured too
-    bool has_slot;       // it counts towards --web.get-concurrency
+    bool has_slot;       // the request counts towards --web.get-concurrency
     mono_ns started_at;
     struct timer timeout;
     struct span *spans[WEB_SPANS_MAX]; // the request's span, its operation's, and a child of that

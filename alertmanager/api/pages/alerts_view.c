@@ -81,8 +81,8 @@ static bool has_room(struct alerts_view *s, size_t count, size_t item_bytes)
     return s->step != VIEW_HAS_NO_MEMORY;
 }
 
-// Returns the card for the row, creating it if necessary, or NULL if it is not requested or memory
-// is short.
+// Returns the card (the UI's alert group) that the row's alert belongs in, creating it if
+// necessary. Returns NULL if that card is not requested, or memory is short.
 static struct card *card_of(struct alerts_view *s, const struct card_row *row)
 {
     const struct route *route = s->is_custom ? NULL : row->route;
@@ -175,8 +175,8 @@ static void show(struct alerts_view *s, struct card_row row)
     s->acknowledged += row.is_acknowledged;
 }
 
-// Removes from s->routes those on which the filter excludes an alert of that status. Returns true
-// if a route was removed because the alert is suppressed there.
+// Removes from s->routes the routes on which the query excludes an alert with this status. Returns
+// true if a route was removed because the alert is suppressed there.
 static bool narrow_routes(struct alerts_view *s, const struct api_alert_status *status)
 {
     const struct api_query *q = &s->query;
@@ -198,7 +198,8 @@ static bool narrow_routes(struct alerts_view *s, const struct api_alert_status *
     return is_hidden;
 }
 
-// An alert that has changed since `asOf` was in the other state then.
+// Returns whether the alert was firing at the time s->as_of, or is firing now if that is 0. An
+// alert that has begun to fire or resolved since as_of was in the opposite state then.
 static bool counts_as_firing(const struct alerts_view *s, const struct alert *a)
 {
     bool has_changed = s->as_of && time_truncate(alert_changed_at(a, s->now), DUR_MS(1)) > s->as_of;
@@ -248,7 +249,8 @@ static void read_next(struct alerts_view *s)
         s->step = VIEW_HEAPS;
 }
 
-// Cards of equal rank stay in the order in which their first alerts arrived.
+// Adds the next card to the heap that sorts them. Cards of equal rank stay in the order in which
+// their first alerts arrived.
 static void heap_next(struct alerts_view *s)
 {
     struct card *c = map_next(&s->cards, &s->next);

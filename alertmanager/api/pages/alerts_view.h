@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// alerts_view.h: one view of the web UI's alerts page, computed in one pass over all alerts.
+// alerts_view.h: the data for one view of the web UI's alerts page, computed in one pass over all
+// alerts. A card is a group of alerts (card.h), the facets are counts by label value (facets.h),
+// and the window is the range of cards on the screen.
 //
 //   each alert ─► filter, words ─► its routes ─► totals, facets, its cards ─► order ─► window
 //   ─► deliveries of the window's cards
@@ -23,8 +25,8 @@
 #include "alertmanager/api/pages/pages.h"
 #include "alertmanager/api/pages/search.h"
 
-#define VIEW_PAGED_MAX   32 // cards that show a page of rows
-#define VIEW_GROUPED_MAX 32 // names in `group`
+#define VIEW_PAGED_MAX   32 // the most cards for which a request may ask for a page of rows
+#define VIEW_GROUPED_MAX 32 // the most label names in the parameter `group`
 
 struct alerts_view {
     struct am *am;
@@ -49,15 +51,17 @@ struct alerts_view {
     // The result.
     size_t firing;       // all firing alerts, ignoring the filter
     time_ns quiet_since; // when the last alert resolved, or else when this process started
-    size_t by_severity[SEVERITIES];  // ignoring the severity filter
-    size_t shown, hidden;            // hidden alerts match, but are suppressed
+    size_t by_severity[SEVERITIES]; // ignoring the severity filter
+    size_t shown, hidden;           // matching alerts; `hidden` counts those left out as suppressed
     size_t suppressed, acknowledged; // among the shown alerts
-    time_ns read_at;                 // when the last alert was read; a later view's `asOf`
-    struct buf selected; // with `asOf` and `only`: a reference to each of the card's label sets
+    time_ns read_at; // when the last alert was read; a later request may pass it as `asOf`
+    // With the parameters `asOf` and `only`: a reference to the label set of each alert in that
+    // card.
+    struct buf selected;
     struct facets labels, receivers;
     struct map cards;
-    struct card **order; // the cards in display order, up to the window's end
-    size_t from, to;     // the window, as indexes into `order`
+    struct card **order; // the cards (alert groups) in display order, up to index `to`
+    size_t from, to;     // the requested range of cards, as indexes into `order`
 
     // The progress.
     enum {
@@ -73,14 +77,15 @@ struct alerts_view {
     struct route_list routes;
     struct heap heap;
     size_t next;
-    const struct card *around; // the card of window.around, until its index is known
+    const struct card *around; // the card that the user is looking at, until its index is known
 };
 
 void alerts_view_init(struct alerts_view *s, struct am *am,
                       const struct api_query *query /* takes */);
 void alerts_view_done(struct alerts_view *s);
-void alerts_view_selection_done(struct buf *selected); // frees a `selected` that was taken
-bool alerts_view_continue(struct alerts_view *s);      // runs one slice; returns true when done
+// Frees an alerts_view.selected that the caller has taken over.
+void alerts_view_selection_done(struct buf *selected);
+bool alerts_view_continue(struct alerts_view *s); // runs one slice; returns true when done
 
 // Queues the view that the request's parameters describe (pages_alerts.c). on_done is called unless
 // the request fails or is cancelled, and the view is freed afterwards.

@@ -11,14 +11,15 @@
 #include "alertmanager/api/pages/pages.h"
 #include "base/core/heap.h"
 
-#define CARD_BYTES           600 // including its rows and labels
+#define CARD_BYTES           600 // memory per card, including its rows and labels
 #define CARD_BYTES_PER_ALERT 32
-#define CARD_ROWS            5  // rows of a card that is not paged
+#define CARD_ROWS            5  // the alerts shown in a card unless a page of them is requested
 #define CARD_PAGE_ROWS       50 // rows in one page of a card
 #define CARD_ROW_FROM_MAX    20000
-// Labels or annotations that are compared; further ones count as not shared.
+// The most labels, or annotations, that are checked for being shared by all alerts of a card.
+// Further ones count as not shared.
 #define CARD_SHARED_MAX 64
-#define CARD_ACKS_MAX   8 // acknowledgements that are described; all are counted
+#define CARD_ACKS_MAX   8 // the most acknowledgements shown in detail; all are counted
 
 struct card_row {
     struct alert *alert; // a reference
@@ -46,7 +47,8 @@ struct card {
     uint64_t id;
     const struct route *route; // NULL: custom grouping
     struct labels *labels;     // a reference
-    // A reference. The masks have a bit for each of its pairs that all alerts share.
+    // A reference to the card's first alert. The two masks have a bit set for each of its labels,
+    // and annotations, that all alerts of the card share.
     struct alert *first;
     uint64_t shared_labels, shared_annotations;
     enum severity severity; // the worst among its alerts
@@ -60,14 +62,15 @@ struct card {
     struct card_ack *acks;
     size_t ack_count;
     struct buf episodes; // a struct card_episode for each unsuppressed alert
-    size_t checked;      // how many episodes have been compared with the notification log
+    size_t checked;      // how many of `episodes` have been compared with the notification log
     struct card_delivery *deliveries; // one per integration of the receiver; NULL: it has none
 };
 
 void card_init(struct card *c, uint64_t id, const struct route *route,
                struct labels *labels /* takes */, struct alert *first);
 void card_add(struct card *c, const struct card_row *row, const struct ack *ack /* or NULL */);
-int64_t card_rank(const struct card *c); // unacknowledged cards first, then the worst and oldest
+// Returns the sort key: unacknowledged cards come first, then the most severe and oldest.
+int64_t card_rank(const struct card *c);
 void card_finish(struct card *c);
 // Compares the next few alerts with the notification log. Returns true when all are done.
 bool card_check_deliveries(struct card *c, struct am *am);

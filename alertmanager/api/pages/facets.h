@@ -23,5 +23,6 @@ struct facets { // initialize the seed, and zero the rest
 void facets_done(struct facets *f);
 void facets_count(struct facets *f, str name, str value);
 
-// [{"name", "count", "kinds", "values": [{"value", "count"}]}]: the most frequent values first.
+// Writes [{"name", "count", "kinds", "values": [{"value", "count"}]}], with the most frequent
+// values first.
 void json_put_facets(struct json_writer *w, const struct facets *f);

@@ -4,7 +4,7 @@
 
 #include "base/core/alloc.h"
 
-#define SILENCES_SHOWN_MAX 4 // shown for one alert
+#define SILENCES_SHOWN_MAX 4 // the most silences shown for one alert
 
 // ---- lifecycle ----------------------------------------------------------------------------------
 
@@ -240,9 +240,11 @@ static const struct nflog_entry *find_entry(struct am *am, const struct route *r
 {
     const struct integration *in = route->receiver->integrations[i];
     const struct ledger_record *r = live ? group_record(live, i) : NULL;
-    if (r && r->last.version == 0) // the entry at this position belongs to another destination
+    // This destination was never notified. A log entry at the integration's index would be from a
+    // destination that was there before an edit.
+    if (r && r->last.version == 0)
         return NULL;
-    // The record keeps its key from before an edit.
+    // The group still notifies under its group key from before the routes were edited.
     if (r && !str_eq(r->key.group_key, group_notify(live)->group_key))
         return nflog_find(
             am->nflog, r->key.group_key,

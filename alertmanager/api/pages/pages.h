@@ -21,9 +21,10 @@
 #include "alertmanager/api/pages/state_digest.h"
 
 #define PAGES_PATH "/api/v2/pages/"
-// Requests that wait for a change; further ones get a response at once.
-#define PAGES_WATCHERS_MAX       512
-#define PAGES_VIEWS_MAX          256 // queued alerts views; further requests are rejected
+// The most requests that may wait for a change; further ones get a response at once.
+#define PAGES_WATCHERS_MAX 512
+// The most queued requests for the alerts page; further ones are rejected.
+#define PAGES_VIEWS_MAX          256
 #define PAGES_WINDOW_MAX         200 // groups or silences in one response
 #define PAGES_RESPONSE_BYTES_MAX ((size_t)32 << 20)
 
@@ -53,8 +54,8 @@ void pages_get_members(struct web_request *r, str id);
 
 // ---- shared helpers -----------------------------------------------------------------------------
 
-// A response is one object. It includes the authenticated user, and the current time because a
-// browser's clock may be wrong.
+// These two begin and end a response, which is one JSON object. It includes the authenticated user,
+// and the current time because a browser's clock may be wrong.
 struct json_writer pages_response_begin(struct web_request *r);
 void pages_response_end(struct web_request *r, struct json_writer *w);
 
@@ -63,8 +64,8 @@ void pages_put_flag(struct json_writer *w, const char *key, bool is_so); // omit
 // A time or a duration, in ms.
 void pages_put_time(struct json_writer *w, const char *key, time_ns t);
 void pages_put_hash(struct json_writer *w, const char *key, uint64_t hash);
-// "suppressions": the silences, the inhibiting alert and the time intervals that suppress these
-// labels on that route.
+// Writes the member "suppressions": the silences, the inhibiting alert and the time intervals that
+// suppress an alert with these labels on `route`.
 void pages_put_suppressions(struct json_writer *w, struct am *am, struct labels *labels,
                             const struct route *route);
 
@@ -90,11 +91,12 @@ struct pages_group {
     struct group *live;        // NULL: the group has no alerts on this peer
 };
 
-// False after an error response.
+// Reads the group from the request's parameters. Returns false if it has responded with an error.
 bool pages_group_read(struct web_request *r, struct pages_group *ret);
-// The ID is the same on all peers and after a restart. `route` is NULL for custom grouping.
+// Returns a group's ID, which is the same on all peers and after a restart. `route` is NULL if the
+// user has chosen the grouping labels.
 uint64_t pages_group_id(const struct route *route, const struct labels *labels);
-// Identifies a group and its receiver between peers, whose routes may differ.
+// Returns an ID for a group key and receiver, for use between peers, whose routes may differ.
 uint64_t pages_subject_id(str group_key, str receiver);
 
 struct pages_notification {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// POST /api/v2/pages/acknowledge: acknowledges a card whose alerts the browser has not all loaded.
+// POST /api/v2/pages/acknowledge: acknowledges all alerts of a card (an alert group in the web UI),
+// including those that the browser has not loaded.
 //
 // The parameters repeat those of the view that the card came from, with `only`, its `asOf` and the
 // card's `digest`. The view finds the alerts that fired at that time, and the digest proves that
@@ -31,7 +32,8 @@ static void call_done(void *owner)
     alerts_view_selection_done(&c->selected);
 }
 
-// Batches that were stored before an error stay, so the response has their ID for undoing them.
+// Sends the response. Alerts that were acknowledged before an error stay so, and the response has
+// the ID for undoing that.
 static void respond(struct card_call *c, const struct err *err)
 {
     struct web_request *r = c->r;
@@ -50,8 +52,8 @@ static void respond(struct card_call *c, const struct err *err)
     pages_response_end(r, &w);
 }
 
-// Returns the alert if it is still the displayed episode and needs the acknowledgement, or else
-// NULL.
+// Returns the alert if it has been firing since it was displayed and still needs the
+// acknowledgement, or else NULL.
 static const struct alert *find_episode(const struct card_call *c, const struct labels *labels)
 {
     struct am *am = c->r->am;

@@ -42,7 +42,8 @@ static uint64_t hash_peers(struct am *am)
     return hash;
 }
 
-// The revision has 52 bits, so JavaScript reads it exactly.
+// Returns a hash of the state that the web UI shows. It has 52 bits, so that JavaScript reads it
+// exactly.
 static uint64_t revision_now(const struct pages *p)
 {
     struct am *am = p->am;
@@ -55,7 +56,7 @@ static uint64_t revision_now(const struct pages *p)
     return hash_mix(hash, hash_peers(am)) >> 12;
 }
 
-// The peers that may notify although an alert is acknowledged.
+// Writes the peers that may notify although an alert is acknowledged.
 static void put_peers_without_acks(struct json_writer *w, struct am *am, struct arena *mem)
 {
     struct str_list unsupported = am_peers_without(am, am->gossip.ack_channel, mem);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /api/v2/pages/members, and the queries between peers. Their responses are JSON, which is
-// passed to the browser unchanged.
+// GET /api/v2/pages/members, and the queries that the web UI makes of all peers. The peers respond
+// with JSON, which is passed to the browser unchanged.
 #include "alertmanager/api/pages/pages.h"
 #include "alertmanager/wiring/health.h"
 #include "base/core/version.h"

@@ -3,7 +3,7 @@
 // labels. route_match decides, as it does for a real alert.
 #include "alertmanager/api/pages/pages.h"
 
-#define BYSTANDERS_MAX 300 // routes that are shown although the alert does not match them
+#define BYSTANDERS_MAX 300 // the most routes that are shown although the alert does not match them
 
 enum verdict {
     VERDICT_UNREACHED,

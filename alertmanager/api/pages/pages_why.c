@@ -6,8 +6,8 @@
 
 #define DECIDED_ROOM_BYTES 16 // enough for the response's end
 
-// A group key may be long, so the request names the group by two hashes. The first is cheap to
-// compare.
+// Writes this peer's decisions about the group that a peer's request names. A group key may be
+// long, so the request has two hashes instead. The first is cheap to compare.
 //
 //   'd'  fingerprint of the group's labels[8]  pages_subject_id[8]
 void pages_put_decisions(struct json_writer *w, struct am *am, str request)

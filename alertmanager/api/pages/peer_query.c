@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+// The messages between peers:
+//
 //   request    01  id[8]  text
 //   response   02  id[8]  text
 #include "alertmanager/api/pages/peer_query.h"
@@ -58,7 +60,8 @@ str peer_query_response(const struct peer_query *q, str peer)
     return S("");
 }
 
-// One place is kept for this peer's own response, which may be the last.
+// Stores a response. One of the PEER_RESPONSES_MAX places is kept for this peer's own response,
+// which may come last.
 static void add_response(struct peer_queries *all, uint64_t id, str peer, str text)
 {
     list_each (node, &all->queries) {
@@ -132,7 +135,7 @@ void peer_queries_done(struct peer_queries *all)
         request_free(list_item(node, struct peer_request, node));
 }
 
-// Other kinds of message are left to later releases.
+// A message of an unknown kind is ignored, so that later releases can add kinds.
 bool peer_queries_receive(struct peer_queries *all, str peer, str message, struct err *err)
 {
     struct cursor c = cursor_from(message);

@@ -11,11 +11,11 @@
 #include "base/env/env.h"
 
 #define PEER_QUERY_TIMEOUT       DUR_SECONDS(2)
-#define PEER_QUERIES_MAX         32 // that this peer runs at once
+#define PEER_QUERIES_MAX         32 // the most queries that this peer runs at once
 #define PEER_REQUEST_BYTES_MAX   64
-#define PEER_REQUESTS_PER_SECOND 64 // from other peers; further ones are dropped
+#define PEER_REQUESTS_PER_SECOND 64 // the most accepted from other peers; further ones are dropped
 #define PEER_RESPONSE_BYTES_MAX  ((size_t)50 << 10)
-#define PEER_RESPONSES_MAX       64 // to one query; further peers are shown as not responding
+#define PEER_RESPONSES_MAX       64 // the most per query; further peers are shown as not responding
 
 // A request that this peer must respond to. It may be this peer's own.
 struct peer_request {
@@ -40,7 +40,7 @@ struct peer_queries {
     str name; // this peer's; borrowed
     struct list queries, requests;
     mono_ns second_ends_at;
-    size_t request_count; // received in that second
+    size_t request_count; // requests received in the second that ends at second_ends_at
 };
 
 struct peer_query {

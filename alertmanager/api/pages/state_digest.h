@@ -10,7 +10,7 @@
 
 #define STATE_DIGEST_NAMES_MAX      400 // further alert names count only in the total
 #define STATE_DIGEST_NAME_BYTES_MAX 100
-// A digest is reused for this long, plus the time below for each alert and silence.
+// A digest is reused for this long, plus STATE_DIGEST_GOOD_PER_ITEM for each alert and silence.
 #define STATE_DIGEST_GOOD_FOR      DUR_MS(400)
 #define STATE_DIGEST_GOOD_PER_ITEM ((dur_ns)10000)
 
