@@ -18,7 +18,7 @@
 #define CONFIG_BYTES_MAX     ((size_t)16 << 20)
 #define CONFIG_RECEIVERS_MAX 100000
 #define CONFIG_RULES_MAX     10000 // inhibition rules
-#define CONFIG_OUTPUTS_MAX   64    // outputs of the event recorder
+#define CONFIG_OUTPUTS_MAX   64    // the most outputs of the event recorder
 
 // ---- http_config (config_http.c) ---------------------------------------------------------------
 
@@ -224,7 +224,7 @@ struct event_output_conf { // the first member of each kind's struct; all that s
     str name;              // if empty, events have upstream's schema of 0.34
     enum event_output_kind kind;
     str id;      // for metrics and logs: "file:<name>", or the address if there is no name
-    str written; // its YAML, with secrets, to recognize it after a reload
+    str written; // the output's YAML, with secrets, to recognize the output after a reload
 };
 
 struct event_file_conf {
@@ -269,7 +269,7 @@ struct config {
     uint32_t refs;
     struct arena mem;
     str path;    // empty if it was not loaded from a file
-    double hash; // see config_hash.h
+    double hash; // the value of the metric alertmanager_config_hash
 
     struct config_global *global; // never NULL
     struct str_list templates;    // glob patterns, resolved against the file's directory
@@ -335,8 +335,8 @@ bool config_open(struct config *c, struct env *env, struct err *err);
 void config_unref(struct config *c); // NULL is fine
 DEFER_PTR(struct config, config_unref)
 
-// NULL if it is unknown.
+// Returns the receiver with this name, or NULL.
 const struct config_receiver *config_find_receiver(const struct config *c, str name);
-// NULL if it is unknown.
+// Returns the time interval with this name, or NULL.
 const struct named_interval *config_find_interval(const struct config *c, str name);
 enum name_mode config_name_mode(enum matcher_mode m); // how label names are validated in this mode

@@ -196,8 +196,9 @@ const struct yaml_struct CONFIG_GLOBAL_YAML = {.type_name = "config.plain",
 
 // ---- mutually exclusive settings ----------------------------------------------------------------
 
-// A token and a webhook URL exclude each other, unless that URL equals slack_app_url. A URL that
-// was read back from its <secret> placeholder may have been equal.
+// Checks that a Slack app token and a webhook URL are not both set, unless that URL equals
+// slack_app_url. A URL given as the placeholder <secret>, as in a printed configuration, is
+// accepted because it may have been equal.
 static bool check_slack(struct yaml_binder *b, const struct config_global *g)
 {
     bool has_token = g->slack_app_token.n || g->slack_app_token_file.n;

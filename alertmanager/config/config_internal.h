@@ -38,7 +38,7 @@ bool check_at_most_one(struct yaml_binder *b, str one, str other, const char *na
 
 // Resolves a relative path against `dir`. An empty path stays empty.
 str path_join(str dir, str path, struct arena *mem);
-// Resolves its paths; NULL is fine.
+// Resolves the file paths in `t` against `dir`. NULL is fine.
 void tls_conf_join_dir(struct tls_conf *t, str dir, struct arena *mem);
 
 // ---- config_global.c
@@ -59,14 +59,14 @@ bool opt_bool_is_unset(const void *from);
 #define YAML_HEADERS .bind = bind_headers, .print = print_headers
 yaml_bind_fn bind_headers;
 void print_headers(struct yaml_printer *p, const void *from);
-// Rejects reserved names.
+// Rejects reserved header names.
 bool check_headers(struct yaml_binder *b, const struct headers_conf *headers);
 #define YAML_PROXY_HEADERS .bind = bind_proxy_headers, .print = print_proxy_headers
 yaml_bind_fn bind_proxy_headers;
 void print_proxy_headers(struct yaml_printer *p, const void *from);
 
 // ---- config_route.c
-// Also indexes the time intervals.
+// Checks the routes, and indexes the time intervals by name.
 bool config_routes_check(struct yaml_binder *b, struct config *c);
 // Builds config.rules from the rules as written.
 void config_rules_compile(struct config_loader *l);

@@ -274,7 +274,7 @@ static bool add_outputs(struct yaml_binder *b, struct event_recorder_conf *r,
     static const struct yaml_node NOTHING = {.kind = YAML_NULL};
     for (size_t i = 0; i < list->count; i++) {
         struct event_output_conf *o = (void *)((char *)list->items + i * type->bytes);
-        bool is_checked = o->id.n > 0; // a null item of the list has not been checked
+        bool is_checked = o->id.n > 0; // binding skips the check for a null list item
         if ((!is_checked && !type->check(b, &NOTHING, o)) || !add_output(b, r, o))
             return false;
     }

@@ -121,7 +121,8 @@ struct inheritance {
     struct yaml_binder *b;
     const struct config_global *global;
     str receiver;
-    const struct receiver_kind *warned; // the last kind with a warning for this receiver
+    // The last kind of integration that was warned about in this receiver.
+    const struct receiver_kind *warned;
 };
 
 static void warn(struct inheritance *in, const struct receiver_kind *kind, const void *conf)

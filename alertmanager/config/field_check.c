@@ -31,7 +31,8 @@ static void check_text(struct checker *c, const struct yaml_node *node, str text
                                                         .verdict = verdict});
 }
 
-// Returns a field's mark. The `message` of Telegram and Pushover is HTML if another field says so.
+// Returns the enum field_mark that says whether a field is a template, and of which kind. The
+// `message` of Telegram and Pushover is HTML if `parse_mode` or `html` says so.
 static unsigned mark_of(const struct yaml_struct *type, const struct yaml_node *node,
                         const struct yaml_field *f)
 {
@@ -58,7 +59,8 @@ static void check_default(struct checker *c, const struct yaml_node *node, const
     c->field.n = n;
 }
 
-// An email's default subject is not in the field table, but is added to its headers later.
+// Checks an email's default subject if it has no Subject header. That default is not in the field
+// table, but is added to the headers later.
 static void check_subject(struct checker *c, const struct yaml_node *node)
 {
     const struct yaml_node *headers = yaml_get(node, S("headers"));

@@ -4,8 +4,8 @@
 //
 // It walks the YAML tree, which has the line numbers, together with the field tables, whose marks
 // identify the templates. If an integration omits a field, its default is tried, since the
-// configuration's template files may redefine what that calls. The configuration may be one that
-// failed to load, so that more than its first error can be reported.
+// configuration's template files may redefine the templates that the default calls. The
+// configuration may be one that failed to load, so that more than its first error can be reported.
 #pragma once
 #include "alertmanager/config/templates.h"
 #include "alertmanager/config/text_check.h"

@@ -16,7 +16,7 @@ struct compiler {
     const struct route_names *names;
     struct arena *mem;
     size_t count;
-    struct map by_log_key; // the first route of each key and receiver
+    struct map by_log_key; // the first route for each pair of route key and receiver
     struct err *err;
 };
 
@@ -81,8 +81,8 @@ static bool has_same_log_key(const void *route, const void *other)
     return a->receiver == b->receiver && str_eq(a->key, b->key);
 }
 
-// Routes with one key and one receiver share their entries in the notification log, so the later
-// notification would count as a duplicate.
+// Rejects an escalation route that has the same key and receiver as another route. The two would
+// share their entries in the notification log, so the escalation would be dropped as a duplicate.
 static bool check_escalation(struct compiler *c, struct route *r)
 {
     uint64_t hash = hash_mix(xxh64(r->key), xxh64(r->receiver->name));
@@ -249,8 +249,8 @@ void buf_put_group_key(struct buf *b, const struct route *r, const struct labels
     buf_put_labels(b, group_labels);
 }
 
-// The two orders can differ only if one name is a prefix of another: "a" sorts before "a1", but
-// a1="…" before a="…".
+// Returns whether one label name is a prefix of the next. Only then does sorting by name differ
+// from sorting by printed form: "a" sorts before "a1", but a1="…" before a="…".
 static bool has_name_in_name(const struct labels *l)
 {
     for (size_t i = 1; i < l->count; i++) {

@@ -46,7 +46,7 @@ struct route {                  // the configuration owns its matchers
     struct matcher_table *by_value; // an index of the children; NULL if there are few
 };
 
-#define ROUTES_MAX 100000 // per tree
+#define ROUTES_MAX 100000 // the most routes in one tree
 
 // Resolves the names of receivers and time intervals.
 struct route_names {
@@ -78,8 +78,8 @@ struct labels *route_group_labels(const struct route *r, struct label_store *sto
 
 // Appends the group key: <route key>:<group labels>.
 void buf_put_group_key(struct buf *b, const struct route *r, const struct labels *group_labels);
-// Appends the group key of upstream up to 0.27, which sorts the labels by their printed form.
-// Returns false, and appends nothing, if that is the same key.
+// Appends the group key as upstream wrote it up to 0.27, with the labels sorted by their printed
+// form. Returns false, and appends nothing, if that equals the result of buf_put_group_key.
 bool buf_put_group_key_alt(struct buf *b, const struct route *r, const struct labels *group_labels);
 
 // Recovers the group labels from a group key, given the labels of one of the group's alerts.

@@ -13,7 +13,7 @@ struct tplfuncs_context;
 struct text_checker { // set the first four members, and zero the rest
     const struct tplfuncs_context *clock;
     bool are_templates_missing; // some files failed to load, so calls of unknown templates pass
-    size_t texts_max;           // further texts pass unchecked; 0: unlimited
+    size_t texts_max;           // the most texts to try; further ones pass unchecked; 0: unlimited
     const struct tpl_limits *limits; // for one rendering; NULL: the defaults
 
     size_t text_count; // texts tried so far

@@ -77,7 +77,8 @@ static bool check_days(struct yaml_binder *b, struct int_range r)
         return false;
     if (r.begin < 0 && r.end > 0)
         return yaml_fail(b, "end day must be negative if start day is negative");
-    // The shortest month decides whether a range that counts from both ends can be empty.
+    // A negative day counts from the end of the month. For this check the month is taken to have 28
+    // days, the fewest possible.
     int64_t begin = r.begin < 0 ? 28 + r.begin : r.begin;
     int64_t end = r.end < 0 ? 28 + r.end : r.end;
     return begin <= end || yaml_fail(b, "end day %lld is always before start day %lld",

@@ -9,7 +9,8 @@
 struct env;
 struct tzone;
 
-#define ZONES_MAX 4096 // more than the database has; further names count as unknown
+// The most cached names, which is more than the database has. Further names count as unknown.
+#define ZONES_MAX 4096
 
 struct zones {
     struct env *env;
@@ -22,6 +23,6 @@ void zones_done(struct zones *z);
 // Returns the zone with a name such as "Europe/Berlin", or NULL.
 const struct tzone *zones_find(void *zones, str name);
 
-// Returns the local zone as Go determines it: the file or zone that `tz`, the variable TZ, names,
-// or /etc/localtime if `tz` is NULL. A NULL result means UTC.
+// Returns the local time zone as Go determines it. `tz` is the value of the variable TZ, which
+// names a file or a zone; if it is NULL, /etc/localtime is used. A NULL result means UTC.
 const struct tzone *zones_find_local(struct zones *z, const char *tz);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The settings that identify where an integration delivers. Passwords and tokens do not, unless
-// they also select the recipient. The hash is stored, so a change here notifies every firing alert
-// again.
+// Hashes the settings that identify where an integration delivers. Passwords and tokens are not
+// among them, unless they also select the recipient. The hash is stored on disk, so changing how it
+// is computed makes every firing alert be notified again.
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/core/alloc.h"
 #include "base/model/httpconf.h"
@@ -78,7 +78,8 @@ static const struct setting SETTINGS[RECEIVER_KIND_COUNT][SETTINGS_MAX + 1] = {
                          TEXT(mattermost, channel)},
 };
 
-// Credentials that select an account, in which a channel or a routing key names the recipient.
+// Credentials that select an account. The same channel or routing key names different recipients in
+// different accounts.
 static const struct setting ACCOUNTS[RECEIVER_KIND_COUNT][SETTINGS_MAX + 1] = {
     [KIND_SLACK] = {TEXT(slack, app_token), PATH(slack, app_token_file)},
     [KIND_VICTOROPS] = {TEXT(victorops, api_key), PATH(victorops, api_key_file)},
@@ -109,7 +110,8 @@ static uint64_t hash_of(const struct buf *text)
     return cursor_u64le(&c);
 }
 
-// The two halves are described at ledger_identity.
+// One half of the hash covers all of the settings. The other leaves out secret URL parameters, so
+// that a rotated secret can be recognized.
 uint64_t receiver_destination(enum receiver_kind_id kind, str name, const void *conf)
 {
     defer(arena_done) struct arena mem = {0};

@@ -31,7 +31,8 @@ enum receiver_kind_id {
     RECEIVER_KIND_COUNT
 };
 
-// Its field table is <ID>_YAML, for a struct that begins with integration_conf.
+// One kind of integration. Its settings are parsed with the field table <ID>_YAML, into a struct
+// that begins with integration_conf.
 struct receiver_kind {
     const char *name; // e.g. "webhook", as in "webhook_configs" and "missing webhook config"
     const struct integration_ops *ops;
@@ -41,8 +42,9 @@ struct receiver_kind {
     // Adds the settings that upstream adds when it builds an integration. Receivers that no route
     // uses are printed without them. May be NULL.
     void (*complete)(void *conf, struct arena *mem);
-    // If not 0, a null item in the list is first treated as an empty struct of this size and passed
-    // to `inherit`, as in upstream, whose error then comes first.
+    // If not 0, a null item in the list is treated as an empty struct of this size and passed to
+    // `inherit` before it is rejected. An error from `inherit` is then reported first, as in
+    // upstream.
     size_t null_bytes;
     // Called by alertmanager, but not amtool, before anything is sent with a configuration. Checks
     // what must exist by then, such as a token file, and may store it in `conf`, using `mem`. An
@@ -113,7 +115,7 @@ struct receiver_server receiver_server(enum receiver_kind_id kind, const void *c
 // The set_defaults function for kinds whose only default is send_resolved: true.
 yaml_default_fn receiver_defaults;
 
-// Used without a Subject header.
+// The subject of an email whose configuration has no Subject header.
 #define EMAIL_USUAL_SUBJECT "{{ template \"email.default.subject\" . }}"
 
 // Fails with "one of a or b must be configured", or "at most one of a & b must be configured".

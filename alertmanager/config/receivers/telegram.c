@@ -58,7 +58,7 @@ static const struct yaml_field FIELDS[] = {
     FIELD(chat_id, YAML_T_INT, .go_type = "int64", OMIT),
     FIELD(chat_id_file, YAML_T_STR, OMIT),
     FIELD(message_thread_id, YAML_T_INT, OMIT),
-    // field_check.c treats it as HTML if parse_mode says so.
+    // field_check.c treats `message` as HTML if parse_mode says so.
     FIELD(message, YAML_T_STR, OMIT, TEMPLATE),
     FIELD(disable_notifications, YAML_T_BOOL, OMIT),
     FIELD(parse_mode, YAML_T_STR, OMIT),
