@@ -21,7 +21,8 @@ static bool parse(struct amtool *t, str arg, bool is_logged, struct matcher *ret
 
 // ---- matchers -----------------------------------------------------------------------------------
 
-static bool is_set(str arg) // {a=b,c=d}
+// Returns whether the argument is a set of matchers in braces: {a=b,c=d}.
+static bool is_set(str arg)
 {
     return str_starts(str_trim(arg), S("{"));
 }
@@ -227,7 +228,8 @@ bool args_time(str text, struct gotime *ret, struct err *err)
     return ok;
 }
 
-// Upstream's versions have two error texts for an unknown unit. This uses the one that fits all.
+// Parses a duration. Depending on its version, upstream reports an unknown unit with one of two
+// texts. This uses "not a valid duration string", which fits all versions.
 static bool parse_duration(str text, dur_ns *ret, struct err *err)
 {
     struct err why = ERR_INIT;

@@ -20,8 +20,9 @@ bool args_complete(struct amtool *t, struct flag_strs *args, struct err *err);
 // as an alertname.
 bool args_complete_labels(struct amtool *t, struct flag_strs *args, struct err *err);
 // Like args_complete, for `alert query` and `silence query`. As in upstream, any first argument
-// that is not a matcher becomes alertname="…", and the server parses the other arguments. Returns
-// the first argument if it was rewritten although it looks like a matcher; otherwise "".
+// that is not a valid matcher becomes alertname="…", and the server parses the other arguments. If
+// the rewritten argument looked like a mistyped matcher, it is returned for args_warn; otherwise
+// the result is "".
 str args_complete_query(struct amtool *t, struct flag_strs *args);
 // Warns about the argument that args_complete_query returned, if the query found nothing.
 void args_warn(struct amtool *t, str doubtful, size_t found);
@@ -30,9 +31,9 @@ void args_warn(struct amtool *t, str doubtful, size_t found);
 struct url_params args_filters(struct amtool *t, size_t extra);
 void args_add_param(struct url_params *p, const char *name, str value); // p must have room
 
-// Parses all arguments as matchers, in order. The first is not logged, since args_complete has done
-// that. The matchers live in t->mem; the caller calls matchers_done, also after an error. Errors:
-// ERR_SYNTAX.
+// Parses all arguments as matchers, in order. With --verbose each is logged, except for the first,
+// which args_complete has logged. The matchers live in t->mem; the caller calls matchers_done, also
+// after an error. Errors: ERR_SYNTAX.
 bool args_matchers(struct amtool *t, const struct flag_strs *args, struct matchers *ret,
                    struct err *err);
 

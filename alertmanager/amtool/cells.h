@@ -16,7 +16,8 @@ void cell_put_time(struct buf *text, const struct output *o, const json *v, cons
 void cell_put_labels(struct buf *text, const struct output *o, const json *labels); // a="b" c="d"
 
 void cell_paint(struct buf *text, const struct output *o, size_t from, enum paint with);
-void cells_put_table(struct buf *out, const struct output *o, str text); // line 1: the titles
+// Aligns and appends a table whose first line has the column titles.
+void cells_put_table(struct buf *out, const struct output *o, str text);
 
 void json_list_sort_by_time(struct json_list *list, const char *name); // stable
 

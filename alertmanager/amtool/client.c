@@ -138,7 +138,8 @@ static bool read_failure(struct client_call *call, const struct http_response *r
     enum err_code code = r->status == 404 ? ERR_NOT_FOUND : ERR_INVALID;
     err_set(&call->err, code, "[%s %s][%d] %s%s%.*s", op->method, op->path, r->status, op->name,
             status_name(r->status), STR(buf_str(&text)));
-    // Version 0.25 does not declare this status. Its text is included for scripts that look for it.
+    // amtool 0.25 reports this 404 with another text, which is included for scripts that look for
+    // it.
     if (call->op == CLIENT_DELETE_SILENCE && r->status == 404)
         err_set(&call->err, code,
                 "[%s %s][404] %sNotFound (0.25: response status code does not match any response "
@@ -147,8 +148,9 @@ static bool read_failure(struct client_call *call, const struct http_response *r
     return f->has_text;
 }
 
-// Tocsin explains a failure in a JSON string, and a 404 without one means that the server lacks the
-// feature. Returns false for any other response.
+// Sets call->err for a failed operation that only Tocsin has. Tocsin explains a failure in a JSON
+// string, and a 404 without such a string means that the server lacks the feature. Returns false
+// for any other response.
 static bool read_feature_failure(struct client_call *call, const struct http_response *r,
                                  const struct operation *op)
 {

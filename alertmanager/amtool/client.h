@@ -52,7 +52,7 @@ struct client_call {
     struct url_params query;
     str body;
     struct arena *mem;                     // holds the response
-    void (*on_done)(struct client_call *); // client_do sets `mem` and this itself.
+    void (*on_done)(struct client_call *); // set by client_do, as is `mem`, if that is used
 
     bool is_done;
     int status;        // the HTTP status; 0: no response

@@ -6,7 +6,7 @@
 #include "alertmanager/states/ack.h"
 #include "base/core/controls.h"
 
-#define BATCH_BYTES ((size_t)1 << 20) // a request ends with the alert that exceeds this
+#define BATCH_BYTES ((size_t)1 << 20) // no more alerts are added to a request once it has this size
 
 // ---- add ---------------------------------------------------------------------------------------
 
@@ -91,7 +91,7 @@ static bool check_flags(const struct amtool *t, struct err *err)
            err_wrap(err, "invalid --duration");
 }
 
-// Without a parameter for a state, the API lists the firing alerts in every state.
+// The query sets no state parameter, so the API lists silenced and inhibited alerts too.
 bool cmd_ack_add(struct amtool *t, struct err *err)
 {
     struct client client;

@@ -63,7 +63,7 @@ static bool add_file(struct amtool_defaults *d, struct env *env, str path, struc
     return err_set(err, why.code, "could not load config file: %.*s", STR(err_str(&why)));
 }
 
-// Debian's amtool uses the prometheus/amtool.yml paths. They exist only if a user created them.
+// The prometheus/amtool.yml paths are read too, because Debian's build of amtool uses them.
 bool amtool_defaults_load(struct env *env, const char *home, struct arena *mem,
                           struct amtool_defaults *ret, struct err *err)
 {

@@ -23,7 +23,7 @@ struct json_list json_list_of(const json *array, struct arena *mem)
     return list;
 }
 
-// Matchers are printed, not compiled: the server has accepted them.
+// Prints a silence's matchers. They need no validation, since the server has accepted them.
 static void put_matchers_cell(struct buf *text, const struct output *o, const json *list)
 {
     bool is_set = o->kind == OUTPUT_EXTENDED, is_first = true;

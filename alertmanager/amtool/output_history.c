@@ -13,7 +13,7 @@ struct details {
 
 // ---- clauses -----------------------------------------------------------------------------------
 
-// Disk{instance="db-1"}
+// Appends the labels in the form Disk{instance="db-1"}.
 static void put_labels(struct buf *text, const json *labels)
 {
     const json *name = json_get(labels, S("alertname"));

@@ -9,8 +9,9 @@
 #pragma once
 #include "base/core/buf.h"
 
-#define TABLE_PADDING     2   // spaces after the longest cell of a column
-#define TABLE_COLUMNS_MAX 256 // Further tabs become spaces, since cells hold untrusted text.
+#define TABLE_PADDING 2 // spaces after the longest cell of a column
+// The most columns, since cells hold untrusted text. Further tabs become spaces.
+#define TABLE_COLUMNS_MAX 256
 
 // Appends the text with its cells padded. Widths count code points, and ignore colour codes.
 void table_put(struct buf *out, str text);
