@@ -54,8 +54,8 @@ static bool init_external_url(struct am *am, struct err *err)
     return true;
 }
 
-// The server reads the file itself. It is also read here, to fail the start if it is invalid and to
-// log whether TLS is on.
+// Parses --web.config.file. The HTTP server reads the file itself; it is also read here, to fail
+// the start if it is invalid and to log whether TLS is on.
 static bool read_web_config(struct am *am, struct webconf *ret, struct err *err)
 {
     defer(buf_done) struct buf text = {0};
@@ -283,7 +283,8 @@ static void on_store_closed(void *owner, const struct err *err)
         leave(am);
 }
 
-// A large snapshot may take long, but a disk that does not respond is not waited for.
+// Checks once a second during shutdown whether the disk hangs, and if so stops waiting for the
+// stores. There is no fixed timeout, because writing a large snapshot may take long.
 static void check_disk(void *owner)
 {
     struct am *am = owner;
@@ -310,7 +311,7 @@ static void on_history_closed(void *owner, const struct err *err)
     on_drained(am);
 }
 
-// The last events and spans are sent while the stores are being written.
+// Closes the history and sends the last events and trace spans, while the stores are being written.
 static void drain(struct am *am)
 {
     if (am->history) {

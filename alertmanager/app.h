@@ -6,9 +6,10 @@
 #pragma once
 #include "alertmanager/wiring/am.h"
 
-#define AM_STOP_GRACE   DUR_SECONDS(5)  // shutdown: the wait for open HTTP requests
-#define AM_RESPONSE_MAX DUR_SECONDS(8)  // the wait for receivers; containers are killed after 10 s
-#define AM_LEAVE_MAX    DUR_SECONDS(10) // the wait for leaving the cluster
+#define AM_STOP_GRACE DUR_SECONDS(5) // at shutdown, the longest wait for open HTTP requests
+// At shutdown, the longest wait for receivers' responses. Containers are killed after 10 s.
+#define AM_RESPONSE_MAX DUR_SECONDS(8)
+#define AM_LEAVE_MAX    DUR_SECONDS(10) // the longest wait for leaving the cluster
 
 // Returns the external URL without a trailing slash, and its path. If `given` is empty, the URL is
 // made from the host name and port. Errors: ERR_SYNTAX, ERR_INVALID.

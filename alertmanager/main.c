@@ -206,7 +206,7 @@ static void run(struct program *p, struct am_options *opt)
         _exit(1); // any cleanup would wait for the disk
     crash_file_close();
     if (p->am->stop.is_history_stuck)
-        _exit(0); // cleanup would hang too, but all stores are on the disk
+        _exit(0); // cleanup would wait for the history, and all other stores are on the disk
     p->turns = NULL;
     am_free(p->am);
     process_metrics_free(process);
@@ -214,8 +214,8 @@ static void run(struct program *p, struct am_options *opt)
     log_info(&p->env->log, "Received shutdown signal, exiting gracefully...");
 }
 
-// Fails if root runs this on another user's directory, since the service could not write the new
-// files.
+// Fails if the process runs as root and the directory belongs to another user, since the service
+// could not write to the files that root creates.
 static bool check_owner(const char *folder, struct err *err)
 {
     struct stat st;
@@ -287,7 +287,7 @@ int main(int argc, char **argv)
         exit(1);
     }
     if (opt.storage_fold) {
-        compact(&p, &opt, &mem); // without a budget: the snapshots must get every record
+        compact(&p, &opt, &mem); // without a memory budget, so that no record is dropped
     } else {
         p.budget =
             process_budget_start(p.env, (struct memory_flags){.ratio = opt.gomemlimit_ratio});
