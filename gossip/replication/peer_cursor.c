@@ -12,7 +12,8 @@
 #define PACKET_GRACE DUR_MS(20) // the wait for a packet's ack, before a batch repeats the update
 // The minimum time between two streams to one peer, unless the first carried a full batch.
 #define STREAM_SPACING DUR_MS(25)
-#define RECORD_COST    ((size_t)200) // the overhead of reading one record, counted as this many bytes
+// The overhead of reading one record, counted as this many bytes.
+#define RECORD_COST ((size_t)200)
 
 static const struct backoff STREAM_BACKOFF = {
     .first = DUR_SECONDS(1), .max = DUR_SECONDS(30), .growth_percent = 100, .above_percent = 25};

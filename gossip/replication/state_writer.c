@@ -6,8 +6,9 @@
 #include "gossip/membership/allowance.h"
 
 // The bytes written in one loop iteration; copying them takes under a millisecond.
-#define SLICE_COST       ((size_t)512 << 10)
-#define RECORD_COST      ((size_t)300) // the overhead of visiting one record, counted as this many bytes
+#define SLICE_COST ((size_t)512 << 10)
+// The overhead of visiting one record, counted as this many bytes.
+#define RECORD_COST      ((size_t)300)
 #define PART_BYTES       ((size_t)256 << 10) // a new part begins after this many bytes of records
 #define EXTRAS_BYTES_MAX ((size_t)64 << 10)  // reserved for the parts' headers and a summary
 #define LENGTH_BYTES_MAX 4                   // the longest length prefix of a record
