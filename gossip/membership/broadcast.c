@@ -9,7 +9,7 @@
 struct broadcast {
     struct broadcast_key key;
     uint64_t sent_to; // the bits of the members that have been sent it
-    uint64_t burst;   // the last burst that included it
+    uint64_t burst;   // the last burst (run of packets to one member) that included this message
     uint64_t name_hash;
     uint32_t name_bytes;
     char bytes[]; // name, then message
@@ -92,7 +92,7 @@ static struct broadcast *queue_remove_at(struct broadcast_queue *q, size_t at)
     return b;
 }
 
-// The caller has already removed the entry from the array.
+// Finishes a queued message, which the caller has already removed from q->items.
 static void queue_finish(struct broadcast_queue *q, struct broadcast *b)
 {
     if (b->name_bytes)

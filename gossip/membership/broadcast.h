@@ -4,8 +4,9 @@
 //
 // Messages with the fewest transmissions are sent first, among those the longest that still fits,
 // and among equal lengths the newest. A message is finished after broadcast_limit() transmissions.
-// In a small cluster it must also have been sent to every member, and until then members that have
-// had it are skipped. So random selection cannot miss a member.
+// In a small cluster it must also have been sent to every member, so that the random choice of
+// receivers cannot miss one. Until then it is not sent again to members that have had it.
+//
 // Memory: BROADCASTS_MAX entries, each with its message, its name, and 80 bytes.
 #pragma once
 #include "base/core/map.h"
@@ -16,8 +17,9 @@
 #define BROADCASTS_MAX  16384 // a longer queue is cut to BROADCASTS_KEPT
 #define BROADCASTS_KEPT 12288
 
-// The receiver of a packet. In a small cluster each member has a bit; with 0, receivers are not
-// tracked. Consecutive packets to one member form a burst, and no message is sent twice in a burst.
+// The receiver of a packet. In a small cluster each member has one bit in a 64-bit mask, to track
+// who has had a message; if `bit` is 0, that is not tracked. Consecutive packets to one member form
+// a burst, and no message is sent twice in a burst.
 struct broadcast_target {
     uint64_t bit;      // the receiver's bit
     uint64_t required; // the bits of the members that must get every message
@@ -52,7 +54,8 @@ void broadcast_add(struct broadcast_queue *q, str name, str message, uint64_t kn
 size_t broadcast_take(struct broadcast_queue *q, struct parts *parts, str head, size_t overhead,
                       size_t bytes_max, unsigned limit, struct broadcast_target target);
 
-// Marks all messages as not sent to the member with that bit, which has left or restarted.
+// Marks all messages as not sent to the member whose member.bit is `bit`. Call it when that member
+// has left or restarted.
 void broadcast_forget(struct broadcast_queue *q, uint64_t bit);
 
 // Drops the messages that are last in the sending order, down to count_max.

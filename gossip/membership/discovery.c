@@ -49,7 +49,7 @@ static bool host_parse(struct peer_host *h, struct err *err)
         h->is_literal = h->is_looked_up = true;
         if (str_find_str(err_str(err), S(": invalid port")) == STR_NONE)
             return err_wrap(err, "split host/port for peer %.*s", STR(h->text));
-        // An invalid port counts as an unknown name.
+        // An invalid port is treated like a name that does not resolve.
         join_failed(h->cluster, "resolve", h->text, err);
         err_clear(err);
         return true;
@@ -183,7 +183,8 @@ static void failed_remove(struct cluster *c, const struct addr *a)
         failed_free(f);
 }
 
-// The address is no longer failed, whatever the member's name: a peer may restart under a new one.
+// Removes a joined member's address from the failed addresses. The member's name does not matter,
+// since a peer may restart under a new one.
 void discovery_on_join(struct cluster *c, const struct member *m)
 {
     struct addr a = addr_normal(m->addr);
@@ -278,7 +279,7 @@ static void dial_done(void *owner, const struct err *err)
     dials_pump(c);
 }
 
-// Starts the queued dials among the oldest DIALS_MAX.
+// Starts the queued state exchanges, so that at most DIALS_MAX run at once.
 static void dials_pump(struct cluster *c)
 {
     size_t count = 0;
@@ -301,7 +302,8 @@ static struct dial *dial_find(const struct cluster *c, const struct addr *to)
     return NULL;
 }
 
-// Dials run in parallel, so an address that does not respond delays no other.
+// Queues a state exchange with the address. Exchanges run in parallel, so an address that does not
+// respond delays no other.
 static void discovery_dial(struct cluster *c, const struct addr *to, enum dial_purpose purpose)
 {
     struct discovery *p = &c->discovery;
@@ -338,7 +340,8 @@ static void host_dial_addrs(struct cluster *c, const struct peer_host *h, bool i
 
 static void addr_forget(struct cluster *c, const struct addr *a);
 
-// An address that the name no longer resolves to is not a missing peer: its pod has been replaced.
+// Replaces the host's addresses by the result of a lookup. An address that is no longer listed does
+// not count as a missing peer, since its pod has been replaced.
 static void host_set_addrs(struct peer_host *h, const struct dns_record *records, size_t count)
 {
     struct addr *old = h->addrs;
@@ -413,7 +416,8 @@ void discovery_join(struct cluster *c)
     struct discovery *p = &c->discovery;
     p->joined_at = env_mono(c->env);
     p->is_joining = true;
-    p->joins_pending = p->search_count + 1; // the extra one keeps joining open during this loop
+    // The extra count keeps the join from ending during this loop.
+    p->joins_pending = p->search_count + 1;
     for (size_t i = 0; i < p->hosts.count; i++)
         host_seek(p->hosts.items[i], true);
     join_ended(c);
@@ -424,8 +428,9 @@ void discovery_join(struct cluster *c)
 
 // ---- the results of searches --------------------------------------------------------------------
 
-// Exchanges states with the members that have just joined. They may have learned of the departed
-// peer from this one, and their own search, which never listed it, will not report it as gone.
+// Called after a peer was marked as left. Exchanges states with the members that have just joined,
+// so that they mark it too. They may have learned of that peer from this node. Their own service
+// discovery never listed it, and so will not report it as gone.
 static void sync_new_members(struct cluster *c)
 {
     for (size_t i = 0; i < c->swim->members.count; i++) {
@@ -446,10 +451,14 @@ static void last_call_failed(void *owner)
     dial_free(d);
     failed_remove(c, &addr);
     swim_give_up(c->swim, &addr);
-    if (may_be_slow) // a slow peer learns that it was given up, and refutes that
+    // The peer may only be slow. A new exchange shows it that it was marked as left, and it then
+    // refutes that.
+    if (may_be_slow)
         discovery_dial(c, &addr, DIAL_REFRESH);
     sync_new_members(c);
-    discovery_refresh(c); // a successor with the same name may have been rejected
+    // Resolve the names again: a replacement with the same member name may have been rejected while
+    // the old member was alive.
+    discovery_refresh(c);
     dials_pump(c);
 }
 
@@ -464,8 +473,9 @@ static bool is_named(const struct discovery *p, const struct addr *a)
     return false;
 }
 
-// Removing a label from a running pod must not split the cluster, so a member whose address is no
-// longer listed is dialled once before it is given up.
+// Handles an address that DNS or service discovery no longer lists. A live member at that address
+// is dialled once, and counts as having left only if it does not respond. Otherwise removing a
+// label from a running pod would split the cluster.
 static void addr_forget(struct cluster *c, const struct addr *a)
 {
     if (is_own_addr(c, a) || is_named(&c->discovery, a))

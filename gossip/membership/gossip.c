@@ -58,8 +58,9 @@ static size_t take_broadcasts(struct swim *s, struct parts *parts, size_t bytes_
     return used + take_user_updates(s, parts, bytes_max - used, to);
 }
 
-// Like take_broadcasts, but reserves room for one user message. On lossy links members are
-// suspected all the time, and those messages would fill every packet, as they do in upstream.
+// Like take_broadcasts, but reserves room for one user message. On a lossy network members are
+// suspected all the time, and the membership messages would otherwise fill every packet, as they do
+// in upstream.
 static void take_broadcasts_fairly(struct swim *s, struct parts *parts, size_t bytes_max,
                                    struct broadcast_target to)
 {
@@ -181,14 +182,15 @@ static bool gossip_to(struct swim *s, struct member *m)
     return true;
 }
 
-// Detects a pause by a late gossip tick. Other timers may run before the tick does, so their
-// handlers call this too.
+// Returns when the last pause of the process ended. A pause is detected by an overdue gossip tick.
+// After a pause other timers may run before that tick, so the check is made here, on every call.
 mono_ns swim_woke_at(struct swim *s)
 {
     mono_ns now = env_mono(s->env);
     if (s->transport && now - s->gossip_due > PAUSE_MIN)
         s->woke_at = now;
-    s->gossip_due = MAX(s->gossip_due, now); // a tick that waits for many other timers is no pause
+    // Do not count the same delay again if the tick still has to wait for many other timers.
+    s->gossip_due = MAX(s->gossip_due, now);
     return s->woke_at;
 }
 

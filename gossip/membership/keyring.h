@@ -17,7 +17,7 @@
 #define KEYRING_KEYS_MAX       16
 #define KEYRING_FILE_BYTES_MAX ((size_t)64 << 10)
 #define SEALED_OVERHEAD        (1 + AEAD_NONCE_BYTES + AEAD_TAG_BYTES) // in version 1
-#define SEALED_STREAM_HEAD     5                                       // 0a len32
+#define SEALED_STREAM_HEAD     5 // the type byte 0x0a and a 32-bit length
 
 struct keyring; // immutable, except for its reference count, which only the core thread changes
 
@@ -34,7 +34,7 @@ struct nonce {
 };
 struct nonce nonce_new(struct env *env);
 
-// Appends the sealed form of a packet's message.
+// Encrypts a packet's message, and appends the result.
 void keyring_seal_packet(const struct keyring *k, struct env *env, str message, str label,
                          struct buf *out);
 // Decrypts a packet and appends its message. Errors: ERR_INVALID ("no installed keys could decrypt
@@ -42,10 +42,10 @@ void keyring_seal_packet(const struct keyring *k, struct env *env, str message, 
 bool keyring_open_packet(const struct keyring *k, str sealed, str label, struct buf *out,
                          struct err *err);
 
-// Appends the sealed form of a stream's message, with its header. Thread: any.
+// Encrypts a stream's message, and appends the result with its header. Thread: any.
 void keyring_seal_stream(const struct keyring *k, struct nonce nonce, str message, str label,
                          struct buf *out);
-// Returns the size of a stream's sealed message including its header, or 0 if the header is
+// Returns the size of a stream's encrypted message including its header, or 0 if the header is
 // incomplete.
 size_t sealed_stream_bytes(str stream);
 bool keyring_open_stream(const struct keyring *k, str stream, str label, struct buf *out,

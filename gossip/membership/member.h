@@ -39,7 +39,7 @@ struct member {
     struct swim *swim; // the timer's callback needs it
 
     uint32_t index;        // the index in members.items
-    uint64_t bit;          // for broadcast_target; 0 if all 64 bits are in use
+    uint64_t bit;          // the member's bit in masks of members; 0 if all 64 bits are in use
     uint64_t gossip_order; // a lower value is served earlier in a round of gossip
     bool is_synced;        // states have been exchanged since it became alive
     bool wants_sync;

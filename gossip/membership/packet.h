@@ -29,8 +29,9 @@
 #define LABEL_BYTES_MAX  255
 #define NAME_BYTES_MAX   255
 #define META_BYTES_MAX   512
-#define VSN_BYTES        6     // PMin PMax PCur DMin DMax DCur
-#define STATES_MAX       65536 // member states in one push/pull
+// Minimum, maximum and current version of the protocol, then of the delegate.
+#define VSN_BYTES  6
+#define STATES_MAX 65536 // member states in one push/pull
 
 enum msg_type {
     MSG_PING = 0,
@@ -156,7 +157,7 @@ struct parts {
 void parts_done(struct parts *p);
 // Adds head + tail as one message, which must fit.
 void parts_add(struct parts *p, str head, str tail);
-// A single part is written without the wrapper.
+// Appends the parts as a compound message, or a single part as a plain message.
 void parts_put_compound(const struct parts *p, struct buf *out);
 
 struct compound {

@@ -5,7 +5,7 @@
 #include "base/core/alloc.h"
 #include "gossip/membership/swim.h"
 
-// The PMax from which a peer supports nacks, and pings over TCP.
+// The lowest maximum protocol version (PMax) with which a peer supports nacks, and pings over TCP.
 enum { PMAX_NACK = 4, PMAX_TCP_PING = 3 };
 
 static void probe_tick(void *owner);
@@ -223,7 +223,8 @@ static void probe_failed(struct swim *s)
         s->awareness = awareness_add(s->awareness, -1);
         return;
     }
-    // If the helpers' nacks are missing too, the fault may be with this node.
+    // Worsen the local health score. Members that ping the target on this node's behalf send a nack
+    // if it does not answer; if those nacks are missing too, the fault may be with this node.
     int missed = (int)p->nacks_expected - (int)p->nacks;
     s->awareness = awareness_add(s->awareness, p->nacks_expected ? MAX(missed, 0) : 1);
     log_debug(&s->log, "Suspect member has failed, no acks received",

@@ -5,7 +5,7 @@
 #include "gossip/membership/swim.h"
 
 #define SYNC_DELAY       DUR_MS(500)    // lets the joining member's own exchange happen first
-#define SYNC_SPACING     DUR_SECONDS(5) // the minimum between two attempts with one member
+#define SYNC_SPACING     DUR_SECONDS(5) // the minimum time between two attempts with one member
 #define SUSPECT_PATIENCE DUR_SECONDS(1)
 
 static void pushpull_tick(void *owner);
@@ -40,8 +40,9 @@ static void pushpull_done(void *owner, const struct err *err)
         log_debug(&s->log, "Push/Pull with a member failed", LOG_ERR(err));
 }
 
-// Only one exchange runs with each member, and a slow one is followed by a pause. Large states
-// would otherwise leave no time for anything else.
+// Returns whether a push/pull with the member may start. Only one runs with each member at a time,
+// and a slow one is followed by a pause, because large states would otherwise leave no time for
+// anything else.
 static bool may_exchange(const struct swim *s, const struct member *m)
 {
     return m->sync_not_before <= env_mono(s->env) && !session_is_exchanging(s, m);

@@ -9,8 +9,9 @@
 #define PENDING_BYTES_MAX ((size_t)1 << 20)   // writing pauses while more than this is unsent
 #define WRITE_PAUSE       DUR_MS(5)
 
-// Input up to these sizes is accepted without checking the memory budget. The second is twice what
-// a peer without free memory sends, so that two such peers can join.
+// Input up to these sizes is accepted without checking the memory budget. GRANTED_BYTES_ALL is
+// twice the state that a peer without free memory sends, so that two such peers can still join each
+// other.
 #define GRANTED_BYTES     ((size_t)16 << 10)  // for each session
 #define GRANTED_BYTES_ALL ((size_t)256 << 10) // for all sessions together
 
@@ -275,7 +276,8 @@ struct session *swim_send_user(struct swim *s, const struct addr *to, str messag
     return n;
 }
 
-// The state is written only now, so that it includes what has changed while connecting.
+// Sends the request once the stream has connected. The local state is encoded only now, so that it
+// includes what has changed while connecting.
 static void session_on_open(void *owner)
 {
     struct session *n = owner;
@@ -327,9 +329,9 @@ static void session_on_data(void *owner, str data)
     session_continue(n);
 }
 
-// A user message has no response: the other side closes when it has read it to the end. A received
-// message that is being decompressed, or waits for the local state, was complete and is still
-// handled.
+// Called when the other side has closed the stream. For a user message, which has no response, that
+// means success. If a received message is still being decompressed, or waits for the local state to
+// be encoded, it has arrived completely and is still handled.
 static void session_on_close(void *owner, const struct err *why)
 {
     struct session *n = owner;

@@ -2,9 +2,9 @@
 // Handles the messages of a session.
 #include "gossip/membership/session.h"
 
-// A first exchange that takes longer than EXCHANGE_SLOW is repeated, because the peer may have
-// missed updates meanwhile. Large states are always slow, so exchanges take at most
-// 1/EXCHANGE_SHARE of the time.
+// A first push/pull with a member is repeated if it takes longer than EXCHANGE_SLOW, because the
+// member may have missed updates meanwhile. With large states every push/pull is slow, so they are
+// spaced to take at most 1/EXCHANGE_SHARE of the time.
 #define EXCHANGE_SLOW  DUR_SECONDS(1)
 #define EXCHANGE_SHARE 10
 

@@ -330,8 +330,8 @@ void swim_dead(struct swim *s, const struct msg_suspect *msg)
     s->ops->on_leave(s->owner, m);
 }
 
-// The change is not gossiped, because it might overtake the alive message of a successor with the
-// same name.
+// The members' new state is not gossiped, because that message might overtake the alive message of
+// a replacement with the same name.
 void swim_give_up(struct swim *s, const struct addr *addr)
 {
     for (size_t i = 0; i < s->members.count; i++) {
@@ -418,7 +418,7 @@ static void swim_merge_one(struct swim *s, const struct msg_state *r)
     case MEMBER_LEFT:
         swim_dead(s, &(struct msg_suspect){r->incarnation, r->name, r->name});
         return;
-    case MEMBER_DEAD: // this node may still reach it, so it gets a chance to refute
+    case MEMBER_DEAD: // this node may still reach the member, so it only becomes suspect
     case MEMBER_SUSPECT:
         swim_suspect(s, &(struct msg_suspect){r->incarnation, r->name, s->self->name});
         return;

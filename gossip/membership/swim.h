@@ -22,16 +22,19 @@
 #include "gossip/membership/transport.h"
 #include "gossip/replication/summary.h"
 
-#define GOSSIP_TO_DEAD         DUR_SECONDS(30) // a dead member may be alive, so it gets updates this long
-#define INDIRECT_CHECKS        3
-#define MEMBER_MULTIPLIER      4   // broadcast_limit's multiplier for membership updates
-#define FAIR_MEMBERS_MAX       32  // up to this size, every message is sent to every member
-#define GOSSIP_BURST_MAX       8   // packets to one member per tick
-#define BACKLOG_LONG           256 // in a longer queue, a message goes to each member only once
-#define RELAYS_MAX             256
-#define PAUSE_MIN              DUR_MS(250) // a tick that is this late means that the process was paused
-#define STREAMS_OPEN_MAX       256         // accepted streams
-#define STREAMS_HELD_BYTES_MAX ((size_t)256 << 20) // received and not yet decoded, on all streams
+// A dead member still gets updates for this long, since it may be alive.
+#define GOSSIP_TO_DEAD    DUR_SECONDS(30)
+#define INDIRECT_CHECKS   3
+#define MEMBER_MULTIPLIER 4  // broadcast_limit's multiplier for membership updates
+#define FAIR_MEMBERS_MAX  32 // Up to this many members, every message is sent to every member.
+#define GOSSIP_BURST_MAX  8  // the most packets to one member per gossip tick
+// If more messages than this are queued, each goes to every member once instead of twice.
+#define BACKLOG_LONG     256
+#define RELAYS_MAX       256
+#define PAUSE_MIN        DUR_MS(250) // a tick that is this late means that the process was paused
+#define STREAMS_OPEN_MAX 256         // the most accepted streams that may be open at once
+// The most bytes that may be received and not yet decoded, over all streams.
+#define STREAMS_HELD_BYTES_MAX ((size_t)256 << 20)
 
 enum { VSN_PMIN, VSN_PMAX, VSN_PCUR, VSN_DMIN, VSN_DMAX, VSN_DCUR }; // indexes into Vsn
 extern const uint8_t SWIM_VSN[VSN_BYTES]; // the local protocol versions: 1 5 2 0 0 0
@@ -50,7 +53,7 @@ struct swim_options {
 
 enum state_request {
     WANTS_NEWEST,  // as much as fits, the newest records first
-    WANTS_BUCKETS, // the records of some buckets
+    WANTS_BUCKETS, // the records in the requested hash buckets (summary.h)
     WANTS_SUMMARY, // only a summary of all records
 };
 
@@ -67,7 +70,8 @@ struct local_state {
 };
 
 struct swim_ops {
-    void (*on_join)(void *owner, struct member *m);    // it is alive, and was unknown, dead or gone
+    // Called when a member becomes alive that was unknown, dead or had left.
+    void (*on_join)(void *owner, struct member *m);
     void (*on_leave)(void *owner, struct member *m);   // it has died or left
     void (*on_update)(void *owner, struct member *m);  // its meta data changed
     void (*on_suspect)(void *owner, struct member *m); // it became suspect, or alive again
@@ -126,7 +130,7 @@ struct swim {
     mono_ns gossip_due;
     mono_ns woke_at; // when the last pause ended
     uint32_t gossip_round;
-    uint64_t burst; // the current burst's number; see struct broadcast_target
+    uint64_t burst; // counts the runs of consecutive packets to one member
 
     struct probe probe;
     struct timer probe_ticker;
@@ -178,7 +182,8 @@ void swim_broadcast_user(struct swim *s, str message, uint64_t known_to);
 // Sends a user message to one member at once, in a packet with a ping. An ack with seq_no, which
 // the caller takes from s->seq_no, confirms that it has arrived.
 void swim_send_acked(struct swim *s, const struct member *to, str update, uint32_t seq_no);
-// Also for recently dead members.
+// Returns whether updates are sent to the member: it is another live member, or has died within
+// GOSSIP_TO_DEAD.
 bool swim_wants_updates(const struct swim *s, const struct member *m);
 
 // ---- sessions (session.c, pushpull.c) -----------------------------------------------------------
@@ -239,7 +244,7 @@ void pushpull_init(struct swim *s);
 void pushpull_start(struct swim *s);
 void pushpull_stop(struct swim *s);
 void pushpull_wanted(struct swim *s, struct member *m); // `m` has joined or returned
-// An exchange that this node dialled.
+// Returns whether a full push/pull that this node has dialled is running with the member.
 bool session_is_exchanging(const struct swim *s, const struct member *with);
 // Appends the head of a push/pull, which precedes the user state.
 void pushpull_put_local(struct swim *s, bool join, str user_state, struct buf *out);

@@ -22,7 +22,7 @@ bool cluster_tls_parse(str text, str dir, struct arena *mem, struct cluster_tls 
 {
     struct yaml_options options = {0};
     struct yaml_binder binder = {.mem = mem};
-    // The defaults, if the key is absent.
+    // The client uses the default settings if tls_client_config is absent.
     struct tls_file file = {.client = arena_new(mem, struct tlsconf)};
     struct yaml_node *doc;
     if (!yaml_parse(text, &options, mem, &doc, err) ||

@@ -25,7 +25,7 @@ struct transport_ops {
 
 enum transport_use { TRANSPORT_PACKET, TRANSPORT_STREAM };
 
-// Only the TLS transport keeps these.
+// Counters that only the TLS transport keeps.
 struct transport_stats {
     uint64_t packet_bytes_sent, packet_bytes_received; // without framing and TLS overhead
     uint64_t streams_sent, streams_received;

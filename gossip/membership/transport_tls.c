@@ -15,13 +15,15 @@
 #include "gossip/membership/tls_frame.h"
 #include "gossip/membership/transport.h"
 
-#define OUTS_MAX              1024 // beyond this, the least recently used connection is closed
+// The most outgoing connections; beyond this, the least recently used one is closed.
+#define OUTS_MAX              1024
 #define OUT_WAITING_BYTES_MAX ((size_t)256 << 10) // frames that are buffered while connecting
 // Packets are dropped while more than this is unsent.
 #define OUT_PENDING_BYTES_MAX ((size_t)1 << 20)
 #define DIAL_TIMEOUT          DUR_SECONDS(10)
-#define INS_MAX               2048 // beyond this, the connection that has been idle longest is closed
-#define FIRST_FRAME_TIMEOUT   DUR_SECONDS(10)
+// The most incoming connections; beyond this, the one that has been idle longest is closed.
+#define INS_MAX             2048
+#define FIRST_FRAME_TIMEOUT DUR_SECONDS(10)
 
 static const struct backoff DIAL_BACKOFF = {
     .first = DUR_MS(100), .max = DUR_SECONDS(1), .growth_percent = 100};
