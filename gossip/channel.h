@@ -38,11 +38,11 @@ struct channel;
 #define CHANNEL_MESSAGE_BYTES_MAX ((size_t)64 << 10)
 #define CHANNEL_KEY_BYTES_MAX     64
 
-// A backlog of a higher priority is sent and merged first.
+// Pending updates of a channel with a higher priority are sent and merged first.
 enum channel_priority { CHANNEL_HIGH, CHANNEL_NORMAL, CHANNEL_LOW };
 
-// Bits in a member's meta data. A process advertises those of the channels that it has registered
-// before cluster_join.
+// Which peers take part in a channel. The values are bits in a member's meta data. A process
+// advertises the bits of the channels that it has registered before cluster_join.
 enum channel_capability {
     CHANNEL_ANY_PEER = 0,
     CHANNEL_CLAIMS = 1,
@@ -60,8 +60,8 @@ struct channel_record {
 struct channel_source {
     str peer;          // the peer's name; empty: unknown
     uint64_t instance; // differs after each restart of that peer; 0: unknown
-    // Converts a time of that peer's monotonic clock to the local one, so that records that waited
-    // in a queue or a socket keep their true age. Set for CHANNEL_ALERTS only.
+    // Add this to a time of the sending peer's monotonic clock to get the local one. Records that
+    // waited in a queue or a socket thereby keep their true age. Set for CHANNEL_ALERTS only.
     dur_ns clock_offset;
 };
 
@@ -113,7 +113,9 @@ bool channel_query(struct channel *ch, str records, struct waiter *w);
 
 size_t channel_peer_count(const struct channel *ch); // live peers with the capability; O(1)
 bool channel_has_peer(const struct channel *ch, str name);
-size_t channel_peers_ahead(const struct channel *ch); // live capable peers at a lower position
+// Returns the number of live peers with the capability that come before this one in the
+// notification order.
+size_t channel_peers_ahead(const struct channel *ch);
 
 // Sends a short-lived message that is not part of a state to the capable peer of that name, or to
 // all of them if the name is empty. The receiver passes it to ops.merge, and does not forward it.

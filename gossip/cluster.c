@@ -433,7 +433,7 @@ const struct cluster_stats *cluster_stats(struct cluster *c)
     for (size_t i = 0; i < st->peer_count; i++) {
         peers[i] = live[i]->stats;
         peers[i].name = arena_str(&c->results, live[i]->name);
-        // Memberlist counts a node's own first alive message.
+        // Add one for this node, because memberlist counts a node's own first alive message.
         peers[i].alive_messages += live[i] == s->self;
         peers[i].lags = peer_lags(c, live[i]->peer, &peers[i].lag_count);
     }

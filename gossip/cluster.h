@@ -21,7 +21,8 @@
 
 struct cluster;
 
-#define CLUSTER_MEMBERS_MAX     1024 // including dead members; further names are ignored
+// The most members, dead ones included; further names are ignored.
+#define CLUSTER_MEMBERS_MAX     1024
 #define CLUSTER_PEERS_MAX       1024 // limits both the resolved and the failed addresses
 #define CLUSTER_NAME_BYTES_MAX  255
 #define CLUSTER_LABEL_BYTES_MAX 255
@@ -44,7 +45,9 @@ struct cluster_options {
     str peer_name;      // empty: a new ULID, so that names sort by start time
     const str *peers;   // "host:port" each
     size_t peer_count;
-    const str *searches; // the discovery searches' display names; see cluster_found_peers
+    // Display names of the service discovery searches for peers. Their results are reported with
+    // cluster_found_peers.
+    const str *searches;
     size_t search_count;
     str label; // at most CLUSTER_LABEL_BYTES_MAX
 
@@ -88,9 +91,10 @@ struct cluster *cluster_new(struct env *env, const struct cluster_options *optio
 bool cluster_reload_keys(struct cluster *c, struct err *err);
 void cluster_free(struct cluster *c); // closes everything at once, without a leave message
 
-// Registers a replicated state, before cluster_join. Upstream's keys are "nfl" and "sil"; peers
-// that do not know a key ignore its updates. The channel belongs to the cluster. A channel without
-// a full state may come at any time, but adds no capability after cluster_join.
+// Registers a replicated state; call it before cluster_join. Upstream's keys are "nfl" and "sil";
+// peers that do not know a key ignore its updates. The channel belongs to the cluster. A channel
+// without a full state may also be registered after cluster_join, but its capability is then not
+// advertised.
 struct channel *cluster_channel(struct cluster *c, const struct channel_options *options);
 
 // Resolves the peer names and exchanges states with all their addresses in parallel. From then on,
@@ -154,12 +158,13 @@ const struct cluster_absent *cluster_absent_peers(const struct cluster *c, struc
 
 #define CLUSTER_CATCH_UP_MAX DUR_SECONDS(2) // the longest wait for responses
 
-// A peer waits its position times peer_timeout for the peers at lower positions. It may still have
-// missed their notifications, because packets get lost. This function requests the states of the
-// first few live peers at lower positions. If one of those has just been declared dead, it is
-// queried too, since it may be alive, and so are the peers at higher positions, which may have
-// received its last updates. After a pause of this process all peers are queried, until all have
-// responded.
+// Fetches the notifications that this peer may have missed; call it before notifying. A peer waits
+// its position times peer_timeout for the peers at lower positions, but their updates may have been
+// lost. This function therefore requests the states of the first few live peers at lower positions.
+//
+// If a peer at a lower position has just been declared dead, it is queried too, since it may be
+// alive. So are the peers at higher positions, which may have received its last updates. After a
+// pause of this process all peers are queried, until all have responded.
 //
 // `w` is woken when the responses are merged, or after CLUSTER_CATCH_UP_MAX. Concurrent callers
 // share one round of requests, and rounds start at least a second apart. Returns true if there is
@@ -224,13 +229,13 @@ struct cluster_channel_stats {
     str key;
     uint64_t oversize_sent;    // batches delivered, per peer
     uint64_t oversize_failed;  // failed attempts, which are retried
-    uint64_t oversize_dropped; // updates that were dropped; a full state carries them
+    uint64_t oversize_dropped; // dropped updates; a later full state includes them
     uint64_t oversize_buckets[CLUSTER_OVERSIZE_BUCKETS + 1]; // durations of deliveries
     double oversize_sum_s;
 
     // Upstream has no counterpart of these.
-    uint64_t overflows;          // times that a peer lagged beyond the change log
-    uint64_t full_states;        // transfers of the full state that began on links
+    uint64_t overflows;          // times that a peer lagged too far, and needed the full state
+    uint64_t full_states;        // transfers of the full state begun on links between Tocsin peers
     uint64_t merges_failed;      // received messages that were rejected, in whole or in part
     uint64_t queries;            // calls of channel_query
     uint64_t queries_incomplete; // queries that ended by their time limit
@@ -251,7 +256,8 @@ struct cluster_stats {
     uint64_t name_conflicts;
 
     // Upstream has no counterpart of the counters from here on. catch_ups counts the rounds of
-    // cluster_is_caught_up; in an incomplete one, a peer did not respond.
+    // requests by cluster_is_caught_up, and catch_ups_incomplete those in which a peer did not
+    // respond.
     uint64_t catch_ups, catch_ups_incomplete;
     uint64_t states_cut;       // full states sent without the records that did not fit
     uint64_t rest_requests;    // requests for records that did not fit into a peer's full state

@@ -12,14 +12,15 @@
 #include "gossip/replication/replication.h"
 
 #define PEERS_REFRESH_INTERVAL DUR_SECONDS(15)
-#define PEERS_SEEK_INTERVAL    DUR_SECONDS(2) // after the start, while peers are missing
-#define PEERS_SEEK_TIME        DUR_MINUTES(1)
-#define PEER_ADDRS_MAX         256 // addresses for one name
-#define DIALS_MAX              64  // concurrent exchanges for joining; further ones wait
-#define SETTLE_OK_POLLS        3
-#define DRAIN_TIME_MAX         DUR_SECONDS(1)
-#define DRAIN_POLL             DUR_MS(5)
-#define WARNINGS_PER_MINUTE    20 // limits the warnings that a remote sender can cause
+// How often peer names are resolved shortly after the start, while peers are missing.
+#define PEERS_SEEK_INTERVAL DUR_SECONDS(2)
+#define PEERS_SEEK_TIME     DUR_MINUTES(1)
+#define PEER_ADDRS_MAX      256 // the most addresses used for one host name
+#define DIALS_MAX           64  // the most concurrent connections for joining; further ones wait
+#define SETTLE_OK_POLLS     3
+#define DRAIN_TIME_MAX      DUR_SECONDS(1)
+#define DRAIN_POLL          DUR_MS(5)
+#define WARNINGS_PER_MINUTE 20 // limits the warnings that a remote sender can cause
 
 // ---- options.c -----------------------------------------------------------------------------
 
@@ -31,7 +32,7 @@ bool options_bind(struct cluster *c, str *ret_host, struct addr *ret, struct err
 bool options_advertise(const struct cluster *c, struct addr *ret, struct err *err);
 // Chooses the address to advertise for a node that listens on all interfaces.
 bool advertise_find(struct cluster *c, str bind_host, struct addr *ret, struct err *err);
-// Warns if peers cannot reach it.
+// Logs a warning if other peers cannot reach the advertised address.
 void advertise_warn(struct cluster *c, const struct addr *advertise);
 
 // ---- membership/discovery.c ----------------------------------------------------------------
@@ -83,7 +84,8 @@ struct discovery {
     struct peer_search *searches;
     size_t search_count;
     struct list failed; // oldest first
-    // A ring of members that still responded after DNS or a search had dropped their address.
+    // A ring buffer of the addresses that DNS or service discovery stopped listing while a live
+    // member had them.
     struct addr unnamed[64];
     size_t unnamed_count;
     struct list dials;

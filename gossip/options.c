@@ -123,7 +123,7 @@ bool options_bind(struct cluster *c, str *ret_host, struct addr *ret, struct err
     return true;
 }
 
-// The flag's port counts even if it has no host.
+// The port in --cluster.advertise-address is used even if the flag has no host.
 bool options_advertise(const struct cluster *c, struct addr *ret, struct err *err)
 {
     str host;
