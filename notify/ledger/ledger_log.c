@@ -118,14 +118,16 @@ static bool is_closed_too_early(const struct merge *m, const struct ledger_episo
            sub_saturated(m->sent_at, logged->at) > PLAN_TO_REQUEST_MAX;
 }
 
-// Returns whether a peer's "resolved" and this peer's "firing" may have arrived in either order.
-// That happens in a partition, whose sides flush at the same moments.
-static bool has_crossed_local(const struct merge *m, const struct ledger_episode *logged,
-                              const struct ledger_episode *e)
+// Returns whether "resolved" and "firing", of which this peer sent one and another peer the other,
+// may have arrived in either order. That happens in a partition, whose sides flush at the same
+// moments.
+static bool have_crossed(const struct merge *m, const struct ledger_episode *resolved,
+                         const struct ledger_episode *firing)
 {
-    return logged->state == EPISODE_CLOSED && e->state == EPISODE_SENT &&
-           m->edit.record->is_last_own && !m->knows_local && logged->starts_at <= e->starts_at &&
-           sub_saturated(logged->at, e->at) / PLAN_TO_REQUEST_MAX == 0;
+    return resolved->state == EPISODE_CLOSED && firing->state == EPISODE_SENT &&
+           m->edit.record->is_last_own && !m->knows_local &&
+           resolved->starts_at <= firing->starts_at &&
+           sub_saturated(resolved->at, firing->at) / PLAN_TO_REQUEST_MAX == 0;
 }
 
 static void merge_episode(struct merge *m, struct ledger_episode logged)
@@ -136,9 +138,11 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
         m->is_mentioned[e - r->episodes] = true;
     logged.at = MIN(logged.at, m->now);
     logged.seen_s = MIN(logged.seen_s, ledger_seconds(m->now));
-    // If the "firing" of this peer may have arrived last, the episode stays open. Its time is moved
-    // past the "resolved", so that later entries that repeat the "resolved" do not close it either.
-    if (has_crossed_local(m, &logged, e))
+    // If the "firing" may have arrived last, the episode is open. Its time is moved past the
+    // "resolved", so that later entries that repeat the "resolved" do not close it either.
+    if (have_crossed(m, e, &logged))
+        logged.at = MAX(logged.at, e->at + 1);
+    if (have_crossed(m, &logged, e))
         e->at = MAX(e->at, logged.at + 1);
     else if (episode_logged_state(&logged) == logged.state && !is_closed_too_early(m, &logged, e))
         episode_merge(e, logged);

@@ -282,6 +282,18 @@ static void requests_of_one_moment_leave_the_episode_open(UNUSED void **state)
     rig_done(&r);
 }
 
+// The log keeps only the entry that was written last, so either peer may be the one that merges.
+static void the_peer_that_sent_resolved_also_notices_requests_of_one_moment(UNUSED void **state)
+{
+    struct rig r;
+    rig_init(&r);
+    play(&r, "+a =a ok swap merge hour hour hour hour hour =a");
+    r.alerts[0].is_resolved = true;
+    check_str(flush(&r, &r.peers[0]), S("A"));
+    play(&r, "ok swap ok swap merge =A ok swap merge =");
+    rig_done(&r);
+}
+
 // Clocks that differ by a second or two make such requests look simultaneous.
 static void a_resolution_that_followed_our_request_closes_the_episode(UNUSED void **state)
 {
@@ -388,6 +400,7 @@ int test_ledger(void)
         cmocka_unit_test(an_outdated_copy_does_not_overrule_a_peer),
         cmocka_unit_test(a_resolution_with_an_earlier_start_closes_the_episode),
         cmocka_unit_test(requests_of_one_moment_leave_the_episode_open),
+        cmocka_unit_test(the_peer_that_sent_resolved_also_notices_requests_of_one_moment),
         cmocka_unit_test(a_resolution_that_followed_our_request_closes_the_episode),
         cmocka_unit_test(a_moved_record_keeps_the_later_time_of_one_notification),
         cmocka_unit_test(peers_share_a_key_and_news_get_another),
