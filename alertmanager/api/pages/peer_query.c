@@ -25,6 +25,13 @@ static void send_message(struct peer_queries *all, str peer, enum message_kind k
 
 static void start_request(struct peer_queries *all, uint64_t id, str from, str text);
 
+static void send_request(void *query)
+{
+    struct peer_query *q = query;
+    if (q->all->ops.count_peers(q->all->ops.owner) > 0)
+        send_message(q->all, S(""), MESSAGE_REQUEST, q->id, q->request);
+}
+
 struct peer_query *peer_query_new(struct peer_queries *all, str request,
                                   void (*on_done)(void *owner), void *owner)
 {
@@ -34,11 +41,13 @@ struct peer_query *peer_query_new(struct peer_queries *all, str request,
     struct peer_query *q = mem_new(struct peer_query);
     q->all = all;
     q->id = env_random(all->env);
+    q->request = arena_str(&q->mem, request);
     list_append(&all->queries, &q->node);
     timer_init(&q->timer, on_done, owner);
     env_timer_after(all->env, &q->timer, PEER_QUERY_TIMEOUT);
-    if (all->ops.count_peers(all->ops.owner) > 0)
-        send_message(all, S(""), MESSAGE_REQUEST, q->id, request);
+    timer_init(&q->repeat_timer, send_request, q);
+    env_timer_after(all->env, &q->repeat_timer, PEER_QUERY_TIMEOUT / 2);
+    send_request(q);
     start_request(all, q->id, all->name, request);
     return q;
 }
@@ -47,6 +56,7 @@ void peer_query_free(struct peer_query *q)
 {
     list_remove(&q->node);
     env_timer_cancel(q->all->env, &q->timer);
+    env_timer_cancel(q->all->env, &q->repeat_timer);
     arena_done(&q->mem);
     mem_free(q);
 }

@@ -2,9 +2,10 @@
 // peer_query.h: a request of the web UI to all peers, and their responses.
 //
 // A browser can seldom reach every peer, and peers do not know each other's web passwords, so they
-// query each other on their replication links. A request is sent once; a peer that has not
-// responded after PEER_QUERY_TIMEOUT is shown as not responding.
-// Thread: core. Wire: docs/wire/gossip.md. Memory: bounded by the limits below.
+// query each other on their replication links. A request is repeated once, since the link to a peer
+// that has just started may not be up yet. A peer that has not responded after PEER_QUERY_TIMEOUT
+// is shown as not responding. Thread: core. Wire: docs/wire/gossip.md. Memory: bounded by the
+// limits below.
 #pragma once
 #include "base/core/list.h"
 #include "base/core/waiter.h"
@@ -52,6 +53,8 @@ struct peer_query {
     } responses[PEER_RESPONSES_MAX];
     size_t response_count;
     struct timer timer; // calls the on_done of peer_query_new
+    struct timer repeat_timer;
+    str request;
     struct arena mem;
 };
 

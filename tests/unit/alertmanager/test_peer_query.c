@@ -81,15 +81,28 @@ static void a_query_ends_with_the_last_response(UNUSED void **state)
     }
 }
 
+static void a_request_is_repeated_once(UNUSED void **state)
+{
+    struct pair p;
+    pair_query(&p, 1);
+    p.message = S(""); // lost
+    fake_env_advance(&p.fake, PEER_QUERY_TIMEOUT / 2);
+    assert_true(peer_queries_receive(&p.a, S("b"), p.message, NULL));
+    fake_env_advance(&p.fake, PEER_QUERY_TIMEOUT);
+    assert_int_equal(p.request_count, 2);
+    pair_end(&p, p.text);
+}
+
 static void silence_and_floods_are_bounded(UNUSED void **state)
 {
     struct pair p;
     pair_query(&p, PEER_RESPONSE_BYTES_MAX + 1);
     fake_env_advance(&p.fake, PEER_QUERY_TIMEOUT);
     assert_int_equal(p.message.n, 0);
+    fake_env_advance(&p.fake, DUR_SECONDS(1));
     for (size_t i = 0; i < 1000; i++)
         send_to(&p, S(""), S("\001--------?"));
-    assert_int_equal(p.request_count, 1 + PEER_REQUESTS_PER_SECOND);
+    assert_int_equal(p.request_count, 2 + PEER_REQUESTS_PER_SECOND);
     pair_end(&p, S(""));
 }
 
@@ -97,6 +110,7 @@ int test_peer_query(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_query_ends_with_the_last_response),
+        cmocka_unit_test(a_request_is_repeated_once),
         cmocka_unit_test(silence_and_floods_are_bounded),
     };
     return run_group("peer_query", tests);
