@@ -101,7 +101,7 @@ void channel_broadcast(struct channel *ch, str records);
 // Like channel_broadcast, but skips the peer that sent the records.
 void channel_relay(struct channel *ch, str records, const struct channel_source *from);
 
-// Exchanges the full state with every capable peer again, in both directions.
+// Exchanges the full state again, in both directions, with every peer that supports the channel.
 void channel_resync(struct channel *ch);
 
 // Sends at most CHANNEL_QUERY_BYTES_MAX of records to every live capable peer; each response goes

@@ -59,8 +59,9 @@ struct notify_alert {
     uint64_t hash;      // labels_xxh64
     time_ns updated_at; // when this version arrived
     time_ns changed_at; // when the alert began to fire, or resolved, by this peer's clock
-    // If not NULL, a configuration change has routed the alert to another group. It is listed here
-    // only for this ledger record, whose destination still needs a notification about it.
+    // If not NULL, a configuration change has routed the alert to another group. The former group
+    // lists the alert only for one destination, which still needs a notification about it. This is
+    // that destination's record in the ledger.
     const struct ledger_record *only_for;
     bool is_resolved;
     bool has_expired;     // its endsAt passed without a resolution from a sender

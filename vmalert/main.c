@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The vmalert program: reads the flags, sets up the real env, and runs until a signal arrives.
+// The vmalert program: reads the flags, sets up the event loop, and runs until a signal arrives.
 #define BANNED_ALLOW_IMPURE
 #include <signal.h>
 #include <sys/stat.h>

@@ -128,8 +128,8 @@ struct group_alert {
 size_t group_alert_count(const struct group *g);
 struct group_alert group_alert_at(struct group *g, size_t i); // sorts the group when it has changed
 
-// Returns the route's labels rendered for all alerts of the group, or NULL if it has none. The
-// result is borrowed, and cached until the alerts change.
+// Returns the route's `labels` templates, rendered once with the group's alerts as data, or NULL if
+// the route has no labels. The result is borrowed, and cached until the alerts change.
 const struct labels *group_route_labels(struct group *g);
 
 // The progress of counting the unresolved alerts. An alert that is in several groups counts once,

@@ -95,9 +95,10 @@ static bool is_start_unseen(const struct history_event *e)
     return e->time == e->other_time;
 }
 
-// Returns whether two HISTORY_FIRING events are about the same period of firing. If the earlier one
-// has ended, the later one must overlap it. If it has not, the later one belongs to it, unless the
-// later one began much later by both its arrival and its startsAt; a resolution was missed then.
+// Returns whether two HISTORY_FIRING events are about the same period of firing.
+// - If the first event's period has ended, the second event must overlap it.
+// - Otherwise the second event continues that period, unless both its arrival and its startsAt are
+//   much later, which means that a resolution was missed.
 static bool is_same_episode(const struct history_event *a, const struct history_event *b)
 {
     const struct history_event *first = a->time <= b->time ? a : b, *second = first == a ? b : a;
@@ -214,7 +215,8 @@ static bool is_duplicate(const struct history_event *e, const struct history_eve
 static bool merge_duplicate(struct history_event *e, const struct history_event *known)
 {
     bool is_earlier = e->time < known->time;
-    // Only the peer that served the request knows who expired a silence.
+    // A duplicate may add the user: only the peer that served the request knows who expired a
+    // silence.
     if (e->kind != HISTORY_FAILED)
         return is_earlier || (e->user.n > 0 && known->user.n == 0);
     bool is_later = e->other_time > add_saturated(known->other_time, FAILURE_UPDATE_EVERY);

@@ -5,6 +5,7 @@
 //                                                 2 ScopeSpans { 1 Scope { 1 name }  2 Span… } } }
 //
 // gRPC adds a five-byte prefix: a compression flag and the length.
+#include "base/env/backoff.h"
 #include "base/trace/tracer_internal.h"
 
 #include "base/core/alloc.h"
@@ -15,6 +16,9 @@
 #define GRPC_PATH          "/opentelemetry.proto.collector.trace.v1.TraceService/Export"
 #define RESPONSE_BYTES_MAX ((size_t)64 << 10)
 #define GRPC_PREFIX_BYTES  5
+
+static const struct backoff BACKOFF = {
+    .first = TRACER_DELAY, .max = DUR_HOURS(1), .growth_percent = 100};
 
 static void send_batch(void *owner);
 
@@ -30,7 +34,7 @@ static void schedule(struct tracer *t)
     if (is_draining || (t->failures == 0 && t->waiting.n >= TRACER_BATCH_BYTES))
         env_timer_after(t->env, &t->timer, 0);
     else if (!timer_is_set(&t->timer))
-        env_timer_after(t->env, &t->timer, TRACER_DELAY << t->failures);
+        env_timer_after(t->env, &t->timer, backoff_interval(&BACKOFF, t->failures));
 }
 
 void tracer_put(struct tracer *t, str span)

@@ -15,7 +15,8 @@
 // A binary operator whose sides cannot have matching series.
 struct mismatch {
     const struct mql_expr *operation;
-    struct label_fact left, right; // the differing label; no name means that a side has no labels
+    // The label that differs, on each side. An empty name means that the side has no labels.
+    struct label_fact left, right;
     bool is_certain; // true if the sides never match; false if a match is only unlikely
 };
 

@@ -103,7 +103,7 @@ static void report_side(struct live_worker *w, const struct side *s, bool is_fai
                    advice);
 }
 
-// Returns false if the check must return: it has reported a finding, or the worker is stopped.
+// Returns false if the caller must stop: a finding was reported, or the worker is stopped.
 static bool check_side(struct live_worker *w, const struct side *s, bool is_failing)
 {
     const struct live_response *example =

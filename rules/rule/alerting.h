@@ -276,8 +276,8 @@ enum restore_dialect { RESTORE_METRICSQL, RESTORE_PROMQL };
 // stale marker follows it. In MetricsQL: default_rollup(ALERTS_FOR_STATE{…}[3600s])
 void alerting_restore_query(const struct alerting_rule *r, enum restore_dialect dialect,
                             dur_ns lookback, struct buf *out);
-// Requests that the alerts that were pending at `at` be restored. Does nothing after a complete
-// evaluation.
+// Requests that the alerts that were pending at the time `at` be restored. Does nothing once the
+// rule has been evaluated successfully, on a response that was not partial.
 void alerting_restore_from(struct alerting_rule *r, time_ns at);
 // Sets active_at of pending alerts from the result of the restore query. Returns how many were
 // restored.

@@ -26,8 +26,9 @@ struct shares;
 
 struct shares_options {
     struct sd_hub *hub;
-    const struct httpconf *conf;         // for requests to other members
-    const struct datasource *datasource; // for probes
+    const struct httpconf *conf; // for requests to other members
+    // For queries that test whether this member could evaluate a group.
+    const struct datasource *datasource;
     uint8_t number, count, replicas;
     uint64_t labels_sum;
     // -cluster.peerTimeout; after startup, members that were never seen keep their groups this

@@ -52,7 +52,7 @@ void web_cluster_states(struct vmalert *v, struct http_exchange *x)
 struct peer_request {
     struct gathering *gathering;
     struct http_call *call;
-    str member; // the member's name in messages
+    str member; // the member's name, for error messages
 };
 
 struct gathering {

@@ -157,7 +157,7 @@ static void on_look(void *owner)
     if (list_is_empty(&j->appending))
         return;
     struct journal_wait *oldest = list_item(j->appending.next, struct journal_wait, link);
-    if (++oldest->looks > DISK_CHECKS_MAX)
+    if (++oldest->check_count > DISK_CHECKS_MAX)
         mark_disk_unresponsive(j);
     else
         env_timer_after(j->env, &j->look, CHECK_INTERVAL);

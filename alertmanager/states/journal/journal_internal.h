@@ -44,9 +44,9 @@ struct journal_wait { // a caller that waits for an append or a compaction
     struct journal *journal;
     file_done_fn *on_done; // NULL if there is no callback, or it was cancelled
     void *owner;
-    uint64_t generation; // identifies the file that was appended to
-    size_t bytes;        // the size of the append
-    unsigned looks;      // checks that found the append unfinished
+    uint64_t generation;  // identifies the file that was appended to
+    size_t bytes;         // the size of the append
+    unsigned check_count; // how many periodic checks found the append unfinished
 };
 
 enum compaction_step {

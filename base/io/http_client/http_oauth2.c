@@ -387,8 +387,8 @@ static bool may_replace(const struct auth_fetch *f)
            used <= (HTTP_TOKEN_REPLACE_BURST - 1) * HTTP_TOKEN_REPLACE_INTERVAL;
 }
 
-// Returns true if the cached token is the one that was rejected for this call. If the endpoint has
-// issued the same token again since then, the call retries with it.
+// Returns true if the cached token is the one that was rejected for this call. Returns false if the
+// endpoint has issued the same token again since then, so that the call retries with it.
 static bool is_rejected_by(const struct auth_fetch *f, const struct http_call *call)
 {
     return f->fetched_at < call->credentials.wanted_since &&
