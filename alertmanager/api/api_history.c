@@ -104,7 +104,7 @@ static bool read_cursor(const struct url_params *p, struct history_position *ret
 {
     str text = url_param_first(p, S("cursor"), NULL);
     defer(buf_done) struct buf bytes = {0};
-    if (text.n > 0 && (!hex_decode(text, &bytes) || bytes.n != CURSOR_BYTES))
+    if (text.n > 0 && (!base16_decode(text, &bytes) || bytes.n != CURSOR_BYTES))
         return err_set(err, ERR_SYNTAX, "cursor must be the value of next in an earlier response");
     struct cursor c = cursor_from(buf_str(&bytes));
     ret->time = (time_ns)cursor_be(&c, 8);

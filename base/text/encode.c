@@ -54,7 +54,7 @@ bool base64_decode(str text, struct buf *out)
     return digits == 0;
 }
 
-bool hex_decode(str text, struct buf *out)
+bool base16_decode(str text, struct buf *out)
 {
     if (text.n % 2)
         return false;

@@ -5,5 +5,5 @@
 
 void buf_put_base64(struct buf *b, str bytes); // standard alphabet, padded
 bool base64_decode(str text, struct buf *out);
-bool hex_decode(str text, struct buf *out);      // either case
+bool base16_decode(str text, struct buf *out);   // hexadecimal, in either case
 void buf_put_html_escaped(struct buf *b, str s); // Go's html.EscapeString: < > & ' "

@@ -87,7 +87,7 @@ static bool decode_q(str text, struct buf *out)
     for (size_t i = 0; i < text.n; i++) {
         char c = text.p[i];
         if (c == '=') {
-            if (text.n - i < 3 || !hex_decode(str_slice(text, i + 1, i + 3), out))
+            if (text.n - i < 3 || !base16_decode(str_slice(text, i + 1, i + 3), out))
                 return false;
             i += 2;
         } else if ((c >= ' ' && c <= '~') || c == '\n' || c == '\r' || c == '\t') {

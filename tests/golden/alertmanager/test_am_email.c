@@ -61,7 +61,7 @@ static str unquoted(struct email_case *e, str text)
         } else if (str_starts(str_skip(text, i), S("=\r\n"))) {
             i += 2;
         } else {
-            hex_decode(str_slice(text, i + 1, i + 3), &out);
+            base16_decode(str_slice(text, i + 1, i + 3), &out);
             i += 2;
         }
     }

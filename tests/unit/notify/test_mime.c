@@ -149,7 +149,7 @@ static void parts_stand_between_boundaries(void **state)
     defer(buf_done) struct buf out = {0}, want = {0}, none = {0}, random = {0};
     struct mime_parts p = mime_parts_begin(&fake.env, &out);
     str boundary = str_from(p.boundary, sizeof(p.boundary));
-    assert_true(hex_decode(boundary, &random));
+    assert_true(base16_decode(boundary, &random));
     mime_put_text_part(&p, S("text/plain; charset=UTF-8"), S("one"));
     mime_put_text_part(&p, S("text/html; charset=UTF-8"), S("two"));
     mime_parts_end(&p);

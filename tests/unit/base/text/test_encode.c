@@ -41,10 +41,10 @@ static void hexadecimal_is_strict(void **state)
 {
     (void)state;
     defer(buf_done) struct buf out = {0};
-    assert_true(hex_decode(S("00fFa9"), &out));
+    assert_true(base16_decode(S("00fFa9"), &out));
     check_str(buf_str(&out), S("\0\xff\xa9"));
-    assert_false(hex_decode(S("0"), &out));
-    assert_false(hex_decode(S("0g"), &out));
+    assert_false(base16_decode(S("0"), &out));
+    assert_false(base16_decode(S("0g"), &out));
 }
 
 static void html_is_escaped_as_in_go(void **state)
