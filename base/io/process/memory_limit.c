@@ -92,10 +92,26 @@ static bool find_mount(str lines, const struct hierarchy *h, str *ret_cgroup, st
     return false;
 }
 
+// In cgroup v1, memory.stat has the lowest limit of all ancestors, including those above the mount
+// point, such as an ECS task or a pod. cgroup v2 has no such line.
+static uint64_t inherited_limit(str stat)
+{
+    uint64_t limit;
+    while (stat.n) {
+        str line = take_field(&stat, '\n');
+        if (str_eq(take_field(&line, ' '), S("hierarchical_memory_limit")) &&
+            str_to_u64(line, &limit))
+            return limit;
+    }
+    return MEMORY_LIMIT_NONE;
+}
+
 static uint64_t lowest_limit(struct arena *mem, const char *root, const struct hierarchy *h,
                              str mount_point, str path)
 {
     uint64_t lowest = MEMORY_LIMIT_NONE, limit;
+    if (h->controller[0])
+        lowest = inherited_limit(read_text(mem, root, mount_point, "memory.stat"));
     str name;
     do {
         struct buf directory = {.mem = mem};

@@ -71,6 +71,18 @@ static void a_container_on_v1_has_its_cgroup_at_the_mount_point(UNUSED void **st
     assert_int_equal(limit_with(files + 1), NONE);
 }
 
+static void a_container_on_v1_finds_the_limit_of_a_parent_that_it_cannot_see(UNUSED void **state)
+{
+    const struct file files[] = {
+        {"/proc/self/cgroup", "4:memory:/ecs/task/c\n"},
+        {"/proc/self/mountinfo", "32 24 0:28 /ecs/task/c /m ro - cgroup cgroup rw,memory"},
+        {"/m/memory.limit_in_bytes", "9223372036854771712\n"},
+        {"/m/memory.stat", "cache 0\nhierarchical_memory_limit 536870912\n"
+                           "hierarchical_memsw_limit 1\ntotal_cache 0\n"},
+        {0}};
+    assert_int_equal(limit_with(files), 536870912);
+}
+
 static void gomemlimit_is_read_as_go_reads_it(UNUSED void **state)
 {
     static const struct {
@@ -116,6 +128,7 @@ int test_memory_limit(void)
         cmocka_unit_test(a_container_on_v2_sees_its_cgroup_as_the_root),
         cmocka_unit_test(the_lowest_limit_of_a_service_and_its_slices_counts),
         cmocka_unit_test(a_container_on_v1_has_its_cgroup_at_the_mount_point),
+        cmocka_unit_test(a_container_on_v1_finds_the_limit_of_a_parent_that_it_cannot_see),
         cmocka_unit_test(gomemlimit_is_read_as_go_reads_it),
         cmocka_unit_test(the_cgroup_decides_and_loading_obeys_the_smaller_limit),
     };
