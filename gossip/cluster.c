@@ -172,7 +172,7 @@ static bool cluster_start(struct cluster *c, const struct cluster_options *optio
         return false;
     uint16_t port = advertise.port; // 0 if the flag has no port
     if (!advertise.ip_bytes && addr_is_unspecified(&bind) &&
-        !advertise_find(c, bind_host, &advertise, err))
+        !advertise_find(c, bind_host, &bind, &advertise, err))
         return false;
     c->swim = start_swim(c);
     if (!cluster_reload_keys(c, err))

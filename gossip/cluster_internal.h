@@ -30,8 +30,10 @@ bool options_take(struct cluster *c, const struct cluster_options *o, struct err
 bool options_bind(struct cluster *c, str *ret_host, struct addr *ret, struct err *err);
 // Returns the address that the flag says to advertise. Without one, ip_bytes is 0.
 bool options_advertise(const struct cluster *c, struct addr *ret, struct err *err);
-// Chooses the address to advertise for a node that listens on all interfaces.
-bool advertise_find(struct cluster *c, str bind_host, struct addr *ret, struct err *err);
+// Chooses the address to advertise for a node that listens on all interfaces. If there is none and
+// the node has no peers, it changes *bind to loopback.
+bool advertise_find(struct cluster *c, str bind_host, struct addr *bind, struct addr *ret,
+                    struct err *err);
 // Logs a warning if other peers cannot reach the advertised address.
 void advertise_warn(struct cluster *c, const struct addr *advertise);
 

@@ -151,7 +151,8 @@ bool options_advertise(const struct cluster *c, struct addr *ret, struct err *er
 
 // If no address is found, upstream fails to start only when the host is literally 0.0.0.0. For
 // other hosts it continues with an unreachable address.
-bool advertise_find(struct cluster *c, str bind_host, struct addr *ret, struct err *err)
+bool advertise_find(struct cluster *c, str bind_host, struct addr *bind, struct addr *ret,
+                    struct err *err)
 {
     const struct cluster_options *o = &c->options;
     bool may_be_public = o->allow_insecure_public_advertise;
@@ -166,10 +167,20 @@ bool advertise_find(struct cluster *c, str bind_host, struct addr *ret, struct e
              LOG_C("err", may_be_public
                               ? "no private/public IP found, explicit advertise addr not provided"
                               : "no private IP found, explicit advertise addr not provided"));
-    if (str_eq(bind_host, S("0.0.0.0")))
-        return err_set(err, ERR_NOT_FOUND,
-                       "no private IP address found, and explicit IP not provided");
     *ret = (struct addr){.ip_bytes = 4};
+    if (!str_eq(bind_host, S("0.0.0.0")))
+        return true;
+    if (o->peer_count > 0 || o->search_count > 0)
+        return err_set(
+            err, ERR_NOT_FOUND,
+            "no private IP address found, and explicit IP not provided: set "
+            "--cluster.advertise-address to an address at which the peers reach this one");
+    // The host's other addresses are public, and gossip has no authentication by default.
+    log_warn(&c->log, "No private IP address and no --cluster.peer: gossip listens on loopback "
+                      "only. For other peers to join, set --cluster.advertise-address");
+    addr_parse_ip(S("127.0.0.1"), ret);
+    ret->port = bind->port;
+    *bind = *ret;
     return true;
 }
 

@@ -156,8 +156,10 @@ static void options_that_cannot_be(void **state)
     check_refused(env, o,
                   "resolve peers: split host/port for peer no-port: address no-port: missing port "
                   "in address");
-    o = good, o.bind_addr = S("0.0.0.0:9094");
-    check_refused(env, o, "no private IP address found, and explicit IP not provided");
+    o = good, o.bind_addr = S("0.0.0.0:9094"), o.peers = &S("10.0.0.2:9094"), o.peer_count = 1;
+    check_refused(env, o,
+                  "no private IP address found, and explicit IP not provided: set "
+                  "--cluster.advertise-address to an address at which the peers reach this one");
     o = good, o.probe_timeout = 0;
     check_refused(env, o, "ProbeTimeout must be positive when clustering is enabled");
     o = good, o.label = str_from(long_label, sizeof(long_label));
