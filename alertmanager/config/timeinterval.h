@@ -56,8 +56,6 @@ struct interval_loader {
     bool is_strict;        // invalid months are errors
 };
 
-#define ZONEINFO_DIR "/usr/share/zoneinfo"
-
 void interval_loader_done(struct interval_loader *l);
 
 extern const struct yaml_struct TIME_INTERVAL_YAML;

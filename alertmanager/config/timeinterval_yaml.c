@@ -2,7 +2,7 @@
 // Parses and prints the YAML form of time intervals, with upstream's error texts.
 #include "alertmanager/config/timeinterval.h"
 #include "base/core/hash.h"
-#include "base/env/files.h"
+#include "base/service/zoneinfo.h"
 #include "base/text/unicode.h"
 #include "base/text/yaml/yaml_print.h"
 
@@ -264,15 +264,8 @@ static const struct tzone *load_zone(struct yaml_binder *b, str name)
     if (known)
         return known->rules;
 
-    defer(buf_done) struct buf path = {0};
-    buf_printf(&path, ZONEINFO_DIR "/%.*s", STR(name));
-    defer(buf_done) struct buf file = {.max = TZONE_FILE_BYTES_MAX};
     struct err err = ERR_INIT;
-    if (!env_file_read(l->env, buf_str(&path), TZONE_FILE_BYTES_MAX, &file, &err)) {
-        yaml_fail(b, "unknown time zone %.*s", STR(name));
-        return NULL;
-    }
-    const struct tzone *rules = tzone_parse(name, buf_str(&file), b->mem, &err);
+    const struct tzone *rules = zoneinfo_load(l->env, name, b->mem, &err);
     if (!rules) {
         yaml_fail(b, "%.*s", STR(err_str(&err)));
         return NULL;

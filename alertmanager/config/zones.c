@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/config/zones.h"
 
-#include "alertmanager/config/timeinterval.h" // ZONEINFO_DIR
 #include "base/core/hash.h"
-#include "base/env/files.h"
-#include "base/text/go/tzone.h"
+#include "base/service/zoneinfo.h"
 
 struct named_zone {
     str name;
@@ -22,14 +20,6 @@ void zones_done(struct zones *z)
     arena_done(&z->mem);
 }
 
-static const struct tzone *read_zone(struct zones *z, str name, str path)
-{
-    defer(buf_done) struct buf file = {0};
-    if (!env_file_read(z->env, path, TZONE_FILE_BYTES_MAX, &file, NULL))
-        return NULL;
-    return tzone_parse(name, buf_str(&file), &z->mem, NULL);
-}
-
 const struct tzone *zones_find(void *zones, str name)
 {
     struct zones *z = zones;
@@ -41,19 +31,17 @@ const struct tzone *zones_find(void *zones, str name)
         return NULL;
     known = arena_new(&z->mem, struct named_zone);
     known->name = arena_str(&z->mem, name);
-    known->zone = read_zone(z, known->name, arena_printf(&z->mem, ZONEINFO_DIR "/%.*s", STR(name)));
+    known->zone = zoneinfo_load(z->env, name, &z->mem, NULL);
     map_insert(&z->by_name, hash, known);
     return known->zone;
 }
 
 const struct tzone *zones_find_local(struct zones *z, const char *tz)
 {
-    if (!tz)
-        return read_zone(z, S("Local"), S("/etc/localtime"));
-    str name = str_c(tz);
+    str name = str_c(tz ? tz : "/etc/localtime");
     if (str_starts(name, S(":")))
         name = str_skip(name, 1);
     if (str_starts(name, S("/")))
-        return read_zone(z, S("Local"), name);
+        return zoneinfo_load_file(z->env, name, S("Local"), &z->mem, NULL);
     return name.n && !str_eq(name, S("UTC")) ? zones_find(z, name) : NULL;
 }

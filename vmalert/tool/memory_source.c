@@ -6,7 +6,7 @@
 #include "base/core/alloc.h"
 #include "base/env/files.h"
 #include "base/env/work.h"
-#include "base/text/go/tzone.h"
+#include "base/service/zoneinfo.h"
 #include "base/text/json/json_writer.h"
 #include "base/text/unicode.h"
 #include "rules/metricsql/node.h"
@@ -78,15 +78,9 @@ static void world_work(UNUSED struct env *env, UNUSED enum work_class class, voi
 static const struct tzone *find_zone(void *owner, str name, struct arena *mem, struct err *err)
 {
     const struct memory_source *s = owner;
-    bool is_local = str_eq(name, S("Local"));
-    str path =
-        is_local ? S("/etc/localtime") : arena_printf(mem, "/usr/share/zoneinfo/%.*s", STR(name));
-    struct buf file = {.mem = mem, .max = TZONE_FILE_BYTES_MAX};
-    if ((is_local || tzone_name_is_valid(name)) &&
-        env_file_read(s->real, path, TZONE_FILE_BYTES_MAX, &file, NULL))
-        return tzone_parse(name, buf_str(&file), mem, err);
-    err_set(err, ERR_NOT_FOUND, "unknown time zone %.*s", STR(name));
-    return NULL;
+    if (str_eq(name, S("Local")))
+        return zoneinfo_load_file(s->real, S("/etc/localtime"), name, mem, err);
+    return zoneinfo_load(s->real, name, mem, err);
 }
 
 // A window outside any function, such as up[5m], yields a matrix of all samples in it.

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/wiring/logging.h"
 
-#include "base/env/files.h"
-#include "base/text/go/tzone.h"
+#include "base/service/zoneinfo.h"
 #include "base/text/unicode.h"
 #include "vmalert/wiring/vmalert.h"
 
@@ -146,20 +145,13 @@ static int32_t offset_s(void *owner, time_ns t)
 
 static bool read_zone(struct logging *l, struct log_sink *sink, str name, struct err *err)
 {
-    defer(buf_done) struct buf path = {0}, file = {0};
     if (name.n == 0 || str_eq(name, S("UTC")))
         return true;
     if (str_eq(name, S("Local"))) {
         sink->utc_offset_s = offset_s;
         return true;
     }
-    buf_printf(&path, "/usr/share/zoneinfo/%.*s", STR(name));
-    if (!tzone_name_is_valid(name) ||
-        !env_file_read(l->env, buf_str(&path), TZONE_FILE_BYTES_MAX, &file, NULL)) {
-        err_set(err, ERR_SYNTAX, "unknown time zone %.*s", STR(name));
-    } else {
-        l->zone = tzone_parse(name, buf_str(&file), &l->mem, err);
-    }
+    l->zone = zoneinfo_load(l->env, name, &l->mem, err);
     if (!l->zone)
         return err_wrap(err, "cannot load timezone \"%.*s\"", STR(name));
     sink->utc_offset_s = offset_s;

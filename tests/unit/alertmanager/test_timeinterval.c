@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/config/timeinterval.h"
 
+#include "base/service/zoneinfo.h"
 #include "base/text/yaml/yaml_print.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
