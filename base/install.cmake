@@ -89,7 +89,9 @@ set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS
-  "systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles")
+  "systemd | systemd-standalone-sysusers, systemd | systemd-standalone-tmpfiles, libcurl4 (>= 7.87)")
+# dpkg-shlibdeps sees only symbols, not libcurl's options or SQLite's syntax.
+set(CPACK_DEBIAN_ALERTMANAGER_PACKAGE_DEPENDS "${CPACK_DEBIAN_PACKAGE_DEPENDS}, libsqlite3-0 (>= 3.35)")
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "ca-certificates, tzdata")
 set(CPACK_DEBIAN_ALERTMANAGER_PACKAGE_SUGGESTS librdkafka1) # loaded for events to Kafka
 set(CPACK_COMPONENT_ALERTMANAGER_DESCRIPTION

@@ -42,6 +42,7 @@ BELOW: dict[str, str] = {
     "base/io/http_server": "base/io/net",
     "base/io/outlets": "base/io/files base/io/net",
     "base/io": "base/io/http_client base/io/http_server base/io/outlets base/io/process",
+    "base/static": "",
     "gossip": "base",
     "rules/query": "base",
     "rules/metricsql": "base",
@@ -94,8 +95,9 @@ ONLY_IN = {
     "base/io": ["uv.h", "curl/", "microhttpd.h", "ares.h", "gnutls/", "openssl/", "librdkafka/"],
     "base/text": ["cjson/", "yaml.h", "re2/", "zstd.h", "zlib.h", "snappy-c.h", "unistr.h", "unictype.h", "unicase.h"],
 }
-# Single files that may see a header of another room's: AES-GCM where libsodium has none.
-MAY_USE = {("base/text/codec/aead.c", "gnutls/"), ("base/text/codec/digest.c", "gnutls/")}
+# Single files that may include such a header: OpenSSL's setup, and AES-GCM where libsodium has none.
+MAY_USE = {("base/static/start.c", "openssl/"),
+           ("base/text/codec/aead.c", "gnutls/"), ("base/text/codec/digest.c", "gnutls/")}
 
 
 def layer_of(path: str) -> str:

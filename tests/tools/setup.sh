@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-# Shared by ./check and ./demo: which packages are needed, and how a preset is built.
+# Shared by ./check, ./demo and ./release: which packages are needed, and how a preset is built.
 # shellcheck shell=bash disable=SC2015,SC2034,SC2064 # lists are for who sources this; traps name what is now
 
 # make: gcc runs the parts of a link with it, and warns where it is missing.
+TOOL_PACKAGES=(cmake ninja-build make gcc g++ pkg-config protobuf-c-compiler protobuf-compiler cmark-gfm)
+STATIC_PACKAGES=("${TOOL_PACKAGES[@]}" dpkg-dev)
 BUILD_PACKAGES=(
-    cmake ninja-build make gcc g++ pkg-config protobuf-c-compiler protobuf-compiler cmark-gfm
+    "${TOOL_PACKAGES[@]}"
     libuv1-dev libmicrohttpd-dev libcurl4-openssl-dev libc-ares-dev libcjson-dev libyaml-dev
     libsodium-dev libssl-dev libgnutls28-dev libre2-dev libprotobuf-c-dev libsnappy-dev libzstd-dev
     libcrypt-dev libunistring-dev libidn2-dev zlib1g-dev libsqlite3-dev librdkafka-dev
@@ -17,7 +19,7 @@ TEST_PACKAGES=(
 )
 # Other packages bring the same file, and dpkg would refuse a second one.
 command -v kubectl >/dev/null || TEST_PACKAGES+=(kubernetes-client)
-NIGHTLY_PACKAGES=(busybox debootstrap dpkg-dev file iptables systemd-container)
+NIGHTLY_PACKAGES=(buildah busybox debootstrap dpkg-dev file iptables qemu-user systemd-container)
 NIGHTLY_CONDA_PACKAGES=(kubernetes-server=1.34 kubernetes-client=1.34 etcd coredns)
 DEMO_PACKAGES=(python3 curl procps victoria-metrics)
 

@@ -38,18 +38,40 @@ static void put(int fd, const char *text)
     UNUSED ssize_t written = write(fd, text, strlen(text));
 }
 
+// Writes the digits and `end` in one call, so that a line is never torn.
+static void put_number(int fd, uint64_t number, unsigned base, char end)
+{
+    char text[24] = {0}, *first = text + sizeof(text) - 1;
+    *--first = end;
+    do
+        *--first = "0123456789abcdef"[number % base];
+    while (number /= base);
+    put(fd, first);
+}
+
+#ifdef TOCSIN_STATIC
+// In a static program, backtrace_symbols_fd prints only addresses, which differ with every start.
+static void put_frames(void *const *frames, int count, int fd)
+{
+    extern const char __ehdr_start[]; // the linker's symbol for the start of the program
+    for (int i = 0; i < count; i++) {
+        put(fd, "(+0x");
+        put_number(fd, (uintptr_t)frames[i] - (uintptr_t)__ehdr_start, 16, ')');
+        put(fd, "\n");
+    }
+}
+#else
+#define put_frames backtrace_symbols_fd
+#endif
+
 // Appends the current time to the crash file. Nothing is appended at the highest safe mode level,
 // so a crash loop cannot fill the disk.
 static void record_crash(void)
 {
     if (!process.path[0] || process.mode == SAFE_MODE_EMPTY)
         return;
-    char line[24] = {0}, *first = line + sizeof(line) - 1;
-    *--first = '\n';
-    for (time_t rest = time(NULL); rest > 0; rest /= 10)
-        *--first = (char)('0' + rest % 10);
     int fd = open(process.path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
-    put(fd, first);
+    put_number(fd, (uint64_t)time(NULL), 10, '\n');
     close(fd);
 }
 
@@ -59,7 +81,7 @@ static void report_crash(const char *signal_name)
     put(STDERR_FILENO, "fatal signal ");
     put(STDERR_FILENO, signal_name);
     put(STDERR_FILENO, process.title);
-    backtrace_symbols_fd(frames, backtrace(frames, FRAMES_MAX), STDERR_FILENO);
+    put_frames(frames, backtrace(frames, FRAMES_MAX), STDERR_FILENO);
 }
 
 static void exit_as_crashed(UNUSED int signum)

@@ -43,6 +43,15 @@ struct kafka {
     struct timer timer;
 };
 
+#ifdef TOCSIN_STATIC
+static bool load(struct library *rd, UNUSED struct err *err)
+{
+#define FIND(name) rd->name = rd_kafka_##name;
+    FUNCTIONS(FIND)
+#undef FIND
+    return true;
+}
+#else
 // Loads librdkafka. It is never unloaded, because its dependencies register exit handlers.
 static bool load(struct library *rd, struct err *err)
 {
@@ -53,6 +62,7 @@ static bool load(struct library *rd, struct err *err)
 #undef FIND
     return ok || err_set(err, ERR_UNSUPPORTED, "Kafka needs librdkafka: %s", dlerror());
 }
+#endif
 
 // ---- records -----------------------------------------------------------------------------------
 

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+// What only the static programs need. They must never load a library of the host: it would bring a
+// second glibc into the process, and crash it.
+#include <nss.h>
+#include <openssl/crypto.h>
+
+// base/service/zoneinfo.h has the format. libraries.sh writes the file.
+__asm__(".pushsection .rodata\n"
+        ".globl ZONEINFO_BUILT_IN\n"
+        "ZONEINFO_BUILT_IN: .incbin \"zones.bin\"\n"
+        ".byte 0\n"
+        ".popsection");
+
+// glibc would load the modules that /etc/nsswitch.conf names. "files" and "dns" are built in.
+__attribute__((constructor)) static void use_built_in_name_services(void)
+{
+    __nss_configure_lookup("hosts", "files dns");
+    __nss_configure_lookup("services", "files");
+    __nss_configure_lookup("passwd", "files");
+}
+
+// The host's openssl.cnf may name providers and engines, which OpenSSL would load.
+__attribute__((constructor)) static void ignore_openssl_configuration(void)
+{
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
+}
