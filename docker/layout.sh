@@ -5,11 +5,11 @@
 #   docker/layout.sh <folder> <program>=<its path in the image>… [<library that one loads while it runs>…]
 #
 # BusyBox brings sh and wget, which health checks written for upstream's images call. There is no package
-# manager. /licenses has what a scanner looks for: the packages with their versions, and each licence.
+# manager. Vulnerability scanners find the packages by /etc/os-release and /var/lib/dpkg/status.d.
 set -euo pipefail
 root=$1
 shift
-mkdir -p "$root"/{bin,etc/ssl/certs,usr/share,licenses}
+mkdir -p "$root"/{bin,etc/ssl/certs,usr/share,licenses,var/lib/dpkg/status.d}
 install -d -m 1777 "$root/tmp"
 busybox=$(command -v busybox)
 for command in $(busybox --list); do
@@ -40,7 +40,9 @@ cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"
 cp -a /usr/share/zoneinfo "$root/usr/share/"
 rm -rf "$root"/usr/share/zoneinfo/{right,posix}
 
+cp -L /etc/os-release "$root/etc/"
 cp LICENSE "$root/licenses/tocsin"
+cp -a /usr/share/common-licenses "$root/usr/share/" # the copyright files refer to these
 for library in "${!libraries[@]}" "$busybox" /usr/share/zoneinfo /etc/ssl/certs; do
     case $library in
     "$busybox") package=busybox ;;
@@ -50,5 +52,6 @@ for library in "${!libraries[@]}" "$busybox" /usr/share/zoneinfo /etc/ssl/certs;
     esac
     package=${package%%:*}
     cp -L "/usr/share/doc/$package/copyright" "$root/licenses/$package"
+    dpkg-query --status "$package" >"$root/var/lib/dpkg/status.d/$package"
     dpkg-query -W -f '${Package} ${Version}\n' "$package"
 done | sort -u >"$root/licenses/packages.txt"

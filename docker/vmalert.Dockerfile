@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # vmalert, in the place of victoriametrics/vmalert: docs/containers.md.
 #
-#   docker build -f docker/vmalert.Dockerfile -t localhost/tocsin/vmalert .
+# docker/build.sh builds it, with the commit and the tags.
 
 # The programs, one layer that all images share.
 ARG DEBIAN=debian:12-slim
@@ -10,6 +10,7 @@ WORKDIR /src
 COPY tests/tools/setup.sh tests/tools/
 RUN ["bash", "-ec", ". tests/tools/setup.sh; install_packages ${BUILD_PACKAGES[*]} busybox ca-certificates tzdata"]
 COPY . .
+ARG TOCSIN_COMMIT
 RUN ["bash", "-ec", ". tests/tools/setup.sh; build_preset release alertmanager amtool vmalert vmalert-tool"]
 RUN docker/layout.sh /out build/release/bin/vmalert=/vmalert-prod && install -d -m 2775 /data/vmalert-data
 

@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+# Builds the three images, with the tags that the chart, the manifests and the operators ask for: see docs/containers.md.
+#
+#   docker/build.sh                                        as localhost/tocsin/<program>
+#   docker/build.sh --push registry.example.org/tocsin     and pushes them
+#
+# BUILDER is docker, podman or buildah; the default is the first that is installed. DEBIAN names the base image.
+set -euo pipefail
+cd "$(dirname "$(readlink -f "$0")")/.."
+
+pushes=false
+[ "${1:-}" != --push ] || { pushes=true; shift; }
+registry=${1:-localhost/tocsin}
+[[ $# -le 1 && $registry != -* ]] || { echo "usage: docker/build.sh [--push] [registry]" >&2; exit 2; }
+builder=${BUILDER:-$(command -v docker || command -v podman || command -v buildah)} ||
+    { echo "error: needs docker, podman or buildah" >&2; exit 1; }
+
+version=$(sed -n 's/^#define TOCSIN_VERSION "\(.*\)".*/\1/p' base/core/version.h)
+commit=$(git rev-parse --short=12 HEAD 2>/dev/null || echo unknown)
+alertmanager_version=v$(sed -n 's/^#define AM_VERSION *"\(.*\)".*/\1/p' alertmanager/wiring/version.h)
+vmalert_version=$(sed -n 's/.*"-compatible-with-\(.*\)".*/\1/p' vmalert/app.c)
+export BUILDAH_LAYERS=true # the images share the layer with the programs
+
+# build <program> <upstream's version>
+build() {
+    local tags=("$registry/$1:"{"$version","$2",latest}) tag
+    "$builder" build --file "docker/$1.Dockerfile" "${tags[@]/#/--tag=}" --build-arg "TOCSIN_COMMIT=$commit" \
+        ${DEBIAN:+--build-arg "DEBIAN=$DEBIAN"} --label "org.opencontainers.image.version=$version" \
+        --label "org.opencontainers.image.revision=$commit" .
+    for tag in "${tags[@]}"; do
+        ! $pushes || "$builder" push "$tag"
+    done
+}
+
+build alertmanager "$alertmanager_version"
+build vmalert "$vmalert_version"
+build vmalert-tool "$vmalert_version"
