@@ -13,7 +13,7 @@ for file in alertmanager vmalert network; do
     {
         echo "# SPDX-License-Identifier: Apache-2.0"
         echo "# Made by docker/render.sh from docker/chart. Change a copy, or patch it with kustomize."
-        helm template chart --values plain-values.yaml --show-only "templates/$file.yaml" |
-            sed '1d; /^# Source: /d; /^$/d'
+        helm template tocsin chart --no-hooks --values plain-values.yaml --show-only "templates/$file.yaml" |
+            sed '1d; /^# Source: /d; /^$/d; /managed-by: Helm$/d'
     } >"kubernetes/$file.yaml"
 done

@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-# Required: vmalert.datasourceURL, and alertmanager.config or alertmanager.configSecret.
+# Required: vmalert.datasourceURL, and alertmanager.config or alertmanager.configSecret, unless that program is disabled.
 
 # In front of the names of all objects. null: the release's name and "-".
 namePrefix: null
+
+# Added to the app.kubernetes.io labels of all objects and pods.
+commonLabels: {}
 
 # How both programs find the Alertmanagers. labels: by Kubernetes' API, with a Role for pods.
 # names: by DNS alone; peers that start together may then notify twice for up to a minute.
@@ -17,6 +20,9 @@ image:
   pullSecrets: []
 
 alertmanager:
+  enabled: true
+  # Before an install, upgrade or rollback, a Job checks config, files and the flags. If it fails, nothing is changed.
+  check: {enabled: true}
   replicas: 3
   # alertmanager.yml, as text or as a mapping. A change replaces the pods one by one.
   # In a mapping, here and in vmalert.rules, Helm rewrites unquoted values such as no, 1.10 and 010.
@@ -27,9 +33,23 @@ alertmanager:
   configSecret: ""
   # An existing Secret whose entry "keys" encrypts gossip: one key in base64 per line.
   gossipKeySecret: ""
-  # For links in notifications. Empty: the Service's address inside the cluster.
+  # For links in notifications. Empty: the first host of the ingress, or else the Service's address inside the cluster.
   # Both programs serve at "/": an ingress must strip the path of an external URL.
   externalURL: ""
+  # Set it if a --web.config.file in extraArgs turns on TLS. vmalert and the scraping then use HTTPS.
+  webTLS: false
+  # The Service of the web UI and the API, <name>-web. It also takes nodePort, clusterIP, externalIPs, externalTrafficPolicy,
+  # loadBalancerClass, loadBalancerIP, loadBalancerSourceRanges and sessionAffinity.
+  service: {type: ClusterIP, annotations: {}, labels: {}}
+  # hosts: a list of names; empty: any. tls: as in the Ingress. Neither program asks for a password by default.
+  ingress: {enabled: false, className: "", annotations: {}, labels: {}, hosts: [], path: /, pathType: Prefix, tls: []}
+  serviceAccount: {annotations: {}}
+  # Fields that extend or replace those of the probes. With --web.config.file (for vmalert: -mtls) the probes only connect,
+  # which does not detect a frozen process; give an httpGet with your scheme and Authorization header to do so.
+  probes: {startup: {}, readiness: {}, liveness: {}}
+  # More fields for the endpoint of the PodMonitor or VMPodScrape, such as interval, tlsConfig or basicAuth.
+  scrapeEndpoint: {}
+  # storageClass: empty for the default class, "-" for none.
   persistence: {enabled: true, size: 1Gi, storageClass: ""}
   # A rollout waits this long after each pod, which has then joined its peers.
   minReadySeconds: 30
@@ -40,6 +60,8 @@ alertmanager:
   extraEnv: []
   extraVolumes: []
   extraVolumeMounts: []
+  extraContainers: []
+  initContainers: []
   podAnnotations: {}
   podLabels: {}
   # Fields that extend or replace those of the pod's spec: tolerations, affinity, serviceAccountName, …
@@ -53,7 +75,11 @@ alertmanager:
     fsGroupChangePolicy: OnRootMismatch
     seccompProfile: {type: RuntimeDefault}
 
+# The values that both programs have are explained under alertmanager.
 vmalert:
+  enabled: true
+  # The Job checks rules and extraArgs, but not ruleConfigMaps.
+  check: {enabled: true}
   replicas: 2
   datasourceURL: ""
   # null: the datasource. Empty: none. Without remote write, a file with a recording rule is invalid.
@@ -61,14 +87,21 @@ vmalert:
   remoteWriteURL: null
   # Rule files: name and content, as a mapping or as text. Changes need no restart.
   rules: {}
-  # Existing ConfigMaps with more rule files, named *.yml or *.yaml.
+  # Existing ConfigMaps with more rule files, named *.yml or *.yaml. Their file names may be equal.
   ruleConfigMaps: []
   # A pod with an invalid rule file evaluates the other files, and does not become ready.
   skipInvalidFiles: true
   # Above 0, the replicas share the rule groups, and this many evaluate each group.
   shardReplicationFactor: 0
-  # For links in alerts. Empty: the Service's address inside the cluster.
+  # Alertmanagers outside this release, one URL for each peer. Those of this release are then found by name, not by label.
+  notifierURLs: []
   externalURL: ""
+  service: {type: ClusterIP, annotations: {}, labels: {}}
+  ingress: {enabled: false, className: "", annotations: {}, labels: {}, hosts: [], path: /, pathType: Prefix, tls: []}
+  serviceAccount: {annotations: {}}
+  # The probes follow -tls and -http.pathPrefix in extraArgs, and need no password.
+  probes: {startup: {}, readiness: {}, liveness: {}}
+  scrapeEndpoint: {}
   # Keep the alerts' state in a file. Without persistence it lasts as long as the pod.
   keepState: true
   persistence: {enabled: false, size: 1Gi, storageClass: ""}
@@ -81,6 +114,8 @@ vmalert:
   extraEnv: []
   extraVolumes: []
   extraVolumeMounts: []
+  extraContainers: []
+  initContainers: []
   podAnnotations: {}
   podLabels: {}
   podSpec: {}
@@ -103,3 +138,6 @@ networkPolicy:
   # Gossip only between the Alertmanagers, and HTTP only from this namespace and from `from`.
   enabled: false
   from: []
+
+# More objects of the release, as mappings or as text. They are not treated as templates.
+extraManifests: []

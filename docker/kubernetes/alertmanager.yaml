@@ -2,25 +2,53 @@
 # Made by docker/render.sh from docker/chart. Change a copy, or patch it with kustomize.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: {name: alertmanager}
+metadata:
+  name: alertmanager
+  labels:
+    app: alertmanager
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: alertmanager
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 spec:
   maxUnavailable: 1
   selector: {matchLabels: {app: alertmanager}}
 ---
 apiVersion: v1
 kind: ServiceAccount
-metadata: {name: alertmanager, labels: {app: alertmanager}}
+metadata:
+  name: alertmanager
+  labels:
+    app: alertmanager
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: alertmanager
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 automountServiceAccountToken: true
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
-metadata: {name: alertmanager, labels: {app: alertmanager}}
+metadata:
+  name: alertmanager
+  labels:
+    app: alertmanager
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: alertmanager
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 rules:
 - {apiGroups: [""], resources: [pods], verbs: [list, watch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
-metadata: {name: alertmanager, labels: {app: alertmanager}}
+metadata:
+  name: alertmanager
+  labels:
+    app: alertmanager
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: alertmanager
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: alertmanager}
 subjects:
 - {kind: ServiceAccount, name: alertmanager}
@@ -28,7 +56,14 @@ subjects:
 # The peers find each other by this name, also before they are ready, so all can start at once.
 apiVersion: v1
 kind: Service
-metadata: {name: alertmanager, labels: {app: alertmanager}}
+metadata:
+  name: alertmanager
+  labels:
+    app: alertmanager
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: alertmanager
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -38,9 +73,32 @@ spec:
   - {name: gossip-tcp, port: 9094, targetPort: gossip-tcp}
   - {name: gossip-udp, port: 9094, targetPort: gossip-udp, protocol: UDP}
 ---
+apiVersion: v1
+kind: Service
+metadata:
+  name: alertmanager-web
+  labels:
+    app: alertmanager
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: alertmanager
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
+spec:
+  type: ClusterIP
+  selector: {app: alertmanager}
+  ports:
+  - {name: web, port: 9093, targetPort: web}
+---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: alertmanager, labels: {app: alertmanager}}
+metadata:
+  name: alertmanager
+  labels:
+    app: alertmanager
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: alertmanager
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 spec:
   serviceName: alertmanager
   replicas: 3
@@ -52,6 +110,10 @@ spec:
     metadata:
       labels:
         app: alertmanager
+        app.kubernetes.io/instance: tocsin
+        app.kubernetes.io/name: alertmanager
+        app.kubernetes.io/part-of: tocsin
+        app.kubernetes.io/version: 0.2.1
       annotations:
         prometheus.io/port: "9093"
         prometheus.io/scrape: "true"
@@ -83,17 +145,36 @@ spec:
       - name: alertmanager
         image: localhost/tocsin/alertmanager:0.2.1
         imagePullPolicy: IfNotPresent
-        # Loading a large state may take minutes.
-        startupProbe: {httpGet: {path: /-/healthy, port: web}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 300}
-        readinessProbe: {httpGet: {path: /-/ready, port: web}, periodSeconds: 5, timeoutSeconds: 5}
-        livenessProbe: {httpGet: {path: /-/healthy, port: web}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
+        securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
         resources:
           limits:
             memory: 256Mi
           requests:
             cpu: 50m
             memory: 64Mi
-        securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+        livenessProbe:
+          failureThreshold: 6
+          httpGet:
+            path: /-/healthy
+            port: web
+            scheme: HTTP
+          periodSeconds: 10
+          timeoutSeconds: 5
+        readinessProbe:
+          httpGet:
+            path: /-/ready
+            port: web
+            scheme: HTTP
+          periodSeconds: 5
+          timeoutSeconds: 5
+        startupProbe:
+          failureThreshold: 300
+          httpGet:
+            path: /-/healthy
+            port: web
+            scheme: HTTP
+          periodSeconds: 2
+          timeoutSeconds: 2
         env:
         - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
         - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}

@@ -3,7 +3,14 @@
 # Outgoing connections are not limited: receivers and datasources can be anywhere.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-metadata: {name: alertmanager}
+metadata:
+  name: alertmanager
+  labels:
+    app: alertmanager
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: alertmanager
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 spec:
   podSelector: {matchLabels: {app: alertmanager}}
   policyTypes: [Ingress]
@@ -17,7 +24,14 @@ spec:
 # Outgoing connections are not limited: receivers and datasources can be anywhere.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-metadata: {name: vmalert}
+metadata:
+  name: vmalert
+  labels:
+    app: vmalert
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: vmalert
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 spec:
   podSelector: {matchLabels: {app: vmalert}}
   policyTypes: [Ingress]

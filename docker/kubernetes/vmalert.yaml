@@ -2,40 +2,83 @@
 # Made by docker/render.sh from docker/chart. Change a copy, or patch it with kustomize.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: {name: vmalert}
+metadata:
+  name: vmalert
+  labels:
+    app: vmalert
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: vmalert
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 spec:
   maxUnavailable: 1
   selector: {matchLabels: {app: vmalert}}
 ---
 apiVersion: v1
 kind: ServiceAccount
-metadata: {name: vmalert, labels: {app: vmalert}}
+metadata:
+  name: vmalert
+  labels:
+    app: vmalert
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: vmalert
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 automountServiceAccountToken: true
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
-metadata: {name: vmalert, labels: {app: vmalert}}
+metadata:
+  name: vmalert
+  labels:
+    app: vmalert
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: vmalert
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 rules:
 - {apiGroups: [""], resources: [pods], verbs: [list, watch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
-metadata: {name: vmalert, labels: {app: vmalert}}
+metadata:
+  name: vmalert
+  labels:
+    app: vmalert
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: vmalert
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: vmalert}
 subjects:
 - {kind: ServiceAccount, name: vmalert}
 ---
 apiVersion: v1
 kind: Service
-metadata: {name: vmalert, labels: {app: vmalert}}
+metadata:
+  name: vmalert
+  labels:
+    app: vmalert
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: vmalert
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 spec:
+  type: ClusterIP
   selector: {app: vmalert}
   ports:
   - {name: web, port: 8880, targetPort: web}
 ---
 apiVersion: apps/v1
 kind: Deployment
-metadata: {name: vmalert, labels: {app: vmalert}}
+metadata:
+  name: vmalert
+  labels:
+    app: vmalert
+    app.kubernetes.io/instance: tocsin
+    app.kubernetes.io/name: vmalert
+    app.kubernetes.io/part-of: tocsin
+    app.kubernetes.io/version: 0.2.1
 spec:
   replicas: 2
   strategy: {rollingUpdate: {maxUnavailable: 0, maxSurge: 1}}
@@ -46,6 +89,10 @@ spec:
     metadata:
       labels:
         app: vmalert
+        app.kubernetes.io/instance: tocsin
+        app.kubernetes.io/name: vmalert
+        app.kubernetes.io/part-of: tocsin
+        app.kubernetes.io/version: 0.2.1
       annotations:
         prometheus.io/port: "8880"
         prometheus.io/scrape: "true"
@@ -76,24 +123,43 @@ spec:
       - name: vmalert
         image: localhost/tocsin/vmalert:0.2.1
         imagePullPolicy: IfNotPresent
-        # Loading a large state may take minutes.
-        startupProbe: {httpGet: {path: /health, port: web}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 300}
-        readinessProbe: {httpGet: {path: /-/ready, port: web}, periodSeconds: 5, timeoutSeconds: 5}
-        livenessProbe: {httpGet: {path: /health, port: web}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
+        securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
         resources:
           limits:
             memory: 500Mi
           requests:
             cpu: 50m
             memory: 64Mi
-        securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+        livenessProbe:
+          failureThreshold: 6
+          httpGet:
+            path: /health
+            port: web
+            scheme: HTTP
+          periodSeconds: 10
+          timeoutSeconds: 5
+        readinessProbe:
+          httpGet:
+            path: /-/ready
+            port: web
+            scheme: HTTP
+          periodSeconds: 5
+          timeoutSeconds: 5
+        startupProbe:
+          failureThreshold: 300
+          httpGet:
+            path: /health
+            port: web
+            scheme: HTTP
+          periodSeconds: 2
+          timeoutSeconds: 2
         env:
         - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
         - {name: DATASOURCE, value: "http://victoria-metrics:8428"}
         args:
         - -enableTCP6
-        - -rule=/rules/*.yml
-        - -rule=/rules/*.yaml
+        - -rule=/rule-files/*/*.yml
+        - -rule=/rule-files/*/*.yaml
         - -rule.skipInvalidFiles
         - -configCheckInterval=30s
         - -storageDataPath=/vmalert-data
@@ -107,11 +173,16 @@ spec:
         - {name: web, containerPort: 8880}
         volumeMounts:
         - {name: rules, mountPath: /rules, readOnly: true}
+        # In /rules, a file hides those of the same name, so the rules are read from a directory for each ConfigMap.
+        - {name: rule-files-0, mountPath: /rule-files/vmalert-rules, readOnly: true}
+        - {name: rule-files-1, mountPath: /rule-files/tocsin-alerts, readOnly: true}
         - {name: data, mountPath: /vmalert-data}
       volumes:
       - {name: data, emptyDir: {}}
       - name: rules
         projected:
           sources:
-          - configMap: {name: vmalert-rules}
-          - configMap: {name: tocsin-alerts}
+          - configMap: {name: "vmalert-rules"}
+          - configMap: {name: "tocsin-alerts"}
+      - {name: rule-files-0, configMap: {name: "vmalert-rules"}}
+      - {name: rule-files-1, configMap: {name: "tocsin-alerts"}}

@@ -4,6 +4,7 @@
 import base64
 import json
 import pathlib
+import re
 import shutil
 import tempfile
 import unittest
@@ -16,9 +17,9 @@ from harness import Failure
 REQUIRED = ["alertmanager.configSecret=own", "vmalert.datasourceURL=http://source"]
 
 
-def render(*settings, values=None):
+def render(*settings, values=None, chart="docker/chart"):
     """The objects by (kind, name)."""
-    text = run("helm", "template", "r", "docker/chart", "--values=-", *(f"--set={s}" for s in settings),
+    text = run("helm", "template", "r", chart, "--values=-", *(f"--set={s}" for s in settings),
                text=json.dumps(values or {}))
     return {(d["kind"], d["metadata"]["name"]): d for d in yaml.safe_load_all(text) if d}
 
@@ -29,6 +30,34 @@ def pod(workload):
 
 def args(workload):
     return pod(workload)["containers"][0]["args"]
+
+
+def merged(base, change):
+    if not isinstance(base, dict) or not isinstance(change, dict):
+        return change
+    return {**base, **{key: merged(base.get(key), value) for key, value in change.items()}}
+
+
+def other_values(root, schema, current):
+    """For each value below this part of the schema, a nested mapping that gives it another valid value."""
+    if "$ref" in schema:
+        schema = root["definitions"][schema["$ref"].split("/")[-1]]
+    kind = schema.get("type")
+    kind = kind[0] if isinstance(kind, list) else kind
+    if "properties" in schema:
+        for key, part in schema["properties"].items():
+            yield from ({key: value} for value in other_values(root, part, (current or {}).get(key)))
+    elif "enum" in schema:
+        yield next(value for value in schema["enum"] if value != current)
+    elif kind == "string":
+        yield next(text for text in ("x", "/x", "http://x", "7Gi") if re.search(schema.get("pattern", ""), text))
+    elif kind == "array":
+        is_object = schema["items"]["type"] != "string"
+        yield [{"kind": "X", "metadata": {"name": "x"}, "name": "x"}] if is_object else list(other_values(root, schema["items"], None))
+    elif "propertyNames" in schema:
+        yield {schema["propertyNames"].get("enum", ["x.yml"])[0]: {"x": "x"}}
+    else:
+        yield {"boolean": not current, "integer": 7, "object": {"x": "x"}}[kind]
 
 
 class Chart(unittest.TestCase):
@@ -85,6 +114,104 @@ class Chart(unittest.TestCase):
         self.assertEqual(objects["RoleBinding", "r-vmalert"]["subjects"][0]["name"], "own")
         self.assertNotIn("runAsUser", spec["securityContext"])
 
+    def test_new_files_are_checked_before_any_change(self):
+        objects = render(REQUIRED[1], values={
+            "alertmanager": {"config": "route: {}", "extraArgs": ["--enable-feature=classic-mode"]},
+            "vmalert": {"rules": {"a.yml": "groups: []"}, "extraArgs": ["-rule", "/more/*", "-rule=/b", "-clusterMode"],
+                        "extraVolumes": [{"name": "a", "persistentVolumeClaim": {"claimName": "a"}}, {"name": "b", "secret": {}}],
+                        "podSpec": {"affinity": {"podAntiAffinity": {"x": 1}}, "nodeSelector": {"pool": "a"}}}})
+        for program in ("alertmanager", "vmalert"):
+            for kind in ("Secret", "Job"):
+                hook = objects[kind, f"r-{program}-check"]["metadata"]["annotations"]["helm.sh/hook"]
+                self.assertEqual(hook, "pre-install,pre-upgrade,pre-rollback")
+            labels = objects["Job", f"r-{program}-check"]["spec"]["template"]["metadata"]["labels"]
+            self.assertNotEqual(labels["app"], f"r-{program}")
+        self.assertEqual(objects["Secret", "r-alertmanager-check"]["data"], objects["Secret", "r-alertmanager"]["data"])
+        config, flags = pod(objects["Job", "r-alertmanager-check"])["containers"]
+        self.assertIn("--enable-feature=classic-mode", config["command"])
+        self.assertEqual(flags["args"], args(objects["StatefulSet", "r-alertmanager"]) + ["--version"])
+        job = objects["Job", "r-vmalert-check"]
+        self.assertEqual([a for a in args(job) if "/new-rules/" not in a], ["-dryRun", "-clusterMode"])
+        self.assertEqual(pod(job)["volumes"][1:], [{"name": "a", "emptyDir": {}}, {"name": "b", "secret": {"optional": True}}])
+        self.assertEqual((pod(job)["affinity"], pod(job)["nodeSelector"]), ({}, {"pool": "a"}))
+        self.assertEqual(pod(objects["Deployment", "r-vmalert"])["volumes"][-1], {"name": "b", "secret": {}})
+
+    def test_each_config_map_has_a_directory_of_its_own(self):
+        vmalert = render(*REQUIRED, "vmalert.ruleConfigMaps={a,b,a}")["Deployment", "r-vmalert"]
+        sources = {volume["name"]: volume["configMap"]["name"] for volume in pod(vmalert)["volumes"] if "configMap" in volume}
+        mounts = pod(vmalert)["containers"][0]["volumeMounts"]
+        self.assertEqual({m["mountPath"]: sources[m["name"]] for m in mounts if m["name"] in sources},
+                         {f"/rule-files/{name}": name for name in ("r-vmalert", "a", "b")})
+        self.assertEqual([a for a in args(vmalert) if a.startswith("-rule=")], ["-rule=/rule-files/*/*.yml", "-rule=/rule-files/*/*.yaml"])
+
+    def test_either_program_runs_alone(self):
+        everything = ["networkPolicy.enabled=true", "monitoring.scrape=PodMonitor"]
+        objects = render(REQUIRED[0], "vmalert.enabled=false", *everything)
+        self.assertEqual({name for _, name in objects}, {"r-alertmanager", "r-alertmanager-web", "r-alertmanager-check"})
+        objects = render(REQUIRED[1], "alertmanager.enabled=false", "vmalert.notifierURLs={https://a,https://b}", *everything)
+        self.assertEqual({name for _, name in objects}, {"r-vmalert", "r-vmalert-check"})
+        self.assertEqual([a for a in args(objects["Deployment", "r-vmalert"]) if a.startswith("-notifier")],
+                         ["-notifier.url=https://a", "-notifier.url=https://b"])
+
+    def test_an_ingress_leads_to_ready_pods_and_names_the_links(self):
+        ingress = {"enabled": True, "hosts": ["a.example.org"], "tls": [{"secretName": "t"}]}
+        objects = render(*REQUIRED, values={"alertmanager": {"ingress": ingress, "service": {"type": "NodePort", "nodePort": 30093}}})
+        backend = objects["Ingress", "r-alertmanager"]["spec"]["rules"][0]["http"]["paths"][0]["backend"]["service"]
+        service = objects["Service", backend["name"]]["spec"]
+        self.assertEqual((service["type"], service["ports"][0]["nodePort"]), ("NodePort", 30093))
+        self.assertNotIn("publishNotReadyAddresses", service)
+        self.assertIn("--web.external-url=https://a.example.org", args(objects["StatefulSet", "r-alertmanager"]))
+
+    def test_probes_follow_the_web_flags(self):
+        def probe(program, **values):
+            objects = render(*REQUIRED, values={program: values})
+            workload = objects.get(("Deployment", f"r-{program}")) or objects["StatefulSet", f"r-{program}"]
+            found = pod(workload)["containers"][0]["livenessProbe"]
+            return {key: found[key] for key in ("httpGet", "tcpSocket", "exec") if key in found}
+
+        self.assertEqual(probe("vmalert", extraArgs=["-tls", "-tlsCertFile=a", "-http.pathPrefix", "/p/"]),
+                         {"httpGet": {"path": "/p/health", "port": "web", "scheme": "HTTPS"}})
+        self.assertEqual(probe("vmalert", extraArgs=["-tls=false"])["httpGet"]["scheme"], "HTTP")
+        self.assertEqual(probe("vmalert", extraArgs=["-tls", "-mtls"]), {"tcpSocket": {"port": "web"}})
+        self.assertEqual(probe("alertmanager", extraArgs=["--web.config.file=w.yml"]), {"tcpSocket": {"port": "web"}})
+        self.assertEqual(probe("alertmanager", probes={"liveness": {"exec": {"command": ["a"]}}}), {"exec": {"command": ["a"]}})
+
+    def test_no_value_is_accepted_and_dropped(self):
+        """Each value of the schema, with the switches that it needs turned on, changes the objects or is rejected."""
+        schema = json.loads((ROOT / "docker/chart/values.schema.json").read_text())
+        both = {"ingress": {"enabled": True}, "persistence": {"enabled": True}}
+        base = {"alertmanager": {"config": "a", **both}, "vmalert": {"datasourceURL": "http://a", **both},
+                "monitoring": {"scrape": "PodMonitor"}, "networkPolicy": {"enabled": True}}
+        before = render(values=base)
+        defaults = merged(yaml.safe_load((ROOT / "docker/chart/values.yaml").read_text()), base)
+        changes = list(other_values(schema, schema, defaults))
+        changes += [{program: {"podSpec": {key: [{"name": "x"}]}}} for program in ("alertmanager", "vmalert")
+                    for key in ("containers", "initContainers", "volumes")]
+        changes.remove({"global": {"x": "x"}})  # Helm gives it to every subchart
+        self.assertGreater(len(changes), 100)
+        rejected = []
+        for change in changes:
+            try:
+                self.assertNotEqual(render(values=merged(base, change)), before, change)
+            except Failure:
+                rejected.append(change)
+        self.assertEqual(rejected, [{"alertmanager": {"enabled": False}}, {"alertmanager": {"webTLS": True}},
+                                    {"alertmanager": {"configSecret": "x"}}, {"vmalert": {"shardReplicationFactor": 7}}])
+
+    def test_a_release_of_0_2_0_upgrades_in_place(self):
+        """With --reuse-values, Helm uses the old chart's defaults. Selectors and claims cannot be changed."""
+        copy = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "chart"
+        shutil.copytree(ROOT / "docker/chart", copy)
+        shutil.copy(ROOT / "tests/deploy/values-0.2.0.yaml", copy / "values.yaml")
+        settings = [*REQUIRED, "vmalert.persistence.enabled=true"]
+        old, new = render(*settings, chart=copy), render(*settings)
+        self.assertEqual(old.keys(), new.keys())
+        for name, claim in (("r-alertmanager", "state"), ("r-vmalert", "data")):
+            spec = old["StatefulSet", name]["spec"]
+            self.assertEqual(spec, new["StatefulSet", name]["spec"])
+            self.assertEqual((spec["selector"], spec["serviceName"], spec["volumeClaimTemplates"][0]["metadata"]),
+                             ({"matchLabels": {"app": name}}, name, {"name": claim}))
+
     def test_bad_values_are_named(self):
         for settings, named in ((REQUIRED[:1], "datasourceURL"), (REQUIRED[1:], "configSecret"),
                                 (REQUIRED + ["alertmanager.config=x"], "either"),
@@ -93,6 +220,10 @@ class Chart(unittest.TestCase):
                                 (REQUIRED + ["discovery=null"], "discovery"),
                                 (REQUIRED + ["namePrefix=1a"], "namePrefix"),
                                 (REQUIRED + ["vmalert.shardReplicationFactor=3"], "exceeds"),
+                                (REQUIRED + ["vmalert.podLabels.app=x"], "vmalert.podLabels"),
+                                (REQUIRED + ["alertmanager.enabled=false"], "notifierURLs"),
+                                (REQUIRED + ["vmalert.remoteWriteURL=", r"vmalert.rules.a\.yml.groups[0].rules[0].record=x"], "recording"),
+                                (REQUIRED[1:] + ["alertmanager.config=x", r"alertmanager.files.alertmanager\.yml=y"], "cannot have"),
                                 (REQUIRED + ["vmalert.rules.a=x"], "'a'|\"a\"")):
             with self.subTest(named), self.assertRaisesRegex(Failure, f"(?s)Error: .*({named})"):
                 render(*settings)

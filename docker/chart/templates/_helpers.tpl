@@ -1,6 +1,28 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 
-{{/* Helpers for one program take (dict "root" $ "program" "vmalert"). */}}
+{{/*
+Helpers for one program take (dict "root" $ "program" "vmalert").
+
+`helm upgrade --reuse-values` keeps the defaults of the installed chart, so every value that 0.2.0 lacks may be absent.
+*/}}
+
+{{/* "true" or nothing. */}}
+{{- define "tocsin.isEnabled" -}}
+{{ if dig "enabled" true (get .root.Values .program) }}true{{ end }}
+{{- end }}
+
+{{/* Also takes "flag", a regular expression. Gives the last value that extraArgs has for it: "true" for a bare flag, nothing if it is absent or false. */}}
+{{- define "tocsin.extraArg" -}}
+{{- $value := "" -}}
+{{- $wantsValue := false -}}
+{{- range (get .root.Values .program).extraArgs -}}
+{{- if and $wantsValue (not (hasPrefix "-" .)) }}{{ $value = . }}{{ end -}}
+{{- $wantsValue = regexMatch (printf "^--?%s$" $.flag) . -}}
+{{- if $wantsValue }}{{ $value = "true" }}{{ end -}}
+{{- if regexMatch (printf "^--?%s=" $.flag) . }}{{ $value = regexReplaceAll "^[^=]*=" . "" }}{{ end -}}
+{{- end -}}
+{{ if ne $value "false" }}{{ $value }}{{ end }}
+{{- end }}
 
 {{- define "tocsin.name" -}}
 {{- $prefix := ternary .root.Values.namePrefix (print .root.Release.Name "-") (kindIs "string" .root.Values.namePrefix) -}}
@@ -14,8 +36,55 @@
 {{ get (dict "alertmanager" 9093 "vmalert" 8880) .program }}
 {{- end }}
 
+{{- define "tocsin.scheme" -}}
+{{- $hasTLS := .root.Values.alertmanager.webTLS -}}
+{{- if eq .program "vmalert" }}{{ $hasTLS = include "tocsin.extraArg" (set (omit . "flag") "flag" "tls") | hasPrefix "true" }}{{ end -}}
+{{ if $hasTLS }}https{{ else }}http{{ end }}
+{{- end }}
+
+{{/* The path below which the program serves: "/prefix" or nothing. */}}
+{{- define "tocsin.pathPrefix" -}}
+{{ with include "tocsin.extraArg" (set (omit . "flag") "flag" `http\.pathPrefix`) | trimAll "/" }}/{{ . }}{{ end }}
+{{- end }}
+
 {{- define "tocsin.externalURL" -}}
-{{ (get .root.Values .program).externalURL | default (printf "http://%s.$(NAMESPACE).svc:%s" (include "tocsin.name" .) (include "tocsin.port" .)) }}
+{{- $values := get .root.Values .program -}}
+{{- if $values.externalURL -}}
+{{ $values.externalURL }}
+{{- else if and (dig "ingress" "enabled" false $values) $values.ingress.hosts (not (hasPrefix "*" (first $values.ingress.hosts))) -}}
+{{ if $values.ingress.tls }}https{{ else }}http{{ end }}://{{ first $values.ingress.hosts }}
+{{- else -}}
+{{ include "tocsin.scheme" . }}://{{ include "tocsin.name" . }}.$(NAMESPACE).svc:{{ include "tocsin.port" . }}
+{{- end -}}
+{{- end }}
+
+{{- define "tocsin.image" -}}
+{{- $image := .root.Values.image -}}
+image: {{ $image.registry }}/{{ .program }}:{{ $image.tag | default .root.Chart.AppVersion }}
+imagePullPolicy: {{ $image.pullPolicy }}
+securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+resources:
+  {{- toYaml (get .root.Values .program).resources | nindent 2 }}
+{{- end }}
+
+{{/* Selectors use only `app`: those of an installed workload cannot be changed. Also takes "labels", which win. */}}
+{{- define "tocsin.labels" -}}
+{{- $labels := dict "app" (include "tocsin.name" .) "app.kubernetes.io/name" .program "app.kubernetes.io/instance" .root.Release.Name
+  "app.kubernetes.io/part-of" "tocsin" "app.kubernetes.io/version" .root.Chart.AppVersion "app.kubernetes.io/managed-by" .root.Release.Service -}}
+{{- range list .root.Values.commonLabels .labels }}{{ range $key, $value := . }}{{ $_ := set $labels $key $value }}{{ end }}{{ end -}}
+{{ toYaml $labels }}
+{{- end }}
+
+{{/* Also takes "suffix" for the name, "labels" and "annotations". */}}
+{{- define "tocsin.metadata" -}}
+metadata:
+  name: {{ include "tocsin.name" . }}{{ .suffix }}
+  labels:
+    {{- include "tocsin.labels" . | nindent 4 }}
+  {{- with .annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 {{- end }}
 
 {{/* A file's content, given as text or as a mapping. */}}
@@ -26,12 +95,20 @@
 {{/* Also takes "annotations". */}}
 {{- define "tocsin.podMetadata" -}}
 {{- $values := get .root.Values .program -}}
+{{- range $name, $labels := dict "commonLabels" .root.Values.commonLabels (print .program ".podLabels") $values.podLabels -}}
+{{- if ne (dig "app" (include "tocsin.name" $) (default dict $labels)) (include "tocsin.name" $) -}}
+{{- fail (printf "%s cannot change the label app, by which the pods are selected" $name) -}}
+{{- end -}}
+{{- end -}}
 {{- $annotations := merge (dict) (.annotations | default dict) $values.podAnnotations -}}
 {{- if eq .root.Values.monitoring.scrape "annotations" -}}
-{{- $annotations = merge $annotations (dict "prometheus.io/scrape" "true" "prometheus.io/port" (include "tocsin.port" .)) -}}
+{{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" (include "tocsin.port" .) -}}
+{{- if eq (include "tocsin.scheme" .) "https" }}{{ $_ := set $scrape "prometheus.io/scheme" "https" }}{{ end -}}
+{{- with include "tocsin.pathPrefix" . }}{{ $_ := set $scrape "prometheus.io/path" (print . "/metrics") }}{{ end -}}
+{{- $annotations = merge $annotations $scrape -}}
 {{- end -}}
 labels:
-  {{- merge (dict "app" (include "tocsin.name" .)) $values.podLabels | toYaml | nindent 2 }}
+  {{- include "tocsin.labels" (merge (dict "labels" $values.podLabels) .) | nindent 2 }}
 {{- with $annotations }}
 annotations:
   {{- toYaml . | nindent 2 }}
@@ -56,29 +133,55 @@ topologySpreadConstraints:
 {{- end }}
 {{- end }}
 
+{{/* Without `containers` and `volumes`, to which the next two add those of podSpec. */}}
 {{- define "tocsin.podSpec" -}}
+{{- $values := get .root.Values .program -}}
 {{- $spec := include "tocsin.defaultPodSpec" . | fromYaml -}}
-{{- range $key, $value := (get .root.Values .program).podSpec }}{{ $_ := set $spec $key $value }}{{ end -}}
+{{- range $key, $value := omit $values.podSpec "containers" "volumes" }}{{ $_ := set $spec $key $value }}{{ end -}}
+{{- with $values.initContainers }}{{ $_ := set $spec "initContainers" (concat . (default list $spec.initContainers)) }}{{ end -}}
 {{ toYaml $spec }}
 {{- end }}
 
-{{/* Also takes "health", the path of the liveness probe. Ends inside the list `env`. */}}
-{{- define "tocsin.container" -}}
+{{- define "tocsin.extraContainers" -}}
 {{- $values := get .root.Values .program -}}
-{{- $image := .root.Values.image -}}
+{{ with concat (default list $values.extraContainers) (default list $values.podSpec.containers) }}{{ toYaml . }}{{ end }}
+{{- end }}
+
+{{- define "tocsin.extraVolumes" -}}
+{{- $values := get .root.Values .program -}}
+{{ with concat (default list $values.extraVolumes) (default list $values.podSpec.volumes) }}{{ toYaml . }}{{ end }}
+{{- end }}
+
+{{/*
+Also takes "health", the path of the liveness probe. The kubelet has no password and no client certificate, so where the
+server may ask for one, the probes only connect. Loading a large state may take minutes, hence the startup probe.
+*/}}
+{{- define "tocsin.probes" -}}
+{{- $needsLogin := include "tocsin.extraArg" (set (omit . "flag") "flag" `(web\.config\.file|mtls)`) -}}
+{{- $defaults := dict
+  "startup" (dict "path" .health "periodSeconds" 2 "timeoutSeconds" 2 "failureThreshold" 300)
+  "readiness" (dict "path" "/-/ready" "periodSeconds" 5 "timeoutSeconds" 5)
+  "liveness" (dict "path" .health "periodSeconds" 10 "timeoutSeconds" 5 "failureThreshold" 6) -}}
+{{- range $kind, $default := $defaults }}
+{{- $probe := omit $default "path" -}}
+{{- range $key, $value := dig "probes" $kind dict (get $.root.Values $.program) }}{{ $_ := set $probe $key $value }}{{ end -}}
+{{- if not (or $probe.httpGet $probe.tcpSocket $probe.exec) -}}
+{{- $get := dict "port" "web" "path" (print (include "tocsin.pathPrefix" $) $default.path) "scheme" (include "tocsin.scheme" $ | upper) -}}
+{{- $_ := set $probe (empty $needsLogin | ternary "httpGet" "tcpSocket") (empty $needsLogin | ternary $get (dict "port" "web")) -}}
+{{- end }}
+{{ $kind }}Probe:
+  {{- toYaml $probe | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* Also takes "health". Ends inside the list `env`. */}}
+{{- define "tocsin.container" -}}
 name: {{ .program }}
-image: {{ $image.registry }}/{{ .program }}:{{ $image.tag | default .root.Chart.AppVersion }}
-imagePullPolicy: {{ $image.pullPolicy }}
-# Loading a large state may take minutes.
-startupProbe: {httpGet: {path: {{ .health }}, port: web}, periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 300}
-readinessProbe: {httpGet: {path: /-/ready, port: web}, periodSeconds: 5, timeoutSeconds: 5}
-livenessProbe: {httpGet: {path: {{ .health }}, port: web}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
-resources:
-  {{- toYaml $values.resources | nindent 2 }}
-securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+{{ include "tocsin.image" . }}
+{{- include "tocsin.probes" . }}
 env:
 - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-{{- with $values.extraEnv }}
+{{- with (get .root.Values .program).extraEnv }}
 {{ toYaml . }}
 {{- end }}
 {{- end }}
@@ -91,39 +194,85 @@ volumeClaimTemplates:
     accessModes: [ReadWriteOnce]
     resources: {requests: {storage: {{ .size }}}}
     {{- with .storageClass }}
-    storageClassName: {{ quote . }}
+    storageClassName: {{ eq . "-" | ternary "" . | quote }}
     {{- end }}
 {{- end }}
 
 {{/* Also takes "listsPods". */}}
 {{- define "tocsin.serviceAccount" -}}
 {{- $name := include "tocsin.name" . -}}
+{{- $used := (include "tocsin.podSpec" . | fromYaml).serviceAccountName -}}
+{{- $annotations := dig "serviceAccount" "annotations" dict (get .root.Values .program) -}}
+{{- if and $annotations (ne $used $name) -}}
+{{- fail (printf "%s.serviceAccount.annotations has no effect with podSpec.serviceAccountName: annotate %s itself" .program $used) -}}
+{{- end -}}
 apiVersion: v1
 kind: ServiceAccount
-metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
+{{ include "tocsin.metadata" (merge (dict "annotations" $annotations) .) }}
 automountServiceAccountToken: {{ .listsPods }}
 {{- if .listsPods }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
-metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
+{{ include "tocsin.metadata" . }}
 rules:
 - {apiGroups: [""], resources: [pods], verbs: [list, watch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
-metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
+{{ include "tocsin.metadata" . }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
 subjects:
-- {kind: ServiceAccount, name: {{ include "tocsin.podSpec" . | fromYaml | pluck "serviceAccountName" | first }}}
+- {kind: ServiceAccount, name: {{ $used }}}
 {{- end }}
 {{- end }}
 
 {{- define "tocsin.disruptionBudget" -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
-metadata: {name: {{ include "tocsin.name" . }}}
+{{ include "tocsin.metadata" . }}
 spec:
   maxUnavailable: 1
   selector: {matchLabels: {app: {{ include "tocsin.name" . }}}}
+{{- end }}
+
+{{/* The Service of the web UI and the API, and its Ingress. Also takes "suffix" for the Service's name. */}}
+{{- define "tocsin.web" -}}
+{{- $values := get .root.Values .program -}}
+{{- $service := $values.service | default dict -}}
+{{- $name := include "tocsin.name" . -}}
+apiVersion: v1
+kind: Service
+{{ include "tocsin.metadata" (merge (pick $service "labels" "annotations") .) }}
+spec:
+  {{- range $key, $value := omit $service "labels" "annotations" "nodePort" }}
+  {{- if $value }}{{ dict $key $value | toYaml | nindent 2 }}{{ end }}
+  {{- end }}
+  selector: {app: {{ $name }}}
+  ports:
+  - {name: web, port: {{ include "tocsin.port" . }}, targetPort: web{{ with $service.nodePort }}, nodePort: {{ . }}{{ end }}}
+{{- if dig "ingress" "enabled" false $values }}
+{{- $ingress := $values.ingress }}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+{{ include "tocsin.metadata" (merge (pick $ingress "labels" "annotations") (omit . "suffix")) }}
+spec:
+  {{- with $ingress.className }}
+  ingressClassName: {{ quote . }}
+  {{- end }}
+  {{- with $ingress.tls }}
+  tls:
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
+  rules:
+  {{- range $ingress.hosts | default (list "") }}
+  - host: {{ quote . }}
+    http:
+      paths:
+      - path: {{ $ingress.path | default "/" | quote }}
+        pathType: {{ $ingress.pathType | default "Prefix" }}
+        backend: {service: {name: {{ $name }}{{ $.suffix }}, port: {name: web}}}
+  {{- end }}
+{{- end }}
 {{- end }}

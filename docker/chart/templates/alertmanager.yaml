@@ -1,5 +1,29 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
+{{- define "tocsin.alertmanagerArgs" -}}
+{{- $name := include "tocsin.name" . -}}
+{{- $values := .root.Values.alertmanager -}}
+- --config.file=/etc/alertmanager/alertmanager.yml
+- --storage.path=/alertmanager
+- {{ printf "--web.external-url=%s" (include "tocsin.externalURL" .) | quote }}
+- --web.route-prefix=/
+- --cluster.listen-address=[$(POD_IP)]:9094
+- --cluster.peer={{ $name }}:9094
+{{- if eq .root.Values.discovery "labels" }}
+# DNS lags by up to 30 s, in which peers that start together would each notify.
+- --cluster.peer=k8s+app={{ $name }}
+{{- end }}
+# Pod addresses are reused: the label keeps another cluster's peers out.
+- --cluster.label=$(NAMESPACE)/{{ $name }}
+{{- if $values.gossipKeySecret }}
+- --cluster.encryption-key-file=/etc/gossip/keys
+{{- end }}
+{{- with $values.extraArgs }}
+{{- toYaml . | nindent 0 }}
+{{- end }}
+{{- end }}
+
 {{- $self := dict "root" $ "program" "alertmanager" -}}
+{{- if include "tocsin.isEnabled" $self -}}
 {{- $name := include "tocsin.name" $self -}}
 {{- $values := .Values.alertmanager -}}
 {{- $annotations := dict -}}
@@ -9,16 +33,19 @@
 {{- if and $values.configSecret $values.files -}}
 {{- fail "alertmanager.files needs alertmanager.config; put them into your configSecret" -}}
 {{- end -}}
+{{- if hasKey $values.files "alertmanager.yml" -}}
+{{- fail "alertmanager.files cannot have alertmanager.yml, which is alertmanager.config" -}}
+{{- end -}}
+{{- $data := dict -}}
 {{- if $values.config }}
 {{- $files := merge (dict "alertmanager.yml" (include "tocsin.text" $values.config)) $values.files -}}
-{{- $_ := set $annotations "checksum/config" (toJson $files | sha256sum) -}}
+{{- range $file, $text := $files }}{{ $_ := set $data $file (b64enc $text) }}{{ end -}}
+{{- $_ := set $annotations "checksum/config" (print (toJson $files) (get $values.podAnnotations "checksum/config") | sha256sum) -}}
 apiVersion: v1
 kind: Secret
-metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
+{{ include "tocsin.metadata" $self }}
 data:
-  {{- range $file, $text := $files }}
-  {{ quote $file }}: {{ b64enc $text | quote }}
-  {{- end }}
+  {{- toYaml $data | nindent 2 }}
 ---
 {{- end }}
 {{ include "tocsin.serviceAccount" (merge (dict "listsPods" (eq .Values.discovery "labels")) $self) }}
@@ -26,7 +53,7 @@ data:
 # The peers find each other by this name, also before they are ready, so all can start at once.
 apiVersion: v1
 kind: Service
-metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
+{{ include "tocsin.metadata" $self }}
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -36,9 +63,11 @@ spec:
   - {name: gossip-tcp, port: 9094, targetPort: gossip-tcp}
   - {name: gossip-udp, port: 9094, targetPort: gossip-udp, protocol: UDP}
 ---
+{{ include "tocsin.web" (merge (dict "suffix" "-web") $self) }}
+---
 apiVersion: apps/v1
 kind: StatefulSet
-metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
+{{ include "tocsin.metadata" $self }}
 spec:
   serviceName: {{ $name }}
   replicas: {{ $values.replicas }}
@@ -55,24 +84,7 @@ spec:
       - {{ include "tocsin.container" (merge (dict "health" "/-/healthy") $self) | indent 8 | trim }}
         - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
         args:
-        - --config.file=/etc/alertmanager/alertmanager.yml
-        - --storage.path=/alertmanager
-        - {{ printf "--web.external-url=%s" (include "tocsin.externalURL" $self) | quote }}
-        - --web.route-prefix=/
-        - --cluster.listen-address=[$(POD_IP)]:9094
-        - --cluster.peer={{ $name }}:9094
-        {{- if eq .Values.discovery "labels" }}
-        # DNS lags by up to 30 s, in which peers that start together would each notify.
-        - --cluster.peer=k8s+app={{ $name }}
-        {{- end }}
-        # Pod addresses are reused: the label keeps another cluster's peers out.
-        - --cluster.label=$(NAMESPACE)/{{ $name }}
-        {{- if $values.gossipKeySecret }}
-        - --cluster.encryption-key-file=/etc/gossip/keys
-        {{- end }}
-        {{- with $values.extraArgs }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "tocsin.alertmanagerArgs" $self | nindent 8 }}
         ports:
         - {name: web, containerPort: 9093}
         - {name: gossip-tcp, containerPort: 9094}
@@ -86,6 +98,7 @@ spec:
         {{- with $values.extraVolumeMounts }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+      {{- with include "tocsin.extraContainers" $self }}{{ nindent 6 . }}{{ end }}
       volumes:
       - {name: config, secret: {secretName: {{ $values.configSecret | default $name }}}}
       {{- with $values.gossipKeySecret }}
@@ -94,11 +107,17 @@ spec:
       {{- if not $values.persistence.enabled }}
       - {name: state, emptyDir: {}}
       {{- end }}
-      {{- with $values.extraVolumes }}
-      {{- toYaml . | nindent 6 }}
-      {{- end }}
+      {{- with include "tocsin.extraVolumes" $self }}{{ nindent 6 . }}{{ end }}
   {{- if $values.persistence.enabled }}
   {{- include "tocsin.volumeClaim" (merge (dict "name" "state") $values.persistence) | nindent 2 }}
   {{- end }}
 ---
 {{ include "tocsin.disruptionBudget" $self }}
+{{- $checks := dict "flags" (append (include "tocsin.alertmanagerArgs" $self | printf "args:\n%s" | fromYaml).args "--version" | dict "args") -}}
+{{- if $data -}}
+{{- $features := list -}}
+{{- range list "classic-mode" "utf8-strict-mode" }}{{ if contains . (join " " $values.extraArgs) }}{{ $features = append $features . }}{{ end }}{{ end -}}
+{{- $_ := set $checks "config" (dict "command" (list "/bin/amtool" "check-config" (print "--enable-feature=" (join "," $features)) "/etc/alertmanager/alertmanager.yml")) -}}
+{{- end }}
+{{ include "tocsin.check" (merge (dict "data" $data "mountPath" "/etc/alertmanager" "checks" $checks) $self) }}
+{{- end }}

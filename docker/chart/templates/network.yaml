@@ -1,12 +1,14 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- if .Values.networkPolicy.enabled }}
 {{- range $program := list "alertmanager" "vmalert" }}
-{{- $name := include "tocsin.name" (dict "root" $ "program" $program) }}
+{{- $self := dict "root" $ "program" $program }}
+{{- $name := include "tocsin.name" $self }}
+{{- if include "tocsin.isEnabled" $self }}
 ---
 # Outgoing connections are not limited: receivers and datasources can be anywhere.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
-metadata: {name: {{ $name }}}
+{{ include "tocsin.metadata" $self }}
 spec:
   podSelector: {matchLabels: {app: {{ $name }}}}
   policyTypes: [Ingress]
@@ -21,5 +23,6 @@ spec:
     {{- toYaml . | nindent 4 }}
     {{- end }}
     ports: [{port: web}]
+{{- end }}
 {{- end }}
 {{- end }}

@@ -1,42 +1,53 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
 {{- $self := dict "root" $ "program" "vmalert" -}}
+{{- if include "tocsin.isEnabled" $self -}}
 {{- $name := include "tocsin.name" $self -}}
-{{- $alertmanager := include "tocsin.name" (dict "root" $ "program" "alertmanager") -}}
+{{- $other := dict "root" $ "program" "alertmanager" -}}
+{{- $alertmanager := include "tocsin.name" $other -}}
 {{- $values := .Values.vmalert -}}
 {{- $hasShards := gt (int $values.shardReplicationFactor) 0 -}}
-{{- $listsPods := or $hasShards (eq .Values.discovery "labels") -}}
+{{- $hasAlertmanager := include "tocsin.isEnabled" $other | empty | not -}}
+{{- /* A selector cannot be combined with URLs. */ -}}
+{{- $hasSelector := and $hasAlertmanager (eq .Values.discovery "labels") (empty $values.notifierURLs) -}}
+{{- $listsPods := or $hasShards $hasSelector (include "tocsin.extraArg" (merge (dict "flag" `notifier\.(selector|config)`) $self) | empty | not) -}}
 {{- $isStateful := or $hasShards $values.persistence.enabled -}}
 {{- if gt (int $values.shardReplicationFactor) (max 1 (int $values.replicas)) -}}
 {{- fail "vmalert.shardReplicationFactor exceeds vmalert.replicas" -}}
 {{- end -}}
-{{- $rules := merge (dict) $values.rules -}}
+{{- if not (or $hasAlertmanager $values.notifierURLs (include "tocsin.extraArg" (merge (dict "flag" `notifier\.(url|selector|config|blackhole)`) $self))) -}}
+{{- fail "set vmalert.notifierURLs, since alertmanager.enabled is false" -}}
+{{- end -}}
+{{- if and $hasSelector .Values.alertmanager.webTLS (not (include "tocsin.extraArg" (merge (dict "flag" `notifier\.tls\w+`) $self))) -}}
+{{- fail "alertmanager.webTLS needs -notifier.tlsServerName or another -notifier.tls* flag in vmalert.extraArgs" -}}
+{{- end -}}
+{{- $configMaps := uniq $values.ruleConfigMaps -}}
+{{- $rules := dict -}}
+{{- range $file, $content := $values.rules }}{{ $_ := set $rules $file (include "tocsin.text" $content) }}{{ end -}}
+{{- if and (kindIs "string" $values.remoteWriteURL) (not $values.remoteWriteURL) (not (include "tocsin.extraArg" (merge (dict "flag" `(remoteWrite\.url|envflag\.enable)`) $self))) -}}
+{{- range $file, $text := $rules }}{{ range (fromYaml $text).groups }}{{ range .rules }}{{ if .record -}}
+{{- fail (printf "the recording rule %s in %s needs vmalert.remoteWriteURL" .record $file) -}}
+{{- end }}{{ end }}{{ end }}{{ end -}}
+{{- end -}}
 {{- if .Values.monitoring.alerts -}}
 {{- if hasKey $rules "tocsin.yml" }}{{ fail "monitoring.alerts uses the file name tocsin.yml of vmalert.rules" }}{{ end -}}
 {{- $_ := set $rules "tocsin.yml" (.Files.Get "files/alerts.yml") -}}
 {{- end -}}
+{{- $allConfigMaps := concat (ternary list (list $name) (empty $rules)) $configMaps | uniq -}}
 {{- if $rules }}
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
+{{ include "tocsin.metadata" $self }}
 data:
-  {{- range $file, $content := $rules }}
-  {{- dict $file (include "tocsin.text" $content) | toYaml | nindent 2 }}
-  {{- end }}
+  {{- toYaml $rules | nindent 2 }}
 ---
 {{- end }}
 {{ include "tocsin.serviceAccount" (merge (dict "listsPods" $listsPods) $self) }}
 ---
-apiVersion: v1
-kind: Service
-metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
-spec:
-  selector: {app: {{ $name }}}
-  ports:
-  - {name: web, port: 8880, targetPort: web}
+{{ include "tocsin.web" $self }}
 ---
 apiVersion: apps/v1
 kind: {{ ternary "StatefulSet" "Deployment" $isStateful }}
-metadata: {name: {{ $name }}, labels: {app: {{ $name }}}}
+{{ include "tocsin.metadata" $self }}
 spec:
   replicas: {{ $values.replicas }}
   {{- if $isStateful }}
@@ -61,8 +72,9 @@ spec:
         {{- end }}
         args:
         - -enableTCP6
-        - -rule=/rules/*.yml
-        - -rule=/rules/*.yaml
+        {{- $directory := empty $configMaps | ternary "/rules" "/rule-files/*" }}
+        - -rule={{ $directory }}/*.yml
+        - -rule={{ $directory }}/*.yaml
         {{- if $values.skipInvalidFiles }}
         - -rule.skipInvalidFiles
         {{- end }}
@@ -78,11 +90,14 @@ spec:
         - {{ printf "-%s.url=%s" $flag $url | quote }}
         {{- end }}
         {{- end }}
-        {{- if eq .Values.discovery "labels" }}
+        {{- range $values.notifierURLs }}
+        - {{ printf "-notifier.url=%s" . | quote }}
+        {{- end }}
+        {{- if $hasSelector }}
         - -notifier.selector=app={{ $alertmanager }}
-        {{- else }}
+        {{- else if $hasAlertmanager }}
         {{- range until (int .Values.alertmanager.replicas) }}
-        - -notifier.url=http://{{ $alertmanager }}-{{ . }}.{{ $alertmanager }}:9093
+        - -notifier.url={{ include "tocsin.scheme" $other }}://{{ $alertmanager }}-{{ . }}.{{ $alertmanager }}:9093
         {{- end }}
         {{- end }}
         {{- if $hasShards }}
@@ -100,10 +115,17 @@ spec:
         - {name: web, containerPort: 8880}
         volumeMounts:
         - {name: rules, mountPath: /rules, readOnly: true}
+        {{- if $configMaps }}
+        # In /rules, a file hides those of the same name, so the rules are read from a directory for each ConfigMap.
+        {{- range $i, $configMap := $allConfigMaps }}
+        - {name: rule-files-{{ $i }}, mountPath: /rule-files/{{ $configMap }}, readOnly: true}
+        {{- end }}
+        {{- end }}
         - {name: data, mountPath: /vmalert-data}
         {{- with $values.extraVolumeMounts }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+      {{- with include "tocsin.extraContainers" $self }}{{ nindent 6 . }}{{ end }}
       volumes:
       {{- if not $values.persistence.enabled }}
       - {name: data, emptyDir: {}}
@@ -111,14 +133,28 @@ spec:
       - name: rules
         projected:
           sources:
-          {{- range concat (ternary list (list $name) (empty $rules)) $values.ruleConfigMaps }}
-          - configMap: {name: {{ . }}}
+          {{- range $allConfigMaps }}
+          - configMap: {name: {{ quote . }}}
           {{- end }}
-      {{- with $values.extraVolumes }}
-      {{- toYaml . | nindent 6 }}
+      {{- if $configMaps }}
+      {{- range $i, $configMap := $allConfigMaps }}
+      - {name: rule-files-{{ $i }}, configMap: {name: {{ quote $configMap }}}}
       {{- end }}
+      {{- end }}
+      {{- with include "tocsin.extraVolumes" $self }}{{ nindent 6 . }}{{ end }}
   {{- if $values.persistence.enabled }}
   {{- include "tocsin.volumeClaim" (merge (dict "name" "data") $values.persistence) | nindent 2 }}
   {{- end }}
 ---
 {{ include "tocsin.disruptionBudget" $self }}
+{{- /* -dryRun fails if no file has a group. Files that extraArgs names with -rule are not the chart's to check. */ -}}
+{{- $data := dict "placeholder" (b64enc "groups: [{name: placeholder}]") -}}
+{{- range $file, $text := $rules }}{{ $_ := set $data $file (b64enc $text) }}{{ end -}}
+{{- $args := list "-dryRun" "-rule=/new-rules/placeholder" "-rule=/new-rules/*.yml" "-rule=/new-rules/*.yaml" -}}
+{{- $previous := "" -}}
+{{- range $values.extraArgs -}}
+{{- if not (or (regexMatch "^--?rule(=|$)" .) (regexMatch "^--?rule$" $previous)) }}{{ $args = append $args . }}{{ end -}}
+{{- $previous = . -}}
+{{- end }}
+{{ include "tocsin.check" (merge (dict "data" $data "mountPath" "/new-rules" "checks" (dict "rules" (dict "args" $args)) "configMaps" $configMaps) $self) }}
+{{- end }}
