@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# What docker/ and the packages deploy. The chart is checked always. The tests in a real Kubernetes and
-# under a real systemd are nightly, use release builds, and are skipped where they cannot run.
+# What docker/, ./release and the packages deploy. The chart is checked always. The other tests
+# are nightly, use release builds, and are skipped where they cannot run.
 tocsin_end_to_end_test(e2e_chart deploy ${CMAKE_CURRENT_SOURCE_DIR}/test_chart.py)
 
 function(tocsin_deploy_test name)
@@ -12,4 +12,7 @@ endfunction()
 
 tocsin_deploy_test(e2e_statefulset_ipv4 test_statefulset.py -k ipv4)
 tocsin_deploy_test(e2e_statefulset_ipv6 test_statefulset.py -k ipv6)
+tocsin_deploy_test(e2e_statefulset_manual test_statefulset.py -k manual)
+tocsin_deploy_test(e2e_images test_images.py)
+tocsin_deploy_test(e2e_static test_static.py)
 tocsin_deploy_test(e2e_systemd test_systemd.py)

@@ -4,6 +4,7 @@
 #
 #   cluster.sh <state> up [ipv6]          returns when the node is ready; it ends by itself after LIFETIME seconds
 #   cluster.sh <state> image <name:tag> <root folder> <OCI config as JSON>
+#   cluster.sh <state> import <image archive>
 #   cluster.sh <state> stop|start <etcd|apiserver|controllers|scheduler|containerd|kubelet|proxy|dns>
 #   cluster.sh <state> down
 #
@@ -219,8 +220,9 @@ _init)
     sleep "${LIFETIME:-3600}" &
     wait $! # process 1 reaps orphans; its end is that of all
     ;;
-image | start | stop) join_cgroups && inside "$self" "$state" "_$verb" "$@" ;;
+image | import | start | stop) join_cgroups && inside "$self" "$state" "_$verb" "$@" ;;
 _image) image "$@" ;;
+_import) ctr --namespace k8s.io images import "$1" ;;
 _start) start "$1" ;;
 _stop) kill "-${2:-TERM}" "$(cat "/run/$1.pid")" && await 90 test ! -e "/proc/$(cat "/run/$1.pid")" ;;
 down)

@@ -42,3 +42,31 @@ def release_build(commit: str | None = None) -> pathlib.Path:
     run("cmake", "--preset", "release", cwd=tree)
     run("cmake", "--build", "--preset", "release", "--target", "alertmanager", "amtool", "vmalert", "vmalert-tool", cwd=tree)
     return tree / "build/release"
+
+
+def debian_tree(name: str, release: str, packages: list[str]) -> pathlib.Path:
+    """A minimal Debian with these packages, in build/debian. It is kept for the next run."""
+    include = ",".join(sorted(packages))
+    tree = BUILD / "debian" / name
+    stamp = tree / "included"
+    if not stamp.exists() or stamp.read_text() != include:
+        shutil.rmtree(tree, ignore_errors=True)
+        tree.mkdir(parents=True)
+        run("debootstrap", "--variant=minbase", f"--include={include}", release, tree)
+        stamp.write_text(include)
+    return tree
+
+
+def build_images(registry: str = "localhost/tocsin") -> None:
+    """Runs docker/build.sh with buildah, in a store below build/ that all later buildah commands use. Nothing is pulled."""
+    require("buildah", "debootstrap", root=True)
+    store = BUILD / "images"
+    store.mkdir(exist_ok=True)
+    (store / "storage.conf").write_text(f'[storage]\ndriver = "overlay"\ngraphroot = "{store}/root"\nrunroot = "{store}/run"\n')
+    os.environ.update(CONTAINERS_STORAGE_CONF=str(store / "storage.conf"), BUILDAH_ISOLATION="chroot", BUILDAH_FORMAT="docker")
+    base = "localhost/debian:12"
+    if base not in run("buildah", "images", "--format={{.Name}}:{{.Tag}}").split():
+        container = run("buildah", "from", "scratch").strip()
+        run("buildah", "add", container, debian_tree("bookworm", "bookworm", ["apt"]), "/")
+        run("buildah", "commit", "--rm", container, base)
+    run("env", "BUILDER=buildah", f"DEBIAN={base}", "docker/build.sh", registry)

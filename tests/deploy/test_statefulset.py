@@ -11,19 +11,21 @@ import ctypes
 import json
 import os
 import pathlib
+import re
 import socket
 import time
 import unittest
 import urllib.parse
 
-from deploying import BUILD, ROOT, release_build, require, run
-from harness import VICTORIA_METRICS, Process, World, alert, exit_on_sigterm, holds, metrics, request, wait_for
+from deploying import BUILD, ROOT, build_images, release_build, require, run
+from harness import VICTORIA_METRICS, Failure, Process, World, alert, exit_on_sigterm, holds, metrics, request, wait_for
 
 CLONE_NEWNET = 0x40000000
 OLD_RELEASE = "cdec613"
 SLOT_SECONDS, SLOTS_FIRING = 10, 12
 OUTAGE_SECONDS = 120
 PATIENCE = 300
+MANUAL = (ROOT / "docs/kubernetes.md").read_text()
 
 # One series for each of the last slots of time.
 SLOTS = 'count_values("slot", union(%s))' % ", ".join(
@@ -65,11 +67,12 @@ class StatefulSet(unittest.TestCase):
     def kubectl(self, *words, text=None):
         return run("kubectl", *words, text=text)
 
-    def start_cluster(self, is_ipv6):
+    def require_cluster(self):
         require("etcd", "coredns", "kubeadm", "kubelet", "helm", "containerd", "runc", "iptables", "busybox", root=True)
         if not os.path.exists("/sys/fs/cgroup/memory"):
             self.skipTest("needs cgroup v1")
-        builds = {OLD_RELEASE: release_build(OLD_RELEASE), "new": release_build()}
+
+    def start_cluster(self, is_ipv6):
         self.world = self.enterContext(World())
         self.state = pathlib.Path(self.world.folder) / "cluster"
         os.environ.update(KUBECONFIG=f"{self.state}/admin.conf", KUBECACHEDIR=f"{self.state}/cache", HOME=self.world.folder,
@@ -79,6 +82,8 @@ class StatefulSet(unittest.TestCase):
         with open(f"/proc/{(self.state / 'pid').read_text().strip()}/ns/net", "rb") as namespace:
             self.assertEqual(ctypes.CDLL(None).setns(namespace.fileno(), CLONE_NEWNET), 0)
         self.node = "fd00:244::1" if is_ipv6 else "10.244.0.1"
+
+    def add_images(self, builds):
         for tag, build in builds.items():
             for name, paths in IMAGES.items():
                 root = f"{self.world.folder}/{name}-{tag}"
@@ -232,7 +237,10 @@ class StatefulSet(unittest.TestCase):
             self.assertEqual(pod["status"]["containerStatuses"][0]["restartCount"], 0, pod["metadata"]["name"])
 
     def disturb(self, is_ipv6):
+        self.require_cluster()
+        builds = {OLD_RELEASE: release_build(OLD_RELEASE), "new": release_build()}
         self.start_cluster(is_ipv6)
+        self.add_images(builds)
         self.start_surroundings()
         self.helm(f"image.tag={OLD_RELEASE}", "vmalert.keepState=false", "vmalert.skipInvalidFiles=false")
         self.wait_settled()
@@ -244,6 +252,66 @@ class StatefulSet(unittest.TestCase):
             print(f"{time.strftime('%T')} from slot {self.last_slot()}: {disturbance.__name__}", flush=True)
             disturbance()
             self.wait_slots(1)
+        self.check_afterwards(first)
+
+    # ---- the commands of docs/kubernetes.md ----
+
+    def helm_as_in_the_manual(self, given):
+        command = re.findall(r"^helm upgrade .*", MANUAL, re.MULTILINE)[0]
+        run(*command.replace("my-values.yaml", self.world.write("my-values.yaml", json.dumps(given))).split())
+
+    def objects(self):
+        listed = json.loads(self.kubectl("get", "secret/alertmanager", "configmap/vmalert", "statefulset/alertmanager",
+                                         "deployment/vmalert", "--output=json"))["items"]
+        return [(item.get("data"), item.get("spec")) for item in listed], self.pod_names("alertmanager"), self.pod_names("vmalert")
+
+    def wrong_upgrades(self, good):
+        before = self.objects()
+        for right, wrong, message in (('"receiver": "slots"', '"receiver": "slost"', 'undefined receiver "slost"'),
+                                      ("count_values(", "count_values((", "slots.yml"),
+                                      ("-evaluationInterval=", "-evaluationIntervall=", "evaluationIntervall")):
+            with self.assertRaisesRegex(Failure, f"(?s){message}.*UPGRADE FAILED"):
+                self.helm_as_in_the_manual(json.loads(json.dumps(good).replace(right, wrong)))
+            self.assertEqual(self.objects(), before)
+        with self.assertRaisesRegex(Failure, "evaluationIntervall|slots.yml"):  # the previous revision is a wrong one
+            run("helm", "rollback", "tocsin", "--namespace=monitoring")
+        self.assertEqual(self.objects(), before)
+
+    def add_rules_of_two_teams(self, good):
+        for team in ("a", "b"):
+            self.kubectl("create", "configmap", team, "--from-literal=alerts.yml=" + json.dumps(
+                {"groups": [{"name": team, "rules": [{"record": team, "expr": "vector(1)"}]}]}))
+        good["vmalert"]["ruleConfigMaps"] = ["a", "b"]
+        self.helm_as_in_the_manual(good)
+        self.wait_settled()
+        for address in self.addresses("vmalert"):
+            groups = request("GET", address, "/api/v1/rules").json()["data"]["groups"]
+            self.assertLessEqual({"a", "b", "slots"}, {group["name"] for group in groups})
+
+    def test_manual(self):
+        self.require_cluster()
+        registry = re.findall(r"^docker/build.sh --push (\S+)", MANUAL, re.MULTILINE)[0]
+        build_images(registry)
+        self.start_cluster(is_ipv6=False)
+        version = re.findall(r"appVersion: (\S+)", (ROOT / "docker/chart/Chart.yaml").read_text())[0]
+        for program in IMAGES:  # instead of a push, since the cluster reaches no registry
+            image, archive = f"{registry}/{program}:{version}", f"{self.world.folder}/{program}.tar"
+            run("buildah", "push", image, f"docker-archive:{archive}:{image}")
+            self.cluster("import", archive)
+        self.kubectl("create", "namespace", "monitoring")
+        self.kubectl("label", "namespace", "monitoring", "pod-security.kubernetes.io/enforce=restricted")
+        self.kubectl("config", "set-context", "--current", "--namespace=monitoring")
+        self.start_surroundings()
+        good = {**values(self.sink_port), "image": {"registry": registry}}
+        self.helm_as_in_the_manual(good)
+        self.wait_settled()
+        wait_for("the first alerts", self.last_slot, PATIENCE, every=1)
+        self.wait_slots(2)
+        first = self.last_slot()
+        self.wrong_upgrades(good)
+        self.all_pods_deleted()
+        self.add_rules_of_two_teams(good)
+        self.wait_slots(1)
         self.check_afterwards(first)
 
     def test_ipv4(self):

@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 import unittest
 
-from deploying import BUILD, ROOT, release_build, require, run
+from deploying import ROOT, debian_tree, release_build, require, run
 from harness import Failure, Process, World, exit_on_sigterm, wait_for
 
 ROUTES = {"alertmanager": "9093/-/ready", "vmalert": "8880/-/ready"}
@@ -18,16 +18,10 @@ LISTEN_FLAGS = {"alertmanager": "--web.listen-address=10.0.0.2:9093", "vmalert":
 
 
 def make_tree(packages):
-    """This machine's Debian release with the packages' dependencies. It is kept for the next run."""
+    """This machine's Debian release with the packages' dependencies."""
     depends = {re.split(r"[ (]", one.strip())[0] for p in packages for one in run("dpkg-deb", "--field", p, "Depends").split(",")}
-    include = ",".join(sorted(depends | {"dbus", "curl", "iproute2"}))
-    tree, stamp = BUILD / "debian", BUILD / "debian/included"
-    if not stamp.exists() or stamp.read_text() != include:
-        shutil.rmtree(tree, ignore_errors=True)
-        release = re.findall(r"VERSION_CODENAME=(\w+)", pathlib.Path("/etc/os-release").read_text())[0]
-        run("debootstrap", "--variant=minbase", f"--include={include}", release, tree)
-        stamp.write_text(include)
-    return tree
+    release = re.findall(r"VERSION_CODENAME=(\w+)", pathlib.Path("/etc/os-release").read_text())[0]
+    return debian_tree("systemd", release, list(depends | {"dbus", "curl", "iproute2"}))
 
 
 def first_child(pid):
