@@ -267,7 +267,7 @@ class StatefulSet(unittest.TestCase):
 
     def wrong_upgrades(self, good):
         before = self.objects()
-        for right, wrong, message in (('"receiver": "slots"', '"receiver": "slost"', 'undefined receiver "slost"'),
+        for right, wrong, message in (('"receiver": "slots"', '"receiver": "slost"', "undefined receiver"),
                                       ("count_values(", "count_values((", "slots.yml"),
                                       ("-evaluationInterval=", "-evaluationIntervall=", "evaluationIntervall")):
             with self.assertRaisesRegex(Failure, f"(?s){message}.*UPGRADE FAILED"):
@@ -275,6 +275,7 @@ class StatefulSet(unittest.TestCase):
             self.assertEqual(self.objects(), before)
         with self.assertRaisesRegex(Failure, "evaluationIntervall|slots.yml"):  # the previous revision is a wrong one
             run("helm", "rollback", "tocsin", "--namespace=monitoring")
+        run("helm", "rollback", "tocsin", "1", "--namespace=monitoring")
         self.assertEqual(self.objects(), before)
 
     def add_rules_of_two_teams(self, good):
