@@ -266,6 +266,14 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
             files[count++] = *file;
     }
     struct rule_files *parsed = rule_files_parse(files, count, &options, err);
+    for (size_t i = 0; parsed && i < parsed->group_count; i++) {
+        if (parsed->groups[i].interval > 0)
+            continue;
+        err_set(err, ERR_INVALID,
+                "group \"%.*s\" has no interval, so -evaluationInterval must be positive",
+                STR(parsed->groups[i].name));
+        rule_files_unref(take(&parsed));
+    }
     if (!parsed)
         wrap_with_sources(opt, err);
     return parsed;
