@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/version.h"
+#include "base/service/zoneinfo.h"
 #include "base/text/unicode.h"
 #include "base/trace/tracer.h"
 #include "vmalert/cluster/shares.h"
@@ -68,6 +69,8 @@ static void init_shared(struct vmalert *v)
     v->shared.env = v->env;
     v->shared.labels = &v->labels;
     v->shared.templates.env = v->env;
+    v->shared.templates.local =
+        zoneinfo_load_local(v->env, o->env_find ? o->env_find(o->env_owner, "TZ") : NULL, &v->mem);
     v->shared.no_alertgroup_label = o->disable_alertgroup_label;
     v->shared.resend_delay = o->rule_resend_delay;
     v->shared.max_resolve_duration = o->rule_max_resolve_duration;

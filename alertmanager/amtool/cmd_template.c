@@ -25,7 +25,10 @@ static bool render(struct amtool *t, struct tplfuncs_context *context, const str
     struct tpldata data;
     if (!read_data(t, context, &data, err))
         return false;
-    struct tpl_run run = {.data = tpldata_plain_value(&data), .mem = &t->mem, .context = context};
+    struct tpl_run run = {.data = tpldata_plain_value(&data),
+                          .mem = &t->mem,
+                          .context = context,
+                          .local = context->local};
     const struct tpl_set *set = str_eq(t->render.type, S("html")) ? sets->html : sets->text;
     if (tpl_render(set, t->render.text, &run, &t->out, err))
         return true;

@@ -113,7 +113,7 @@ static bool render_within(const struct rendering *r, size_t bytes_max, str *ret,
     const struct tpl_limits limits = {.output_bytes = bytes_max,
                                       .memory_bytes =
                                           MIN(bytes_max * SCRATCH_EXPANSION, TPL_MEMORY_BYTES_MAX)};
-    struct tpl_run run = {tpldata_value(r->data), r->mem, &context, &limits};
+    struct tpl_run run = {tpldata_value(r->data), r->mem, &context, &limits, c->local};
     struct arena_mark mark = arena_mark(r->mem);
     struct buf out = {.mem = r->mem};
     bool ok = r->cache ? tplcache_render(r->cache, r->text, &run, &out, err)

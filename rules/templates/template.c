@@ -147,8 +147,10 @@ static bool execute(const struct rule_template_env *te, const struct tpl_set *co
         .owner = queries,
     };
     struct rule_tpl_data values = tpl_data(te, data);
-    struct tpl_run run = {
-        .data = rule_tpl_data_value(&values), .mem = out->mem, .context = &context};
+    struct tpl_run run = {.data = rule_tpl_data_value(&values),
+                          .mem = out->mem,
+                          .context = &context,
+                          .local = te->local};
     return tpl_execute(compiled, S(""), &run, out, err);
 }
 

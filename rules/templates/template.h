@@ -50,6 +50,7 @@ struct rule_texts {
 struct rule_template_env {
     struct tpl_set *base; // -rule.templates and the functions
     struct env *env;
+    const struct tzone *local;           // the process's time zone; NULL: UTC
     const struct label *external_labels; // sorted
     size_t external_label_count;
     str external_url;      // the raw value of -external.url, for $externalURL

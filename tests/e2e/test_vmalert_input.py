@@ -11,7 +11,7 @@ import time
 import unittest
 import urllib.parse
 
-from harness import Process, World, request, under_load, wait_for
+from harness import Process, World, am_config, request, under_load, wait_for
 
 GOOD = """\
 groups:
@@ -135,7 +135,26 @@ class Case(unittest.TestCase):
         return process.log()
 
 
+class Zones(Case):
+    def test_local_is_the_zone_of_each_process(self):
+        sink = self.world.sink()
+        url = sink.url('{{ (index .Alerts 0).StartsAt.Local.Format `MST` }}')
+        am = self.world.alertmanager("am", am_config(url, group_wait="0s"), cluster=False)
+        rule = {"alert": "A", "expr": "fine > 0", "annotations": {"zone": "{{ $activeAt.UTC.Local.Format `MST` }}"}}
+        v = self.vmalert("v", json.dumps({"groups": [{"name": "g", "interval": "1s", "rules": [rule]}]}), [am.address])
+        for process, zone in ((am, "Asia/Kolkata"), (v, "Japan")):
+            process.argv[:0] = ["env", f"TZ={zone}"]
+            process.start()
+        sink.wait(1, name="A", alive=[am, v])
+        message = sink.find(name="A")[0]
+        self.assertEqual((message.peer, message.body["commonAnnotations"]["zone"]), ("IST", "JST"))
+
+
 class Files(Case):
+    def test_a_group_without_any_interval(self):
+        log = self.gives_up(self.vmalert("v", "groups: [{name: g, rules: [{alert: A, expr: a}]}]", flags=["-evaluationInterval=0s"]))
+        self.assertIn("-evaluationInterval must be positive", log)
+
     def test_broken_rules_at_start(self):
         for what, (text, expected) in BROKEN_RULES.items():
             with self.subTest(what):

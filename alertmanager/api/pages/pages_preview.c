@@ -33,8 +33,11 @@ static void put_text(struct preview *p, str text, bool is_html)
     defer(arena_done) struct arena mem = {0};
     struct tplfuncs_context clock = {
         .now = env_now(c->env), .local = c->local, .find_zone = c->find_zone, .owner = c->zones};
-    struct tpl_run run = {
-        .data = tpldata_value(p->data), .mem = &mem, .context = &clock, .limits = &LIMITS};
+    struct tpl_run run = {.data = tpldata_value(p->data),
+                          .mem = &mem,
+                          .context = &clock,
+                          .limits = &LIMITS,
+                          .local = c->local};
     struct buf out = {.mem = &mem};
     struct err err = ERR_INIT;
     tpl_render(is_html ? c->html_templates : c->templates, text, &run, &out, &err);

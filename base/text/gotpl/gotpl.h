@@ -232,6 +232,7 @@ bool tpl_put_json(struct buf *b, const struct tpl_value *v, struct err *err);
 struct tpl_call {
     struct arena *mem;            // results live here
     void *context;                // tpl_run.context
+    const struct tzone *local;    // tpl_run.local
     const struct tpl_value *self; // methods: the receiver
     struct tpl_exec *exec;        // for tpl_call_*
     size_t result_bytes_max;      // the execution's output limit
@@ -316,6 +317,7 @@ struct tpl_run {
     struct arena *mem;               // scratch and results; the caller clears it
     void *context;                   // for the functions; borrowed
     const struct tpl_limits *limits; // NULL: defaults
+    const struct tzone *local;       // the zone of a time's method Local; NULL: UTC
 };
 
 // Sets a prelude for every text that is later compiled or rendered with the set or its clones. The

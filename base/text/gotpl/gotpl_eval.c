@@ -306,6 +306,7 @@ static __attribute__((noinline)) bool invoke(struct tpl_exec *e, const struct tp
 {
     struct tpl_call call = {.mem = e->mem,
                             .context = e->run->context,
+                            .local = e->run->local,
                             .self = self,
                             .exec = e,
                             .result_bytes_max = e->budget->output_bytes_max};

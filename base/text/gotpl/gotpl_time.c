@@ -173,10 +173,9 @@ static bool time_utc(TPL_ARGS)
     return return_time(call, gotime_in(*self_time(call), NULL), ret);
 }
 
-static bool
-time_local(TPL_ARGS) // plain template data has no local zone, so this is UTC named "Local"
+static bool time_local(TPL_ARGS)
 {
-    struct gotime t = gotime_in(*self_time(call), NULL);
+    struct gotime t = gotime_in(*self_time(call), call->local);
     t.is_local = true;
     return return_time(call, t, ret);
 }
