@@ -11,6 +11,7 @@ commonLabels: {}
 # names: by DNS alone; peers that start together may then notify twice for up to a minute.
 discovery: labels
 
+# A parent chart's global.imageRegistry is not used.
 image:
   # Where you pushed the images. "localhost" pulls nothing from the internet.
   registry: localhost/tocsin
@@ -21,8 +22,9 @@ image:
 
 alertmanager:
   enabled: true
-  # Before an install, upgrade or rollback, a Job checks config, files and the flags. If it fails, nothing is changed.
-  check: {enabled: true}
+  # Before an install, upgrade or rollback, a Job checks config and files. If it fails, nothing is changed.
+  # Its resources are those of the program, unless they are given here.
+  check: {enabled: true, resources: {}}
   replicas: 3
   # alertmanager.yml, as text or as a mapping. A change replaces the pods one by one.
   # In a mapping, here and in vmalert.rules, Helm rewrites unquoted values such as no, 1.10 and 010.
@@ -33,7 +35,7 @@ alertmanager:
   configSecret: ""
   # An existing Secret whose entry "keys" encrypts gossip: one key in base64 per line.
   gossipKeySecret: ""
-  # For links in notifications. Empty: the first host of the ingress, or else the Service's address inside the cluster.
+  # For links in notifications. Empty: the first host and the path of the ingress, or else the Service's address inside the cluster.
   # Both programs serve at "/": an ingress must strip the path of an external URL.
   externalURL: ""
   # Set it if a --web.config.file in extraArgs turns on TLS. vmalert and the scraping then use HTTPS.
@@ -78,8 +80,8 @@ alertmanager:
 # The values that both programs have are explained under alertmanager.
 vmalert:
   enabled: true
-  # The Job checks rules and extraArgs, but not ruleConfigMaps.
-  check: {enabled: true}
+  # The Job checks rules, and those ruleConfigMaps that are in extraManifests.
+  check: {enabled: true, resources: {}}
   replicas: 2
   datasourceURL: ""
   # null: the datasource. Empty: none. Without remote write, a file with a recording rule is invalid.

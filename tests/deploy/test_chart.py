@@ -53,7 +53,8 @@ def other_values(root, schema, current):
         yield next(text for text in ("x", "/x", "http://x", "7Gi") if re.search(schema.get("pattern", ""), text))
     elif kind == "array":
         is_object = schema["items"]["type"] != "string"
-        yield [{"kind": "X", "metadata": {"name": "x"}, "name": "x"}] if is_object else list(other_values(root, schema["items"], None))
+        an_object = {"kind": "X", "metadata": {"name": "x"}, "name": "x"}
+        yield [an_object] if is_object else list(other_values(root, schema["items"], None))
     elif "propertyNames" in schema:
         yield {schema["propertyNames"].get("enum", ["x.yml"])[0]: {"x": "x"}}
     else:
@@ -118,7 +119,8 @@ class Chart(unittest.TestCase):
         objects = render(REQUIRED[1], values={
             "alertmanager": {"config": "route: {}", "extraArgs": ["--enable-feature=classic-mode"]},
             "vmalert": {"rules": {"a.yml": "groups: []"}, "extraArgs": ["-rule", "/more/*", "-rule=/b", "-clusterMode"],
-                        "extraVolumes": [{"name": "a", "persistentVolumeClaim": {"claimName": "a"}}, {"name": "b", "secret": {}}],
+                        "extraVolumes": [{"name": "a", "persistentVolumeClaim": {"claimName": "a"}},
+                                         {"name": "b", "secret": {"items": []}}],
                         "podSpec": {"affinity": {"podAntiAffinity": {"x": 1}}, "nodeSelector": {"pool": "a"}}}})
         for program in ("alertmanager", "vmalert"):
             for kind in ("Secret", "Job"):
@@ -127,14 +129,33 @@ class Chart(unittest.TestCase):
             labels = objects["Job", f"r-{program}-check"]["spec"]["template"]["metadata"]["labels"]
             self.assertNotEqual(labels["app"], f"r-{program}")
         self.assertEqual(objects["Secret", "r-alertmanager-check"]["data"], objects["Secret", "r-alertmanager"]["data"])
-        config, flags = pod(objects["Job", "r-alertmanager-check"])["containers"]
-        self.assertIn("--enable-feature=classic-mode", config["command"])
-        self.assertEqual(flags["args"], args(objects["StatefulSet", "r-alertmanager"]) + ["--version"])
+        check, = pod(objects["Job", "r-alertmanager-check"])["containers"]
+        self.assertIn("check-config --enable-feature=classic-mode", check["command"][2])
+        self.assertEqual(check["args"], args(objects["StatefulSet", "r-alertmanager"]))
         job = objects["Job", "r-vmalert-check"]
-        self.assertEqual([a for a in args(job) if "/new-rules/" not in a], ["-dryRun", "-clusterMode"])
-        self.assertEqual(pod(job)["volumes"][1:], [{"name": "a", "emptyDir": {}}, {"name": "b", "secret": {"optional": True}}])
+        self.assertEqual([a for a in args(job) if not re.match("-rule=/(new-rules|rule-files)/", a)], ["-dryRun", "-clusterMode"])
+        self.assertEqual(pod(job)["volumes"][1:],
+                         [{"name": "a", "emptyDir": {}}, {"name": "b", "secret": {"items": [], "optional": True}}])
         self.assertEqual((pod(job)["affinity"], pod(job)["nodeSelector"]), ({}, {"pool": "a"}))
-        self.assertEqual(pod(objects["Deployment", "r-vmalert"])["volumes"][-1], {"name": "b", "secret": {}})
+        self.assertEqual(pod(objects["Deployment", "r-vmalert"])["volumes"][-1], {"name": "b", "secret": {"items": []}})
+
+    def test_the_check_sees_the_new_extra_manifests(self):
+        manifests = [{"kind": "ConfigMap", "metadata": {"name": "team"}, "data": {"a.yml": "new"}},
+                     "kind: Secret\nmetadata: {name: own}\nstringData: {a: new}\n---\nkind: X\nmetadata: {name: x}"]
+        objects = render(*REQUIRED, "image.pullSecrets={own}", values={"extraManifests": manifests, "vmalert": {
+            "ruleConfigMaps": ["team", "outside"], "extraVolumes": [{"name": "state", "secret": {"secretName": "own"}}],
+            "extraVolumeMounts": [{"name": "state", "mountPath": "/own"}]}})
+        job = pod(objects["Job", "r-vmalert-check"])
+        volumes = {volume["name"]: volume for volume in job["volumes"]}
+        mounted = {mount["mountPath"]: volumes[mount["name"]] for mount in job["containers"][0]["volumeMounts"]}
+        self.assertCountEqual(mounted, ["/new-rules", "/own", "/rule-files/team", "/rules"])
+        rules = objects["ConfigMap", mounted["/rule-files/team"]["configMap"]["name"]]
+        secret = objects["Secret", mounted["/own"]["secret"]["secretName"]]
+        self.assertEqual((rules["data"], secret["stringData"]), ({"a.yml": "new"}, {"a": "new"}))
+        self.assertIn("pre-install", rules["metadata"]["annotations"]["helm.sh/hook"])
+        self.assertEqual(job["imagePullSecrets"], [{"name": secret["metadata"]["name"]}])
+        self.assertEqual(objects["ConfigMap", "team"], manifests[0])
+        self.assertEqual(pod(objects["Deployment", "r-vmalert"])["volumes"][-1]["secret"], {"secretName": "own"})
 
     def test_each_config_map_has_a_directory_of_its_own(self):
         vmalert = render(*REQUIRED, "vmalert.ruleConfigMaps={a,b,a}")["Deployment", "r-vmalert"]
@@ -142,7 +163,8 @@ class Chart(unittest.TestCase):
         mounts = pod(vmalert)["containers"][0]["volumeMounts"]
         self.assertEqual({m["mountPath"]: sources[m["name"]] for m in mounts if m["name"] in sources},
                          {f"/rule-files/{name}": name for name in ("r-vmalert", "a", "b")})
-        self.assertEqual([a for a in args(vmalert) if a.startswith("-rule=")], ["-rule=/rule-files/*/*.yml", "-rule=/rule-files/*/*.yaml"])
+        self.assertEqual([a for a in args(vmalert) if a.startswith("-rule=")],
+                         ["-rule=/rule-files/*/*.yml", "-rule=/rule-files/*/*.yaml"])
 
     def test_either_program_runs_alone(self):
         everything = ["networkPolicy.enabled=true", "monitoring.scrape=PodMonitor"]
@@ -154,13 +176,14 @@ class Chart(unittest.TestCase):
                          ["-notifier.url=https://a", "-notifier.url=https://b"])
 
     def test_an_ingress_leads_to_ready_pods_and_names_the_links(self):
-        ingress = {"enabled": True, "hosts": ["a.example.org"], "tls": [{"secretName": "t"}]}
-        objects = render(*REQUIRED, values={"alertmanager": {"ingress": ingress, "service": {"type": "NodePort", "nodePort": 30093}}})
+        ingress = {"enabled": True, "hosts": ["a.example.org"], "path": "/am(/|$)(.*)", "tls": [{"secretName": "t"}]}
+        objects = render(*REQUIRED, values={
+            "alertmanager": {"ingress": ingress, "service": {"type": "NodePort", "nodePort": 30093}}})
         backend = objects["Ingress", "r-alertmanager"]["spec"]["rules"][0]["http"]["paths"][0]["backend"]["service"]
         service = objects["Service", backend["name"]]["spec"]
         self.assertEqual((service["type"], service["ports"][0]["nodePort"]), ("NodePort", 30093))
         self.assertNotIn("publishNotReadyAddresses", service)
-        self.assertIn("--web.external-url=https://a.example.org", args(objects["StatefulSet", "r-alertmanager"]))
+        self.assertIn("--web.external-url=https://a.example.org/am", args(objects["StatefulSet", "r-alertmanager"]))
 
     def test_probes_follow_the_web_flags(self):
         def probe(program, **values):
@@ -171,6 +194,8 @@ class Chart(unittest.TestCase):
 
         self.assertEqual(probe("vmalert", extraArgs=["-tls", "-tlsCertFile=a", "-http.pathPrefix", "/p/"]),
                          {"httpGet": {"path": "/p/health", "port": "web", "scheme": "HTTPS"}})
+        self.assertEqual(probe("alertmanager", probes={"liveness": {"httpGet": {"scheme": "HTTPS"}}}),
+                         {"httpGet": {"path": "/-/healthy", "port": "web", "scheme": "HTTPS"}})
         self.assertEqual(probe("vmalert", extraArgs=["-tls=false"])["httpGet"]["scheme"], "HTTP")
         self.assertEqual(probe("vmalert", extraArgs=["-tls", "-mtls"]), {"tcpSocket": {"port": "web"}})
         self.assertEqual(probe("alertmanager", extraArgs=["--web.config.file=w.yml"]), {"tcpSocket": {"port": "web"}})
@@ -222,8 +247,10 @@ class Chart(unittest.TestCase):
                                 (REQUIRED + ["vmalert.shardReplicationFactor=3"], "exceeds"),
                                 (REQUIRED + ["vmalert.podLabels.app=x"], "vmalert.podLabels"),
                                 (REQUIRED + ["alertmanager.enabled=false"], "notifierURLs"),
-                                (REQUIRED + ["vmalert.remoteWriteURL=", r"vmalert.rules.a\.yml.groups[0].rules[0].record=x"], "recording"),
-                                (REQUIRED[1:] + ["alertmanager.config=x", r"alertmanager.files.alertmanager\.yml=y"], "cannot have"),
+                                (REQUIRED + ["vmalert.remoteWriteURL=", r"vmalert.rules.a\.yml.groups[0].rules[0].record=x"],
+                                 "recording"),
+                                (REQUIRED[1:] + ["alertmanager.config=x", r"alertmanager.files.alertmanager\.yml=y"],
+                                 "cannot have"),
                                 (REQUIRED + ["vmalert.rules.a=x"], "'a'|\"a\"")):
             with self.subTest(named), self.assertRaisesRegex(Failure, f"(?s)Error: .*({named})"):
                 render(*settings)

@@ -46,7 +46,8 @@ class Images(unittest.TestCase):
             listed = {line.split()[0] for line in (root / "licenses/packages.txt").read_text().splitlines()}
             self.assertLessEqual({"libc6", "libssl3", "libgnutls30", "busybox"}, listed)
             for package in listed:
-                self.assertRegex((root / "var/lib/dpkg/status.d" / package).read_text(), f"(?ms)^Package: {re.escape(package)}$.*^Version: ")
+                status = (root / "var/lib/dpkg/status.d" / package).read_text()
+                self.assertRegex(status, f"(?ms)^Package: {re.escape(package)}$.*^Version: ")
             for text in ("GPL-2", "LGPL-2.1", "LGPL-3"):
                 self.assertTrue((root / "usr/share/common-licenses" / text).exists())
 
@@ -57,7 +58,8 @@ class Images(unittest.TestCase):
         kafka = {"kafka_outputs": [{"name": "k", "brokers": [f"127.0.0.1:{free_port()}"], "topic": "t"}]}
         (self.root(container) / "etc/alertmanager/alertmanager.yml").write_text(
             am_config(sink.url("am"), group_wait="0s", more="event_recorder: " + json.dumps(kafka)))
-        am = Process(world, "am", ["buildah", "run", "--user=123456:0", container, "--", *entry, f"--web.listen-address={address}",
+        am = Process(world, "am", ["buildah", "run", "--user=123456:0", container, "--", *entry,
+                                   f"--web.listen-address={address}",
                                    "--config.file=/etc/alertmanager/alertmanager.yml", "--storage.path=/alertmanager",
                                    "--cluster.listen-address=", "--enable-feature=event-recorder"], ours=False).start()
         wait_for("the server", lambda: request("GET", address, "/-/ready").status == 200, alive=[am])

@@ -263,7 +263,8 @@ class StatefulSet(unittest.TestCase):
     def objects(self):
         listed = json.loads(self.kubectl("get", "secret/alertmanager", "configmap/vmalert", "statefulset/alertmanager",
                                          "deployment/vmalert", "--output=json"))["items"]
-        return [(item.get("data"), item.get("spec")) for item in listed], self.pod_names("alertmanager"), self.pod_names("vmalert")
+        pods = self.pod_names("alertmanager") | self.pod_names("vmalert")
+        return [(item.get("data"), item.get("spec")) for item in listed], pods
 
     def wrong_upgrades(self, good):
         before = self.objects()
@@ -279,10 +280,12 @@ class StatefulSet(unittest.TestCase):
         self.assertEqual(self.objects(), before)
 
     def add_rules_of_two_teams(self, good):
-        for team in ("a", "b"):
-            self.kubectl("create", "configmap", team, "--from-literal=alerts.yml=" + json.dumps(
-                {"groups": [{"name": team, "rules": [{"record": team, "expr": "vector(1)"}]}]}))
+        a, b = (json.dumps({"groups": [{"name": team, "rules": [{"record": team, "expr": "vector(1)"}]}]}) for team in "ab")
+        self.kubectl("create", "configmap", "a", f"--from-literal=alerts.yml={a}")
+        good["extraManifests"] = [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "b"}, "data": {"alerts.yml": b}}]
         good["vmalert"]["ruleConfigMaps"] = ["a", "b"]
+        with self.assertRaisesRegex(Failure, "/rule-files/b/alerts.yml"):
+            self.helm_as_in_the_manual(json.loads(json.dumps(good).replace("vector(1)", "vector(")))
         self.helm_as_in_the_manual(good)
         self.wait_settled()
         for address in self.addresses("vmalert"):

@@ -53,6 +53,7 @@ Helpers for one program take (dict "root" $ "program" "vmalert").
 {{ $values.externalURL }}
 {{- else if and (dig "ingress" "enabled" false $values) $values.ingress.hosts (not (hasPrefix "*" (first $values.ingress.hosts))) -}}
 {{ if $values.ingress.tls }}https{{ else }}http{{ end }}://{{ first $values.ingress.hosts }}
+{{- regexFind `^[\w/~-]*` (default "" $values.ingress.path) | trimSuffix "/" -}}
 {{- else -}}
 {{ include "tocsin.scheme" . }}://{{ include "tocsin.name" . }}.$(NAMESPACE).svc:{{ include "tocsin.port" . }}
 {{- end -}}
@@ -63,8 +64,6 @@ Helpers for one program take (dict "root" $ "program" "vmalert").
 image: {{ $image.registry }}/{{ .program }}:{{ $image.tag | default .root.Chart.AppVersion }}
 imagePullPolicy: {{ $image.pullPolicy }}
 securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
-resources:
-  {{- toYaml (get .root.Values .program).resources | nindent 2 }}
 {{- end }}
 
 {{/* Selectors use only `app`: those of an installed workload cannot be changed. Also takes "labels", which win. */}}
@@ -99,6 +98,9 @@ metadata:
 {{- if ne (dig "app" (include "tocsin.name" $) (default dict $labels)) (include "tocsin.name" $) -}}
 {{- fail (printf "%s cannot change the label app, by which the pods are selected" $name) -}}
 {{- end -}}
+{{- end -}}
+{{- if and $values.scrapeEndpoint (has .root.Values.monitoring.scrape (list "annotations" "none")) -}}
+{{- fail (printf "%s.scrapeEndpoint needs monitoring.scrape=PodMonitor or VMPodScrape" .program) -}}
 {{- end -}}
 {{- $annotations := merge (dict) (.annotations | default dict) $values.podAnnotations -}}
 {{- if eq .root.Values.monitoring.scrape "annotations" -}}
@@ -165,9 +167,11 @@ server may ask for one, the probes only connect. Loading a large state may take 
 {{- range $kind, $default := $defaults }}
 {{- $probe := omit $default "path" -}}
 {{- range $key, $value := dig "probes" $kind dict (get $.root.Values $.program) }}{{ $_ := set $probe $key $value }}{{ end -}}
-{{- if not (or $probe.httpGet $probe.tcpSocket $probe.exec) -}}
+{{- if and $needsLogin (not (or $probe.httpGet $probe.tcpSocket $probe.exec)) -}}
+{{- $_ := set $probe "tcpSocket" (dict "port" "web") -}}
+{{- else if not (or $probe.tcpSocket $probe.exec) -}}
 {{- $get := dict "port" "web" "path" (print (include "tocsin.pathPrefix" $) $default.path) "scheme" (include "tocsin.scheme" $ | upper) -}}
-{{- $_ := set $probe (empty $needsLogin | ternary "httpGet" "tcpSocket") (empty $needsLogin | ternary $get (dict "port" "web")) -}}
+{{- $_ := set $probe "httpGet" (merge (dict) (default dict $probe.httpGet) $get) -}}
 {{- end }}
 {{ $kind }}Probe:
   {{- toYaml $probe | nindent 2 }}
@@ -178,6 +182,8 @@ server may ask for one, the probes only connect. Loading a large state may take 
 {{- define "tocsin.container" -}}
 name: {{ .program }}
 {{ include "tocsin.image" . }}
+resources:
+  {{- toYaml (get .root.Values .program).resources | nindent 2 }}
 {{- include "tocsin.probes" . }}
 env:
 - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}

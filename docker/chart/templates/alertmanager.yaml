@@ -113,11 +113,13 @@ spec:
   {{- end }}
 ---
 {{ include "tocsin.disruptionBudget" $self }}
-{{- $checks := dict "flags" (append (include "tocsin.alertmanagerArgs" $self | printf "args:\n%s" | fromYaml).args "--version" | dict "args") -}}
+{{- /* With --version, the server only parses its flags. */ -}}
+{{- $script := `/bin/alertmanager "$@" --version >/dev/null` -}}
 {{- if $data -}}
 {{- $features := list -}}
 {{- range list "classic-mode" "utf8-strict-mode" }}{{ if contains . (join " " $values.extraArgs) }}{{ $features = append $features . }}{{ end }}{{ end -}}
-{{- $_ := set $checks "config" (dict "command" (list "/bin/amtool" "check-config" (print "--enable-feature=" (join "," $features)) "/etc/alertmanager/alertmanager.yml")) -}}
+{{- $script = printf "%s; /bin/amtool check-config --enable-feature=%s /etc/alertmanager/alertmanager.yml" $script (join "," $features) -}}
 {{- end }}
-{{ include "tocsin.check" (merge (dict "data" $data "mountPath" "/etc/alertmanager" "checks" $checks) $self) }}
+{{- $container := set (include "tocsin.alertmanagerArgs" $self | printf "args:\n%s" | fromYaml) "command" (list "/bin/sh" "-ec" $script "check") }}
+{{ include "tocsin.check" (merge (dict "data" $data "mountPath" "/etc/alertmanager" "container" $container) $self) }}
 {{- end }}

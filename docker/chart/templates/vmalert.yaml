@@ -24,9 +24,10 @@
 {{- $rules := dict -}}
 {{- range $file, $content := $values.rules }}{{ $_ := set $rules $file (include "tocsin.text" $content) }}{{ end -}}
 {{- if and (kindIs "string" $values.remoteWriteURL) (not $values.remoteWriteURL) (not (include "tocsin.extraArg" (merge (dict "flag" `(remoteWrite\.url|envflag\.enable)`) $self))) -}}
-{{- range $file, $text := $rules }}{{ range (fromYaml $text).groups }}{{ range .rules }}{{ if .record -}}
+{{- range $file, $text := $rules }}{{ range (include "tocsin.documents" $text | fromJson).items -}}
+{{- range .groups | default (dig "spec" "groups" list .) }}{{ range .rules }}{{ if .record -}}
 {{- fail (printf "the recording rule %s in %s needs vmalert.remoteWriteURL" .record $file) -}}
-{{- end }}{{ end }}{{ end }}{{ end -}}
+{{- end }}{{ end }}{{ end }}{{ end }}{{ end -}}
 {{- end -}}
 {{- if .Values.monitoring.alerts -}}
 {{- if hasKey $rules "tocsin.yml" }}{{ fail "monitoring.alerts uses the file name tocsin.yml of vmalert.rules" }}{{ end -}}
@@ -150,11 +151,14 @@ spec:
 {{- /* -dryRun fails if no file has a group. Files that extraArgs names with -rule are not the chart's to check. */ -}}
 {{- $data := dict "placeholder" (b64enc "groups: [{name: placeholder}]") -}}
 {{- range $file, $text := $rules }}{{ $_ := set $data $file (b64enc $text) }}{{ end -}}
-{{- $args := list "-dryRun" "-rule=/new-rules/placeholder" "-rule=/new-rules/*.yml" "-rule=/new-rules/*.yaml" -}}
+{{- $args := list "-dryRun" "-rule=/new-rules/placeholder" "-rule=/new-rules/*.yml" "-rule=/new-rules/*.yaml" "-rule=/rule-files/*/*.yml" "-rule=/rule-files/*/*.yaml" -}}
 {{- $previous := "" -}}
 {{- range $values.extraArgs -}}
 {{- if not (or (regexMatch "^--?rule(=|$)" .) (regexMatch "^--?rule$" $previous)) }}{{ $args = append $args . }}{{ end -}}
 {{- $previous = . -}}
 {{- end }}
-{{ include "tocsin.check" (merge (dict "data" $data "mountPath" "/new-rules" "checks" (dict "rules" (dict "args" $args)) "configMaps" $configMaps) $self) }}
+{{- /* -dryRun always validates, so it would reject rules that these flags let through. */ -}}
+{{- if not (join " " $values.extraArgs | regexMatch `-rule\.validate\w+=false`) }}
+{{ include "tocsin.check" (merge (dict "data" $data "mountPath" "/new-rules" "container" (dict "args" $args) "configMaps" $configMaps) $self) }}
+{{- end }}
 {{- end }}
