@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Checks the manual's links, its index, its vocabulary and that of the product's comments, and the tests that docs/delivery.md names."""
+"""Checks the manual's links and index, the tests that docs/delivery.md names, and the vocabulary of docs and comments."""
 
 import functools
 import pathlib

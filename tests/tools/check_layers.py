@@ -80,7 +80,8 @@ BELOW: dict[str, str] = {
     "vmalert/replay": "base/service/disk rules/group",
     "vmalert/flags": "base/service/discovery rules/group",
     "vmalert/load": "rules/lint vmalert/flags",
-    "vmalert/wiring": "vmalert/cluster vmalert/datasource vmalert/load vmalert/notifiers vmalert/replay vmalert/state vmalert/write",
+    "vmalert/wiring": "vmalert/cluster vmalert/datasource vmalert/load vmalert/notifiers vmalert/replay "
+                      "vmalert/state vmalert/write",
     "vmalert/web": "vmalert/wiring",
     "vmalert": "vmalert/web",
     "vmalert/tool": "rules/metricsql/eval vmalert/wiring",

@@ -32,7 +32,7 @@ IN_EFFECT = [
     *(("alertmanager/config", name) for name in ("*match", "*match_re", "*matchers", "*_time", "*_outputs", "brokers")),
     ("vmalert/tool", "loggerLevel"),
     # The parser of flags looks for these by their names.
-    ("vmalert", "envflag.*"), ("base/core", "help"),
+    ("vmalert", "envflag.*"), ("base/flags", "help"),
     # Refused.
     ("vmalert", "tlsAutocert*"),
 ]
