@@ -38,5 +38,10 @@ const struct tzone *zones_find(void *zones, str name)
 
 const struct tzone *zones_find_local(struct zones *z, const char *tz)
 {
-    return zoneinfo_load_local(z->env, tz, &z->mem);
+    str name = str_c(tz ? tz : "/etc/localtime");
+    if (str_starts(name, S(":")))
+        name = str_skip(name, 1);
+    if (str_starts(name, S("/")))
+        return zoneinfo_load_file(z->env, name, S("Local"), &z->mem, NULL);
+    return name.n && !str_eq(name, S("UTC")) ? zones_find(z, name) : NULL;
 }

@@ -23,5 +23,6 @@ void zones_done(struct zones *z);
 // Returns the zone with a name such as "Europe/Berlin", or NULL.
 const struct tzone *zones_find(void *zones, str name);
 
-// Calls zoneinfo_load_local. The zone lives as long as `z`.
+// Returns the local time zone as Go determines it. `tz` is the value of the variable TZ, which
+// names a file or a zone; if it is NULL, /etc/localtime is used. A NULL result means UTC.
 const struct tzone *zones_find_local(struct zones *z, const char *tz);

@@ -152,7 +152,8 @@ class Zones(Case):
 
 class Files(Case):
     def test_a_group_without_any_interval(self):
-        log = self.gives_up(self.vmalert("v", "groups: [{name: g, rules: [{alert: A, expr: a}]}]", flags=["-evaluationInterval=0s"]))
+        rules = "groups: [{name: g, rules: [{alert: A, expr: a}]}]"
+        log = self.gives_up(self.vmalert("v", rules, flags=["-evaluationInterval=0s"]))
         self.assertIn("-evaluationInterval must be positive", log)
 
     def test_broken_rules_at_start(self):
