@@ -3,7 +3,6 @@
 
 #include "base/core/alloc.h"
 #include "base/core/version.h"
-#include "base/service/zoneinfo.h"
 #include "base/text/unicode.h"
 #include "base/trace/tracer.h"
 #include "vmalert/cluster/shares.h"
@@ -69,8 +68,9 @@ static void init_shared(struct vmalert *v)
     v->shared.env = v->env;
     v->shared.labels = &v->labels;
     v->shared.templates.env = v->env;
+    v->config.zones.env = v->env;
     v->shared.templates.local =
-        zoneinfo_load_local(v->env, o->env_find ? o->env_find(o->env_owner, "TZ") : NULL, &v->mem);
+        zones_find_local(&v->config.zones, o->env_find ? o->env_find(o->env_owner, "TZ") : NULL);
     v->shared.no_alertgroup_label = o->disable_alertgroup_label;
     v->shared.resend_delay = o->rule_resend_delay;
     v->shared.max_resolve_duration = o->rule_max_resolve_duration;
@@ -297,6 +297,7 @@ void vmalert_free(struct vmalert *v)
     vmalert_metrics_free(v);
     label_store_done(&v->labels);
     skipped_files_done(&v->config.skipped_files);
+    zones_done(&v->config.zones);
     arena_done(&v->mem);
     mem_free(v);
 }

@@ -5,8 +5,8 @@
 #include "alertmanager/amtool/amtool.h"
 #include "alertmanager/config/config.h"
 #include "alertmanager/config/field_check.h"
-#include "alertmanager/config/zones.h"
 #include "base/env/env.h"
+#include "base/service/zones.h"
 #include "notify/templates/tplfuncs.h"
 
 struct check {

@@ -2,8 +2,8 @@
 // amtool template render: renders a text in the same way as a receiver's field.
 #include "alertmanager/amtool/amtool.h"
 #include "alertmanager/config/templates.h"
-#include "alertmanager/config/zones.h"
 #include "base/env/files.h"
+#include "base/service/zones.h"
 #include "notify/templates/tpldata.h"
 #include "notify/templates/tplfuncs.h"
 

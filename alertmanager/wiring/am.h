@@ -11,7 +11,6 @@
 #include "alertmanager/alerts/alerts.h"
 #include "alertmanager/config/config.h"
 #include "alertmanager/config/templates.h"
-#include "alertmanager/config/zones.h"
 #include "alertmanager/dispatch/dispatch.h"
 #include "alertmanager/dispatch/inhibit.h"
 #include "alertmanager/dispatch/muting.h"
@@ -22,6 +21,7 @@
 #include "alertmanager/wiring/options.h"
 #include "base/env/http_server.h"
 #include "base/metrics/metrics.h"
+#include "base/service/zones.h"
 #include "notify/delivery/pipeline.h"
 
 struct am_metrics;

@@ -43,13 +43,3 @@ const struct tzone *zoneinfo_load(struct env *env, str name, struct arena *mem, 
         return load_built_in(name, mem, err);
     return tzone_parse(name, buf_str(&file), mem, err);
 }
-
-const struct tzone *zoneinfo_load_local(struct env *env, const char *tz, struct arena *mem)
-{
-    str name = str_c(tz ? tz : "/etc/localtime");
-    if (str_starts(name, S(":")))
-        name = str_skip(name, 1);
-    if (str_starts(name, S("/")))
-        return zoneinfo_load_file(env, name, S("Local"), mem, NULL);
-    return name.n && !str_eq(name, S("UTC")) ? zoneinfo_load(env, name, mem, NULL) : NULL;
-}

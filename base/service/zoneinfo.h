@@ -19,7 +19,3 @@ const struct tzone *zoneinfo_load(struct env *env, str name, struct arena *mem, 
 // The same for a TZif file at any path, such as /etc/localtime. `name` becomes the zone's name.
 const struct tzone *zoneinfo_load_file(struct env *env, str path, str name, struct arena *mem,
                                        struct err *err);
-
-// Returns the local time zone as Go determines it, or NULL for UTC. `tz` is the value of the
-// variable TZ, which names a file or a zone; if it is NULL, /etc/localtime is used.
-const struct tzone *zoneinfo_load_local(struct env *env, const char *tz, struct arena *mem);

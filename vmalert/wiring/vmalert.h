@@ -4,6 +4,7 @@
 #pragma once
 #include "base/env/http_server.h"
 #include "base/metrics/metrics.h"
+#include "base/service/zones.h"
 #include "vmalert/datasource/datasource_http.h"
 #include "vmalert/flags/options.h"
 #include "vmalert/flags/password.h"
@@ -85,6 +86,7 @@ struct vmalert_config {
     struct rule_texts link;    // the compiled -external.alert.source; empty without that flag
     struct reread_sums sums;   // checksums of the loaded files
     struct skipped_files skipped_files;
+    struct zones zones; // shared.templates.local points here
     // The rules that were read at the start. NULL once their groups run; a replay keeps them.
     struct rule_files *first_files;
 };

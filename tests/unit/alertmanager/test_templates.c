@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Template files, templated fields, and the zones that templates ask for.
 #include "alertmanager/config/field_check.h"
-#include "alertmanager/config/zones.h"
+#include "base/service/zones.h"
 #include "base/text/go/tzone.h"
 #include "base/text/gotpl/gotpl.h"
 #include "notify/templates/tplfuncs.h"

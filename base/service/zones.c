@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/config/zones.h"
+#include "base/service/zones.h"
 
 #include "base/core/hash.h"
 #include "base/service/zoneinfo.h"
