@@ -122,9 +122,8 @@ static void collect_notifiers(struct vmalert *v)
 {
     struct metric_family *families[ARRAY_LEN(NOTIFIER_FAMILIES)];
     for (size_t f = 0; f < ARRAY_LEN(families); f++) {
-        families[f] = family(v, NOTIFIER_FAMILIES[f].kind, NOTIFIER_FAMILIES[f].name,
-                             NOTIFIER_FAMILIES[f].help, "addr");
-        metric_remove_all(families[f]);
+        families[f] = metrics_emptied(v->metrics, NOTIFIER_FAMILIES[f].kind,
+                                      NOTIFIER_FAMILIES[f].name, "addr", NOTIFIER_FAMILIES[f].help);
     }
     for (size_t i = 0; v->notifiers && i < notifiers_count(v->notifiers); i++) {
         const struct notifier *n = notifiers_at(v->notifiers, i);
