@@ -2,7 +2,6 @@
 // What only the static programs need. They must never load a library of the host: it would bring a
 // second glibc into the process, and crash it.
 #include <nss.h>
-#include <openssl/crypto.h>
 
 // base/service/zoneinfo.h has the format. libraries.sh writes the file.
 __asm__(".pushsection .rodata\n"
@@ -19,8 +18,10 @@ __attribute__((constructor)) static void use_built_in_name_services(void)
     __nss_configure_lookup("passwd", "files");
 }
 
-// The host's openssl.cnf may name providers and engines, which OpenSSL would load.
-__attribute__((constructor)) static void ignore_openssl_configuration(void)
+// The host's openssl.cnf may name providers and engines, which OpenSSL would load. The linker makes
+// OpenSSL call this in the place of the function that reads that file.
+int __wrap_CONF_modules_load_file_ex(void);
+int __wrap_CONF_modules_load_file_ex(void)
 {
-    OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL);
+    return 1;
 }

@@ -96,9 +96,8 @@ ONLY_IN = {
     "base/io": ["uv.h", "curl/", "microhttpd.h", "ares.h", "gnutls/", "openssl/", "librdkafka/"],
     "base/text": ["cjson/", "yaml.h", "re2/", "zstd.h", "zlib.h", "snappy-c.h", "unistr.h", "unictype.h", "unicase.h"],
 }
-# Single files that may include such a header: OpenSSL's setup, and AES-GCM where libsodium has none.
-MAY_USE = {("base/static/start.c", "openssl/"),
-           ("base/text/codec/aead.c", "gnutls/"), ("base/text/codec/digest.c", "gnutls/")}
+# Single files that may include such a header: AES-GCM where libsodium has none.
+MAY_USE = {("base/text/codec/aead.c", "gnutls/"), ("base/text/codec/digest.c", "gnutls/")}
 
 
 def layer_of(path: str) -> str:

@@ -116,8 +116,10 @@ static void on_fatal_signal(int signum, siginfo_t *info, UNUSED void *context)
 void crash_catch(const char *program)
 {
     static char stack[SIGNAL_STACK_BYTES];
+#ifndef TOCSIN_STATIC
     void *frame;
     backtrace(&frame, 1); // the first call loads the unwinder, which a handler must not do
+#endif
     snprintf(process.title, sizeof(process.title),
              " in %s " TOCSIN_VERSION ", commit %s. Please report this bug. Backtrace:\n", program,
              TOCSIN_COMMIT);
