@@ -38,13 +38,13 @@ Helpers for one program take (dict "root" $ "program" "vmalert").
 
 {{- define "tocsin.scheme" -}}
 {{- $hasTLS := .root.Values.alertmanager.webTLS -}}
-{{- if eq .program "vmalert" }}{{ $hasTLS = include "tocsin.extraArg" (set (omit . "flag") "flag" "tls") | hasPrefix "true" }}{{ end -}}
+{{- if eq .program "vmalert" }}{{ $hasTLS = include "tocsin.extraArg" (merge (dict "flag" "tls") .) | hasPrefix "true" }}{{ end -}}
 {{ if $hasTLS }}https{{ else }}http{{ end }}
 {{- end }}
 
 {{/* The path below which the program serves: "/prefix" or nothing. */}}
 {{- define "tocsin.pathPrefix" -}}
-{{ with include "tocsin.extraArg" (set (omit . "flag") "flag" `http\.pathPrefix`) | trimAll "/" }}/{{ . }}{{ end }}
+{{ with include "tocsin.extraArg" (merge (dict "flag" `http\.pathPrefix`) .) | trimAll "/" }}/{{ . }}{{ end }}
 {{- end }}
 
 {{- define "tocsin.externalURL" -}}
@@ -159,7 +159,7 @@ Also takes "health", the path of the liveness probe. The kubelet has no password
 server may ask for one, the probes only connect. Loading a large state may take minutes, hence the startup probe.
 */}}
 {{- define "tocsin.probes" -}}
-{{- $needsLogin := include "tocsin.extraArg" (set (omit . "flag") "flag" `(web\.config\.file|mtls)`) -}}
+{{- $needsLogin := include "tocsin.extraArg" (merge (dict "flag" `(web\.config\.file|mtls)`) .) -}}
 {{- $defaults := dict
   "startup" (dict "path" .health "periodSeconds" 2 "timeoutSeconds" 2 "failureThreshold" 300)
   "readiness" (dict "path" "/-/ready" "periodSeconds" 5 "timeoutSeconds" 5)
