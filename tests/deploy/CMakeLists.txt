@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# What docker/, ./release and the packages deploy. The chart is checked always. The other tests
+# What docker/, base/static/release.sh and the packages deploy. The chart is checked always. The other tests
 # are nightly, use release builds, and are skipped where they cannot run.
 tocsin_end_to_end_test(e2e_chart deploy ${CMAKE_CURRENT_SOURCE_DIR}/test_chart.py)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The tarballs of ./release, on systems other than the one that built them.
+"""The tarballs of base/static/release.sh, on systems other than the one that built them.
 
 TOCSIN_DIST names a directory with tarballs to test. Without it the test builds them, twice for amd64.
 """
@@ -25,7 +25,7 @@ class Static(unittest.TestCase):
     def setUpClass(cls):
         require("debootstrap", "qemu-aarch64", root=True)
         if "TOCSIN_DIST" not in os.environ:
-            run("./release", "--no-sources")
+            run("base/static/release.sh", "--no-sources")
         cls.dist = pathlib.Path(os.environ.get("TOCSIN_DIST", ROOT / "build/dist"))
         cls.unpacked = {}
         for arch in ("amd64", "arm64"):
@@ -124,7 +124,8 @@ class Static(unittest.TestCase):
         copy = self.directory()
         run("git", "clone", "--no-checkout", ROOT, copy)
         run("tar", "--extract", "--file", self.copy_of_tree(), cwd=copy)
-        run("env", f"TOCSIN_VERSIONS={self.unpacked['amd64']}/LIBRARIES.txt", "./release", "--no-sources", "amd64", cwd=copy)
+        run("env", f"TOCSIN_VERSIONS={self.unpacked['amd64']}/LIBRARIES.txt",
+            "base/static/release.sh", "--no-sources", "amd64", cwd=copy)
         self.assertIn((copy / "build/dist/SHA256SUMS").read_text(), (self.dist / "SHA256SUMS").read_text())
 
     def copy_of_tree(self):

@@ -4,6 +4,6 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 mapfile -t files < <(grep -rIlE '^(#!/.*sh$|# shellcheck shell=)' \
-    check demo release .ci base alertmanager vmalert docker tests | sort)
+    check demo .ci base alertmanager vmalert docker tests | sort)
 shellcheck --external-sources "${files[@]}"
 echo "shell: ${#files[@]} files are clean"

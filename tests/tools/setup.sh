@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Shared by ./check, ./demo and ./release: which packages are needed, and how a preset is built.
+# Shared by ./check, ./demo and base/static/release.sh: which packages are needed, and how a preset is built.
 # shellcheck shell=bash disable=SC2015,SC2034,SC2064 # lists are for who sources this; traps name what is now
 
 # make: gcc runs the parts of a link with it, and warns where it is missing.

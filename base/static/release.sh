@@ -2,15 +2,15 @@
 # SPDX-License-Identifier: Apache-2.0
 # Makes the files of a release in build/dist, on Debian 12: see docs/install.md.
 #
-#   ./release                        the static programs for amd64 and arm64, the sources, and checksums
-#   ./release --no-sources arm64     only that tarball, for your own use: the LGPL lets you pass it on only with the sources
+#   release.sh                       the static programs for amd64 and arm64, the sources, and checksums
+#   release.sh --no-sources arm64    only that tarball, for your own use: the LGPL lets you pass it on only with the sources
 #
 # TOCSIN_VERSIONS=<LIBRARIES.txt of a release> repeats that release with the same libraries, which gives the same bytes.
 set -euo pipefail
 umask 022
 export LC_ALL=C
 [ -z "${TOCSIN_VERSIONS:-}" ] || TOCSIN_VERSIONS=$(realpath -e "$TOCSIN_VERSIONS")
-cd "$(dirname "$(readlink -f "$0")")"
+cd "$(dirname "$(readlink -f "$0")")/../.."
 . tests/tools/setup.sh
 
 PROGRAMS=(alertmanager amtool vmalert vmalert-tool)
@@ -21,7 +21,7 @@ for word in "$@"; do
     case $word in
     --no-sources) with_sources=false ;;
     amd64 | arm64) architectures+=("$word") ;;
-    *) fail "usage: ./release [--no-sources] [amd64] [arm64]" ;;
+    *) fail "usage: base/static/release.sh [--no-sources] [amd64] [arm64]" ;;
     esac
 done
 [ ${#architectures[@]} -gt 0 ] || architectures=(amd64 arm64)
