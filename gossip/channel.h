@@ -26,7 +26,7 @@
 #include "base/core/err.h"
 #include "base/core/map.h"
 #include "base/core/time.h"
-#include "base/core/waiter.h"
+#include "base/env/waiter.h"
 
 struct channel;
 

@@ -13,8 +13,8 @@
 #pragma once
 #include "base/core/err.h"
 #include "base/core/time.h"
-#include "base/core/waiter.h"
 #include "base/env/env.h"
+#include "base/env/waiter.h"
 #include "gossip/channel.h"
 #include "gossip/membership/tls_config.h"
 #include "gossip/membership/transport.h"

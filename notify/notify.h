@@ -6,8 +6,8 @@
 // receiver's integrations. It reaches alertmanager's parts (silences, inhibition, time intervals,
 // the notification log, the cluster) through the small interfaces declared here.
 #pragma once
-#include "base/core/waiter.h"
 #include "base/env/env.h"
+#include "base/env/waiter.h"
 #include "base/model/labels.h"
 
 struct aws_environment;

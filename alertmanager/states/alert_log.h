@@ -30,8 +30,8 @@
 // Thread: core. Memory: nothing per alert once they are restored.
 #pragma once
 #include "alertmanager/states/journal/journal.h"
-#include "base/core/safe_mode.h"
-#include "base/core/waiter.h"
+#include "base/env/safe_mode.h"
+#include "base/env/waiter.h"
 
 struct alert;
 struct alert_log;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // options.h: alertmanager's command-line flags, and other settings from its environment.
 #pragma once
-#include "base/core/safe_mode.h"
+#include "base/env/safe_mode.h"
 #include "base/flags/flags_extra.h"
 #include "base/model/matcher.h"
 #include "gossip/cluster.h"

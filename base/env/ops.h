@@ -6,7 +6,7 @@
 #include "base/core/arena.h"
 #include "base/core/err.h"
 #include "base/core/time.h"
-#include "base/core/timer.h"
+#include "base/env/timer.h"
 
 struct addr;
 struct appender;

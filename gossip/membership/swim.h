@@ -15,7 +15,7 @@
 // Memory: there are limits on members (member.h), queues (broadcast.h), open streams and their
 // input, and relayed pings.
 #pragma once
-#include "base/core/waiter.h"
+#include "base/env/waiter.h"
 #include "gossip/membership/broadcast.h"
 #include "gossip/membership/keyring.h"
 #include "gossip/membership/member.h"

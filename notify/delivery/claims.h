@@ -34,7 +34,7 @@
 // peers, about 100 bytes each.
 #pragma once
 #include "base/core/map.h"
-#include "base/core/waiter.h"
+#include "base/env/waiter.h"
 #include "notify/delivery/claim_record.h"
 #include "notify/notify.h"
 

@@ -3,7 +3,7 @@
 // first byte gives. It hands over the same packets and streams as for any other pieces, and holds
 // on to nothing.
 #include "base/core/alloc.h"
-#include "base/core/timer.h"
+#include "base/env/timer.h"
 #include "gossip/membership/tls_config.h"
 #include "gossip/membership/tls_frame.h"
 #include "gossip/membership/transport.h"

@@ -2,7 +2,7 @@
 // options.h: the values of vmalert's command-line flags.
 #pragma once
 #include "base/core/log.h"
-#include "base/core/safe_mode.h"
+#include "base/env/safe_mode.h"
 #include "base/flags/flags.h"
 #include "rules/file/tenant.h"
 #include "vmalert/flags/ignored_flags.h"

@@ -15,7 +15,7 @@
 // A disk failure never stops the program: it is logged and counted, and the write is retried.
 // Thread: core. Memory: during a write, one piece of the file and 24 bytes per alert.
 #pragma once
-#include "base/core/safe_mode.h"
+#include "base/env/safe_mode.h"
 #include "vmalert/state/state_codec.h"
 
 #define STATE_FILE_NAME        "vmalert.state"

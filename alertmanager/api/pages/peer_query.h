@@ -8,8 +8,8 @@
 // limits below.
 #pragma once
 #include "base/core/list.h"
-#include "base/core/waiter.h"
 #include "base/env/env.h"
+#include "base/env/waiter.h"
 
 #define PEER_QUERY_TIMEOUT       DUR_SECONDS(2)
 #define PEER_QUERIES_MAX         32 // the most queries that this peer runs at once

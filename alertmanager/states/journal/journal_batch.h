@@ -5,7 +5,7 @@
 // Thread: core.
 #pragma once
 #include "alertmanager/states/journal/journal.h"
-#include "base/core/waiter.h"
+#include "base/env/waiter.h"
 
 struct journal_batch {
     struct env *env;

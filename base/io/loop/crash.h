@@ -6,7 +6,7 @@
 // SIGKILL and SIGTERM leave no line. A process has one set of signal handlers, so the state is
 // global.
 #pragma once
-#include "base/core/safe_mode.h"
+#include "base/env/safe_mode.h"
 #include "base/metrics/metrics.h"
 
 // Installs the signal handlers. It also lets the process continue after a failed invariant check,

@@ -5,7 +5,7 @@
 #include "base/core/list.h"
 #include "base/core/map.h"
 #include "base/core/rand.h"
-#include "base/core/timer.h"
+#include "base/env/timer.h"
 #include "tests/support/check.h"
 
 struct number {

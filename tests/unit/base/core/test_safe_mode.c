@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/core/safe_mode.h"
+#include "base/env/safe_mode.h"
 
 #include "tests/support/check.h"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/core/timer.h"
+#include "base/env/timer.h"
 
 void timer_queue_done(struct timer_queue *q)
 {
