@@ -51,7 +51,7 @@ if(TOCSIN_FUZZ)
   add_compile_options(-fsanitize=fuzzer-no-link) # the libraries tell the fuzzer where it has been
 endif()
 if(TOCSIN_COVERAGE)
-  add_compile_options(--coverage)
+  add_compile_options(--coverage -DTOCSIN_COVERAGE_DIR="${CMAKE_BINARY_DIR}")
   add_link_options(--coverage)
 endif()
 if(CMAKE_BUILD_TYPE STREQUAL "Release")

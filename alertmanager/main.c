@@ -16,6 +16,7 @@
 #include "base/io/outlets/outlets.h"
 #include "base/io/process/process_budget.h"
 #include "base/io/process/process_metrics.h"
+#include "base/io/process/sandbox.h"
 #include "base/io/process/service.h"
 #include "notify/integrations/aws/aws_environment.h"
 
@@ -118,6 +119,22 @@ static size_t passed_sockets(void)
     return is_for == (uint64_t)getpid() ? MIN(count, SOCKETS_MAX) : 0;
 }
 
+static str enter_sandbox(const struct am_options *opt, struct arena *mem)
+{
+    if (!opt->sandbox)
+        return S("The sandbox is turned off by --no-sandbox");
+    struct sandbox s = {.mem = mem};
+    struct am_features features;
+    sandbox_allow(&s, SANDBOX_DIRECTORY, opt->storage_path);
+    for (size_t i = 0; i < opt->sandbox_writable_dirs.count; i++)
+        sandbox_allow(&s, SANDBOX_DIRECTORY, opt->sandbox_writable_dirs.items[i]);
+    if (am_features_parse(opt->enable_feature, &features, NULL) && features.event_recorder &&
+        opt->sandbox_writable_dirs.count == 0)
+        s.why_writes_are_open = "a reload may add an event file in any directory, unless "
+                                "--sandbox.writable-dir lists them";
+    return sandbox_enter(&s);
+}
+
 // ---- the data directory ------------------------------------------------------------------------
 
 static bool lock_storage(struct env *env, str path, struct err *err)
@@ -183,6 +200,7 @@ static void on_iteration(void *owner, dur_ns busy)
 static void run(struct program *p, struct am_options *opt)
 {
     struct err err = ERR_INIT;
+    log_info(&p->env->log, "Sandbox", LOG_STR("status", opt->sandbox_status));
     if (await_storage(p->env, opt->storage_path, &err)) {
         opt->safe_mode = crash_file_open(opt->storage_path);
         p->am = am_new(p->env, opt, &err);
@@ -266,8 +284,10 @@ int main(int argc, char **argv)
         return status;
     }
     crash_catch("alertmanager");
-    if (!opt.storage_fold)
+    if (!opt.storage_fold) {
         service_catch_signals();
+        opt.sandbox_status = enter_sandbox(&opt, &mem);
+    }
     read_interfaces(&opt, &mem);
     p.env = env_uv_new(&(struct env_uv_options){.http_loops = (uint32_t)opt.cpus,
                                                 .on_iteration = on_iteration,

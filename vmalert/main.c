@@ -17,6 +17,7 @@
 #include "base/io/process/console.h"
 #include "base/io/process/process_budget.h"
 #include "base/io/process/process_metrics.h"
+#include "base/io/process/sandbox.h"
 #include "base/io/process/service.h"
 #include "base/text/unicode.h"
 #include "vmalert/app.h"
@@ -157,6 +158,23 @@ static struct memory_flags memory_flags_of(const struct vmalert_options *opt)
     return flags;
 }
 
+static str enter_sandbox(const struct vmalert_options *opt)
+{
+    if (!opt->sandbox)
+        return S("The sandbox is turned off by -sandbox=false");
+    struct sandbox s = {.mem = opt->mem};
+    sandbox_allow(&s, SANDBOX_DIRECTORY, opt->storage_data_path);
+    sandbox_allow(&s, SANDBOX_DIRECTORY, opt->remote_write_tmp_data_path);
+    for (size_t i = 0; i < opt->sandbox_writable_dirs.count; i++)
+        sandbox_allow(&s, SANDBOX_DIRECTORY, opt->sandbox_writable_dirs.items[i]);
+    for (size_t i = 0; i < server_flags_address_count(&opt->server); i++) {
+        str path; // an abstract socket, "@name", has no file
+        if (server_flags_is_unix(&opt->server, i, &path) && !str_starts(path, S("@")))
+            sandbox_allow(&s, SANDBOX_SOCKET, path);
+    }
+    return sandbox_enter(&s);
+}
+
 static bool hold_directory(struct env *env, str directory, struct err *err)
 {
     struct err why = ERR_INIT;
@@ -257,6 +275,8 @@ static int run_replay(struct program *p)
 static int run(struct program *p, struct vmalert_options *opt)
 {
     struct err err = ERR_INIT;
+    if (opt->sandbox_status.n)
+        log_printf(&p->env->log, LOG_INFO, LOG_WHERE, "%.*s", STR(opt->sandbox_status));
     if (!start(p, opt, &err)) {
         fatal(p->env, &err);
         return EXIT_FATAL;
@@ -341,8 +361,10 @@ int main(int argc, char **argv)
     struct err err = ERR_INIT;
     if (status < 0) {
         crash_catch("vmalert");
-        if (!opt.dry_run && opt.replay_from.n == 0)
+        if (!opt.dry_run && opt.replay_from.n == 0) {
             service_catch_signals();
+            opt.sandbox_status = enter_sandbox(&opt);
+        }
         p.env = env_uv_new(&(struct env_uv_options){.http_loops = env_uv_cpus(),
                                                     .on_iteration = on_iteration,
                                                     .owner = &p},

@@ -40,6 +40,7 @@ static const struct operation OPERATIONS[] = {
     {"GET", PAGES_PATH "why", PAGES_PATH "why", pages_get_why},
     {"GET", PAGES_PATH "members", PAGES_PATH "members", pages_get_members},
     {"GET", PAGES_PATH "failures", PAGES_PATH "failures", pages_get_failures},
+    {"GET", PAGES_PATH "sandbox", PAGES_PATH "sandbox", api_get_sandbox},
     {"POST", PAGES_PATH "acknowledge", PAGES_PATH "acknowledge", pages_post_acknowledge},
     {"POST", PAGES_PATH "preview", PAGES_PATH "preview", pages_post_preview},
 };

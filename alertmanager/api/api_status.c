@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// GET /api/v2/status, /api/v2/troubles and /api/v2/receivers.
+// GET /api/v2/status, /api/v2/troubles and /api/v2/receivers, and the sandbox's status.
 #include "alertmanager/api/api.h"
 #include "alertmanager/wiring/health.h"
 #include "alertmanager/wiring/version.h"
@@ -69,6 +69,14 @@ void api_get_status(struct web_request *r, UNUSED str id)
     put_version(&w);
     json_object_end(&w);
     buf_put_c(&body, '\n');
+    api_reply_json(r, 200, buf_str(&body));
+}
+
+void api_get_sandbox(struct web_request *r, UNUSED str id)
+{
+    struct buf body = {.mem = r->x->mem};
+    json_put_str(&(struct json_writer){.out = &body, .escape = JSON_ESCAPE_HTML},
+                 r->am->opt.sandbox_status);
     api_reply_json(r, 200, buf_str(&body));
 }
 

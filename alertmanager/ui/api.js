@@ -194,6 +194,8 @@ export const peers = () => call("GET", "pages/members");
 export const status = () => call("GET", "status");
 /** @type {() => Promise<Trouble[]>} */
 export const troubles = () => call("GET", "troubles");
+/** @type {() => Promise<string>} */
+export const sandbox = () => call("GET", "pages/sandbox");
 
 /** A slow or failing history says nothing about the rest of the server.
  * @param {string} path @param {HistoryFilter} f @param {Partial<Range>} range @param {Params} more */

@@ -36,11 +36,12 @@ export function problemSummary() {
 const viewProblem = (t) => verdict("critical", PROBLEMS[t.kind].title(t.name), t.meaning,
     h("span.soft", null, t.since && ["Since ", time.at(Date.parse(t.since)), ". "], t.error));
 
-/** @param {Status} s */
-const viewStatus = ({ cluster, config, uptime, versionInfo }) => h("div.columns.status", null,
+/** @param {Status} s @param {string} sandbox */
+const viewStatus = ({ cluster, config, uptime, versionInfo }, sandbox) => h("div.columns.status", null,
     h("div.stack", null,
         panel("Process", facts([
             ["Started", [time.at(Date.parse(uptime)), ", ", time.relative(Date.parse(uptime))]],
+            ["Sandbox", sandbox],
             ["Name", cluster.name],
             ["Cluster", cluster.status],
             ["Peers", cluster.peers.length > 0 &&
@@ -50,7 +51,7 @@ const viewStatus = ({ cluster, config, uptime, versionInfo }) => h("div.columns.
 
 export class StatusPage {
     title = "Status";
-    state = new Remote(async () => ({ status: await api.status(), troubles: await api.troubles() }));
+    state = new Remote(async () => ({ status: await api.status(), troubles: await api.troubles(), sandbox: await api.sandbox() }));
 
     load() {
         return this.state.load();
@@ -60,7 +61,7 @@ export class StatusPage {
         const { value, problem } = this.state;
         return h("div.stack", null, h("h1", null, "Status"), error(problem), value && [
             value.troubles.length ? value.troubles.map(viewProblem) : verdict("good", "This peer reports no health problems"),
-            viewStatus(value.status)]);
+            viewStatus(value.status, value.sandbox)]);
     }
 }
 

@@ -150,6 +150,12 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
           .is_set = &o->is_replicate_alerts_given),
         F("cluster.label", FLAG_STR, cluster_label, "",
           "Label of all gossip messages; peers with another one are ignored."),
+        F("sandbox", FLAG_BOOL, sandbox, "true",
+          "Deny the process other programs, writable code and writes outside its directories, as "
+          "far as the kernel supports that."),
+        F("sandbox.writable-dir", FLAG_STRS, sandbox_writable_dirs, NULL,
+          "Directory that the sandbox leaves writable besides --storage.path, for event files. "
+          "Repeatable."),
         F("enable-feature", FLAG_STR, enable_feature, "",
           "Comma separated features: alert-names-in-metrics, receiver-name-in-metrics, "
           "group-key-in-metrics, classic-mode, utf8-strict-mode, event-recorder."),

@@ -49,6 +49,9 @@ struct am_options {
     bool cluster_allow_public;
     bool cluster_replicate_alerts, is_replicate_alerts_given;
 
+    bool sandbox;
+    struct flag_strs sandbox_writable_dirs;
+
     str enable_feature, log_level, log_format;
     struct flags_info asked;
 
@@ -57,6 +60,7 @@ struct am_options {
     size_t socket_count;         // sockets passed by systemd, from AM_SOCKETS_FIRST up
     struct am_features features; // am_options_check fills it
     enum safe_mode safe_mode;
+    str sandbox_status; // what the sandbox restricts, as sentences
     str hostname;
     const char *tz;                             // the variable TZ; NULL: not set
     size_t cpus;                                // usable CPUs; 0: unknown

@@ -88,6 +88,18 @@ class Systemd(unittest.TestCase):
                 self.sh(f"systemctl restart {unit} && systemctl reload {unit}")
                 self.assertTrue(self.serves(unit))
 
+    def test_both_are_confined_also_as_root(self):
+        for user in "", "User=root":
+            for unit in ROUTES:
+                self.sh(f"""mkdir -p /etc/systemd/system/{unit}.service.d
+                            printf '[Service]\\n{user}\\n' >/etc/systemd/system/{unit}.service.d/user.conf
+                            systemctl daemon-reload; systemctl restart {unit}; systemctl reload {unit}""")
+                page = "9093/api/v2/pages/sandbox" if unit == "alertmanager" else "8880/"
+                self.assertRegex(self.sh(f"curl --silent http://127.0.0.1:{page}"), "seccomp filter denies.*Landlock allows")
+            self.sh("curl --fail --silent --json '[{\"labels\": {\"alertname\": \"Disk\"}}]' http://127.0.0.1:9093/api/v2/alerts")
+            wait_for("the history", lambda: "Disk" in self.sh("curl --silent http://127.0.0.1:9093/api/v2/history"))
+            self.assertEqual([self.property(unit, "NRestarts") for unit in ROUTES], ["0", "0"])
+
     def test_a_reload_fails_on_a_broken_file(self):
         for unit, path in CONFIGURATIONS.items():
             pid = self.property(unit, "MainPID")

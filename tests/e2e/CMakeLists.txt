@@ -37,10 +37,12 @@ set_tests_properties(e2e_ui e2e_ui_walks e2e_ui_live e2e_ui_large e2e_ui_on_call
 set_tests_properties(e2e_alerts_kept e2e_shards PROPERTIES COST 100)
 
 # Preloaded into programs: no sanitizer, theirs has to come first otherwise.
-add_library(hanging_disk MODULE hanging_disk.c)
-target_compile_options(hanging_disk PRIVATE -fno-sanitize=all)
-target_link_options(hanging_disk PRIVATE -fno-sanitize=all)
-target_link_libraries(hanging_disk PRIVATE ${CMAKE_DL_LIBS})
-set_target_properties(hanging_disk PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+foreach(library hanging_disk intruder)
+  add_library(${library} MODULE ${library}.c)
+  target_compile_options(${library} PRIVATE -fno-sanitize=all)
+  target_link_options(${library} PRIVATE -fno-sanitize=all)
+  target_link_libraries(${library} PRIVATE ${CMAKE_DL_LIBS})
+  set_target_properties(${library} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+endforeach()
 # This test measures latency, so it starts after the last build.
 set_tests_properties(e2e_responsive PROPERTIES LABELS "e2e;gossip" DEPENDS build_fuzz)

@@ -34,7 +34,7 @@ BELOW: dict[str, str] = {
     "base/service/discovery/k8s": "base/service/discovery",
     "base/io/loop": "base",
     "base/io/files": "base/io/loop",
-    "base/io/process": "base/io/loop",
+    "base/io/process": "base/io/files",
     "base/io/tls": "base/io/loop",
     "base/io/dns": "base/io/files",
     "base/io/net": "base/io/tls",

@@ -241,6 +241,11 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "Whether to reject files with expressions that cannot be parsed"),
         F("rule.validateTemplates", FLAG_BOOL, rule_validate_templates, "true",
           "Whether to reject files with templates that cannot be parsed"),
+        F("sandbox", FLAG_BOOL, sandbox, "true",
+          "Whether to deny the process other programs, writable code and writes outside its "
+          "directories, as far as the kernel supports that"),
+        F("sandbox.writableDir", FLAG_STRS, sandbox_writable_dirs, NULL,
+          "Directories that the sandbox leaves writable besides those of other flags"),
         F("secret.flags", FLAG_STRS, secret_flags, NULL,
           "Names of flags whose values are shown nowhere, besides those of passwords and keys"),
         F("storageDataPath", FLAG_STR, storage_data_path, "",

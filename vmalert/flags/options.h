@@ -87,6 +87,8 @@ struct vmalert_options {
     str logger_timezone, logger_json_fields;
     int64_t logger_errors_per_second_limit, logger_warns_per_second_limit;
     bool logger_disable_timestamps;
+    bool sandbox;
+    struct flag_strs sandbox_writable_dirs;
     struct ignored_flags ignored;
     struct flag_strs secret_flags; // names of additional flags to treat as secret
     bool envflag_enable;
@@ -96,6 +98,7 @@ struct vmalert_options {
     // The remaining members are not flags.
     bool evaluates_rules; // false for vmalert-tool, which accepts `tenant` without -clusterMode
     enum safe_mode safe_mode;
+    str sandbox_status; // what the sandbox restricts, as sentences
     str hostname;
     uint32_t cpus;
     str os_release;        // such as "6.1.0-32-amd64"; empty: unknown

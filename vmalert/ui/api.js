@@ -65,6 +65,7 @@ const facts = /** @type {any} */ (document.documentElement.dataset);
 
 export const page = facts.page; // "groups"
 export const version = facts.version;
+export const sandbox = facts.sandbox; // empty behind a proxy
 export const isProxied = facts.proxied === "true"; // others than the operator may be looking
 
 export const server = {

@@ -21,6 +21,7 @@ export class WelcomePage {
 
     view() {
         return h("div.stack", null, h("div", null, h("h1", null, "vmalert"), h("p.soft", null, "Version " + api.version)),
-            h("div.columns", null, list("API", API), !api.isProxied && list("System", SYSTEM)));
+            h("div.columns", null, list("API", API), !api.isProxied && list("System", SYSTEM)),
+            api.sandbox && panel("Sandbox", h("p", null, api.sandbox)));
     }
 }

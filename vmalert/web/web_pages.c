@@ -43,6 +43,7 @@ static void serve_shell(struct vmalert *v, struct http_exchange *x, str page, st
         {S("RELOAD_ERROR"), str_c(v->reload.error)},
         {S("SKIPPED_FILES"), buf_str(&skipped)},
         {S("SAFE_MODE"), v->opt->safe_mode ? S("true") : S("")},
+        {S("SANDBOX"), is_proxied ? S("") : v->opt->sandbox_status},
         {S("INTERNAL_ERROR"), failed ? str_c(failed->where) : S("")},
     };
     struct buf out = {.mem = x->mem};

@@ -15,7 +15,7 @@ enum err_code file_error_code(int errnum)
     return errnum == ENOENT ? ERR_NOT_FOUND : errnum == EEXIST ? ERR_EXISTS : ERR_IO;
 }
 
-static void close_p(const int *fd)
+void close_p(const int *fd)
 {
     if (*fd >= 0)
         close(*fd);

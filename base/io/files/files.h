@@ -40,3 +40,5 @@ enum err_code file_error_code(int errnum);
 char *file_temporary_path(struct env *env, str path);
 bool file_write_all(int fd, str data); // sets errno on failure
 bool dir_sync(const char *path);       // syncs the directory that holds path
+
+void close_p(const int *fd); // closes a descriptor unless it is negative; for defer

@@ -74,9 +74,14 @@ void service_stopping(struct service *s)
     notify_manager(s, S("STOPPING=1"));
 }
 
+const char *service_reload_pipe(void)
+{
+    return getenv("TOCSIN_RELOAD_PIPE");
+}
+
 void service_reloaded(str error)
 {
-    const char *path = getenv("TOCSIN_RELOAD_PIPE");
+    const char *path = service_reload_pipe();
     int fd = path ? open(path, O_WRONLY | O_NONBLOCK | O_CLOEXEC) : -1;
     if (fd < 0) // also when no ExecReload is waiting
         return;

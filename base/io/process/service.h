@@ -26,3 +26,4 @@ void service_stopping(struct service *s); // ends the keep-alive; systemd's stop
 // Reports the result of a reload; an empty error means success. A signal cannot return a result, so
 // the unit's ExecReload waits for one line on the named pipe TOCSIN_RELOAD_PIPE.
 void service_reloaded(str error);
+const char *service_reload_pipe(void); // that pipe's path, or NULL

@@ -269,6 +269,8 @@ paths:
     get: {summary: Serves the web UI; unstable, x-unstable: true, responses: {default: {description: Not specified.}}}
   /api/v2/pages/failures:
     get: {summary: Serves the web UI; unstable, x-unstable: true, responses: {default: {description: Not specified.}}}
+  /api/v2/pages/sandbox:
+    get: {summary: Serves the web UI; unstable, x-unstable: true, responses: {default: {description: Not specified.}}}
   /api/v2/pages/preview:
     post: {summary: Serves the web UI; unstable, x-unstable: true, responses: {default: {description: Not specified.}}}
   /api/v2/pages/acknowledge:
