@@ -96,7 +96,7 @@ static bool fits(struct alert_list *l, const struct alert *a, struct api_alert_s
 static void put_alert(struct alert_list *l, struct json_writer *w, struct alert *a)
 {
     struct api_alert_status status;
-    const struct config_receiver *receivers[RECEIVERS_SHOWN_MAX];
+    UNZEROED const struct config_receiver *receivers[RECEIVERS_SHOWN_MAX];
     if (!fits(l, a, &status))
         return;
     size_t count = MIN(l->routes.count, ARRAY_LEN(receivers));

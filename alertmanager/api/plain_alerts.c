@@ -7,7 +7,7 @@
 
 static void read_labels(struct json_reader *r, struct label **ret, size_t *ret_count)
 {
-    struct label labels[LABELS_MAX];
+    UNZEROED struct label labels[LABELS_MAX];
     size_t count = 0;
     if (*ret)
         json_reader_fail(r);

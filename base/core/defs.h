@@ -13,6 +13,13 @@
 #define UNUSED            __attribute__((unused))
 #define MUST_CHECK        __attribute__((warn_unused_result))
 
+// The release build zeroes local variables. This exempts a large buffer on a hot path.
+#if __has_attribute(uninitialized)
+#define UNZEROED __attribute__((uninitialized))
+#else
+#define UNZEROED
+#endif
+
 #define ARRAY_LEN(a)               (sizeof(a) / sizeof((a)[0]))
 #define container_of(ptr, type, m) ((type *)(void *)((char *)(ptr)-offsetof(type, m)))
 #undef MIN // many system headers include <sys/param.h>, which also defines MIN and MAX

@@ -143,7 +143,7 @@ bool str_to_i64(str s, int64_t *ret)
 // than Go does (white space, "nan(…)") and needs a terminating NUL.
 bool str_to_f64(str s, double *ret)
 {
-    char text[512];
+    UNZEROED char text[512];
     if (s.n == 0 || s.n >= sizeof(text))
         return false;
     if (f64_from_chars(s.p, s.n, ret))

@@ -357,7 +357,7 @@ uint64_t label_fingerprint(const struct label *sorted, size_t count)
 uint64_t labels_xxh64(const struct labels *l)
 {
     struct xxh64 x;
-    char joined[512]; // batches the input, because each xxh64_update is expensive
+    UNZEROED char joined[512]; // batches the input, because each xxh64_update is expensive
     size_t n = 0;
     xxh64_init(&x);
     for (size_t i = 0; i < 2 * (size_t)l->count; i++) {

@@ -117,7 +117,9 @@ pack_zones() {
 
 export CC=$triplet-gcc CXX=$triplet-g++ AR=$triplet-ar
 export CPPFLAGS="-D_FORTIFY_SOURCE=2 --sysroot=$root"
-export CFLAGS="$CPPFLAGS -O2 -fPIE -fstack-protector-strong -ffunction-sections -fdata-sections -ffile-prefix-map=$top/="
+declare -A CONTROL_FLOW=([x86_64]=-fcf-protection=full [aarch64]=-mbranch-protection=standard)
+hardening="-fPIE -fstack-protector-strong -fstack-clash-protection ${CONTROL_FLOW[${triplet%%-*}]}"
+export CFLAGS="$CPPFLAGS -O2 $hardening -ffunction-sections -fdata-sections -ffile-prefix-map=$top/="
 export LDFLAGS="-B$root/usr/lib/$triplet -static"
 export PKG_CONFIG_SYSROOT_DIR=$root PKG_CONFIG_LIBDIR=$root/usr/lib/$triplet/pkgconfig
 

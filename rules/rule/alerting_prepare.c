@@ -52,7 +52,7 @@ static bool expand_labels(struct alerting_rule *r, const struct rule_template_da
     for (size_t i = 0; i < r->labels.count; i++) {
         struct rule_text *text = &r->labels.items[i];
         str value;
-        struct err why;
+        UNZEROED struct err why;
         err_clear(&why);
         enum rule_expand done =
             rule_text_expand(&r->rule.shared->templates, text, data, queries, mem, &value, &why);
@@ -147,7 +147,7 @@ static bool expand_annotations(struct preparation *p, str *ret_values, struct er
     bool is_pending = false;
     struct err_list problems = {0};
     for (size_t i = 0; i < texts->count; i++) {
-        struct err why;
+        UNZEROED struct err why;
         err_clear(&why);
         enum rule_expand done =
             rule_text_expand(&p->rule->rule.shared->templates, &texts->items[i], &p->data,

@@ -123,7 +123,7 @@ static struct rule_tpl_data tpl_data(const struct rule_template_env *te,
 
 static bool compile(const struct rule_template_env *te, struct rule_text *text)
 {
-    struct err err;
+    UNZEROED struct err err;
     if (text->compiled || text->compile_error.p)
         return text->compiled != NULL;
     err_clear(&err);

@@ -67,6 +67,16 @@ class Static(unittest.TestCase):
             for program in PROGRAMS:
                 self.assertNotRegex(run("readelf", "--program-headers", "--dynamic", directory / program), "INTERP|NEEDED")
 
+    def test_the_programs_are_hardened(self):
+        marks = {"amd64": ("x86_64", "endbr64", r"orq +\$0x0,\(%rsp\)"), "arm64": ("aarch64", "paciasp", r"str\txzr, \[sp, #1024\]")}
+        for arch, (cpu, control_flow, stack_probe) in marks.items():
+            program = self.unpacked[arch] / "alertmanager"
+            headers = run("readelf", "--wide", "--file-header", "--program-headers", program)
+            self.assertRegex(headers, r"(?s)Type: +DYN.*GNU_STACK[ 0x]+RW .*GNU_RELRO")
+            code = run(f"{cpu}-linux-gnu-objdump", "--disassemble", "--no-show-raw-insn", "--no-addresses", program)
+            self.assertGreater(code.count(control_flow), 5000, arch)
+            self.assertTrue(re.search(stack_probe, code), arch)
+
     def test_the_demo_runs_in_an_empty_root(self):
         self.run_demo(self.programs_in(self.directory()))
 

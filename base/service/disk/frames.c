@@ -112,7 +112,7 @@ static void scan_records(struct frames_scan *s, struct file_reader *file,
             continue;
         }
         s->good_bytes = file->offset;
-        struct err err;
+        UNZEROED struct err err;
         err_clear(&err);
         if (on_record(owner, record, &err)) {
             s->records++;

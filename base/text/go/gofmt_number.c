@@ -27,7 +27,7 @@ static void decimal_trim_zeros(struct decimal *d)
 // Rounds |v| correctly to `count` significant digits; 0: to the fewest that parse back to it.
 static void decimal_round(struct decimal *d, double v, int count)
 {
-    char text[F64_TEXT_BYTES];
+    UNZEROED char text[F64_TEXT_BYTES];
     str all = str_from(text, f64_to_chars(fabs(v), 'e', count - 1, text, sizeof(text)));
     size_t i = 0;
     int64_t exponent = 0;
@@ -92,7 +92,7 @@ static void put_positional(struct buf *b, const struct decimal *d, int prec)
 
 static void put_general(struct buf *b, double v, int prec, char letter)
 {
-    struct decimal d;
+    UNZEROED struct decimal d;
     int threshold = 6; // with the shortest digits, exponents from 6 on use %e
     if (prec < 0) {
         decimal_shortest(&d, v);
@@ -111,12 +111,12 @@ static void put_general(struct buf *b, double v, int prec, char letter)
 static void put_fixed(struct buf *b, double v, int prec)
 {
     if (prec < 0) {
-        struct decimal d;
+        UNZEROED struct decimal d;
         decimal_shortest(&d, v);
         put_positional(b, &d, MAX(d.count - d.point, 0));
         return;
     }
-    char text[F64_TEXT_BYTES];
+    UNZEROED char text[F64_TEXT_BYTES];
     int have = MIN(prec, F64_FRACTION_DIGITS_MAX);
     buf_put(b, str_from(text, f64_to_chars(fabs(v), 'f', have, text, sizeof(text))));
     buf_put_fill(b, '0', (size_t)(prec - have));
@@ -124,7 +124,7 @@ static void put_fixed(struct buf *b, double v, int prec)
 
 static void put_exponential(struct buf *b, double v, int prec, char letter)
 {
-    struct decimal d;
+    UNZEROED struct decimal d;
     if (prec < 0)
         decimal_shortest(&d, v);
     else

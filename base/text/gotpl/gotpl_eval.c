@@ -310,7 +310,7 @@ static __attribute__((noinline)) bool invoke(struct tpl_exec *e, const struct tp
                             .self = self,
                             .exec = e,
                             .result_bytes_max = e->budget->output_bytes_max};
-    struct err why; // not zeroed, because its text buffer is large
+    UNZEROED struct err why; // not zeroed, because its text buffer is large
     why.code = ERR_NONE;
     why.n = 0;
     *ret = tpl_nothing();
