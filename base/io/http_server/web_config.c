@@ -360,34 +360,19 @@ void web_access_check(struct web_access *a, struct exchange *x,
 // ---- TLS -----------------------------------------------------------------------------------
 
 struct web_tls {
-    struct tls *tls;
-    struct tls_creds *creds;
-    struct buf client_name;
+    struct tls_handshake handshake;
 };
-
-static int on_certificate(gnutls_session_t session)
-{
-    struct web_tls *t = gnutls_session_get_ptr(session);
-    if (!tls_verify(&t->tls->conf, t->creds, session, S(""), NULL))
-        return GNUTLS_E_CERTIFICATE_ERROR;
-    buf_clear(&t->client_name);
-    if (t->tls->conf.client_auth >= TLS_VERIFY_IF_GIVEN)
-        tls_put_peer_name(session, &t->client_name);
-    return 0;
-}
 
 str web_tls_client_name(const struct web_tls *t)
 {
-    return t ? buf_str(&t->client_name) : S("");
+    return t ? buf_str(&t->handshake.client_name) : S("");
 }
 
 struct web_tls *web_tls_new(struct web_access *a)
 {
     access_reload_if_changed(a);
     struct web_tls *t = mem_new(struct web_tls);
-    *t = (struct web_tls){.tls = a->tls};
-    t->tls->refs++;
-    t->creds = tls_creds_ref(tls_creds_current(t->tls));
+    tls_handshake_init(&t->handshake, a->tls);
     return t;
 }
 
@@ -395,20 +380,13 @@ void web_tls_free(struct web_tls *t)
 {
     if (!t)
         return;
-    tls_creds_unref(t->creds);
-    tls_free(t->tls);
-    buf_done(&t->client_name);
+    tls_handshake_done(&t->handshake);
     mem_free(t);
 }
 
 void web_tls_apply(struct web_tls *t, gnutls_session_t session)
 {
-    gnutls_session_set_ptr(session, t);
-    gnutls_priority_set(session, t->tls->priority);
-    gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, tls_creds_handle(t->creds));
-    gnutls_certificate_server_set_request(session, tls_certificate_request(&t->tls->conf));
-    gnutls_session_set_verify_function(session, on_certificate);
-    tls_ignore_key_usage(session);
+    tls_handshake_apply(&t->handshake, session);
 }
 
 // ---- freeing ------------------------------------------------------------------------------------

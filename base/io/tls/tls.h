@@ -43,6 +43,24 @@ struct tls {
 struct tls *tls_new(struct env *env, const struct tlsconf *conf, struct err *err);
 void tls_free(struct tls *t); // releases one reference
 
+// ---- handshakes ----------------------------------------------------------------------------
+
+// What the handshake of one GnuTLS session may negotiate, and which peers it accepts. The sessions
+// below and those of microhttpd both use it. It must outlive its session, and must not move.
+// Thread: init and done on the core thread; all else on the session's thread.
+struct tls_handshake {
+    struct tls *tls;
+    struct tls_creds *creds; // those that were current at init
+    struct buf server_name;  // the name that a client expects in the server's certificate
+    struct buf client_name;  // the common name of a verified client, or else its first SAN
+    struct err rejection;    // why the peer's certificate was rejected
+};
+
+void tls_handshake_init(struct tls_handshake *h, struct tls *t);
+void tls_handshake_done(struct tls_handshake *h);
+// Configures a new session, and takes over its user pointer.
+void tls_handshake_apply(struct tls_handshake *h, gnutls_session_t session);
+
 // ---- sessions ------------------------------------------------------------------------------
 
 struct tls_session;
@@ -87,13 +105,3 @@ struct tls_creds *tls_creds_ref(struct tls_creds *c);
 void tls_creds_unref(struct tls_creds *c);
 
 struct tls_stamp tls_stamp_of(str path);
-
-// tls_verify.c: the request for a client certificate, and the verification of a peer's certificate.
-// A server passes an empty server_name. Thread: any.
-gnutls_certificate_request_t tls_certificate_request(const struct tlsconf *conf);
-// Skips the key usage check on the peer's leaf certificate. Call it before the handshake.
-void tls_ignore_key_usage(gnutls_session_t session);
-bool tls_verify(const struct tlsconf *conf, const struct tls_creds *creds, gnutls_session_t session,
-                str server_name, struct err *err);
-// Writes the common name of the peer's certificate, or else its first SAN.
-void tls_put_peer_name(gnutls_session_t session, struct buf *out);

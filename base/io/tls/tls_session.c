@@ -8,13 +8,10 @@
 #define RECORD_BYTES_MAX 16384 // RFC 8446 §5.1
 
 struct tls_session {
-    struct tls *tls;
-    struct tls_creds *creds;
+    struct tls_handshake handshake;
     gnutls_session_t g;
-    struct buf server_name; // the name that a client expects in the server's certificate
     str in; // ciphertext that GnuTLS has not taken yet; borrowed from tls_session_feed
     struct buf out;
-    struct err rejection; // why the peer's certificate was rejected
     bool is_open;
     bool is_over;
     char record[RECORD_BYTES_MAX];
@@ -47,53 +44,24 @@ static int wire_poll(gnutls_transport_ptr_t owner, UNUSED unsigned timeout_ms)
     return ((struct tls_session *)owner)->in.n > 0;
 }
 
-static int on_certificate(gnutls_session_t g)
-{
-    struct tls_session *s = gnutls_session_get_ptr(g);
-    bool ok = tls_verify(&s->tls->conf, s->creds, g, buf_str(&s->server_name), &s->rejection);
-    return ok ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
-}
-
-static int on_certificate_wanted(gnutls_session_t g, UNUSED const struct gnutls_cert_retr_st *wish,
-                                 gnutls_pcert_st **ret_chain, unsigned *ret_count,
-                                 gnutls_ocsp_data_st **ret_ocsp, unsigned *ret_ocsp_count,
-                                 gnutls_privkey_t *ret_key, unsigned *ret_flags)
-{
-    const struct tls_session *s = gnutls_session_get_ptr(g);
-    tls_creds_pair(s->creds, ret_chain, ret_count, ret_key);
-    *ret_ocsp = NULL;
-    *ret_ocsp_count = 0;
-    *ret_flags = 0; // GnuTLS must not free the chain or the key
-    return 0;
-}
-
 // ---- lifecycle ----------------------------------------------------------------------------------
 
 struct tls_session *tls_session_new(struct tls *t, const struct addr *peer)
 {
     struct tls_session *s = mem_new(struct tls_session);
     unsigned side = t->conf.is_server ? GNUTLS_SERVER : GNUTLS_CLIENT;
-    s->tls = t;
-    t->refs++;
-    s->creds = tls_creds_ref(tls_creds_current(t));
+    tls_handshake_init(&s->handshake, t);
     if (gnutls_init(&s->g, side | GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | GNUTLS_NO_TICKETS) != 0)
         panic("out of memory for a TLS session");
-    gnutls_session_set_ptr(s->g, s);
-    gnutls_priority_set(s->g, t->priority);
-    gnutls_credentials_set(s->g, GNUTLS_CRD_CERTIFICATE, tls_creds_handle(s->creds));
-    gnutls_session_set_verify_function(s->g, on_certificate);
-    tls_ignore_key_usage(s->g);
+    tls_handshake_apply(&s->handshake, s->g);
     gnutls_transport_set_ptr(s->g, s);
     gnutls_transport_set_pull_function(s->g, wire_pull);
     gnutls_transport_set_push_function(s->g, wire_push);
     gnutls_transport_set_pull_timeout_function(s->g, wire_poll);
     gnutls_handshake_set_timeout(s->g, GNUTLS_INDEFINITE_TIMEOUT); // the stream has a deadline
-    if (t->conf.is_server) {
-        gnutls_certificate_server_set_request(s->g, tls_certificate_request(&t->conf));
+    if (t->conf.is_server)
         return s;
-    }
-    gnutls_certificate_set_retrieve_function3(tls_creds_handle(s->creds), on_certificate_wanted);
-    buf_put_ip(&s->server_name, peer);
+    buf_put_ip(&s->handshake.server_name, peer);
     tls_session_set_server_name(s, t->conf.server_name);
     return s;
 }
@@ -104,8 +72,8 @@ void tls_session_set_server_name(struct tls_session *s, str name)
         return;
     if (str_starts(name, S("[")) && str_ends(name, S("]")) && name.n > 2)
         name = str_slice(name, 1, name.n - 1);
-    buf_clear(&s->server_name);
-    buf_put(&s->server_name, name);
+    buf_clear(&s->handshake.server_name);
+    buf_put(&s->handshake.server_name, name);
     // RFC 6066 §3: SNI must not be an IP address or end in a dot.
     if (str_find(name, ':') == STR_NONE && !addr_parse_ip(name, &(struct addr){0}))
         gnutls_server_name_set(s->g, GNUTLS_NAME_DNS, name.p, str_trim_right(name, '.').n);
@@ -116,9 +84,7 @@ void tls_session_free(struct tls_session *s)
     if (!s)
         return;
     gnutls_deinit(s->g);
-    tls_creds_unref(s->creds);
-    tls_free(s->tls);
-    buf_done(&s->server_name);
+    tls_handshake_done(&s->handshake);
     buf_done(&s->out);
     mem_free(s);
 }
@@ -133,8 +99,8 @@ struct buf *tls_session_out(struct tls_session *s)
 static enum tls_step session_fail(struct tls_session *s, int rc, struct err *err)
 {
     s->is_over = true;
-    if (s->rejection.code != ERR_NONE)
-        *err = s->rejection;
+    if (s->handshake.rejection.code != ERR_NONE)
+        *err = s->handshake.rejection;
     else if (rc == GNUTLS_E_FATAL_ALERT_RECEIVED)
         err_set(err, ERR_NETWORK, "remote error: tls: %s",
                 gnutls_alert_get_name(gnutls_alert_get(s->g)));
@@ -150,7 +116,7 @@ static enum tls_step session_fail(struct tls_session *s, int rc, struct err *err
 // suites' key exchanges, ciphers and MACs.
 static bool suite_is_allowed(struct tls_session *s)
 {
-    const struct str_list *allowed = &s->tls->conf.cipher_suites;
+    const struct str_list *allowed = &s->handshake.tls->conf.cipher_suites;
     if (allowed->count == 0 || gnutls_protocol_get_version(s->g) >= GNUTLS_TLS1_3)
         return true;
     str suite = str_c(gnutls_ciphersuite_get(s->g));
