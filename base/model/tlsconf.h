@@ -37,7 +37,7 @@ struct tlsconf {
     struct str_list client_sans;   // a client certificate must have one of these; empty: any
     struct str_list cipher_suites; // Go's names, for TLS 1.2 and older; empty: all secure suites
     struct str_list curves;        // "X25519", "CurveP256" … by preference; empty: the defaults
-    bool prefer_server_ciphers;
+    bool prefer_server_ciphers;    // ignored, as in Go
 
     // Client settings.
     str server_name;           // expected in the server's certificate; empty: the dialled address

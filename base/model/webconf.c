@@ -140,7 +140,7 @@ bool webconf_parse(str text, str dir, struct arena *mem, struct webconf *ret, st
 {
     struct yaml_options options = {0};
     struct yaml_binder binder = {.mem = mem};
-    struct web_file file = {.tls.prefer_server_ciphers = true, .http.http2 = true};
+    struct web_file file = {.http.http2 = true};
     struct yaml_node *doc;
     if (!yaml_parse(text, &options, mem, &doc, err) ||
         !yaml_bind(&binder, doc, &WEBCONF_YAML, &file, err) || !check_file(&file, err))

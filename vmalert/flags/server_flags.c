@@ -180,7 +180,6 @@ bool server_flags_tls(const struct server_flags *f, size_t index, struct arena *
         .is_server = true,
         .cert.file = flag_strs_at(&f->tls_cert_file, index),
         .key.file = flag_strs_at(&f->tls_key_file, index),
-        .prefer_server_ciphers = true,
     };
     if (flag_bools_at(&f->mtls, index)) {
         conf.client_auth = TLS_REQUIRE_AND_VERIFY;

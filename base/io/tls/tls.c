@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Creates a struct tls: copies its configuration, and translates the versions, cipher suites and
-// curves into a GnuTLS priority string.
+// curves into GnuTLS priorities.
 #include "base/io/tls/tls.h"
 
 #include "base/core/alloc.h"
@@ -30,6 +30,15 @@ static void copy_conf(struct tls *t, const struct tlsconf *conf)
     t->conf.server_name = arena_str(&t->mem, conf->server_name);
 }
 
+bool tls_is_listed(const struct str_list *list, str name)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        if (str_eq(list->items[i], name))
+            return true;
+    }
+    return false;
+}
+
 // ---- priority strings ----------------------------------------------------------------------
 
 static void put_versions(struct buf *out, const struct tlsconf *c)
@@ -42,40 +51,6 @@ static void put_versions(struct buf *out, const struct tlsconf *c)
         buf_printf(out, ":+VERS-TLS%s", NAMES[v]);
 }
 
-// Enables the key exchange, cipher and MAC of a TLS 1.2 suite. GnuTLS then allows every combination
-// of enabled parts, so suite_is_allowed() rejects those that are not configured.
-static void put_suite(struct buf *out, str name)
-{
-    static const struct {
-        const char *word, *priority;
-    } WORDS[] = {
-        {"_ECDHE_RSA_", ":+ECDHE-RSA"},
-        {"_ECDHE_ECDSA_", ":+ECDHE-ECDSA"},
-        {"_AES_128_GCM_", ":+AES-128-GCM:+AEAD"},
-        {"_AES_256_GCM_", ":+AES-256-GCM:+AEAD"},
-        {"_CHACHA20_POLY1305_", ":+CHACHA20-POLY1305:+AEAD"},
-        {"_AES_128_CBC_SHA", ":+AES-128-CBC:+SHA1"},
-        {"_AES_256_CBC_SHA", ":+AES-256-CBC:+SHA1"},
-    };
-    for (size_t i = 0; i < ARRAY_LEN(WORDS); i++) {
-        if (str_find_str(name, str_c(WORDS[i].word)) != STR_NONE)
-            buf_put(out, str_c(WORDS[i].priority));
-    }
-}
-
-static void put_suites(struct buf *out, const struct tlsconf *c)
-{
-    bool are_any = false;
-    for (size_t i = 0; i < c->cipher_suites.count; i++)
-        are_any |= str_find_str(c->cipher_suites.items[i], S("_WITH_")) != STR_NONE;
-    if (!are_any)
-        return; // TLS 1.3 suites are not configurable
-    buf_put(out, S(":-KX-ALL:-CIPHER-ALL:-MAC-ALL"));
-    for (size_t i = 0; i < c->cipher_suites.count; i++)
-        put_suite(out, c->cipher_suites.items[i]);
-    buf_put(out, S(":+AES-256-GCM:+CHACHA20-POLY1305:+AES-128-GCM:+AEAD")); // TLS 1.3
-}
-
 static void put_curves(struct buf *out, const struct tlsconf *c)
 {
     static const struct {
@@ -86,31 +61,72 @@ static void put_curves(struct buf *out, const struct tlsconf *c)
         {"CurveP384", "GROUP-SECP384R1"},
         {"CurveP521", "GROUP-SECP521R1"},
     };
-    if (c->curves.count)
-        buf_put(out, S(":-GROUP-ALL"));
-    for (size_t i = 0; i < c->curves.count; i++) {
+    size_t count = c->curves.count ? c->curves.count : ARRAY_LEN(CURVES);
+    for (size_t i = 0; i < count; i++) {
         for (size_t k = 0; k < ARRAY_LEN(CURVES); k++) {
-            if (str_eq(c->curves.items[i], str_c(CURVES[k].name)))
+            if (c->curves.count ? str_eq(c->curves.items[i], str_c(CURVES[k].name)) : k == i)
                 buf_printf(out, ":+%s", CURVES[k].priority);
         }
     }
 }
 
-static bool make_priority(struct tls *t, struct err *err)
+// Enables the ciphers of the configured suites with the key exchange `kx`, or all ciphers if `kx`
+// is NULL. Returns false if there is none. As in Go, the order of the configured list does not
+// matter.
+static bool put_ciphers(struct buf *out, const struct tlsconf *c, const char *kx)
+{
+    static const struct {
+        const char *name, *priority;
+    } CIPHERS[] = {
+        {"AES_128_GCM_SHA256", "AES-128-GCM"},
+        {"AES_256_GCM_SHA384", "AES-256-GCM"},
+        {"CHACHA20_POLY1305_SHA256", "CHACHA20-POLY1305"},
+        {"AES_128_CBC_SHA", "AES-128-CBC"},
+        {"AES_256_CBC_SHA", "AES-256-CBC"},
+    };
+    size_t before = out->n;
+    for (size_t i = 0; i < ARRAY_LEN(CIPHERS); i++) {
+        char suite[64];
+        snprintf(suite, sizeof(suite), "TLS_%s_WITH_%s", kx ? kx : "", CIPHERS[i].name);
+        if (!kx || tls_is_listed(&c->cipher_suites, str_c(suite)))
+            buf_printf(out, ":+%s", CIPHERS[i].priority);
+    }
+    return out->n > before;
+}
+
+// A priority enables every combination of its key exchanges, ciphers and MACs, in all versions. To
+// be exact, a list of suites therefore needs one priority per key exchange, apart from that for
+// TLS 1.3. The server's key decides the key exchange, and each cipher has only one of these MACs.
+static bool make_priority(const struct tlsconf *c, const char *kx, gnutls_priority_t *ret,
+                          struct err *err)
 {
     defer(buf_done) struct buf text = {0};
     // As in Go, the local certificate signs handshakes regardless of its key usage.
     buf_put(&text, S("NORMAL:%DEBUG_ALLOW_KEY_USAGE_VIOLATIONS"));
-    put_versions(&text, &t->conf);
-    put_suites(&text, &t->conf);
-    put_curves(&text, &t->conf);
-    if (t->conf.prefer_server_ciphers)
-        buf_put(&text, S(":%SERVER_PRECEDENCE"));
+    put_versions(&text, c);
+    if (c->is_server) {
+        buf_put(&text, S(":%SERVER_PRECEDENCE:-SIGN-RSA-SHA1:-SIGN-ECDSA-SHA1"
+                         ":-KX-ALL:+ECDHE-ECDSA:+ECDHE-RSA:-MAC-ALL:+AEAD:+SHA1"
+                         ":-GROUP-ALL:-CIPHER-ALL"));
+        put_curves(&text, c);
+        if (!put_ciphers(&text, c, kx))
+            return true;
+    }
     buf_put_c(&text, '\0');
-    int rc = gnutls_priority_init(&t->priority, text.p, NULL);
+    int rc = gnutls_priority_init(ret, text.p, NULL);
     return rc == 0 ||
            err_set(err, ERR_INVALID, "no TLS version and cipher suite is left to speak: %s",
                    gnutls_strerror(rc));
+}
+
+static bool make_priorities(struct tls *t, struct err *err)
+{
+    const struct tlsconf *c = &t->conf;
+    if (!make_priority(c, NULL, &t->priority, err))
+        return false;
+    return c->cipher_suites.count == 0 || c->min_version == HTTPCONF_TLS13 ||
+           (make_priority(c, "ECDHE_RSA", &t->rsa_priority, err) &&
+            make_priority(c, "ECDHE_ECDSA", &t->ecdsa_priority, err));
 }
 
 // ---- lifecycle ----------------------------------------------------------------------------------
@@ -121,7 +137,7 @@ struct tls *tls_new(struct env *env, const struct tlsconf *conf, struct err *err
     t->env = env;
     t->refs = 1;
     copy_conf(t, conf);
-    if (make_priority(t, err) && tls_creds_load(t, err))
+    if (make_priorities(t, err) && tls_creds_load(t, err))
         return t;
     tls_free(t);
     return NULL;
@@ -132,8 +148,9 @@ void tls_free(struct tls *t)
     if (!t || --t->refs)
         return;
     tls_creds_unref(t->creds);
-    if (t->priority)
-        gnutls_priority_deinit(t->priority);
+    gnutls_priority_deinit(t->priority); // NULL is fine
+    gnutls_priority_deinit(t->rsa_priority);
+    gnutls_priority_deinit(t->ecdsa_priority);
     arena_done(&t->mem);
     mem_free(t);
 }

@@ -8,6 +8,7 @@
 // Its files are checked before each handshake and reloaded if they have changed. If they are
 // invalid, for example half replaced, the previous ones stay active and one warning is logged per
 // change.
+// A server offers what Go's crypto/tls offers (docs/security.md); a client has GnuTLS' defaults.
 // Cost: a handshake takes 1 to 3 ms on the core thread with 2048-bit RSA, and less with ECDSA.
 // Memory: about 40 KiB per session.
 #pragma once
@@ -36,6 +37,9 @@ struct tls {
     struct arena mem; // holds `conf`
     struct tlsconf conf;
     gnutls_priority_t priority;
+    // The configured cipher suites for each kind of key. They replace `priority` once a version
+    // below TLS 1.3 has been negotiated. NULL: none is configured for that kind.
+    gnutls_priority_t rsa_priority, ecdsa_priority;
     struct tls_creds *creds;            // the latest valid credentials
     struct tls_stamp stamps[TLS_FILES]; // from the last check, even if the files were invalid
 };
@@ -93,14 +97,17 @@ struct buf *tls_session_out(struct tls_session *s);
 
 // ---- private to this directory ------------------------------------------------------------------
 
+bool tls_is_listed(const struct str_list *list, str name);
+
 // tls_creds.c: returns the credentials for a new session, reloading the files if they have changed.
 struct tls_creds *tls_creds_current(struct tls *t);
 bool tls_creds_load(struct tls *t, struct err *err);
 gnutls_certificate_credentials_t tls_creds_handle(struct tls_creds *c);
 struct tls_trust *tls_creds_trust(const struct tls_creds *c); // borrowed; NULL if no CAs are needed
-// Gets a client's certificate chain and key, borrowed. The chain is empty if the client has none.
+// Gets the certificate chain and a client's key, borrowed. The chain is empty if a client has none.
 void tls_creds_pair(const struct tls_creds *c, gnutls_pcert_st **ret_chain, unsigned *ret_count,
                     gnutls_privkey_t *ret_key);
+bool tls_creds_is_rsa(const struct tls_creds *c); // the kind of a server's key
 struct tls_creds *tls_creds_ref(struct tls_creds *c);
 void tls_creds_unref(struct tls_creds *c);
 

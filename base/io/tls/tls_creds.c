@@ -13,7 +13,7 @@ struct tls_creds {
     gnutls_certificate_credentials_t handle;
     struct tls_trust *trust; // NULL: no chain is verified
 
-    // A client's own certificate chain, for tls_creds_pair(). It may be empty.
+    // Copies for tls_creds_pair(). A client may have no chain, and a server's key is not copied.
     gnutls_pcert_st *chain;
     unsigned chain_count;
     gnutls_privkey_t key;
@@ -27,6 +27,12 @@ gnutls_certificate_credentials_t tls_creds_handle(struct tls_creds *c)
 struct tls_trust *tls_creds_trust(const struct tls_creds *c)
 {
     return c->trust;
+}
+
+bool tls_creds_is_rsa(const struct tls_creds *c)
+{
+    int algorithm = gnutls_pubkey_get_pk_algorithm(c->chain[0].pubkey, NULL);
+    return algorithm == GNUTLS_PK_RSA || algorithm == GNUTLS_PK_RSA_PSS;
 }
 
 struct tls_creds *tls_creds_ref(struct tls_creds *c)
@@ -169,7 +175,7 @@ static bool load_pair(struct tls *t, struct tls_creds *to, struct err *err)
     gnutls_datum_t cert_datum = datum_of(&cert), key_datum = datum_of(&key);
     int rc = gnutls_certificate_set_x509_key_mem2(to->handle, &cert_datum, &key_datum,
                                                   GNUTLS_X509_FMT_PEM, NULL, 0);
-    if (rc >= 0 && !t->conf.is_server)
+    if (rc >= 0)
         rc = copy_chain(to);
     if (rc >= 0 && !t->conf.is_server)
         rc = copy_key(to);

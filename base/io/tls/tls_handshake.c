@@ -86,14 +86,38 @@ static int on_verify(gnutls_session_t session)
     return verify_peer(h, session, &h->rejection) ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
 }
 
-// Turns on GnuTLS' compatibility mode, the only way to skip the key usage check. That happens when
-// the certificate arrives, because during the hello messages the mode would also disable the
-// extended master secret and encrypt-then-MAC.
-static int on_certificate_message(gnutls_session_t session, UNUSED unsigned type,
-                                  UNUSED unsigned when, unsigned is_incoming,
-                                  UNUSED const gnutls_datum_t *message)
+// ---- negotiation ---------------------------------------------------------------------------
+
+// Restricts a server to the configured cipher suites. GnuTLS calls this after it has chosen the
+// version, and before it chooses the suite. The suites of TLS 1.3 are not configurable.
+static int on_client_hello(gnutls_session_t session)
 {
-    if (is_incoming)
+    const struct tls_handshake *h = gnutls_session_get_ptr(session);
+    if (gnutls_protocol_get_version(session) >= GNUTLS_TLS1_3)
+        return 0;
+    gnutls_priority_t priority =
+        tls_creds_is_rsa(h->creds) ? h->tls->rsa_priority : h->tls->ecdsa_priority;
+    return priority ? gnutls_priority_set(session, priority) : GNUTLS_E_NO_CIPHER_SUITES;
+}
+
+// GnuTLS chooses P-256 for a client that names no curves, even if the priority lacks it.
+static bool is_curve_allowed(const struct tlsconf *conf, gnutls_session_t session)
+{
+    return conf->curves.count == 0 || gnutls_group_get(session) != GNUTLS_GROUP_SECP256R1 ||
+           tls_is_listed(&conf->curves, S("CurveP256"));
+}
+
+// Runs after each handshake message. GnuTLS has only one such hook per session.
+static int on_message(gnutls_session_t session, unsigned type, UNUSED unsigned when,
+                      unsigned is_incoming, UNUSED const gnutls_datum_t *message)
+{
+    const struct tls_handshake *h = gnutls_session_get_ptr(session);
+    if (type == GNUTLS_HANDSHAKE_SERVER_HELLO && !is_curve_allowed(&h->tls->conf, session))
+        return GNUTLS_E_NO_CIPHER_SUITES;
+    // The compatibility mode is the only way to skip the key usage check of the peer's certificate.
+    // During the hello messages, it would also disable the extended master secret and
+    // encrypt-then-MAC.
+    if (type == GNUTLS_HANDSHAKE_CERTIFICATE_PKT && is_incoming)
         gnutls_session_enable_compatibility_mode(session);
     return 0;
 }
@@ -136,8 +160,9 @@ void tls_handshake_apply(struct tls_handshake *h, gnutls_session_t session)
     gnutls_priority_set(session, h->tls->priority);
     gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, creds);
     gnutls_session_set_verify_function(session, on_verify);
-    gnutls_handshake_set_hook_function(session, GNUTLS_HANDSHAKE_CERTIFICATE_PKT, GNUTLS_HOOK_POST,
-                                       on_certificate_message);
+    gnutls_handshake_set_hook_function(session, GNUTLS_HANDSHAKE_ANY, GNUTLS_HOOK_POST, on_message);
+    if (h->tls->conf.cipher_suites.count)
+        gnutls_handshake_set_post_client_hello_function(session, on_client_hello);
     if (h->tls->conf.is_server)
         gnutls_certificate_server_set_request(session, certificate_request(&h->tls->conf));
     else

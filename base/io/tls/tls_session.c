@@ -111,22 +111,6 @@ static enum tls_step session_fail(struct tls_session *s, int rc, struct err *err
     return TLS_FAILED;
 }
 
-// Returns true if the negotiated cipher suite is one of the configured ones, which restrict only
-// TLS 1.2 and older. GnuTLS cannot enforce that list itself: it allows every combination of the
-// suites' key exchanges, ciphers and MACs.
-static bool suite_is_allowed(struct tls_session *s)
-{
-    const struct str_list *allowed = &s->handshake.tls->conf.cipher_suites;
-    if (allowed->count == 0 || gnutls_protocol_get_version(s->g) >= GNUTLS_TLS1_3)
-        return true;
-    str suite = str_c(gnutls_ciphersuite_get(s->g));
-    for (size_t i = 0; i < allowed->count; i++) {
-        if (str_eq(suite, allowed->items[i]))
-            return true;
-    }
-    return false;
-}
-
 static enum tls_step handshake_step(struct tls_session *s, struct err *err)
 {
     int rc;
@@ -137,8 +121,6 @@ static enum tls_step handshake_step(struct tls_session *s, struct err *err)
         return TLS_MORE;
     if (rc < 0)
         return session_fail(s, rc, err);
-    if (!suite_is_allowed(s))
-        return session_fail(s, GNUTLS_E_NO_CIPHER_SUITES, err);
     s->is_open = true;
     return TLS_OPENED;
 }

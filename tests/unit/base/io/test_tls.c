@@ -361,7 +361,6 @@ static void versions_suites_and_curves_are_kept(void **state)
     str ecdsa[1] = {S("TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256")};
     server.cipher_suites = (struct str_list){rsa, 1};
     expect(&lab, &server, &client, "tls: ");
-    server.prefer_server_ciphers = true;
     server.cipher_suites = (struct str_list){ecdsa, 1};
     expect(&lab, &server, &client, NULL);
     server.max_version = HTTPCONF_TLS_DEFAULT;
