@@ -113,7 +113,10 @@ def write(text):
 def key_file(name):
     """The name may be a kind of key; any other name is a key of its own on P-256."""
     kinds = {"rsa": ["RSA"], "rsa-1024": ["RSA", "-pkeyopt", "rsa_keygen_bits:1024"], "ed25519": ["ED25519"],
-             "rsa-512": ["RSA", "-pkeyopt", "rsa_keygen_bits:512"], "p-521": ["EC", "-pkeyopt", "ec_paramgen_curve:P-521"]}
+             "rsa-512": ["RSA", "-pkeyopt", "rsa_keygen_bits:512"], "p-521": ["EC", "-pkeyopt", "ec_paramgen_curve:P-521"],
+             "p-192": ["EC", "-pkeyopt", "ec_paramgen_curve:P-192"], "p-224": ["EC", "-pkeyopt", "ec_paramgen_curve:P-224"],
+             "rsa-8200": ["RSA", "-pkeyopt", "rsa_keygen_bits:8200", "-pkeyopt", "rsa_keygen_primes:5"],
+             "rsa-long-exponent": ["RSA", "-pkeyopt", f"rsa_keygen_pubexp:{2**32 + 15}"]}
     return write(openssl("genpkey", "-algorithm", *kinds.get(name, ["EC", "-pkeyopt", "ec_paramgen_curve:P-256"])).decode())
 
 

@@ -4,6 +4,7 @@
 The expected sets are those of a server with Go 1.26's crypto/tls, without its post-quantum groups.
 """
 
+import contextlib
 import json
 import os
 import shutil
@@ -135,10 +136,41 @@ class Offers(unittest.TestCase):
                     tls = client(leaf(), ciphers=names[suite], maximum_version=ssl.TLSVersion.TLSv1_2)
                     self.check(b"200", lambda offer, tls=tls: status(offer.address, tls))
 
+    def test_keys_of_clients(self):
+        self.start("leaf", client_auth_type="RequireAnyClientCert")
+        for key, is_good in {"rsa-1024": True, "p-224": True, "ed25519": True, "rsa-512": False, "p-192": False,
+                             "rsa-8200": False, "rsa-long-exponent": False}.items():
+            with self.subTest(key):
+                tls = client(leaf(key=key), maximum_version=ssl.TLSVersion.TLSv1_2)  # the handshake has the verdict
+                self.check(is_good, lambda offer, tls=tls: completes_handshake(offer.address, tls))
+        web = self.offers["web"].address
+        self.assertEqual(status(web, client(leaf(key="rsa"), minimum_version=ssl.TLSVersion.TLSv1_3)), b"200")
+        with contextlib.suppress(ssl.SSLError, ConnectionError):
+            self.assertEqual(status(web, client(leaf(key="rsa-long-exponent"), minimum_version=ssl.TLSVersion.TLSv1_3)), b"")
+
+    def test_a_weak_key_fails_the_start(self):
+        for key in "rsa-512", "p-192":
+            with self.subTest(key):
+                code, log = self.world.run(key, [
+                    self.world.program("vmalert"), "-rule=" + self.world.write("rules.yml", "groups: []"), "-notifier.blackhole",
+                    "-datasource.url=http://127.0.0.1:9", "-httpListenAddr=127.0.0.1:0", "-tls",
+                    "-tlsCertFile=" + pem_file(leaf(key=key)), "-tlsKeyFile=" + key_file(key)])
+                self.assertEqual(code, 255)
+                self.assertIn(f"tls: insecure key of {key[-3:]} bits", log)
+
 
 def client(certificate, **options):
     return certificates.context([certificate], ssl.PROTOCOL_TLS_CLIENT, check_hostname=False, verify_mode=ssl.CERT_NONE,
                                 **options)
+
+
+def completes_handshake(address, tls):
+    with socket.create_connection(address.split(":"), under_load(20)) as plain:
+        try:
+            tls.wrap_socket(plain).close()
+        except (ssl.SSLError, ConnectionError):
+            return False
+    return True
 
 
 def status(address, tls):

@@ -107,6 +107,8 @@ struct tls_trust *tls_creds_trust(const struct tls_creds *c); // borrowed; NULL 
 // Gets the certificate chain and a client's key, borrowed. The chain is empty if a client has none.
 void tls_creds_pair(const struct tls_creds *c, gnutls_pcert_st **ret_chain, unsigned *ret_count,
                     gnutls_privkey_t *ret_key);
+// Rejects a key that is too short for Go. Errors: ERR_INVALID "tls: insecure key of 512 bits".
+bool tls_check_key_strength(gnutls_pubkey_t key, struct err *err);
 bool tls_creds_is_rsa(const struct tls_creds *c); // the kind of a server's key
 struct tls_creds *tls_creds_ref(struct tls_creds *c);
 void tls_creds_unref(struct tls_creds *c);

@@ -8,6 +8,9 @@
 #include "base/io/tls/tls.h"
 #include "base/io/tls/tls_trust.h"
 
+#define RSA_BITS_MIN   1024
+#define CURVE_BITS_MIN 224
+
 struct tls_creds {
     uint32_t refs; // one for the struct tls, and one per session
     gnutls_certificate_credentials_t handle;
@@ -29,10 +32,22 @@ struct tls_trust *tls_creds_trust(const struct tls_creds *c)
     return c->trust;
 }
 
+static bool is_rsa(int algorithm)
+{
+    return algorithm == GNUTLS_PK_RSA || algorithm == GNUTLS_PK_RSA_PSS;
+}
+
+bool tls_check_key_strength(gnutls_pubkey_t key, struct err *err)
+{
+    unsigned bits = 0;
+    int algorithm = gnutls_pubkey_get_pk_algorithm(key, &bits);
+    return bits >= (is_rsa(algorithm) ? RSA_BITS_MIN : CURVE_BITS_MIN) ||
+           err_set(err, ERR_INVALID, "tls: insecure key of %u bits", bits);
+}
+
 bool tls_creds_is_rsa(const struct tls_creds *c)
 {
-    int algorithm = gnutls_pubkey_get_pk_algorithm(c->chain[0].pubkey, NULL);
-    return algorithm == GNUTLS_PK_RSA || algorithm == GNUTLS_PK_RSA_PSS;
+    return is_rsa(gnutls_pubkey_get_pk_algorithm(c->chain[0].pubkey, NULL));
 }
 
 struct tls_creds *tls_creds_ref(struct tls_creds *c)
@@ -179,8 +194,10 @@ static bool load_pair(struct tls *t, struct tls_creds *to, struct err *err)
         rc = copy_chain(to);
     if (rc >= 0 && !t->conf.is_server)
         rc = copy_key(to);
-    return rc >= 0 ||
-           err_set(err, ERR_INVALID, "failed to load X509KeyPair: tls: %s", gnutls_strerror(rc));
+    if (rc < 0)
+        return err_set(err, ERR_INVALID, "failed to load X509KeyPair: tls: %s",
+                       gnutls_strerror(rc));
+    return !is_server || tls_check_key_strength(to->chain[0].pubkey, err);
 }
 
 static bool uses_system_trust(const struct tlsconf *c)

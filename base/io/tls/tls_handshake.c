@@ -7,6 +7,9 @@
 #include "base/io/tls/tls_policy.h"
 
 #define SENT_MAX 32 // certificates of a peer; further ones are ignored
+// Go's limits for a client's RSA key, which bound the cost of checking its signature.
+#define RSA_BITS_MAX           8192
+#define RSA_EXPONENT_BYTES_MAX 4
 
 // ---- the peer's certificate ----------------------------------------------------------------
 
@@ -86,6 +89,31 @@ static int on_verify(gnutls_session_t session)
     return verify_peer(h, session, &h->rejection) ? 0 : GNUTLS_E_CERTIFICATE_ERROR;
 }
 
+static bool check_key_cost(gnutls_pubkey_t key, struct err *err)
+{
+    gnutls_datum_t modulus, exponent;
+    if (gnutls_pubkey_export_rsa_raw2(key, &modulus, &exponent, GNUTLS_EXPORT_FLAG_NO_LZ) < 0)
+        return true; // it is no RSA key
+    bool ok = modulus.size <= RSA_BITS_MAX / 8 && exponent.size <= RSA_EXPONENT_BYTES_MAX;
+    gnutls_free(modulus.data);
+    gnutls_free(exponent.data);
+    return ok || err_set(err, ERR_INVALID, "tls: the client's RSA key is too large");
+}
+
+// Checks the key of a client's certificate when its signature arrives. on_verify would be too late,
+// because GnuTLS may have checked the signature by then.
+static bool check_client_key(gnutls_session_t session, struct err *err)
+{
+    unsigned count = 0;
+    gnutls_pcert_st leaf;
+    const gnutls_datum_t *sent = gnutls_certificate_get_peers(session, &count);
+    if (count == 0 || gnutls_pcert_import_x509_raw(&leaf, sent, GNUTLS_X509_FMT_DER, 0) < 0)
+        return err_set(err, ERR_INVALID, "tls: failed to parse certificate");
+    bool ok = tls_check_key_strength(leaf.pubkey, err) && check_key_cost(leaf.pubkey, err);
+    gnutls_pcert_deinit(&leaf);
+    return ok;
+}
+
 // ---- negotiation ---------------------------------------------------------------------------
 
 // Restricts a server to the configured cipher suites. GnuTLS calls this after it has chosen the
@@ -107,13 +135,17 @@ static bool is_curve_allowed(const struct tlsconf *conf, gnutls_session_t sessio
            tls_is_listed(&conf->curves, S("CurveP256"));
 }
 
-// Runs after each handshake message. GnuTLS has only one such hook per session.
+// Runs for each handshake message; for a received certificate or signature, before GnuTLS parses
+// it. A session has only one such hook.
 static int on_message(gnutls_session_t session, unsigned type, UNUSED unsigned when,
                       unsigned is_incoming, UNUSED const gnutls_datum_t *message)
 {
-    const struct tls_handshake *h = gnutls_session_get_ptr(session);
+    struct tls_handshake *h = gnutls_session_get_ptr(session);
     if (type == GNUTLS_HANDSHAKE_SERVER_HELLO && !is_curve_allowed(&h->tls->conf, session))
         return GNUTLS_E_NO_CIPHER_SUITES;
+    if (type == GNUTLS_HANDSHAKE_CERTIFICATE_VERIFY && is_incoming && h->tls->conf.is_server &&
+        !check_client_key(session, &h->rejection))
+        return GNUTLS_E_CERTIFICATE_ERROR;
     // The compatibility mode is the only way to skip the key usage check of the peer's certificate.
     // During the hello messages, it would also disable the extended master secret and
     // encrypt-then-MAC.
