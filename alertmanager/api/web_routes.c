@@ -4,6 +4,7 @@
 #include "alertmanager/api/api.h"
 #include "alertmanager/wiring/metrics.h"
 #include "base/core/alloc.h"
+#include "base/service/browser.h"
 #include "base/service/negotiate.h"
 
 // ---- management --------------------------------------------------------------------------------
@@ -23,6 +24,10 @@ static void serve_empty(struct web_request *r)
 static void serve_reload(struct web_request *r)
 {
     struct err err = ERR_INIT;
+    if (browser_is_cross_site(r->x, r->am->web.external_url)) {
+        web_reply_error(r, 403, S(BROWSER_CROSS_SITE_TEXT));
+        return;
+    }
     if (am_reload(r->am, &err)) {
         web_reply(r, &(struct http_reply){.status = 200});
         return;

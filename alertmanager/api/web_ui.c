@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Serves the files of ui/ and docs/, which are embedded in the program.
 #include "alertmanager/api/web.h"
+#include "base/service/browser.h"
 #include "base/text/web/assets.h"
 
 extern const struct asset ALERTMANAGER_UI[]; // generated from ui/ by the build
@@ -26,10 +27,12 @@ static void serve_asset(struct web_request *r, const struct asset *assets, str p
         web_reply_error(r, 404, S("404 page not found"));
         return;
     }
-    struct http_header headers[6];
+    struct http_header headers[7];
     size_t count = put_caching(headers, str_starts(path, S("assets/")));
     headers[count++] = (struct http_header){S("Content-Type"), str_c(a->content_type)};
     headers[count++] = (struct http_header){S("Vary"), S("Accept-Encoding")};
+    if (str_starts(str_c(a->content_type), S("text/html")))
+        headers[count++] = browser_frame_policy(&r->am->opt.web_frame_ancestors, r->x->mem);
     bool is_gzip =
         a->gzip.n > 0 && accept_encoding_allows(web_header(r, S("Accept-Encoding")), S("gzip"));
     if (is_gzip)

@@ -3,6 +3,7 @@
 
 #include "alertmanager/history/history_db.h"
 #include "base/core/alloc.h"
+#include "base/service/browser.h"
 #include "base/text/regex/regex.h"
 
 // The log level is case-insensitive, unlike other enumerations.
@@ -86,6 +87,9 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
         F("web.cors.origin", FLAG_STR, web_cors_origin, "",
           "Regular expression for the whole origin of web pages that may call the API from a "
           "browser. Empty: none may."),
+        F("web.frame-ancestors", FLAG_STRS, web_frame_ancestors, NULL,
+          "Another site that may show the web UI in a frame, such as https://grafana.example.org. "
+          "Repeatable."),
         F("web.user-header", FLAG_STR, web_user_header, "",
           "Header in which a login proxy names the user, such as X-Forwarded-User. Set it only if "
           "clients cannot bypass the proxy."),
@@ -281,6 +285,8 @@ bool am_options_check(struct am_options *o, struct err *err)
     };
     if (!read_features(o, err) || !check_cors_origin(o->web_cors_origin, err))
         return false;
+    if (!browser_check_ancestors(&o->web_frame_ancestors, err))
+        return err_wrap(err, "--web.frame-ancestors");
     if (o->config_file.n == 0)
         return err_set(err, ERR_INVALID, OPTIONS_ERROR "ConfigFile is required");
     if (o->storage_path.n == 0)

@@ -29,7 +29,7 @@ struct am_options {
     int64_t history_bytes_max;
 
     bool web_systemd_socket;
-    struct flag_strs web_listen;
+    struct flag_strs web_listen, web_frame_ancestors;
     str web_config_file, web_external_url, web_route_prefix, web_cors_origin, ignored_ui_path;
     str web_user_header;
     int64_t web_get_concurrency;

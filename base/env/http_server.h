@@ -67,6 +67,19 @@ struct http_server_options {
     struct http_server_counts *counts; // updated until the server stops; may be NULL
 };
 
+// Returns whether one of the headers says who may frame a page. Such a header from the web
+// configuration replaces the reply's, because browsers ignore X-Frame-Options beside
+// frame-ancestors.
+static inline bool http_has_frame_policy(const struct http_header *headers, size_t count)
+{
+    str csp = http_header_find(headers, count, S("Content-Security-Policy"));
+    for (str name = S("frame-ancestors"); csp.n >= name.n; csp = str_skip(csp, 1)) {
+        if (str_eq_nocase(str_slice(csp, 0, name.n), name))
+            return true;
+    }
+    return str_trim(http_header_find(headers, count, S("X-Frame-Options"))).n > 0;
+}
+
 static inline struct http_server *env_http_listen(struct env *e,
                                                   const struct http_server_options *options,
                                                   struct addr *ret_bound, struct err *err)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/flags/server_flags.h"
 
+#include "base/service/browser.h"
 #include "base/text/unicode.h"
 #include "vmalert/flags/net_flags.h"
 
@@ -29,6 +30,8 @@ static const struct server_flag {
     F("http.disableKeepAlive", FLAG_BOOL, disable_keep_alive, "false", "Disable HTTP keep-alive"),
     F("http.disableResponseCompression", FLAG_BOOL, disable_response_compression, "false",
       "Disable the compression of responses"),
+    F("http.frameAncestors", FLAG_STRS, frame_ancestors, NULL,
+      "Other sites that may show the web UI in a frame, such as https://grafana.example.org"),
     F("http.header.csp", FLAG_STR, header_csp, "", "Value of the Content-Security-Policy header"),
     F("http.header.disableServerHostname", FLAG_BOOL, header_disable_server_hostname, "false",
       "Whether to leave out the X-Server-Hostname header"),
@@ -157,7 +160,8 @@ bool server_flags_check(const struct server_flags *f, struct err *err)
             return err_set(err, ERR_INVALID, "-mtls needs -tls for -httpListenAddr=%.*s",
                            STR(server_flags_address(f, i)));
     }
-    return true;
+    return browser_check_ancestors(&f->frame_ancestors, err) ||
+           err_wrap(err, "-http.frameAncestors");
 }
 
 // ---- TLS ---------------------------------------------------------------------------------------

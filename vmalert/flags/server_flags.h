@@ -21,6 +21,7 @@ struct server_flags {
     bool disable_cors, disable_keep_alive, disable_response_compression;
     str header_csp, header_frame_options, header_hsts;
     bool header_disable_server_hostname;
+    struct flag_strs frame_ancestors;
 
     // The password and the keys below may also be file:// or http(s) URLs (password.h).
     str auth_username, auth_password;

@@ -88,7 +88,8 @@ export function link(path, params) {
 async function request(url, method = "GET") {
     try {
         const { origin, pathname } = window.location;
-        const response = await fetch(new URL(url, origin + pathname), { method, signal: AbortSignal.timeout(TIMEOUT_MS) });
+        const headers = new Headers(method === "POST" ? { "X-Requested-With": "fetch" } : {}); // see base/service/browser.h
+        const response = await fetch(new URL(url, origin + pathname), { method, headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
         return { response, text: await response.text() };
     } catch {
         throw new Error("The server does not respond");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The routes of vmalert's HTTP server, and its built-in pages.
 #include "vmalert/web/web.h"
+#include "base/service/browser.h"
 #include "base/service/negotiate.h"
 #include "base/text/unicode.h"
 #include "vmalert/cluster/shares.h"
@@ -49,6 +50,9 @@ void web_respond(struct vmalert *v, struct http_exchange *x, struct http_reply *
     if (!o->header_disable_server_hostname)
         OPTIONAL("X-Server-Hostname", v->opt->hostname);
 #undef OPTIONAL
+    str type = http_header_find(r->headers, r->header_count, S("Content-Type"));
+    if (str_starts(type, S("text/html")) && !http_has_frame_policy(headers, count))
+        headers[count++] = browser_frame_policy(&o->frame_ancestors, x->mem);
     if (o->disable_keep_alive || is_old(v, x))
         headers[count++] = (struct http_header){S("Connection"), S("close")};
     for (size_t i = 0; i < r->header_count; i++)
@@ -316,6 +320,12 @@ static const struct route *find_route(str path)
     return NULL;
 }
 
+// Returns whether the route starts work that pages of other sites must not cause.
+static bool is_same_site_only(const struct route *route)
+{
+    return route && (route->serve == serve_reload || route->serve == web_lint_live);
+}
+
 // Removes -http.pathPrefix from *path. Returns false if it has responded with a redirect or an
 // error instead.
 static bool strip_prefix(struct vmalert *v, struct http_exchange *x, str *path)
@@ -345,7 +355,7 @@ static bool strip_prefix(struct vmalert *v, struct http_exchange *x, str *path)
     return true;
 }
 
-static void serve_options(struct vmalert *v, struct http_exchange *x)
+static void serve_options(struct vmalert *v, struct http_exchange *x, const struct route *route)
 {
     static const struct http_header CORS[] = {
         {S_INIT("Access-Control-Allow-Origin"), S_INIT("*")},
@@ -353,7 +363,7 @@ static void serve_options(struct vmalert *v, struct http_exchange *x)
         {S_INIT("Access-Control-Allow-Headers"), S_INIT("*")},
     };
     struct http_reply r = {.status = 204, .headers = CORS, .header_count = ARRAY_LEN(CORS)};
-    if (v->opt->server.disable_cors)
+    if (v->opt->server.disable_cors || is_same_site_only(route))
         r.header_count = 0;
     web_respond(v, x, &r);
 }
@@ -368,11 +378,15 @@ void vmalert_serve(void *owner, struct http_exchange *x)
     buf_done(&decoded);
     if (!strip_prefix(v, x, &path))
         return;
+    const struct route *route = find_route(path);
     if (str_eq(x->method, S("OPTIONS"))) {
-        serve_options(v, x);
+        serve_options(v, x, route);
         return;
     }
-    const struct route *route = find_route(path);
+    if (is_same_site_only(route) && browser_is_cross_site(x, v->opt->external_url)) {
+        web_respond_error(v, x, 403, S(BROWSER_CROSS_SITE_TEXT));
+        return;
+    }
     if (!web_admit(v, x, route ? route->access : WEB_BASIC))
         return;
     if (route) {

@@ -61,9 +61,13 @@ static char *header_text(struct arena *mem, str s)
 
 static void add_headers(struct exchange *x, const struct http_reply *reply)
 {
+    bool is_frame_policy_configured =
+        x->access_header_count > 0 &&
+        http_has_frame_policy(x->access_headers, x->access_header_count);
     for (size_t i = 0; i < reply->header_count; i++) {
         const struct http_header *h = &reply->headers[i];
-        if (str_eq_nocase(h->name, S("Content-Length")) || str_eq_nocase(h->name, S("Date")))
+        if (str_eq_nocase(h->name, S("Content-Length")) || str_eq_nocase(h->name, S("Date")) ||
+            (is_frame_policy_configured && http_has_frame_policy(h, 1)))
             continue;
         MHD_add_response_header(x->response, header_text(&x->mem, h->name),
                                 header_text(&x->mem, h->value));

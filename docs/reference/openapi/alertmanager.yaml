@@ -245,6 +245,7 @@ paths:
       summary: Reload the configuration
       responses:
         '200': {description: The new configuration is active.}
+        '403': {description: A browser sent the request for another site., content: {text/plain: {schema: {type: string}}}}
         '500': {description: The file is invalid; the previous configuration stays active., content: {text/plain: {schema: {type: string}}}}
         '503': {description: The process is shutting down., content: {text/plain: {schema: {type: string}}}}
   /metrics:

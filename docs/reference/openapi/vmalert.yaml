@@ -125,6 +125,7 @@ paths:
       responses:
         '200': {description: The findings about the rule., content: {application/json: {schema: {$ref: '#/components/schemas/FindingsResponse'}}}}
         '400': {description: A parameter is invalid., content: {text/plain: {schema: {type: string}}}}
+        '403': {description: A browser sent the request for another site., content: {text/plain: {schema: {type: string}}}}
         '404': {description: No such object is loaded., content: {text/plain: {schema: {type: string}}}}
         '429': {description: Too many checks are running., content: {text/plain: {schema: {type: string}}}}
         '504': {description: The datasource is too slow., content: {text/plain: {schema: {type: string}}}}
@@ -136,6 +137,7 @@ paths:
       responses:
         '200': {description: The reload has started. The metric vmalert_config_last_reload_successful has its result.}
         '401': {description: The credentials are missing or wrong., content: {text/plain: {schema: {type: string}}}}
+        '403': {description: A browser sent the request for another site., content: {text/plain: {schema: {type: string}}}}
     get:
       operationId: reloadGet
       summary: Start a reload of the rules and notifiers
@@ -143,6 +145,7 @@ paths:
       responses:
         '200': {description: The reload has started. The metric vmalert_config_last_reload_successful has its result.}
         '401': {description: The credentials are missing or wrong., content: {text/plain: {schema: {type: string}}}}
+        '403': {description: A browser sent the request for another site., content: {text/plain: {schema: {type: string}}}}
   /health:
     get:
       operationId: getHealth
