@@ -45,9 +45,15 @@ static mono_ns uv_env_mono(UNUSED struct env *env)
     return (mono_ns)uv_hrtime();
 }
 
+// Some results are published and others are secret tokens, so none may reveal another.
 static uint64_t uv_env_random(struct env *env)
 {
-    return rand_u64(&env_uv_of(env)->rand);
+    struct env_uv *e = env_uv_of(env);
+    if (e->secret_count == 0) {
+        randombytes_buf(e->secrets, sizeof(e->secrets));
+        e->secret_count = ARRAY_LEN(e->secrets);
+    }
+    return e->secrets[--e->secret_count];
 }
 
 static int32_t uv_env_utc_offset_s(struct env *env, time_ns t)

@@ -43,7 +43,9 @@ struct env_uv {
     mono_ns timer_armed_at;           // the deadline for which `timer` is armed
     struct timer_queue timers;        // all timers, of base/io and of its callers
     struct known_offset offsets[256]; // a cache, indexed by second; API responses format many times
-    struct rand rand;
+    struct rand rand;                 // for the seeds of hash tables
+    uint64_t secrets[64]; // from the kernel, for env_random; the first secret_count are unused
+    size_t secret_count;
     bool is_stopping;
     bool is_closing; // inside env_uv_free
 
