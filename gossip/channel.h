@@ -91,6 +91,8 @@ struct channel_options {
     enum channel_capability capability;
     const struct channel_ops *ops;
     void *owner;
+    // cluster_guard restricts the channel. It must need a link, or use only channel_send_message.
+    bool is_private;
 };
 
 // Queues length-prefixed records for every live peer with the capability. Without such a peer they

@@ -13,7 +13,7 @@ static void notify(void *owner);
 
 // ---- SWIM's callbacks ---------------------------------------------------------------------------
 
-static void members_changed(struct cluster *c)
+void cluster_members_changed(struct cluster *c)
 {
     c->change++;
     env_timer_after(c->env, &c->notify_timer, 0);
@@ -26,7 +26,7 @@ static void on_join(void *owner, struct member *m)
     if (m != c->swim->self)
         peer_new(c, m);
     discovery_on_join(c, m);
-    members_changed(c);
+    cluster_members_changed(c);
     log_debug(&c->log, "peer joined", LOG_STR("peer", m->name));
 }
 
@@ -36,7 +36,7 @@ static void on_leave(void *owner, struct member *m)
     c->stats.peers_left++;
     peer_free(m->peer);
     discovery_on_leave(c, m);
-    members_changed(c);
+    cluster_members_changed(c);
     log_debug(&c->log, "peer left", LOG_STR("peer", m->name));
 }
 
@@ -51,7 +51,7 @@ static void on_update(void *owner, struct member *m)
 static void on_suspect(void *owner, struct member *m)
 {
     peer_on_suspicion(m->peer);
-    members_changed(owner);
+    cluster_members_changed(owner);
 }
 
 static void on_conflict(void *owner, struct member *m, const struct addr *other)
@@ -204,6 +204,13 @@ struct cluster *cluster_new(struct env *env, const struct cluster_options *optio
         return c;
     cluster_free(c);
     return NULL;
+}
+
+void cluster_guard(struct cluster *c)
+{
+    struct addr bound = addr_normal(c->swim->transport->bound);
+    bool is_tls = c->swim->transport->stats != NULL;
+    c->is_guarded = !c->keyring && !is_tls && !addr_is_loopback(&bound);
 }
 
 void cluster_free(struct cluster *c)

@@ -97,6 +97,11 @@ void cluster_free(struct cluster *c); // closes everything at once, without a le
 // advertised.
 struct channel *cluster_channel(struct cluster *c, const struct channel_options *options);
 
+// Restricts the private channels to the peers that options.peers or a search names
+// (replication/guard.h); call it before cluster_join. It has no effect if gossip is encrypted or
+// listens only on loopback.
+void cluster_guard(struct cluster *c);
+
 // Resolves the peer names and exchanges states with all their addresses in parallel. From then on,
 // the cluster keeps looking for new peers and retrying failed ones.
 void cluster_join(struct cluster *c);
@@ -188,7 +193,8 @@ struct cluster_watch {
     struct list link;
     // Called once; in the next loop iteration if the cluster is ready already. May be NULL.
     void (*on_ready)(void *owner);
-    // Called after members have joined, left or become suspect. May be NULL.
+    // Called after members have joined, left or become suspect, and after a private channel has
+    // gained or lost one. May be NULL.
     void (*on_members)(void *owner);
     void *owner;
     uint64_t seen_change; // this and the next member are private to the cluster

@@ -109,6 +109,12 @@ void discovery_on_join(struct cluster *c, const struct member *m);
 void discovery_on_leave(struct cluster *c, const struct member *m);
 // Is any peer's address not a loopback address?
 bool discovery_has_remote_peer(const struct cluster *c);
+// Returns whether the flags or a search name the normalised address.
+bool discovery_names(const struct cluster *c, const struct addr *a);
+// An alias is a named address that has not failed and that no live member advertises, such as a
+// peer's second interface. Returns alias number `index` modulo their count, or false without any.
+bool discovery_alias(const struct cluster *c, size_t index, struct addr *ret);
+void discovery_refresh_soon(struct cluster *c); // resolves the names within PEERS_SEEK_INTERVAL
 
 // ---- cluster.c -----------------------------------------------------------------------------
 
@@ -126,6 +132,7 @@ struct cluster {
     struct cluster_options options;
     struct swim *swim;
     struct keyring *keyring; // NULL: nothing is encrypted
+    bool is_guarded;         // see cluster_guard
 
     struct replication replication;
     struct discovery discovery;
@@ -153,6 +160,8 @@ struct cluster {
     struct cluster_stats stats;
     struct arena results; // holds the results of cluster_members and cluster_stats
 };
+
+void cluster_members_changed(struct cluster *c); // calls the watches, from the event loop
 
 // Returns whether a warning that a peer has caused may be logged now. The limit keeps a flood of
 // packets from flooding the log.

@@ -163,6 +163,37 @@ static struct failed_peer *failed_find(const struct cluster *c, const struct add
     return NULL;
 }
 
+bool discovery_names(const struct cluster *c, const struct addr *a)
+{
+    const struct discovery *p = &c->discovery;
+    for (size_t i = 0; i < p->hosts.count; i++) {
+        for (size_t j = 0; j < p->hosts.items[i]->addr_count; j++) {
+            if (addr_eq(&p->hosts.items[i]->addrs[j], a))
+                return true;
+        }
+    }
+    return false;
+}
+
+bool discovery_alias(const struct cluster *c, size_t index, struct addr *ret)
+{
+    VEC(const struct addr *) aliases = {0};
+    for (size_t i = 0; i < c->discovery.hosts.count; i++) {
+        const struct peer_host *h = c->discovery.hosts.items[i];
+        for (size_t j = 0; j < h->addr_count; j++) {
+            const struct addr *a = &h->addrs[j];
+            if (!members_find_addr(&c->swim->members, a) && !is_own_addr(c, a) &&
+                !failed_find(c, a))
+                vec_push(&aliases, a);
+        }
+    }
+    bool has_any = aliases.count > 0;
+    if (has_any)
+        *ret = *aliases.items[index % aliases.count];
+    vec_done(&aliases);
+    return has_any;
+}
+
 static void failed_add(struct cluster *c, const struct addr *a)
 {
     struct discovery *p = &c->discovery;
@@ -411,6 +442,13 @@ static void discovery_refresh(void *owner)
         host_seek(p->hosts.items[i], false);
 }
 
+void discovery_refresh_soon(struct cluster *c)
+{
+    struct timer *t = &c->discovery.refresh_timer;
+    if (timer_is_set(t) && timer_deadline(t) - env_mono(c->env) > PEERS_SEEK_INTERVAL)
+        env_timer_after(c->env, t, PEERS_SEEK_INTERVAL);
+}
+
 void discovery_join(struct cluster *c)
 {
     struct discovery *p = &c->discovery;
@@ -462,23 +500,12 @@ static void last_call_failed(void *owner)
     dials_pump(c);
 }
 
-static bool is_named(const struct discovery *p, const struct addr *a)
-{
-    for (size_t i = 0; i < p->hosts.count; i++) {
-        for (size_t j = 0; j < p->hosts.items[i]->addr_count; j++) {
-            if (addr_eq(&p->hosts.items[i]->addrs[j], a))
-                return true;
-        }
-    }
-    return false;
-}
-
 // Handles an address that DNS or service discovery no longer lists. A live member at that address
 // is dialled once, and counts as having left only if it does not respond. Otherwise removing a
 // label from a running pod would split the cluster.
 static void addr_forget(struct cluster *c, const struct addr *a)
 {
-    if (is_own_addr(c, a) || is_named(&c->discovery, a))
+    if (is_own_addr(c, a) || discovery_names(c, a))
         return;
     struct dial *d = dial_find(c, a);
     if (d && d->purpose == DIAL_JOIN)
@@ -496,11 +523,12 @@ static void addr_forget(struct cluster *c, const struct addr *a)
 
 // Returns whether the address failed after DNS or a search had dropped it. It is still dialled, in
 // case of a partition, but is not reported as missing.
-static bool failed_after_losing_name(const struct discovery *p, const struct addr *a)
+static bool failed_after_losing_name(const struct cluster *c, const struct addr *a)
 {
+    const struct discovery *p = &c->discovery;
     for (size_t i = 0; i < ARRAY_LEN(p->unnamed); i++) {
         if (addr_eq(&p->unnamed[i], a))
-            return !is_named(p, a);
+            return !discovery_names(c, a);
     }
     return false;
 }
@@ -587,7 +615,7 @@ const struct cluster_absent *cluster_absent_peers(const struct cluster *c, struc
     size_t count = 0;
     list_each (node, &p->failed) {
         const struct failed_peer *f = list_item(node, struct failed_peer, link);
-        if (failed_after_losing_name(p, &f->addr))
+        if (failed_after_losing_name(c, &f->addr))
             continue;
         defer(buf_done) struct buf addr = {0};
         buf_put_addr(&addr, &f->addr);

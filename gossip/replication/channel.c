@@ -31,6 +31,7 @@ struct channel *cluster_channel(struct cluster *c, const struct channel_options 
         .key = arena_str(&c->mem, options->key),
         .priority = options->priority,
         .capability = options->capability,
+        .is_private = options->is_private,
         .ops = *options->ops,
         .owner = options->owner,
     };

@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
+#include "base/text/codec/cursor.h"
 #include "gossip/membership/allowance.h"
 
 // Buffered input up to this size, which holds a usual batch, is accepted without checking the
@@ -46,12 +47,12 @@ static struct link *link_new(struct links *all, struct swim *s, enum link_state 
     return l;
 }
 
-struct link *link_dial(struct links *all, struct swim *s, struct peer *peer,
-                       const struct member *member)
+struct link *link_dial(struct links *all, struct swim *s, struct peer *peer, str peer_name,
+                       const struct addr *to)
 {
-    struct link *l = link_new(all, s, LINK_DIALLING, &member->addr);
+    struct link *l = link_new(all, s, LINK_DIALLING, to);
     l->peer = peer;
-    l->peer_name = member->name;
+    l->peer_name = peer_name;
     l->stream = transport_dial(s->transport, &l->remote, &LINK_EVENTS, l);
     return l;
 }
@@ -133,9 +134,14 @@ static void write_hello(struct link *l, struct buf *out)
 {
     defer(buf_done) struct buf alive = {0};
     swim_put_alive(l->swim, &alive);
-    write_frame(
-        l, out,
-        (struct link_frame){.type = FRAME_HELLO, .key = l->peer_name, .body = buf_str(&alive)});
+    struct link_frame hello = {.type = FRAME_HELLO, .key = l->peer_name};
+    if (l->tokens.own != 0) {
+        hello.flags = FRAME_HAS_TOKENS;
+        buf_put_be(&alive, l->tokens.own, 8);
+        buf_put_be(&alive, l->tokens.returned, 8);
+    }
+    hello.body = buf_str(&alive);
+    write_frame(l, out, hello);
 }
 
 static void on_connected(void *owner)

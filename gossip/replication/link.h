@@ -55,13 +55,15 @@ struct link {
     size_t replies_owed;  // replies that the other side has yet to send
     struct timer deadline;
     str peer_name; // the other side's name, to be sent in the hello; borrowed from the peer
+    bool is_named; // see guard.h
+    struct link_tokens tokens; // to be sent in the hello
 };
 
 void links_init(struct links *all, const struct link_events *events, void *owner);
 void links_done(struct links *all); // closes the anonymous links
 
-struct link *link_dial(struct links *all, struct swim *s, struct peer *peer,
-                       const struct member *member);
+struct link *link_dial(struct links *all, struct swim *s, struct peer *peer, str peer_name,
+                       const struct addr *to);
 // `head` holds the bytes after LINK_MARKER that have already been read from the stream.
 void link_accept(struct links *all, struct swim *s, struct stream *stream, const struct addr *from,
                  str head);

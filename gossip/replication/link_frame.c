@@ -51,6 +51,17 @@ static bool message_read(str message, struct link_frame *ret, struct err *err)
     return true;
 }
 
+struct link_tokens link_tokens_read(const struct link_frame *hello)
+{
+    struct link_tokens tokens = {0};
+    if (!(hello->flags & FRAME_HAS_TOKENS) || hello->body.n < sizeof(tokens))
+        return tokens;
+    struct cursor c = cursor_from(str_skip(hello->body, hello->body.n - sizeof(tokens)));
+    tokens.own = cursor_be(&c, 8);
+    tokens.returned = cursor_be(&c, 8);
+    return tokens;
+}
+
 static bool head_is_valid(uint8_t marker, size_t bytes, size_t bytes_max, bool is_encrypted,
                           struct err *err)
 {

@@ -22,6 +22,7 @@ enum link_frame_type {
 enum link_frame_flag {
     FRAME_WANTS_STATE = 1, // on a batch: requests the receiver's full state
     FRAME_HAS_MORE = 2,    // on a response: another frame of the response follows
+    FRAME_HAS_TOKENS = 4,  // on a hello: the body ends in link_tokens
 };
 
 struct link_frame {
@@ -33,6 +34,14 @@ struct link_frame {
     str key;         // the channel's key; at most 255 bytes
     str body;
 };
+
+// The secrets with which guarded peers recognise each other (guard.h).
+struct link_tokens {
+    uint64_t own;      // the sender's, for this receiver; 0: there are no tokens
+    uint64_t returned; // the last that the sender got from the receiver; 0: none
+};
+
+struct link_tokens link_tokens_read(const struct link_frame *hello);
 
 // The encryption of frames. Without a keyring they are sent in clear text.
 struct link_secret {

@@ -53,7 +53,8 @@ static bool wants_link(const struct peer *p)
 static bool shares_channel(const struct peer *p, const struct channel *ch)
 {
     uint64_t needed = ch->capability | (channel_needs_link(ch) ? FEATURE_LINKS : 0);
-    return (shared_features(p) & needed) == needed;
+    bool is_withheld = ch->is_private && p->cluster->is_guarded && !p->guard.is_named;
+    return (shared_features(p) & needed) == needed && !is_withheld;
 }
 
 // ---- lifecycle ----------------------------------------------------------------------------------
@@ -112,6 +113,7 @@ void peer_update(struct peer *p, struct peer_meta meta)
     if (has_restarted) {
         link_close(detach_link(p));
         reset_backoff(p);
+        guard_on_restart(p);
         p->has_link_failed = false;
         p->clock = (struct clock_offset){0};
     }
@@ -161,15 +163,26 @@ void peer_schedule(struct peer *p)
         env_timer_set(p->cluster->env, &p->timer, now);
 }
 
+static void replace_link_by_named_dial(struct peer *p)
+{
+    link_close(detach_link(p));
+    p->link = guard_dial(p, true);
+}
+
 // This function and send_batches return the time at which they are due again.
 static mono_ns dial_if_due(struct peer *p)
 {
     struct cluster *c = p->cluster;
+    if (c->is_guarded && peer_is_linked(p) && !p->link->is_named && wants_link(p)) {
+        if (guard_poll(p))
+            replace_link_by_named_dial(p);
+        return env_mono(c->env) + GUARD_POLL;
+    }
     if (p->link || !wants_link(p))
         return MONO_NEVER;
     if (p->dial_not_before > env_mono(c->env))
         return p->dial_not_before;
-    p->link = link_dial(&c->replication.links, c->swim, p, p->member);
+    p->link = guard_dial(p, p->failed_dials % 2 == 0);
     return MONO_NEVER;
 }
 
@@ -237,6 +250,10 @@ static void attach_link(struct peer *p, struct link *l)
     p->link = l;
     p->linked_at = env_mono(p->cluster->env);
     p->has_link_failed = false;
+    if (guard_on_link(p, l)) {
+        peer_update(p, p->meta);
+        cluster_members_changed(p->cluster);
+    }
     for (size_t i = 0; i < ARRAY_LEN(p->cursors); i++)
         query_send(&p->cursors[i]);
     peer_schedule(p);
@@ -252,6 +269,7 @@ static bool on_hello(struct cluster *c, struct link *l, const struct link_frame 
         return err_set(err, ERR_NOT_FOUND, "another member has this address");
     // Detach this link from the peer first: if the hello reveals a restart, peer_update closes the
     // peer's link.
+    bool is_accepted = !l->peer;
     if (l->peer)
         detach_link(l->peer);
     struct peer *p = hello_sender(c, &alive);
@@ -259,10 +277,17 @@ static bool on_hello(struct cluster *c, struct link *l, const struct link_frame 
         peer_update(p, peer_meta_read(alive.meta));
     if (!p || !wants_link(p))
         return err_set(err, ERR_NOT_FOUND, "not a live peer that shares a capability");
+    bool is_rejected = is_accepted && guard_rejects(p, l, f);
     // If the new link is not kept, the peer that dialled it closes it. Closing it here would count
     // as a failure on that peer.
-    if (!keeps_own_link(p, f))
-        attach_link(p, l);
+    if (keeps_own_link(p, f))
+        return true;
+    if (is_rejected) {
+        // A dial that is under way is repeated: the peer may have ignored it in favour of this one.
+        replace_link_by_named_dial(p);
+        return err_set(err, ERR_NOT_FOUND, "the link is not known to come from a named peer");
+    }
+    attach_link(p, l);
     return true;
 }
 

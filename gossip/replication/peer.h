@@ -11,6 +11,7 @@
 #pragma once
 #include "gossip/replication/anti_entropy.h"
 #include "gossip/replication/clock_offset.h"
+#include "gossip/replication/guard.h"
 #include "gossip/replication/link.h"
 #include "gossip/replication/peer_cursor.h"
 
@@ -38,6 +39,7 @@ struct peer {
     uint32_t failed_dials; // failures since the backoff was last reset
     mono_ns dial_not_before;
     struct clock_offset clock;
+    struct guard guard;
 
     struct anti_entropy_peer anti_entropy;
 };

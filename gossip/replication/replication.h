@@ -13,6 +13,7 @@
 //   peer_cursor.h    one peer's progress in one channel
 //   peer.h           a live peer: its capabilities, its cursors, its link
 //   link.h           the persistent connection between two Tocsin peers
+//   guard.h          which links may carry the private channels
 //   link_frame.h     the messages of a link
 //   clock_offset.h   the offset from a peer's monotonic clock to the local one
 //   acked_packets.h  small updates in packets, which saves opening a stream
@@ -45,6 +46,7 @@ struct channel {
     str key;      // a copy in the cluster's arena
     enum channel_priority priority;
     enum channel_capability capability;
+    bool is_private;
     struct channel_ops ops;
     void *owner;
     struct change_log log;

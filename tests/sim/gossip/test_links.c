@@ -31,7 +31,8 @@ struct store {
 
 // What a test sets before a node starts, and the node's states.
 struct process {
-    bool lacks_alerts;
+    bool lacks_alerts, is_guarded;
+    str named; // its only --cluster.peer, with name_one_peer
     struct store alerts, claims;
 };
 
@@ -133,12 +134,15 @@ static void add_channels(struct node *n)
     static const struct channel_ops ALERT_OPS = {store_next, store_merge, store_respond};
     static const struct channel_ops CLAIM_OPS = {.merge = store_merge};
     struct process *p = process_of(n);
-    store_open(&p->claims, n,
-               (struct channel_options){S("clm"), CHANNEL_HIGH, CHANNEL_CLAIMS, &CLAIM_OPS, NULL});
+    store_open(
+        &p->claims, n,
+        (struct channel_options){S("clm"), CHANNEL_HIGH, CHANNEL_CLAIMS, &CLAIM_OPS, NULL, false});
     if (!p->lacks_alerts)
-        store_open(
-            &p->alerts, n,
-            (struct channel_options){S("alr"), CHANNEL_LOW, CHANNEL_ALERTS, &ALERT_OPS, NULL});
+        store_open(&p->alerts, n,
+                   (struct channel_options){S("alr"), CHANNEL_LOW, CHANNEL_ALERTS, &ALERT_OPS, NULL,
+                                            true});
+    if (p->is_guarded)
+        cluster_guard(n->cluster);
 }
 
 // Adds the numbers first … end - 1, one broadcast each.
@@ -185,7 +189,7 @@ static void finish(struct lab *lab)
     for (size_t i = 0; i < PEERS_MAX; i++) {
         store_done(&processes[i].alerts);
         store_done(&processes[i].claims);
-        processes[i].lacks_alerts = false;
+        processes[i] = (struct process){0};
     }
 }
 
@@ -742,10 +746,12 @@ static void random_fault(struct lab *lab, uint64_t *next_number)
 static void peers_converge_after_random_faults(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= short_or_nightly(12, 30); seed++) {
+    for (uint64_t seed = 1; seed <= short_or_nightly(18, 120); seed++) {
         struct lab *lab = lab_new(
             &(struct sim_options){.seed = seed, .loss_percent = (double)(seed % 3) * 5}, PEERS_MAX);
         uint64_t next_number = 0;
+        for (size_t i = 0; i < PEERS_MAX; i++)
+            processes[i].is_guarded = seed % 2 == 0 && i < seed / 2 % 5;
         lab->on_channels = add_channels;
         lab_list_peers(lab);
         start(lab);
@@ -791,6 +797,136 @@ static void bad_frames_end_the_link_and_are_counted(void **state)
     finish(lab);
 }
 
+// ---- guarded peers -------------------------------------------------------------------------
+
+static void ignore(UNUSED void *owner)
+{
+}
+
+static void name_one_peer(struct node *n, struct cluster_options *o)
+{
+    o->peers = &process_of(n)->named;
+    o->peer_count = o->peers->n > 0;
+}
+
+// Two nodes, of which `guarded` has a bit for each.
+static struct lab *prepare_pair(uint64_t seed, unsigned guarded, str named_by_0, str named_by_1)
+{
+    struct lab *lab = prepare(seed, 2);
+    lab->on_options = name_one_peer;
+    processes[0] = (struct process){.is_guarded = guarded & 1u, .named = named_by_0};
+    processes[1] = (struct process){.is_guarded = guarded & 2u, .named = named_by_1};
+    return lab;
+}
+
+// A peer that is not guarded behaves like one of a release without guards.
+static void named_peers_share_private_channels_at_once(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 60; seed++) {
+        struct lab *lab = prepare_pair(seed, seed % 3 + 1, S("10.0.0.2:9094"), S("10.0.0.1:9094"));
+        start(lab);
+        broadcast(alerts(0), 0, 1, 0);
+        assert_true(reaches(alerts(1), 1, DUR_MS(5)));
+        for (size_t i = 0; i < 2; i++) {
+            restart(&lab->nodes[i]);
+            assert_true(reaches(alerts(i), 1, DUR_SECONDS(1)));
+            sim_run(lab->world, DUR_SECONDS(5));
+        }
+        finish(lab);
+    }
+}
+
+static void an_unnamed_peer_shares_only_the_other_channels(void **state)
+{
+    (void)state;
+    for (unsigned guarded = 1; guarded <= 3; guarded += 2) {
+        struct lab *lab = start(prepare_pair(30, guarded, S(""), S("10.0.0.1:9094")));
+        struct waiter waiter = {.on_done = ignore};
+        broadcast(alerts(0), 0, 1, 0);
+        broadcast(alerts(1), 1, 2, 0);
+        assert_true(channel_query(alerts(0)->channel, S("\1?"), &waiter));
+        assert_false(channel_query(alerts(1)->channel, S("\1?"), &waiter));
+        sim_run(lab->world, DUR_MS(10));
+        assert_false(list_is_linked(&waiter.node)); // the query does not wait
+        sim_run(lab->world, DUR_MINUTES(2));
+        assert_int_equal(alerts(0)->merged + alerts(1)->merged, 0);
+        broadcast(&processes[0].claims, 0, 1, 0);
+        assert_true(reaches(&processes[1].claims, 1, DUR_MS(5)));
+        finish(lab);
+    }
+}
+
+static void claim_to_be_node_1(struct node *n, struct cluster_options *o)
+{
+    name_one_peer(n, o);
+    if (process_of(n) == &processes[2]) {
+        o->peer_name = S("1");
+        o->advertise_addr = S("10.0.0.2:9094");
+    }
+}
+
+static void the_name_and_address_of_a_named_peer_prove_nothing(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 8; seed++) {
+        struct lab *lab = prepare(seed, 3);
+        lab->on_options = claim_to_be_node_1;
+        processes[0] = (struct process){.is_guarded = true, .named = S("10.0.0.2:9094")};
+        processes[2] = (struct process){.is_guarded = seed & 1u, .named = S("10.0.0.1:9094")};
+        node_start(&lab->nodes[0], "0");
+        if (seed & 2u)
+            node_start(&lab->nodes[1], "1");
+        broadcast(alerts(0), 0, 1, 0);
+        sim_run(lab->world, DUR_SECONDS(20));
+        node_start(&lab->nodes[2], "2");
+        for (uint64_t number = 1; number < 120; number++) {
+            broadcast(alerts(0), number, number + 1, 0);
+            sim_run(lab->world, DUR_MS(500));
+        }
+        assert_int_equal(alerts(2)->merged, 0);
+        finish(lab);
+    }
+}
+
+static void a_peer_takes_part_soon_after_dns_lists_it(void **state)
+{
+    (void)state;
+    for (unsigned guarded = 1; guarded <= 3; guarded += 2) {
+        struct lab *lab = prepare_pair(31, guarded, S("peers:9094"), S("peers:9094"));
+        sim_dns_set_ips(lab->world, "peers", "10.0.0.1");
+        node_start(&lab->nodes[0], "0");
+        broadcast(alerts(0), 0, 1, 0);
+        sim_run(lab->world, DUR_SECONDS(76));
+        node_start(&lab->nodes[1], "1");
+        assert_false(reaches(alerts(1), 1, DUR_SECONDS(5)));
+        sim_dns_set_ips(lab->world, "peers", "10.0.0.1 10.0.0.2");
+        assert_true(reaches(alerts(1), 1, DUR_SECONDS(4)));
+        finish(lab);
+    }
+}
+
+static void a_named_peer_that_cannot_be_dialled_keeps_its_link(void **state)
+{
+    (void)state;
+    struct lab *lab = prepare_pair(32, 1, S("10.0.0.2:9094"), S("10.0.0.1:9094"));
+    node_start(&lab->nodes[0], "0");
+    node_block(&lab->nodes[0], BLOCKED_DIALS);
+    sim_run(lab->world, DUR_SECONDS(1));
+    node_start(&lab->nodes[1], "1");
+    broadcast(alerts(0), 0, 1, 0);
+    for (uint64_t number = 0; number < 30; number++) {
+        sim_run(lab->world, DUR_SECONDS(10));
+        assert_int_equal(alerts(1)->merged, 0);
+    }
+    const struct peer *p = members_find(&lab->nodes[0].cluster->swim->members, S("1"))->peer;
+    size_t linked = 0;
+    for (int i = 0; i < 1000; i++, linked += peer_is_linked(p))
+        sim_run(lab->world, DUR_MS(100));
+    assert_in_range(linked, 980, 1000);
+    finish(lab);
+}
+
 // ---- memory --------------------------------------------------------------------------------
 
 static void with_a_full_budget_the_log_is_short_and_batches_still_pass(void **state)
@@ -812,10 +948,6 @@ static void with_a_full_budget_the_log_is_short_and_batches_still_pass(void **st
     sim_node_thaw(lab->nodes[2].machine);
     assert_true(reaches(alerts(2), 30, DUR_SECONDS(1)));
     finish(lab);
-}
-
-static void ignore(UNUSED void *owner)
-{
 }
 
 static void a_response_that_is_cut_ends_with_a_whole_record(void **state)
@@ -864,6 +996,11 @@ int test_links(void)
         cmocka_unit_test(claims_and_small_updates_pass_where_only_tcp_does),
         cmocka_unit_test(peers_converge_after_random_faults),
         cmocka_unit_test(bad_frames_end_the_link_and_are_counted),
+        cmocka_unit_test(named_peers_share_private_channels_at_once),
+        cmocka_unit_test(an_unnamed_peer_shares_only_the_other_channels),
+        cmocka_unit_test(the_name_and_address_of_a_named_peer_prove_nothing),
+        cmocka_unit_test(a_peer_takes_part_soon_after_dns_lists_it),
+        cmocka_unit_test(a_named_peer_that_cannot_be_dialled_keeps_its_link),
         cmocka_unit_test(with_a_full_budget_the_log_is_short_and_batches_still_pass),
         cmocka_unit_test(a_response_that_is_cut_ends_with_a_whole_record),
     };
