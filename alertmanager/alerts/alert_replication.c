@@ -280,6 +280,7 @@ struct alert_replication *alert_replication_new(const struct alert_replication_o
                                                    .capability = CHANNEL_ALERTS,
                                                    .ops = &OPS,
                                                    .owner = r,
+                                                   .is_private = true,
                                                });
     r->watch = (struct cluster_watch){.on_members = on_members, .owner = r};
     cluster_watch(opt->cluster, &r->watch);

@@ -227,6 +227,18 @@ static void on_members(void *owner)
         delivery_peers_changed(am->runtime->pipeline);
 }
 
+// Returns whether a client that reaches the gossip port may still be kept from the API.
+static bool is_api_restricted(const struct am *am)
+{
+    bool is_local = true;
+    for (size_t i = 0; i < am->web.server_count; i++) {
+        struct addr a = addr_normal(am->web.addrs[i]);
+        is_local &= a.ip_bytes == 0 || addr_is_loopback(&a); // 0: a Unix socket
+    }
+    return is_local || am->opt.web_user_header.n > 0 ||
+           !am_may_gossip_alerts(&am->opt, am->web.is_protected);
+}
+
 void am_cluster_join(struct am *am)
 {
     static const struct channel_ops NFLOG_OPS = {.next = next_nflog, .merge = merge_nflog};
@@ -254,6 +266,8 @@ void am_cluster_join(struct am *am)
     am->gossip.watch =
         (struct cluster_watch){.on_ready = on_ready, .on_members = on_members, .owner = am};
     cluster_watch(am->cluster, &am->gossip.watch);
+    if (is_api_restricted(am))
+        cluster_guard(am->cluster);
     cluster_join(am->cluster);
     cluster_settle(am->cluster);
 }

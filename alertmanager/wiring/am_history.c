@@ -70,6 +70,7 @@ void am_history_join(struct am *am)
                                                   .key = S("his"),
                                                   .priority = CHANNEL_LOW,
                                                   .capability = CHANNEL_HISTORY,
+                                                  .is_private = true,
                                                   .ops = &OPS,
                                                   .owner = h,
                                               });

@@ -34,10 +34,12 @@ struct pages *pages_new(struct am *am)
     list_init(&p->views);
     state_digest_init(&p->digest, am);
     if (am->cluster)
-        p->channel = cluster_channel(
-            am->cluster,
-            &(struct channel_options){
-                .key = S("qry"), .capability = CHANNEL_CLAIMS, .ops = &OPS, .owner = p});
+        p->channel =
+            cluster_channel(am->cluster, &(struct channel_options){.key = S("qry"),
+                                                                   .capability = CHANNEL_CLAIMS,
+                                                                   .ops = &OPS,
+                                                                   .owner = p,
+                                                                   .is_private = true});
     peer_queries_init(
         &p->queries, am->env, am->cluster ? cluster_self_name(am->cluster) : am->opt.hostname,
         &(struct peer_queries_ops){p, count_others, send_to_peer, pages_on_peer_request});

@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Where the API is restricted and gossip is in clear text, only named peers get alerts and history."""
+
+import json
+import unittest
+
+import private_network
+from harness import World, alert, am_config, holds, request, rfc3339, wait_for
+
+WARNING = "Alerts and history are not shared with a peer"
+
+
+class GossipGuard(unittest.TestCase):
+    def setUp(self):
+        self.world = self.enterContext(World())
+        self.sink = self.world.sink()
+
+    def peer(self, name, *flags, api="127.0.0.1"):
+        """Listens for gossip on all addresses of the namespace, and advertises 127.0.0.1."""
+        am = self.world.alertmanager(name, am_config(self.sink.url("team"), group_wait="0s"), flags=[
+            "--cluster.settle-timeout=1s", "--cluster.peer-timeout=1s", *flags])
+        am.argv = [arg.replace("cluster.listen-address=127.0.0.1", "cluster.listen-address=0.0.0.0")
+                   .replace("web.listen-address=127.0.0.1", f"web.listen-address={api}") for arg in am.argv]
+        am.argv.append(f"--cluster.advertise-address={am.gossip}")
+        return am
+
+    def post(self, am, name):
+        am.post_alerts([{**alert(name, ends_in=3600), "annotations": {"summary": f"about {name}"}}])
+        self.sink.wait(1, name=name, alive=[am])
+
+    def shows(self, am, name):
+        return [f"about {name}" in am.get(f"/api/v2/{path}").text for path in ("alerts", "history")]
+
+    def responding(self, am):
+        """The number of peers that respond to the web UI's query."""
+        return sum("says" in member for member in am.get("/api/v2/pages/members").json()["members"])
+
+    def check_shared(self, peers):
+        for am in peers:
+            am.start()
+        for am in peers:
+            self.post(am, "From_" + am.name)
+        wait_for("alerts and history everywhere",
+                 lambda: all(all(self.shows(a, "From_" + b.name)) for a in peers for b in peers), alive=peers)
+        for am in peers:
+            wait_for("responses of all peers", lambda: self.responding(am) == len(peers), alive=peers)
+            self.assertNotIn(WARNING, am.log())
+
+    def check_withheld(self, a):
+        b = self.peer("b", api="0.0.0.0")
+        b.introduce([a])
+        self.post(a.start(), "Early")
+        b.start()
+        wait_for("the warning", lambda: WARNING in a.log(), alive=[a, b])
+        self.post(a, "Late")
+        self.post(b, "Other")  # b comes second, and a does not know this alert
+        both = [alert("Both", ends_in=3600)]
+        for am in (a, b):
+            am.post_alerts(both)
+        self.sink.wait(1, name="Both", alive=[a, b])
+        for path, body in (
+                ("silences", {"matchers": [{"name": "alertname", "value": "Silenced", "isRegex": False}],
+                              "startsAt": rfc3339(), "endsAt": rfc3339(600), "createdBy": "me", "comment": "shared"}),
+                ("acknowledgements", {"alerts": a.alerts("?filter=alertname=Both"), "createdBy": "me", "comment": "shared"})):
+            reply = request("POST", a.address, "/api/v2/" + path, body)
+            self.assertEqual(reply.status, 200, reply.text)
+            wait_for(path, lambda: "shared" in json.dumps(b.get("/api/v2/" + path).json()), alive=[a, b])
+        self.assertEqual([self.responding(a), self.responding(b)], [1, 1])
+        holds("no alert passes", lambda: not any(self.shows(a, "Other") + self.shows(b, "Early") + self.shows(b, "Late")), 1)
+        self.assertEqual(a.log().count(WARNING), 1)
+        self.assertEqual(len(self.sink.find(name="Both")), 1)
+
+    def test_an_api_on_loopback(self):
+        self.check_withheld(self.peer("a"))
+
+    def test_an_api_behind_a_login_proxy(self):
+        self.check_withheld(self.peer("a", "--web.user-header=X-User", api="0.0.0.0"))
+
+    def test_an_open_api_shares_with_any_peer(self):
+        a, b = self.peer("a", api="0.0.0.0"), self.peer("b")
+        b.introduce([a])
+        self.check_shared([a, b])
+
+    def test_encrypted_gossip_needs_no_names(self):
+        keys = "--cluster.encryption-key-file=" + self.world.write("keys", "MDEyMzQ1Njc4OWFiY2RlZg==")
+        a, b = self.peer("a", keys), self.peer("b", keys)
+        b.introduce([a])
+        self.check_shared([a, b])
+
+    def test_peers_that_name_each_other(self):
+        peers = [self.peer(name) for name in "abc"]
+        for am in peers:
+            am.introduce(peers)
+        self.check_shared(peers)
+
+    def test_peers_that_are_named_by_an_address_which_they_do_not_advertise(self):
+        peers = [self.peer(name) for name in "abc"]
+        for am in peers:
+            am.argv += [f"--cluster.peer=127.0.0.2:{other.gossip_port}" for other in peers]
+        self.check_shared(peers)
+
+
+if __name__ == "__main__":
+    private_network.main()
