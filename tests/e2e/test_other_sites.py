@@ -128,6 +128,7 @@ class OtherSites(unittest.TestCase):
             page.go(f"http://{address}/")
             page.click("../-/reload")
             wait_for("the reload", lambda: v.log().count(RELOADED) == count, alive=[v])
+            page.wait("location.pathname === '/vmalert/groups'")
 
 
 if __name__ == "__main__":

@@ -96,6 +96,11 @@ async function request(url, method = "GET") {
     }
 }
 
+export const RELOAD_PATH = "../-/reload";
+
+/** Returns whether the reload has started. Unlike a link, this also works behind a proxy that rewrites Host. */
+export const reload = () => request(link(RELOAD_PATH), "POST").then(({ response }) => response.ok, () => false);
+
 /** The server writes its state into every page. */
 export async function loadServer() {
     const { response, text } = await request(link(""));

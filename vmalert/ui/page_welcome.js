@@ -9,10 +9,18 @@ const API = [["api/v1/rules", "groups and their rules"], ["api/v1/alerts", "acti
     ["api/v1/alert?group_id=<int>&alert_id=<int>", "an active alert"], ["api/v1/rule?group_id=<int>&rule_id=<int>", "a rule"],
     ["api/v1/group?group_id=<int>", "a group"], ["api/v1/lint", "findings of the offline checks"]];
 const SYSTEM = [["groups", "web UI"], ["../flags", "flags of this process"],
-    ["../metrics", "metrics of this process"], ["../-/reload", "reloads rules and notifiers"]];
+    ["../metrics", "metrics of this process"], [api.RELOAD_PATH, "reloads rules and notifiers"]];
+
+/** After a failure, the link's own target shows the error.
+ * @param {MouseEvent} event */
+async function reload(event) {
+    event.preventDefault();
+    window.location.assign(api.link(await api.reload() ? "groups" : api.RELOAD_PATH));
+}
 
 /** @param {string} title @param {string[][]} links paths and what is there */
-const list = (title, links) => panel(title, facts(links.map(([path, about]) => [about, h("a", { href: api.link(path) }, path)])));
+const list = (title, links) => panel(title, facts(links.map(([path, about]) =>
+    [about, h("a", { href: api.link(path), ...(path === api.RELOAD_PATH ? { onclick: reload } : {}) }, path)])));
 
 export class WelcomePage {
     title = "";
