@@ -153,7 +153,11 @@ static void send(struct notify_attempt *a)
 void aws_call(struct notify_attempt *a, const struct aws_call *call)
 {
     struct aws_caller *c = caller_of(a);
+    struct http_header *headers = arena_array(a->mem, struct http_header, call->header_count);
+    for (size_t i = 0; i < call->header_count; i++)
+        headers[i] = call->headers[i];
     c->call = *call;
+    c->call.headers = headers;
     c->try_count = 0;
     send(a);
 }

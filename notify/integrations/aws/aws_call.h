@@ -32,7 +32,8 @@ struct aws_caller { // must be the first member of notify_attempt.state
     unsigned try_count;
 };
 
-// If no try gets a response, the attempt fails and may be retried.
+// Copies the call and its array of headers; their texts must live as long as the attempt. If no try
+// gets a response, the attempt fails and may be retried.
 void aws_call(struct notify_attempt *a, const struct aws_call *call);
 
 // Fails the attempt with the error from a response whose status is not 2xx: "unexpected status code
