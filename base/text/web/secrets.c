@@ -12,6 +12,7 @@
 #define WORD_BYTES_MAX   7  // a secret up to this length may be a part of an ordinary word
 #define PREFIX_BYTES     16 // a prefix of this length is enough to recognise a secret
 #define LAYERS_MAX       3
+#define ESCAPE_STARTS    S("%\\&") // of URLs, JSON and HTML
 
 enum item_kind { ITEM_SECRET, ITEM_CREDENTIALS, ITEM_FORM, ITEM_HEADER };
 
@@ -129,8 +130,9 @@ static size_t unescape_one(str s, struct buf *out)
         buf_put_rune(out, value);
         return strlen("\\u0000");
     }
-    if (s.p[0] == '\\' && s.n > 1 && str_find(S("\\/\"'"), s.p[1]) != STR_NONE) {
-        buf_put_c(out, s.p[1]);
+    size_t letter = s.p[0] == '\\' && s.n > 1 ? str_find(S("\\/\"'bfnrt"), s.p[1]) : STR_NONE;
+    if (letter != STR_NONE) {
+        buf_put_c(out, "\\/\"'\b\f\n\r\t"[letter]);
         return 2;
     }
     return s.p[0] == '&' ? unescape_entity(s, out) : 0;
@@ -141,17 +143,27 @@ static size_t origin_of(const struct layer *l, size_t at)
     return l->origin ? l->origin[at] : at;
 }
 
-// Removes one layer of escaping. Returns false if the text had no escapes; any escape shortens it.
-static bool unescape(struct layer *l, struct arena *mem)
+static bool has_any(str text, str bytes)
+{
+    for (size_t i = 0; i < bytes.n; i++) {
+        if (str_find(text, bytes.p[i]) != STR_NONE)
+            return true;
+    }
+    return false;
+}
+
+// Removes one layer of the escapes that begin with a byte of `starts`. Returns false if the text
+// had none; any escape shortens it.
+static bool unescape(struct layer *l, str starts, struct arena *mem)
 {
     str text = l->text;
-    if (str_find(text, '%') == STR_NONE && str_find(text, '\\') == STR_NONE &&
-        str_find(text, '&') == STR_NONE)
+    if (!has_any(text, starts))
         return false;
     struct buf out = {.mem = mem};
     uint32_t *origin = arena_array(mem, uint32_t, text.n + 1);
     for (size_t at = 0; at < text.n;) {
-        size_t from = out.n, length = unescape_one(str_skip(text, at), &out);
+        bool is_start = str_find(starts, text.p[at]) != STR_NONE;
+        size_t from = out.n, length = is_start ? unescape_one(str_skip(text, at), &out) : 0;
         if (length == 0)
             buf_put_c(&out, text.p[at]);
         while (from < out.n)
@@ -192,7 +204,7 @@ static void put_secret(struct buf *patterns, str secret)
     put_pattern(patterns, secret, false);
     put_base64_patterns(patterns, secret);
     struct layer unescaped = {.text = secret}; // the secret as it appears in unescaped text
-    if (unescape(&unescaped, patterns->mem))
+    if (unescape(&unescaped, ESCAPE_STARTS, patterns->mem))
         put_pattern(patterns, unescaped.text, false);
     if (str_find(secret, ' ') != STR_NONE) {
         char *in_form = arena_c(patterns->mem, secret);
@@ -348,6 +360,22 @@ static void mark_after_scheme(const struct layer *l, str scheme, bool *is_secret
     }
 }
 
+// Unescaping all kinds at once also changes the bytes of a secret that only look like escapes. So
+// such a secret is searched after each sequence of single kinds too, of which there are at most 39.
+static void mark_by_kind(const struct layer *l, size_t depth, str patterns, bool *is_secret)
+{
+    for (size_t kind = 0; depth < LAYERS_MAX && kind < ESCAPE_STARTS.n; kind++) {
+        defer(arena_done) struct arena scratch = {0};
+        struct layer inner = *l;
+        struct pattern pattern;
+        if (!unescape(&inner, str_slice(ESCAPE_STARTS, kind, kind + 1), &scratch))
+            continue;
+        for (str rest = patterns; next_element(&rest, &pattern, sizeof(pattern));)
+            mark_pattern(&inner, &pattern, is_secret);
+        mark_by_kind(&inner, depth + 1, patterns, is_secret);
+    }
+}
+
 // Returns one flag per byte of the text, set for the bytes to mask.
 static const bool *find_secrets(const struct secrets *s, str text, struct arena *mem)
 {
@@ -357,8 +385,16 @@ static const bool *find_secrets(const struct secrets *s, str text, struct arena 
         put_item(&patterns, &item);
     bool *is_secret = arena_array(mem, bool, text.n);
     struct layer layer = {.text = text};
-    for (size_t depth = 0; depth == 0 || (depth <= LAYERS_MAX && unescape(&layer, mem)); depth++) {
-        struct pattern pattern;
+    struct pattern pattern;
+    struct buf ambiguous = {.mem = mem};
+    for (str rest = buf_str(&patterns); next_element(&rest, &pattern, sizeof(pattern));) {
+        if (has_any(pattern.text, ESCAPE_STARTS))
+            put_pattern(&ambiguous, pattern.text, false);
+    }
+    if (ambiguous.n)
+        mark_by_kind(&layer, 0, buf_str(&ambiguous), is_secret);
+    for (size_t depth = 0;
+         depth == 0 || (depth <= LAYERS_MAX && unescape(&layer, ESCAPE_STARTS, mem)); depth++) {
         for (str rest = buf_str(&patterns); next_element(&rest, &pattern, sizeof(pattern));)
             mark_pattern(&layer, &pattern, is_secret);
         mark_after_scheme(&layer, S("Bearer "), is_secret);
