@@ -195,6 +195,21 @@ static void the_range_is_the_day_before_its_end(void **state)
     check_str(param(w, 0, "limit"), S("1000"));
 }
 
+static void quiet_ids_cannot_colour_the_terminal(void **state)
+{
+#define SILENCE                                                                                    \
+    "{\"id\":\"\\u001b[31m\",\"startsAt\":\"2026-01-05T00:00:00Z\",\"endsAt\":\"2026-01-06T00:00:" \
+    "00Z\"}"
+    struct tool_world *w = *state;
+    w->world.is_terminal = w->world.has_colours = true;
+    w->data = (const struct reply[]){{200, "[" SILENCE "]"}};
+    assert_true(tool_run_line(w, TO "silence query -q"));
+    check_streams(w, "\\x1b[31m\n", "");
+    w->data = (const struct reply[]){{200, SILENCE}, {200, "{\"silenceID\":\"\\u001b[31m\"}"}};
+    assert_true(tool_run_line(w, TO "silence update 1 -d 1h -q"));
+    check_streams(w, "\\x1b[31m\n", "");
+}
+
 int test_amtool_on_call(void);
 int test_amtool_on_call(void)
 {
@@ -205,6 +220,7 @@ int test_amtool_on_call(void)
         cmocka_unit_test_setup_teardown(failures_name_their_cause, set_up, tear_down),
         cmocka_unit_test_setup_teardown(pages_become_one_line_per_event, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_range_is_the_day_before_its_end, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(quiet_ids_cannot_colour_the_terminal, set_up, tear_down),
     };
     return run_group("amtool on call", tests);
 }
