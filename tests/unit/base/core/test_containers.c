@@ -81,8 +81,8 @@ static void map_is_walked_while_it_changes(void **state)
     rand_seed(&rand, 11);
     for (int round = 0; round < 200; round++) {
         int stayed[KEYS] = {0}; // 0: never there, 1: all the time, 2: seen, -1: removed or added
+        struct map_walk walk = {0}, given_up = {0}; // map_done ends them, so they must outlive it
         defer(map_done) struct map map = {0};
-        struct map_walk walk = {0}, given_up = {0};
         for (uint64_t key = 0; key < KEYS / 2; key++) {
             numbers[key].key = key;
             map_insert(&map, hash_mix(key, 1), &numbers[key]);
