@@ -9,6 +9,19 @@
 #define BLOCK_BYTES_MAX   ((size_t)1 << 20)
 #define ALIGNMENT         16
 
+// AddressSanitizer sees a block as one allocation. In the fuzzers, the unused part of a block and a
+// redzone after each allocation are poisoned, so that it also reports overflows within a block.
+#ifdef TOCSIN_ARENA_REDZONES
+#include <sanitizer/asan_interface.h>
+#define REDZONE_BYTES      ALIGNMENT
+#define poison(p, bytes)   ASAN_POISON_MEMORY_REGION(p, bytes)
+#define unpoison(p, bytes) ASAN_UNPOISON_MEMORY_REGION(p, bytes)
+#else
+#define REDZONE_BYTES      0
+#define poison(p, bytes)   ((void)0)
+#define unpoison(p, bytes) ((void)0)
+#endif
+
 struct arena_block {
     struct arena_block *next; // the next older block
     size_t used;
@@ -36,6 +49,7 @@ void arena_clear(struct arena *a)
     arena_done(a);
     newest->next = NULL;
     newest->used = 0;
+    poison(newest->bytes, newest->cap);
     *a = (struct arena){.head = newest, .block_bytes = block_bytes};
 }
 
@@ -46,6 +60,7 @@ static void arena_grow(struct arena *a, size_t bytes)
     block->next = a->head;
     block->used = 0;
     block->cap = cap;
+    poison(block->bytes, cap);
     a->head = block;
     a->block_bytes = MIN(cap * 2, BLOCK_BYTES_MAX);
 }
@@ -54,12 +69,14 @@ void *arena_alloc_raw(struct arena *a, size_t bytes)
 {
     if (bytes > SIZE_MAX / 2)
         panic("out of memory: arena allocation of %zu bytes", bytes);
-    bytes = (bytes + ALIGNMENT - 1) & ~(size_t)(ALIGNMENT - 1);
-    if (!a->head || a->head->cap - a->head->used < bytes)
-        arena_grow(a, bytes);
+    size_t aligned = (bytes + ALIGNMENT - 1) & ~(size_t)(ALIGNMENT - 1);
+    size_t taken = aligned + REDZONE_BYTES;
+    if (!a->head || a->head->cap - a->head->used < taken)
+        arena_grow(a, taken);
     void *p = a->head->bytes + a->head->used;
-    a->head->used += bytes;
-    a->used_bytes += bytes;
+    a->head->used += taken;
+    a->used_bytes += aligned;
+    unpoison(p, bytes);
     return p;
 }
 
@@ -121,7 +138,9 @@ void arena_rewind(struct arena *a, struct arena_mark mark)
         mem_free(a->head);
         a->head = next;
     }
-    if (a->head)
+    if (a->head) {
         a->head->used = mark.block_used;
+        poison(a->head->bytes + a->head->used, a->head->cap - a->head->used);
+    }
     a->used_bytes = mark.used_bytes;
 }
