@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// Headers that say what a client wants. A traceparent that is followed is passed on with its trace.
+// Headers that say what a client or server wants. A traceparent that is followed is passed on with
+// its trace.
 #include "base/service/negotiate.h"
+#include "base/text/web/assets.h"
+#include "base/text/web/retry_after.h"
 #include "base/trace/tracer.h"
 #include "tests/support/fake_env.h"
 
@@ -9,6 +12,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     str input = str_from(data, size);
     struct http_header header = {S("Accept"), input};
     negotiate_openmetrics(&(struct http_exchange){.headers = &header, .header_count = 1});
+    accept_encoding_allows(input, S("gzip"));
+    dur_ns delay = retry_after_parse(input, DUR_DAYS(20000), DUR_HOURS(1));
+    assert(delay >= 0 && delay <= DUR_HOURS(1));
 
     struct fake_env fake;
     fake_env_init(&fake);
