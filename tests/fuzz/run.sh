@@ -4,21 +4,22 @@
 #
 #   tests/fuzz/run.sh <directory of the programs> [target…]      all targets if none is named
 #   FUZZ_RUNS=10000000 tests/fuzz/run.sh build/fuzz/bin fuzz_gotpl
+#   FUZZ_SECONDS=600 tests/fuzz/run.sh build/fuzz/bin            each target for that long
 #
 # By default a target runs as many inputs as runs.txt says, with random seed 1 or FUZZ_SEED.
-# TOCSIN_NIGHTLY=1 runs 40 times as many with a new random seed. A nightly run or one with FUZZ_RUNS
-# continues from the corpus that earlier ones left in <directory>/../fuzz/<target>.
+# TOCSIN_NIGHTLY=1 runs 40 times as many with a new random seed. A nightly run, or one with FUZZ_RUNS
+# or FUZZ_SECONDS, continues from the corpus that earlier ones left in <directory>/../fuzz/<target>.
 # A failing input is saved there as crash-…, timeout-… or oom-…; copy it to tests/fuzz/corpus/ as a
 # regression test. cpu_limit.c limits the CPU time of one input.
 # Prints one line per target with the number of inputs tried. Exit code 1: something was found.
 set -euo pipefail
 here=$(dirname "$(readlink -f "$0")")
-[ $# -ge 1 ] || { sed -n '3,13s/^# \{0,1\}//p' "$0" >&2; exit 2; }
+[ $# -ge 1 ] || { sed -n '3,14s/^# \{0,1\}//p' "$0" >&2; exit 2; }
 bin=$(readlink -f "$1")
 shift
 factor=1 seed=${FUZZ_SEED:-1} corpus=new
 [ "${TOCSIN_NIGHTLY:-0}" != 1 ] || factor=40 seed=${FUZZ_SEED:-0} corpus=corpus # 0: libFuzzer chooses
-[ -z "${FUZZ_RUNS:-}" ] || corpus=corpus
+[ -z "${FUZZ_RUNS:-}${FUZZ_SECONDS:-}" ] || corpus=corpus
 # shellcheck disable=SC2010,SC2046 # our own names, without white space
 [ $# -gt 0 ] || set -- $(cd "$bin" && ls | grep '^fuzz_')
 
@@ -29,8 +30,10 @@ for target in "$@"; do
     rm -rf "$found/new"
     mkdir -p "$found/$corpus"
     runs=$(awk -v name="$name" '$1 == name || $1 == "default" { print $2; exit }' "$here/runs.txt")
-    arguments=(-seed="$seed" -runs="${FUZZ_RUNS:-$((runs * factor))}" -reload=0 -rss_limit_mb=2048
-        -print_final_stats=1 -artifact_prefix="$found/" "$found/$corpus")
+    runs=$((runs * factor))
+    [ -z "${FUZZ_SECONDS:-}" ] || runs=-1
+    arguments=(-seed="$seed" -runs="${FUZZ_RUNS:-$runs}" -max_total_time="${FUZZ_SECONDS:-0}"
+        -reload=0 -rss_limit_mb=2048 -print_final_stats=1 -artifact_prefix="$found/" "$found/$corpus")
     [ ! -d "$here/corpus/$name" ] || arguments+=("$here/corpus/$name")
     [ ! -f "$here/$name.dict" ] || arguments+=(-dict="$here/$name.dict")
     if "$bin/$target" "${arguments[@]}" >"$found/log" 2>&1; then
