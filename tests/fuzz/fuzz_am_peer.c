@@ -3,7 +3,9 @@
 // valid replies (rig.h).
 //
 // Each part of the script is a channel's letter and one record. On 'q', the record is a peer query;
-// 'r' is instead the peer's response to every later query.
+// 'r' is instead the peer's response to every later query. 'u' and 't' are raw bytes for the gossip
+// port, as a datagram and as a stream.
+#include "base/env/net.h"
 #include "base/text/codec/pb.h"
 #include "tests/fuzz/rig_am.h"
 
@@ -11,6 +13,8 @@
 #define QUERY_HEADER_BYTES 9
 
 struct peer {
+    struct env *env;
+    struct stream *stream; // the last raw one; NULL: closed
     struct channel *queries;
     str response;
 };
@@ -63,8 +67,8 @@ static struct cluster *join(struct rig *r, struct peer *p, struct channel **ret_
     options.peer_name = S("peer");
     options.peers = (str[]){S(RIG_IP ":9094")};
     options.peer_count = 1;
-    struct env *env = sim_node_env(sim_node_new(r->world, "peer", "10.0.0.2"));
-    struct cluster *c = cluster_new(env, &options, NULL);
+    p->env = sim_node_env(sim_node_new(r->world, "peer", "10.0.0.2"));
+    struct cluster *c = cluster_new(p->env, &options, NULL);
     for (size_t i = 0; i < ARRAY_LEN(CHANNELS); i++) {
         const struct channel_ops ops = {.merge = CHANNELS[i].letter == 'q' ? respond : ignore};
         ret_channels[i] =
@@ -88,6 +92,39 @@ static void send_record(struct channel *channel, enum channel_capability capabil
         channel_broadcast(channel, buf_str(&framed));
 }
 
+static void on_datagram(UNUSED void *owner, UNUSED const struct addr *from, UNUSED str datagram)
+{
+}
+
+static void on_open(UNUSED void *owner)
+{
+}
+
+static void on_data(UNUSED void *owner, UNUSED str data)
+{
+}
+
+static void on_close(void *owner, UNUSED const struct err *why)
+{
+    ((struct peer *)owner)->stream = NULL;
+}
+
+static void send_datagram(struct peer *p, struct addr to, str bytes)
+{
+    struct addr any = {.ip_bytes = 4};
+    struct udp *udp = env_udp_open(p->env, &any, on_datagram, NULL, &(struct addr){0}, NULL);
+    env_udp_send(p->env, udp, &to, bytes);
+    env_udp_close(p->env, udp);
+}
+
+static void send_stream(struct peer *p, struct addr to, str bytes)
+{
+    static const struct stream_events EVENTS = {on_open, on_data, on_close};
+    env_stream_close(p->env, p->stream);
+    p->stream = env_dial(p->env, &to, &EVENTS, p);
+    env_stream_write(p->env, p->stream, bytes);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
 {
     str script = str_from(bytes, n);
@@ -108,6 +145,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
         char letter = (char)script_take_byte(&record);
         if (letter == 'r')
             peer.response = record;
+        else if (letter == 'u')
+            send_datagram(&peer, sim_node_addr(r.node, 9094), record);
+        else if (letter == 't')
+            send_stream(&peer, sim_node_addr(r.node, 9094), record);
         for (size_t i = 0; i < ARRAY_LEN(CHANNELS); i++) {
             if (CHANNELS[i].letter == letter && record.n)
                 send_record(channels[i], CHANNELS[i].capability, record);
@@ -117,6 +158,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
     for (str requests = str_c(REQUESTS); requests.n;)
         rig_request(&r, &requests);
     rig_am_stop(&r, am);
+    env_stream_close(peer.env, peer.stream);
     cluster_free(cluster);
     rig_done(&r);
     return 0;

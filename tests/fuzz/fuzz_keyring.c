@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The bytes are a file of keys, a packet and a stream that were sealed by somebody, and a message
 // of ours. What we seal opens, with the right label alone; the rest survives.
+#include "gossip/membership/bulk.h"
 #include "tests/unit/gossip/still.h"
 
 static void round_trip(struct still *w, const struct keyring *k, str message)
@@ -29,7 +30,11 @@ static void listen(struct still *w, struct keyring *k, str bytes)
     swim_on_packet(w->swim, &from, buf_str(&packet));
     still_stream(w, bytes, 7);
     still_run(w, DUR_SECONDS(11));
-    keyring_seal_stream(k, nonce_new(&w->env), bytes, S(""), &stream);
+    defer(buf_done) struct buf padded = {0};
+    buf_put(&padded, bytes);
+    if (str_ends(bytes, S("long"))) // a worker opens it
+        buf_put_fill(&padded, 0, BULK_BYTES_MIN);
+    keyring_seal_stream(k, nonce_new(&w->env), buf_str(&padded), S(""), &stream);
     still_stream(w, buf_str(&stream), 1000);
     still_run(w, DUR_SECONDS(11));
     assert(w->swim->held_bytes == 0 && w->swim->accepted_count == 0);
@@ -49,6 +54,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     keyring_open_packet(k, bytes, S(""), &plain, &err);
     if (n > 0)
         keyring_open_stream(k, bytes, S("x"), &plain, &err);
+    buf_clear(&plain);
+    buf_put(&plain, bytes);
+    assert(pkcs7_remove(&plain, 0) ? plain.n < n : plain.n == n);
     round_trip(w, k, bytes);
     listen(w, k, bytes);
     still_free(w);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A member accepts a stream and dials one: any bytes come, in pieces whose size the first byte
-// gives. It survives, and each stream ends.
+// gives. It survives, and each stream ends. After a first byte of 255, they are the start of
+// compressed data that is long enough for a worker.
+#include "gossip/membership/bulk.h"
 #include "tests/unit/gossip/still.h"
 
 static void on_done(void *owner, const struct err *err)
@@ -26,6 +28,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     struct addr peer = {.ip = {10, 0, 0, 2}, .ip_bytes = 4, .port = 9094};
     size_t piece = 1 + (size_t)data[0] * 8;
     str bytes = str_from(data + 1, n - 1);
+    defer(buf_done) struct buf lzw = {0}, message = {0};
+    if (data[0] == UINT8_MAX) {
+        buf_put(&lzw, bytes);
+        buf_put_fill(&lzw, 0, BULK_BYTES_MIN / 4);
+        message_put(&message, MSG_COMPRESS, &(struct msg_compress){0, buf_str(&lzw)});
+        bytes = buf_str(&message);
+        piece = bytes.n;
+    }
     int done = 0;
     probe_stop(w->swim); // nobody else uses the one stream
     pushpull_stop(w->swim);

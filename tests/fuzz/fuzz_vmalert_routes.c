@@ -65,7 +65,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
     rig_init(&r, script);
     r.responses = S(VECTOR VECTOR VECTOR VECTOR);
     uint8_t flags = script_take_byte(&script);
-    bool is_stranger = (flags & WITH_PASSWORD) && !script_contains(script, S(LOGIN));
+    bool is_stranger = (flags & WITH_PASSWORD) && !script_contains(script, S(LOGIN)) &&
+                       !script_contains(script, S("`"));
     struct vmalert *v = start(&r, flags);
     sim_run(r.world, DUR_SECONDS(1));
     for (size_t i = 0; i < REQUESTS_MAX && script.n; i++) {

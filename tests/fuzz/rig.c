@@ -122,14 +122,33 @@ static void check_body(struct exchange *x)
         body = buf_str(&plain);
     }
     check_no_secret(x->rig, body);
-    if (x->is_json && body.n > 0 && !json_parse(body, false, x->x.mem, NULL))
+    if (!x->is_json || body.n == 0)
+        return;
+    if (!json_parse(body, false, x->x.mem, NULL))
         panic("a reply is not JSON: %.*s", STR(body));
+    buf_insert(&x->rig->replies, 0, body);
+}
+
+static str with_values(const struct rig *r, str request, struct arena *mem)
+{
+    struct buf out = {.mem = mem};
+    for (str text, key; request.n;) {
+        str_cut(request, '`', &text, &request);
+        str_cut(request, '`', &key, &request);
+        key = arena_printf(mem, "\"%.*s\":\"", STR(key));
+        str value = str_skip(buf_str(&r->replies), str_find_str(buf_str(&r->replies), key));
+        str_cut(str_skip(value, key.n), '"', &value, &(str){0});
+        buf_put(&out, text);
+        buf_put(&out, value);
+    }
+    return buf_str(&out);
 }
 
 int rig_request(struct rig *r, str *script)
 {
     defer(arena_done) struct arena mem = {0};
-    struct script_message m = script_take_message(script, &mem);
+    str request = with_values(r, script_take_part(script), &mem);
+    struct script_message m = script_take_message(&request, &mem);
     struct exchange x = {.rig = r,
                          .x = {.headers = m.headers,
                                .header_count = m.header_count,
@@ -188,6 +207,7 @@ void rig_done(struct rig *r)
     sim_run(r->world, DUR_SECONDS(1));
     assert(sim_node_open_count(r->node) == 0);
     sim_world_free(r->world);
+    buf_done(&r->replies);
     arena_done(&r->mem);
 }
 

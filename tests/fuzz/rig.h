@@ -21,6 +21,7 @@ struct rig {
     struct arena mem;
     str responses;          // a script; when it is empty, connections are refused
     bool may_reveal_secret; // the input contains RIG_SECRET, so the program may repeat it
+    struct buf replies;     // the program's JSON replies, newest first
     struct env_ops ops;
     const struct env_ops *sim_ops;
     struct log_sink sink;
@@ -30,7 +31,9 @@ struct rig {
 void rig_init(struct rig *r, str input);
 void rig_done(struct rig *r); // after the program was freed
 
-// Sends the first request of the script, and waits for the reply. Returns its status.
+// Sends the first request of the script, and waits for the reply. Returns its status. In the
+// request, `key` between backticks stands for that member's value in the newest reply that has it,
+// so that a script can name what the program has given an ID.
 int rig_request(struct rig *r, str *script);
 
 void rig_set(void *flag); // a callback that sets a bool
