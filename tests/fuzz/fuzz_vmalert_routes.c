@@ -21,9 +21,10 @@ static const char RULES[] = "groups:\n"
 
 static struct vmalert *start(struct rig *r, uint8_t with)
 {
+    static char datasource[] = "-datasource.url=http://u:" RIG_SECRET "@mock.test";
     char *argv[] = {"vmalert",
                     "-rule=/rules.yml",
-                    "-datasource.url=http://u:" RIG_SECRET "@mock.test",
+                    datasource,
                     "-notifier.blackhole",
                     with & WITH_PREFIX ? "-http.pathPrefix=/vm" : "-http.pathPrefix=",
                     with & WITH_PASSWORD ? "-httpAuth.username=u" : "-httpAuth.username=",
