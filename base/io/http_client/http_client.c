@@ -85,11 +85,9 @@ static void call_stop_transfer(struct http_call *call)
     if (call->request.is_metered)
         meter_transfer(call);
     curl_multi_remove_handle(c->multi, call->transfer.easy);
-    curl_easy_reset(call->transfer.easy);
-    if (c->pool_count < HTTP_EASY_POOL_MAX)
-        c->pool[c->pool_count++] = take(&call->transfer.easy);
-    else
-        curl_easy_cleanup(take(&call->transfer.easy));
+    // A handle is never reused. Before 8.1, curl keeps a pointer to the last header that it has
+    // freed, and a response whose first header is a continuation line makes it write there.
+    curl_easy_cleanup(take(&call->transfer.easy));
 }
 
 // Stops the call's current activity and removes the call from its queue.
@@ -166,7 +164,7 @@ static void call_transfer(struct http_call *call, const struct dns_record *recor
 {
     struct http_client *c = call->client;
     call->state = CALL_TRANSFERRING;
-    call->transfer.easy = c->pool_count ? c->pool[--c->pool_count] : curl_easy_init();
+    call->transfer.easy = curl_easy_init();
     if (!call->transfer.easy)
         panic("out of memory: a curl handle");
     http_transfer_setup(call, records, count);
@@ -518,8 +516,6 @@ void http_client_free(struct http_client *c)
     http_auth_close(c->auth);
     while (!list_is_empty(&c->calls))
         call_free(list_item(c->calls.next, struct http_call, in_client));
-    while (c->pool_count)
-        curl_easy_cleanup(c->pool[--c->pool_count]);
     curl_multi_cleanup(c->multi);
     curl_global_cleanup();
     http_auth_free(c->auth);

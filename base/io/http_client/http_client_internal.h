@@ -15,8 +15,6 @@
 #include "base/io/http_client/http_tls.h"
 #include "base/io/http_client/http_transfer.h"
 
-#define HTTP_EASY_POOL_MAX 256
-
 struct http_client {
     struct env_uv *env;
     struct http_auth *auth;
@@ -38,8 +36,6 @@ struct http_client {
     struct timer curl_timer;
     struct buf sockets;      // enum socket_state, a byte for each descriptor
     bool saw_plain_response; // a server has just responded to a TLS handshake in plain HTTP
-    CURL *pool[HTTP_EASY_POOL_MAX];
-    size_t pool_count;
 };
 
 enum call_state {

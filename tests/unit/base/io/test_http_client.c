@@ -483,6 +483,22 @@ static void failures_have_gos_words(void **state)
     loop_done(&l);
 }
 
+static void a_folded_first_header_does_not_continue_an_earlier_response(UNUSED void **state)
+{
+    struct loop l;
+    loop_init(&l);
+    struct script s;
+    script_init(&s, &l, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
+    struct answer a = {0};
+    script_call(&s, (struct http_request){0}, &a);
+    s.answer = "HTTP/1.1 200 OK\r\n\tX-A: 1\r\nContent-Length: 0\r\n\r\n";
+    script_call(&s, (struct http_request){0}, &a);
+    assert_int_equal(a.count, 2); // whether it fails depends on curl's version
+    answer_done(&a);
+    script_done(&s);
+    loop_done(&l);
+}
+
 static void responses_have_limits(void **state)
 {
     (void)state;
@@ -869,6 +885,7 @@ int test_http_client(void)
         cmocka_unit_test(only_small_responses_pass_a_full_budget),
         cmocka_unit_test(a_full_budget_limits_connections_but_not_paced_requests),
         cmocka_unit_test(response_headers_have_a_limit),
+        cmocka_unit_test(a_folded_first_header_does_not_continue_an_earlier_response),
         cmocka_unit_test(redirects_are_followed_as_in_go),
         cmocka_unit_test(endless_redirects_stop_after_ten),
         cmocka_unit_test(the_policy_decides_what_a_redirect_does_to_a_body),
