@@ -95,12 +95,13 @@ static enum redirect_step choose_step(const struct http_call *call, const struct
     enum http_redirect_policy policy = call->redirects.policy;
     int status = call->response.status;
     bool has_body = http_request_has_body(r);
+    bool leaks_body = r->is_body_secret && has_body && leaves_host(call, to);
+    enum redirect_step repeat = leaks_body ? STEP_LEAKS_BODY : STEP_REPEAT;
     if (policy == HTTP_REDIRECT_QUERY && status != 303 && strchr(r->url.target, '?') &&
         !strchr(to->target, '?'))
         return STEP_LOSES_QUERY;
     if (status >= 307)
-        return r->is_body_secret && has_body && leaves_host(call, to) ? STEP_LEAKS_BODY
-                                                                      : STEP_REPEAT;
+        return repeat;
     if (!has_body && (http_request_is(r, "GET") || http_request_is(r, "HEAD")))
         return STEP_REPEAT;
     switch (policy) {
@@ -111,7 +112,7 @@ static enum redirect_step choose_step(const struct http_call *call, const struct
     case HTTP_REDIRECT_AS_GET:
         return STEP_GET;
     case HTTP_REDIRECT_QUERY:
-        return has_body && status != 303 ? STEP_REPEAT : STEP_GET;
+        return has_body && status != 303 ? repeat : STEP_GET;
     }
     return STEP_LOSES_BODY;
 }
