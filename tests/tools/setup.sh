@@ -19,7 +19,7 @@ TEST_PACKAGES=(
 )
 # Other packages bring the same file, and dpkg would refuse a second one.
 command -v kubectl >/dev/null || TEST_PACKAGES+=(kubernetes-client)
-NIGHTLY_PACKAGES=(buildah busybox debootstrap dpkg-dev file iptables qemu-user systemd-container)
+NIGHTLY_PACKAGES=(buildah busybox debootstrap dpkg-dev file iptables llvm qemu-user systemd-container)
 NIGHTLY_CONDA_PACKAGES=(kubernetes-server=1.34 kubernetes-client=1.34 etcd coredns)
 DEMO_PACKAGES=(python3 curl procps victoria-metrics)
 
