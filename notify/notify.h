@@ -59,6 +59,9 @@ struct notify_alert {
     uint64_t hash;      // labels_xxh64
     time_ns updated_at; // when this version arrived
     time_ns changed_at; // when the alert began to fire, or resolved, by this peer's clock
+    // The destination needs a notification about the alert that is later than this; 0: none. For a
+    // firing alert that is a repeat. A resolved alert is notified as if it had been seen firing.
+    time_ns due_at;
     // If not NULL, a configuration change has routed the alert to another group. The former group
     // lists the alert only for one destination, which still needs a notification about it. This is
     // that destination's record in the ledger.
@@ -67,6 +70,7 @@ struct notify_alert {
     bool has_expired;     // its endsAt passed without a resolution from a sender
     bool is_overdue;      // restored, past its endsAt, and no sender has resent it in time
     bool is_acknowledged; // it fires, and a person has acknowledged this period of firing
+    bool is_waiting;      // it fires, and its wait (ledger/wait.h) is not over
     // The alert fires, and a person had acknowledged an earlier period of firing.
     bool follows_acknowledged;
     enum notify_evidence evidence : 8;
@@ -126,6 +130,7 @@ struct notify_group {
     str route_id;
     dur_ns group_interval, repeat_interval;
     bool is_escalation; // the group is an escalation, which does not notify acknowledged alerts
+    bool has_wait;      // it is an escalation or a fallback
     const struct integration *const *integrations;
     size_t integration_count;
     time_ns flush_phase; // when the last regular flush was due
@@ -144,6 +149,8 @@ struct notify_group {
     // incident that is still open under the former key. If this function is NULL, `own` is always
     // used.
     struct ledger_record *(*choose_record)(struct notify_group *, struct ledger_record *own);
+    // Writes why a fallback receiver is notified. NULL for other groups.
+    void (*put_fallback_reason)(struct notify_group *, struct buf *out);
 };
 
 // ---- muting (implemented by inhibition and silences) -------------------------------------------
@@ -266,6 +273,7 @@ struct notify_message {
     size_t truncated_count;    // alerts that notify_message_shorten has left out
     bool has_truncated_firing; // a firing alert was left out, so the status is "firing" regardless
     enum notify_reason reason;
+    str fallback_reason; // empty unless the group is a fallback
     // The idempotency key, 32 hexadecimal digits. Every attempt to send this notification has the
     // same key on every peer, and later notifications have other keys.
     str key;

@@ -298,7 +298,7 @@ static void sort_slice(void *owner)
 
 static bool is_wanted(const struct group_list *l, const struct group *g)
 {
-    return api_query_has_receiver(&l->query, group_route(g)->receiver);
+    return !group_route(g)->primary && api_query_has_receiver(&l->query, group_route(g)->receiver);
 }
 
 static void collect_group(struct group_list *l, struct group *g, struct listed_group *to)

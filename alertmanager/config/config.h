@@ -187,9 +187,18 @@ extern const struct yaml_struct CONFIG_ROUTE_YAML, CONFIG_RULE_YAML;
 
 #define CONFIG_RECEIVER_KINDS 18 // kinds of integrations
 
+#define CONFIG_FALLBACK_AFTER DUR_MINUTES(5) // the default
+#define CONFIG_FALLBACKS_MAX  8              // the most receivers that follow one as its fallbacks
+
+struct fallback_conf {
+    str receiver;
+    struct opt_dur after; // its value is the default unless it is set
+};
+
 struct config_receiver {
     str name;
-    struct yaml_str_map labels; // always includes "name"
+    struct yaml_str_map labels;     // always includes "name"
+    struct fallback_conf *fallback; // NULL: none
     // One list per kind (receivers/kinds.h), of pointers to structs that begin with
     // integration_conf.
     struct yaml_list lists[CONFIG_RECEIVER_KINDS];

@@ -55,6 +55,11 @@ yaml_bind_fn bind_opt_bool;
 void print_opt_bool(struct yaml_printer *p, const void *from);
 bool opt_bool_is_unset(const void *from);
 
+#define YAML_OPT_DUR .bind = bind_opt_dur, .print = print_opt_dur, .is_empty = opt_dur_is_unset
+yaml_bind_fn bind_opt_dur;
+void print_opt_dur(struct yaml_printer *p, const void *from);
+bool opt_dur_is_unset(const void *from);
+
 // ---- config_headers.c
 #define YAML_HEADERS .bind = bind_headers, .print = print_headers
 yaml_bind_fn bind_headers;

@@ -67,6 +67,26 @@ static bool check_receiver(struct yaml_binder *b, UNUSED const struct yaml_node 
     return add_name_label(b, r);
 }
 
+static bool check_fallback(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
+{
+    struct fallback_conf *f = to;
+    if (!f->after.is_set)
+        f->after.value = CONFIG_FALLBACK_AFTER;
+    if (f->after.value == 0)
+        return yaml_fail(b, "fallback: after must be more than 0s");
+    return f->receiver.n > 0 || yaml_fail(b, "fallback: receiver is missing");
+}
+
+static const struct yaml_field FALLBACK_FIELDS[] = {
+    YAML_FIELD(struct fallback_conf, receiver, "receiver", YAML_T_STR),
+    YAML_FIELD(struct fallback_conf, after, "after", YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
+    {0},
+};
+static const struct yaml_struct FALLBACK_YAML = {.type_name = "config.Fallback",
+                                                 .bytes = sizeof(struct fallback_conf),
+                                                 .fields = FALLBACK_FIELDS,
+                                                 .check = check_fallback};
+
 #define KIND(id, kind, type)                                                                       \
     YAML_FIELD(struct config_receiver, lists[KIND_##id], kind "_configs", YAML_T_PTR_LIST,         \
                .sub = &id##_YAML, .go_type = "[]*" type, OMIT)
@@ -75,6 +95,8 @@ static const struct yaml_field RECEIVER_FIELDS[] = {
     // The fields are printed in this order.
     YAML_FIELD(struct config_receiver, name, "name", YAML_T_STR),
     YAML_FIELD(struct config_receiver, labels, "labels", YAML_T_STR_MAP, OMIT),
+    YAML_FIELD(struct config_receiver, fallback, "fallback", YAML_T_PTR, .sub = &FALLBACK_YAML,
+               OMIT),
     KIND(DISCORD, "discord", "discord.DiscordConfig"),
     KIND(EMAIL, "email", "config.EmailConfig"),
     KIND(INCIDENTIO, "incidentio", "incidentio.IncidentioConfig"),
@@ -155,6 +177,40 @@ static bool inherit(void *owner, const struct receiver_kind *kind, UNUSED size_t
     return true;
 }
 
+static bool has_integrations(const struct config_receiver *r)
+{
+    for (size_t k = 0; k < RECEIVER_KIND_COUNT; k++) {
+        if (r->lists[k].count > 0)
+            return true;
+    }
+    return false;
+}
+
+static bool check_fallbacks(struct yaml_binder *b, const struct config *c,
+                            const struct config_receiver *first)
+{
+    struct buf path = {.mem = b->mem};
+    const struct config_receiver *r = first, *seen[CONFIG_FALLBACKS_MAX];
+    for (size_t count = 0; r->fallback; count++) {
+        str name = quoted(b->mem, r->name), next = quoted(b->mem, r->fallback->receiver);
+        buf_printf(&path, "%.*s -> ", STR(name));
+        if (count == CONFIG_FALLBACKS_MAX)
+            return yaml_fail(b, "more than %d fallbacks follow each other: %.*s%.*s",
+                             CONFIG_FALLBACKS_MAX, STR(buf_str(&path)), STR(next));
+        seen[count] = r;
+        r = config_find_receiver(c, r->fallback->receiver);
+        if (!r || !has_integrations(r))
+            return yaml_fail(b, "the fallback of receiver %.*s is %.*s, which %s", STR(name),
+                             STR(next), r ? "has no integrations" : "is not defined");
+        for (size_t i = 0; i <= count; i++) {
+            if (seen[i] == r)
+                return yaml_fail(b, "the fallbacks form a cycle: %.*s%.*s", STR(buf_str(&path)),
+                                 STR(next));
+        }
+    }
+    return true;
+}
+
 bool config_receivers_check(struct yaml_binder *b, struct config *c)
 {
     struct inheritance in = {.b = b, .global = c->global};
@@ -171,6 +227,10 @@ bool config_receivers_check(struct yaml_binder *b, struct config *c)
         in.receiver = r->name;
         in.warned = NULL;
         if (!each_integration(r, inherit, &in))
+            return false;
+    }
+    for (size_t i = 0; i < c->receiver_list.count; i++) {
+        if (!check_fallbacks(b, c, YAML_LIST_AT(&c->receiver_list, struct config_receiver, i)))
             return false;
     }
     return true;

@@ -133,19 +133,19 @@ static bool add_old_form(struct yaml_binder *b, struct matchers *to,
 
 // ---- routes ------------------------------------------------------------------------------------
 
-static bool bind_opt_dur(struct yaml_binder *b, const struct yaml_node *node, void *to)
+bool bind_opt_dur(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
     struct opt_dur *d = to;
     d->is_set = yaml_bind_dur_prometheus(b, node, &d->value);
     return d->is_set;
 }
 
-static void print_opt_dur(struct yaml_printer *p, const void *from)
+void print_opt_dur(struct yaml_printer *p, const void *from)
 {
     yaml_print_dur_prometheus(p, &((const struct opt_dur *)from)->value);
 }
 
-static bool is_unset_dur(const void *from)
+bool opt_dur_is_unset(const void *from)
 {
     return !((const struct opt_dur *)from)->is_set;
 }
@@ -211,8 +211,7 @@ static bool check_route(struct yaml_binder *b, UNUSED const struct yaml_node *no
     return true;
 }
 
-#define OMIT    .is_omitted_when_empty = true
-#define OPT_DUR .bind = bind_opt_dur, .print = print_opt_dur, .is_empty = is_unset_dur, OMIT
+#define OMIT .is_omitted_when_empty = true
 #define MATCHERS                                                                                   \
     .bind = bind_matchers, .print = print_matchers, .is_empty = is_without_matchers, OMIT
 #define REGEX_MAP .bind = bind_regex_map, .print = print_str_map, .is_empty = is_empty_map, OMIT
@@ -229,9 +228,11 @@ static const struct yaml_field ROUTE_FIELDS[] = {
     YAML_FIELD(struct config_route, is_continue, "continue", YAML_T_BOOL),
     YAML_FIELD(struct config_route, routes, "routes", YAML_T_PTR_LIST, .sub = &CONFIG_ROUTE_YAML,
                .go_type = "[]*config.Route", OMIT),
-    YAML_FIELD(struct config_route, group_wait, "group_wait", YAML_T_CUSTOM, OPT_DUR),
-    YAML_FIELD(struct config_route, group_interval, "group_interval", YAML_T_CUSTOM, OPT_DUR),
-    YAML_FIELD(struct config_route, repeat_interval, "repeat_interval", YAML_T_CUSTOM, OPT_DUR),
+    YAML_FIELD(struct config_route, group_wait, "group_wait", YAML_T_CUSTOM, YAML_OPT_DUR, OMIT),
+    YAML_FIELD(struct config_route, group_interval, "group_interval", YAML_T_CUSTOM, YAML_OPT_DUR,
+               OMIT),
+    YAML_FIELD(struct config_route, repeat_interval, "repeat_interval", YAML_T_CUSTOM, YAML_OPT_DUR,
+               OMIT),
     YAML_FIELD(struct config_route, is_escalation, "escalation", YAML_T_CUSTOM, YAML_OPT_BOOL,
                OMIT),
     YAML_FIELD(struct config_route, labels, "labels", YAML_T_STR_MAP, .go_type = "model.LabelSet",

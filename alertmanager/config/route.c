@@ -39,6 +39,7 @@ static void inherit(struct route *r, const struct config_route *written, const s
         written->repeat_interval.is_set ? written->repeat_interval.value : from->repeat_interval;
     r->is_escalation =
         written->is_escalation.is_set ? written->is_escalation.value : from->is_escalation;
+    r->wait = r->is_escalation ? r->group_wait : 0;
 }
 
 static struct str_list sorted(const struct str_list *list, struct arena *mem)
@@ -97,15 +98,47 @@ static bool check_escalation(struct compiler *c, struct route *r)
     return true;
 }
 
+static struct route *route_new(struct compiler *c)
+{
+    if (c->count >= ROUTES_MAX) {
+        err_set(c->err, ERR_LIMIT, "too many routes: the limit is %d", ROUTES_MAX);
+        return NULL;
+    }
+    struct route *r = arena_new(c->mem, struct route);
+    r->index = (uint32_t)c->count++;
+    return r;
+}
+
+// A fallback route has a key of its own, so that it shares no entry in the notification log with a
+// route that notifies the fallback receiver directly.
+static bool add_fallback(struct compiler *c, struct route *primary)
+{
+    const struct fallback_conf *conf = primary->receiver->fallback;
+    struct route *r = conf ? route_new(c) : NULL;
+    if (!r)
+        return !conf;
+    uint32_t index = r->index;
+    *r = *primary;
+    r->index = index;
+    r->receiver = c->names->receiver(c->names->owner, conf->receiver);
+    r->primary = primary;
+    r->is_escalation = false;
+    r->wait = conf->after.value;
+    defer(buf_done) struct buf name = {0};
+    buf_put_quoted(&name, primary->receiver->name);
+    r->key = arena_printf(c->mem, "%.*s/{fallback_of=%.*s}", STR(r->key), STR(buf_str(&name)));
+    r->id = arena_printf(c->mem, "%.*s/fallback", STR(r->id));
+    primary->fallback = r;
+    return add_fallback(c, r);
+}
+
 static bool compile(struct compiler *c, const struct config_route *written,
                     const struct route *parent, size_t place, struct route **ret)
 {
-    if (c->count >= ROUTES_MAX)
-        return err_set(c->err, ERR_LIMIT, "too many routes: the limit is %d", ROUTES_MAX);
-    struct route *r = arena_new(c->mem, struct route);
-    *ret = r;
+    struct route *r = *ret = route_new(c);
+    if (!r)
+        return false;
     r->parent = parent;
-    r->index = (uint32_t)c->count++;
     r->matchers = written->all;
     r->is_continue = written->is_continue;
     assert(parent || written->receiver.n); // the configuration was checked
@@ -123,7 +156,7 @@ static bool compile(struct compiler *c, const struct config_route *written,
     r->mute_intervals = resolve(c, &r->mute_names);
     r->active_intervals = resolve(c, &r->active_names);
     name_route(r, place, c->mem);
-    if (!check_escalation(c, r))
+    if (!check_escalation(c, r) || !add_fallback(c, r))
         return false;
 
     r->child_count = written->routes.count;
@@ -206,6 +239,17 @@ void route_match(const struct route *root, const struct labels *labels, struct r
     match_into(root, labels, out); // the root has no matchers
 }
 
+void route_match_with_fallbacks(const struct route *root, const struct labels *labels,
+                                struct route_list *out)
+{
+    size_t first = out->count;
+    route_match(root, labels, out);
+    for (size_t i = first; i < out->count; i++) { // this also visits the routes that it appends
+        if (out->items[i]->fallback)
+            vec_push(out, out->items[i]->fallback);
+    }
+}
+
 void route_list_done(struct route_list *l)
 {
     vec_done(l);
@@ -215,6 +259,8 @@ void route_walk(const struct route *root, void (*walk)(void *owner, const struct
                 void *owner)
 {
     walk(owner, root);
+    if (root->fallback)
+        route_walk(root->fallback, walk, owner);
     for (size_t i = 0; i < root->child_count; i++)
         route_walk(root->children[i], walk, owner);
 }

@@ -5,6 +5,9 @@
 // without `continue` ends the search among its siblings. Everything that a route inherits is copied
 // into it. The tree is immutable, and lives in the configuration's arena.
 //
+// A route whose receiver has a fallback gets a hidden fallback route, which forms the same groups
+// for the fallback receiver. It is not one of the children.
+//
 // A route with many children finds them through an index (matcher_index.h), so a thousand teams
 // cost one lookup instead of a thousand comparisons. Because of that index, only one thread may use
 // a tree.
@@ -38,6 +41,10 @@ struct route {                  // the configuration owns its matchers
     bool is_escalation;         // an acknowledgement also stops the first notification
     struct yaml_str_map labels; // templates, including inherited ones; sorted by name
 
+    const struct route *fallback; // NULL unless the receiver has a fallback
+    const struct route *primary;  // of a fallback route: the route whose fallback it is
+    dur_ns wait;                  // of an escalation or fallback route: how long each alert waits
+
     // The time intervals are not inherited. Each array is parallel to its list of names.
     struct str_list mute_names, active_names;
     const struct named_interval *const *mute_intervals;
@@ -45,6 +52,11 @@ struct route {                  // the configuration owns its matchers
 
     struct matcher_table *by_value; // an index of the children; NULL if there are few
 };
+
+static inline bool route_has_wait(const struct route *r)
+{
+    return r->is_escalation || r->primary;
+}
 
 #define ROUTES_MAX 100000 // the most routes in one tree
 
@@ -66,9 +78,12 @@ struct route_list {
 };
 
 void route_match(const struct route *root, const struct labels *labels, struct route_list *out);
+// Like route_match, and then appends the fallback routes of the matching routes.
+void route_match_with_fallbacks(const struct route *root, const struct labels *labels,
+                                struct route_list *out);
 void route_list_done(struct route_list *l);
 
-// Calls `walk` for all routes, parents before children.
+// Calls `walk` for all routes, fallback routes included; parents come before children.
 void route_walk(const struct route *root, void (*walk)(void *owner, const struct route *),
                 void *owner);
 

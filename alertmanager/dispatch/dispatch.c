@@ -23,7 +23,7 @@ struct group_entry *placement_find(const struct dispatcher *d, const struct labe
 static struct group_entry *placement_new(struct dispatcher *d, struct labels *labels)
 {
     d->scratch.count = 0;
-    route_match(d->opt.config->route, labels, &d->scratch);
+    route_match_with_fallbacks(d->opt.config->route, labels, &d->scratch);
     size_t count = d->scratch.count;
     struct group_entry *entries =
         slab_alloc(&d->opt.labels->symbols.slab, count * sizeof(*entries));

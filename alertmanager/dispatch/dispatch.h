@@ -9,6 +9,8 @@
 // the group once the ledger, which tracks what each destination has received, shows that no
 // notification about it is still due. An empty group is removed.
 //
+// The group of an escalation or a fallback route notifies each alert only after a wait of its own.
+//
 // A reload creates a new dispatcher, which loads the alerts from the store and continues from the
 // ledger. The old one drains: it is freed when the requests under way have their responses.
 //
@@ -22,6 +24,7 @@
 #include "alertmanager/states/ack.h"
 #include "base/env/slice.h"
 #include "notify/delivery/pipeline.h"
+#include "notify/ledger/wait.h"
 
 struct dispatcher;
 struct group;
@@ -97,9 +100,10 @@ void dispatcher_move_waiters(struct dispatcher *from, struct dispatcher *to);
 // the entry is about, or NULL.
 struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_log_key *key,
                                      const struct notify_log_entry *entry);
-// Call it when a silence or an acknowledgement has changed. Groups with an alert that is no longer
-// muted are then flushed.
+// Call these when a silence or an alert's acknowledgement has changed. Groups with an alert that is
+// no longer muted are then flushed.
 void dispatcher_muting_changed(struct dispatcher *d);
+void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels);
 
 // ---- reading groups -----------------------------------------------------------------------------
 
@@ -119,6 +123,8 @@ mono_ns group_next_tick(const struct group *g); // when the next regular flush i
 // Returns the ledger record that the group's flushes use for the receiver's i-th integration, or
 // NULL.
 const struct ledger_record *group_record(const struct group *g, size_t i);
+// Returns the alert's wait at the last check; its length is route.wait.
+struct wait group_wait_of(const struct group *g, const struct labels *labels);
 
 // An alert of a group. group_alert_at returns them in the order of a notification.
 struct group_alert {

@@ -21,7 +21,7 @@ static bool is_needed(const struct group *g, const struct alert *a)
         if (r && episode_is_open(ledger_episode(r, hash)))
             return true;
     }
-    return false;
+    return g->notify.has_wait && waits_need(g, hash);
 }
 
 // Returns how long a resolved alert stays in its group; 0 unless a peer runs upstream Alertmanager.
@@ -101,6 +101,7 @@ void group_flush(struct group *g)
     g->dispatcher->flushes_open++;
     g->notify.flush_id++;
     group_reserve(g);
+    waits_flush_begins(g);
     f->flush = pipeline_flush_start(opt->pipeline, &g->notify, f->began_at, on_flushed, f);
 }
 

@@ -60,6 +60,7 @@ static void describe(struct group *g, struct labels *group_labels, str group_key
         .route_id = r->id,
         .group_interval = r->group_interval,
         .is_escalation = r->is_escalation,
+        .has_wait = route_has_wait(r),
         .repeat_interval = r->repeat_interval,
         .integrations = r->receiver->integrations,
         .integration_count = r->receiver->integration_count,
@@ -68,6 +69,7 @@ static void describe(struct group *g, struct labels *group_labels, str group_key
         .release = group_release,
         .route_labels = group_render,
         .choose_record = group_choose_record,
+        .put_fallback_reason = r->primary ? group_put_fallback_reason : NULL,
     };
 }
 
@@ -94,6 +96,7 @@ void group_dissolve(struct group *g)
     struct dispatcher *d = g->dispatcher;
     struct labels *labels = (struct labels *)g->notify.group_labels;
     group_cancel_flushes(g);
+    waits_cancel_check(g);
     schedule_cancel(g);
     group_reserve_end(g);
     rerouted_free(g->rerouted);
@@ -143,6 +146,13 @@ void group_join(struct group *g, struct group_entry *m, struct alert *a)
         group_import_marks(g, restored);
     if (g->schedule.state != GROUP_ACTIVE || g->notify.flush_id == 0)
         schedule_alert(g, a);
+    waits_check_soon(g);
+}
+
+static bool is_resend(const struct alert *before, const struct alert *a)
+{
+    return a->starts_at.t == before->starts_at.t &&
+           alert_is_resolved(a, a->updated_at) == alert_is_resolved(before, a->updated_at);
 }
 
 void group_renew(struct group *g, struct group_entry *m, struct alert *a)
@@ -154,6 +164,8 @@ void group_renew(struct group *g, struct group_entry *m, struct alert *a)
         schedule_alert(g, a);
     if (before->is_restored)
         schedule_confirmed(g);
+    if (g->notify.is_escalation && !is_resend(before, a))
+        waits_check_soon(g);
     alert_unref(before);
 }
 

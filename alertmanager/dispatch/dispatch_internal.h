@@ -11,6 +11,7 @@
 //   dispatch_group.c     maintains a group's entries
 //   dispatch_schedule.c  decides when a group is flushed
 //   dispatch_flush.c     flushes a group
+//   dispatch_waits.c     counts the waits before escalations and fallbacks
 //   dispatch_view.c      lets other modules read a group
 //   dispatch_peers.c     merges the peers' notification log entries
 //   dispatch_memory.h    reserves memory
@@ -21,6 +22,7 @@
 #include "base/model/labels_map.h"
 
 struct rerouted_incident;
+struct waits_check;
 
 struct group_entry {     // an alert in one group
     struct alert *alert; // the newest version; NULL while the alert is not in the group
@@ -51,10 +53,11 @@ enum group_tick {
     // The next flush of the peer that notified last. This group's regular flushes continue from
     // that time.
     TICK_PEER_PHASE,
-    // An alert that was held back may now be notified: its sender has resent it after a restart, or
-    // the wait for senders and peers is over.
+    // An alert that was held back may now be notified: its sender has resent it after a restart,
+    // the wait for senders and peers is over, or its acknowledgement has run out.
     TICK_CONFIRM,
     TICK_UNMUTE, // a silence or time interval may have ended; flushes only if one has
+    TICK_WAITS,  // checks the waits of an escalation or fallback; flushes nothing itself
     TICK_COUNT
 };
 
@@ -88,8 +91,9 @@ struct group {
 
     struct group_schedule schedule;
     struct group_reservation reservation;
-    struct list flushes;     // under way, oldest first
-    struct labels *rendered; // the route's labels for the API; NULL: none, or outdated
+    struct waits_check *waits_check; // NULL unless a check is under way
+    struct list flushes;             // under way, oldest first
+    struct labels *rendered;         // the route's labels for the API; NULL: none, or outdated
     char uuid[UUID_BYTES + 1];
 };
 
@@ -181,8 +185,12 @@ void schedule_cancel(struct group *g);
 // the group is idle.
 void schedule_alert(struct group *g, const struct alert *a);
 void schedule_confirmed(struct group *g); // a sender has resent an alert loaded from disk
-// Flushes the group again after `wait`, for an alert that is held back until peers have responded.
-void schedule_await_peers(struct group *g, dur_ns wait);
+// Flushes an active group after `wait`, besides its regular flushes.
+void schedule_extra_flush(struct group *g, dur_ns wait);
+void schedule_waits_check(struct group *g, dur_ns wait); // DUR_MAX: none is needed
+// Flushes the group for an alert whose wait is over: at once, or at the next regular flush if it
+// has notified a firing alert within group_interval.
+void schedule_wait_over(struct group *g);
 // Schedules the group without group_wait if the ledger shows the alert as notified, or as due to be
 // notified: before a reload or restart, or by a peer.
 void schedule_resume(struct group *g, const struct ledger_record *r,
@@ -199,6 +207,24 @@ void group_flush(struct group *g);
 void group_drain(struct group *g); // see dispatcher_drain
 void group_cancel_flushes(struct group *g);
 void group_import_marks(struct group *g, const struct alert_restored *restored);
+
+// ---- dispatch_waits.c --------------------------------------------------------------------------
+
+// These need a group whose route has a wait. waits_apply sets is_waiting and due_at of the alerts
+// that were just collected. waits_need returns whether a resolved alert must stay in the group.
+void waits_check(struct group *g);
+void waits_apply(const struct group *g, struct notify_alerts *alerts, time_ns now);
+bool waits_need(const struct group *g, uint64_t hash);
+void group_put_fallback_reason(struct notify_group *n, struct buf *out);
+
+// These accept any group.
+void waits_check_soon(struct group *g); // after an alert has changed; NULL is fine
+void waits_flush_begins(struct group *g);
+void waits_cancel_check(struct group *g);
+// Returns when an acknowledgement ran out that kept the firing alert from escalating, or 0. The
+// groups that are no escalation then repeat their notification.
+time_ns waits_reminder_at(const struct group *g, const struct ack *ack,
+                          const struct notify_alert *a, time_ns now);
 
 // ---- dispatch_view.c: the functions of notify_group --------------------------------------------
 

@@ -21,6 +21,7 @@ static void set_reservation(struct group *g, uint64_t bytes)
     budget_set_reserved(g->dispatcher->opt.env->budget, &g->reservation.bytes, bytes);
 }
 
+// A wait needs less than the log entry that can only follow it, so it has no reservation.
 void group_reserve(struct group *g)
 {
     const struct group_reservation *r = &g->reservation;
@@ -75,7 +76,7 @@ static void forecast_route(struct group_forecast *f, const struct route *route,
 static void forecast_alert(struct group_forecast *f, const struct alert *a)
 {
     f->routes.count = 0;
-    route_match(f->root, a->labels, &f->routes);
+    route_match_with_fallbacks(f->root, a->labels, &f->routes);
     for (size_t i = 0; i < f->routes.count; i++)
         forecast_route(f, f->routes.items[i], a);
 }
@@ -122,7 +123,9 @@ static bool forms_same_groups(const struct route *a, const struct route *b)
                    str_eq(a->receiver->name, b->receiver->name) &&
                    a->receiver->integration_count == b->receiver->integration_count &&
                    a->is_grouped_by_all == b->is_grouped_by_all &&
-                   a->group_by.count == b->group_by.count && a->child_count == b->child_count;
+                   a->group_by.count == b->group_by.count && a->child_count == b->child_count &&
+                   !a->fallback == !b->fallback &&
+                   (!a->fallback || forms_same_groups(a->fallback, b->fallback));
     for (size_t i = 0; is_same && i < a->group_by.count; i++)
         is_same = str_eq(a->group_by.items[i], b->group_by.items[i]);
     for (size_t i = 0; is_same && i < a->child_count; i++)

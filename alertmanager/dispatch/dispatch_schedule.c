@@ -135,7 +135,7 @@ void schedule_alert(struct group *g, const struct alert *a)
 
 // ---- unconfirmed alerts ------------------------------------------------------------------------
 
-void schedule_await_peers(struct group *g, dur_ns wait)
+void schedule_extra_flush(struct group *g, dur_ns wait)
 {
     if (g->schedule.state == GROUP_ACTIVE)
         tick_within(g, TICK_CONFIRM, wait);
@@ -158,6 +158,26 @@ static void await_confirmation(struct group *g)
         if (r && r->confirm_by > now)
             tick_within(g, TICK_CONFIRM, r->confirm_by - now);
     }
+}
+
+// ---- escalations and fallbacks -----------------------------------------------------------------
+
+void schedule_waits_check(struct group *g, dur_ns wait)
+{
+    tick_within(g, TICK_WAITS, wait);
+}
+
+void schedule_wait_over(struct group *g)
+{
+    time_ns recently = sub_saturated(env_now(env_of(g)), g->notify.group_interval);
+    size_t notified = 0;
+    for (size_t i = 0; i < g->notify.integration_count; i++) {
+        const struct ledger_record *r = group_record(g, i);
+        notified += r && r->is_firing && r->last.sent_at > recently;
+    }
+    g->schedule.state = GROUP_ACTIVE;
+    tick_within(g, TICK_REGULAR,
+                notified == g->notify.integration_count ? g->notify.group_interval : 0);
 }
 
 // ---- the end of a silence, acknowledgement or time interval ------------------------------------
@@ -232,6 +252,12 @@ static void run_ticks(struct group *g)
 {
     struct group_schedule *s = &g->schedule;
     mono_ns now = env_mono(env_of(g));
+    if (s->due[TICK_WAITS] <= now) { // first, so that a flush that is also due sees the result
+        s->due[TICK_WAITS] = MONO_NEVER;
+        waits_check(g);
+        arm(g);
+        return;
+    }
     bool is_regular = group_next_tick(g) <= now;
     bool was_muted = s->due[TICK_UNMUTE] != MONO_NEVER;
     s->due[TICK_UNMUTE] = MONO_NEVER;

@@ -62,11 +62,11 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
     bool is_resolved = alerts_is_over(alerts, a, now);
     const struct alert_restored *r = alert_restored(a);
     if (wait)
-        schedule_await_peers(g, wait);
+        schedule_extra_flush(g, wait);
     if (is_resolved)
         alerts_record_expiry(alerts, a);
     const struct ack *ack = is_resolved ? NULL : acks_find(g->dispatcher->opt.acks, a->labels);
-    return (struct notify_alert){
+    struct notify_alert shown = {
         .labels = a->labels,
         .annotations = a->annotations,
         .starts_at = a->starts_at,
@@ -82,6 +82,8 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         .follows_acknowledged = ack && ack_precedes(ack, a),
         .evidence = wait ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
     };
+    shown.due_at = ack ? waits_reminder_at(g, ack, &shown, now) : 0;
+    return shown;
 }
 
 static uint64_t *hashes_of(struct alert *const *alerts, size_t count)
@@ -126,6 +128,8 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
         ret->items[i] = show(g, rerouted->alert, rerouted->hash, now);
         ret->items[i].only_for = rerouted->record;
     }
+    if (n->has_wait)
+        waits_apply(g, ret, now);
 }
 
 void group_release(UNUSED struct notify_group *n, struct notify_alerts *alerts)

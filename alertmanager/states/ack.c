@@ -259,7 +259,7 @@ bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn
             .labels = a->labels,
             .id = request->id,
             .ends_at = request->ends_at,
-            .expires_at = request->ends_at,
+            .expires_at = add_saturated(request->ends_at, ACK_EXPIRED_KEPT),
             .starts_at = a->starts_at.t,
             .started_by = latest_start(a),
             .author = request->author,
@@ -314,7 +314,8 @@ void acks_cancel(struct acks *acks, const void *owner)
 void acks_resolve(struct acks *acks, const struct alert *resolved)
 {
     const struct ack *active = find(acks, resolved->labels);
-    if (!active || active->state != ACK_ACTIVE || resolved->ends_at.t < active->starts_at)
+    if (!active || active->state != ACK_ACTIVE || resolved->ends_at.t < active->starts_at ||
+        active->ends_at <= resolved->ends_at.t)
         return;
     struct ack ended = *active;
     ended.state = ACK_RESOLVED;

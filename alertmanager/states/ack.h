@@ -7,9 +7,9 @@
 //        └───────────────────────────► ACK_UNDONE
 //
 // There is one record per label set, and the highest version wins, so peers reach the same state in
-// whatever order they merge records. A record that ends an acknowledgement is kept until the
-// acknowledgement would have expired. If it is unclear whether a firing alert is the acknowledged
-// episode, it counts as a new one that is not acknowledged.
+// whatever order they merge records. A record that ends an acknowledgement is kept as long as the
+// acknowledgement's own would have been. If it is unclear whether a firing alert is the
+// acknowledged episode, it counts as a new one that is not acknowledged.
 //
 // Thread: core. Memory: about 200 bytes per alert, beside its record. Wire: docs/wire/acks.md.
 #pragma once
@@ -20,6 +20,8 @@
 #define ACK_ALERTS_MAX     2000   // the most alerts in one request
 #define ACK_TEXT_BYTES_MAX 1024   // the limit for a name or a comment
 #define ACK_DURATION_MAX   DUR_DAYS(30)
+// How long a record outlives its acknowledgement, for the reminder that is then due.
+#define ACK_EXPIRED_KEPT DUR_HOURS(1)
 
 enum ack_state { ACK_ACTIVE, ACK_UNDONE, ACK_RESOLVED }; // the numbers are stored and gossiped
 

@@ -19,7 +19,7 @@ static void on_change(void *owner, const struct ack *ack)
     const struct alert *a = alerts_find(am->alerts, ack->labels);
     am_history_ack(am, ack);
     if (am->runtime)
-        dispatcher_muting_changed(am->runtime->dispatcher);
+        dispatcher_ack_changed(am->runtime->dispatcher, ack->labels);
     if (a && alert_is_resolution(a) && a->ends_at.t > ack->started_by)
         acks_resolve(am->acks, a);
 }

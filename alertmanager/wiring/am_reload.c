@@ -32,6 +32,8 @@ static void log_unused_receivers(struct am *am, const struct config *config)
 static void warn_of_intervals(void *owner, const struct route *r)
 {
     struct am *am = owner;
+    if (r->primary) // it has the intervals of its primary route
+        return;
     if (r->repeat_interval > am->opt.data_retention)
         log_warn(&am->log,
                  "repeat_interval is greater than the data retention period. It can lead to "

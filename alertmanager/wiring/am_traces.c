@@ -5,7 +5,7 @@
 #include "alertmanager/wiring/version.h"
 #include "base/core/alloc.h"
 
-struct wait {
+struct group_wait_span {
     const struct notify_group *group; // only compared, never dereferenced
     struct span *span;
 };
@@ -17,10 +17,10 @@ static uint64_t wait_hash(const struct notify_group *group)
 
 static bool is_wait_of(const void *item, const void *group)
 {
-    return ((const struct wait *)item)->group == group;
+    return ((const struct group_wait_span *)item)->group == group;
 }
 
-static void wait_end(struct wait *w)
+static void wait_end(struct group_wait_span *w)
 {
     span_end(w->span);
     mem_free(w);
@@ -59,7 +59,7 @@ void am_traces_end_waits(struct am_traces *t)
 {
     if (!t)
         return;
-    map_each (struct wait, w, &t->waits)
+    map_each (struct group_wait_span, w, &t->waits)
         wait_end(w);
     map_done(&t->waits);
 }
@@ -93,13 +93,13 @@ void am_traces_put_end(struct am_traces *t)
 static void wait_for_flush(struct am_traces *t, const struct notify_group *group,
                            const struct span *cause)
 {
-    struct wait *w = map_find(&t->waits, wait_hash(group), is_wait_of, group);
+    struct group_wait_span *w = map_find(&t->waits, wait_hash(group), is_wait_of, group);
     if (w) {
         span_link(w->span, cause);
     } else if (t->waits.count < AM_TRACED_GROUPS_MAX) {
-        w = mem_new(struct wait);
-        *w = (struct wait){group,
-                           span_child(cause, SPAN_INTERNAL, "dispatch.AggregationGroup.wait")};
+        w = mem_new(struct group_wait_span);
+        *w = (struct group_wait_span){
+            group, span_child(cause, SPAN_INTERNAL, "dispatch.AggregationGroup.wait")};
         map_insert(&t->waits, wait_hash(group), w);
     }
 }
@@ -137,7 +137,7 @@ void am_traces_grouped(struct am_traces *t, const struct notify_group *group, co
 struct span *am_traces_flush(struct am_traces *t, const struct notify_group *group)
 {
     static const char NAME[] = "dispatch.AggregationGroup.flush";
-    struct wait *w = map_remove(&t->waits, wait_hash(group), is_wait_of, group);
+    struct group_wait_span *w = map_remove(&t->waits, wait_hash(group), is_wait_of, group);
     if (!w)
         return span_begin(t->tracer, S(""), SPAN_INTERNAL, NAME);
     struct span *s = span_child(w->span, SPAN_INTERNAL, NAME);

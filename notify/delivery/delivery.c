@@ -157,7 +157,8 @@ static bool is_due(const struct delivery *d)
         if (episode_is_open(e) && !has_fired_again)
             return true;
     }
-    return is_firing_due(d) || (d->scope.is_repeat && plan_is_repeat_due(&in));
+    return is_firing_due(d) || d->scope.remind_at > in.record->last.sent_at ||
+           (d->scope.is_repeat && plan_is_repeat_due(&in));
 }
 
 // Returns whether the delivery still has something to send. Log entries are normally merged into
@@ -528,6 +529,7 @@ struct delivery *delivery_start(const struct delivery_options *opt, struct notif
     else
         delivery_set_scope(d, alerts, NEW_FIRING_ROLES, NEW_RESOLVED_ROLES);
     d->scope.is_repeat = plan_is_repeat_due(&in);
+    d->scope.remind_at = plan.remind_at;
     take_step(d, step_before_plan(d, env_mono(delivery_env(d))));
     return d;
 }

@@ -276,6 +276,14 @@ static struct notify_group *group_as_known(struct delivery *d)
     return known;
 }
 
+static str fallback_reason(struct delivery *d)
+{
+    struct buf text = {.mem = &d->attempt.mem};
+    if (d->opt.group->put_fallback_reason)
+        d->opt.group->put_fallback_reason(d->opt.group, &text);
+    return buf_str(&text);
+}
+
 static void shorten(struct delivery *d, struct notify_message *message)
 {
     notify_message_shorten(message, d->retries.alerts_max);
@@ -299,6 +307,7 @@ void delivery_attempt_start(struct delivery *d)
         .alerts = a->alerts.items,
         .alert_count = plan_arrange(&a->alerts),
         .reason = a->plan.reason,
+        .fallback_reason = fallback_reason(d),
         .route_labels = a->route_labels,
         .deadline = a->respond_by,
         .mem = &a->mem,

@@ -40,6 +40,7 @@ struct delivery_scope {
     uint64_t *firing, *resolved; // hashes, in one heap block
     size_t firing_count, resolved_count;
     bool is_repeat;
+    time_ns remind_at; // plan.remind_at
 };
 
 struct delivery_position {

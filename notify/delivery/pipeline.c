@@ -59,6 +59,16 @@ const struct notify_muters *pipeline_muters(const struct pipeline *p)
     return &p->opt.muters;
 }
 
+const char *pipeline_last_error(const struct pipeline *p, const struct integration *in)
+{
+    const struct outage *x;
+    for (size_t i = 0; p->opt.outages && (x = map_next(&p->opt.outages->items, &i)) != NULL;) {
+        if (outage_is_of(x, in))
+            return x->error;
+    }
+    return NULL;
+}
+
 // ---- the cluster -------------------------------------------------------------------------------
 
 bool pipeline_is_settled(const struct pipeline *p)
@@ -95,6 +105,11 @@ dur_ns pipeline_position_wait(const struct pipeline *p, uint32_t position)
                          MIN(health_delay, c->peer_timeout / 2));
 }
 
+dur_ns pipeline_own_position_wait(const struct pipeline *p)
+{
+    return pipeline_position_wait(p, pipeline_position(p));
+}
+
 dur_ns pipeline_flush_time(const struct notify_group *group)
 {
     return MAX(group->group_interval, FLUSH_TIME_MIN);
@@ -102,7 +117,7 @@ dur_ns pipeline_flush_time(const struct notify_group *group)
 
 mono_ns pipeline_deadline(const struct pipeline *p, const struct notify_group *group)
 {
-    dur_ns wait = pipeline_position_wait(p, pipeline_position(p));
+    dur_ns wait = pipeline_own_position_wait(p);
     return add_saturated(add_saturated(env_mono(p->opt.env), wait), pipeline_flush_time(group));
 }
 

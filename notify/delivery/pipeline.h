@@ -94,6 +94,9 @@ dur_ns pipeline_flush_time(const struct notify_group *group);
 size_t pipeline_queued_count(const struct pipeline *p); // deliveries that wait for a slot
 
 const struct notify_muters *pipeline_muters(const struct pipeline *p);
+// Returns the latest error of a failing integration, or NULL. It is valid until the next attempt.
+const char *pipeline_last_error(const struct pipeline *p, const struct integration *in);
+dur_ns pipeline_own_position_wait(const struct pipeline *p); // before this peer's first attempt
 
 // These call the functions of notify_cluster with the same names. Without a cluster they return
 // true, false and 0.

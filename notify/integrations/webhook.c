@@ -73,6 +73,7 @@ static void put_tail(const struct tpldata *d, str version, str group_key, uint64
     struct json_writer w = {.out = out, .escape = JSON_ESCAPE_HTML};
     json_array_end(&w);
     json_member_str(&w, "notification_reason", d->notification_reason);
+    json_member_nonempty(&w, "fallbackReason", d->fallback_reason);
     json_put_next_key(&w, "groupLabels");
     put_kv(&w, &d->group_labels);
     json_put_next_key(&w, "commonLabels");

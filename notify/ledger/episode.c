@@ -21,6 +21,13 @@ bool episode_is_shown(const struct ledger_episode *e)
     return episode_is_open(e) || e->state == EPISODE_SUPPRESSED;
 }
 
+bool episode_is_sent(const struct ledger_episode *e, const struct notify_alert *a)
+{
+    bool is_later_episode =
+        a->follows_acknowledged && e->starts_at != TIME_UNSET && a->starts_at.t > e->starts_at;
+    return e->state == EPISODE_SENT && !is_later_episode;
+}
+
 static enum episode_origin origin_after(const struct ledger_episode *previous, time_ns starts_at)
 {
     if (previous->state == EPISODE_NONE)
@@ -91,7 +98,7 @@ static void observe_firing(struct ledger_episode *e, const struct notify_alert *
     case EPISODE_SENT:
         if (e->starts_at == TIME_UNSET)
             e->starts_at = a->starts_at.t;
-        else if (a->follows_acknowledged && a->starts_at.t > e->starts_at)
+        else if (!episode_is_sent(e, a))
             owe_firing(e, a, now);
         return;
     case EPISODE_NONE:
@@ -159,6 +166,20 @@ static void observe_resolved(struct ledger_episode *e, const struct notify_alert
     e->at = MIN(MAX(e->at, a->changed_at), now);
 }
 
+// Makes "firing" owed for a resolved alert that no flush has seen unmuted, if a->due_at requires
+// it.
+static void owe_late_firing(struct ledger_episode *e, const struct notify_alert *a, time_ns now)
+{
+    bool is_unsent = e->state == EPISODE_NONE || e->state == EPISODE_UNSENT;
+    if (!is_unsent && (episode_is_open(e) || e->at >= a->due_at))
+        return;
+    struct notify_alert firing = *a;
+    firing.changed_at = a->due_at;
+    if (is_unsent)
+        *e = (struct ledger_episode){.hash = e->hash, .starts_at = TIME_UNSET};
+    owe_firing(e, &firing, now);
+}
+
 bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
                      const struct episode_policy *policy, time_ns now)
 {
@@ -170,6 +191,8 @@ bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
     bool was_sent = a->is_resolved && e->origin == ORIGIN_RELISTED;
     if (episode_owes_firing(e) && (is_too_old || was_sent || a->mute == MUTE_SILENCED))
         episode_cancel_firing(e);
+    if (a->is_resolved && a->due_at && resolved_for <= policy->firing_owed_max)
+        owe_late_firing(e, a, now);
     if (a->is_resolved)
         observe_resolved(e, a, policy, now);
     else

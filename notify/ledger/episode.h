@@ -23,7 +23,7 @@
 // E4   SENT         firing                                            SENT
 // E5   not owed     firing, but muted or unconfirmed                  OPEN if a resolution was due
 // E6   any          firing                                            OWED
-// E7   owed         resolved                                          OWED_RESOLVED
+// E7   owed         resolved; with due_at, "firing" is owed first     OWED_RESOLVED
 // E8   any          resolved, but unconfirmed or an earlier episode   unchanged
 // E9   NONE         resolved                                          UNSENT
 // E10  shown        resolved, and send_resolved is off                CLOSED
@@ -92,6 +92,8 @@ bool episode_is_open(const struct ledger_episode *e);
 // Returns whether the destination may show the alert as firing, now or later: episode_is_open is
 // true, or the state is EPISODE_SUPPRESSED.
 bool episode_is_shown(const struct ledger_episode *e);
+// Returns whether the destination shows this episode of the alert as firing, and no earlier one.
+bool episode_is_sent(const struct ledger_episode *e, const struct notify_alert *a);
 
 // Updates the episode when a flush or an attempt sees the alert. Returns false if an owed
 // notification was too old and is given up.

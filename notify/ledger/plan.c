@@ -54,11 +54,12 @@ static bool has_open_episode(const struct ledger_record *r)
 static enum notify_reason find_reason(const struct plan_input *in, const struct plan *plan,
                                       bool may_repeat)
 {
+    bool is_reminder_due = plan->remind_at > in->record->last.sent_at;
     if (plan->counts[ROLE_NEW_FIRING] + plan->counts[ROLE_LATE_FIRING] > 0)
         return in->record->is_firing ? NOTIFY_NEW_ALERTS : NOTIFY_FIRST;
     if (plan->counts[ROLE_NEW_RESOLVED] > 0)
         return plan->counts[ROLE_FIRING] > 0 ? NOTIFY_SOME_RESOLVED : NOTIFY_ALL_RESOLVED;
-    return may_repeat && plan_is_repeat_due(in) ? NOTIFY_REPEAT : NOTIFY_NONE;
+    return is_reminder_due || (may_repeat && plan_is_repeat_due(in)) ? NOTIFY_REPEAT : NOTIFY_NONE;
 }
 
 static void report_given_up(const struct plan_input *in, size_t count)
@@ -71,29 +72,47 @@ static void report_given_up(const struct plan_input *in, size_t count)
               LOG_STR("aggrGroup", in->group->group_key), LOG_INT("alerts", count));
 }
 
-// Returns the alert as this group should treat it. For an escalation group, an acknowledged alert
-// is returned as a silenced copy, unless the escalation has already notified that alert.
+// Returns the alert as this group should treat it, which may be a copy. Until the group has
+// notified an episode, it is silenced if an escalation finds it acknowledged, and muted while it
+// waits. A notification that is owed already does not wait again.
 static const struct notify_alert *as_seen_by(const struct plan_input *in,
                                              const struct ledger_episode *e,
                                              const struct notify_alert *a,
                                              struct notify_alert *copy)
 {
-    if (!a->is_acknowledged || !in->group->is_escalation || e->state == EPISODE_SENT)
+    if (!in->group->has_wait || episode_is_sent(e, a))
         return a;
     *copy = *a;
-    copy->mute = MUTE_SILENCED;
+    if (a->is_acknowledged && in->group->is_escalation)
+        copy->mute = MUTE_SILENCED;
+    else if (a->is_waiting && a->mute == MUTE_NONE && !episode_owes_firing(e))
+        copy->mute = MUTE_BY_CONFIG;
     return copy;
 }
 
-// Returns whether to rewrite the log entry although no notification is sent. Acknowledged and muted
-// alerts are not repeated, so their entry would expire. A peer that joins later would then notify
-// an acknowledged alert as new, and would not notify the resolution of a muted one.
+// Returns whether to rewrite the log entry although no notification is sent. Acknowledged, waiting
+// and muted alerts are not repeated, so their entry would expire. A peer that joins later would
+// then notify an acknowledged alert as new, and would not notify the resolution of a muted one.
 static bool needs_renewed_entry(const struct plan_input *in, const struct plan *plan)
 {
-    bool is_withheld = plan->acknowledged_count > 0 || plan->counts[ROLE_MUTED] > 0;
+    bool is_withheld =
+        plan->acknowledged_count > 0 || plan->counts[ROLE_MUTED] > 0 || in->group->has_wait;
     return plan->reason == NOTIFY_NONE && is_withheld && plan_is_repeat_due(in) &&
            sub_saturated(plan->made_at, in->record->logged_at) > in->group->repeat_interval / 2 &&
            has_open_episode(in->record);
+}
+
+// An escalation or a fallback does not list the alerts that resolved during their wait.
+static bool is_left_out(const struct plan_input *in, enum notify_role role)
+{
+    return role == ROLE_RESOLVED ? in->omits_backlog || in->group->has_wait
+                                 : in->omits_backlog && role == ROLE_LATE_FIRING;
+}
+
+static bool is_repeated(const struct notify_alert *a)
+{
+    return a->role == ROLE_FIRING && a->evidence != EVIDENCE_UNCONFIRMED && !a->only_for &&
+           !a->is_acknowledged && !a->is_waiting;
 }
 
 struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
@@ -114,16 +133,18 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
         if (a->only_for && a->only_for != r)
             continue;
         struct ledger_episode *e = ledger_edit(&edit, a->hash), before = *e;
-        struct notify_alert copy;
+        UNZEROED struct notify_alert copy;
         const struct notify_alert *seen = as_seen_by(in, e, a, &copy);
         given_up += !episode_observe(e, seen, &policy, plan.made_at);
         e->seen_s = ledger_seconds(plan.made_at);
         a->role = episode_role(e, seen, &policy);
-        if (in->omits_backlog && (a->role == ROLE_LATE_FIRING || a->role == ROLE_RESOLVED))
+        if (is_left_out(in, a->role))
             a->role = ROLE_OMITTED;
         plan.counts[a->role]++;
-        may_repeat |= a->role == ROLE_FIRING && a->evidence != EVIDENCE_UNCONFIRMED &&
-                      !a->only_for && !a->is_acknowledged;
+        if (is_repeated(a)) {
+            may_repeat = true;
+            plan.remind_at = MAX(plan.remind_at, a->due_at);
+        }
         plan.acknowledged_count += a->is_acknowledged;
         if (e->state != before.state) {
             plan.has_changed = true;

@@ -63,6 +63,7 @@ struct tpldata *notify_data(const struct integration *integration, const struct 
         .alerts = alerts,
         .alert_count = alert_count,
         .notification_reason = notify_reason_str(m->reason),
+        .fallback_reason = m->fallback_reason,
         .group_labels = tplkv_from_labels(m->group->group_labels, mem),
         .route_labels = tplkv_from_labels(m->route_labels, mem),
         .external_url = integration->context->external_url,

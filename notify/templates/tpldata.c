@@ -462,12 +462,25 @@ static const struct tpl_field DATA_FIELDS[] = {
     {NAME("routeLabelsRendered"), .type = &TPL_BOOL, .get = data_rendered, .is_hidden = true},
 };
 
+static bool data_fallback_reason(TPL_ARGS)
+{
+    *ret = tpl_str(((const struct tpldata *)call->self->obj)->fallback_reason);
+    return true;
+}
+
+// Tocsin's additions are methods, so that the data prints and encodes as upstream's does.
+static const struct tpl_func DATA_METHODS[] = {
+    {NAME("FallbackReason"), .call = data_fallback_reason},
+};
+
 static const struct tpl_type DATA = {
     NAME("template.Data"),
     .kind = TPL_KIND_STRUCT,
     .is_named = true,
     .fields = DATA_FIELDS,
     .field_count = ARRAY_LEN(DATA_FIELDS),
+    .methods = DATA_METHODS,
+    .method_count = ARRAY_LEN(DATA_METHODS),
 };
 
 struct tpl_value tpldata_value(const struct tpldata *d)

@@ -36,6 +36,7 @@ struct tpldata {
     const struct tpldata_alert *alerts;
     size_t alert_count;
     str notification_reason;
+    str fallback_reason; // empty unless a fallback receiver is notified
     struct tplkv group_labels, common_labels, common_annotations, route_labels;
     str external_url;
     bool are_route_labels_rendered; // else routeLabels renders them on demand

@@ -754,6 +754,7 @@ components:
         notification_reason:
           type: string
           description: One of first notification, new alerts added, some alerts resolved, all alerts resolved and repeat interval elapsed.
+        fallbackReason: {type: string, description: Which receiver did not accept the notification and why. Only a fallback receiver gets it.}
         groupKey: {type: string, description: Identity of the group.}
         groupLabels: {type: object, additionalProperties: {type: string}, description: Values of group_by.}
         commonLabels: {type: object, additionalProperties: {type: string}, description: Labels that all alerts share.}

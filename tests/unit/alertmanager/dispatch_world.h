@@ -37,6 +37,8 @@ struct world {
     struct buf told;
     dur_ns takes;
     time_ns fails_until;
+    // If set, only these destinations fail, and `told` has the accepted notifications' receivers.
+    const char *failing;
     size_t attempts_open, attempts_begun;
 
     struct buf keys; // receiver and group key of each notification
@@ -51,14 +53,16 @@ struct notify_attempt {
     struct timer timer;
     notify_done_fn *on_done;
     void *owner;
+    bool may_fail;
 };
 
 static inline void on_answered(void *owner)
 {
     struct notify_attempt *a = owner;
     struct world *w = the_world;
-    struct notify_result result = {
-        .is_delivered = w->fake.now >= w->fails_until, .may_retry = true, .err = ERR_INIT};
+    struct notify_result result = {.is_delivered = !a->may_fail || w->fake.now >= w->fails_until,
+                                   .may_retry = true,
+                                   .err = ERR_INIT};
     if (!result.is_delivered)
         err_set(&result.err, ERR_NETWORK, "it is down");
     w->attempts_open--;
@@ -72,13 +76,19 @@ static inline struct notify_attempt *attempt_start(const struct integration *in,
 {
     struct world *w = the_world;
     buf_printf(&w->keys, "%.*s %.*s; ", STR(in->receiver), STR(m->group->group_key));
+    bool may_fail = !w->failing || strchr(w->failing, (int)in->destination);
+    size_t before = w->told.n;
     buf_printf(&w->told, "%.1f:", dur_to_seconds(w->fake.now - w->epoch));
+    if (w->failing)
+        buf_printf(&w->told, " %.*s", STR(in->receiver));
     for (size_t i = 0; i < m->alert_count; i++)
         buf_printf(&w->told, " %s%.*s", m->alerts[i].is_resolved ? "-" : "",
                    STR(labels_value(m->alerts[i].labels, S("n"), NULL)));
     buf_put(&w->told, S("; "));
+    if (w->failing && may_fail && w->fake.now < w->fails_until)
+        w->told.n = before;
     struct notify_attempt *a = mem_new(struct notify_attempt);
-    *a = (struct notify_attempt){.on_done = on_done, .owner = owner};
+    *a = (struct notify_attempt){.on_done = on_done, .owner = owner, .may_fail = may_fail};
     timer_init(&a->timer, on_answered, a);
     env_timer_after(&w->fake.env, &a->timer, w->takes);
     w->attempts_open++;

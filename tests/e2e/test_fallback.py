@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Waits before a fallback receiver or an escalation, in real clusters and across kills."""
+
+import json
+import time
+import unittest
+
+from harness import holds, request, rfc3339, wait_for
+from on_call import OnCall, hosts
+
+
+class Waits(OnCall):
+    def with_fallback(self, after):
+        """`team` has a pager that rejects everything, and a chat that works."""
+        self.pager = self.world.sink()
+        self.pager.answers["/hook/pager"] = 400
+        hook = {name: {"url": self.sink.url(name)} for name in ("chat", "sms")}
+        return json.dumps({
+            "route": {"receiver": "team", "group_by": ["alertname"], "group_wait": "0s", "group_interval": "1s"},
+            "receivers": [{"name": "team", "fallback": {"receiver": "sms", "after": after},
+                           "webhook_configs": [{"url": self.pager.url("pager")}, hook["chat"]]},
+                          {"name": "sms", "webhook_configs": [hook["sms"]]}]})
+
+    def statuses(self, peer):
+        return [m.body["status"] for m in self.sink.find(peer=peer)]
+
+    def test_the_cluster_falls_back_once_although_a_peer_dies_during_the_wait(self):
+        a, b, c = self.cluster("abc", self.with_fallback("5s"))
+        began = time.time()
+        self.fire(b, "h1")
+        self.sink.wait(1, peer="chat")
+        a.kill()
+        message = self.sink.wait(1, peer="sms", alive=[b, c])[0]
+        self.assertGreaterEqual(message.at - began, 5)
+        self.assertRegex(message.body["fallbackReason"], r"receiver team .* within 5s; webhook\[0\]: .*400")
+        self.assertNotIn("fallbackReason", self.sink.find(peer="chat")[0].body)
+        self.assertEqual([group["receiver"]["name"] for group in b.get("/api/v2/alerts/groups").json()], ["team"])
+        self.resolve(c, "h1")
+        self.sink.wait(1, peer="sms", status="resolved", alive=[b, c])
+        holds("one pair", lambda: self.statuses("sms") == ["firing", "resolved"], 5, seen=lambda: self.sink.messages)
+        del self.pager.answers["/hook/pager"]
+        wait_for("the pager's backlog", lambda: [m.body["status"] for m in self.pager.messages] == ["firing", "resolved"])
+        self.assertEqual(self.statuses("sms"), ["firing", "resolved"])
+
+    def test_an_alert_that_resolved_falls_back_after_a_kill(self):
+        am = self.single(self.with_fallback("4s"))
+        self.fire(am, "h1")
+        self.sink.wait(1, peer="chat")
+        self.resolve(am, "h1")
+        self.sink.wait(1, peer="chat", status="resolved")
+        am.kill()
+        am.start()
+        self.sink.wait(2, peer="sms", alive=[am])
+        self.assertEqual([hosts(m) for m in self.sink.find(peer="sms")], [{"h1": "firing"}, {"h1": "resolved"}])
+
+    def test_an_escalation_does_not_count_a_silence_from_before_a_restart(self):
+        am = self.single(self.config(repeat="1h", escalate_after="3s"))
+        silence = self.silence(am, "h1")
+        self.fire(am, "h1")
+        holds("no notification", lambda: not self.sink.messages, 4, seen=lambda: self.sink.messages)
+        am.stop()
+        am.start().post_alerts([self.firing["h1"]])
+        began = time.time()
+        self.assertEqual(request("DELETE", am.address, f"/api/v2/silence/{silence}").status, 200)
+        self.assertGreaterEqual(self.sink.wait(1, peer="boss", alive=[am])[0].at - began, 3)
+
+    def silence(self, am, host):
+        body = {"matchers": [{"name": "host", "value": host, "isRegex": False}], "createdBy": "on-call", "comment": "c",
+                "startsAt": rfc3339(), "endsAt": rfc3339(3600)}
+        return request("POST", am.address, "/api/v2/silences", body).json()["silenceID"]
+
+    def test_the_person_on_call_is_reminded_once_before_the_wait_begins_again(self):
+        a, *_ = peers = self.cluster("abc", self.config(repeat="1h", escalate_after="5s"))
+        self.fire(a, "h1")
+        self.sink.wait(1, peer="team")
+        self.acknowledge(a, "h1", duration="2s")
+        escalation = self.sink.wait(1, peer="boss", alive=peers)[0]
+        first, reminder = self.sink.find(peer="team")
+        self.assertGreaterEqual(reminder.at - first.at, 2)
+        self.assertGreaterEqual(escalation.at - first.at, 2 + 5)
+        self.assertEqual(reminder.body["notification_reason"], "repeat interval elapsed")
+
+
+if __name__ == "__main__":
+    unittest.main()

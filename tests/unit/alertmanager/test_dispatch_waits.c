@@ -1,0 +1,379 @@
+// SPDX-License-Identifier: Apache-2.0
+// Escalations and fallbacks in virtual time. `r` is the person on call and `q` the lead.
+#include "tests/unit/alertmanager/dispatch_world.h"
+
+#define SLOW_TIMERS "group_wait: 0s, group_interval: 30s, repeat_interval: 1h"
+#define ESCALATION                                                                                 \
+    "route: {receiver: r, " SLOW_TIMERS ", routes: [{continue: true},\n"                           \
+    "  {receiver: q, escalation: true, group_wait: 60s}]}\n" RECEIVERS                             \
+    "inhibit_rules: [{source_matchers: [s=source], target_matchers: [t=target]}]\n"
+#define HOOK "webhook_configs: [{url: 'http://x'}]"
+#define FALLBACK(first)                                                                            \
+    "route: {receiver: " first ", " SLOW_TIMERS "}\nreceivers:\n"                                  \
+    "- {name: " first ", fallback: {receiver: q, after: 60s}}\n"                                   \
+    "- {name: q, fallback: {receiver: z, after: 20s}, " HOOK "}\n- {name: z, " HOOK "}\n"
+
+#define NEVER 1e6
+
+static time_ns silenced_until;
+
+static dur_ns silenced_for(void *owner, UNUSED const struct labels *labels)
+{
+    return MAX(silenced_until - ((struct world *)owner)->fake.now, 0);
+}
+
+static void silence_until(struct world *w, int seconds)
+{
+    silenced_until = w->epoch + DUR_SECONDS(seconds);
+    dispatcher_muting_changed(w->dispatcher);
+}
+
+static void on_ack_changed(void *owner, const struct ack *ack)
+{
+    dispatcher_ack_changed(((struct world *)owner)->dispatcher, ack->labels);
+}
+
+static void on_ack_stored(UNUSED void *owner, const struct err *err)
+{
+    check_err(err, "");
+}
+
+static void begin(struct world *w, const char *config, const char *failing, int until_s)
+{
+    world_init_with(w, config, 0);
+    w->failing = failing;
+    w->fails_until = w->epoch + DUR_SECONDS(until_s);
+    w->muting.silenced_for = silenced_for;
+    w->muting.owner = w;
+    silenced_until = 0;
+    w->options.acks = acks_new(&(struct acks_options){.env = &w->fake.env,
+                                                      .labels = &w->labels,
+                                                      .out = {NULL, on_ack_changed, w}},
+                               NULL, NULL);
+    reload(w);
+}
+
+static void end(struct world *w)
+{
+    struct acks *acks = (struct acks *)w->options.acks;
+    acks_close(acks, on_ack_stored, NULL);
+    fake_env_settle(&w->fake);
+    acks_free(acks);
+    world_done(w);
+}
+
+static const struct alert *first_alert(struct world *w)
+{
+    return alerts_next(w->alerts, &(size_t){0});
+}
+
+static void acknowledge_until(struct world *w, int seconds)
+{
+    const struct ack_request request = {.alerts = &(const struct alert *){first_alert(w)},
+                                        .alert_count = 1,
+                                        .id = S("id"),
+                                        .ends_at = w->epoch + DUR_SECONDS(seconds)};
+    assert_true(acks_add((struct acks *)w->options.acks, &request, on_ack_stored, NULL, NULL));
+}
+
+static void fire_at(struct world *w, const char *labels, double seconds)
+{
+    run_until(w, seconds);
+    put(w, labels, seconds, NEVER);
+}
+
+static void resolve_at(struct world *w, const char *labels, double seconds)
+{
+    run_until(w, seconds);
+    put(w, labels, 0, seconds);
+}
+
+// Compares only the notifications of the receiver `q`.
+static void check_lead(struct world *w, const char *want)
+{
+    defer(buf_done) struct buf got = {0};
+    for (str rest = buf_str(&w->told), one; str_cut(rest, ';', &one, &rest);) {
+        if (str_find_str(one, S(": q")) != STR_NONE)
+            buf_printf(&got, "%.*s; ", STR(str_trim(one)));
+    }
+    check_str(buf_str(&got), str_c(want));
+}
+
+// ---- escalations -------------------------------------------------------------------------------
+
+static void each_alert_of_a_group_gets_the_whole_wait(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    fire_at(&w, "n=2", 10);
+    fire_at(&w, "n=3", 85);
+    fire_at(&w, "n=4", 86);
+    resolve_at(&w, "n=4", 100);
+    run_until(&w, 300);
+    check_lead(&w, "60.0: q 1; 90.0: q 1 2; 145.0: q 1 2 3; ");
+    end(&w);
+}
+
+static void an_alert_that_returns_after_it_escalated_waits_again(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    resolve_at(&w, "n=1", 70);
+    fire_at(&w, "n=1", 91);
+    run_until(&w, 300);
+    check_lead(&w, "60.0: q 1; 90.0: q -1; 151.0: q 1; ");
+    end(&w);
+}
+
+static void only_a_return_during_the_wait_keeps_the_time_served(UNUSED void **state)
+{
+    const struct {
+        int returns_s;
+        const char *want;
+    } cases[] = {{25, "65.0: q 1; "}, {59, "99.0: q 1; "}, {61, "121.0: q 1; "}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct world w;
+        begin(&w, ESCALATION, "", 0);
+        fire_at(&w, "n=1", 0);
+        resolve_at(&w, "n=1", 20);
+        run_until(&w, cases[i].returns_s - 0.5);
+        reload(&w);
+        fire_at(&w, "n=1", cases[i].returns_s);
+        run_until(&w, 300);
+        check_lead(&w, cases[i].want);
+        end(&w);
+    }
+}
+
+static void an_alert_that_is_mostly_resolved_escalates_if_it_keeps_flapping(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    for (int at = 0; at < 240; at += 50) {
+        fire_at(&w, "n=1", at);
+        resolve_at(&w, "n=1", at + 13);
+    }
+    run_until(&w, 300);
+    check_lead(&w, "208.0: q 1; 238.0: q -1; ");
+    end(&w);
+}
+
+static void the_wait_pauses_while_the_alert_is_silenced(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 20.5);
+    silence_until(&w, 200);
+    run_until(&w, 100);
+    reload(&w);
+    run_until(&w, 300);
+    check_lead(&w, "240.0: q 1; ");
+    end(&w);
+}
+
+static void the_wait_pauses_while_the_alert_is_inhibited(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1 t=target", 0);
+    fire_at(&w, "n=2 s=source", 20.5);
+    resolve_at(&w, "n=2 s=source", 40.5);
+    run_until(&w, 300);
+    check_lead(&w, "81.0: q 1; ");
+    end(&w);
+}
+
+static void an_acknowledgement_that_runs_out_reminds_first_and_waits_again(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 50);
+    acknowledge_until(&w, 100);
+    run_until(&w, 170);
+    acknowledge_until(&w, 175); // the lead has the alert, and gets only its usual repeats
+    run_until(&w, 600);
+    check_told(&w, "0.0: r 1; 100.0: r 1; 160.0: q 1; 175.0: r 1; ");
+    end(&w);
+}
+
+static void without_an_escalation_no_reminder_is_sent(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, "route: {receiver: r, " SLOW_TIMERS "}\n" RECEIVERS, "", 0);
+    fire_at(&w, "n=1", 0);
+    acknowledge_until(&w, 100);
+    run_until(&w, 600);
+    check_told(&w, "0.0: r 1; ");
+    end(&w);
+}
+
+static void an_acknowledgement_that_is_undone_does_not_count(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    acknowledge_until(&w, 1000);
+    run_until(&w, 100);
+    assert_true(acks_undo((struct acks *)w.options.acks, S("id"), NULL, (struct ack_author){0},
+                          on_ack_stored, NULL, NULL));
+    run_until(&w, 600);
+    check_told(&w, "0.0: r 1; 101.0: q 1; ");
+    end(&w);
+}
+
+static void an_acknowledged_alert_that_returns_gets_the_whole_wait(UNUSED void **state)
+{
+    const struct {
+        int resolves_s;
+        const char *want;
+    } cases[] = {{40, "101.0: q 1; "}, {70, "60.0: q 1; 131.0: q 1; "}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct world w;
+        begin(&w, ESCALATION, "", 0);
+        fire_at(&w, "n=1", 0);
+        run_until(&w, cases[i].resolves_s - 5);
+        acknowledge_until(&w, 1000);
+        resolve_at(&w, "n=1", cases[i].resolves_s);
+        acks_resolve((struct acks *)w.options.acks, first_alert(&w));
+        fire_at(&w, "n=1", cases[i].resolves_s + 1);
+        run_until(&w, 300);
+        check_lead(&w, cases[i].want);
+        end(&w);
+    }
+}
+
+// ---- fallbacks ---------------------------------------------------------------------------------
+
+static void a_receiver_that_recovers_in_time_needs_no_fallback(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, FALLBACK("r"), "r", 20);
+    fire_at(&w, "n=1", 0);
+    resolve_at(&w, "n=1", 100);
+    run_until(&w, 300);
+    check_lead(&w, "");
+    assert_int_equal(dispatcher_group_count(w.dispatcher), 0);
+    end(&w);
+}
+
+static void one_failing_integration_is_enough_and_is_still_retried(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, FALLBACK("pair"), "a", 120);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 30.5);
+    reload(&w);
+    run_until(&w, 119);
+    check_told(&w, "0.0: pair 1; 61.0: q 1; ");
+    resolve_at(&w, "n=1", 4000); // the fallback gets no repeat after the receiver has recovered
+    run_until(&w, 4100);
+    check_lead(&w, "4021.0: q -1; ");
+    assert_non_null(strstr(arena_c(&w.config->mem, buf_str(&w.told)), ": pair 1; "));
+    assert_int_equal(dispatcher_group_count(w.dispatcher), 0);
+    end(&w);
+}
+
+static void an_alert_that_has_resolved_since_still_falls_back_once(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, FALLBACK("r"), "r", 3000);
+    fire_at(&w, "n=1", 0);
+    resolve_at(&w, "n=1", 10);
+    run_until(&w, 500);
+    reload(&w);
+    run_until(&w, 1000);
+    check_told(&w, "61.0: q 1; 61.0: q -1; ");
+    fire_at(&w, "n=1", 1000); // the receiver is known to be down
+    run_until(&w, 1040);
+    check_told(&w, "1000.0: q 1; ");
+    end(&w);
+}
+
+static void only_alerts_that_were_not_accepted_fall_back(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, FALLBACK("r"), "r", 0);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 10);
+    w.fails_until = TIME_MAX;
+    fire_at(&w, "n=2", 10);
+    resolve_at(&w, "n=1", 80);
+    run_until(&w, 300);
+    check_told(&w, "0.0: r 1; 91.0: q 2; ");
+    end(&w);
+}
+
+static void a_fallback_has_its_own_fallback(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, FALLBACK("r"), "rq", 3000);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 300);
+    check_told(&w, "81.5: z 1; ");
+    end(&w);
+}
+
+static void a_silence_cancels_the_fallback(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, FALLBACK("r"), "r", 3000);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 50);
+    silence_until(&w, 200);
+    run_until(&w, 250);
+    check_told(&w, "");
+    run_until(&w, 300);
+    check_told(&w, "262.0: q 1; ");
+    end(&w);
+}
+
+static void wrong_fallbacks_are_rejected(UNUSED void **state)
+{
+    const char *const cases[][2] = {
+        {"{name: r, fallback: {receiver: x}}",
+         "the fallback of receiver \"r\" is \"x\", which is not defined"},
+        {"{name: r, fallback: {receiver: q}}, {name: q}", "which has no integrations"},
+        {"{name: r, fallback: {receiver: r}, " HOOK "}", "form a cycle: \"r\" -> \"r\""},
+        {"{name: r, fallback: {receiver: a}}, {name: a, fallback: {receiver: b}, " HOOK "}, "
+         "{name: b, fallback: {receiver: a}, " HOOK "}",
+         "form a cycle: \"r\" -> \"a\" -> \"b\" -> \"a\""},
+        {"{name: r, fallback: {after: 1m}}", "receiver is missing"},
+        {"{name: r, fallback: {receiver: r, after: 0s}}", "after must be more than 0s"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        defer(arena_done) struct arena mem = {0};
+        struct err err = ERR_INIT;
+        str text = arena_printf(&mem, "route: {receiver: r}\nreceivers: [%s]", cases[i][0]);
+        assert_null(config_load(text, S("am.yml"), &(struct config_options){0}, &err));
+        if (str_find_str(err_str(&err), str_c(cases[i][1])) == STR_NONE)
+            check_err(&err, cases[i][1]);
+    }
+}
+
+int test_dispatch_waits(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_alert_of_a_group_gets_the_whole_wait),
+        cmocka_unit_test(an_alert_that_returns_after_it_escalated_waits_again),
+        cmocka_unit_test(only_a_return_during_the_wait_keeps_the_time_served),
+        cmocka_unit_test(an_alert_that_is_mostly_resolved_escalates_if_it_keeps_flapping),
+        cmocka_unit_test(the_wait_pauses_while_the_alert_is_silenced),
+        cmocka_unit_test(the_wait_pauses_while_the_alert_is_inhibited),
+        cmocka_unit_test(an_acknowledgement_that_runs_out_reminds_first_and_waits_again),
+        cmocka_unit_test(without_an_escalation_no_reminder_is_sent),
+        cmocka_unit_test(an_acknowledgement_that_is_undone_does_not_count),
+        cmocka_unit_test(an_acknowledged_alert_that_returns_gets_the_whole_wait),
+        cmocka_unit_test(a_receiver_that_recovers_in_time_needs_no_fallback),
+        cmocka_unit_test(one_failing_integration_is_enough_and_is_still_retried),
+        cmocka_unit_test(an_alert_that_has_resolved_since_still_falls_back_once),
+        cmocka_unit_test(only_alerts_that_were_not_accepted_fall_back),
+        cmocka_unit_test(a_fallback_has_its_own_fallback),
+        cmocka_unit_test(a_silence_cancels_the_fallback),
+        cmocka_unit_test(wrong_fallbacks_are_rejected),
+    };
+    return run_group("dispatch_waits", tests);
+}
