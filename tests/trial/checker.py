@@ -53,6 +53,7 @@ class Checker:
         found = [Finding("process", at, text) for at, text in self.record.failures]
         if self.is_conclusive():
             found += [finding for checkpoint in self.record.checkpoints for finding in self.outstanding(checkpoint)]
+            found += [finding for at in self.record.fallbacks_due for finding in self.missing_fallbacks(at)]
             found += [finding for notification in self.accepted for finding in self.wrong(notification)]
         return sorted(found, key=lambda finding: finding.at)
 
@@ -132,6 +133,19 @@ class Checker:
                 if not is_excused and not any(n.is_accepted for n, other in attempts if other is episode):
                     yield Finding("lost-page", at, "was rejected, and has resolved since", destination, (alert,))
 
+    def missing_fallbacks(self, at: float) -> Iterator[Finding]:
+        """G8: an episode that the pager has only rejected has reached the fallback, even if it has resolved since."""
+        for (destination, alert), listings in list(self.listings.items()):
+            attempts = [(n, self.episode_of(listed)) for n, listed in listings if listed.status == "firing" and n.at < at]
+            last, episode = attempts[-1] if attempts and destination == "pager" else (None, None)
+            if not episode or overlap(self.suppressions(alert), episode.start, at):
+                continue
+            first = next(n for n, other in attempts if other is episode)
+            was_shown = [listed.status for _, listed in self.history(destination, alert, last.at)][-1:] == ["firing"]
+            has_fallen_back = any(n.at > first.at for n, _ in self.history(routes.FALLBACK, alert, at))
+            if not (last.is_accepted or was_shown or has_fallen_back):
+                yield Finding("missing-fallback", at, "is rejected by the pager", routes.FALLBACK, (alert,))
+
     def unclosed(self, at: float) -> Iterator[Finding]:
         """G3: a destination has got "resolved" under each group key under which it got "firing"."""
         for destination, alert in list(self.listings):
@@ -160,6 +174,8 @@ class Checker:
         for listed in notification.alerts:
             if text := self.falsehood(notification, listed):
                 yield Finding("false-state", at, text, destination, (listed.alert,))
+            if kind := self.earliness(notification, listed):
+                yield Finding(kind, at, "has not had its whole wait", destination, (listed.alert,))
 
         firing = tuple(listed.alert for listed in notification.alerts if listed.status == "firing")
         is_acknowledged = firing and all(cover(self.acknowledgements(alert), since, at) for alert in firing)
@@ -172,6 +188,40 @@ class Checker:
             yield Finding("duplicate", at, "has not changed", destination, alerts)
         elif is_acknowledged:
             yield Finding("acknowledged-repeat", at, "is acknowledged", destination, firing)
+
+    def earliness(self, notification: Notification, listed: Listed) -> str | None:
+        """G7 and G8, for an alert that the destination does not show as firing."""
+        at, destination, alert = notification.at, notification.destination, listed.alert
+        shown = [other.status for _, other in self.history(destination, alert, at)][-1:] == ["firing"]
+        if listed.status != "firing" or shown or overlap(self.record.stalls, at - 2 * RECOVERY_SECONDS, at):
+            return None
+        if destination in routes.ESCALATING and self.served_at_most(alert, at) < routes.ESCALATION_SECONDS:
+            return "early-escalation"
+        if destination == routes.FALLBACK and not any(self.may_have_waited(other, alert, at) for other in routes.ON_CALL):
+            return "needless-fallback"
+        return None
+
+    def served_at_most(self, alert: Alert, at: float) -> float:
+        """The unsuppressed time of the latest episodes that count as flapping. Each change reaches the peers late."""
+        served, until = 0.0, at
+        for episode in reversed([episode for episode in self.episodes(alert) if episode.start <= at]):
+            if served and until - episode.end > routes.ESCALATION_SECONDS + TRANSIT_SECONDS:
+                break
+            start, end, until = episode.start, min(episode.end + TRANSIT_SECONDS, at), episode.start
+            is_exact = not (overlap(self.record.interruptions, start, at) or any(start < t < at for t in self.record.starts))
+            mutings = [Span(None, span.start + TRANSIT_SECONDS if span.start > start - TRANSIT_SECONDS else start, span.end)
+                       for span in self.suppressions(alert) if is_exact]
+            edges = sorted({start, end, *(t for span in mutings for t in (span.start, span.end) if start < t < end)})
+            served += sum(b - a for a, b in zip(edges, edges[1:]) if not cover(mutings, a, a))
+        return served
+
+    def may_have_waited(self, destination: str, alert: Alert, at: float) -> bool:
+        """Whether the destination accepted no "firing" for a whole wait after the alert began or was unsuppressed."""
+        accepted = [n.at for n, listed in self.history(destination, alert, at) if listed.status == "firing"]
+        beginnings = [episode.start for episode in self.episodes(alert)] + [span.end for span in self.suppressions(alert)]
+        return any(self.horizon(at - 2 * RECOVERY_SECONDS) <= began <= at - routes.FALLBACK_SECONDS and
+                   not any(began < t < began + routes.FALLBACK_SECONDS - TRANSIT_SECONDS for t in accepted)
+                   for began in beginnings) or overlap(self.record.interruptions, at - RECOVERY_SECONDS, at)
 
     def falsehood(self, notification: Notification, listed: Listed) -> str | None:
         """G4. The first "firing" of an episode may be a backlog, and senders may disagree once about its resolution."""

@@ -17,8 +17,8 @@ from routes import DESTINATIONS, EDITS, Alert
 PEERS = ("am-0", "am-1", "am-2")
 EVALUATORS = ("sender-0", "sender-1")
 SENDERS = ("script", "vmalert", "prometheus")
-FAULTS = ("rolling-restart", "kill", "kill-all", "empty-volume", "freeze", "reload", "failing-receiver", "sender-restart",
-          *EDITS)
+FAULTS = ("rolling-restart", "kill", "kill-all", "empty-volume", "freeze", "reload", "failing-receiver", "pager-outage",
+          "sender-restart", *EDITS)
 ROUNDS = 6
 ROUND_SECONDS = 4  # The changes of a round are spread over this time.
 
@@ -119,6 +119,9 @@ class Planner:
                 return each_peer("reload", 0.5)
             case "failing-receiver":
                 return outage("fail", "recover", self.random.choice(("all", self.random.choice(DESTINATIONS))))
+            case "pager-outage":
+                peer_outage = outage("kill", "start", victim) if self.random.randrange(2) else []
+                return [Step(0, "fail", ("pager",)), *peer_outage, Step(3 * ROUND_SECONDS + 1, "await_fallbacks")]
             case "sender-restart":
                 return outage("kill_sender", "start_sender", self.random.choice(EVALUATORS))
             case "storm":

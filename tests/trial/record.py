@@ -67,6 +67,8 @@ class Record:
     configs: list[Span] = field(default_factory=list)  # of a set of edits
     interruptions: list[Span] = field(default_factory=list)  # of a peer that is killed or frozen
     stalls: list[Span] = field(default_factory=list)  # of what was slow without a fault of the plan
+    starts: list[float] = field(default_factory=list)  # of peers
+    fallbacks_due: list[float] = field(default_factory=list)  # the pager had been down for long enough
     notifications: list[Notification] = field(default_factory=list)
     checkpoints: list[Checkpoint] = field(default_factory=list)
     steps: list[tuple[float, str]] = field(default_factory=list)

@@ -1,21 +1,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """The trial's Alertmanager configuration, and the destinations at which it requires an alert."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
 Route = dict[str, Any]
 
 REPEAT_SECONDS = 8
 ESCALATION_SECONDS = 15
+FALLBACK_SECONDS = 6
 EDITS = ("sub-route", "group-by", "receiver")
 
 RECEIVERS = {"on-call": ("pager", "sms"), "lead": ("lead-pager", "lead-sms"), "team": ("chat", "mail", "ticket"),
-             "dba": ("dba-chat", "dba-mail")}
+             "dba": ("dba-chat", "dba-mail"), "backup": ("backup-pager",)}
 DESTINATIONS = [destination for destinations in RECEIVERS.values() for destination in destinations]
 WITHOUT_RESOLVED = {"sms", "lead-sms", "mail"}
 RESOLVED_WHEN_MUTED = {"ticket"}
-REPEATING = RECEIVERS["on-call"]
+ON_CALL, FALLBACK = RECEIVERS["on-call"], "backup-pager"
+REPEATING = (*ON_CALL, FALLBACK)
 ESCALATING = RECEIVERS["lead"]
 STORM_INTEGRATIONS = 16  # Each reserves memory, so that a storm needs few alerts and little CPU time.
 
@@ -59,9 +61,13 @@ def config(edits: frozenset[str], url: str) -> dict[str, Any]:
         return {"url": url + destination, "send_resolved": destination not in WITHOUT_RESOLVED,
                 "send_resolved_when_muted": destination in RESOLVED_WHEN_MUTED}
 
+    def receiver(name: str, destinations: Sequence[str]) -> dict[str, Any]:
+        fallback = {"fallback": {"receiver": "backup", "after": f"{FALLBACK_SECONDS}s"}} if name == "on-call" else {}
+        return {"name": name, "webhook_configs": list(map(webhook, destinations)), **fallback}
+
     receivers = {**RECEIVERS, "storm": [f"storm-{i}" for i in range(STORM_INTEGRATIONS)]}
     return {"global": {"resolve_timeout": "30s"}, "route": root(edits),
-            "receivers": [{"name": name, "webhook_configs": list(map(webhook, names))} for name, names in receivers.items()],
+            "receivers": [receiver(name, destinations) for name, destinations in receivers.items()],
             "inhibit_rules": [{"source_matchers": ["alertname=NodeDown"], "target_matchers": ["severity=warning"],
                                "equal": ["node"]}]}
 

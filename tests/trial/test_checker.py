@@ -32,7 +32,7 @@ class Findings(unittest.TestCase):
     def notify(self, at: float, destination: str, alert: Alert, status: str = "firing", key: str = "") -> Notification:
         start = max((e.start for e in self.record.episodes if e.subject == alert and e.start <= at), default=at)
         self.record.notifications.append(Notification(
-            at, "am-0", destination, f"group of {alert}", dict(routes.targets(frozenset(), alert))[destination],
+            at, "am-0", destination, f"group of {alert}", dict(routes.targets(frozenset(), alert)).get(destination),
             key or str(at), [Listed(alert, status, start)]))
         return self.record.notifications[-1]
 
@@ -170,6 +170,31 @@ class Findings(unittest.TestCase):
         self.record.acknowledgements.append(Span(ERRORS, 2, 20))
         self.checkpoint(30, escalated_before=15)
         self.expect("missing-escalation", *routes.ESCALATING)
+
+    def test_an_early_escalation_counts_no_silence_unless_a_peer_was_down(self):
+        self.fire(ERRORS)
+        self.record.silences.append(Span("node=n0", 2, 30))
+        self.notify(35, "lead-sms", ERRORS)
+        self.expect("early-escalation", "lead-sms")
+        self.record.starts.append(31)
+        self.expect()
+
+    def test_an_early_escalation_unless_the_alert_flaps(self):
+        self.fire(ERRORS, 40)
+        self.notify(50, "lead-sms", ERRORS)
+        self.expect("early-escalation", "lead-sms")
+        self.record.episodes.insert(0, Span(ERRORS, 25, 35))
+        self.expect()
+
+    def test_a_fallback_is_due_only_for_what_the_pager_has_not_accepted(self):
+        self.fire(ERRORS)
+        fallback = self.notify(9, routes.FALLBACK, ERRORS)
+        self.record.fallbacks_due.append(20)
+        self.expect("needless-fallback", routes.FALLBACK)
+        next(n for n in self.record.notifications if n.destination == "pager").is_accepted = False
+        self.expect()
+        self.record.notifications.remove(fallback)
+        self.expect("missing-fallback", routes.FALLBACK)
 
     def test_an_early_repeat_is_a_duplicate(self):
         self.fire(ERRORS)

@@ -212,6 +212,7 @@ class Trial:
 
     def start(self, peer: str) -> None:
         began = time.time()
+        self.record.starts.append(began)
         self.peers[peer].start()
         self.note_stall(peer, began)
         self.resume(peer)
@@ -265,6 +266,18 @@ class Trial:
 
     def recover(self, _destination: str) -> None:
         self.failing = None
+
+    def await_fallbacks(self) -> None:
+        """The pager recovers once the fallback has got what it has rejected, or else when the time is up."""
+        deadline = time.monotonic() + under_load(SETTLE_SECONDS)
+        while True:
+            with self.clock:
+                now = time.time()
+            if not list(Checker(self.record).missing_fallbacks(now)) or time.monotonic() > deadline:
+                break
+            time.sleep(0.5)
+        self.record.fallbacks_due.append(now)
+        self.recover("pager")
 
     def kill_sender(self, name: str) -> None:
         self.evaluators[name].kill()
