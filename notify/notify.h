@@ -272,6 +272,7 @@ struct notify_message {
     size_t alert_count;
     size_t truncated_count;    // alerts that notify_message_shorten has left out
     bool has_truncated_firing; // a firing alert was left out, so the status is "firing" regardless
+    bool is_plain;             // the destination has rejected the templates' texts; see texts.h
     enum notify_reason reason;
     str fallback_reason; // empty unless the group is a fallback
     // The idempotency key, 32 hexadecimal digits. Every attempt to send this notification has the
@@ -298,7 +299,7 @@ struct notify_result {
     bool may_retry;       // failed, but another attempt may succeed
     bool has_no_response; // failed without a response, so the notification may have arrived
     bool is_rejected;     // failed, possibly because of the notification's content
-    bool is_too_large;    // failed, but fewer alerts may be accepted
+    bool is_too_large;    // failed, certainly because of its size
     dur_ns retry_after;   // the minimum delay before a retry; 0: none
     enum notify_failure failure;
     struct err err;
@@ -343,6 +344,7 @@ struct integration_ops {
     // calls attempt_make_data itself. If this is NULL, the data of all alerts is made before
     // `begin`.
     size_t (*data_alerts_max)(const struct integration *);
+    bool has_no_text; // it sends the alerts as data, so notify_message.is_plain changes nothing
 };
 
 // One configured integration: compiled with the configuration, immutable, freed with its arena.

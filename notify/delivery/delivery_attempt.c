@@ -5,9 +5,14 @@
 #include "notify/delivery/delivery_internal.h"
 #include "notify/ledger/ledger_log.h"
 #include "notify/ledger/ledger_wire.h"
+#include "notify/templates/texts.h"
 
 // The most notifications that one delivery sends; the next flush sends the rest.
 #define PARTS_MAX 32
+// A rejection that may pass by itself, such as a 500, is taken for an outage until this attempt.
+#define REDUCE_AFTER_ATTEMPTS 5
+// The most rejected alerts that a delivery skips. Each costs a request if all are rejected.
+#define SKIPPED_MAX 2
 
 const struct backoff DELIVERY_BACKOFF = {.first = DUR_MS(500),
                                          .max = DUR_SECONDS(60),
@@ -48,8 +53,9 @@ static void on_logged(void *owner, const struct err *err)
     span_end(take(&d->report.step));
     if (d->scope.resolved_count > 0 && ++d->retries.parts < PARTS_MAX) {
         mem_free(d->retries.error);
-        d->retries = (struct delivery_retries){.alerts_max = d->retries.alerts_max,
-                                               .parts = d->retries.parts};
+        d->retries =
+            (struct delivery_retries){.reduction = d->retries.reduction, .parts = d->retries.parts};
+        d->retries.reduction.omits_backlog = false;
         // Allow more alerts, since the memory shortage may be over.
         d->memory.alerts_max += d->memory.alerts_max / 4;
         d->opt.deadline = MAX(d->opt.deadline, now + FLUSH_TIME_MIN);
@@ -86,20 +92,54 @@ static void record_no_response(struct delivery *d)
     plan_note_no_response(&in, &d->attempt.plan, &d->attempt.alerts);
 }
 
-// Makes the next attempt smaller after a failure, and returns false if that is not possible. A "too
-// large" response halves the number of alerts. If the destination has rejected a notification with
-// a backlog (alerts that resolved before "firing" was delivered), retries alternately omit and
-// include the backlog, so that it does not block current alerts.
-static bool shrink(struct delivery *d, const struct notify_result *result)
+static uint32_t change_count(const struct plan *plan)
+{
+    const uint32_t *n = plan->counts;
+    return n[ROLE_NEW_FIRING] + n[ROLE_LATE_FIRING] + n[ROLE_NEW_RESOLVED];
+}
+
+// Takes the next step towards a notification that the destination accepts, and returns false if
+// none is left. The steps: no backlog; half of the alerts, down to one; the fallback text with as
+// many alerts as it lists; the fallback text with one; the next alert. Changes that are left out
+// stay owed.
+static bool reduce(struct delivery *d)
 {
     const struct plan_input in = delivery_plan_input(&d->opt);
-    bool can_omit = result->is_rejected && plan_can_omit_backlog(&in, &d->attempt.plan);
-    if (!can_omit && result->is_too_large) {
-        d->retries.alerts_max = d->attempt.alert_count / 2;
-        return d->retries.alerts_max > 0;
+    struct delivery_reduction *r = &d->retries.reduction;
+    bool can_omit = plan_can_omit_backlog(&in, &d->attempt.plan);
+    if (!can_omit && d->state != SENDING) // the failure was local, such as an unreadable file
+        return false;
+    if (can_omit) {
+        r->omits_backlog = true;
+    } else if (d->attempt.alert_count > 1) {
+        r->alerts_max = r->is_plain ? 1 : d->attempt.alert_count / 2;
+    } else if (!r->is_plain && !d->opt.integration->ops->has_no_text) {
+        r->is_plain = true;
+        r->alerts_max = TEXT_PLAIN_ALERTS_MAX;
+    } else if (r->skipped < SKIPPED_MAX && r->skipped + 1 < change_count(&d->attempt.plan)) {
+        r->skipped++;
+        r->alerts_max = 1;
+    } else {
+        return false;
     }
-    d->retries.omits_backlog = can_omit;
-    return can_omit;
+    d->retries.reductions++;
+    return true;
+}
+
+// Returns whether a reduced notification should follow at once. If the failure may be an outage,
+// the steps are taken only once per delivery: late, but before the retry that would miss the
+// deadline. All other retries are whole, so the end of an outage almost always finds a whole one.
+static bool should_reduce(const struct delivery *d, const struct notify_result *result,
+                          mono_ns retry_at)
+{
+    if (result->is_too_large)
+        return true;
+    if (!result->is_rejected)
+        return false;
+    if (!result->may_retry || delivery_is_reduced(d))
+        return true;
+    return d->retries.reductions == 0 && !d->is_draining &&
+           (d->retries.count >= REDUCE_AFTER_ATTEMPTS || retry_at >= d->opt.deadline);
 }
 
 static void on_failed(struct delivery *d, const struct notify_result *result)
@@ -112,7 +152,10 @@ static void on_failed(struct delivery *d, const struct notify_result *result)
     retries->failure = result->failure;
     if (result->has_no_response)
         record_no_response(d);
-    if (shrink(d, result) && (result->is_too_large || !result->may_retry)) {
+    dur_ns pause =
+        retry_pause(env, retries->count - retries->reductions - 1, now - d->attempt.started_at);
+    mono_ns retry_at = add_saturated(now, MAX(pause, result->retry_after));
+    if (should_reduce(d, result, retry_at) && reduce(d)) {
         d->opt.deadline = MAX(d->opt.deadline, now + FLUSH_TIME_MIN);
         try_again(d, now);
         return;
@@ -121,13 +164,15 @@ static void on_failed(struct delivery *d, const struct notify_result *result)
         delivery_fail(d, "due to unrecoverable error ");
         return;
     }
+    // The steps themselves may reach a rate limit, and would never get past it by starting over.
+    if (result->failure != FAILURE_RATE_LIMITED)
+        retries->reduction = (struct delivery_reduction){0};
     d->opt.record->retry_at = add_saturated(now, result->retry_after);
     if (d->is_draining || now >= d->opt.deadline) {
         delivery_fail(d, "");
         return;
     }
-    dur_ns pause = retry_pause(env, retries->count - 1, now - d->attempt.started_at);
-    try_again(d, claim_failed(&d->claim, add_saturated(now, MAX(pause, result->retry_after))));
+    try_again(d, claim_failed(&d->claim, retry_at));
 }
 
 // Halves the number of alerts if the integration could not build a notification that large. Nothing
@@ -284,9 +329,29 @@ static str fallback_reason(struct delivery *d)
     return buf_str(&text);
 }
 
+// Leaves out the changes that notify_message_shorten would keep first, but not the last one.
+static void skip_rejected(struct delivery *d, struct notify_message *m)
+{
+    uint32_t changes = change_count(&d->attempt.plan);
+    if (d->retries.reduction.skipped == 0 || changes < 2)
+        return;
+    struct notify_message skipped = *m;
+    notify_message_shorten(&skipped, MIN(d->retries.reduction.skipped, changes - 1));
+    struct notify_alert *kept = arena_array(m->mem, struct notify_alert, m->alert_count);
+    size_t count = 0;
+    for (size_t i = 0; i < m->alert_count; i++) {
+        if (i - count < skipped.alert_count && skipped.alerts[i - count].hash == m->alerts[i].hash)
+            m->has_truncated_firing |= !m->alerts[i].is_resolved;
+        else
+            kept[count++] = m->alerts[i];
+    }
+    m->truncated_count += skipped.alert_count;
+    m->alerts = kept;
+    m->alert_count = count;
+}
+
 static void shorten(struct delivery *d, struct notify_message *message)
 {
-    notify_message_shorten(message, d->retries.alerts_max);
     notify_message_shorten(message, d->memory.alerts_max);
     size_t affordable = delivery_memory_alerts_max(d, message);
     if (affordable < message->alert_count)
@@ -306,6 +371,7 @@ void delivery_attempt_start(struct delivery *d)
         .group = group_as_known(d),
         .alerts = a->alerts.items,
         .alert_count = plan_arrange(&a->alerts),
+        .is_plain = d->retries.reduction.is_plain,
         .reason = a->plan.reason,
         .fallback_reason = fallback_reason(d),
         .route_labels = a->route_labels,
@@ -318,6 +384,10 @@ void delivery_attempt_start(struct delivery *d)
         delivery_end(d, NULL); // the next flush plans again
         return;
     }
+    skip_rejected(d, &message);
+    // A part has its own key. Otherwise a destination that got the part, and whose response was
+    // lost, would drop the whole notification as a duplicate.
+    notify_message_shorten(&message, d->retries.reduction.alerts_max);
     message.key = a->key =
         plan_idempotency_key(d->opt.record, message.alerts, message.alert_count, &a->mem);
     if (message.reason != NOTIFY_FIRST)

@@ -64,15 +64,21 @@ struct delivery_attempt { // zeroed between two attempts
     mono_ns started_at, respond_by;
 };
 
+// How a notification differs from the whole one after the destination has rejected that.
+struct delivery_reduction {
+    bool omits_backlog; // without the alerts that resolved before they were notified
+    size_t alerts_max;  // 0: no limit
+    bool is_plain;      // notify_message.is_plain
+    uint32_t skipped;   // the number of changes that are left out because they were rejected alone
+};
+
 struct delivery_retries {
     uint32_t count;        // attempts that have ended
     uint32_t intent_waits; // waits for the disk since the last attempt
     mono_ns next_at;
-    size_t alerts_max; // set by a "too large" response; 0: no limit
-    uint32_t parts;    // notifications that were delivered
-    // The last attempt was rejected, so the next omits alerts that resolved before they were
-    // notified.
-    bool omits_backlog;
+    uint32_t parts; // notifications that were delivered
+    struct delivery_reduction reduction;
+    uint32_t reductions; // attempts after which a reduced one followed at once
     enum notify_failure failure;
     char *error; // the last attempt's error; owned. NULL if none has failed
 };
@@ -124,6 +130,12 @@ static inline struct plan_input delivery_plan_input(const struct delivery_option
                                .group = opt->group,
                                .integration = opt->integration,
                                .tick = opt->tick};
+}
+
+static inline bool delivery_is_reduced(const struct delivery *d)
+{
+    const struct delivery_reduction *r = &d->retries.reduction;
+    return r->omits_backlog || r->alerts_max > 0;
 }
 
 static inline struct egress *delivery_egress(const struct delivery *d)

@@ -105,13 +105,15 @@ static void log_result(const struct delivery *d, const struct notify_result *res
     log = log_with(&log, LOG_STR("integration", buf_str(&name)));
     log = log_with(&log, LOG_STR("aggrGroup", d->opt.group->group_key));
     uint32_t attempts = d->retries.count;
+    if (result->is_delivered && d->retries.reductions > 0 && delivery_is_reduced(d))
+        log_warn(&log, "The receiver rejected a notification and accepted a reduced one",
+                 LOG_INT("numAlerts", d->attempt.alert_count),
+                 LOG_C("text", d->retries.reduction.is_plain ? "fallback" : "template"),
+                 LOG_C("err", d->retries.error));
     if (result->is_delivered)
         log_write(&log, attempts > 1 ? LOG_INFO : LOG_DEBUG, LOG_WHERE, S("Notify success"),
                   LOG_ATTRS(LOG_INT("attempts", attempts), LOG_DUR("duration", took),
                             LOG_INT("numAlerts", d->attempt.alert_count)));
-    else if (result->is_too_large)
-        log_warn(&log, "The receiver rejects the notification as too large",
-                 LOG_INT("numAlerts", d->attempt.alert_count));
     else if (result->may_retry &&
              !(d->retries.error && str_eq(err_str(&result->err), str_c(d->retries.error))))
         log_warn(&log, "Notify attempt failed, will retry later", LOG_INT("attempts", attempts),
@@ -149,7 +151,9 @@ static void report_outcome(const struct delivery *d, const struct notify_result 
 {
     const struct delivery_observer *o = &d->opt.pipeline->opt.observer;
     const struct ledger_record *r = d->opt.record;
-    if (!o->on_attempt)
+    // The failures of its reduced forms would count one failed notification several times.
+    if (!o->on_attempt ||
+        (!result->is_delivered && d->retries.reductions && delivery_is_reduced(d)))
         return;
     o->on_attempt(o->owner, &(struct attempt_report){
                                 .group = d->opt.group,

@@ -130,7 +130,8 @@ static void incidentio_begin(struct notify_attempt *a)
 const struct integration_ops INCIDENTIO_OPS = {.name = S_INIT("incidentio"),
                                                .start = attempt_start,
                                                .cancel = attempt_cancel,
-                                               .begin = incidentio_begin};
+                                               .begin = incidentio_begin,
+                                               .has_no_text = true};
 
 // ---- responses ----------------------------------------------------------------------------------
 

@@ -196,7 +196,8 @@ static void telegram_begin(struct notify_attempt *a)
                               cannot_read(a, conf->bot_token_file));
     m->chat_id = read_chat_id(a);
     m->text = render_message(a);
-    m->parse_mode = conf->parse_mode;
+    // The fallback text is escaped for HTML, but not for Markdown.
+    m->parse_mode = a->message.is_plain && !is_html(conf->parse_mode) ? S("") : conf->parse_mode;
     a->state = m;
     if (attempt_failed(a))
         attempt_fail(a, FAIL_AND_RETRY, FAILURE_OTHER);

@@ -266,4 +266,5 @@ const struct integration_ops WEBHOOK_OPS = {.name = S_INIT("webhook"),
                                             .start = attempt_start,
                                             .cancel = attempt_cancel,
                                             .begin = webhook_begin,
-                                            .data_alerts_max = data_alerts_max};
+                                            .data_alerts_max = data_alerts_max,
+                                            .has_no_text = true};

@@ -7,7 +7,7 @@ struct draft {
     struct texts texts;  // refers to `data`
     struct tpldata data; // all alerts; `shorten` puts the new ones first
     str text;
-    bool is_plain; // the template failed or rendered nothing, so the fallback text is used
+    bool is_plain; // the fallback text is used
     const struct fit *fit;
 };
 
@@ -96,7 +96,7 @@ str text_main_fit(const struct texts *t, const char *field, str text, const stru
     str whole;
     struct draft d = {.texts = *t, .data = *t->data, .text = text, .fit = fit};
     d.texts.data = &d.data;
-    d.is_plain = !text_render(t, field, text, fit->is_html, &whole) ||
+    d.is_plain = t->message->is_plain || !text_render(t, field, text, fit->is_html, &whole) ||
                  (!fit->may_be_empty && fit->size_of(str_trim(whole)) == 0);
     if (d.is_plain)
         whole = plain(&d, text_plain(t));

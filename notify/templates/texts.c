@@ -6,6 +6,10 @@
 #include "notify/truncate.h"
 
 #define SHOWN_TEMPLATE_RUNES_MAX 100 // how much of a template the log and the metric show
+#define PLAIN_SUMMARY_RUNES_MAX  1024
+// In a plain message, a longer detail is left out. Short ones stay, since a severity, a priority or
+// a tag may decide who is paged.
+#define PLAIN_DETAIL_BYTES_MAX 1024
 
 // ---- reporting failures -------------------------------------------------------------------------
 
@@ -48,8 +52,9 @@ str text_plain_heading(const struct texts *t)
 {
     size_t firing = count_firing(t->data);
     str name = alert_name(t);
-    return firing ? arena_printf(t->message->mem, "[FIRING:%zu] %.*s", firing, STR(name))
-                  : arena_printf(t->message->mem, "[RESOLVED] %.*s", STR(name));
+    bool is_firing = firing > 0 || t->message->has_truncated_firing;
+    return is_firing ? arena_printf(t->message->mem, "[FIRING:%zu] %.*s", firing, STR(name))
+                     : arena_printf(t->message->mem, "[RESOLVED] %.*s", STR(name));
 }
 
 static void put_alert(struct buf *out, const struct tpldata_alert *a)
@@ -61,6 +66,8 @@ static void put_alert(struct buf *out, const struct tpldata_alert *a)
     for (size_t i = 0; i < a->labels.count; i++)
         buf_printf(out, "%s%.*s=%.*s", i ? ", " : " ", STR(a->labels.items[i].name),
                    STR(a->labels.items[i].value));
+    bool is_cut;
+    summary = truncate_runes(summary, PLAIN_SUMMARY_RUNES_MAX, &is_cut, out->mem);
     if (summary.n)
         buf_printf(out, "\n  %.*s", STR(summary));
 }
@@ -112,17 +119,22 @@ bool text_render(const struct texts *t, const char *field, str text, bool is_htm
 str text_detail(const struct texts *t, const char *field, str text)
 {
     str ret;
-    return text_render(t, field, text, false, &ret) ? ret : S("");
+    if (!text_render(t, field, text, false, &ret))
+        return S("");
+    return t->message->is_plain && ret.n > PLAIN_DETAIL_BYTES_MAX ? S("") : ret;
 }
 
 str text_heading(const struct texts *t, const char *field, str text)
 {
     str ret;
-    return text_render(t, field, text, false, &ret) ? ret : text_plain_heading(t);
+    if (!text_render(t, field, text, false, &ret))
+        return text_plain_heading(t);
+    // A constant heading stays, since it may be a mention.
+    return t->message->is_plain && ret.n > 0 && !str_eq(ret, text) ? text_plain_heading(t) : ret;
 }
 
 str text_main(const struct texts *t, const char *field, str text)
 {
     str ret;
-    return text_render(t, field, text, false, &ret) ? ret : text_plain(t);
+    return !t->message->is_plain && text_render(t, field, text, false, &ret) ? ret : text_plain(t);
 }

@@ -9,6 +9,9 @@
 // Each failure is logged and counted with the name that the field has in the configuration. Fields
 // that select the destination (an address, a channel, a key, a project) have no fallback: they are
 // rendered with notify_render, and an error fails the attempt. For size limits, see fit.h.
+//
+// With notify_message.is_plain, the main text and the templated headings are their fallbacks
+// although nothing has failed, and long details are left out.
 #pragma once
 #include "notify/templates/notify_data.h"
 

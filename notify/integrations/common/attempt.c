@@ -315,19 +315,26 @@ static bool may_be_about_content(int status)
     return status != 0 && status != 429 && (status < 502 || status > 504);
 }
 
-void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum notify_failure why)
+// `status` is not a->status if the body of a 2xx response has reported another one.
+static void fail_as(struct notify_attempt *a, int status, enum attempt_verdict verdict,
+                    enum notify_failure why)
 {
     secrets_mask_err(all_secrets(a), &a->err);
-    bool is_rejected = a->err.code != ERR_REDIRECT &&
-                       (verdict != FAIL_AND_RETRY || may_be_about_content(a->status));
+    bool is_rejected = a->err.code != ERR_REDIRECT && status != 401 && a->retry_after == 0 &&
+                       (verdict != FAIL_AND_RETRY || may_be_about_content(status));
     a->result = (struct notify_result){.may_retry = verdict == FAIL_AND_RETRY,
                                        .has_no_response = a->has_no_response,
                                        .is_rejected = is_rejected,
-                                       .is_too_large = a->status == 413,
+                                       .is_too_large = status == 413,
                                        .retry_after = a->retry_after,
                                        .failure = why,
                                        .err = a->err};
     finish(a);
+}
+
+void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum notify_failure why)
+{
+    fail_as(a, a->status, verdict, why);
 }
 
 void attempt_fail_too_large(struct notify_attempt *a)
@@ -354,7 +361,8 @@ void attempt_judge(struct notify_attempt *a, const struct retrier *r,
     a->err = verdict.err;
     if (prefix.n)
         err_wrap(&a->err, "%.*s", STR(prefix));
-    attempt_fail(a, verdict.may_retry ? FAIL_AND_RETRY : FAIL_PERMANENTLY, verdict.failure);
+    fail_as(a, response->status, verdict.may_retry ? FAIL_AND_RETRY : FAIL_PERMANENTLY,
+            verdict.failure);
 }
 
 void attempt_judge_plain(struct notify_attempt *a, const struct http_response *response)

@@ -4,15 +4,12 @@
 #include "base/core/utf8.h"
 #include "notify/templates/fit.h"
 
-#define MESSAGE_BYTES_MAX 28000
+// A workflow responds 202 and later drops a card above 28,672 bytes. It counts more than the
+// request: one of 24,453 bytes is known to have counted as 28,897.
+#define MESSAGE_BYTES_MAX 22000
 #define HEADING_RUNES_MAX 1024
 
 #define MARK "\n\n… (cut to fit)"
-
-struct teams_state {
-    struct teams_message message;
-    size_t bytes_max;
-};
 
 // ---- the size limit -----------------------------------------------------------------------------
 
@@ -47,8 +44,6 @@ str teams_heading(struct notify_attempt *a, const char *field, str text)
 
 // ---- responses ----------------------------------------------------------------------------------
 
-static void post(struct notify_attempt *a);
-
 // Returns the status that a 2xx response reports in its body: "Webhook message delivery failed with
 // error: Microsoft Teams endpoint returned HTTP error 413 …".
 static int true_status(const struct http_response *response)
@@ -64,29 +59,19 @@ static int true_status(const struct http_response *response)
     return str_find_str(response->body, S("delivery failed")) == STR_NONE ? response->status : 500;
 }
 
-// Teams may count two bytes per character, so a message that is rejected as too large is sent once
-// more with half the limit.
 static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
-    struct teams_state *s = a->state;
     struct http_response judged = *response;
     judged.status = true_status(response);
-    if (judged.status == 413 && s->bytes_max == MESSAGE_BYTES_MAX) {
-        s->bytes_max /= 2;
-        post(a);
-        return;
-    }
     attempt_judge_plain(a, &judged);
 }
 
 // ---- sending -----------------------------------------------------------------------------------
 
-static void post(struct notify_attempt *a)
+void teams_post(struct notify_attempt *a, const struct teams_message *m)
 {
-    const struct teams_state *s = a->state;
-    const struct teams_message *m = &s->message;
     m->put(a, m, S(""));
-    const struct fit fit = {.max = s->bytes_max - attempt_body(a).n,
+    const struct fit fit = {.max = MESSAGE_BYTES_MAX - attempt_body(a).n,
                             .size_of = count_json_bytes,
                             .cut = cut_lines,
                             .may_be_empty = m->title.n > 0};
@@ -98,12 +83,4 @@ static void post(struct notify_attempt *a)
     else
         attempt_send(a, &(struct attempt_request){.url = url, .body = attempt_body(a)},
                      on_response);
-}
-
-void teams_post(struct notify_attempt *a, const struct teams_message *m)
-{
-    struct teams_state *s = arena_new(a->mem, struct teams_state);
-    *s = (struct teams_state){*m, MESSAGE_BYTES_MAX};
-    a->state = s;
-    post(a);
 }

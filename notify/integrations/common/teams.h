@@ -20,5 +20,5 @@ struct teams_message {
 
 // Renders a title, and cuts it so that it leaves room for the text.
 str teams_heading(struct notify_attempt *a, const char *field, str text);
-// Cuts the text to fit and sends the message; *m is copied.
+// Cuts the text to fit and sends the message.
 void teams_post(struct notify_attempt *a, const struct teams_message *m);

@@ -247,7 +247,8 @@ static bool compose(void *owner, size_t bytes_max, struct smtp_mail *ret, struct
     a->data = notify_data(a->integration, &a->message, a->message.alert_count);
     a->texts = (struct texts){a->integration, &a->message, a->data};
     return put_envelope(a, ret, err) &&
-           (write_mail(a, false, bytes_max, ret) || write_mail(a, true, bytes_max, ret) ||
+           (write_mail(a, a->message.is_plain, bytes_max, ret) ||
+            write_mail(a, true, bytes_max, ret) ||
             err_set(err, ERR_LIMIT, "the message has more than %zu bytes", bytes_max));
 }
 
@@ -315,6 +316,7 @@ static void on_sent(void *owner, const struct smtp_result *sent)
         .is_delivered = sent->is_delivered,
         .may_retry = sent->may_retry,
         .has_no_response = sent->has_no_response,
+        .is_rejected = sent->is_message_rejected,
         .failure = FAILURE_OTHER,
         .err = *sent->err,
         .memos = a->message.memos,

@@ -9,6 +9,7 @@
 static void fail_with_reply(struct smtp *c, const struct smtp_reply *reply)
 {
     smtp_reply_error(reply, &c->err);
+    c->is_message_rejected = c->state == SMTP_BODY && reply->code / 100 == 5;
     smtp_fail(c);
     c->has_no_response = false;
 }

@@ -10,14 +10,14 @@
 #include "tests/support/test_budget.h"
 
 #define ALERTS_MAX   (2 * MUTE_SLICE + 8)
-#define ATTEMPTS_MAX 16
+#define ATTEMPTS_MAX 24
 #define PEER_TIMEOUT DUR_SECONDS(15)
 
 struct notify_attempt {
     struct rig *rig;
     notify_done_fn *on_done;
     void *owner;
-    bool is_open, is_canceled;
+    bool is_open, is_canceled, is_plain;
     char key[33]; // the message's
     const struct integration *integration;
     mono_ns at, deadline;
@@ -292,6 +292,7 @@ static struct notify_attempt *fake_start(const struct integration *integration,
         .integration = integration,
         .at = r->fake.mono,
         .deadline = m->deadline,
+        .is_plain = m->is_plain,
         .reason = m->reason,
         .alert_count = m->alert_count,
         .memo_count = m->memo_count,
@@ -1217,6 +1218,100 @@ static void a_notification_that_is_too_large_is_halved(UNUSED void **state)
     rig_free(r);
 }
 
+static struct rig *rig_with_flush_of(uint64_t alert_count)
+{
+    struct rig *r = rig_new();
+    for (uint64_t n = 1; n <= alert_count; n++)
+        set_alert(r, n, false);
+    flush_to(r, 1);
+    return r;
+}
+
+// Waits for the next attempt, and checks what it sends.
+static size_t expect_attempt(struct rig *r, size_t alert_count, bool is_plain)
+{
+    for (int i = 0; i < 600 && !r->attempts[r->attempt_count - 1].is_open; i++)
+        fake_env_advance(&r->fake, DUR_MS(100));
+    size_t last = r->attempt_count - 1;
+    assert_true(r->attempts[last].is_open);
+    assert_int_equal(r->attempts[last].alert_count, alert_count);
+    assert_int_equal(r->attempts[last].is_plain, is_plain);
+    assert_true(connect_attempt(r, last));
+    return last;
+}
+
+static void reject(struct rig *r, size_t attempt, bool may_retry)
+{
+    finish(r, attempt, &(struct notify_result){.is_rejected = true, .may_retry = may_retry});
+}
+
+static void reject_all_steps(struct rig *r, bool may_retry)
+{
+    reject(r, expect_attempt(r, 4, false), may_retry);
+    reject(r, expect_attempt(r, 2, false), may_retry);
+    reject(r, expect_attempt(r, 1, false), may_retry);
+    reject(r, expect_attempt(r, 4, true), may_retry);
+    for (uint64_t n = 1; n <= 3; n++) {
+        size_t attempt = expect_attempt(r, 1, true);
+        assert_int_equal(r->attempts[attempt].firing[0], n);
+        reject(r, attempt, may_retry);
+    }
+}
+
+static void a_rejected_notification_gets_fewer_alerts_then_the_fallback_text(UNUSED void **state)
+{
+    struct rig *r = rig_with_flush_of(4);
+    reject_all_steps(r, false);
+    assert_done(r, false);
+    assert_string_not_equal(r->attempts[0].key, r->attempts[1].key);
+    flush_to(r, 1);
+    deliver(r, expect_attempt(r, 4, false));
+    sync_log(r, 0, NULL);
+    rig_free(r);
+}
+
+static void a_possible_outage_is_reduced_once_and_ends_with_a_whole_one(UNUSED void **state)
+{
+    struct rig *r = rig_with_flush_of(4);
+    for (int i = 0; i < 4; i++)
+        reject(r, expect_attempt(r, 4, false), true);
+    reject_all_steps(r, true);
+    assert_int_equal(r->attempts[10].at, r->attempts[4].at);
+    for (int i = 0; i < 3; i++)
+        reject(r, expect_attempt(r, 4, false), true);
+    deliver(r, expect_attempt(r, 4, false));
+    sync_log(r, 0, NULL);
+    assert_done(r, true);
+    rig_free(r);
+}
+
+static void a_slow_rejection_is_reduced_before_the_deadline(UNUSED void **state)
+{
+    struct rig *r = rig_with_flush_of(2);
+    expect_attempt(r, 2, false);
+    fake_env_advance(&r->fake, r->group.group_interval - DUR_MS(100));
+    reject(r, 0, true);
+    for (size_t part = 0; part < 2; part++) {
+        deliver(r, expect_attempt(r, 1, false));
+        sync_log(r, part, NULL);
+    }
+    assert_done(r, true);
+    assert_int_equal(r->log[0].firing_count, 2);
+    rig_free(r);
+}
+
+static void a_rate_limit_keeps_the_reduction_and_an_outage_ends_it(UNUSED void **state)
+{
+    struct rig *r = rig_with_flush_of(4);
+    reject(r, expect_attempt(r, 4, false), false);
+    fail_busy(r, expect_attempt(r, 2, false), DUR_SECONDS(1));
+    fail_attempt(r, expect_attempt(r, 2, false), true, "unavailable");
+    deliver(r, expect_attempt(r, 4, false));
+    sync_log(r, 0, NULL);
+    assert_done(r, true);
+    rig_free(r);
+}
+
 static void a_peer_that_cannot_connect_hands_over_after_a_peer_timeout(UNUSED void **state)
 {
     struct rig *r = rig_new();
@@ -1936,6 +2031,10 @@ int test_pipeline(void)
         cmocka_unit_test(a_busy_receiver_is_left_alone_for_as_long_as_it_wishes),
         cmocka_unit_test(its_wish_outlives_the_flush),
         cmocka_unit_test(a_notification_that_is_too_large_is_halved),
+        cmocka_unit_test(a_rejected_notification_gets_fewer_alerts_then_the_fallback_text),
+        cmocka_unit_test(a_possible_outage_is_reduced_once_and_ends_with_a_whole_one),
+        cmocka_unit_test(a_slow_rejection_is_reduced_before_the_deadline),
+        cmocka_unit_test(a_rate_limit_keeps_the_reduction_and_an_outage_ends_it),
         cmocka_unit_test(a_resolved_alert_that_is_left_out_is_not_logged),
         cmocka_unit_test(a_peer_that_cannot_connect_hands_over_after_a_peer_timeout),
         cmocka_unit_test(a_peer_whose_request_hung_is_waited_for_again_after_a_success),

@@ -51,7 +51,7 @@ static void check_large(struct attempt_rig *r)
     attempt_rig_crowd(r, 3000);
     attempt_rig_start(r);
     str body = attempt_rig_call(r)->body, text = text_of(r);
-    assert_in_range(body.n, 27500, 28000);
+    assert_in_range(body.n, 21500, 22000);
     assert_true(str_starts(text, S("- n0: \"It is <0> & bad.\"\n- n1: ")));
     assert_true(str_find_str(text, S(" bad.\"\n\n… and ")) != STR_NONE);
     assert_true(str_ends(text, S(" more alerts")));
@@ -68,7 +68,7 @@ static void a_large_message_is_cut_to_fit(void **state)
 static void check_long_lines(struct attempt_rig *r)
 {
     attempt_rig_start(r);
-    assert_in_range(attempt_rig_call(r)->body.n, 27500, 28000);
+    assert_in_range(attempt_rig_call(r)->body.n, 21500, 22000);
     assert_true(str_ends(text_of(r), S("äääää\n\n… (cut to fit)")));
     attempt_rig_cancel(r);
 }
@@ -122,20 +122,16 @@ static void a_good_status_is_not_believed(void **state)
     each_way(S("t"), check_answers);
 }
 
-static void check_halved(struct attempt_rig *r)
+static void check_too_large(struct attempt_rig *r)
 {
-    attempt_rig_crowd(r, 3000);
-    attempt_rig_start(r);
-    attempt_rig_answer(r, 200, REFUSAL("413"));
-    assert_in_range(attempt_rig_call(r)->body.n, 13500, 14000);
-    attempt_rig_answer(r, 413, "still");
-    check_failed(r, "unexpected status code 413: still", false, FAILURE_CLIENT);
+    check_refused(r, REFUSAL("413"), false, FAILURE_CLIENT);
+    assert_true(r->result.is_too_large);
 }
 
-static void a_message_that_is_still_too_large_is_halved_once(void **state)
+static void a_413_in_the_body_counts_as_too_large(void **state)
 {
     (void)state;
-    each_way(LIST, check_halved);
+    each_way(LIST, check_too_large);
 }
 
 int test_teams(void)
@@ -144,7 +140,7 @@ int test_teams(void)
         cmocka_unit_test(a_large_message_is_cut_to_fit),
         cmocka_unit_test(a_single_alert_is_cut_at_a_line),
         cmocka_unit_test(a_good_status_is_not_believed),
-        cmocka_unit_test(a_message_that_is_still_too_large_is_halved_once),
+        cmocka_unit_test(a_413_in_the_body_counts_as_too_large),
     };
     return run_group("teams", tests);
 }
