@@ -258,6 +258,9 @@ static void open_db(struct history_db *db)
         fail(db, SQLITE_CANTOPEN, "a later release has written it");
     if (format == 0)
         create_schema(db);
+    // Files of 0.2.0 lack this index. That release can still use a file that has it.
+    history_sql_run(db, history_sql(db, "CREATE INDEX IF NOT EXISTS failures"
+                                        " ON events (other_time, time) WHERE " IS_FAILED));
     if (db->error_code == SQLITE_OK)
         read_state(db);
     if (db->error_code != SQLITE_OK) {

@@ -72,7 +72,7 @@ uint64_t history_db_export(struct history_db *db, uint64_t after, uint64_t reade
 // ---- history_db_scan.c -------------------------------------------------------------------------
 
 struct history_filter {
-    time_ns from, to; // `to` is excluded
+    time_ns from, to; // `to` is excluded; a failure matches if its attempts overlap the range
     unsigned kinds;   // a mask of HISTORY_KIND_BIT
     // A notification matches if one of its alerts does. A HISTORY_GAP event always matches.
     struct matchers matchers;

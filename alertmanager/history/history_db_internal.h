@@ -6,7 +6,9 @@
 #include "alertmanager/history/history_db.h"
 
 // The SQL condition for a HISTORY_GAP event, and the columns that history_db_row reads.
-#define IS_GAP "kind = 8" // a partial index needs a literal number
+// A partial index needs a literal number.
+#define IS_FAILED "kind = 6"
+#define IS_GAP    "kind = 8"
 static_assert(HISTORY_GAP == 8, "IS_GAP");
 
 #define EVENT_COLUMNS "seq, kind, subject, time, other_time, details"

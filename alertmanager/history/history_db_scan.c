@@ -156,29 +156,12 @@ static void visit_later_gap(struct history_scan *scan, struct history_db *db)
     scan->visit(scan, db, &e);
 }
 
-void history_scan_run(struct history_scan *scan, struct history_db *db)
+// Visits the rows of `s`. Returns false if the slice or the scan has ended before the last one.
+static bool visit_rows(struct history_scan *scan, struct history_db *db, sqlite3_stmt *s)
 {
-    const struct history_filter *filter = &scan->filter;
-    struct history_position *at = &scan->position;
-    unsigned kinds = filter->kinds;
-    if (filter->receiver.n > 0)
-        kinds &= HISTORY_KINDS_NOTIFICATION | HISTORY_KIND_BIT(HISTORY_GAP);
-    if (at->kind == 0 && (kinds & HISTORY_KIND_BIT(HISTORY_GAP)))
-        visit_later_gap(scan, db);
-    if (at->kind == 0 || at->time >= filter->to)
-        *at = (struct history_position){filter->to, INT64_MIN, HISTORY_FIRING};
-    int64_t signature = (int64_t)required_signature(filter, db);
-    sqlite3_stmt *s = history_sql(
-        db,
-        "SELECT seq, kind, subject, time, other_time FROM events INDEXED BY events_by_time"
-        " WHERE signature & ?5 = ?5 AND ?6 >> kind & 1 AND (time, subject, kind) < (?1, ?2, ?3)"
-        " AND time >= ?4 ORDER BY time DESC, subject DESC, kind DESC",
-        at->time, at->subject, at->kind, filter->from, signature, kinds & HISTORY_KINDS_ALL);
-    for (scan->steps = 0; scan->steps < SLICE_STEPS; scan->steps++) {
-        if (!history_sql_next(db, s)) {
-            scan->state = SCAN_EXHAUSTED;
-            return;
-        }
+    for (; scan->steps < SLICE_STEPS; scan->steps++) {
+        if (!history_sql_next(db, s))
+            return true;
         struct history_position next = {sqlite3_column_int64(s, 3), sqlite3_column_int64(s, 2),
                                         sqlite3_column_int(s, 1)};
         struct history_event e = {.kind = next.kind,
@@ -189,10 +172,43 @@ void history_scan_run(struct history_scan *scan, struct history_db *db)
         arena_clear(&scan->row_mem);
         if (event_matches(scan, db, &e) && !scan->visit(scan, db, &e)) {
             scan->state = SCAN_STOPPED;
-            return;
+            return false;
         }
-        *at = next;
+        scan->position = next;
     }
+    return false;
+}
+
+#define SELECT_ROWS(index, range)                                                                  \
+    "SELECT seq, kind, subject, time, other_time FROM events INDEXED BY " index                    \
+    " WHERE signature & ?5 = ?5 AND ?6 >> kind & 1 AND (time, subject, kind) < (?1, ?2, ?3)"       \
+    " AND " range " ORDER BY time DESC, subject DESC, kind DESC"
+
+void history_scan_run(struct history_scan *scan, struct history_db *db)
+{
+    // The events in the range are followed by the failures that began before it and last into it.
+    static const char *const SELECTS[] = {
+        SELECT_ROWS("events_by_time", "time >= ?4"),
+        SELECT_ROWS("failures", IS_FAILED " AND other_time >= ?4 AND time < ?4"),
+    };
+    const struct history_filter *filter = &scan->filter;
+    struct history_position *at = &scan->position;
+    unsigned kinds = filter->kinds & HISTORY_KINDS_ALL;
+    if (filter->receiver.n > 0)
+        kinds &= HISTORY_KINDS_NOTIFICATION | HISTORY_KIND_BIT(HISTORY_GAP);
+    if (at->kind == 0 && (kinds & HISTORY_KIND_BIT(HISTORY_GAP)))
+        visit_later_gap(scan, db);
+    if (at->kind == 0 || at->time >= filter->to)
+        *at = (struct history_position){filter->to, INT64_MIN, HISTORY_FIRING};
+    int64_t signature = (int64_t)required_signature(filter, db);
+    scan->steps = 0;
+    for (size_t i = 0; i < ARRAY_LEN(SELECTS); i++) {
+        if (!visit_rows(scan, db,
+                        history_sql(db, SELECTS[i], at->time, at->subject, at->kind, filter->from,
+                                    signature, kinds)))
+            return;
+    }
+    scan->state = SCAN_EXHAUSTED;
 }
 
 void history_scan_complete(struct history_scan *scan, struct history_db *db, struct arena *mem,

@@ -80,6 +80,20 @@ class History(OnCall):
         self.assertEqual(summary["receivers"], [{"name": "team", "delivered": 1, "failed": 1}])
         self.assertEqual([(a["name"], a["episodes"]) for a in summary["alerts"]], [("Down", 1)])
 
+    def test_a_failure_is_in_every_range_that_it_overlaps(self):
+        am = self.single(self.quiet_config())
+        self.sink.answers["/hook/team"] = 400
+        self.fire(am, "h1")
+        self.fire(am, "h2", name="Other")
+        self.expect_kinds([am], ["failed"] * 2, kind="failed")
+        later = {"from": time.time()}
+        self.fire(am, "h3", name="Later")
+        wait_for("attempts in the range", seconds=60, alive=[am],
+                 condition=lambda: kinds(self.events(am, limit=1, **later)) == ["failed", "failed", "firing", "failed"])
+        self.assertEqual(self.history(am, "/summary", **later)["receivers"], [{"name": "team", "delivered": 0, "failed": 3}])
+        self.assertEqual(kinds(self.events(am, filter="host=h1", **later)), ["failed"])
+        self.assertEqual(self.events(am, **{"from": time.time() + 60}), [])
+
     def test_each_muting_is_recorded_once_with_its_cause(self):
         am = self.single(self.quiet_config(
             routes=[{"matchers": ["alertname=Night"], "mute_time_intervals": ["always"]}],
