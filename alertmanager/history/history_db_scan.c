@@ -11,8 +11,8 @@
 #define RETRIED_WITHIN DUR_HOURS(1)
 
 struct cached_alert {
-    bool matches;
-    str name; // the alertname, encoded as a label set
+    bool matches, matches_receiver; // the matchers on other names, and those on "receiver"
+    str name;                       // the alertname, encoded as a label set
 };
 
 static str stored_labels(struct history_db *db, uint64_t fingerprint) // valid until the next call
@@ -39,11 +39,32 @@ time_ns history_db_delivered_at(struct history_db *db, const struct history_even
 
 // ---- matching ----------------------------------------------------------------------------------
 
+// A matcher on "receiver" tests a notification's receiver, and the label of any other event.
+static bool is_on_receiver(const struct matcher *m)
+{
+    return str_eq(m->name, S("receiver"));
+}
+
+static bool receiver_matches(const struct matchers *matchers, str receiver)
+{
+    for (size_t i = 0; i < matchers->count; i++) {
+        const struct matcher *m = &matchers->items[i];
+        if (is_on_receiver(m) && !matcher_matches_value(m, receiver))
+            return false;
+    }
+    return true;
+}
+
+static bool receiver_label_matches(const struct matchers *matchers, str labels)
+{
+    return receiver_matches(matchers, history_labels_value(labels, S("receiver")));
+}
+
 static bool labels_match(const struct matchers *matchers, str labels)
 {
     for (size_t i = 0; i < matchers->count; i++) {
         const struct matcher *m = &matchers->items[i];
-        if (!matcher_matches_value(m, history_labels_value(labels, m->name)))
+        if (!is_on_receiver(m) && !matcher_matches_value(m, history_labels_value(labels, m->name)))
             return false;
     }
     return true;
@@ -68,6 +89,7 @@ static const struct cached_alert *find_alert(struct history_scan *scan, struct h
     struct cached_alert *alert = arena_new(&scan->alerts_mem, struct cached_alert);
     alert->matches = labels.n > 0 && labels_match(&scan->filter.matchers, labels);
     if (alert->matches) {
+        alert->matches_receiver = receiver_label_matches(&scan->filter.matchers, labels);
         struct history_labels_writer name = {.mem = &scan->row_mem};
         history_labels_add(&name, S("alertname"), history_labels_value(labels, S("alertname")));
         alert->name = arena_str(&scan->alerts_mem, buf_str(&name.out));
@@ -82,7 +104,8 @@ static const struct cached_alert *find_alert(struct history_scan *scan, struct h
 static bool shared_labels_match(const struct history_filter *filter, str labels)
 {
     for (size_t i = 0; i < filter->matchers.count; i++) {
-        if (history_labels_value(labels, filter->matchers.items[i].name).n == 0)
+        const struct matcher *m = &filter->matchers.items[i];
+        if (!is_on_receiver(m) && history_labels_value(labels, m->name).n == 0)
             return false;
     }
     return !filter->has_fingerprint && labels_match(&filter->matchers, labels);
@@ -91,7 +114,8 @@ static bool shared_labels_match(const struct history_filter *filter, str labels)
 static bool notification_matches(struct history_scan *scan, struct history_db *db,
                                  const struct history_event *e)
 {
-    if (scan->filter.receiver.n > 0 && !str_eq(e->receiver, scan->filter.receiver))
+    if ((scan->filter.receiver.n > 0 && !str_eq(e->receiver, scan->filter.receiver)) ||
+        !receiver_matches(&scan->filter.matchers, e->receiver))
         return false;
     if (shared_labels_match(&scan->filter, e->labels))
         return true;
@@ -118,11 +142,12 @@ static bool event_matches(struct history_scan *scan, struct history_db *db, stru
     if (history_kind_is_of_alert(e->kind)) {
         const struct cached_alert *alert = find_alert(scan, db, e->subject);
         e->labels = alert->name;
-        return alert->matches;
+        return alert->matches && alert->matches_receiver;
     }
     read_details(scan, db, &scan->row_mem, e);
     if (e->kind == HISTORY_SILENCE)
-        return shared_labels_match(&scan->filter, e->labels);
+        return shared_labels_match(&scan->filter, e->labels) &&
+               receiver_label_matches(&scan->filter.matchers, e->labels);
     return e->kind == HISTORY_GAP || notification_matches(scan, db, e);
 }
 
@@ -134,7 +159,7 @@ static uint64_t required_signature(const struct history_filter *filter, struct h
         filter->has_fingerprint ? history_signature(stored_labels(db, filter->fingerprint)) : 0;
     for (size_t i = 0; i < filter->matchers.count; i++) {
         const struct matcher *m = &filter->matchers.items[i];
-        if (m->op == MATCH_EQ && m->value.n > 0)
+        if (m->op == MATCH_EQ && m->value.n > 0 && !is_on_receiver(m))
             bits |= history_label_signature(m->name, m->value);
     }
     return bits;

@@ -128,7 +128,12 @@ class History(OnCall):
         self.assertEqual(self.events(am, fingerprint=one[0]["fingerprint"]), one)
         self.assertEqual(kinds(self.events(am, filter="host=" + json.dumps(SQL, ensure_ascii=False))), ["firing", "delivered"])
         self.assertEqual(self.events(am, filter="host=nowhere"), [])
+        self.assertEqual(kinds(self.events(am, filter="receiver=team")), ["delivered"] * 3)
+        self.assertEqual(kinds(self.events(am, filter=["receiver=~te.*", "host=h1"])), ["delivered"])
+        self.assertEqual(self.events(am, filter="receiver=boss"), [])
         self.assertEqual(self.events(am, to="1h"), [])
+        am.post_alerts([alert("Labelled", receiver="boss")])
+        self.expect_kinds([am], ["firing"], filter="receiver=boss")
         for query in "from=yesterday", "from=1h&to=2h", "kind=told", "limit=1001", "cursor=zz", "fingerprint=1", "filter=a%3D~(":
             self.assertEqual(am.get("/api/v2/history?" + query).status, 400, query)
 
