@@ -57,8 +57,8 @@ static void on_own_replaced(void *owner, const struct nflog_entry *own,
 }
 
 // Passes a peer's log entry to the dispatcher, and records it as the peer's notification for
-// `amtool why` and the history. An entry from before this process started is not recorded, since
-// this peer itself may have sent that notification.
+// `amtool why`, the history and the outages. An entry from before this process started is not
+// recorded, since this peer itself may have sent that notification.
 static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
 {
     struct am *am = owner;
@@ -67,7 +67,10 @@ static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
     struct notify_log_key key = nflog_adapter_key(merged);
     struct notify_log_entry entry = nflog_adapter_entry(&am->stores.nflog_adapter, merged);
     const struct group *g = dispatcher_merge_entry(am->runtime->dispatcher, &key, &entry);
-    if (!g || merged->notified_at < am->started_at || is_amendment(merged))
+    if (merged->notified_at < am->started_at || is_amendment(merged))
+        return;
+    outages_delivered_by_peer(&am->delivery.outages, &key, merged->notified_at);
+    if (!g)
         return;
     const struct decision what = {.kind = DECISION_NOTIFIED_BY_PEER,
                                   .firing = merged->firing_count,

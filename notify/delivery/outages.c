@@ -153,6 +153,15 @@ void outages_delivered(struct outages *o, const struct integration *in, str grou
     group_settled(o, x, group_key);
 }
 
+void outages_delivered_by_peer(struct outages *o, const struct notify_log_key *key, time_ns at)
+{
+    const struct integration_ops ops = {.name = key->integration};
+    const struct integration in = {.ops = &ops, .receiver = key->receiver, .idx = key->idx};
+    const struct outage *x = find(o, &in);
+    if (x && at >= x->since)
+        outages_delivered(o, &in, key->group_key);
+}
+
 void outages_settled(struct outages *o, const struct integration *in, str group_key)
 {
     struct outage *x = find(o, in);

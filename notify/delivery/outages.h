@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // outages.h: tracks failing integrations: since when they fail, why, and which groups are affected.
 //
-// An outage begins with a failed attempt. It ends when an attempt has succeeded since the last
-// failure and no group is waiting any more. A receiver that rejects one group's notifications is
-// therefore failing, however many others it accepts. The beginning and the end are logged.
+// An outage begins with a failed attempt. It ends when an attempt of any peer has succeeded since
+// the last failure and no group is waiting any more. A receiver that rejects one group's
+// notifications is therefore failing, however many others it accepts. The beginning and the end are
+// logged.
 //
 // Integrations are identified by name, so an outage continues across a reload.
 //
@@ -33,6 +34,8 @@ void outages_done(struct outages *o);
 void outages_failed(struct outages *o, const struct integration *in, str group_key,
                     time_ns started_at, const struct err *why);
 void outages_delivered(struct outages *o, const struct integration *in, str group_key);
+// Reports a peer's notification from the log. One from before the outage is ignored.
+void outages_delivered_by_peer(struct outages *o, const struct notify_log_key *key, time_ns at);
 // Reports that the group's failed notification is no longer needed: a peer has sent it, or its
 // alerts resolved or are muted.
 void outages_settled(struct outages *o, const struct integration *in, str group_key);

@@ -9,6 +9,7 @@ import unittest
 
 from harness import World, alert, wait_for
 from mail_server import MailServer
+from on_call import OnCall
 
 TEXT = "{{ range .Alerts }}OWN {{ .Labels.instance }} {{ end }}"
 TITLE = "OWN {{ .Status }}"
@@ -99,6 +100,20 @@ class Rejections(unittest.TestCase):
                  for kind in ("webhook", "slack")}
         self.assertEqual(sizes, {"webhook": [12, 6, 3, 1, 1, 1], "slack": [12]})
         self.am.stop()
+
+
+class Recovery(OnCall):
+    def test_a_delivery_by_one_peer_ends_the_failure_on_all(self):
+        peers = self.cluster("ab", self.config(repeat="4h", escalate_after="1h"))
+        self.sink.answers["/hook/team"] = 503
+        self.fire(peers[0], "h1")
+
+        def failing():
+            return [am.metric("tocsin_troubles", kind="receiver") for am in peers]
+
+        wait_for("both peers to fail", lambda: all(failing()), seconds=60, alive=peers)
+        self.sink.answers.clear()
+        wait_for("both peers to recover", lambda: not any(failing()), seconds=60, alive=peers)
 
 
 if __name__ == "__main__":
