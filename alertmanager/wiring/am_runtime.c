@@ -53,9 +53,7 @@ static void on_flush_failed(void *owner, const struct notify_group *group, size_
 {
     struct am *am = owner;
     struct log log = log_with(&am->log, LOG_STR("component", S("dispatcher")));
-    log_error(&log, "Notify for alerts failed", LOG_STR("aggrGroup", group->group_key),
-              LOG_STR("receiver", group->receiver), LOG_INT("num_alerts", alert_count),
-              LOG_ERR(err));
+    outages_log_flush(&am->delivery.outages, &log, group, alert_count, err);
 }
 
 // Returns the data with which a route's labels are rendered. It holds the labels unrendered, so

@@ -114,10 +114,12 @@ static void log_result(const struct delivery *d, const struct notify_result *res
         log_write(&log, attempts > 1 ? LOG_INFO : LOG_DEBUG, LOG_WHERE, S("Notify success"),
                   LOG_ATTRS(LOG_INT("attempts", attempts), LOG_DUR("duration", took),
                             LOG_INT("numAlerts", d->attempt.alert_count)));
-    else if (result->may_retry &&
-             !(d->retries.error && str_eq(err_str(&result->err), str_c(d->retries.error))))
-        log_warn(&log, "Notify attempt failed, will retry later", LOG_INT("attempts", attempts),
-                 LOG_ERR(&result->err));
+    else
+        log_write(&log, outages_has(d->opt.pipeline->opt.outages, in) ? LOG_DEBUG : LOG_WARN,
+                  LOG_WHERE,
+                  result->may_retry ? S("Notify attempt failed, will retry later")
+                                    : S("Notify attempt failed"),
+                  LOG_ATTRS(LOG_INT("attempts", attempts), LOG_ERR(&result->err)));
 }
 
 static struct decision decision_of(const struct delivery *d, enum decision_kind kind)

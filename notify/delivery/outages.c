@@ -4,6 +4,8 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
+#define LOG_EVERY DUR_HOURS(1)
+
 void outages_init(struct outages *o, struct env *env)
 {
     *o = (struct outages){.env = env, .seed = env_random(env)};
@@ -74,6 +76,11 @@ static struct outage *find(const struct outages *o, const struct integration *in
     return map_find(&o->items, hash_of_integration(o, in), is_of, in);
 }
 
+bool outages_has(const struct outages *o, const struct integration *in)
+{
+    return find(o, in) != NULL;
+}
+
 static bool is_key(const void *item, const void *key)
 {
     return str_eq(str_c(item), *(const str *)key);
@@ -90,18 +97,14 @@ static str put_time(time_ns t, char room[TIME_BYTES])
     return buf_str(&text);
 }
 
-static struct outage *begin(struct outages *o, const struct integration *in, time_ns started_at,
-                            const struct err *why)
+static struct outage *begin(struct outages *o, const struct integration *in, time_ns started_at)
 {
-    char room[NAME_BYTES], time[TIME_BYTES];
+    char room[NAME_BYTES];
     struct outage *x = mem_new(struct outage);
     x->receiver = mem_dup(in->receiver);
     x->integration = mem_dup(put_name(in, room));
     x->since = started_at;
     map_insert(&o->items, hash_of_integration(o, in), x);
-    log_warn(&o->env->log, "Notifications to the receiver are failing; retrying",
-             LOG_STR("receiver", in->receiver), LOG_C("integration", x->integration),
-             LOG_STR("since", put_time(started_at, time)), LOG_ERR(why));
     return x;
 }
 
@@ -118,7 +121,8 @@ static void end_if_over(struct outages *o, struct outage *x)
     char time[TIME_BYTES];
     log_info(&o->env->log, "Notifications to the receiver succeed again",
              LOG_C("receiver", x->receiver), LOG_C("integration", x->integration),
-             LOG_STR("failed_since", put_time(x->since, time)));
+             LOG_STR("failed_since", put_time(x->since, time)),
+             LOG_INT("failed_attempts", x->attempts));
     forget(o, x);
 }
 
@@ -129,7 +133,8 @@ void outages_failed(struct outages *o, const struct integration *in, str group_k
         return;
     struct outage *x = find(o, in);
     if (!x)
-        x = begin(o, in, started_at, why);
+        x = begin(o, in, started_at);
+    x->attempts++;
     x->is_taking = false;
     mem_free(x->error);
     x->error = mem_dup(err_str(why));
@@ -169,11 +174,40 @@ void outages_settled(struct outages *o, const struct integration *in, str group_
         group_settled(o, x, group_key);
 }
 
+void outages_log_flush(struct outages *o, const struct log *log, const struct notify_group *group,
+                       size_t alert_count, const struct err *err)
+{
+    mono_ns now = env_mono(o->env);
+    time_ns since = env_now(o->env);
+    uint64_t attempts = 0, waiting = 0;
+    bool is_due = false;
+    for (size_t i = 0; i < group->integration_count; i++) {
+        struct outage *x = find(o, group->integrations[i]);
+        if (!x)
+            continue;
+        since = MIN(since, x->since);
+        attempts += x->attempts;
+        waiting = MAX(waiting, x->waiting.count);
+        if (now >= x->logs_at) {
+            is_due = true;
+            x->logs_at = now + LOG_EVERY;
+        }
+    }
+    char time[TIME_BYTES];
+    log_write(log, is_due || waiting == 0 ? LOG_ERROR : LOG_DEBUG, LOG_WHERE,
+              S("Notify for alerts failed"),
+              LOG_ATTRS(LOG_STR("aggrGroup", group->group_key),
+                        LOG_STR("receiver", group->receiver), LOG_INT("num_alerts", alert_count),
+                        LOG_ERR(err), LOG_STR("failed_since", put_time(since, time)),
+                        LOG_INT("failed_attempts", attempts), LOG_INT("waiting_groups", waiting)));
+}
+
 void outages_reloaded(struct outages *o, bool (*is_there)(void *owner, const struct outage *),
                       void *owner)
 {
     map_each (struct outage, x, &o->items) {
         forget_waiting(x);
+        x->logs_at = 0; // the next failure shows whether an edit has helped
         if (!is_there(owner, x))
             forget(o, x);
     }

@@ -3,8 +3,9 @@
 //
 // An outage begins with a failed attempt. It ends when an attempt of any peer has succeeded since
 // the last failure and no group is waiting any more. A receiver that rejects one group's
-// notifications is therefore failing, however many others it accepts. The beginning and the end are
-// logged.
+// notifications is therefore failing, however many others it accepts.
+//
+// The log gets an outage's first failed attempt, a failed flush once an hour, and its end.
 //
 // Integrations are identified by name, so an outage continues across a reload.
 //
@@ -19,6 +20,8 @@ struct outage {
     char *error;                  // the latest error
     bool is_taking;               // the latest attempt of any group succeeded
     struct map waiting;           // keys (char *) of groups whose failed notification is still owed
+    uint64_t attempts;            // attempts that have failed
+    mono_ns logs_at;              // when a failed flush is logged again; 0: at once
 };
 
 struct outages {
@@ -44,5 +47,12 @@ void outages_settled(struct outages *o, const struct integration *in, str group_
 // report their own failures. Drops the outages for which `is_there` returns false.
 void outages_reloaded(struct outages *o, bool (*is_there)(void *owner, const struct outage *),
                       void *owner);
+
+bool outages_has(const struct outages *o, const struct integration *in); // `o` may be NULL
+
+// Logs a failed flush. If it only repeats what was logged about the receiver's outages within the
+// last hour, the level is debug.
+void outages_log_flush(struct outages *o, const struct log *log, const struct notify_group *group,
+                       size_t alert_count, const struct err *err);
 
 bool outage_is_of(const struct outage *x, const struct integration *in);

@@ -115,6 +115,18 @@ class Recovery(OnCall):
         self.sink.answers.clear()
         wait_for("both peers to recover", lambda: not any(failing()), seconds=60, alive=peers)
 
+    def test_the_log_has_the_beginning_and_the_end(self):
+        am = self.single(self.config(repeat="4h", escalate_after="1h"))
+        self.sink.answers["/hook/team"] = 401
+        for name in "One", "Two":
+            self.fire(am, name, name=name)
+        wait_for("several flushes", lambda: am.metric("alertmanager_notifications_failed_total") >= 5, alive=[am])
+        self.sink.answers.clear()
+        wait_for("the recovery", lambda: "receiver succeed again" in am.log(), alive=[am])
+        lines = [line for line in am.log().splitlines() if "level=DEBUG" not in line]
+        for text in "Notify attempt failed", "Notify for alerts failed", "receiver succeed again":
+            self.assertEqual(sum(text in line for line in lines), 1, text)
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
