@@ -102,6 +102,18 @@ static void name_query(struct evaluation *e)
     err_wrap(&e->err, "failed to execute query %.*s", STR(buf_str(&quoted)));
 }
 
+static void log_templates(struct rule *r, const struct err *err)
+{
+    if (err->code == ERR_NONE) {
+        rule_log_success(r, RULE_TEMPLATES);
+        return;
+    }
+    defer(buf_done) struct buf line = {0};
+    buf_printf(&line, "got templating error in rule %.*s: \"%.*s\"", STR(r->conf->name),
+               STR(err_str(err)));
+    rule_log_failure(r, RULE_TEMPLATES, buf_str(&line));
+}
+
 static void evaluation_end(struct evaluation *e)
 {
     struct rule *r = any_rule_base(&e->rule);
@@ -118,10 +130,7 @@ static void evaluation_end(struct evaluation *e)
         r->shared->counters->execution_errors++;
     } else {
         r->good_at = e->started_at;
-        if (err->code != ERR_NONE)
-            log_printf(&r->shared->env->log, LOG_ERROR, LOG_WHERE,
-                       "got templating error in rule %.*s: \"%.*s\"", STR(r->conf->name),
-                       STR(err_str(err)));
+        log_templates(r, err);
     }
     rule_record_update(r, e->started_at, e->ts, e->duration, e->result.series ? &e->result : NULL,
                        err_str(err));

@@ -34,7 +34,6 @@ struct iteration {
     size_t next_rule, open_count;
     size_t responded, partial; // rules that got a response, and those that got a partial one
     size_t repeated;           // rules that failed and whose firing alerts were resent
-    struct buf errors;         // one line per error, logged when all rules are done
 };
 
 static struct env *iteration_env(const struct iteration *it)
@@ -45,7 +44,6 @@ static struct env *iteration_env(const struct iteration *it)
 static void iteration_free(struct iteration *it)
 {
     env_timer_cancel(iteration_env(it), &it->timer);
-    buf_done(&it->errors);
     mem_free(it->slots);
     mem_free(it);
 }
@@ -78,13 +76,20 @@ static void iteration_end(struct iteration *it)
 
 static void start_rules(struct iteration *it);
 
-static void add_error(struct iteration *it, size_t rule, const char *what, const struct err *err)
+static struct rule *rule_of(const struct slot *s)
 {
-    struct err whole = *err;
-    err_wrap(&whole, "%s", what);
-    err_wrap(&whole, "rule \"%.*s\"", STR(any_rule_base(&it->group->rules[rule])->conf->name));
-    buf_put(&it->errors, it->errors.n ? S("\n") : S(""));
-    buf_put(&it->errors, err_str(&whole));
+    return any_rule_base(&s->iteration->group->rules[s->rule]);
+}
+
+static void log_failure(const struct slot *s, enum rule_step step, const struct err *err)
+{
+    const struct group *g = s->iteration->group;
+    defer(buf_done) struct buf line = {0};
+    buf_printf(&line, "group \"%.*s\" (file=\"%.*s\"): rule \"%.*s\": %s: %.*s", STR(g->conf->name),
+               STR(g->file), STR(rule_of(s)->conf->name),
+               step == RULE_EXECUTION ? "failed to execute" : "remote write failure",
+               STR(err_str(err)));
+    rule_log_failure(rule_of(s), step, buf_str(&line));
 }
 
 // Logs one line when the datasource starts to return partial responses, and one when it stops.
@@ -127,14 +132,6 @@ static void log_outage(const struct iteration *it)
 
 static void all_rules_done(struct iteration *it)
 {
-    struct group *g = it->group;
-    str errors = buf_str(&it->errors), line;
-    while (errors.n) {
-        str_cut(errors, '\n', &line, &errors);
-        log_printf(&iteration_env(it)->log, LOG_ERROR, LOG_WHERE,
-                   "group \"%.*s\" (file=\"%.*s\"): %.*s", STR(g->conf->name), STR(g->file),
-                   STR(line));
-    }
     log_partial(it);
     log_outage(it);
     iteration_end(it);
@@ -155,12 +152,14 @@ static bool push_series(struct slot *s)
         if (series.count &&
             !hooks->push(hooks->owner, series.items, series.count, s->pushed_count, &err) &&
             !s->is_push_rejected) {
-            add_error(it, s->rule, "remote write failure", &err);
+            log_failure(s, RULE_REMOTE_WRITE, &err);
             s->is_push_rejected = true;
         }
         s->pushed_count += series.count;
         arena_clear(&mem);
     }
+    if (s->pushed_count > 0 && !s->is_push_rejected)
+        rule_log_success(rule_of(s), RULE_REMOTE_WRITE);
     return true;
 }
 
@@ -203,8 +202,10 @@ static void on_evaluated(void *owner, struct evaluation *e)
     bool is_sent = r && (!is_failed || alerting_may_repeat(r));
     s->has_alerts = is_sent && it->group->hooks->send;
     if (is_failed) {
-        add_error(it, s->rule, "failed to execute", &e->err);
+        log_failure(s, RULE_EXECUTION, &e->err);
         it->repeated += is_sent && alerting_count(r, ALERT_FIRING) > 0;
+    } else {
+        rule_log_success(rule_of(s), RULE_EXECUTION);
     }
     if (s->has_alerts)
         s->alerts = group_send_begin(it->group, r, round_kind_after(it->group, e));

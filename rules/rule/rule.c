@@ -249,3 +249,34 @@ void rule_record_update(struct rule *r, time_ns time, time_ns at, dur_ns duratio
     if (error.n)
         r->errors++;
 }
+
+#define LOG_FAILURE_EVERY_S 3600
+
+void rule_log_failure(struct rule *r, enum rule_step step, str line)
+{
+    struct env *env = r->shared->env;
+    struct rule_streak *s = &r->streaks[step];
+    uint32_t now_s = (uint32_t)(env_mono(env) / DUR_SECONDS(1));
+    if (++s->count > 1 && now_s - s->logged_at_s < LOG_FAILURE_EVERY_S)
+        return;
+    s->logged_at_s = now_s;
+    if (s->count == 1)
+        log_printf(&env->log, LOG_ERROR, LOG_WHERE, "%.*s", STR(line));
+    else
+        log_printf(&env->log, LOG_ERROR, LOG_WHERE, "%.*s (%u times in a row)", STR(line),
+                   s->count);
+}
+
+void rule_log_success(struct rule *r, enum rule_step step)
+{
+    static const char *const NAMES[RULE_STEP_COUNT] = {[RULE_EXECUTION] = "execution",
+                                                       [RULE_TEMPLATES] = "templating",
+                                                       [RULE_REMOTE_WRITE] = "remote write"};
+    struct rule_streak *s = &r->streaks[step];
+    if (s->count > 0)
+        log_printf(&r->shared->env->log, LOG_INFO, LOG_WHERE,
+                   "group \"%.*s\": rule \"%.*s\": %s succeeds again after %u failure%s",
+                   STR(r->group->name), STR(r->conf->name), NAMES[step], s->count,
+                   s->count == 1 ? "" : "s");
+    s->count = 0;
+}

@@ -92,6 +92,13 @@ struct rule_notes {
     str items[];
 };
 
+enum rule_step { RULE_EXECUTION, RULE_TEMPLATES, RULE_REMOTE_WRITE, RULE_STEP_COUNT };
+
+struct rule_streak { // consecutive evaluations in which a step has failed
+    uint32_t count;
+    uint32_t logged_at_s; // on the monotonic clock
+};
+
 struct rule {
     const struct rules_shared *shared;
     struct rule_files *files; // a reference that keeps `conf` and `group` alive
@@ -108,6 +115,7 @@ struct rule {
     str last_error;           // points into the newest entry of `updates`; empty: none
     bool is_too_large;        // the evaluation failed for lack of memory
     struct rule_notes *notes; // NULL: none
+    struct rule_streak streaks[RULE_STEP_COUNT];
 };
 
 void rule_init(struct rule *r, const struct rules_shared *shared, struct rule_files *files,
@@ -130,3 +138,8 @@ bool rule_check_limit(const struct rule *r, const struct query_result *result, i
 // empty.
 void rule_record_update(struct rule *r, time_ns time, time_ns at, dur_ns duration,
                         const struct query_result *result, str error);
+
+// These log how a step of an evaluation ended. A failure is logged when it begins and then once an
+// hour, and a success only after a failure.
+void rule_log_failure(struct rule *r, enum rule_step step, str line);
+void rule_log_success(struct rule *r, enum rule_step step);

@@ -170,6 +170,16 @@ class OddReceivers(unittest.TestCase):
         self.assertEqual(v.metric("vmalert_remotewrite_sent_rows_total"), 0)
         v.kill()
 
+    def test_vmalert_logs_when_a_rule_begins_to_fail_and_recovers(self):
+        replies = [response(422, "no")] * 3
+        datasource = self.server(lambda _: replies.pop() if replies else response(200, SERIES))
+        rules = {"groups": [{"name": "g", "interval": "1s", "rules": [
+            {"alert": "A", "expr": "up", "annotations": {"text": "{{ if $value }}{{ index $labels.none 7 }}{{ end }}"}}]}]}
+        v = self.world.vmalert("v", json.dumps(rules), datasource.address, [], flags=["-notifier.blackhole"]).start()
+        wait_for("six evaluations", lambda: len(datasource.requests) > 6, alive=[v])
+        for text in ": failed to execute: ", "execution succeeds again after 3 failures", "got templating error in rule A":
+            self.assertEqual(v.log().count(text), 1, text)
+
     def test_amtool_reports_a_redirected_change(self):
         front = self.server(redirect(301))
         code, output = self.world.run("amtool", [self.world.program("amtool"), "--no-version-check", "silence",
