@@ -163,6 +163,7 @@ bool amtool_run(struct amtool *t, int argc, char *const *argv, struct err *err)
     warn_of_typo(t, &flags, &chosen);
     // With --quiet, a command prints the server's IDs in place of its table.
     t->style = t->silences.is_quiet || t->silence.is_quiet ? STYLE_TEXT : command.style;
+    t->is_default_command = chosen.named_depth < chosen.depth;
     if (t->verbose && t->env->log.sink)
         t->env->log.sink->level = LOG_DEBUG;
     if (command.needs_url && !t->has_url) {

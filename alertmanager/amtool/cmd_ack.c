@@ -91,18 +91,21 @@ static bool check_flags(const struct amtool *t, struct err *err)
            err_wrap(err, "invalid --duration");
 }
 
-// The query sets no state parameter, so the API lists silenced and inhibited alerts too.
 bool cmd_ack_add(struct amtool *t, struct err *err)
 {
     struct client client;
     if (!args_complete(t, &t->args, err) || !check_flags(t, err))
         return false;
-    struct client_call alerts = {.op = CLIENT_GET_ALERTS, .query = args_filters(t, 0)};
+    t->alerts.active = true; // --silenced and --inhibited add to the active alerts
+    struct client_call alerts = {.op = CLIENT_GET_ALERTS, .query = cmd_alert_params(t)};
     if (!client_open(&client, t, err) || !client_do(&client, &alerts, err))
         return false;
     size_t count = json_count(alerts.value);
     if (count == 0)
-        return err_set(err, ERR_NOT_FOUND, "no firing alert matches");
+        return err_set(err, ERR_NOT_FOUND, "no firing alert matches%s",
+                       t->alerts.silenced && t->alerts.inhibited
+                           ? ""
+                           : "; suppressed alerts need --silenced or --inhibited");
     struct json_list results = {.items = arena_array(&t->mem, const json *, count)};
     bool ok = post_batches(&client, alerts.value, &results, err);
     if (results.count == 0)
@@ -127,6 +130,21 @@ static void put_distinct_ids(struct amtool *t, const struct json_list *acks)
     }
 }
 
+// `amtool ack DiskFull` runs the default command, `query`, but reads like a request to acknowledge.
+// It succeeds only if that request has nothing left to do.
+static bool check_all_acknowledged(struct client *c, size_t ack_count, struct err *err)
+{
+    struct client_call alerts = {.op = CLIENT_GET_ALERTS, .query = cmd_alert_params(c->t)};
+    if (!client_do(c, &alerts, err))
+        return false;
+    bool is_done = ack_count > 0;
+    json_each (alert, alerts.value)
+        is_done = is_done && member(alert, "acknowledgement");
+    return is_done || err_set(err, ERR_INVALID,
+                              "this command acknowledged nothing; use \"amtool ack add\" to "
+                              "acknowledge, or \"amtool ack query\" only to list");
+}
+
 bool cmd_ack_query(struct amtool *t, struct err *err)
 {
     struct client client;
@@ -140,7 +158,8 @@ bool cmd_ack_query(struct amtool *t, struct err *err)
         put_distinct_ids(t, &acks);
     else
         output_acks(&t->out, output_of(t), &acks);
-    return true;
+    return !t->is_default_command || t->args.count == 0 || t->ack.is_quiet ||
+           check_all_acknowledged(&client, acks.count, err);
 }
 
 bool cmd_ack_undo(struct amtool *t, struct err *err)

@@ -12,7 +12,7 @@ static str bool_text(bool b)
 }
 
 // The state parameters are always sent. The filters are sent as typed, for the server to parse.
-static struct url_params query_params(struct amtool *t)
+struct url_params cmd_alert_params(struct amtool *t)
 {
     struct url_params p = {
         .items = arena_array(&t->mem, struct url_param, t->args.count + FIXED_PARAMS)};
@@ -33,7 +33,7 @@ bool cmd_alert_query(struct amtool *t, struct err *err)
 {
     struct client client;
     str doubtful = args_complete_query(t, &t->args);
-    struct client_call call = {.op = CLIENT_GET_ALERTS, .query = query_params(t)};
+    struct client_call call = {.op = CLIENT_GET_ALERTS, .query = cmd_alert_params(t)};
     if (!client_open(&client, t, err) || !client_do(&client, &call, err))
         return false;
     struct output o = output_of(t);

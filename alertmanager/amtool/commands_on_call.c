@@ -14,7 +14,7 @@ struct flags_command ack_command(struct amtool *t, struct arena *mem)
 {
     const struct flags_command list[] = {
         {.name = "add",
-         .help = "Acknowledge the matching alerts that are firing now, including suppressed ones. "
+         .help = "Acknowledge the matching alerts that `alert query` shows now. "
                  "This stops their repeats and escalations until they resolve or the duration has "
                  "passed. Prints the ID. " GROUPS_HELP,
          FLAGS(author_flag(t, "Who acknowledges."),
@@ -23,7 +23,11 @@ struct flags_command ack_command(struct amtool *t, struct arena *mem)
                F("duration", FLAG_STR, ack.duration, "4h", "How long the acknowledgement lasts.",
                  .short_name = 'd'),
                F("comment", FLAG_STR, ack.comment, NULL, "A note for the others on call.",
-                 .short_name = 'c')),
+                 .short_name = 'c'),
+               F("silenced", FLAG_BOOL, alerts.silenced, NULL, "Also acknowledge silenced alerts.",
+                 .short_name = 's'),
+               F("inhibited", FLAG_BOOL, alerts.inhibited, NULL,
+                 "Also acknowledge inhibited alerts.", .short_name = 'i')),
          ARGS("matcher-groups", "Matchers that select the alerts; at least one.")},
         {.name = "query",
          .help = "Show acknowledged alerts. " GROUPS_HELP,

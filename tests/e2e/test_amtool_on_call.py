@@ -34,7 +34,9 @@ class AmtoolOnCall(OnCall):
 
         self.amtool("silence", "add", "-a", "ann", "-c", "planned", "host=h2")
         before = self.amtool("-o", "json", "alert", "query")
-        made = self.run_amtool("ack", "add", "-a", "ann", "-c", "on\nit\x1b[2J", "-d", "1h", "Down")
+        self.assertIn("amtool ack add", self.run_amtool("ack", "Down", status=1).stderr)
+        self.assertIn("--silenced", self.run_amtool("ack", "add", "-a", "ann", "host=h2", status=1).stderr)
+        made = self.run_amtool("ack", "add", "--silenced", "-a", "ann", "-c", "on\nit\x1b[2J", "-d", "1h", "Down")
         self.assertIn("Acknowledged 2 alerts until ", made.stderr)
         self.assertEqual(self.amtool("-o", "json", "alert", "query"), before)
         self.assertEqual(self.amtool("ack", "-q"), made.stdout)
