@@ -24,21 +24,45 @@ static str time_text(time_ns time, struct arena *mem)
     return buf_str(&text);
 }
 
-// Leaves *ret unchanged if the flag was not given.
-static bool read_time(const char *flag, str text, time_ns now, time_ns *ret, struct err *err)
+// Parses "2:00", "02:00" or "02:00:30" into the time since midnight.
+static bool parse_clock(struct amtool *t, str text, dur_ns *ret)
 {
     struct zoned_time time;
-    dur_ns ago;
+    size_t colon = str_find(text, ':');
+    str whole = arena_printf(&t->mem, "1970-01-01T%s%.*s%sZ", colon == 1 ? "0" : "", STR(text),
+                             text.n == colon + S(":00").n ? ":00" : "");
+    if (!time_parse_rfc3339(whole, &time))
+        return false;
+    *ret = time.t;
+    return true;
+}
+
+// Returns the latest time, up to `limit`, at which the local clock shows `clock`.
+static time_ns latest_at_clock(struct env *env, dur_ns clock, time_ns limit)
+{
+    dur_ns offset = DUR_SECONDS(env_utc_offset_s(env, limit));
+    time_ns time = limit - (limit + offset - clock) % DUR_DAYS(1);
+    return time + offset - DUR_SECONDS(env_utc_offset_s(env, time)); // daylight saving time
+}
+
+// Leaves *ret unchanged if the flag was not given.
+static bool read_time(struct amtool *t, const char *flag, str text, time_ns now, time_ns *ret,
+                      struct err *err)
+{
+    struct zoned_time time;
+    dur_ns ago, clock;
     if (text.n == 0)
         return true;
     if (time_parse_rfc3339(text, &time))
         *ret = time.t;
+    else if (parse_clock(t, text, &clock))
+        *ret = latest_at_clock(t->env, clock, now);
     else if (dur_parse_prometheus(text, &ago, NULL))
         *ret = sub_saturated(now, ago);
     else
         return err_set(err, ERR_SYNTAX,
-                       "invalid --%s \"%.*s\": expected a time such as 2026-03-01T02:00:00Z or a "
-                       "duration such as 90m",
+                       "invalid --%s \"%.*s\": expected a time such as 02:00 or "
+                       "2026-03-01T02:00:00Z, or a duration such as 90m",
                        flag, STR(text));
     return true;
 }
@@ -48,13 +72,16 @@ static bool read_time(const char *flag, str text, time_ns now, time_ns *ret, str
 static bool history_request_open(struct history_request *q, struct amtool *t, struct err *err)
 {
     time_ns now = env_now(t->env), to = now;
-    if (!args_complete(t, &t->args, err) || !read_time("to", t->history.to, now, &to, err))
+    if (!args_complete(t, &t->args, err) || !read_time(t, "to", t->history.to, now, &to, err))
         return false;
     *q = (struct history_request){.client.t = t,
                                   .query = args_filters(t, FIXED_PARAMS + t->history.kinds.count),
                                   .from = sub_saturated(to, RANGE_DEFAULT)};
-    if (!read_time("from", t->history.from, now, &q->from, err))
+    if (!read_time(t, "from", t->history.from, now, &q->from, err))
         return false;
+    dur_ns clock; // at 03:00, the range from 02:00 to 04:00 ends in the future
+    if (parse_clock(t, t->history.from, &clock) && parse_clock(t, t->history.to, &clock))
+        to = latest_at_clock(t->env, clock, q->from + DUR_DAYS(1));
     if (q->from >= to)
         return err_set(err, ERR_INVALID, "--from must be before %s",
                        t->history.to.n ? "--to" : "now");

@@ -2,7 +2,8 @@
 // The commands for the person on call: ack, history and why.
 #include "alertmanager/amtool/commands_internal.h"
 
-#define TIME_HELP " RFC 3339, or a duration before now such as 90m or 7d."
+#define TIME_HELP                                                                                  \
+    " A local time such as 02:00, RFC 3339, or a duration before now such as 90m or 7d."
 
 static struct flag author_flag(struct amtool *t, const char *help)
 {

@@ -2,7 +2,9 @@
 """`amtool ack` and `amtool history` against a running Alertmanager."""
 
 import json
+import os
 import subprocess
+import time
 import unittest
 
 from harness import check_exit, wait_for
@@ -10,9 +12,9 @@ from on_call import OnCall
 
 
 class AmtoolOnCall(OnCall):
-    def run_amtool(self, *args, status=0):
+    def run_amtool(self, *args, status=0, **variables):
         run = subprocess.run([self.world.program("amtool"), "--alertmanager.url=http://" + self.am.address, *args],
-                             capture_output=True, encoding="utf-8", timeout=60, check=False)
+                             capture_output=True, encoding="utf-8", timeout=60, check=False, env={**os.environ, **variables})
         check_exit("amtool", run.returncode, run.stderr)
         self.assertEqual(run.returncode, status, run.stderr)
         return run
@@ -54,6 +56,20 @@ class AmtoolOnCall(OnCall):
         self.assertEqual(json.loads(self.amtool("-o", "json", "history", "host=h1")), self.events(self.am, filter="host=h1"))
         self.assertRegex(self.amtool("history", "summary"), r"(?s)\nDown +2 .*\nteam +\d +1\n")
         self.assertIn("does not keep events from before", self.run_amtool("history", "--from=31d").stderr)
+
+    def test_a_time_of_day_is_local(self):
+        self.am = self.single(self.config(repeat="1h", escalate_after="1h"))
+        self.fire(self.am, "h1")
+        self.wait_for_line("firing", "history")
+
+        def has_event(**hours):
+            flags = [time.strftime(f"--{flag.strip('_')}=%H:%M", time.gmtime(time.time() + (9 + h) * 3600))
+                     for flag, h in hours.items()]
+            return "firing" in self.run_amtool("history", *flags, TZ="JST-9").stdout
+
+        self.assertEqual([has_event(from_=-1), has_event(to=-1), has_event(from_=-1, to=1), has_event(from_=1, to=-1)],
+                         [True, False, True, False])
+        self.assertIn("such as 02:00", self.run_amtool("history", "--from=25:00", status=1).stderr)
 
     def test_more_alerts_than_a_request_or_a_page_takes(self):
         self.am = self.single(self.config(repeat="1h", escalate_after="1h").replace('"0s"', '"1h"'))

@@ -128,7 +128,7 @@ static void failures_name_their_cause(void **state)
         {"history summary", {404, "\"it is disabled\""}, "it is disabled"},
         {"history", {502, "<title>Bad Gateway</title>"}, "[GET /history] getHistory (status 502)"},
         {"history", {200, "{\"events\":[{\"time\":1}]}"}, "json: cannot unmarshal number"},
-        {"history --from=02:00", {0}, "invalid --from \"02:00\": expected a time"},
+        {"history --from=2am", {0}, "invalid --from \"2am\": expected a time"},
         {"history --from=1h --to=2h", {0}, "--from must be before --to"},
     };
     struct tool_world *w = *state;
