@@ -39,6 +39,7 @@ struct amtool_world {
     bool is_stdin_interactive; // Stdin is a terminal or another device, so no input is piped in.
     bool is_terminal;          // Stdout is a terminal, so control codes are escaped.
     bool has_colours;          // Stdout supports colours.
+    size_t columns;            // the width of the terminal at stdout; 0: none
 };
 
 // The flags that `silence add` and `silence update` share.

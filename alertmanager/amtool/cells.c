@@ -3,6 +3,10 @@
 
 #include "alertmanager/amtool/table.h"
 #include "base/core/controls.h"
+#include "base/core/utf8.h"
+
+#define WRAPPED_COLUMNS_MIN 40 // a narrower last column continues at WRAP_INDENT
+#define WRAP_INDENT         4
 
 void cell_put_data(struct buf *text, const struct output *o, str data)
 {
@@ -63,6 +67,48 @@ void cells_put_table(struct buf *out, const struct output *o, str text)
     cell_paint(&painted, o, 0, PAINT_BOLD);
     buf_put(&painted, str_skip(text, title_bytes));
     table_put(out, buf_str(&painted));
+}
+
+// Returns how many bytes of the line fit into `room` columns, at least one character. The cut is at
+// a space, unless that would waste more than half of the room.
+static size_t fitting_bytes(str line, size_t room)
+{
+    size_t end = 0, space = 0;
+    for (size_t used = 0, bytes = 0; end < line.n; end += bytes) {
+        if (line.p[end] == '\033') { // only cell_paint's codes are left unescaped
+            bytes = S("\033[00m").n;
+            continue;
+        }
+        space = line.p[end] == ' ' && used >= room / 2 ? end : space;
+        utf8_decode(str_skip(line, end), &bytes);
+        used += terminal_columns(str_slice(line, end, end + bytes));
+        if (used > room && end > 0)
+            return space ? space : end;
+    }
+    return line.n;
+}
+
+void cells_put_wrapped(struct buf *out, const struct output *o, str text)
+{
+    if (o->columns <= WRAP_INDENT) {
+        cells_put_table(out, o, text);
+        return;
+    }
+    defer(buf_done) struct buf table = {0};
+    cells_put_table(&table, o, text);
+    str line, before_last, last, rest = buf_str(&table);
+    str_cut_last(str_slice(rest, 0, str_find(rest, '\n')), ' ', &before_last, &last);
+    size_t indent = terminal_width(before_last) + 1;
+    indent = indent + WRAPPED_COLUMNS_MIN <= o->columns ? indent : WRAP_INDENT;
+    while (str_cut(rest, '\n', &line, &rest)) {
+        for (size_t margin = 0; line.n > 0; margin = indent) {
+            size_t bytes = fitting_bytes(line, o->columns - margin);
+            buf_put_fill(out, ' ', margin);
+            buf_put(out, str_trim_right(str_slice(line, 0, bytes), ' '));
+            buf_put_c(out, '\n');
+            line = str_trim(str_skip(line, bytes));
+        }
+    }
 }
 
 // ---- order -------------------------------------------------------------------------------------

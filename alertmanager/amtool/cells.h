@@ -18,6 +18,9 @@ void cell_put_labels(struct buf *text, const struct output *o, const json *label
 void cell_paint(struct buf *text, const struct output *o, size_t from, enum paint with);
 // Aligns and appends a table whose first line has the column titles.
 void cells_put_table(struct buf *out, const struct output *o, str text);
+// Like cells_put_table, but wraps lines to the terminal's width. They continue under the last
+// column, or near the left edge if that column is narrow.
+void cells_put_wrapped(struct buf *out, const struct output *o, str text);
 
 void json_list_sort_by_time(struct json_list *list, const char *name); // stable
 

@@ -82,6 +82,7 @@ int main(int argc, char **argv)
         .tz = getenv("TZ"),
         .is_stdin_interactive = fstat(0, &st) != 0 || S_ISCHR(st.st_mode),
         .is_terminal = console_is_terminal(STDOUT_FILENO),
+        .columns = console_columns(STDOUT_FILENO),
         .has_colours = console_has_colours(STDOUT_FILENO),
     };
     struct amtool t = {.world = &world, .env = env};

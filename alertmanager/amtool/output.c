@@ -12,7 +12,8 @@ struct output output_of(const struct amtool *t)
     enum output_kind kind = str_eq(t->output, S("json"))       ? OUTPUT_JSON
                             : str_eq(t->output, S("extended")) ? OUTPUT_EXTENDED
                                                                : OUTPUT_SIMPLE;
-    return (struct output){kind, t->date_format, t->world->has_colours, t->world->is_terminal};
+    return (struct output){kind, t->date_format, t->world->has_colours, t->world->is_terminal,
+                           t->world->columns};
 }
 
 struct json_list json_list_of(const json *array, struct arena *mem)
@@ -159,7 +160,7 @@ static void put_decision_row(struct buf *text, const struct output *o, const jso
     cell_put_data(text, o, error);
     if (times > 1)
         buf_printf(text, " (%.0f times)", times);
-    buf_put(text, S("\t\n"));
+    buf_put_c(text, '\n');
 }
 
 void output_decisions(struct buf *out, const struct output *o, const struct json_list *groups)
@@ -170,13 +171,13 @@ void output_decisions(struct buf *out, const struct output *o, const struct json
     }
     defer(buf_done) struct buf text = {0};
     buf_put(&text, o->kind == OUTPUT_EXTENDED
-                       ? S("Decided At\tSince\tMember\tIntegration\tReceiver\tGroup\tDecision\t\n")
-                       : S("Decided At\tReceiver\tGroup\tDecision\t\n"));
+                       ? S("Decided At\tSince\tMember\tIntegration\tReceiver\tGroup\tDecision\n")
+                       : S("Decided At\tReceiver\tGroup\tDecision\n"));
     for (size_t i = 0; i < groups->count; i++) {
         json_each (v, member(groups->items[i], "decisions"))
             put_decision_row(&text, o, groups->items[i], v);
     }
-    cells_put_table(out, o, buf_str(&text));
+    cells_put_wrapped(out, o, buf_str(&text));
 }
 
 // ---- tests of receivers ------------------------------------------------------------------------

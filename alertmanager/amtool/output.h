@@ -11,6 +11,7 @@ struct output {
     str date_format; // Go's time layout
     bool has_colours;
     bool escapes_controls; // Control codes in cells are escaped.
+    size_t columns;        // amtool_world.columns
 };
 
 struct output output_of(const struct amtool *t); // reads --output and --date.format

@@ -240,7 +240,7 @@ void output_events(struct buf *out, struct output o, const struct json_list *eve
                                              : S("Time\tEvent\tReceiver\tDetails\n"));
     for (size_t i = 0; i < events->count; i++)
         put_event_row(&text, &o, events->items[i]);
-    cells_put_table(out, &o, buf_str(&text));
+    cells_put_wrapped(out, &o, buf_str(&text));
 }
 
 static void put_noisiest(struct buf *out, const struct output *o, str titles, const json *list)

@@ -7,12 +7,13 @@ import os
 import pty
 import re
 import subprocess
+import termios
 import tty
 import unittest
 
 import test_replay
 import test_vmalert_tool
-from harness import World, alert, check_exit
+from harness import World, alert, check_exit, wait_for
 
 COLOUR = re.compile("\033\\[\\d+m")
 
@@ -35,9 +36,10 @@ class Terminal(unittest.TestCase):
         check_exit(program, run.returncode, said.decode())
         return said.decode()
 
-    def seen(self, program, *args, **variables):
+    def seen(self, program, *args, columns=0, **variables):
         ends = pty.openpty()
         tty.setraw(ends[1])
+        termios.tcsetwinsize(ends[1], (24, columns))
         return self.output(ends, program, args, variables)
 
     def piped(self, program, *args):
@@ -63,6 +65,20 @@ class Terminal(unittest.TestCase):
                             "alert Down": None, "silence query ad": None}.items():
             self.assertEqual(re.findall('did you mean "amtool (.*)"', self.piped("amtool", url, *line.split())),
                              [meant] if meant else [], line)
+
+    def test_history_and_why_fit_the_terminal(self):
+        config = "route: {receiver: a, group_wait: 0s}\nreceivers: [{name: a, webhook_configs: [{url: 'http://127.0.0.1:1/'}]}]"
+        am = self.world.alertmanager("am", config, cluster=False).start()
+        am.post_alerts([alert("Down", path="/" + "x" * 150, note="several words " * 9)])
+        url = "--alertmanager.url=http://" + am.address
+        wait_for("a failure", lambda: "refused" in self.piped("amtool", url, "history"), alive=[am])
+        for command in "history", "why":
+            self.assertGreater(max(map(len, self.piped("amtool", url, command).splitlines())), 120)
+            for columns in 30, 80, 120:
+                shown = COLOUR.sub("", self.seen("amtool", url, command, columns=columns))
+                self.assertLessEqual(max(map(len, shown.splitlines())), columns, shown)
+                self.assertIn("refused", "".join(shown.split()))
+        am.stop()
 
     def test_control_codes_in_data_are_shown_as_text(self):
         data, shown = "a\033[31m\033]0;b\a\r\x9b\u202e\nforged", r"a\x1b[31m\x1b]0;b\x07\r\u009b\u202e"

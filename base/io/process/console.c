@@ -2,6 +2,7 @@
 #define BANNED_ALLOW_IMPURE
 #include "base/io/process/console.h"
 
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/core/controls.h"
@@ -28,6 +29,12 @@ bool console_write(FILE *to, str text)
 bool console_is_terminal(int fd)
 {
     return isatty(fd);
+}
+
+size_t console_columns(int fd)
+{
+    struct winsize size;
+    return ioctl(fd, TIOCGWINSZ, &size) == 0 ? size.ws_col : 0;
 }
 
 static bool has_cursor(int fd)

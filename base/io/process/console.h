@@ -9,6 +9,7 @@
 bool console_write(FILE *to, str text);
 
 bool console_is_terminal(int fd);
+size_t console_columns(int fd);   // the terminal's width; 0: no terminal, or unknown
 bool console_has_colours(int fd); // a terminal that is not dumb, and NO_COLOR is not set
 
 // A progress bar on the last line of standard error. A zeroed console is valid and has no bar.
