@@ -54,6 +54,19 @@ void cell_put_labels(struct buf *text, const struct output *o, const json *label
     arena_done(&mem);
 }
 
+void buf_put_alert_labels(struct buf *text, const json *labels)
+{
+    const json *name = json_get(labels, S("alertname"));
+    size_t count = 0;
+    buf_put(text, json_str(name));
+    json_each (v, labels) {
+        if (v != name)
+            buf_printf(text, "%c%.*s=\"%.*s\"", count++ ? ',' : '{', STR(json_key(v)),
+                       STR(json_str(v)));
+    }
+    buf_put(text, count ? S("}") : S(""));
+}
+
 void cell_paint(struct buf *text, const struct output *o, size_t from, enum paint with)
 {
     terminal_paint(text, from, o->has_colours ? with : PAINT_NONE);

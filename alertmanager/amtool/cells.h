@@ -15,6 +15,9 @@ void cell_put(struct buf *text, const struct output *o, str cell);
 void cell_put_time(struct buf *text, const struct output *o, const json *v, const char *name);
 void cell_put_labels(struct buf *text, const struct output *o, const json *labels); // a="b" c="d"
 
+// Appends the labels in the form Disk{instance="db-1"}, without escaping control codes.
+void buf_put_alert_labels(struct buf *text, const json *labels);
+
 void cell_paint(struct buf *text, const struct output *o, size_t from, enum paint with);
 // Aligns and appends a table whose first line has the column titles.
 void cells_put_table(struct buf *out, const struct output *o, str text);

@@ -13,20 +13,6 @@ struct details {
 
 // ---- clauses -----------------------------------------------------------------------------------
 
-// Appends the labels in the form Disk{instance="db-1"}.
-static void put_labels(struct buf *text, const json *labels)
-{
-    const json *name = json_get(labels, S("alertname"));
-    size_t count = 0;
-    buf_put(text, json_str(name));
-    json_each (v, labels) {
-        if (v != name)
-            buf_printf(text, "%c%.*s=\"%.*s\"", count++ ? ',' : '{', STR(json_key(v)),
-                       STR(json_str(v)));
-    }
-    buf_put(text, count ? S("}") : S(""));
-}
-
 static struct buf *begin_clause(struct details *d, const char *words)
 {
     buf_printf(&d->text, "%s%s", d->text.n ? d->separator : "", words);
@@ -45,7 +31,7 @@ static void add_text(struct details *d, const char *words, const char *name)
 static void add_labels(struct details *d, const char *words, const json *labels)
 {
     if (json_count(labels) > 0)
-        put_labels(begin_clause(d, words), labels);
+        buf_put_alert_labels(begin_clause(d, words), labels);
 }
 
 static void add_count(struct details *d, const char *name, double min)
@@ -200,7 +186,7 @@ static void put_details(struct buf *text, const struct output *o, const json *ev
     struct details d = {.o = o, .event = event, .separator = ": "};
     buf_put(&d.text, member_text(event, "matchers"));
     if (d.text.n == 0)
-        put_labels(&d.text, member(event, "labels"));
+        buf_put_alert_labels(&d.text, member(event, "labels"));
     kind->describe(&d);
     cell_put_data(text, o, buf_str(&d.text));
     buf_done(&d.text);

@@ -57,6 +57,15 @@ class AmtoolOnCall(OnCall):
         self.assertRegex(self.amtool("history", "summary"), r"(?s)\nDown +2 .*\nteam +\d +1\n")
         self.assertIn("does not keep events from before", self.run_amtool("history", "--from=31d").stderr)
 
+    def test_why_and_history_name_the_inhibitor(self):
+        self.am = self.single(self.config(repeat="1h", escalate_after="1h", inhibit_rules=[
+            {"source_matchers": ["alertname=Power"], "target_matchers": ["alertname=Down"]}]))
+        self.fire(self.am, "rack", name="Power")
+        self.fire(self.am, "h1")
+        self.assertRegex(self.wait_for_line("by inhibition", "why", "Down"), r'\nDown{host="h1"} +Power{host="rack"}\n$')
+        self.assertNotIn("Inhibited Now", self.amtool("why", "Power"))
+        self.wait_for_line('by Power{host="rack"}', "history", "Down")
+
     def test_a_time_of_day_is_local(self):
         self.am = self.single(self.config(repeat="1h", escalate_after="1h"))
         self.fire(self.am, "h1")
