@@ -109,6 +109,13 @@ static void put_meaning(struct buf *text, const struct decision *d)
     case DECISION_WAITS_FOR_RESPONSE:
         buf_put(text, S("Waiting for the response to an earlier notification"));
         break;
+    case DECISION_WAITS_TO_ESCALATE:
+    case DECISION_WAITS_TO_FALL_BACK:
+        buf_printf(text, "Waiting to %s: %u %s, the first until ",
+                   d->kind == DECISION_WAITS_TO_ESCALATE ? "escalate" : "fall back", d->firing,
+                   d->kind == DECISION_WAITS_TO_ESCALATE ? "unacknowledged" : "not accepted");
+        buf_put_time(text, time_truncate(d->due_at, DUR_SECONDS(1)), 0, 0);
+        break;
     case DECISION_KIND_COUNT:
         break;
     }

@@ -202,6 +202,23 @@ static dur_ns next_check(const struct waits *all, const struct notify_alert *a, 
     return w.state == WAIT_PAUSED || may_begin_again ? interval : DUR_MAX;
 }
 
+static void report(const struct waits *all, const struct notify_alerts *alerts)
+{
+    const struct group *g = all->group;
+    uint32_t count = 0;
+    dur_ns left = DUR_MAX;
+    for (size_t i = 0; i < alerts->count; i++) {
+        struct wait w = waits_get(all->record, alerts->items[i].hash);
+        if (w.state != WAIT_RUNNING ||
+            (g->route->is_escalation && alerts->items[i].is_acknowledged))
+            continue;
+        count++;
+        left = MIN(left, wait_left(&w, all->length, all->now));
+    }
+    pipeline_report_waits(g->dispatcher->opt.pipeline, &g->notify, count,
+                          add_saturated(all->now, left));
+}
+
 static void advance(struct group *g, const struct notify_alerts *alerts, time_ns now)
 {
     const struct dispatcher *d = g->dispatcher;
@@ -255,6 +272,8 @@ void waits_check(struct group *g)
         return;
     }
     advance(g, &c->alerts, now);
+    const struct waits all = waits_of(g, now);
+    report(&all, &c->alerts);
     waits_cancel_check(g);
 }
 

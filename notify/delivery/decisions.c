@@ -19,6 +19,8 @@ str decision_kind_str(enum decision_kind kind)
         [DECISION_WAITS_FOR_TURN] = "waits for its turn",
         [DECISION_WAITS_FOR_MEMBER] = "waits for another member",
         [DECISION_WAITS_FOR_RESPONSE] = "waits for an answer",
+        [DECISION_WAITS_TO_ESCALATE] = "waits to escalate",
+        [DECISION_WAITS_TO_FALL_BACK] = "waits to fall back",
     };
     return str_c(NAMES[kind]);
 }
@@ -158,4 +160,16 @@ void decisions_record(struct decisions *all, const struct notify_log_key *key,
         return;
     list_remove(&d->node);
     list_append(&all->by_change, &d->node);
+}
+
+void decisions_withdraw(struct decisions *all, const struct notify_log_key *key,
+                        enum decision_kind kind)
+{
+    struct decided *d =
+        all ? map_find(&all->subjects, notify_log_key_hash(all->seed, key), has_key, key) : NULL;
+    if (!d || d->count == 0 || last_of(d)->kind != kind)
+        return;
+    drop(d, d->count - 1);
+    if (d->count == 0)
+        forget(all, d);
 }

@@ -31,6 +31,8 @@ enum decision_kind {
     DECISION_WAITS_FOR_TURN,
     DECISION_WAITS_FOR_MEMBER,   // a peer has a claim (claims.h)
     DECISION_WAITS_FOR_RESPONSE, // an earlier notification has no response yet
+    DECISION_WAITS_TO_ESCALATE,  // alerts have not served their wait (ledger/wait.h)
+    DECISION_WAITS_TO_FALL_BACK,
     DECISION_KIND_COUNT
 };
 
@@ -49,6 +51,7 @@ struct decision {
     time_ns since;       // when the flush began; of merged decisions, the first flush
     time_ns at;          // when it was decided; of merged decisions, the latest time
     time_ns notified_at; // NOTHING_NEW: the time of the last notification, or TIME_UNSET
+    time_ns due_at;      // the two last kinds: when the first of the `firing` alerts has waited
     char *error;         // FAILED: the error, without secrets; otherwise NULL
 };
 
@@ -78,3 +81,6 @@ void decisions_done(struct decisions *all);
 void decisions_record(struct decisions *all, const struct notify_log_key *key,
                       const struct labels *group_labels, const struct decision *what,
                       const struct err *why);
+// Removes the latest decision if it is of this kind: a wait that has ended without a flush.
+void decisions_withdraw(struct decisions *all, const struct notify_log_key *key,
+                        enum decision_kind kind);

@@ -38,6 +38,8 @@ void delivery_report_nothing_due(const struct delivery_options *opt, const struc
                                  const struct notify_alerts *alerts)
 {
     const struct ledger_record *r = opt->record;
+    if (opt->group->put_fallback_reason && r->last.version == 0)
+        return; // a fallback that was never needed has nothing to explain
     struct decision what = {.kind = DECISION_NOTHING_NEW,
                             .notified_at = r->last.sent_at ? r->last.sent_at : TIME_UNSET,
                             .acknowledged = plan->acknowledged_count};

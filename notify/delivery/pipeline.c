@@ -69,6 +69,22 @@ const char *pipeline_last_error(const struct pipeline *p, const struct integrati
     return NULL;
 }
 
+void pipeline_report_waits(struct pipeline *p, const struct notify_group *group, uint32_t count,
+                           time_ns due_at)
+{
+    const struct decision what = {
+        .kind = group->is_escalation ? DECISION_WAITS_TO_ESCALATE : DECISION_WAITS_TO_FALL_BACK,
+        .firing = count,
+        .due_at = due_at,
+    };
+    for (size_t i = 0; i < group->integration_count; i++) {
+        const struct notify_log_key key = notify_log_key_of(group, group->integrations[i]);
+        decisions_withdraw(p->opt.decisions, &key, what.kind);
+        if (count > 0)
+            decisions_record(p->opt.decisions, &key, group->group_labels, &what, NULL);
+    }
+}
+
 // ---- the cluster -------------------------------------------------------------------------------
 
 bool pipeline_is_settled(const struct pipeline *p)

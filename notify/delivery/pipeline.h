@@ -96,6 +96,10 @@ size_t pipeline_queued_count(const struct pipeline *p); // deliveries that wait 
 const struct notify_muters *pipeline_muters(const struct pipeline *p);
 // Returns the latest error of a failing integration, or NULL. It is valid until the next attempt.
 const char *pipeline_last_error(const struct pipeline *p, const struct integration *in);
+// Records as a decision that `count` alerts of an escalation or a fallback wait, the first of them
+// until `due_at`. A count of 0 withdraws that decision.
+void pipeline_report_waits(struct pipeline *p, const struct notify_group *group, uint32_t count,
+                           time_ns due_at);
 dur_ns pipeline_own_position_wait(const struct pipeline *p); // before this peer's first attempt
 
 // These call the functions of notify_cluster with the same names. Without a cluster they return

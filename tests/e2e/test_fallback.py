@@ -2,6 +2,8 @@
 """Waits before a fallback receiver or an escalation, in real clusters and across kills."""
 
 import json
+import re
+import subprocess
 import time
 import unittest
 
@@ -63,6 +65,18 @@ class Waits(OnCall):
         began = time.time()
         self.assertEqual(request("DELETE", am.address, f"/api/v2/silence/{silence}").status, 200)
         self.assertGreaterEqual(self.sink.wait(1, peer="boss", alive=[am])[0].at - began, 3)
+
+    def test_why_names_a_wait_while_it_runs(self):
+        am = self.single(self.config(repeat="1h", escalate_after="1h"))
+
+        def why():
+            return subprocess.check_output([self.world.program("amtool"), f"--alertmanager.url=http://{am.address}", "why", "Down"],
+                                           text=True)
+
+        self.fire(am, "h1", "h2")
+        wait_for("the wait", lambda: re.search(r"boss .* Waiting to escalate: 2 unacknowledged, the first until \S+Z\.\n", why()))
+        self.acknowledge(am, "h1", "h2")
+        wait_for("no wait", lambda: "Waiting to escalate" not in why())
 
     def silence(self, am, host):
         body = {"matchers": [{"name": "host", "value": host, "isRegex": False}], "createdBy": "on-call", "comment": "c",
