@@ -62,6 +62,7 @@ struct notify_alert {
     // The destination needs a notification about the alert that is later than this; 0: none. For a
     // firing alert that is a repeat. A resolved alert is notified as if it had been seen firing.
     time_ns due_at;
+    const char *acknowledged_by; // a name if is_acknowledged is set, or else NULL
     // If not NULL, a configuration change has routed the alert to another group. The former group
     // lists the alert only for one destination, which still needs a notification about it. This is
     // that destination's record in the ledger.
@@ -322,6 +323,10 @@ struct notify_context {
     str external_url;
     str user_agent;                    // "Alertmanager/0.35.0"
     const struct aws_environment *aws; // the AWS environment variables; may be NULL
+    // Stores the list of episodes that a link refers to (templates/ack_link.h). Both strings are
+    // borrowed hexadecimal digits. May be NULL.
+    void (*keep_ack_list)(void *owner, str id, str list);
+    void *ack_lists;
 
     // For the template functions about time.
     mono_ns started_at;                                      // when the process started

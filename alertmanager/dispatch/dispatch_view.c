@@ -55,7 +55,8 @@ static bool is_acknowledged(struct group *g, const struct alert *a, const struct
     return true;
 }
 
-static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash, time_ns now)
+static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash, time_ns now,
+                                struct arena *mem)
 {
     struct alerts *alerts = g->dispatcher->opt.alerts;
     dur_ns wait = alerts_awaits_peers(alerts, a, now);
@@ -66,19 +67,21 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
     if (is_resolved)
         alerts_record_expiry(alerts, a);
     const struct ack *ack = is_resolved ? NULL : acks_find(g->dispatcher->opt.acks, a->labels);
+    bool is_covered = ack && is_acknowledged(g, a, ack, now);
     struct notify_alert shown = {
         .labels = a->labels,
         .annotations = a->annotations,
         .starts_at = a->starts_at,
         .ends_at = is_resolved ? a->ends_at : (struct zoned_time){TIME_UNSET, 0},
         .generator_url = symbol_str(a->generator_url),
+        .acknowledged_by = is_covered ? arena_c(mem, ack->author.name) : NULL,
         .hash = hash,
         .updated_at = a->updated_at,
         .changed_at = alert_changed_at(a, is_resolved ? now : TIME_MIN),
         .is_resolved = is_resolved,
         .has_expired = is_resolved && !alert_is_resolution(a),
         .is_overdue = !is_resolved && r && now >= MAX(r->confirm_by, r->promised_end),
-        .is_acknowledged = ack && is_acknowledged(g, a, ack, now),
+        .is_acknowledged = is_covered,
         .follows_acknowledged = ack && ack_precedes(ack, a),
         .evidence = wait ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
     };
@@ -121,11 +124,11 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
         g->hashes = hashes_of(refs->alerts, g->entry_count);
     for (size_t i = 0; i < g->entry_count; i++) {
         alert_prefetch(refs->alerts, g->entry_count, i);
-        ret->items[i] = show(g, alert_ref(refs->alerts[i]), g->hashes[i], now);
+        ret->items[i] = show(g, alert_ref(refs->alerts[i]), g->hashes[i], now, &ret->mem);
     }
     for (size_t i = g->entry_count; i < count; i++, rerouted++) {
         refs->alerts[i] = alert_ref(rerouted->alert);
-        ret->items[i] = show(g, rerouted->alert, rerouted->hash, now);
+        ret->items[i] = show(g, rerouted->alert, rerouted->hash, now, &ret->mem);
         ret->items[i].only_for = rerouted->record;
     }
     if (n->has_wait)

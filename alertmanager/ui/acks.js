@@ -17,7 +17,7 @@ import { age, counted, DAY, figure, HOUR, span } from "./words.js";
 /** The episodes that a person has seen, fixed when they were displayed.
  * @typedef {{ count: number, save: (terms: AckTerms) => Promise<AckResult> }} Target */
 
-const DURATION = HOUR; // of one click
+export const DURATION = HOUR; // of one click
 const DURATION_MAX = 30 * DAY;
 const ENDS = ["1 h", "4 h", "12 h", "tomorrow 9:00"];
 

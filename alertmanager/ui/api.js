@@ -53,6 +53,10 @@ import { iso, setServerTime } from "./time.js";
  *     shown: number, suppressed: number, acknowledged: number, hidden: number, labels: Facet[], receivers: Facet[],
  * }} Survey */
 
+/** A notification's link. Its one card has the episodes that still fire. `count` is that of all its episodes, and 0 if the link is
+ * unknown; `ended` names the first few that have ended.
+ * @typedef {Part<Card> & { link: { count: number, madeAt: number, refired: number, ended: { id: string, labels: Labels }[] } }} Linked */
+
 /** @typedef {{
  *     id?: string, matchers: ApiMatcher[], startsAt: string, endsAt: string, createdBy: string, comment: string, annotations?: Labels,
  * }} SilenceFields */
@@ -162,6 +166,10 @@ export const acknowledge = (alerts, terms) => call("POST", "acknowledgements", u
 /** The card's alerts at the time of the survey. @type {(s: Survey, card: Card, terms: AckTerms) => Promise<AckResult>} */
 export const acknowledgeCard = (s, card, terms) => call("POST", "pages/acknowledge", [...surveyParams(s.query),
     ["asOf", s.asOf], ["only", card.id], ["digest", card.digest], ["replace", card.acknowledged === card.count]], terms);
+/** @type {(token: string) => Promise<Linked>} */
+export const linked = (token) => call("GET", "pages/alerts", [["link", token]]);
+/** @type {(token: string, terms: AckTerms) => Promise<AckResult>} */
+export const acknowledgeLinked = (token, terms) => call("POST", "pages/acknowledge", [["link", token]], terms);
 /** @type {(id: string, createdBy: string, fingerprint?: string) => Promise<null>} */
 export const undoAck = (id, createdBy, fingerprint) => call("DELETE", "acknowledgement/" + encodeURIComponent(id),
     [["createdBy", createdBy], ...(fingerprint ? [["fingerprint", fingerprint]] : [])]);

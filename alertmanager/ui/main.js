@@ -4,6 +4,7 @@ import { all, draw, h, mount } from "./dom.js";
 import { closeDialog, frame } from "./frame.js";
 import { note, parseHash } from "./links.js";
 import { follow, server } from "./live.js";
+import { AckPage } from "./page_ack.js";
 import { AlertPage } from "./page_alert.js";
 import { AlertsPage } from "./page_alerts.js";
 import { HistoryPage } from "./page_history.js";
@@ -27,6 +28,7 @@ import { age } from "./words.js";
 const PAGES = [
     [/^alerts$/, () => new AlertsPage()],
     [/^alerts\/[0-9a-f]{16}$/, (params, fingerprint) => new AlertPage(params, fingerprint)],
+    [/^ack\/[^/]*$/, (_, token) => new AckPage(token)],
     [/^history$/, () => new HistoryPage()],
     [/^why$/, (params) => new WhyPage(params)],
     [/^silences$/, () => new SilencesPage()],
@@ -106,6 +108,11 @@ function view() {
     }, h("div", { key: path, class: server.failure && "stale" }, page.view()));
 }
 
+// A notification's link has its token in the query, which login proxies keep.
+const token = new URLSearchParams(window.location.search).get("ack");
+if (token !== null) {
+    note(`${window.location.pathname}#/ack/${encodeURIComponent(token)}`, false);
+}
 window.addEventListener("hashchange", navigate);
 navigate();
 follow(() => page);

@@ -194,6 +194,11 @@ struct str_list am_peers_without(struct am *am, const struct channel *channel, s
 // am_acks.c: connects acknowledgements to the alerts and the cluster.
 struct acks_out am_acks_out(struct am *am);
 void am_acks_join(struct am *am); // before cluster_join
+// These store and find the lists of episodes that links refer to (notify/templates/ack_link.h).
+// `owner` is the struct am. A found list is valid until the adapter of the notification log is
+// used.
+void am_acks_keep_list(void *owner, str id, str list);
+str am_acks_find_list(void *owner, str id);
 
 // metrics.c
 void am_metrics_init(struct am *am);

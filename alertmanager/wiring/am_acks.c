@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Passes changes of acknowledgements to the peers, the dispatcher and the history.
+// Passes changes of acknowledgements to the peers, the dispatcher and the history, and stores the
+// episodes that links in notifications refer to.
 #include "alertmanager/wiring/am.h"
 #include "alertmanager/wiring/am_history.h"
+
+// The least time for which a list of episodes is kept after a notification has linked to it.
+#define ACK_LIST_KEPT_MIN DUR_DAYS(1)
 
 static void broadcast(void *owner, str records)
 {
@@ -65,4 +69,42 @@ void am_acks_join(struct am *am)
                                                                   .ops = &OPS,
                                                                   .owner = am,
                                                               });
+}
+
+// ---- the episodes of links ---------------------------------------------------------------------
+
+// A list is an entry of the notification log, which is durable and which all kinds of peers relay.
+// No receiver has an empty name, so the entry is not taken for a notification. It lists no firing
+// alert, so it may be evicted when memory is short.
+static const struct nflog_receiver LIST_RECEIVER = {.name = S_INIT(""),
+                                                    .integration = S_INIT("ack_link")};
+
+void am_acks_keep_list(void *owner, str id, str list)
+{
+    struct am *am = owner;
+    struct err err = ERR_INIT;
+    if (am_stores_are_closed(am))
+        return;
+    const struct nflog_entry *kept = nflog_find(am->nflog, id, &LIST_RECEIVER);
+    if (kept && kept->expires_at >= env_now(am->env) + ACK_LIST_KEPT_MIN)
+        return;
+    const struct nflog_write entry = {
+        .group_key = id,
+        .receiver = LIST_RECEIVER,
+        .data = &(struct nflog_data){.key = S("episodes"), .kind = NFLOG_DATA_TEXT, .text = list},
+        .data_count = 1,
+        .expiry = 2 * ACK_LIST_KEPT_MIN, // repeats and retries then need no further write
+    };
+    if (!nflog_record(am->nflog, &entry, NULL, NULL, &err))
+        log_warn(&am->log, "A notification's link will not acknowledge its alerts", LOG_ERR(&err));
+}
+
+str am_acks_find_list(void *owner, str id)
+{
+    struct am *am = owner;
+    const struct nflog_entry *kept = nflog_find(am->nflog, id, &LIST_RECEIVER);
+    if (!kept)
+        return S("");
+    struct notify_log_entry entry = nflog_adapter_entry(&am->stores.nflog_adapter, kept);
+    return entry.memo_count ? entry.memos[0].value : S("");
 }

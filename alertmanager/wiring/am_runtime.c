@@ -133,6 +133,8 @@ struct am_runtime *am_runtime_new(struct am *am, struct config *config, struct e
         .external_url = am->web.external_url,
         .user_agent = S("Alertmanager/" AM_VERSION),
         .aws = am->opt.aws,
+        .keep_ack_list = am_acks_keep_list,
+        .ack_lists = am,
         .started_at = am->started_mono,
         .local = zones_find_local(&r->zones, am->opt.tz),
         .find_zone = zones_find,

@@ -32,9 +32,8 @@ static void put_time(struct json_writer *w, const struct gotime *t)
     buf_put_c(w->out, '"');
 }
 
-static void put_alert(struct json_writer *w, const struct tpldata_alert *a)
+static void put_alert_members(struct json_writer *w, const struct tpldata_alert *a)
 {
-    json_object_begin(w);
     json_member_str(w, "status", a->status);
     json_put_next_key(w, "labels");
     put_kv(w, &a->labels);
@@ -48,23 +47,46 @@ static void put_alert(struct json_writer *w, const struct tpldata_alert *a)
     json_put_str(w, a->generator_url);
     json_put_next_key(w, "fingerprint");
     json_put_str(w, a->fingerprint);
-    json_object_end(w);
 }
 
-static void put_head(const struct tpldata *d, struct buf *out)
+static void put_alert_link(struct json_writer *w, const struct tpldata *d,
+                           const struct tpldata_alert *a)
+{
+    defer(buf_done) struct buf url = {0};
+    tpldata_put_alert_url(d, a, &url);
+    json_member_str(w, "url", buf_str(&url));
+    if (a->acknowledged_by)
+        json_member_str(w, "acknowledgedBy", str_c(a->acknowledged_by));
+}
+
+static void put_ack_link(struct json_writer *w, const struct tpldata *d)
+{
+    defer(buf_done) struct buf url = {0};
+    tpldata_put_ack_url(d, &url);
+    json_member_nonempty(w, "ackURL", buf_str(&url));
+}
+
+static void put_head(const struct tpldata *d, bool has_links, struct buf *out)
 {
     struct json_writer w = {.out = out, .escape = JSON_ESCAPE_HTML};
     json_object_begin(&w);
     json_member_str(&w, "receiver", d->receiver);
     json_member_str(&w, "status", d->status);
+    if (has_links)
+        put_ack_link(&w, d);
     json_member_array(&w, "alerts");
 }
 
-static void put_alerts(const struct tpldata *d, bool is_first, struct buf *out)
+static void put_alerts(const struct tpldata *d, bool is_first, bool has_links, struct buf *out)
 {
     struct json_writer w = {.out = out, .escape = JSON_ESCAPE_HTML, .needs_comma = !is_first};
-    for (size_t i = 0; i < d->alert_count; i++)
-        put_alert(&w, &d->alerts[i]);
+    for (size_t i = 0; i < d->alert_count; i++) {
+        json_object_begin(&w);
+        put_alert_members(&w, &d->alerts[i]);
+        if (has_links)
+            put_alert_link(&w, d, &d->alerts[i]);
+        json_object_end(&w);
+    }
 }
 
 static void put_tail(const struct tpldata *d, str version, str group_key, uint64_t truncated,
@@ -93,8 +115,8 @@ static void put_tail(const struct tpldata *d, str version, str group_key, uint64
 void webhook_put_body(const struct tpldata *d, str version, str group_key, uint64_t truncated,
                       struct buf *out)
 {
-    put_head(d, out);
-    put_alerts(d, true, out);
+    put_head(d, false, out);
+    put_alerts(d, true, false, out);
     put_tail(d, version, group_key, truncated, out);
 }
 
@@ -133,10 +155,11 @@ static void put_piece(void *owner, size_t index, struct buf *out)
 {
     const struct notify_attempt *a = owner;
     const struct pieces *p = a->state;
+    const struct webhook_conf *conf = a->integration->conf;
     defer(arena_done) struct arena mem = {0};
     if (index == 0)
         buf_put(out, buf_str(&p->head));
-    put_alerts(piece_data(a, index, &mem), index == 0, out);
+    put_alerts(piece_data(a, index, &mem), index == 0, conf->include_links, out);
     if (index + 1 == p->count)
         buf_put(out, buf_str(&p->tail));
 }
@@ -154,6 +177,7 @@ static struct tplkv copy_kv(struct tplkv kv, struct arena *mem) // the strings s
 // summarized.
 static struct http_long_body measure_pieces(struct notify_attempt *a, size_t alerts_each)
 {
+    const struct webhook_conf *conf = a->integration->conf;
     struct pieces *p = a->state = arena_new(a->mem, struct pieces);
     size_t count = (a->message.alert_count + alerts_each - 1) / alerts_each, bytes = 0;
     *p = (struct pieces){alerts_each, count, {.mem = a->mem}, {.mem = a->mem}};
@@ -163,7 +187,7 @@ static struct http_long_body measure_pieces(struct notify_attempt *a, size_t ale
         defer(arena_done) struct arena mem = {0};
         const struct tpldata *d = piece_data(a, i, &mem);
         buf_clear(&text);
-        put_alerts(d, i == 0, &text);
+        put_alerts(d, i == 0, conf->include_links, &text);
         bytes += text.n;
         sums[i] = (struct tpldata_alert){.status = d->status,
                                          .labels = copy_kv(d->common_labels, a->mem),
@@ -173,7 +197,7 @@ static struct http_long_body measure_pieces(struct notify_attempt *a, size_t ale
     whole->alerts = sums;
     whole->alert_count = count;
     tpldata_summarize(whole, a->mem);
-    put_head(whole, &p->head);
+    put_head(whole, conf->include_links, &p->head);
     put_tail(whole, VERSION, a->message.group->group_key, a->message.truncated_count, &p->tail);
     return (struct http_long_body){p->head.n + bytes + p->tail.n, count, put_piece};
 }
@@ -184,11 +208,14 @@ static void put_body(struct notify_attempt *a)
 {
     const struct webhook_conf *conf = a->integration->conf;
     str group_key = a->message.group->group_key;
-    if (!conf->payload)
-        webhook_put_body(a->data, VERSION, group_key, a->message.truncated_count, &a->body);
-    else if (!payload_put_json(a->integration, &a->message, a->data, conf->payload, &a->body,
-                               &a->err))
+    if (!conf->payload) {
+        put_head(a->data, conf->include_links, &a->body);
+        put_alerts(a->data, true, conf->include_links, &a->body);
+        put_tail(a->data, VERSION, group_key, a->message.truncated_count, &a->body);
+    } else if (!payload_put_json(a->integration, &a->message, a->data, conf->payload, &a->body,
+                                 &a->err)) {
         err_wrap(&a->err, "failed to render custom payload");
+    }
 }
 
 static str render_url(struct notify_attempt *a, size_t alert_count)

@@ -13,6 +13,7 @@ struct webhook_conf {
     str url_file;                    // read at each attempt, templated
     uint64_t max_alerts;             // 0: all
     const struct yaml_node *payload; // replaces the standard body; NULL: not set
+    bool include_links; // the standard body also has ackURL, and each alert url and acknowledgedBy
 };
 
 extern const struct integration_ops WEBHOOK_OPS;

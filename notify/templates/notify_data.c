@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/templates/notify_data.h"
 
+#include "notify/templates/ack_link.h"
 #include "notify/templates/tplcache.h"
 #include "notify/templates/tplfuncs.h"
 
@@ -55,9 +56,13 @@ struct tpldata *notify_data(const struct integration *integration, const struct 
             .ends_at = alert_time(a->ends_at),
             .generator_url = a->generator_url,
             .fingerprint = fingerprint_text(a->labels->fingerprint, mem),
+            .acknowledged_by = a->acknowledged_by,
             .is_known = a->role >= ROLE_FIRING,
         };
     }
+    struct ack_link *link = arena_new(mem, struct ack_link);
+    *link = (struct ack_link){
+        .context = integration->context, .alerts = m->alerts, .alert_count = m->alert_count};
     *d = (struct tpldata){
         .receiver = tpldata_quote_receiver(integration->receiver, mem),
         .alerts = alerts,
@@ -67,6 +72,7 @@ struct tpldata *notify_data(const struct integration *integration, const struct 
         .group_labels = tplkv_from_labels(m->group->group_labels, mem),
         .route_labels = tplkv_from_labels(m->route_labels, mem),
         .external_url = integration->context->external_url,
+        .ack_link = link,
         .are_route_labels_rendered = true,
     };
     tpldata_summarize(d, mem);

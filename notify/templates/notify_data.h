@@ -5,7 +5,8 @@
 #include "notify/templates/tpldata.h"
 
 // Builds the data from the first `alert_count` alerts of the message. It is allocated in the
-// message's arena, and borrows from the message.
+// message's arena, and borrows from the message. Its link for acknowledging covers all alerts of
+// the message.
 struct tpldata *notify_data(const struct integration *integration, const struct notify_message *m,
                             size_t alert_count);
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/templates/tpldata.h"
 
+#include "notify/templates/ack_link.h"
+
 #define NAME(text) .name = {text, sizeof(text) - 1}
 #define JSON(text) .json = {text, sizeof(text) - 1}
 
@@ -109,6 +111,18 @@ void tpldata_put_new_first(struct tpldata *d, struct arena *mem)
         }
     }
     d->alerts = sorted;
+}
+
+void tpldata_put_alert_url(const struct tpldata *d, const struct tpldata_alert *a, struct buf *out)
+{
+    buf_printf(out, "%.*s/#/alerts/%.*s", STR(d->external_url), STR(a->fingerprint));
+}
+
+void tpldata_put_ack_url(const struct tpldata *d, struct buf *out)
+{
+    str token = d->ack_link ? ack_link_token(d->ack_link) : S("example");
+    if (token.n && str_eq(d->status, S("firing")))
+        buf_printf(out, "%.*s/?ack=%.*s", STR(d->external_url), STR(token));
 }
 
 // ---- Pair, Pairs, Strings ---------------------------------------------------------------------
@@ -365,12 +379,35 @@ static const struct tpl_field ALERT_FIELDS[] = {
     {NAME("Fingerprint"), JSON("fingerprint"), &TPL_STRING, .get = alert_fingerprint},
 };
 
+static bool alert_acknowledged_by(TPL_ARGS)
+{
+    const struct tpldata_alert *a = call->self->obj;
+    *ret = tpl_str(a->acknowledged_by ? str_c(a->acknowledged_by) : S(""));
+    return true;
+}
+
+static bool alert_url(TPL_ARGS)
+{
+    const struct tpldata *d = tpldata_of(tpl_call_data(call));
+    struct buf text = TPL_RESULT(call);
+    if (d)
+        tpldata_put_alert_url(d, call->self->obj, &text);
+    return tpl_return(&text, ret, err);
+}
+
+static const struct tpl_func ALERT_METHODS[] = {
+    {NAME("AcknowledgedBy"), .call = alert_acknowledged_by},
+    {NAME("URL"), .call = alert_url},
+};
+
 static const struct tpl_type ALERT = {
     NAME("template.Alert"),
     .kind = TPL_KIND_STRUCT,
     .is_named = true,
     .fields = ALERT_FIELDS,
     .field_count = ARRAY_LEN(ALERT_FIELDS),
+    .methods = ALERT_METHODS,
+    .method_count = ARRAY_LEN(ALERT_METHODS),
 };
 
 static void alerts_at(const struct tpl_value *v, size_t i, struct tpl_value *ret)
@@ -462,6 +499,13 @@ static const struct tpl_field DATA_FIELDS[] = {
     {NAME("routeLabelsRendered"), .type = &TPL_BOOL, .get = data_rendered, .is_hidden = true},
 };
 
+static bool data_ack_url(TPL_ARGS)
+{
+    struct buf text = TPL_RESULT(call);
+    tpldata_put_ack_url(call->self->obj, &text);
+    return tpl_return(&text, ret, err);
+}
+
 static bool data_fallback_reason(TPL_ARGS)
 {
     *ret = tpl_str(((const struct tpldata *)call->self->obj)->fallback_reason);
@@ -470,6 +514,7 @@ static bool data_fallback_reason(TPL_ARGS)
 
 // Tocsin's additions are methods, so that the data prints and encodes as upstream's does.
 static const struct tpl_func DATA_METHODS[] = {
+    {NAME("AckURL"), .call = data_ack_url},
     {NAME("FallbackReason"), .call = data_fallback_reason},
 };
 

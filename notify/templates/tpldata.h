@@ -8,6 +8,8 @@
 #include "base/model/labels.h"
 #include "base/text/gotpl/gotpl.h"
 
+struct ack_link;
+
 struct tplkv {
     const struct label *items; // sorted by name, unique; NULL is Go's nil map, null in JSON
     size_t count;
@@ -25,7 +27,8 @@ struct tpldata_alert {
     struct gotime starts_at;
     struct gotime ends_at; // gotime_zero() while it fires
     str generator_url;
-    str fingerprint; // 16 hex digits
+    str fingerprint;             // 16 hex digits
+    const char *acknowledged_by; // may be NULL
     // The alert has no change to report to the destination; templates cannot read this.
     bool is_known;
 };
@@ -39,6 +42,7 @@ struct tpldata {
     str fallback_reason; // empty unless a fallback receiver is notified
     struct tplkv group_labels, common_labels, common_annotations, route_labels;
     str external_url;
+    struct ack_link *ack_link;      // NULL in sample data
     bool are_route_labels_rendered; // else routeLabels renders them on demand
 };
 
@@ -51,6 +55,11 @@ void tpldata_summarize(struct tpldata *d, struct arena *mem);
 // Replaces d->alerts by a sorted copy, for a text that has no room for all alerts. Alerts that are
 // new to the destination come first, and within each kind firing ones come before resolved ones.
 void tpldata_put_new_first(struct tpldata *d, struct arena *mem);
+
+// These append a link into the web UI: to an alert's page, and to the page that acknowledges the
+// notification's firing alerts (ack_link.h). The second appends nothing if no alert fires.
+void tpldata_put_alert_url(const struct tpldata *d, const struct tpldata_alert *a, struct buf *out);
+void tpldata_put_ack_url(const struct tpldata *d, struct buf *out);
 
 struct tpl_value tpldata_value(const struct tpldata *d);       // *template.Data, for notifications
 struct tpl_value tpldata_plain_value(const struct tpldata *d); // template.Data, for amtool

@@ -32,7 +32,7 @@ function(tocsin_end_to_end label)
 endfunction()
 
 tocsin_end_to_end(e2e)
-set_tests_properties(e2e_ui e2e_ui_walks e2e_ui_live e2e_ui_large e2e_ui_on_call e2e_vmalert_ui e2e_other_sites PROPERTIES
+set_tests_properties(e2e_ui e2e_ui_walks e2e_ui_live e2e_ui_large e2e_ui_on_call e2e_ui_ack_link e2e_vmalert_ui e2e_other_sites PROPERTIES
   RESOURCE_LOCK browser COST 200) # they run one after another, so they start first
 set_tests_properties(e2e_alerts_kept e2e_shards PROPERTIES COST 100)
 

@@ -198,6 +198,14 @@ class Page:
             })""" % (json.dumps(within), json.dumps(having), json.dumps(text)))
         self.clicks += 1
 
+    def tap(self, selector):
+        """Touches the middle of an element, which has to be on the screen without scrolling."""
+        x, y = self.wait("[document.querySelector(%s)?.getBoundingClientRect()].map((r) => [r.x + r.width / 2, r.y + r.height / 2])[0]"
+                         % json.dumps(selector))
+        self.call("Input.dispatchTouchEvent", {"type": "touchStart", "touchPoints": [{"x": x, "y": y}]})
+        self.call("Input.dispatchTouchEvent", {"type": "touchEnd", "touchPoints": []})
+        self.clicks += 1
+
     def fill(self, selector, text):
         """Types into a field in place of what it holds."""
         self.wait("[document.querySelector(%s)].some((e) => e && (e.focus(), e.select(), true))" % json.dumps(selector))

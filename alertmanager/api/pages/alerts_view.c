@@ -4,6 +4,8 @@
 #include "base/core/alloc.h"
 
 #define SLICE_STEPS_MAX 2048
+// The most by which the peer that made a link and this peer may disagree on when an alert arrived.
+#define LINK_ARRIVAL_MARGIN DUR_MINUTES(1)
 
 // ---- the request --------------------------------------------------------------------------------
 
@@ -28,6 +30,17 @@ static void read_pages(struct alerts_view *s, const struct url_params *p)
     }
 }
 
+static void read_link(struct alerts_view *s, const struct url_params *p)
+{
+    str token = url_param_first(p, S("link"), &s->has_link);
+    if (!s->has_link)
+        return;
+    s->link = ack_link_read(token, am_acks_find_list, s->am, &s->query.mem);
+    s->is_custom = true;
+    s->group_by_count = 0;
+    s->as_of = env_now(s->am->env);
+}
+
 void alerts_view_init(struct alerts_view *s, struct am *am, const struct api_query *query)
 {
     uint64_t seed = am->labels.symbols.seed;
@@ -49,6 +62,7 @@ void alerts_view_init(struct alerts_view *s, struct am *am, const struct api_que
         s->as_of = DUR_MS((int64_t)ms);
     s->window = pages_window_read(p);
     read_pages(s, p);
+    read_link(s, p);
 }
 
 // ---- cards -------------------------------------------------------------------------------------
@@ -146,7 +160,7 @@ static void add_to_card(struct alerts_view *s, const struct card_row *row)
     if (!c || !has_room(s, c->count, CARD_BYTES_PER_ALERT))
         return;
     card_add(c, row, acks_covering(s->am->acks, row->alert, s->now));
-    if (s->as_of && s->only) {
+    if (s->has_link || (s->as_of && s->only)) {
         struct labels *labels = labels_ref(row->alert->labels);
         buf_put(&s->selected, str_from(&labels, sizeof(struct labels *)));
     }
@@ -206,9 +220,36 @@ static bool counts_as_firing(const struct alerts_view *s, const struct alert *a)
     return alert_is_resolved(a, s->now) == has_changed;
 }
 
+// Returns whether a firing alert is in a later episode than the link shows. An alert can return
+// with the same startsAt, after a resolution or an expiry.
+static bool is_after_link(const struct alerts_view *s, const struct alert *a, time_ns starts_at)
+{
+    time_ns resolved_at = alerts_merge_state_of(s->am->alerts, a).resolution_seen_at;
+    return time_truncate(a->starts_at.t, DUR_MS(1)) > starts_at ||
+           (resolved_at != TIME_UNSET && resolved_at - DUR_MS(1) >= s->link.made_at) ||
+           alert_changed_at(a, s->now) - LINK_ARRIVAL_MARGIN > MAX(s->link.made_at, starts_at);
+}
+
+// Returns whether the link covers the alert's current episode, and notes one that has ended.
+static bool read_linked(struct alerts_view *s, const struct alert *a)
+{
+    time_ns starts_at;
+    if (!ack_link_find(&s->link, a->labels->fingerprint, &starts_at))
+        return false;
+    bool is_firing = !alert_is_resolved(a, s->now);
+    if (is_firing && !is_after_link(s, a, starts_at))
+        return true;
+    s->refired += is_firing;
+    if (s->ended_count < VIEW_ENDED_MAX)
+        s->ended[s->ended_count++] = labels_ref(a->labels);
+    return false;
+}
+
 static void read_alert(struct alerts_view *s, struct alert *a)
 {
-    if (!counts_as_firing(s, a)) {
+    if (s->has_link && !read_linked(s, a))
+        return;
+    if (!s->has_link && !counts_as_firing(s, a)) {
         s->quiet_since = MAX(s->quiet_since, a->ends_at.t);
         return;
     }
@@ -337,6 +378,8 @@ void alerts_view_done(struct alerts_view *s)
     map_each (struct card, c, &s->cards)
         card_done(c);
     alerts_view_selection_done(&s->selected);
+    for (size_t i = 0; i < s->ended_count; i++)
+        labels_unref(s->ended[i]);
     map_done(&s->cards);
     mem_free(s->order);
     route_list_done(&s->routes);

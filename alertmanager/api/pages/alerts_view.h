@@ -16,6 +16,7 @@
 //   only         the ID of a single card to return
 //   fingerprint  selects a single alert
 //   asOf         Unix milliseconds: selects the alerts that fired then and are still stored
+//   link         a token (notify/templates/ack_link.h): selects its episodes, as one card
 //   rows         repeatable, <card's ID>:<n>: a page of that card's alerts, from the nth on
 //   value        the facets count only values that contain this text
 // Thread: core.
@@ -24,9 +25,11 @@
 #include "alertmanager/api/pages/facets.h"
 #include "alertmanager/api/pages/pages.h"
 #include "alertmanager/api/pages/search.h"
+#include "notify/templates/ack_link.h"
 
 #define VIEW_PAGED_MAX   32 // the most cards for which a request may ask for a page of rows
 #define VIEW_GROUPED_MAX 32 // the most label names in the parameter `group`
+#define VIEW_ENDED_MAX   5  // the most ended episodes of a link that are named
 
 struct alerts_view {
     struct am *am;
@@ -47,6 +50,8 @@ struct alerts_view {
     } paged[VIEW_PAGED_MAX];
     size_t paged_count;
     struct pages_window window;
+    bool has_link;
+    struct ack_link_scope link;
 
     // The result.
     size_t firing;       // all firing alerts, ignoring the filter
@@ -55,9 +60,12 @@ struct alerts_view {
     size_t shown, hidden;           // matching alerts; `hidden` counts those left out as suppressed
     size_t suppressed, acknowledged; // among the shown alerts
     time_ns read_at; // when the last alert was read; a later request may pass it as `asOf`
-    // With the parameters `asOf` and `only`: a reference to the label set of each alert in that
-    // card.
+    // With the parameter `link`, or with `asOf` and `only`: a reference to the label set of each
+    // alert in that card.
     struct buf selected;
+    size_t refired; // episodes of the link that have ended, and whose alerts fire again
+    struct labels *ended[VIEW_ENDED_MAX]; // references; alerts of the link whose episode has ended
+    size_t ended_count;
     struct facets labels, receivers;
     struct map cards;
     struct card **order; // the cards (alert groups) in display order, up to index `to`

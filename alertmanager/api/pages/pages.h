@@ -4,7 +4,7 @@
 //
 //   changes      responds when something has changed                   state_digest.h
 //   alerts       the groups on the screen, and totals over all         alerts_view.h
-//   acknowledge  acknowledges a card as it was displayed               alerts_view.h
+//   acknowledge  acknowledges a card as it was displayed, or a link    alerts_view.h
 //   failures     the notifications that are failing on any peer        peer_query.h
 //   silences     the silences on the screen
 //   routes       the routes that match some labels

@@ -5,7 +5,8 @@
 // The parameters repeat those of the view that the card came from, with `only`, its `asOf` and the
 // card's `digest`. The view finds the alerts that fired at that time, and the digest proves that
 // they are the displayed ones; if it differs, nothing is acknowledged. So the server keeps no state
-// between display and click, and any peer can serve the request.
+// between display and click, and any peer can serve the request. The parameter `link` names
+// its episodes itself, and needs none of the three.
 //
 // The body is that of POST /api/v2/acknowledgements without `alerts`. Alerts that are acknowledged
 // already are left alone, unless the parameter `replace` is true.
@@ -108,7 +109,7 @@ static void on_view_done(struct web_request *r, struct alerts_view *s)
         api_reply_text(r, 400, err_str(&err));
         return;
     }
-    if (!is_displayed_card(s)) {
+    if (!s->has_link && !is_displayed_card(s)) {
         api_reply_text(r, 409, S("the group has changed; check its alerts and acknowledge again"));
         return;
     }

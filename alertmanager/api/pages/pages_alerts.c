@@ -145,6 +145,24 @@ static void put_card(struct json_writer *w, struct am *am, const struct card *c)
     json_object_end(w);
 }
 
+static void put_link(struct json_writer *w, const struct alerts_view *s)
+{
+    json_member_object(w, "link");
+    json_member_u64(w, "count", ack_link_count(&s->link));
+    pages_put_time(w, "madeAt", s->link.made_at);
+    json_member_u64(w, "refired", s->refired);
+    json_member_array(w, "ended");
+    for (size_t i = 0; i < s->ended_count; i++) {
+        json_object_begin(w);
+        pages_put_hash(w, "id", s->ended[i]->fingerprint);
+        json_put_key(w, S("labels"));
+        json_put_labels(w, s->ended[i]);
+        json_object_end(w);
+    }
+    json_array_end(w);
+    json_object_end(w);
+}
+
 static void respond(struct web_request *r, struct alerts_view *s)
 {
     struct json_writer w = pages_response_begin(r);
@@ -161,6 +179,8 @@ static void respond(struct web_request *r, struct alerts_view *s)
     json_put_facets(&w, &s->labels);
     json_put_key(&w, S("receivers"));
     json_put_facets(&w, &s->receivers);
+    if (s->has_link)
+        put_link(&w, s);
     json_member_u64(&w, "total", s->cards.count);
     json_member_u64(&w, "from", s->from);
     json_member_array(&w, "items");

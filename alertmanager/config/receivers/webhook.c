@@ -37,6 +37,7 @@ static const struct yaml_field FIELDS[] = {
     YAML_FIELD(struct webhook_conf, max_alerts, "max_alerts", YAML_T_UINT),
     REQUEST_TIMEOUT(webhook_conf),
     YAML_FIELD(struct webhook_conf, payload, "payload", YAML_T_NODE, OMIT, TEMPLATE),
+    YAML_FIELD(struct webhook_conf, include_links, "include_links", YAML_T_BOOL, OMIT),
     {0},
 };
 const struct yaml_struct WEBHOOK_YAML = {.type_name = "webhook.plain",

@@ -761,6 +761,7 @@ components:
         commonAnnotations: {type: object, additionalProperties: {type: string}, description: Annotations that all alerts share.}
         routeLabels: {type: object, additionalProperties: {type: string}, description: 'The route''s labels, rendered.'}
         externalURL: {type: string, description: Value of --web.external-url.}
+        ackURL: {type: string, description: 'With include_links, the page that acknowledges the firing alerts. Absent if none fires.'}
         truncatedAlerts: {type: integer, description: Number of alerts that max_alerts omitted.}
         alerts: {type: array, items: {$ref: '#/components/schemas/WebhookAlert'}}
     WebhookAlert:
@@ -775,3 +776,5 @@ components:
         endsAt: {type: string, format: date-time, description: When it resolved; meaningful only if it has.}
         generatorURL: {type: string}
         fingerprint: {type: string}
+        url: {type: string, description: 'With include_links, its page in the web UI.'}
+        acknowledgedBy: {type: string, description: 'With include_links, who has acknowledged it. Absent if nobody has.'}

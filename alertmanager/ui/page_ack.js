@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+// The page that a notification links to. It is made for a phone: one button acknowledges the notification's episodes.
+import { ackLine, DURATION, viewPeerWarning } from "./acks.js";
+import { author, headline, suppressionText, values } from "./alert_words.js";
+import * as api from "./api.js";
+import { attempt } from "./attempt.js";
+import { h } from "./dom.js";
+import { alertLink } from "./links.js";
+import { Remote } from "./live.js";
+import { empty, error, joined, panel, shape, verdict } from "./pieces.js";
+import * as settings from "./settings.js";
+import * as time from "./time.js";
+import { counted, figure, span } from "./words.js";
+
+/** @import { Card, Linked, Row } from "./api.js" */
+
+const UNNAMED = "a recipient of the notification";
+
+const allAlerts = () => h("a", { href: "#/alerts" }, "All alerts");
+/** @param {number} count */
+const more = (count) => count > 0 && h("li.soft", null, `and ${figure(count)} more`);
+
+/** @param {Card} card @param {Row} row */
+function viewRow(card, row) {
+    const name = values(card.count > 1 ? row.labels : card.labels) || values(card.labels);
+    return h("li.marked", { key: row.id }, row.ack ? shape("acknowledged") : shape(row.severity, row.severity), h("div", null,
+        h("a", { href: alertLink(row.id) }, name),
+        h("p.soft", null, joined([row.annotations.summary, ["firing for ", time.since(row.since)],
+            row.ack && card.acks[0]?.count !== card.count && `acknowledged by ${author(row.ack)}`,
+            ...row.suppressions.slice(0, 1).map(suppressionText)]))));
+}
+
+/** @param {Linked["link"]} link @param {number} count */
+const viewEnded = ({ ended, refired }, count) => count > 0 && panel(`${counted(count, "alert")} resolved since`,
+    refired > 0 && h("p.marked.caveat", null, shape("warning"),
+        h("span", null, `${counted(refired, "alert")} began to fire again, which this link does not cover.`)),
+    ended.length > 0 && h("ul.lines", null,
+        ended.map(({ id, labels }) => h("li", { key: id }, h("a", { href: alertLink(id) }, values(labels)))),
+        more(count - ended.length)));
+
+export class AckPage {
+    title = "Acknowledge";
+    everyMs = 5000; // a peer may get the link's episodes late, and does not announce them
+    typedName = "";
+    rejection = "";
+
+    /** @param {string} token */
+    constructor(token) {
+        this.token = token;
+        this.linked = new Remote(() => api.linked(token));
+    }
+
+    load() {
+        return this.linked.load();
+    }
+
+    acknowledge() {
+        if (this.typedName.trim()) {
+            settings.setCreator(this.typedName.trim());
+        }
+        const terms = { createdBy: settings.creator() || UNNAMED, comment: "", endsAt: time.iso(time.now() + DURATION) };
+        return attempt(async () => {
+            this.rejection = (await api.acknowledgeLinked(this.token, terms)).error ?? "";
+        }, () => this.load(), (message) => { this.rejection = message; });
+    }
+
+    /** @param {Card} card */
+    viewForm({ count, acknowledged }) {
+        const name = settings.creator(), open = count - acknowledged;
+        return h("form.stack", { onsubmit: (event) => { event.preventDefault(); return this.acknowledge(); } },
+            h("button.primary", { type: "submit" }, `Acknowledge ${counted(open, "alert")} for ${span(DURATION)}`),
+            this.rejection && error("Failed: " + this.rejection),
+            h("p.soft", null, `Stops repeats and escalations${name && ", in the name of " + name}. `,
+                "New alerts and resolutions are still notified."),
+            !name && h("label.field", null, h("span", null, "Your name (optional)"), h("input", {
+                value: this.typedName, autocomplete: "name", oninput: (event) => { this.typedName = event.target.value; } })));
+    }
+
+    /** @param {Card} card */
+    viewFiring(card) {
+        return [
+            card.acknowledged < card.count ? this.viewForm(card)
+                : verdict("good", "Acknowledged", "Repeats and escalations are stopped. The resolution is still notified."),
+            viewPeerWarning(),
+            h("div.lines", null, card.acks.map((ack) =>
+                ackLine(ack, () => this.load(), { what: `${counted(ack.count, "alert")} acknowledged` }))),
+            panel(`${counted(card.count, "alert")} firing`,
+                h("ul.lines", null, card.rows.map((row) => viewRow(card, row)), more(card.count - card.rows.length)))];
+    }
+
+    view() {
+        const { value, problem } = this.linked, card = value?.items.at(0);
+        if (!value?.link.count) {
+            return [h("h1.spoken", null, this.title), error(problem), value && empty("warning", "This link is not known here",
+                "It is incomplete or has expired, or this peer has not received its alerts yet. They may still be firing.", allAlerts())];
+        }
+        const { link } = value;
+        return h("div.stack.linked", null,
+            h("div", null, h("h1", null, card ? card.annotations.summary?.trim() || card.labels.alertname || headline(card) : this.title),
+                h("p.soft", null, `A notification of ${counted(link.count, "firing alert")}, `, time.relative(link.madeAt))),
+            card ? this.viewFiring(card) : link.refired ? verdict("warning", "This notification is outdated")
+                : verdict("good", "Nothing to acknowledge", "No alert of this notification is firing on this peer."),
+            viewEnded(link, link.count - (card?.count ?? 0)),
+            h("p", null, allAlerts()));
+    }
+}

@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: Apache-2.0
+"""From the link in a mail to an acknowledgement, on a phone. With PICTURES=<folder> it saves what the phone shows."""
+
+import json
+import os
+import re
+import time
+import unittest
+import urllib.parse
+
+import browser
+from harness import Process, holds, request, wait_for
+from mail_server import MailServer
+from on_call import OnCall
+from test_ack_links import recipes
+from test_acknowledgements import LOGIN, USERS
+
+ESCALATE_AFTER = 25
+
+
+@unittest.skipUnless(browser.is_installed(), "chromium is not installed")
+class UiAckLink(OnCall):
+    @classmethod
+    def setUpClass(cls):
+        cls.browser = cls.enterClassContext(browser.Browser())
+
+    def start(self, prefix="", flags=()):
+        self.mails = self.enterContext(MailServer())
+        config = json.loads(self.config(repeat="1h", escalate_after=f"{ESCALATE_AFTER}s"))
+        config["receivers"][0] = {"name": "team", "email_configs": recipes(self.sink, self.mails)["email_configs"]}
+        self.phone = self.browser.open("about:blank")
+        self.addCleanup(self.phone.close)
+        self.addCleanup(lambda: self.assertEqual(self.phone.problems(), []))
+        self.phone.look(browser.NARROW)
+        self.phone.call("Emulation.setTouchEmulationEnabled", {"enabled": True})
+        am = Process.start(self.world.alertmanager("a", json.dumps(config), cluster=False, prefix=prefix, flags=flags))
+        wait_for("the server", lambda: am.get("/-/ready", headers=LOGIN).status == 200, alive=[am])
+        return am
+
+    def mail(self, count):
+        found = wait_for("a mail", lambda: [m for m in list(self.mails.mails) if f"FIRING:{count}" in m.subject])
+        return found[0].message.get_body(["html"]).get_content()
+
+    def link(self, count):
+        return re.search(r'href="([^"]+)">Acknowledge', self.mail(count))[1]
+
+    def picture(self, name):
+        if "PICTURES" in os.environ:
+            self.phone.screenshot(os.path.join(os.environ["PICTURES"], name + ".png"))
+
+    def test_two_taps_and_no_escalation(self):
+        am, phone = self.start(), self.phone
+        self.fire(am, "db-1", "db-2")
+        escalates_at = time.time() + ESCALATE_AFTER
+        phone.go("data:text/html;charset=utf-8," + urllib.parse.quote(self.mail(2)))
+        phone.tap("a")
+        phone.wait_text("Acknowledge 2 alerts for 1 h")
+        self.assertRegex(phone.text(), r"(?s)db-1 is down.*db-2 is down")
+        self.assertEqual(phone.evaluate("document.querySelectorAll('main button').length"), 1)
+        self.assertEqual(self.acknowledged(am), [])
+        self.picture("acknowledge")
+        phone.tap("main button")
+        phone.wait_text("2 alerts acknowledged by a recipient of the notification")
+        acknowledged_at = time.time()
+        self.picture("acknowledged")
+        self.assertEqual([phone.clicks, self.acknowledged(am)], [2, ["db-1", "db-2"]])
+        holds("no escalation", lambda: all(m.at < acknowledged_at for m in self.sink.messages),
+              max(escalates_at - time.time(), 0) + 3)
+
+    def test_what_has_changed_since_the_mail(self):
+        am, phone = self.start(), self.phone
+        self.fire(am, "db-1", "db-2", "db-3", "db-4")
+        link = self.link(4)
+        self.acknowledge(am, "db-2", createdBy="bob")
+        self.resolve(am, "db-3", "db-4")
+        self.fire(am, "db-4", "db-5")
+        phone.go(link)
+        for text in "Acknowledge 1 alert for", "1 alert acknowledged by bob", "2 alerts resolved since", "1 alert began to fire":
+            phone.wait_text(text)
+        self.assertNotIn("db-5", phone.text())
+        self.picture("changed")
+        if os.path.exists(browser.AXE):
+            self.assertEqual(phone.barriers(), [])
+        phone.fill("main input", "ann")
+        phone.press("Enter")
+        phone.wait_text("1 alert acknowledged by ann")
+        self.assertEqual(self.acknowledged(am), ["db-1", "db-2"])
+        self.resolve(am, "db-1", "db-2", "db-4")
+        phone.wait_text("Nothing to acknowledge")
+        phone.go(link[:-1])
+        phone.wait_text("This link is not known here")
+
+    def test_behind_a_login_below_a_prefix(self):
+        am = self.start("/am", ["--web.config.file=" + self.world.write("web.yml", USERS)])
+        am.post_alerts([{"labels": {"alertname": "Down", "host": "db-1"}}], headers=LOGIN)
+        link = self.link(1)
+        self.assertEqual(request("GET", am.address, link.split(am.address)[1]).status, 401)
+        self.phone.go(link.replace("//", "//me:secret@"))
+        self.phone.wait_text("in the name of me")
+        self.picture("one")
+        self.phone.tap("main button")
+        self.phone.wait_text("1 alert acknowledged by me")
+
+
+if __name__ == "__main__":
+    unittest.main()
