@@ -236,6 +236,20 @@ static void put_inhibited(struct writer *w)
     message_put_u64(m, ITEM(3, "inhibitingFingerprints"), w->e->alert->labels->fingerprint);
 }
 
+static void put_ack(struct writer *w)
+{
+    struct message *m = &w->m;
+    const struct ack *ack = w->e->ack;
+    message_put_text(m, ONE(1, "id"), ack->id);
+    message_put_u64(m, ONE(2, "fingerprint"), ack->labels->fingerprint);
+    put_labels(w, ONE(3, "labels"), ack->labels);
+    message_put_time(m, ONE(4, "startsAt"), ack->starts_at);
+    message_put_time(m, ONE(5, "endsAt"), ack->ends_at);
+    message_put_text(m, ONE(6, "createdBy"), ack->author.name);
+    message_put_text(m, ONE(7, "user"), ack->author.user);
+    message_put_text(m, ONE(8, "comment"), ack->comment);
+}
+
 static const struct {
     const char *name, *json_name;
     void (*put)(struct writer *); // NULL if the event has no fields
@@ -250,6 +264,8 @@ static const struct {
     [EVENT_SILENCE_UPDATED] = {"silence_updated", "silenceUpdated", put_silence},
     [EVENT_SILENCED] = {"silence_muted_alert", "silenceMutedAlert", put_silenced},
     [EVENT_INHIBITED] = {"inhibition_muted_alert", "inhibitionMutedAlert", put_inhibited},
+    [EVENT_ACKNOWLEDGED] = {"alert_acknowledged", "alertAcknowledged", put_ack},
+    [EVENT_ACK_UNDONE] = {"acknowledgement_undone", "acknowledgementUndone", put_ack},
 };
 
 str event_kind_str(enum event_kind kind)
@@ -265,7 +281,9 @@ void buf_put_event(struct buf *out, const struct event *e, unsigned form)
     message_put_time(m, ONE(1, "@timestamp"), e->at);
     message_put_text(m, ONE(2, "instance"), e->instance);
     message_begin(m, ONE(3, "data"));
-    message_begin(m, ONE(e->kind, KINDS[e->kind].json_name));
+    unsigned number =
+        e->kind < EVENT_ACKNOWLEDGED ? e->kind : EVENT_OWN_FIELD_MIN + e->kind - EVENT_ACKNOWLEDGED;
+    message_begin(m, ONE(number, KINDS[e->kind].json_name));
     if (KINDS[e->kind].put)
         KINDS[e->kind].put(&w);
     message_end(m);

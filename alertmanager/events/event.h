@@ -3,6 +3,7 @@
 // upstream's Event of eventrecorder.proto (v1, up to 0.34) or of events/v2/events.proto.
 #pragma once
 #include "alertmanager/config/config.h"
+#include "alertmanager/states/ack.h"
 #include "alertmanager/states/alert.h"
 #include "alertmanager/states/silence.h"
 
@@ -17,7 +18,12 @@ enum event_kind { // the numbers of EventData's fields
     EVENT_SILENCE_UPDATED,
     EVENT_SILENCED,  // recorded at each flush that finds the alert silenced
     EVENT_INHIBITED, // recorded at each flush that finds the alert inhibited
+    // Upstream has none of the following. Their fields are numbered from EVENT_OWN_FIELD_MIN.
+    EVENT_ACKNOWLEDGED,
+    EVENT_ACK_UNDONE,
 };
+
+#define EVENT_OWN_FIELD_MIN 1000
 
 str event_kind_str(enum event_kind kind); // the metric label, e.g. "alert_created"
 
@@ -34,6 +40,7 @@ struct event {
     const struct silence *silence;    // SILENCE_*, SILENCED
     const struct labels *muted;       // SILENCED, INHIBITED
     const struct inhibit_rule *rule;  // INHIBITED
+    const struct ack *ack;            // ACKNOWLEDGED, ACK_UNDONE
 
     // NOTIFICATION
     const struct route *route;

@@ -191,6 +191,23 @@ static void apply(struct acks *acks, str record)
     on_changed(acks, ack);
 }
 
+static void report_user_change(const struct acks *acks, str records)
+{
+    const struct acks_out *out = &acks->opt.out;
+    defer(buf_done) struct buf list = {0};
+    for (str record; pb_take_record(&records, SIZE_MAX, &record, NULL) == PB_RECORD;) {
+        struct ack *ack = ack_decode(record, acks->opt.labels, NULL);
+        if (ack)
+            buf_put(&list, str_from(&ack, sizeof(struct ack *)));
+    }
+    struct ack **changed = (struct ack **)list.p;
+    size_t count = list.n / sizeof(struct ack *);
+    if (out->on_user_change && count > 0)
+        out->on_user_change(out->owner, changed, count);
+    for (size_t i = 0; i < count; i++)
+        ack_free(changed[i]);
+}
+
 static void change_apply(struct store_change *pending)
 {
     struct acks *acks = pending->store->opt.owner;
@@ -198,6 +215,7 @@ static void change_apply(struct store_change *pending)
     for (str record, rest = records; pb_take_record(&rest, SIZE_MAX, &record, NULL) == PB_RECORD;)
         apply(acks, record);
     broadcast(acks, records);
+    report_user_change(acks, records);
 }
 
 static void change_free(struct store_change *pending)

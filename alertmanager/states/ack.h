@@ -48,10 +48,12 @@ struct ack {
 
 struct acks;
 
-struct acks_out { // both callbacks may be NULL
+struct acks_out { // each callback may be NULL
     void (*broadcast)(void *owner, str records);
     // Called after a local or a peer's record was stored. The callback may call acks_resolve.
     void (*on_change)(void *owner, const struct ack *ack);
+    // Called when acks_add or acks_undo has taken effect, with the request's records: at least one.
+    void (*on_user_change)(void *owner, struct ack *const *acks, size_t count);
     void *owner;
 };
 

@@ -132,6 +132,9 @@ struct am {
     struct alerts *alerts;
     struct silences *silences;
     struct acks *acks; // NULL in safe mode, or if their files cannot be read
+    struct {
+        uint64_t made, undone;
+    } ack_counts; // alerts, by requests to this peer
     struct nflog *nflog;
     struct ledger ledger;    // initialized together with nflog
     struct am_stores stores; // the files that hold the alerts, silences, acks, nflog and ledger

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Passes changes of acknowledgements to the peers, the dispatcher and the history, and stores the
-// episodes that links in notifications refer to.
+// Passes changes of acknowledgements to the peers, the dispatcher, the history, the log and the
+// event recorder, and stores the episodes that links in notifications refer to.
 #include "alertmanager/wiring/am.h"
+#include "alertmanager/wiring/am_events.h"
 #include "alertmanager/wiring/am_history.h"
 
 // The least time for which a list of episodes is kept after a notification has linked to it.
@@ -28,9 +29,35 @@ static void on_change(void *owner, const struct ack *ack)
         acks_resolve(am->acks, a);
 }
 
+// Only the peer that has served the request reports it, so that a cluster reports it once.
+static void on_user_change(void *owner, struct ack *const *acks, size_t count)
+{
+    struct am *am = owner;
+    const struct ack *first = acks[0];
+    bool is_undo = first->state == ACK_UNDONE;
+    str name = labels_value(first->labels, S("alertname"), NULL);
+    if (is_undo) {
+        am->ack_counts.undone += count;
+        log_info(&am->log, "Acknowledgement undone", LOG_STR("id", first->id),
+                 LOG_INT("alerts", count), LOG_STR("alertname", name),
+                 LOG_STR("created_by", first->author.name), LOG_STR("user", first->author.user));
+    } else {
+        am->ack_counts.made += count;
+        log_info(&am->log, "Alerts acknowledged", LOG_STR("id", first->id),
+                 LOG_INT("alerts", count), LOG_STR("alertname", name),
+                 LOG_STR("created_by", first->author.name), LOG_STR("user", first->author.user),
+                 LOG_DUR("duration", time_truncate(first->ends_at - first->version + DUR_MS(500),
+                                                   DUR_SECONDS(1))),
+                 LOG_STR("comment", first->comment));
+    }
+    for (size_t i = 0; i < count; i++)
+        am_events_put(am, &(struct event){.kind = is_undo ? EVENT_ACK_UNDONE : EVENT_ACKNOWLEDGED,
+                                          .ack = acks[i]});
+}
+
 struct acks_out am_acks_out(struct am *am)
 {
-    return (struct acks_out){broadcast, on_change, am};
+    return (struct acks_out){broadcast, on_change, on_user_change, am};
 }
 
 static bool next_record(void *owner, struct map_walk *walk, struct channel_record *ret)

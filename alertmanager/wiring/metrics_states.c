@@ -105,6 +105,17 @@ static void collect_alert_log(struct metrics *r, const struct alert_log *log,
     metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
 }
 
+static void collect_acks(struct metrics *r, const struct am *am)
+{
+    const struct metric_value rows[] = {
+        COUNTER("tocsin_acknowledgements_total", am->ack_counts.made,
+                "Alerts acknowledged by requests to this peer."),
+        COUNTER("tocsin_acknowledgements_undone_total", am->ack_counts.undone,
+                "Alerts whose acknowledgement was undone by requests to this peer."),
+    };
+    metrics_set(r, rows, ARRAY_LEN(rows), "", NULL);
+}
+
 static void collect_journal(struct metrics *r, const struct am_stores *stores, enum am_store_id id)
 {
     static const struct journal_stats NOT_OPEN;
@@ -129,6 +140,7 @@ void am_metrics_collect_states(struct am *am)
     struct metrics *r = am->metrics->registry;
     collect_nflog(r, am->nflog);
     collect_silences(r, am->silences);
+    collect_acks(r, am);
     collect_alert_log(r, am->stores.alert_log, am->alerts);
     for (enum am_store_id id = 0; id < AM_STORE_COUNT; id++)
         collect_journal(r, &am->stores, id);

@@ -9,6 +9,7 @@ import time
 import unittest
 
 import certificates
+from event_story import FEATURE, read_events
 from harness import Process, alert, holds, request, rfc3339, wait_for
 from on_call import FLAGS, OnCall, hosts
 
@@ -41,6 +42,26 @@ class Acknowledgements(OnCall):
         self.resolve(b, "h1", "h2", "h3")
         self.assertEqual(set(hosts(self.sink.wait(1, peer="team", status="resolved")[0])), {"h1", "h2", "h3"})
         self.assertEqual(self.acknowledged(c), [])
+
+    def test_the_serving_peer_logs_counts_and_exports_it(self):
+        config = self.config(event_recorder={"stdout_outputs": [{"name": "log"}]})
+        a = self.world.alertmanager("a", config, flags=[*FLAGS, FEATURE]).start()
+        b = self.world.alertmanager("b", config, [a], flags=[*FLAGS, FEATURE]).start()
+        self.settle([a, b])
+        self.fire(a, "h1", "h2")
+        made = self.acknowledge(a, "h1", "h2")
+        wait_for("the other peer to have it", lambda: len(self.acknowledged(b)) == 2)
+        request("DELETE", b.address, f"/api/v2/acknowledgement/{made['id']}?createdBy=bob")
+        wait_for("the undo", lambda: not self.acknowledged(a))
+        for am, counts, line, kind, name in (
+                (a, [2, 0], "Alerts acknowledged", "alertAcknowledged", "on-call"),
+                (b, [0, 2], "Acknowledgement undone", "acknowledgementUndone", "bob")):
+            self.assertEqual([am.metric(f"tocsin_acknowledgements{what}_total") for what in ("", "_undone")], counts)
+            am.stop()
+            self.assertRegex(am.log(), f'"{line}" id={made["id"]} alerts=2 alertname=Down created_by={name}')
+            self.assertEqual(sorted((k, e["id"], e["createdBy"], e["labels"]["host"]) for event in read_events(am.log_path)
+                                    for k, e in event["data"].items() if "cknowledge" in k),
+                             [(kind, made["id"], name, host) for host in ("h1", "h2")])
 
     def test_a_new_episode_is_notified_even_with_the_old_start(self):
         am = self.single(self.config(escalate_after="1s"))

@@ -46,10 +46,11 @@ static void begin(struct world *w, const char *config, const char *failing, int 
     w->muting.silenced_for = silenced_for;
     w->muting.owner = w;
     silenced_until = 0;
-    w->options.acks = acks_new(&(struct acks_options){.env = &w->fake.env,
-                                                      .labels = &w->labels,
-                                                      .out = {NULL, on_ack_changed, w}},
-                               NULL, NULL);
+    w->options.acks =
+        acks_new(&(struct acks_options){.env = &w->fake.env,
+                                        .labels = &w->labels,
+                                        .out = {.on_change = on_ack_changed, .owner = w}},
+                 NULL, NULL);
     reload(w);
 }
 
