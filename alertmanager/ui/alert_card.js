@@ -2,7 +2,7 @@
 // A group of alerts as a card: what its alerts share is shown once, and each row has what differs.
 import { ackButton, ackLine, ackSummary, cardTarget, isAcknowledged, offerAck, rowsTarget, undo } from "./acks.js";
 import { headline, suppressionLine, suppressionsOf, suppressionText, values } from "./alert_words.js";
-import { deliveryLines, deliverySummary, statusesOf } from "./delivery.js";
+import { deliveryLines, deliverySummary, receiverLines, statusesOf } from "./delivery.js";
 import { h } from "./dom.js";
 import { copy } from "./frame.js";
 import { absolute, alertLink, labelsLink, whyLink } from "./links.js";
@@ -27,11 +27,12 @@ const PAGE_ROWS = 50; // CARD_PAGE_ROWS of the server
 
 /** @param {Card} c */
 function receiverSummary(c) {
-    const { route, suppressed, count, lead } = c;
+    const { routes, suppressed, count, lead } = c;
     if (suppressed === count) {
-        return joined([route?.receiver, lead.suppressions.length > 0 && h("b", null, suppressionText(lead.suppressions[0]))]);
+        return joined([routes.map((route) => route.receiver).join(", "),
+            lead.suppressions.length > 0 && h("b", null, suppressionText(lead.suppressions[0]))]);
     }
-    return route && [route.receiver, route.isEscalation && " (escalation)", ", ", deliverySummary(c)];
+    return routes.length > 0 && deliverySummary(c);
 }
 
 /** @param {Card} c @param {Row} row @param {Shared} shared @param {Context} page */
@@ -64,19 +65,21 @@ function body(c, page) {
     };
     const links = [...annotationLinks(c.annotations), shared.source && linkOut(c.lead.source, "Source"),
         c.count === 1 && h("a", { href: alertLink(c.lead.id) }, "Details")].filter(Boolean);
+    const routeLabels = Object.assign({}, ...c.routes.map((route) => route.labels).reverse());
     const hasRows = c.count > 1 || Object.keys({ ...c.lead.labels, ...c.lead.annotations }).length > 0;
     return [
         h("div", null,
             shared.suppressions && suppressions.map((s) => h("p", null, suppressionLine(s))),
             annotationTexts({ ...c.annotations, summary: "" }),
             h("div.title", null,
-                h("div.line", null, chips(c.labels, page.choose), c.route?.labels &&
-                    [h("span.soft", null, "Route"), chips(c.route.labels)]),
+                h("div.line", null, chips(c.labels, page.choose), Object.keys(routeLabels).length > 0 &&
+                    [h("span.soft", null, "Route"), chips(routeLabels)]),
                 links.length > 0 && h("p.actions", null, links)),
             h("div.lines", null,
                 (shared.ack || c.rows.length < c.count) && c.acks.map((ack) =>
                     ackLine(ack, page.reload, shared.ack ? {} : { what: `${counted(ack.count, "alert")} acknowledged` })),
-                deliveryLines(statusesOf(c)))),
+                c.routes.length === 1 && deliveryLines(statusesOf(c.routes[0]))),
+            c.routes.length > 1 && h("div.receivers", null, receiverLines(c))),
         hasRows && c.rows.map((row) => alertRow(c, row, shared, page)),
         (page.isPaged || c.count > c.rows.length) && h("div.row", null, h("p.actions", null,
             page.isPaged && pager(c.from, PAGE_ROWS, c.count, page.showRows),
@@ -87,7 +90,7 @@ function body(c, page) {
 
 /** @param {Card} c @param {Context} page */
 function actions(c, { survey, reload }) {
-    const target = () => cardTarget(c, survey);
+    const target = () => cardTarget(c, survey), route = c.routes.at(0);
     // As narrow as the card: what its alerts share, and what the filter says about the rest.
     const draft = { comment: headline(c),
         matchers: withMatchers(matchersOfLabels(c.labels), survey.query.matchers.filter((m) => !Object.hasOwn(c.labels, m.name))) };
@@ -97,8 +100,8 @@ function actions(c, { survey, reload }) {
         c.suppressed < c.count && action(isAcknowledged(c) ? "Change…" : "Comment…", () => offerAck(target(), reload),
             { "data-key": "A", title: "Acknowledge with a comment or another duration" }),
         action("Silence", () => offerSilence(draft, reload), { "data-key": "s" }),
-        c.route && h("a", { href: whyLink({ route: c.route.id, labels: c.groupLabels }), "data-key": "w" }, "Why"),
-        action("Copy link", () => copy(absolute(labelsLink(c.groupLabels, c.route?.receiver)), "Link"), { "data-key": "c" })];
+        route && h("a", { href: whyLink({ route: route.id, labels: c.groupLabels }), "data-key": "w" }, "Why"),
+        action("Copy link", () => copy(absolute(labelsLink(c.groupLabels, route?.receiver)), "Link"), { "data-key": "c" })];
 }
 
 /** @param {Card} c @param {Context} page */
@@ -114,7 +117,7 @@ export function alertCard(c, page) {
         count: [h("span", null, counted(c.count, "alert"), c.suppressed > 0 && !isSuppressed && `, ${figure(c.suppressed)} suppressed`),
             strip(c)],
         when: time.since(c.since),
-        details: [joined([values({ ...c.groupLabels, alertname: name }), receiverSummary(c)], c.route ? " → " : " · "), ackSummary(c)],
+        details: [joined([values({ ...c.groupLabels, alertname: name }), receiverSummary(c)], c.routes.length ? " → " : " · "), ackSummary(c)],
         actions: actions(c, page),
         body: () => body(c, page),
     });

@@ -37,13 +37,22 @@ import { iso, setServerTime } from "./time.js";
  *     integrations: (FailingIntegration & { receiver: string })[],
  * }} Failures */
 
-/** A group. `lead` is its worst alert; `rows` are some of them, from index `from` on. `digest` identifies the set of its alerts.
+/** A route that `count` of a card's alerts take. They may be in several `groups` there; `groupLabels` are the first one's, and
+ * `notifiedAt` is parallel to `deliveries`. `intervals` mute the route now.
+ * @typedef {{
+ *     id: string, receiver: string, isEscalation?: true, count: number, suppressed: number, intervals: Suppression[],
+ *     groupLabels: Labels, groups: { subject: string, notifiedAt: number[] }[], lacksGroups?: true,
+ *     deliveries: CardDelivery[], labels?: Labels,
+ * }} CardRoute */
+
+/** A group on the first of its `routes`, which are empty with custom grouping.
+ * `lead` is its worst alert; `rows` are some of them, from index `from` on. `digest` identifies the set of its alerts.
  * `unhandled` ones are neither suppressed nor acknowledged.
  * @typedef {{
  *     id: string, severity: Severity, since: number, digest: string,
  *     count: number, suppressed: number, acknowledged: number, unhandled: number, acks: Ack[],
  *     groupLabels: Labels, labels: Labels, annotations: Labels, lead: Row, from: number, rows: Row[],
- *     route?: { id: string, receiver: string, subject: string, isEscalation?: true, deliveries: CardDelivery[], labels?: Labels },
+ *     routes: CardRoute[],
  * }} Card */
 
 /** @typedef {{ name: string, count: number, kinds: number, values: { value: string, count: number }[] }} Facet */
@@ -149,7 +158,8 @@ const groupParams = (g) => [["route", g.route], ...labelParams(g.labels)];
 const surveyParams = (q) => [...filterParams(q), ...STATES.map((name) => [name, q[name]]), ["receiver", q.receiver],
     ["severity", q.severity], ...(q.group ? [["group", q.group.join(",")]] : [])];
 
-/** @type {(q: AlertsQuery, more: Partial<Place> & { only?: string, value?: string, fingerprint?: string }) => Promise<Survey>} */
+/** @type {(q: AlertsQuery, more: Partial<Place> & { only?: string, route?: string, value?: string, fingerprint?: string }) =>
+ *     Promise<Survey>} */
 export const survey = async (query, more) => ({
     query, ...await call("GET", "pages/alerts",
         [...surveyParams(query), ...query.rows.map((page) => ["rows", page]), ...Object.entries(more)]),

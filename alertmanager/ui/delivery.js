@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // What is known about the delivery of a card's alerts to each integration. Successes come with the card, from the
 // notification log. Failures are known only to the peer that made the attempt, so all peers are asked for them.
+import { suppressionText } from "./alert_words.js";
 import * as api from "./api.js";
 import { h } from "./dom.js";
+import { whyLink } from "./links.js";
 import { Remote } from "./live.js";
 import { joined, shape } from "./pieces.js";
 import * as time from "./time.js";
 import { figure } from "./words.js";
 
-/** @import { Card, CardDelivery } from "./api.js" */
+/** @import { Card, CardDelivery, CardRoute } from "./api.js" */
 
 /** @typedef {{ since: number, error: string, peer: string }} Failure */
 /** @typedef {CardDelivery & { state: keyof STATES, failure?: Failure }} Status */
@@ -20,19 +22,19 @@ const FRESH_MS = 2000;
 let loadedAt = 0;
 const failures = new Remote(async () => {
     const { members } = await api.failures();
-    /** @type {Map<string, Failure & { at: number }>} */
+    /** @type {Map<string, Failure & { at: number, isUnlisted?: boolean }>} */
     const found = new Map();
-    /** @param {string} key @param {Failure & { at: number }} failure */
+    /** @param {string} key @param {Failure & { at: number, isUnlisted?: boolean }} failure */
     const add = (key, failure) => {
         const known = found.get(key) ?? failure;
-        found.set(key, { ...(known.at > failure.at ? known : failure), since: Math.min(known.since, failure.since) });
+        found.set(key, { ...(known.at > failure.at ? known : failure), since: Math.min(known.since, failure.since),
+            isUnlisted: known.isUnlisted || failure.isUnlisted });
     };
     for (const { name, says } of members) {
         const peer = members.length > 1 ? name : "";
         says?.groups.forEach((g) => add(`${g.subject} ${g.integration}`, { ...g, peer }));
-        if (says?.lacksGroups) {
-            says.integrations.forEach((i) => add(`${i.integration} ${i.receiver}`, { ...i, at: Infinity, peer }));
-        }
+        says?.integrations.forEach((i) =>
+            add(`${i.integration} ${i.receiver}`, { ...i, at: Infinity, peer, isUnlisted: says.lacksGroups }));
     }
     loadedAt = Date.now();
     return found;
@@ -45,17 +47,30 @@ export function refreshFailures() {
     }
 }
 
-/** Empty if the card has no route, or nothing to notify. @param {Card} card @returns {Status[]} */
-export function statusesOf({ route, suppressed, count }) {
-    return !route || suppressed === count ? [] : route.deliveries.map((d) => {
-        const failure = failures.value?.get(`${route.subject} ${d.integration}`) ??
-            (d.pending ? failures.value?.get(`${d.integration} ${route.receiver}`) : undefined);
-        if (failure && failure.at > d.notifiedAt && d.pending + d.notified > 0) {
+/** Where a peer or the card does not list all groups, a failure of the integration counts for the alerts that it lacks.
+ * @param {CardRoute} route @param {CardDelivery} d @param {number} index of `d` */
+function failureOf(route, d, index) {
+    const ofGroup = route.groups.map(({ subject, notifiedAt }) => {
+        const failure = failures.value?.get(`${subject} ${d.integration}`);
+        return failure && failure.at > notifiedAt[index] ? failure : undefined;
+    }).find(Boolean);
+    const ofAny = failures.value?.get(`${d.integration} ${route.receiver}`);
+    return ofGroup ?? (d.pending && (ofAny?.isUnlisted || route.lacksGroups) ? ofAny : undefined);
+}
+
+/** Empty if the route has nothing to notify. @param {CardRoute} route @returns {Status[]} */
+export function statusesOf(route) {
+    return route.suppressed === route.count ? [] : route.deliveries.map((d, index) => {
+        const failure = failureOf(route, d, index);
+        if (failure && d.pending + d.notified > 0) {
             return { ...d, state: "failing", failure };
         }
         return { ...d, state: d.pending ? "pending" : d.withheld ? "withheld" : "delivered" };
     });
 }
+
+/** @param {CardRoute} route */
+const isFailing = (route) => statusesOf(route).some((s) => s.state === "failing");
 
 /** @param {Status} s */
 function stateText(s) {
@@ -73,16 +88,34 @@ function stateText(s) {
     }
 }
 
-/** For a card's head: the worst state, with its integrations unless that is all of them. @param {Card} card */
-export function deliverySummary(card) {
-    const all = statusesOf(card), state = Object.keys(STATES).find((name) => all.some((s) => s.state === name));
+/** @param {CardRoute} route */
+const role = (route) => route.isEscalation && " (escalation)";
+
+/** Why a route has no statuses. @param {CardRoute} route */
+const idleText = ({ deliveries, intervals }) =>
+    (!deliveries.length ? "which has no integrations" : intervals.length ? suppressionText(intervals[0]).replace("M", "m") : "suppressed");
+
+/** The worst state, with its integrations unless that is all of them. @param {CardRoute} route */
+function routeSummary(route) {
+    const all = statusesOf(route), state = Object.keys(STATES).find((name) => all.some((s) => s.state === name));
     const worst = all.filter((s) => s.state === state).sort((a, b) => a.notifiedAt - b.notifiedAt);
-    return !state ? "which has no integrations"
-        : [worst.length < all.length && worst.map((s) => s.integration).join(", ") + " ", stateText(worst[0])];
+    return [route.receiver, role(route), ", ", !state ? idleText(route)
+        : [worst.length < all.length && worst.map((s) => s.integration).join(", ") + " ", stateText(worst[0])]];
 }
+
+/** For a card's head, which may cut the line short: failing receivers come first. @param {Card} card */
+export const deliverySummary = ({ routes }) =>
+    joined([...routes].sort((a, b) => Number(isFailing(b)) - Number(isFailing(a))).map(routeSummary));
 
 /** One line for each integration. @param {Status[]} statuses */
 export const deliveryLines = (statuses) => statuses.map((s) => h("p.marked", { key: s.integration }, shape(STATES[s.state]),
     h("span", null, h("span.soft", null, s.integration + " "), joined([
         [stateText(s), s.failure && [s.failure.peer && ` on ${s.failure.peer}`, ": ", s.failure.error]],
         s.state !== "delivered" && s.notified > 0 && h("span.soft", null, "last delivered ", time.relative(s.notifiedAt))]))));
+
+/** Each receiver as a link to its reasons, and a line for each of its integrations. @param {Card} card */
+export const receiverLines = (card) => card.routes.map((route) => h("div.lines", { key: route.id },
+    h("p", null, h("a", { href: whyLink({ route: route.id, labels: route.groupLabels }) }, route.receiver),
+        h("span.soft", null, role(route), route.count < card.count && `, ${figure(route.count)} of ${figure(card.count)} alerts`,
+            !statusesOf(route).length && ", " + idleText(route))),
+    deliveryLines(statusesOf(route))));

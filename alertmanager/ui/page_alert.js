@@ -4,10 +4,10 @@
 import { ackButton, ackLine, offerAck, rowsTarget, viewPeerWarning } from "./acks.js";
 import { suppressionLine, values } from "./alert_words.js";
 import * as api from "./api.js";
-import { deliveryLines, refreshFailures, statusesOf } from "./delivery.js";
+import { receiverLines, refreshFailures } from "./delivery.js";
 import { h } from "./dom.js";
 import { copy } from "./frame.js";
-import { absolute, alertLink, ANY_STATE, historyLink, whyLink } from "./links.js";
+import { absolute, alertLink, ANY_STATE, historyLink } from "./links.js";
 import { Remote } from "./live.js";
 import { matchersOfLabels } from "./matchers.js";
 import { action, annotationLinks, annotationTexts, chips, empty, error, linkOut, panel, verdict } from "./pieces.js";
@@ -28,7 +28,7 @@ export class AlertPage {
     constructor(params, fingerprint) {
         this.fingerprint = fingerprint;
         this.cursor = params.get("cursor") ?? "";
-        /** One for each route; none unless it fires. @type {Remote<Card[]>} */
+        /** One if it fires, or else none. @type {Remote<Card[]>} */
         this.cards = new Remote(async () =>
             (await api.survey(ANY_STATE, { fingerprint })).items.filter((c) => c.lead.id === fingerprint));
         this.history = new Remote(async () => ({
@@ -49,9 +49,9 @@ export class AlertPage {
         this.history.isLoading || this.history.load();
     }
 
-    /** @param {Card} card @param {boolean} isSuppressed on all of its routes */
-    viewFiring(card, isSuppressed) {
-        const { severity, since, ack } = card.lead;
+    /** @param {Card} card */
+    viewFiring(card) {
+        const { severity, since, ack } = card.lead, isSuppressed = card.suppressed > 0;
         return h("div.lines", null,
             verdict(isSuppressed ? "held" : ack ? "acknowledged" : severity,
                 ["Firing for ", time.since(since), isSuppressed && ", suppressed"],
@@ -70,13 +70,9 @@ export class AlertPage {
             hasExpired && "Its sender stopped resending it, and did not report a resolution.");
     }
 
-    /** @param {Card[]} cards */
-    viewDeliveries(cards) {
-        return cards.length > 0 && panel("Delivery", cards.map((card) => card.route && h("div.lines", { key: card.id },
-            h("p", null, h("a", { href: whyLink({ route: card.route.id, labels: card.groupLabels }) }, card.route.receiver),
-                card.route.isEscalation && h("span.soft", null, " (escalation)"),
-                !card.route.deliveries.length && " has no integrations"),
-            card.lead.suppressions.map((s) => h("p", null, suppressionLine(s))), deliveryLines(statusesOf(card)))));
+    /** @param {Card} card */
+    viewDeliveries(card) {
+        return panel("Delivery", card.lead.suppressions.map((s) => h("p", null, suppressionLine(s))), receiverLines(card));
     }
 
     /** @param {HistoryEvent[]} episodes */
@@ -126,11 +122,11 @@ export class AlertPage {
         const texts = annotationTexts({ ...annotations, summary: "" });
         return h("div.stack", null,
             h("div.field", null, h("h1", null, title), h("div.title", null, chips(labels), this.viewActions(labels, title, card))),
-            card ? this.viewFiring(card, cards.every((c) => c.suppressed)) : this.viewResolved(episode),
+            card ? this.viewFiring(card) : this.viewResolved(episode),
             h("div.columns.alert", null,
                 h("div.stack", null,
                     texts.length + links.length > 0 && panel("Annotations", texts, links.length > 0 && h("p.actions", null, links)),
-                    this.viewDeliveries(cards), this.viewEpisodes(episodes)),
+                    card && this.viewDeliveries(card), this.viewEpisodes(episodes)),
                 this.viewEvents()));
     }
 }

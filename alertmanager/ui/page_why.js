@@ -51,7 +51,8 @@ function viewVerdict({ why, card, suppressions, steps }) {
     const { receiver, integrations } = why;
     const notifiedAt = Math.max(0, ...integrations.map((i) => i.notifiedAt ?? 0));
     const last = notifiedAt > 0 && ["The last notification was delivered ", time.relative(notifiedAt), "."];
-    const statuses = card ? statusesOf(card) : [], has = (/** @type {string} */ state) => statuses.some((s) => s.state === state);
+    const statuses = card ? statusesOf(card.routes[0]) : [];
+    const has = (/** @type {string} */ state) => statuses.some((s) => s.state === state);
     // Without a card, what fails is a resolved notification.
     const failures = integrations.flatMap((i) => steps.filter((s) => s.integration === i.integration && !s.decision.startsWith("waits"))
         .slice(0, 1).filter((s) => s.decision === "failed" && s.moment > (i.notifiedAt ?? 0)));
@@ -99,7 +100,7 @@ function viewSteps({ why, steps }) {
 
 /** A repeat needs an alert that was notified and is neither suppressed nor acknowledged. @param {Story} story */
 function nextRepeat({ why, card }) {
-    const notifiedAt = card ? Math.min(...statusesOf(card).filter((s) => s.notified).map((s) => s.notifiedAt)) : Infinity;
+    const notifiedAt = card ? Math.min(...statusesOf(card.routes[0]).filter((s) => s.notified).map((s) => s.notifiedAt)) : Infinity;
     if (!card || notifiedAt === Infinity) {
         return null;
     }
@@ -129,7 +130,7 @@ const viewLog = ({ why, card }) => why.integrations.length > 0 && panel("Last no
         ? [`${figure(i.firing ?? 0)} firing, ${figure(i.resolved ?? 0)} resolved`,
             h("p.soft", null, "Delivered ", time.at(i.notifiedAt), ".")]
         : "none"])),
-    card && deliveryLines(statusesOf(card).filter((s) => s.state !== "delivered")));
+    card && deliveryLines(statusesOf(card.routes[0]).filter((s) => s.state !== "delivered")));
 
 /** @param {Preview["texts"][0]} t */
 function viewText(t) {
@@ -153,7 +154,7 @@ export class WhyPage {
         this.story = new Remote(async () => {
             const why = await api.why(group);
             const cardOf = async (/** @type {boolean} */ active) =>
-                (await api.survey({ ...ANY_STATE, matchers, active }, { only: why.id })).items.at(0);
+                (await api.survey({ ...ANY_STATE, matchers, active }, { only: why.id, route: group.route })).items.at(0);
             const card = await cardOf(true), suppressed = card?.suppressed ? await cardOf(false) : undefined;
             return { why, card, suppressions: suppressed ? suppressionsOf(suppressed) : [], steps: stepsOf(why) };
         });

@@ -32,7 +32,7 @@ class UiOnCall(OnCall):
         on_a.wait_text("Nothing is firing")
         on_a.evaluate("localStorage.defaultCreator = 'ann'")
         self.fire(a, "h1", "h2")
-        on_a.wait_text("2 alerts in 2 groups")
+        on_a.wait_text("2 alerts in 1 group")
         on_a.click("Acknowledge 1 h")
         on_c.call("Page.bringToFront")
         on_c.wait_text("Acknowledged by ann")
@@ -99,6 +99,28 @@ class UiOnCall(OnCall):
         page.wait_text("webhook[1] notified", ".body")
         self.assertRegex(page.text(".body"), r"webhook\[0\] failing since .* on a: .*status code 400")
         self.assertEqual(b.get("/api/v2/troubles").json(), [])
+
+    def test_an_alert_on_several_routes_is_in_one_card(self):
+        self.sink.answers["/hook/chat"] = lambda m: 400 if "h2" in hosts(m) else 200
+        am = self.single(json.dumps({
+            "route": {"receiver": "team", "group_by": ["alertname"], "group_wait": "0s", "routes": [
+                {"receiver": "boss", "escalation": True, "group_by": ["..."], "group_wait": "5m", "continue": True},
+                {"continue": True},
+                {"receiver": "chat", "group_by": ["host"], "matchers": ["host=~h1|h2"], "continue": True},
+                {"receiver": "night", "mute_time_intervals": ["always"]}]},
+            "time_intervals": [{"name": "always", "time_intervals": [{"weekdays": ["sunday:saturday"]}]}],
+            "receivers": [{"name": name, "webhook_configs": [{"url": self.sink.url(name)}]}
+                          for name in ("team", "boss", "chat", "night")]}))
+        self.fire(am, "h1", "h2", "h3")
+        self.fire(am, "h4", name="Slow")
+        page = self.open(am)
+        page.wait_text("4 alerts in 2 groups")
+        for text in "Down → chat, failing since", "team, notified", "night, muted during always":
+            page.wait_text(text, ".details")
+        page.click("Down")
+        page.wait_text("chat, 2 of 3 alerts", ".body")
+        page.click("boss", ".body")
+        page.wait_text("boss has not been notified yet", ".verdict")
 
     def test_more_failing_groups_than_a_peer_can_list(self):
         self.sink.answers["/hook/pager"] = 400

@@ -3,6 +3,8 @@
 
 #include "base/core/alloc.h"
 
+#include <limits.h>
+
 #define SLICE_STEPS_MAX 2048
 // The most by which the peer that made a link and this peer may disagree on when an alert arrived.
 #define LINK_ARRIVAL_MARGIN DUR_MINUTES(1)
@@ -55,6 +57,7 @@ void alerts_view_init(struct alerts_view *s, struct am *am, const struct api_que
     str names = url_param_first(p, S("group"), &s->is_custom);
     while (names.n && s->group_by_count < VIEW_GROUPED_MAX)
         str_cut(names, ',', &s->group_by[s->group_by_count++], &names);
+    s->route_id = url_param_first(p, S("route"), NULL);
     s->only = read_id(url_param_first(p, S("only"), NULL));
     s->fingerprint = read_id(url_param_first(p, S("fingerprint"), NULL));
     uint64_t ms;
@@ -166,26 +169,36 @@ static void add_to_card(struct alerts_view *s, const struct card_row *row)
     }
 }
 
-// Adds the alert for each of s->routes. With custom grouping it is added once, preferably with a
-// route on which it is not suppressed.
+// Chooses the row's main route among s->routes.
+static void choose_route(const struct alerts_view *s, struct card_row *row)
+{
+    int best = INT_MAX;
+    for (size_t i = 0; i < s->routes.count && best > 0; i++) {
+        const struct route *route = s->routes.items[i];
+        bool is_muted = muting_is_on(route, s->am->env, s->now);
+        int rank = is_muted ? 2 : route->is_escalation;
+        if (rank >= best)
+            continue;
+        best = rank;
+        row->route = route;
+        row->is_suppressed = row->is_always_suppressed || is_muted;
+    }
+}
+
 static void show(struct alerts_view *s, struct card_row row)
 {
     const struct labels *labels = row.alert->labels;
-    bool is_suppressed = row.is_suppressed, is_notified = false;
+    choose_route(s, &row);
+    if (s->window.limit)
+        add_to_card(s, &row);
     for (size_t i = 0; i < s->routes.count; i++) {
-        row.route = s->routes.items[i];
-        row.is_suppressed = is_suppressed || muting_is_on(row.route, s->am->env, s->now);
-        bool is_best = !is_notified && (!row.is_suppressed || i + 1 == s->routes.count);
-        if (s->window.limit && (!s->is_custom || is_best))
-            add_to_card(s, &row);
         if (is_first_to_receiver(&s->routes, i))
-            count_facet(s, &s->receivers, S("receiver"), row.route->receiver->name);
-        is_notified |= !row.is_suppressed;
+            count_facet(s, &s->receivers, S("receiver"), s->routes.items[i]->receiver->name);
     }
     for (size_t i = 0; i < labels->count; i++)
         count_facet(s, &s->labels, labels_name_at(labels, i), labels_value_at(labels, i));
     s->shown++;
-    s->suppressed += !is_notified;
+    s->suppressed += row.is_suppressed;
     s->acknowledged += row.is_acknowledged;
 }
 
@@ -200,7 +213,8 @@ static bool narrow_routes(struct alerts_view *s, const struct api_alert_status *
     size_t kept = 0;
     for (size_t i = 0; i < s->routes.count; i++) {
         const struct route *route = s->routes.items[i];
-        if (!api_query_has_receiver(q, route->receiver))
+        if (!api_query_has_receiver(q, route->receiver) ||
+            (s->route_id.n && !str_eq(route->id, s->route_id)))
             continue;
         bool is_muted = muting_is_on(route, s->am->env, s->now);
         if (is_unwanted || (is_muted && !q->muted))
@@ -266,7 +280,7 @@ static void read_alert(struct alerts_view *s, struct alert *a)
     struct card_row row = {.alert = a,
                            .severity = severity_of(labels_value(a->labels, S("severity"), NULL),
                                                    labels_value(a->labels, S("priority"), NULL)),
-                           .is_suppressed = status.silenced_by.count || status.inhibited_by,
+                           .is_always_suppressed = status.silenced_by.count || status.inhibited_by,
                            .is_acknowledged = status.ack != NULL};
     bool is_hidden = narrow_routes(s, &status);
     s->by_severity[row.severity] += s->routes.count > 0;
@@ -329,7 +343,8 @@ static void check_next(struct alerts_view *s)
 {
     if (s->next == s->to)
         s->step = VIEW_IS_DONE;
-    else if (card_check_deliveries(s->order[s->next], s->am))
+    else if (card_check_deliveries(s->order[s->next], s->am,
+                                   s->route_id.n ? NULL : s->config->route))
         s->next++;
 }
 

@@ -3,8 +3,12 @@
 // alerts. A card is a group of alerts (card.h), the facets are counts by label value (facets.h),
 // and the window is the range of cards on the screen.
 //
-//   each alert ─► filter, words ─► its routes ─► totals, facets, its cards ─► order ─► window
+//   each alert ─► filter, words ─► its routes ─► totals, facets, its card ─► order ─► window
 //   ─► deliveries of the window's cards
+//
+// An alert's main route decides its card. Among the routes that the request selects, it is the
+// first that is neither muted nor an escalation; failing that, the first that is not muted, or the
+// first.
 //
 // All steps run in slices. Views are computed one after another, so all requests together take as
 // much memory and event loop time as one.
@@ -14,6 +18,7 @@
 //   severity     critical, warning, info or other
 //   group        comma-separated label names that replace the routes' group_by
 //   only         the ID of a single card to return
+//   route        the ID of a route: selects its alerts, and the cards show no other route
 //   fingerprint  selects a single alert
 //   asOf         Unix milliseconds: selects the alerts that fired then and are still stored
 //   link         a token (notify/templates/ack_link.h): selects its episodes, as one card
@@ -39,6 +44,7 @@ struct alerts_view {
     struct api_query query;
     struct search words, value;
     enum severity severity; // SEVERITIES: any
+    str route_id;           // empty: any
     bool is_custom;
     str group_by[VIEW_GROUPED_MAX];
     size_t group_by_count;

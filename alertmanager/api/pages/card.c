@@ -3,11 +3,11 @@
 
 #include "base/core/alloc.h"
 
-#define EPISODES_PER_CHECK 128
+#define EPISODES_PER_CHECK 64
 
 struct card_episode {
-    uint64_t hash; // the alert's hash in the notification log
-    bool is_acknowledged;
+    struct labels *labels; // a reference
+    bool is_always_suppressed, is_acknowledged;
 };
 
 void card_init(struct card *c, uint64_t id, const struct route *route, struct labels *labels,
@@ -88,8 +88,9 @@ static void count_alert(struct card *c, const struct card_row *row, const struct
         still_shared(c->shared_annotations, c->first->annotations, a->annotations);
     if (ack)
         count_ack(c, ack, a);
-    if (c->route && c->route->receiver->integration_count > 0 && !row->is_suppressed) {
-        struct card_episode episode = {labels_xxh64(a->labels), row->is_acknowledged};
+    if (c->route) {
+        struct card_episode episode = {labels_ref(a->labels), row->is_always_suppressed,
+                                       row->is_acknowledged};
         buf_put(&c->episodes, str_from(&episode, sizeof(episode)));
     }
 }
@@ -122,30 +123,98 @@ void card_finish(struct card *c)
     keep_first_rows(c, c->rows_to);
     if (c->rows_from >= c->row_count)
         c->rows_from = (c->row_count - 1) / CARD_PAGE_ROWS * CARD_PAGE_ROWS;
-    if (c->route && c->route->receiver->integration_count > 0)
-        c->deliveries = mem_zalloc(c->route->receiver->integration_count * sizeof(*c->deliveries));
 }
 
-bool card_check_deliveries(struct card *c, struct am *am)
+// ---- deliveries --------------------------------------------------------------------------------
+
+// Returns the card's state of this route, or NULL if the card has no room for another route.
+static struct card_route *route_of(struct card *c, const struct route *route)
+{
+    for (size_t i = 0; i < c->route_count; i++) {
+        if (c->routes[i]->route == route)
+            return c->routes[i];
+    }
+    if (c->route_count == CARD_ROUTES_MAX)
+        return NULL;
+    struct card_route *r =
+        mem_zalloc(sizeof(*r) + route->receiver->integration_count * sizeof(*r->deliveries));
+    r->route = route;
+    c->routes = mem_resize(c->routes, c->route_count + 1, sizeof(struct card_route *));
+    return c->routes[c->route_count++] = r;
+}
+
+static void name_group(struct card_route *r, struct labels *group)
+{
+    for (size_t i = 0; i < r->group_count; i++) {
+        if (r->groups[i] == group)
+            return;
+    }
+    if (r->group_count < CARD_GROUPS_MAX)
+        r->groups[r->group_count++] = labels_ref(group);
+    else
+        r->lacks_groups = true;
+}
+
+static void look_up_group(struct card_route *r, struct am *am, struct labels *group)
+{
+    if (r->current == group)
+        return;
+    labels_unref(r->current);
+    r->current = labels_ref(group);
+    name_group(r, group);
+    for (size_t i = 0; i < r->route->receiver->integration_count; i++) {
+        struct pages_notification last = pages_last_notification(am, r->route, group, i);
+        r->deliveries[i].entry = last.entry;
+        r->deliveries[i].notified_at = MAX(r->deliveries[i].notified_at, last.sent_at);
+    }
+}
+
+static void check_episode(struct card *c, struct am *am, const struct route *route,
+                          const struct card_episode *e)
+{
+    defer(labels_unref_p) struct labels *group =
+        route == c->route ? labels_ref(c->labels)
+                          : route_group_labels(route, &am->labels, e->labels);
+    struct card_route *r = route_of(c, route);
+    if (!r)
+        return;
+    look_up_group(r, am, group);
+    r->count++;
+    if (e->is_always_suppressed || muting_is_on(route, am->env, env_now(am->env))) {
+        r->suppressed++;
+        return;
+    }
+    uint64_t hash = labels_xxh64(e->labels);
+    for (size_t i = 0; i < route->receiver->integration_count; i++) {
+        struct card_delivery *d = &r->deliveries[i];
+        if (d->entry && nflog_entry_has_firing(d->entry, &hash, 1))
+            d->notified++;
+        else if (e->is_acknowledged && route->is_escalation)
+            d->withheld++;
+        else
+            d->pending++;
+    }
+}
+
+bool card_check_deliveries(struct card *c, struct am *am, const struct route *root)
 {
     const struct card_episode *episodes = (const struct card_episode *)c->episodes.p;
     size_t count = c->episodes.n / sizeof(*episodes);
-    size_t end = MIN(c->checked + EPISODES_PER_CHECK, count);
-    for (size_t i = 0; c->deliveries && i < c->route->receiver->integration_count; i++) {
-        struct card_delivery *d = &c->deliveries[i];
-        struct pages_notification last = pages_last_notification(am, c->route, c->labels, i);
-        d->notified_at = last.sent_at;
-        for (size_t k = c->checked; k < end; k++) {
-            if (last.entry && nflog_entry_has_firing(last.entry, &episodes[k].hash, 1))
-                d->notified++;
-            else if (episodes[k].is_acknowledged && c->route->is_escalation)
-                d->withheld++;
-            else
-                d->pending++;
+    defer(route_list_done) struct route_list routes = {0};
+    for (size_t end = MIN(c->checked + EPISODES_PER_CHECK, count); c->checked < end; c->checked++) {
+        const struct card_episode *e = &episodes[c->checked];
+        check_episode(c, am, c->route, e);
+        routes.count = 0;
+        if (root)
+            route_match(root, e->labels, &routes);
+        for (size_t i = 0; i < routes.count; i++) {
+            if (routes.items[i] != c->route)
+                check_episode(c, am, routes.items[i], e);
         }
     }
-    c->checked = end;
-    return end == count;
+    for (size_t i = 0; i < c->route_count; i++)
+        labels_unref(take(&c->routes[i]->current));
+    return c->checked == count;
 }
 
 void card_done(struct card *c)
@@ -155,7 +224,15 @@ void card_done(struct card *c)
         alert_unref(c->acks[i].alert);
     mem_free(c->acks);
     mem_free(c->rows);
-    mem_free(c->deliveries);
+    for (size_t i = 0; i < c->route_count; i++) {
+        for (size_t k = 0; k < c->routes[i]->group_count; k++)
+            labels_unref(c->routes[i]->groups[k]);
+        mem_free(c->routes[i]);
+    }
+    mem_free(c->routes);
+    const struct card_episode *episodes = (const struct card_episode *)c->episodes.p;
+    for (size_t i = 0; i < c->episodes.n / sizeof(*episodes); i++)
+        labels_unref(episodes[i].labels);
     buf_done(&c->episodes);
     alert_unref(c->first);
     labels_unref(c->labels);

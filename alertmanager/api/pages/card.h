@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // card.h: a group of alerts as the web UI shows it: totals over all of them, and the few rows that
-// will be displayed.
+// will be displayed. An alert is in one card: that of its group on its main route (alerts_view.h).
+// The card has the delivery state of all routes of its alerts.
 //
 //   card_init ─► card_add… ─► (if it is displayed) card_finish ─► card_check_deliveries… ─►
 //   card_done
@@ -20,12 +21,16 @@
 // Further ones count as not shared.
 #define CARD_SHARED_MAX 64
 #define CARD_ACKS_MAX   8 // the most acknowledgements shown in detail; all are counted
+#define CARD_ROUTES_MAX 64
+#define CARD_GROUPS_MAX 16 // the most groups of one route that are named
 
 struct card_row {
-    struct alert *alert; // a reference
-    const struct route *route;
+    struct alert *alert;       // a reference
+    const struct route *route; // the alert's main route
     enum severity severity;
-    bool is_suppressed, is_acknowledged;
+    bool is_suppressed;        // on its main route
+    bool is_always_suppressed; // silenced or inhibited, which holds for all routes
+    bool is_acknowledged;
 };
 
 struct card_ack {
@@ -36,16 +41,29 @@ struct card_ack {
 
 // The delivery state of a card's unsuppressed alerts at one integration.
 struct card_delivery {
-    time_ns notified_at; // the group's latest notification; 0: none
-    size_t notified;     // alerts that this notification listed as firing
+    time_ns notified_at; // the latest notification of any of their groups; 0: none
+    size_t notified;     // alerts that their group's latest notification listed as firing
     size_t withheld;     // alerts that are acknowledged, on an escalation route
     size_t pending;      // all other alerts
+    const struct nflog_entry *entry; // of card_route.current; may be NULL
+};
+
+struct card_route {
+    const struct route *route;
+    size_t count, suppressed;               // the card's alerts on this route
+    struct labels *groups[CARD_GROUPS_MAX]; // references to the labels of their first groups
+    size_t group_count;
+    bool lacks_groups;
+    // A reference to the labels of the group that was looked up last. It is NULL between two calls
+    // of card_check_deliveries, since the notification log may change then.
+    struct labels *current;
+    struct card_delivery deliveries[]; // one per integration of the receiver
 };
 
 struct card {
     struct heap_node node;
     uint64_t id;
-    const struct route *route; // NULL: custom grouping
+    const struct route *route; // the main route; NULL: custom grouping
     struct labels *labels;     // a reference
     // A reference to the card's first alert. The two masks have a bit set for each of its labels,
     // and annotations, that all alerts of the card share.
@@ -61,9 +79,10 @@ struct card {
     size_t rows_from, rows_to; // the requested range of rows
     struct card_ack *acks;
     size_t ack_count;
-    struct buf episodes; // a struct card_episode for each unsuppressed alert
+    struct buf episodes; // a struct card_episode for each alert; empty with custom grouping
     size_t checked;      // how many of `episodes` have been compared with the notification log
-    struct card_delivery *deliveries; // one per integration of the receiver; NULL: it has none
+    struct card_route **routes; // the main route comes first
+    size_t route_count;
 };
 
 void card_init(struct card *c, uint64_t id, const struct route *route,
@@ -72,6 +91,7 @@ void card_add(struct card *c, const struct card_row *row, const struct ack *ack 
 // Returns the sort key: unacknowledged cards come first, then the most severe and oldest.
 int64_t card_rank(const struct card *c);
 void card_finish(struct card *c);
-// Compares the next few alerts with the notification log. Returns true when all are done.
-bool card_check_deliveries(struct card *c, struct am *am);
+// Routes the next few alerts from `root`, and compares them with the notification log. If `root` is
+// NULL, only the main route is checked. Returns true when all alerts are done.
+bool card_check_deliveries(struct card *c, struct am *am, const struct route *root);
 void card_done(struct card *c);

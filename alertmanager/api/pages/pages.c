@@ -120,6 +120,13 @@ static void put_intervals(struct json_writer *w, const struct route *route, stru
     }
 }
 
+void pages_put_intervals(struct json_writer *w, const struct route *route, struct env *env)
+{
+    json_member_array(w, "intervals");
+    put_intervals(w, route, env);
+    json_array_end(w);
+}
+
 static void put_silences(struct json_writer *w, struct am *am, struct labels *labels)
 {
     struct silence_ids ids = {0};

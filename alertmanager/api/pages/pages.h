@@ -68,6 +68,8 @@ void pages_put_hash(struct json_writer *w, const char *key, uint64_t hash);
 // suppress an alert with these labels on `route`.
 void pages_put_suppressions(struct json_writer *w, struct am *am, struct labels *labels,
                             const struct route *route);
+// Writes the member "intervals": only the time intervals among those.
+void pages_put_intervals(struct json_writer *w, const struct route *route, struct env *env);
 
 // The requested part of a list: `limit` items, a third of them before the item that the user is
 // looking at. That item has the ID `around` or, if that has gone, the index `at`.

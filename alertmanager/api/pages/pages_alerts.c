@@ -80,13 +80,13 @@ static void put_row(struct json_writer *w, struct am *am, const struct card *c,
     json_object_end(w);
 }
 
-static void put_deliveries(struct json_writer *w, const struct card *c)
+static void put_deliveries(struct json_writer *w, const struct card_route *r)
 {
-    const struct config_receiver *receiver = c->route->receiver;
+    const struct config_receiver *receiver = r->route->receiver;
     json_member_array(w, "deliveries");
     for (size_t i = 0; i < receiver->integration_count; i++) {
         const struct integration *in = receiver->integrations[i];
-        const struct card_delivery *d = &c->deliveries[i];
+        const struct card_delivery *d = &r->deliveries[i];
         json_object_begin(w);
         pages_put_integration(w, in->ops->name, in->idx);
         pages_put_time(w, "notifiedAt", d->notified_at);
@@ -98,19 +98,41 @@ static void put_deliveries(struct json_writer *w, const struct card *c)
     json_array_end(w);
 }
 
-static void put_route(struct json_writer *w, struct am *am, const struct card *c)
+// Writes what the browser needs to match a group with the failures that the peers report.
+static void put_group(struct json_writer *w, struct am *am, const struct route *route,
+                      const struct labels *labels)
 {
-    str receiver = c->route->receiver->name;
-    struct group *live = dispatcher_find(am->runtime->dispatcher, c->route, c->labels);
-    const struct labels *route_labels = live ? group_route_labels(live) : NULL;
     defer(buf_done) struct buf key = {0};
-    buf_put_group_key(&key, c->route, c->labels);
-    json_member_object(w, "route");
-    json_member_str(w, "id", c->route->id);
-    json_member_str(w, "receiver", receiver);
-    pages_put_hash(w, "subject", pages_subject_id(buf_str(&key), receiver));
-    pages_put_flag(w, "isEscalation", c->route->is_escalation);
-    put_deliveries(w, c);
+    buf_put_group_key(&key, route, labels);
+    json_object_begin(w);
+    pages_put_hash(w, "subject", pages_subject_id(buf_str(&key), route->receiver->name));
+    json_member_array(w, "notifiedAt");
+    for (size_t i = 0; i < route->receiver->integration_count; i++)
+        json_put_i64(w, pages_last_notification(am, route, labels, i).sent_at / DUR_MS(1));
+    json_array_end(w);
+    json_object_end(w);
+}
+
+static void put_route(struct json_writer *w, struct am *am, const struct card_route *r)
+{
+    struct group *live = dispatcher_find(am->runtime->dispatcher, r->route, r->groups[0]);
+    const struct labels *route_labels =
+        live && r->group_count == 1 ? group_route_labels(live) : NULL;
+    json_object_begin(w);
+    json_member_str(w, "id", r->route->id);
+    json_member_str(w, "receiver", r->route->receiver->name);
+    pages_put_flag(w, "isEscalation", r->route->is_escalation);
+    json_member_u64(w, "count", r->count);
+    json_member_u64(w, "suppressed", r->suppressed);
+    json_put_key(w, S("groupLabels"));
+    json_put_labels(w, r->groups[0]);
+    json_member_array(w, "groups");
+    for (size_t i = 0; i < r->group_count; i++)
+        put_group(w, am, r->route, r->groups[i]);
+    json_array_end(w);
+    pages_put_flag(w, "lacksGroups", r->lacks_groups);
+    pages_put_intervals(w, r->route, am->env);
+    put_deliveries(w, r);
     if (route_labels) {
         json_put_key(w, S("labels"));
         json_put_labels(w, route_labels);
@@ -133,8 +155,10 @@ static void put_card(struct json_writer *w, struct am *am, const struct card *c)
     json_put_key(w, S("groupLabels"));
     json_put_labels(w, c->labels);
     put_texts(w, c, c->first, true);
-    if (c->route)
-        put_route(w, am, c);
+    json_member_array(w, "routes");
+    for (size_t i = 0; i < c->route_count; i++)
+        put_route(w, am, c->routes[i]);
+    json_array_end(w);
     json_put_key(w, S("lead"));
     put_row(w, am, c, &c->rows[0]);
     json_member_u64(w, "from", c->rows_from);

@@ -78,8 +78,10 @@ static void an_alert_on_several_routes_counts_once(void **state)
     const struct {
         const char *query;
         int cards, suppressed;
-    } rows[] = {{"alerts", 3, 0},
-                {"alerts?muted=false", 2, 0},
+    } rows[] = {{"alerts", 1, 0},
+                {"alerts?muted=false", 1, 0},
+                {"alerts?receiver=b", 1, 0},
+                {"alerts?route={}/{}/0", 1, 1},
                 {"alerts?group=n", 1, 0},
                 {"alerts?active=false", 1, 1}};
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
@@ -90,6 +92,8 @@ static void an_alert_on_several_routes_counts_once(void **state)
     }
     assert_true(str_find_str(buf_str(&w.body), S("{\"kind\":\"outside\",\"name\":\"past\"}")) !=
                 STR_NONE);
+    const json *card = json_first(json_get(ask(&w, "alerts?receiver=b"), S("items")));
+    assert_int_equal(json_count(json_get(card, S("routes"))), 3);
     api_world_stop(&w);
 }
 
