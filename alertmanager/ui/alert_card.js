@@ -2,7 +2,7 @@
 // A group of alerts as a card: what its alerts share is shown once, and each row has what differs.
 import { ackButton, ackLine, ackSummary, cardTarget, isAcknowledged, offerAck, rowsTarget, undo } from "./acks.js";
 import { headline, suppressionLine, suppressionsOf, suppressionText, values } from "./alert_words.js";
-import { deliveryLines, deliverySummary, receiverLines, statusesOf } from "./delivery.js";
+import { deliveryLines, deliverySummary, dueLines, receiverLines, statusesOf } from "./delivery.js";
 import { h } from "./dom.js";
 import { copy } from "./frame.js";
 import { absolute, alertLink, labelsLink, whyLink } from "./links.js";
@@ -117,7 +117,8 @@ export function alertCard(c, page) {
         count: [h("span", null, counted(c.count, "alert"), c.suppressed > 0 && !isSuppressed && `, ${figure(c.suppressed)} suppressed`),
             strip(c)],
         when: time.since(c.since),
-        details: [joined([values({ ...c.groupLabels, alertname: name }), receiverSummary(c)], c.routes.length ? " → " : " · "), ackSummary(c)],
+        details: [joined([values({ ...c.groupLabels, alertname: name }), receiverSummary(c)], c.routes.length ? " → " : " · "),
+            ackSummary(c), dueLines(c)],
         actions: actions(c, page),
         body: () => body(c, page),
     });

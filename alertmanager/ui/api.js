@@ -38,11 +38,11 @@ import { iso, setServerTime } from "./time.js";
  * }} Failures */
 
 /** A route that `count` of a card's alerts take. They may be in several `groups` there; `groupLabels` are the first one's, and
- * `notifiedAt` is parallel to `deliveries`. `intervals` mute the route now.
+ * `notifiedAt` is parallel to `deliveries`. `intervals` mute the route now. At `dueAt` the first alert escalates or falls back.
  * @typedef {{
  *     id: string, receiver: string, isEscalation?: true, count: number, suppressed: number, intervals: Suppression[],
  *     groupLabels: Labels, groups: { subject: string, notifiedAt: number[] }[], lacksGroups?: true,
- *     deliveries: CardDelivery[], labels?: Labels,
+ *     deliveries: CardDelivery[], labels?: Labels, isFallback?: true, dueAt?: number,
  * }} CardRoute */
 
 /** A group on the first of its `routes`, which are empty with custom grouping.
@@ -95,6 +95,7 @@ import { iso, setServerTime } from "./time.js";
 /** @typedef {{ at: string, since: string, times: number, decision: string, meaning: string, error?: string }} Decision */
 /** @typedef {{
  *     id: string, receiver: string, repeatInterval: number, nextAt?: number, isEscalation?: true, mayTest?: true,
+ *     wait?: number, dueAt?: number, fallbackOf?: string,
  *     integrations: { integration: string, notifiedAt?: number, firing?: number, resolved?: number }[],
  *     members: Peer<{ integration: string, decisions: Decision[] }[]>[],
  * }} Why */

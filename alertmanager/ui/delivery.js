@@ -13,11 +13,11 @@ import { figure } from "./words.js";
 /** @import { Card, CardDelivery, CardRoute } from "./api.js" */
 
 /** @typedef {{ since: number, error: string, peer: string }} Failure */
-/** @typedef {CardDelivery & { state: keyof STATES, failure?: Failure }} Status */
+/** @typedef {CardDelivery & { state: keyof STATES, failure?: Failure, route: CardRoute }} Status */
 
 /** The worst first. */
 const STATES = { failing: "critical", pending: "other", withheld: "acknowledged", delivered: "good" };
-const FRESH_MS = 2000;
+const FRESH_MS = 2000, SOON_MS = 2000;
 
 let loadedAt = 0;
 const failures = new Remote(async () => {
@@ -63,14 +63,24 @@ export function statusesOf(route) {
     return route.suppressed === route.count ? [] : route.deliveries.map((d, index) => {
         const failure = failureOf(route, d, index);
         if (failure && d.pending + d.notified > 0) {
-            return { ...d, state: "failing", failure };
+            return { ...d, route, state: "failing", failure };
         }
-        return { ...d, state: d.pending ? "pending" : d.withheld ? "withheld" : "delivered" };
+        return { ...d, route, state: d.pending ? "pending" : d.withheld ? "withheld" : "delivered" };
     });
 }
 
 /** @param {CardRoute} route */
-const isFailing = (route) => statusesOf(route).some((s) => s.state === "failing");
+export const isFailing = (route) => statusesOf(route).some((s) => s.state === "failing");
+
+/** "escalates in 4 min" @param {boolean} isFallback @param {number} dueAt @param {string} [receiver] */
+export const dueText = (isFallback, dueAt, receiver) => [isFallback ? "falls back " : "escalates ",
+    isFallback && receiver && `to ${receiver} `, dueAt - time.now() < SOON_MS ? "now" : time.relative(dueAt),
+    !isFallback && receiver && ` to ${receiver}`];
+
+/** For a card's head: a line for each escalation or fallback that is coming, the next first. @param {Card} card */
+export const dueLines = ({ routes }) => routes.filter((route) => route.dueAt).sort((a, b) => (a.dueAt ?? 0) - (b.dueAt ?? 0))
+    .map(({ id, isFallback = false, dueAt = 0, receiver }) => h("span.marked", { key: id }, shape("other"),
+        h("span", null, isFallback ? "Unless delivered, " : "Unless acknowledged, ", h("b", null, dueText(isFallback, dueAt, receiver)))));
 
 /** @param {Status} s */
 function stateText(s) {
@@ -80,7 +90,8 @@ function stateText(s) {
     case "failing":
         return h("b.error", null, "failing since ", time.at(s.failure?.since ?? 0));
     case "pending":
-        return h("b", null, part(s.pending) + "not notified yet");
+        return h("b", null, s.route.dueAt ? dueText(Boolean(s.route.isFallback), s.route.dueAt)
+            : part(s.pending) + "not notified yet");
     case "withheld":
         return part(s.withheld) + "withheld by an acknowledgement";
     default:
@@ -89,7 +100,7 @@ function stateText(s) {
 }
 
 /** @param {CardRoute} route */
-const role = (route) => route.isEscalation && " (escalation)";
+const role = (route) => (route.isEscalation ? " (escalation)" : route.isFallback && " (fallback)");
 
 /** Why a route has no statuses. @param {CardRoute} route */
 const idleText = ({ deliveries, intervals }) =>
@@ -103,9 +114,11 @@ function routeSummary(route) {
         : [worst.length < all.length && worst.map((s) => s.integration).join(", ") + " ", stateText(worst[0])]];
 }
 
-/** For a card's head, which may cut the line short: failing receivers come first. @param {Card} card */
+/** For a card's head, which may cut the line short: failing receivers come first. dueLines has those that wait.
+ * @param {Card} card */
 export const deliverySummary = ({ routes }) =>
-    joined([...routes].sort((a, b) => Number(isFailing(b)) - Number(isFailing(a))).map(routeSummary));
+    joined(routes.filter((route, i) => i === 0 || !route.dueAt || isFailing(route))
+        .sort((a, b) => Number(isFailing(b)) - Number(isFailing(a))).map(routeSummary));
 
 /** One line for each integration. @param {Status[]} statuses */
 export const deliveryLines = (statuses) => statuses.map((s) => h("p.marked", { key: s.integration }, shape(STATES[s.state]),

@@ -5,7 +5,7 @@ import { alertCard } from "./alert_card.js";
 import { alertFacets } from "./alert_facets.js";
 import { values } from "./alert_words.js";
 import * as api from "./api.js";
-import { refreshFailures } from "./delivery.js";
+import { isFailing, refreshFailures } from "./delivery.js";
 import { h } from "./dom.js";
 import { FilterBox, removable } from "./filter_box.js";
 import { alertLink, alertsLink, alertsQuery, historyLink, note, routesLink } from "./links.js";
@@ -25,6 +25,7 @@ import { counted, DAY, figure } from "./words.js";
 const SEVERITIES = /** @type {const} */ (["critical", "warning", "info", "other"]);
 const IDS_MAX = 100, PAGED_MAX = 32; // in the URL; the earliest are forgotten
 const RESOLVED_READ = 50, RESOLVED_SHOWN = 8, RESOLVED_WITHIN = 7 * DAY;
+const FAILING_RELOAD_MS = 5000;
 
 export class AlertsPage {
     /** @type {AlertsQuery} */ query;
@@ -48,6 +49,11 @@ export class AlertsPage {
     get title() {
         const s = this.survey.value, worst = SEVERITIES.find((severity) => s?.[severity]);
         return s && worst ? `${figure(s[worst])} ${worst === "other" ? "firing" : worst}` : "Alerts";
+    }
+
+    /** The server does not announce that the wait for a fallback has begun. */
+    get everyMs() {
+        return this.survey.value?.items.some((card) => card.routes.some(isFailing)) ? FAILING_RELOAD_MS : undefined;
     }
 
     get isFiltered() {

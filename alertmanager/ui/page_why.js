@@ -3,7 +3,7 @@
 import { ackLine, isAcknowledged, viewPeerWarning } from "./acks.js";
 import { headline, suppressionLine, suppressionsOf, values } from "./alert_words.js";
 import * as api from "./api.js";
-import { deliveryLines, refreshFailures, statusesOf } from "./delivery.js";
+import { deliveryLines, dueText, refreshFailures, statusesOf } from "./delivery.js";
 import { h } from "./dom.js";
 import { ANY_STATE, filterOf, historyLink, labelsLink, routesLink } from "./links.js";
 import { Remote } from "./live.js";
@@ -71,6 +71,12 @@ function viewVerdict({ why, card, suppressions, steps }) {
     if (!card) {
         return verdict("other", "Nothing is firing in this group", last || "The notification log has no entry for it.");
     }
+    if (why.fallbackOf && !statuses.length) {
+        return verdict("other", `${receiver} is not needed`, `It is notified only if ${why.fallbackOf} does not accept an alert.`, last);
+    }
+    if (has("pending") && why.dueAt) {
+        return verdict("warning", ["The next alert ", dueText(Boolean(why.fallbackOf), why.dueAt, receiver)], last);
+    }
     if (has("pending")) {
         return verdict("warning", `${receiver} has not been notified${statuses.some((s) => s.notified) ? " of all alerts" : ""} yet`,
             steps[0]?.decision.startsWith("waits") ? steps[0].meaning
@@ -113,12 +119,16 @@ function nextRepeat({ why, card }) {
 function viewNext(story) {
     const { why, card, suppressions } = story;
     const silencedUntil = Math.max(0, ...suppressions.map((s) => (s.kind === "silence" ? s.until : 0)));
+    const due = why.dueAt ? time.relative(why.dueAt) : "no alert is waiting";
     const ackEnds = card?.acks.map((ack) => Date.parse(ack.endsAt)) ?? [];
     return panel("What comes next", facts([
         ["Next flush", why.nextAt ? [time.relative(why.nextAt), h("p.soft", null, "Changes in the group are notified then.")]
             : "when an alert arrives"],
         ["Repeat", nextRepeat(story)],
-        ["Escalation", why.isEscalation && "This route is not notified of acknowledged alerts."],
+        ["Escalation", why.isEscalation && [due, h("p.soft", null,
+            `Each alert waits ${span(why.wait ?? 0)}. This route is not notified of acknowledged alerts.`)]],
+        ["Fallback", why.fallbackOf && [due, h("p.soft", null,
+            `For alerts that ${why.fallbackOf} has not accepted within ${span(why.wait ?? 0)}.`)]],
         ["Acknowledgement expires", ackEnds.length > 0 && time.relative(Math.min(...ackEnds))],
         ["Silence expires", silencedUntil > 0 && time.relative(silencedUntil)],
     ]));

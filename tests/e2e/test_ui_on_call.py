@@ -115,12 +115,28 @@ class UiOnCall(OnCall):
         self.fire(am, "h4", name="Slow")
         page = self.open(am)
         page.wait_text("4 alerts in 2 groups")
-        for text in "Down → chat, failing since", "team, notified", "night, muted during always":
+        for text in "Down → chat, failing since", "team, notified", "night, muted during always", "escalates in 4 min to boss":
             page.wait_text(text, ".details")
         page.click("Down")
         page.wait_text("chat, 2 of 3 alerts", ".body")
         page.click("boss", ".body")
-        page.wait_text("boss has not been notified yet", ".verdict")
+        page.wait_text("escalates in 4 min to boss", ".verdict")
+
+    def test_a_coming_fallback_is_shown(self):
+        self.sink.answers["/hook/team"] = 400
+        am = self.single(json.dumps({"route": {"receiver": "team", "group_wait": "0s", "group_interval": "1s"}, "receivers": [
+            {"name": "team", "webhook_configs": [{"url": self.sink.url("team")}], "fallback": {"receiver": "sms", "after": "4m"}},
+            {"name": "sms", "webhook_configs": [{"url": self.sink.url("sms")}]}]}))
+        page = self.open(am)
+        self.fire(am, "h1")
+        page.wait_text("falls back to sms in 3 min", ".details")
+        page.click("sms", ".body")
+        page.wait_text("falls back to sms in 3 min", ".verdict")
+        self.sink.answers["/hook/team"] = 200
+        page.wait_text("sms is not needed", ".verdict")
+        page.click("Alerts", "nav")
+        page.wait_text("team, notified")
+        self.assertNotIn("sms", page.text(".card"))
 
     def test_more_failing_groups_than_a_peer_can_list(self):
         self.sink.answers["/hook/pager"] = 400

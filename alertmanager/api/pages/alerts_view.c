@@ -272,7 +272,8 @@ static void read_alert(struct alerts_view *s, struct alert *a)
         !api_query_has_labels(&s->query, a->labels))
         return;
     s->routes.count = 0;
-    route_match(s->config->route, a->labels, &s->routes);
+    (s->route_id.n ? route_match_with_fallbacks : route_match)(s->config->route, a->labels,
+                                                               &s->routes);
     if (s->words.count && !has_words(s, a))
         return;
     struct api_alert_status status;

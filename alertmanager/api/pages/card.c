@@ -161,12 +161,24 @@ static void look_up_group(struct card_route *r, struct am *am, struct labels *gr
         return;
     labels_unref(r->current);
     r->current = labels_ref(group);
+    r->live =
+        route_has_wait(r->route) ? dispatcher_find(am->runtime->dispatcher, r->route, group) : NULL;
     name_group(r, group);
     for (size_t i = 0; i < r->route->receiver->integration_count; i++) {
         struct pages_notification last = pages_last_notification(am, r->route, group, i);
         r->deliveries[i].entry = last.entry;
         r->deliveries[i].notified_at = MAX(r->deliveries[i].notified_at, last.sent_at);
     }
+}
+
+static bool needs_fallback(const struct card_route *r, const struct labels *labels, uint64_t hash)
+{
+    enum wait_state state = r->live ? group_wait_of(r->live, labels).state : WAIT_NONE;
+    bool is_needed = state == WAIT_RUNNING || state == WAIT_OVER;
+    for (size_t i = 0; !is_needed && i < r->route->receiver->integration_count; i++)
+        is_needed =
+            r->deliveries[i].entry && nflog_entry_has_firing(r->deliveries[i].entry, &hash, 1);
+    return is_needed;
 }
 
 static void check_episode(struct card *c, struct am *am, const struct route *route,
@@ -179,21 +191,30 @@ static void check_episode(struct card *c, struct am *am, const struct route *rou
     if (!r)
         return;
     look_up_group(r, am, group);
+    uint64_t hash = labels_xxh64(e->labels);
+    if (route->primary && !needs_fallback(r, e->labels, hash))
+        return;
+    time_ns now = env_now(am->env);
     r->count++;
-    if (e->is_always_suppressed || muting_is_on(route, am->env, env_now(am->env))) {
+    if (e->is_always_suppressed || muting_is_on(route, am->env, now)) {
         r->suppressed++;
         return;
     }
-    uint64_t hash = labels_xxh64(e->labels);
+    bool is_pending = false;
     for (size_t i = 0; i < route->receiver->integration_count; i++) {
         struct card_delivery *d = &r->deliveries[i];
-        if (d->entry && nflog_entry_has_firing(d->entry, &hash, 1))
+        if (d->entry && nflog_entry_has_firing(d->entry, &hash, 1)) {
             d->notified++;
-        else if (e->is_acknowledged && route->is_escalation)
+        } else if (e->is_acknowledged && route->is_escalation) {
             d->withheld++;
-        else
+        } else {
             d->pending++;
+            is_pending = true;
+        }
     }
+    time_ns due_at = is_pending ? pages_due_at(r->live, e->labels, now) : 0;
+    if (due_at && (!r->due_at || due_at < r->due_at))
+        r->due_at = due_at;
 }
 
 bool card_check_deliveries(struct card *c, struct am *am, const struct route *root)
@@ -206,7 +227,7 @@ bool card_check_deliveries(struct card *c, struct am *am, const struct route *ro
         check_episode(c, am, c->route, e);
         routes.count = 0;
         if (root)
-            route_match(root, e->labels, &routes);
+            route_match_with_fallbacks(root, e->labels, &routes);
         for (size_t i = 0; i < routes.count; i++) {
             if (routes.items[i] != c->route)
                 check_episode(c, am, routes.items[i], e);

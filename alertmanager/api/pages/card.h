@@ -50,13 +50,16 @@ struct card_delivery {
 
 struct card_route {
     const struct route *route;
-    size_t count, suppressed;               // the card's alerts on this route
+    // The card's alerts on this route. A fallback route has only those that need the fallback.
+    size_t count, suppressed;
+    time_ns due_at; // when the first of them escalates or falls back; 0: none is waiting
     struct labels *groups[CARD_GROUPS_MAX]; // references to the labels of their first groups
     size_t group_count;
     bool lacks_groups;
     // A reference to the labels of the group that was looked up last. It is NULL between two calls
     // of card_check_deliveries, since the notification log may change then.
     struct labels *current;
+    const struct group *live; // the group of `current`, if the route has waits; may be NULL
     struct card_delivery deliveries[]; // one per integration of the receiver
 };
 

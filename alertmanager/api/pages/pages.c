@@ -206,7 +206,9 @@ struct labels *pages_labels_read(struct web_request *r)
 
 static const struct route *find_route(const struct route *route, str id)
 {
-    const struct route *found = str_eq(route->id, id) ? route : NULL;
+    if (str_eq(route->id, id))
+        return route;
+    const struct route *found = route->fallback ? find_route(route->fallback, id) : NULL;
     for (size_t i = 0; i < route->child_count && !found; i++)
         found = find_route(route->children[i], id);
     return found;
@@ -276,4 +278,15 @@ struct pages_notification pages_last_notification(struct am *am, const struct ro
         return (struct pages_notification){0};
     return (struct pages_notification){entry,
                                        r && r->last.sent_at ? r->last.sent_at : entry->notified_at};
+}
+
+time_ns pages_due_at(const struct group *live, const struct labels *labels, time_ns now)
+{
+    const struct route *route = live ? group_route(live) : NULL;
+    if (!route || !route_has_wait(route))
+        return 0;
+    struct wait w = group_wait_of(live, labels);
+    // An escalation's wait has begun even if no check has seen the alert yet.
+    bool is_running = w.state == WAIT_RUNNING || (route->is_escalation && w.state != WAIT_OVER);
+    return is_running ? add_saturated(now, wait_left(&w, route->wait, now)) : 0;
 }

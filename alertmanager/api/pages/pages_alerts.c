@@ -122,6 +122,9 @@ static void put_route(struct json_writer *w, struct am *am, const struct card_ro
     json_member_str(w, "id", r->route->id);
     json_member_str(w, "receiver", r->route->receiver->name);
     pages_put_flag(w, "isEscalation", r->route->is_escalation);
+    pages_put_flag(w, "isFallback", r->route->primary != NULL);
+    if (r->due_at)
+        pages_put_time(w, "dueAt", r->due_at);
     json_member_u64(w, "count", r->count);
     json_member_u64(w, "suppressed", r->suppressed);
     json_put_key(w, S("groupLabels"));
@@ -156,8 +159,10 @@ static void put_card(struct json_writer *w, struct am *am, const struct card *c)
     json_put_labels(w, c->labels);
     put_texts(w, c, c->first, true);
     json_member_array(w, "routes");
-    for (size_t i = 0; i < c->route_count; i++)
-        put_route(w, am, c->routes[i]);
+    for (size_t i = 0; i < c->route_count; i++) {
+        if (i == 0 || c->routes[i]->count > 0)
+            put_route(w, am, c->routes[i]);
+    }
     json_array_end(w);
     json_put_key(w, S("lead"));
     put_row(w, am, c, &c->rows[0]);

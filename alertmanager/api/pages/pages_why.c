@@ -45,6 +45,26 @@ static void put_integration(struct json_writer *w, struct web_request *r,
     json_object_end(w);
 }
 
+// Writes the length of the route's wait, and when the next alert of the group has served it.
+static void put_wait(struct json_writer *w, struct am *am, const struct pages_group *g)
+{
+    time_ns now = env_now(am->env), first = TIME_MAX;
+    for (size_t i = 0; g->live && i < group_alert_count(g->live); i++) {
+        struct group_alert a = group_alert_at(g->live, i);
+        bool is_exempt = alert_mark_state(&a.mark) == ALERT_SUPPRESSED ||
+                         (g->route->is_escalation && (alert_is_resolved(a.alert, now) ||
+                                                      acks_covering(am->acks, a.alert, now)));
+        time_ns due_at = is_exempt ? 0 : pages_due_at(g->live, a.alert->labels, now);
+        if (due_at)
+            first = MIN(first, due_at);
+    }
+    pages_put_time(w, "wait", g->route->wait);
+    if (first != TIME_MAX)
+        pages_put_time(w, "dueAt", first);
+    if (g->route->primary)
+        json_member_str(w, "fallbackOf", g->route->primary->receiver->name);
+}
+
 void pages_get_why(struct web_request *r, UNUSED str id)
 {
     struct env *env = r->am->env;
@@ -57,6 +77,8 @@ void pages_get_why(struct web_request *r, UNUSED str id)
     json_member_str(&w, "receiver", receiver->name);
     pages_put_time(&w, "repeatInterval", g.route->repeat_interval);
     pages_put_flag(&w, "isEscalation", g.route->is_escalation);
+    if (route_has_wait(g.route))
+        put_wait(&w, r->am, &g);
     pages_put_flag(&w, "mayTest", r->am->opt.web_enable_receiver_tests);
     if (g.live)
         pages_put_time(
