@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Acknowledgements: making them, showing them, undoing them. `then` is called when something has changed.
-import { author } from "./alert_words.js";
+import { author, values } from "./alert_words.js";
 import * as api from "./api.js";
 import { attempt } from "./attempt.js";
 import { h } from "./dom.js";
 import { closeDialog, openDialog, showNotice } from "./frame.js";
 import { server } from "./live.js";
+import { hitsMoved } from "./long_list.js";
 import { action, button, joined, linked, shape } from "./pieces.js";
 import * as settings from "./settings.js";
 import * as time from "./time.js";
@@ -15,7 +16,7 @@ import { age, counted, DAY, figure, HOUR, span } from "./words.js";
 /** @import { Then } from "./attempt.js" */
 
 /** The episodes that a person has seen, fixed when they were displayed.
- * @typedef {{ count: number, save: (terms: AckTerms) => Promise<AckResult> }} Target */
+ * @typedef {{ count: number, name: string, save: (terms: AckTerms) => Promise<AckResult> }} Target */
 
 export const DURATION = HOUR; // of one click
 const DURATION_MAX = 30 * DAY;
@@ -24,12 +25,18 @@ const ENDS = ["1 h", "4 h", "12 h", "tomorrow 9:00"];
 /** @param {Card} card */
 export const isAcknowledged = (card) => card.acknowledged > 0 && card.unhandled === 0;
 
+/** "DiskFull · db-1" for one alert, and what they share for several.
+ * @param {Card} card @param {Row[]} rows none if they are not all loaded */
+function nameOf(card, rows) {
+    return values({ ...card.labels, ...rows.length === 1 && rows[0].labels, severity: "" }) || "several kinds of alerts";
+}
+
 /** Other people's acknowledgements are replaced only if there is nothing else to acknowledge.
  * @param {Card} card @param {Row[]} rows @returns {Target} */
 export function rowsTarget(card, rows) {
     const open = rows.filter((row) => !row.ack), chosen = open.length ? open : rows;
     const alerts = chosen.map((row) => ({ labels: { ...card.labels, ...row.labels }, startsAt: time.iso(row.since) }));
-    return { count: alerts.length, save: (terms) => api.acknowledge(alerts, terms) };
+    return { count: alerts.length, name: nameOf(card, chosen), save: (terms) => api.acknowledge(alerts, terms) };
 }
 
 /** @param {Card} card @param {api.Survey} survey that it came from @returns {Target} */
@@ -37,7 +44,8 @@ export function cardTarget(card, survey) {
     if (card.rows.length === card.count) {
         return rowsTarget(card, card.rows);
     }
-    return { count: card.count - card.acknowledged || card.count, save: (terms) => api.acknowledgeCard(survey, card, terms) };
+    return { count: card.count - card.acknowledged || card.count, name: nameOf(card, []),
+        save: (terms) => api.acknowledgeCard(survey, card, terms) };
 }
 
 // ---- showing ------------------------------------------------------------------------------------
@@ -85,7 +93,7 @@ export const undo = (ids, then, fingerprint) => attempt(async () => {
 /** @param {Target} target @param {AckTerms} terms @param {number} end @param {Then} then */
 async function save(target, terms, end, then) {
     const { id, acknowledged, error } = await target.save(terms), missed = target.count - acknowledged;
-    showNotice(`${counted(acknowledged, "alert")} acknowledged until ${time.said(end)}`,
+    showNotice(`${counted(acknowledged, "alert")} acknowledged until ${time.said(end)}:`, h("b", null, target.name),
         error ? h("span.error", null, "The others failed: " + error)
             : missed > 0 && h("span", null, `(${figure(missed)} had changed)`),
         action("Undo", () => undo([id], then), { "data-key": "u" }),
@@ -119,6 +127,7 @@ export function offerAck(target, then) {
     openDialog("Acknowledge " + counted(target.count, "alert"), () => {
         const { end, problem } = readEnd();
         return h("form.stack.acknowledging", { onsubmit: (event) => { event.preventDefault(); return submit(); } },
+            h("p", null, h("b", null, target.name)),
             h("p.soft", null, "Stops repeats and escalations. New alerts and resolutions are still notified."),
             field("comment", "Comment", { autofocus: isNameKnown }),
             h("div.times", null,
@@ -138,6 +147,9 @@ export const ackButton = (target, then, attributes) => action(`Acknowledge ${spa
     const createdBy = settings.creator(), end = time.now() + DURATION;
     if (event.detail > 1) { // the first click has moved another card under the pointer
         return undefined;
+    }
+    if (hitsMoved(event)) {
+        return showNotice("The list had just moved, so nothing was acknowledged.");
     }
     return createdBy ? attempt(() => save(target(), { createdBy, comment: "", endsAt: time.iso(end) }, end, then), then)
         : offerAck(target(), then);

@@ -103,6 +103,9 @@ export class AlertsPage {
 
     /** @param {Partial<AlertsQuery>} changes */
     change(changes, isStep = true) {
+        if (isStep) {
+            this.list.release();
+        }
         this.arrange(changes, isStep);
         this.box.set(this.query);
         return this.load();

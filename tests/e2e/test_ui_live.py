@@ -9,7 +9,7 @@ import threading
 import unittest
 
 import browser
-from harness import alert, request, wait_for
+from harness import alert, request, rfc3339, wait_for
 from night import PageTest
 
 CONFIG = "route: {receiver: team, group_by: [alertname], group_wait: 1h}\nreceivers: [{name: team}]"
@@ -76,6 +76,49 @@ class Live(PageTest):
         page.wait_text("200 alerts")
         page.evaluate("document.querySelector('.opener[aria-expanded=true]').focus({preventScroll: true})")
         self.assertEqual(page.evaluate(where), before)
+
+    def test_the_list_holds_still_under_the_pointer(self):
+        page = self.page
+        names = "[...document.querySelectorAll('.opener')].map((e) => e.innerText).join()"
+        first = alert("First", 3600, -9, severity="warning")
+        self.am.post_alerts([first, alert("Jam", 3600, severity="warning", host="printer"),
+                             alert("Last", 3600, severity="info")])
+        page.go(self.url + "#/alerts?expand=none")
+        page.wait_text("3 alerts")
+        page.evaluate("localStorage.defaultCreator = 'ann'")
+        x, y = page.evaluate("""[document.querySelectorAll('[data-key=a]')[1].getBoundingClientRect()]
+            .map((r) => [r.x + 9, r.y + 9])[0]""")
+
+        def mouse(kind, **more):
+            page.call("Input.dispatchMouseEvent", {"type": kind, "x": x, "y": y, "button": "left", "clickCount": 1, **more})
+
+        def after(alerts, order):
+            mouse("mouseMoved", button="none")
+            self.am.post_alerts(alerts)
+            page.wait(f"{names} === '{order}'")
+
+        after([alert("Urgent", 3600, severity="critical")], "First,Jam,Urgent,Last")
+        after([{**first, "endsAt": rfc3339()}], "Jam,Urgent,Last")
+        mouse("mousePressed")
+        mouse("mouseReleased")
+        page.wait("/1 alert acknowledged until .*Jam · printer/s.test(document.querySelector('.notices').innerText)")
+        page.wait_text("Acknowledged by ann")
+        self.assertEqual(page.evaluate(names), "Jam,Urgent,Last")
+        mouse("mouseMoved", button="none", y=1)
+        page.wait(f"{names} === 'Urgent,Last,Jam'")
+
+    def test_a_tap_on_a_card_that_has_just_arrived_is_ignored(self):
+        page = self.page
+        self.am.post_alerts([alert("Jam", 3600, severity="warning")])
+        page.go(self.url)
+        page.wait_text("Jam")
+        page.evaluate("""localStorage.defaultCreator = 'ann';
+            new MutationObserver((_, watch) => document.querySelector('.card').textContent.includes('Urgent') && (
+                watch.disconnect(), document.querySelector('[data-key=a]').dispatchEvent(new MouseEvent('click', { detail: 1 })))
+            ).observe(document.body, { subtree: true, childList: true })""")
+        self.am.post_alerts([alert("Urgent", 3600, severity="critical")])
+        page.wait_text("nothing was acknowledged", ".notices")
+        self.assertEqual(self.am.get("/api/v2/acknowledgements").json(), [])
 
     def test_the_old_list_stays_while_the_server_is_down(self):
         page = self.page
