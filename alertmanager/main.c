@@ -126,6 +126,9 @@ static str enter_sandbox(const struct am_options *opt, struct arena *mem)
     struct sandbox s = {.mem = mem};
     struct am_features features;
     sandbox_allow(&s, SANDBOX_DIRECTORY, opt->storage_path);
+    // The history may be on another volume. SQLite creates its other files beside the link's
+    // target.
+    sandbox_allow_beside_link(&s, arena_printf(mem, "%.*s/history.db", STR(opt->storage_path)));
     for (size_t i = 0; i < opt->sandbox_writable_dirs.count; i++)
         sandbox_allow(&s, SANDBOX_DIRECTORY, opt->sandbox_writable_dirs.items[i]);
     if (am_features_parse(opt->enable_feature, &features, NULL) && features.event_recorder &&

@@ -13,4 +13,5 @@ exec unshare --mount --cgroup --net --pid --kill-child --mount-proc sh -ec '
     mkdir /run/upper /run/work /run/root
     mount -t overlay -o "lowerdir=$0,upperdir=/run/upper,workdir=/run/work" overlay /run/root
     exec systemd-nspawn --directory /run/root --boot --private-network --register=no --keep-unit \
+        --system-call-filter="landlock_create_ruleset landlock_add_rule landlock_restrict_self" \
         --link-journal=no --resolv-conf=off --console=read-only' "$1"

@@ -5,7 +5,6 @@ import ctypes
 import os
 import pathlib
 import re
-import shutil
 import signal
 import socket
 import unittest
@@ -119,16 +118,23 @@ class Sandbox(unittest.TestCase):
         self.add_event_file(am, self.root / "logs/events")
         self.check_denied(am, CALLS | WRITES)
 
+    def test_an_event_file_may_be_standard_output(self):
+        am = self.start(self.alertmanager(EVENTS, f"--sandbox.writable-dir={self.root}/logs",
+                                          more="event_recorder: {file_outputs: [{name: f, path: /dev/stdout}]}"))
+        wait_for("an event", lambda: "StartupEvent" in am.log(), alive=[am])
+
     def test_the_history_may_be_a_link_to_another_volume(self):
-        am = self.alertmanager().start()
-        am.stop()
-        volume, link = self.root / "volume", pathlib.Path(am.data, "history.db")
-        volume.mkdir()
-        link.symlink_to(shutil.move(link, volume))
+        am = self.alertmanager()
+        link = pathlib.Path(am.data, "history.db")
+        for directory in link.parent, self.root / "volume":
+            directory.mkdir()
+        link.symlink_to("../volume/history.db")
+        link.with_name("another").symlink_to(self.outside)
         self.notify(self.start(am))
         wait_for("the history", lambda: "Disk" in am.get("/api/v2/history").text, alive=[am])
         self.assertEqual(am.get("/api/v2/troubles").json(), [])
-        self.assertTrue(link.is_symlink())
+        self.assertTrue((self.root / "volume/history.db").exists())
+        self.check_status(am, f"only to {am.data}, {am.data}/../volume")
         self.check_denied(am, CALLS | WRITES)
 
     def test_a_unix_socket_replaces_a_stale_one_and_is_removed(self):
@@ -157,7 +163,7 @@ class Sandbox(unittest.TestCase):
         (self.root / "blocker").touch()
         server = self.start(self.vmalert(f"-sandbox.writableDir={self.root}/blocker/later"))
         self.check_denied(server, CALLS)
-        self.check_status(server, f"Writes are not restricted: open {self.root}/blocker/later")
+        self.check_status(server, f"Writes are not restricted: mkdir {self.root}/blocker: not a directory")
 
 
 if __name__ == "__main__":

@@ -2,49 +2,50 @@
 #define BANNED_ALLOW_IMPURE
 #include "base/io/process/sandbox.h"
 
-#include <dirent.h>
 #include <libgen.h>
 #include <limits.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/io/files/files.h"
 #include "base/io/process/landlock.h"
 #include "base/io/process/seccomp.h"
 #include "base/io/process/service.h"
 
+static const char *parent_of(struct arena *mem, str path)
+{
+    return dirname(arena_c(mem, path));
+}
+
 void sandbox_allow(struct sandbox *s, enum sandbox_use use, str path)
 {
+    for (size_t i = 0; i < s->paths.count; i++) {
+        if (s->paths.items[i].use == use && str_eq(s->paths.items[i].path, path))
+            return;
+    }
     if (path.n > 0)
         vec_push_in(&s->paths, s->mem, (struct sandbox_path){use, path});
 }
 
-// ---- writes ------------------------------------------------------------------------------------
-
-static const char *parent_of(struct arena *mem, str path)
+void sandbox_allow_beside_link(struct sandbox *s, str path)
 {
-    return dirname((char *)arena_c(mem, path));
+    char target[PATH_MAX];
+    ssize_t n = readlink(arena_c(s->mem, path), target, sizeof(target));
+    if (n <= 0)
+        return;
+    str whole = str_from(target, (size_t)n);
+    if (target[0] != '/')
+        whole = arena_printf(s->mem, "%s/%.*s", parent_of(s->mem, path), STR(whole));
+    sandbox_allow(s, SANDBOX_DIRECTORY, str_c(parent_of(s->mem, whole)));
 }
 
-// An operator may have moved a file such as history.db to another volume, and left a symbolic link.
-// SQLite creates its other files beside the link's target, so the rule is for that directory.
-static bool allow_link_targets(struct landlock *l, const char *directory, struct err *err)
+// ---- writes ------------------------------------------------------------------------------------
+
+// The path may also be a file. If it does not exist, the error says why it was not created.
+static bool allow_directory(struct landlock *l, const char *path, struct err *err)
 {
-    defer(arena_done) struct arena mem = {0};
-    bool ok = true;
-    DIR *d = opendir(directory);
-    for (const struct dirent *entry; ok && d && (entry = readdir(d)) != NULL;) {
-        const char *path = arena_c(&mem, arena_printf(&mem, "%s/%s", directory, entry->d_name));
-        char target[PATH_MAX];
-        struct stat st;
-        if (lstat(path, &st) == 0 && S_ISLNK(st.st_mode) && realpath(path, target) &&
-            stat(target, &st) == 0)
-            ok = landlock_allow(l, LANDLOCK_FILES, S_ISREG(st.st_mode) ? dirname(target) : target,
-                                err);
-    }
-    if (d)
-        closedir(d);
-    return ok;
+    return (access(path, F_OK) == 0 || files_dir_make(NULL, str_c(path), err)) &&
+           landlock_allow(l, LANDLOCK_FILES, path, err);
 }
 
 static bool allow_path(struct landlock *l, const struct sandbox_path *p, struct arena *mem,
@@ -53,8 +54,7 @@ static bool allow_path(struct landlock *l, const struct sandbox_path *p, struct 
     const char *path = arena_c(mem, p->path);
     switch (p->use) {
     case SANDBOX_DIRECTORY:
-        files_dir_make(NULL, p->path, NULL); // the next call reports a missing directory
-        return landlock_allow(l, LANDLOCK_FILES, path, err) && allow_link_targets(l, path, err);
+        return allow_directory(l, path, err);
     case SANDBOX_SOCKET:
         return landlock_allow(l, LANDLOCK_SOCKETS, parent_of(mem, p->path), err);
     case SANDBOX_PIPE:
@@ -72,6 +72,10 @@ static bool restrict_writes(const struct sandbox *s, struct err *err)
     bool ok = landlock_init(&l, err);
     for (size_t i = 0; ok && i < s->paths.count; i++)
         ok = allow_path(&l, &s->paths.items[i], s->mem, err);
+    // An event file may name one of these, which gives the process nothing that it lacks.
+    static const char *const DEVICES[] = {"/dev/null", "/dev/stdout", "/dev/stderr"};
+    for (size_t i = 0; ok && i < ARRAY_LEN(DEVICES); i++)
+        landlock_allow(&l, LANDLOCK_WRITING, DEVICES[i], NULL);
 #ifdef TOCSIN_COVERAGE_DIR // gcov writes its counters at the exit
     ok = ok && landlock_allow(&l, LANDLOCK_FILES, TOCSIN_COVERAGE_DIR, err);
 #endif

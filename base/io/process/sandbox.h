@@ -28,6 +28,8 @@ struct sandbox {
 };
 
 void sandbox_allow(struct sandbox *s, enum sandbox_use use, str path); // ignores an empty path
+// If the path is a symbolic link, allows the directory of its target, which need not exist yet.
+void sandbox_allow_beside_link(struct sandbox *s, str path);
 
 // Confines the process. Call it before any other thread exists. Returns sentences in s->mem that
 // say which parts are active, and why the others are not.
