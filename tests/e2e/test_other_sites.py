@@ -95,6 +95,11 @@ class OtherSites(unittest.TestCase):
             self.assertNotIn("Access-Control-Allow-Origin", request("OPTIONS", server.address, path).headers)
         self.assertIn("Access-Control-Allow-Origin", request("OPTIONS", v.address, "/api/v1/rules").headers)
 
+    def test_the_reload_key_is_enough(self):
+        v = self.vmalert("v", "-reloadAuthKey=k")
+        statuses = [request("GET", v.address, "/-/reload" + query, headers=FIREFOX).status for query in ("", "?authKey=k")]
+        self.assertEqual(statuses, [401, 200])
+
     @unittest.skipUnless(browser.is_installed(), "needs Chromium")
     def test_in_a_browser(self):
         site = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), EmptyPage))

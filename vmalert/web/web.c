@@ -321,9 +321,10 @@ static const struct route *find_route(str path)
 }
 
 // Returns whether the route starts work that pages of other sites must not cause.
-static bool is_same_site_only(const struct route *route)
+static bool is_same_site_only(const struct vmalert *v, const struct route *route)
 {
-    return route && (route->serve == serve_reload || route->serve == web_lint_live);
+    bool has_key = password_is_required(&v->web.passwords[WEB_RELOAD]); // which they do not know
+    return route && ((route->serve == serve_reload && !has_key) || route->serve == web_lint_live);
 }
 
 // Removes -http.pathPrefix from *path. Returns false if it has responded with a redirect or an
@@ -363,7 +364,7 @@ static void serve_options(struct vmalert *v, struct http_exchange *x, const stru
         {S_INIT("Access-Control-Allow-Headers"), S_INIT("*")},
     };
     struct http_reply r = {.status = 204, .headers = CORS, .header_count = ARRAY_LEN(CORS)};
-    if (v->opt->server.disable_cors || is_same_site_only(route))
+    if (v->opt->server.disable_cors || is_same_site_only(v, route))
         r.header_count = 0;
     web_respond(v, x, &r);
 }
@@ -383,7 +384,7 @@ void vmalert_serve(void *owner, struct http_exchange *x)
         serve_options(v, x, route);
         return;
     }
-    if (is_same_site_only(route) && browser_is_cross_site(x, v->opt->external_url)) {
+    if (is_same_site_only(v, route) && browser_is_cross_site(x, v->opt->external_url)) {
         web_respond_error(v, x, 403, S(BROWSER_CROSS_SITE_TEXT));
         return;
     }
