@@ -437,7 +437,10 @@ const struct cluster_stats *cluster_stats(struct cluster *c)
     struct member **live = sorted_members(c, &st->peer_count);
     struct cluster_peer_stats *peers =
         arena_array(&c->results, struct cluster_peer_stats, st->peer_count);
+    st->unnamed_peers = 0;
     for (size_t i = 0; i < st->peer_count; i++) {
+        const struct peer *p = live[i]->peer;
+        st->unnamed_peers += c->is_guarded && p && peer_is_linked(p) && !p->guard.is_named;
         peers[i] = live[i]->stats;
         peers[i].name = arena_str(&c->results, live[i]->name);
         // Add one for this node, because memberlist counts a node's own first alive message.

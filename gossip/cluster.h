@@ -273,6 +273,7 @@ struct cluster_stats {
     uint64_t members_rejected; // names beyond CLUSTER_MEMBERS_MAX
     uint64_t secrets_rejected; // packets and streams that no local key decrypts
     uint64_t streams_open;
+    uint64_t unnamed_peers; // linked peers that cluster_guard keeps from the private channels
 
     struct transport_stats tls; // zeros without TLS
     bool is_tls;

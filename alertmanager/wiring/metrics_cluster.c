@@ -48,6 +48,9 @@ static void collect_totals(struct metrics *r, const struct cluster_stats *s)
                 "Peers that were ignored because of the limit on their number."),
         COUNTER("tocsin_cluster_secrets_refused_total", s->secrets_rejected,
                 "Packets and streams that no encryption key opens."),
+        GAUGE("tocsin_cluster_unnamed_peers", s->unnamed_peers,
+              "Tocsin peers that get no alerts or history because --cluster.peer does not name "
+              "them."),
         GAUGE("tocsin_cluster_streams_open", s->streams_open, "Streams to and from peers."),
         COUNTER(REPLICATION "_frames_refused_total", s->frames_rejected,
                 "Messages on connections between Tocsin peers that were malformed or too large."),

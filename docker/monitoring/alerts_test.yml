@@ -8,6 +8,7 @@ tests:
   - {series: 'alertmanager_cluster_members{job="am", instance="a"}', values: "2x60"}
   - {series: 'alertmanager_cluster_members{job="am", instance="b"}', values: "2x60"}
   - {series: 'tocsin_safe_mode{job="am", instance="a"}', values: "0x60"}
+  - {series: 'tocsin_cluster_unnamed_peers{job="am", instance="a"}', values: "0x60"}
   - {series: 'tocsin_internal_errors_total{job="am", instance="a"}', values: "0x60"}
   - {series: 'alertmanager_config_hash{job="am", instance="a"}', values: "7x60"}
   - {series: 'alertmanager_config_hash{job="am", instance="b"}', values: "7x60"}
@@ -30,6 +31,7 @@ tests:
   - {series: 'alertmanager_cluster_members{job="am", instance="a"}', values: "2x60"}
   - {series: 'alertmanager_cluster_members{job="am", instance="b"}', values: "1x60"}
   - {series: 'tocsin_safe_mode{job="am", instance="a"}', values: "1x60"}
+  - {series: 'tocsin_cluster_unnamed_peers{job="am", instance="a"}', values: "1x60"}
   - {series: 'tocsin_internal_errors_total{job="va", instance="a"}', values: "3x60"}
   - {series: 'tocsin_shed_name_alerts{job="am", instance="a", name="Storm"}', values: "40000x60"}
   - {series: 'tocsin_state_records_not_loaded{job="am", instance="a", state="alerts"}', values: "7x60"}
@@ -57,6 +59,7 @@ tests:
     - {labels: '{alertname="VmalertRuleTooLarge"}', value: 1}
     - {labels: '{alertname="AlertmanagerStateNotSaved"}', value: 1}
     - {labels: '{alertname="AlertmanagerPeerMissing"}', value: 1}
+    - {labels: '{alertname="AlertmanagerPeerUnnamed"}', value: 1}
     - {labels: '{alertname="AlertmanagerClusterIncomplete"}', value: 1}
     - {labels: '{alertname="AlertmanagerConfigurationRefused"}', value: 1}
     - {labels: '{alertname="AlertmanagerConfigurationsDiffer"}', value: 1}

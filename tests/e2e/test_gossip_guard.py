@@ -52,6 +52,7 @@ class GossipGuard(unittest.TestCase):
         self.post(a.start(), "Early")
         b.start()
         wait_for("the warning", lambda: WARNING in a.log(), alive=[a, b])
+        self.assertEqual([am.metric("tocsin_cluster_unnamed_peers") for am in (a, b)], [1, 0])
         self.post(a, "Late")
         self.post(b, "Other")  # b comes second, and a does not know this alert
         both = [alert("Both", ends_in=3600)]

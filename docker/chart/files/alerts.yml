@@ -47,6 +47,13 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} cannot reach its peer {{ $labels.name }}"
       description: "Both peers may send duplicate notifications. Port 9094 must be open between peers for TCP and UDP."
+  - alert: AlertmanagerPeerUnnamed
+    expr: tocsin_cluster_unnamed_peers > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} shares no alerts with {{ $value }} of its peers"
+      description: "Its API is protected and gossip is not encrypted. Name each peer in --cluster.peer, or encrypt gossip."
   - alert: AlertmanagerClusterIncomplete
     expr: >-
       alertmanager_cluster_members < on (job, namespace, app) group_left ()
