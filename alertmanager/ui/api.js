@@ -64,7 +64,8 @@ import { iso, setServerTime } from "./time.js";
 
 /** A notification's link. Its one card has the episodes that still fire. `count` is that of all its episodes, and 0 if the link is
  * unknown; `ended` names the first few that have ended.
- * @typedef {Part<Card> & { link: { count: number, madeAt: number, refired: number, ended: { id: string, labels: Labels }[] } }} Linked */
+ * @typedef {Part<Card> & { link: { count: number, madeAt: number, resolved: number, refired: number,
+ *     ended: { id: string, labels: Labels }[] } }} Linked */
 
 /** @typedef {{
  *     id?: string, matchers: ApiMatcher[], startsAt: string, endsAt: string, createdBy: string, comment: string, annotations?: Labels,

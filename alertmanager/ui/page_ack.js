@@ -94,13 +94,15 @@ export class AckPage {
             return [h("h1.spoken", null, this.title), error(problem), value && empty("warning", "This link is not known here",
                 "It is incomplete or has expired, or this peer has not received its alerts yet. They may still be firing.", allAlerts())];
         }
-        const { link } = value;
+        const { link } = value, unknown = link.count - link.resolved - (card?.count ?? 0);
         return h("div.stack.linked", null,
             h("div", null, h("h1", null, card ? card.annotations.summary?.trim() || card.labels.alertname || headline(card) : this.title),
                 h("p.soft", null, `A notification of ${counted(link.count, "firing alert")}, `, time.relative(link.madeAt))),
             card ? this.viewFiring(card) : link.refired ? verdict("warning", "This notification is outdated")
-                : verdict("good", "Nothing to acknowledge", "No alert of this notification is firing on this peer."),
-            viewEnded(link, link.count - (card?.count ?? 0)),
+                : unknown === 0 && verdict("good", "Nothing to acknowledge", "All alerts of this notification have resolved."),
+            unknown > 0 && verdict("warning", `This peer does not know ${counted(unknown, "alert")} of the notification`,
+                "They may have resolved a while ago, or still be firing on another peer. This page cannot acknowledge them."),
+            viewEnded(link, link.resolved),
             h("p", null, allAlerts()));
     }
 }

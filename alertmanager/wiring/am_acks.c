@@ -6,7 +6,8 @@
 #include "alertmanager/wiring/am_history.h"
 
 // The least time for which a list of episodes is kept after a notification has linked to it.
-#define ACK_LIST_KEPT_MIN DUR_DAYS(1)
+#define ACK_LIST_KEPT_MIN    DUR_DAYS(1)
+#define ACK_LIST_SMALL_BYTES 2800 // 100 episodes
 
 static void broadcast(void *owner, str records)
 {
@@ -106,6 +107,15 @@ void am_acks_join(struct am *am)
 static const struct nflog_receiver LIST_RECEIVER = {.name = S_INIT(""),
                                                     .integration = S_INIT("ack_link")};
 
+// A large group that changes leaves a list at each notification, which must not crowd out alerts.
+static bool has_room(struct budget *budget, str list, struct err *err)
+{
+    uint64_t margin = budget_share(budget, BUDGET_STATE) / 2;
+    return list.n <= ACK_LIST_SMALL_BYTES ||
+           budget_take_leaving(budget, BUDGET_STATE, list.n, margin) ||
+           err_set(err, ERR_BUDGET, "half of the memory budget is in use");
+}
+
 void am_acks_keep_list(void *owner, str id, str list)
 {
     struct am *am = owner;
@@ -122,7 +132,8 @@ void am_acks_keep_list(void *owner, str id, str list)
         .data_count = 1,
         .expiry = 2 * ACK_LIST_KEPT_MIN, // repeats and retries then need no further write
     };
-    if (!nflog_record(am->nflog, &entry, NULL, NULL, &err))
+    if (!has_room(am->env->budget, list, &err) ||
+        !nflog_record(am->nflog, &entry, NULL, NULL, &err))
         log_warn(&am->log, "A notification's link will not acknowledge its alerts", LOG_ERR(&err));
 }
 

@@ -69,6 +69,17 @@ class AckLinks(OnCall):
         self.assertEqual(self.acknowledged(b), sorted(map(str, range(2, 300))))
         self.assertEqual(self.press(b, token).status, 409)
 
+    def test_large_lists_leave_the_memory_to_alerts(self):
+        idle = self.world.alertmanager("idle", self.linking(), cluster=False).start()
+        limit = int(idle.metric("tocsin_memory_used_bytes") * 2)
+        am = self.world.alertmanager("a", self.linking(), cluster=False)
+        am.argv[:0] = ["env", f"GOMEMLIMIT={limit}"]
+        self.fire(am.start(), "h1", "h2")
+        self.assertEqual(self.view(am, self.token(2))["link"]["count"], 2)
+        self.fire(am, *map(str, range(100)))
+        self.assertEqual(self.view(am, self.token(102))["link"]["count"], 0)
+        self.assertIn("link will not acknowledge", am.log())
+
     def test_one_alert_and_its_return_with_the_same_start(self):
         am = self.single(self.linking())
         self.fire(am, "h1")

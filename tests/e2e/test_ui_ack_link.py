@@ -87,6 +87,9 @@ class UiAckLink(OnCall):
         self.assertEqual(self.acknowledged(am), ["db-1", "db-2"])
         self.resolve(am, "db-1", "db-2", "db-4")
         phone.wait_text("Nothing to acknowledge")
+        phone.go(link.split("=")[0] + "=" + "01" * 20)  # one alert that this peer never had
+        phone.wait_text("This peer does not know 1 alert")
+        self.assertNotIn("Nothing to acknowledge", phone.text())
         phone.go(link[:-1])
         phone.wait_text("This link is not known here")
 

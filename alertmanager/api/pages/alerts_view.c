@@ -253,6 +253,7 @@ static bool read_linked(struct alerts_view *s, const struct alert *a)
     bool is_firing = !alert_is_resolved(a, s->now);
     if (is_firing && !is_after_link(s, a, starts_at))
         return true;
+    s->resolved++;
     s->refired += is_firing;
     if (s->ended_count < VIEW_ENDED_MAX)
         s->ended[s->ended_count++] = labels_ref(a->labels);

@@ -69,7 +69,8 @@ struct alerts_view {
     // With the parameter `link`, or with `asOf` and `only`: a reference to the label set of each
     // alert in that card.
     struct buf selected;
-    size_t refired; // episodes of the link that have ended, and whose alerts fire again
+    size_t resolved;                      // episodes of the link that are known to have ended
+    size_t refired;                       // those among them whose alerts fire again
     struct labels *ended[VIEW_ENDED_MAX]; // references; alerts of the link whose episode has ended
     size_t ended_count;
     struct facets labels, receivers;

@@ -179,6 +179,7 @@ static void put_link(struct json_writer *w, const struct alerts_view *s)
     json_member_object(w, "link");
     json_member_u64(w, "count", ack_link_count(&s->link));
     pages_put_time(w, "madeAt", s->link.made_at);
+    json_member_u64(w, "resolved", s->resolved);
     json_member_u64(w, "refired", s->refired);
     json_member_array(w, "ended");
     for (size_t i = 0; i < s->ended_count; i++) {
