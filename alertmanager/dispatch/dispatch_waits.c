@@ -38,7 +38,7 @@ static time_ns ack_expired_at(const struct ack *ack, const struct notify_alert *
 static time_ns ack_ended_at(const struct ack *ack, const struct notify_alert *a, time_ns now)
 {
     time_ns at = ack && ack->state == ACK_RESOLVED ? ack->version
-                 : a->follows_acknowledged         ? a->starts_at.t
+                 : a->follows_acknowledged         ? MIN(a->starts_at.t, ack->ends_at)
                                                    : ack_expired_at(ack, a, now);
     return at <= now ? at : 0; // another machine's clock may be ahead
 }

@@ -6,7 +6,7 @@
 static dur_ns served_at(const struct wait *w, time_ns at)
 {
     dur_ns running = w->state == WAIT_RUNNING ? MAX(sub_saturated(at, w->since), 0) : 0;
-    return add_saturated(w->served, running);
+    return MAX(add_saturated(w->served, running), 0);
 }
 
 dur_ns wait_left(const struct wait *w, dur_ns length, time_ns now)
@@ -27,9 +27,9 @@ bool wait_is_over(const struct wait *w, const struct wait_facts *facts)
 // Returns whether an alert that returns at `at` keeps the time that it has served.
 static bool is_in_time(const struct wait *w, dur_ns length, time_ns at)
 {
-    bool has_whole_wait = w->state == WAIT_RESOLVED && w->is_flapping;
-    dur_ns allowed = has_whole_wait ? length : wait_left(w, length, w->since);
-    return w->state != WAIT_NONE && sub_saturated(at, w->since) < allowed;
+    if (w->state != WAIT_RESOLVED) // no check has seen the resolution
+        return w->state != WAIT_NONE && wait_left(w, length, at) > 0;
+    return sub_saturated(at, w->since) < (w->is_flapping ? length : wait_left(w, length, at));
 }
 
 static struct wait after_resolution(struct wait w, const struct wait_facts *f, time_ns now)
@@ -57,10 +57,11 @@ struct wait wait_advance(struct wait w, const struct wait_facts *facts, time_ns 
     if (w.state == WAIT_NONE || has_fired_again(&w, facts))
         w = begin_episode(&w, facts, now);
     if (w.state == WAIT_RUNNING && facts->is_muted)
-        return (struct wait){WAIT_PAUSED, now, served_at(&w, now - facts->check_interval),
+        return (struct wait){WAIT_PAUSED, w.since, served_at(&w, now - facts->check_interval),
                              w.is_flapping};
     if (w.state == WAIT_PAUSED && !facts->is_muted)
-        w = (struct wait){WAIT_RUNNING, now, w.served, w.is_flapping};
+        w = (struct wait){WAIT_RUNNING, w.since,
+                          sub_saturated(w.served, sub_saturated(now, w.since)), w.is_flapping};
     if (w.state == WAIT_RUNNING && wait_left(&w, facts->length, now) == 0)
         return (struct wait){WAIT_OVER, now, 0, false};
     return w;
@@ -94,7 +95,7 @@ static struct wait wait_from(const struct ledger_episode *e)
 {
     if (e->state == EPISODE_NONE)
         return (struct wait){WAIT_NONE};
-    return (struct wait){WAIT_RUNNING + e->origin, e->at, MAX(e->starts_at, 0), e->may_be_open};
+    return (struct wait){WAIT_RUNNING + e->origin, e->at, e->starts_at, e->may_be_open};
 }
 
 struct wait waits_get(const struct ledger_record *waits, uint64_t hash)

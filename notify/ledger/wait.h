@@ -20,8 +20,10 @@ enum wait_state { WAIT_NONE, WAIT_RUNNING, WAIT_PAUSED, WAIT_RESOLVED, WAIT_OVER
 
 struct wait {
     enum wait_state state;
-    time_ns since;    // when it entered this state
-    dur_ns served;    // the time served before that
+    // When it began, or the alert returned or resolved, or it was over. A pause leaves this as it
+    // is, so that it shows whether an acknowledgement came during the wait.
+    time_ns since;
+    dur_ns served; // so far; while it runs, the time from `since` is added, so it may be negative
     bool is_flapping; // the alert has resolved and returned during this wait
 };
 

@@ -247,6 +247,52 @@ static void an_acknowledged_alert_that_returns_gets_the_whole_wait(UNUSED void *
     }
 }
 
+static void a_silence_does_not_hide_that_an_episode_was_acknowledged(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 10);
+    acknowledge_until(&w, 1000);
+    run_until(&w, 20.5);
+    silence_until(&w, 25);
+    resolve_at(&w, "n=1", 30);
+    acks_resolve((struct acks *)w.options.acks, first_alert(&w));
+    fire_at(&w, "n=1", 35);
+    run_until(&w, 300);
+    check_lead(&w, "95.0: q 1; ");
+    end(&w);
+}
+
+static void flapping_escalates_after_an_acknowledgement_has_run_out(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    acknowledge_until(&w, 10);
+    for (int at = 35; at < 100; at += 35) {
+        resolve_at(&w, "n=1", at - 5);
+        fire_at(&w, "n=1", at);
+    }
+    run_until(&w, 300);
+    check_lead(&w, "80.0: q 1; ");
+    end(&w);
+}
+
+static void an_alert_that_flaps_unseen_during_a_silence_keeps_the_time_served(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 20.5);
+    silence_until(&w, 200);
+    resolve_at(&w, "n=1", 100.2);
+    fire_at(&w, "n=1", 100.4);
+    run_until(&w, 300);
+    check_lead(&w, "240.4: q 1; ");
+    end(&w);
+}
+
 // ---- fallbacks ---------------------------------------------------------------------------------
 
 static void a_receiver_that_recovers_in_time_needs_no_fallback(UNUSED void **state)
@@ -368,6 +414,9 @@ int test_dispatch_waits(void)
         cmocka_unit_test(without_an_escalation_no_reminder_is_sent),
         cmocka_unit_test(an_acknowledgement_that_is_undone_does_not_count),
         cmocka_unit_test(an_acknowledged_alert_that_returns_gets_the_whole_wait),
+        cmocka_unit_test(a_silence_does_not_hide_that_an_episode_was_acknowledged),
+        cmocka_unit_test(flapping_escalates_after_an_acknowledgement_has_run_out),
+        cmocka_unit_test(an_alert_that_flaps_unseen_during_a_silence_keeps_the_time_served),
         cmocka_unit_test(a_receiver_that_recovers_in_time_needs_no_fallback),
         cmocka_unit_test(one_failing_integration_is_enough_and_is_still_retried),
         cmocka_unit_test(an_alert_that_has_resolved_since_still_falls_back_once),
