@@ -3,6 +3,8 @@
 
 #include <stdarg.h>
 
+#include "tests/sim/alertmanager/waits.h"
+
 static bool has_inbox(const struct checker *c, const struct notification *n)
 {
     for (const struct inbox *in = c->inboxes; in; in = in->next) {
@@ -16,6 +18,7 @@ void checker_run(struct checker *c, const struct plan *plan, const struct histor
 {
     truth_init(&c->truth, plan, history, &c->mem);
     c->inboxes = inboxes_build(&c->truth, &c->mem);
+    waits_build(c->inboxes, &c->mem);
     for (const struct notification *n = history->first; n; n = n->next) {
         if (!has_inbox(c, n))
             checker_report(c, NULL, n->at, "misrouted", "no route sends the group %.*s to d%zu",
@@ -25,8 +28,10 @@ void checker_run(struct checker *c, const struct plan *plan, const struct histor
         checker_check_content(c, in);
         checker_check_reasons(c, in);
         checker_check_arrival(c, in);
-        if (in->route->is_escalation)
+        if (in->route->is_escalation && !in->is_fallback)
             checker_check_escalation(c, in);
+        if (inbox_has_wait(in))
+            checker_check_waits(c, in);
     }
     if (plan_has(plan, WITH_STORM))
         checker_check_storm(c);

@@ -34,8 +34,13 @@ void checker_check_content(struct checker *c, const struct inbox *in); // is eac
 void checker_check_reasons(struct checker *c, const struct inbox *in); // was each one needed?
 void checker_check_arrival(struct checker *c, const struct inbox *in); // is one lost or late?
 void checker_check_escalation(struct checker *c,
-                              const struct inbox *in); // despite an acknowledgement?
+                              const struct inbox *in);               // despite an acknowledgement?
+void checker_check_waits(struct checker *c, const struct inbox *in); // was the whole wait served?
 void checker_check_storm(struct checker *c);
 
 // Whether n's peer surely knew an acknowledgement of every alert that n lists as firing.
 bool checker_is_all_acknowledged(const struct inbox *in, const struct notification *n);
+// Whether the first receiver may still have been owed one of the alerts that n lists as firing.
+bool checker_may_repeat_fallback(const struct inbox *in, const struct notification *n);
+// Whether an acknowledgement may have run out within p, and the inbox is then reminded.
+bool checker_may_remind(const struct inbox *in, struct period p);

@@ -25,6 +25,17 @@ bool checker_is_all_acknowledged(const struct inbox *in, const struct notificati
     return true;
 }
 
+bool checker_may_remind(const struct inbox *in, struct period p)
+{
+    for (size_t alert = 0; alert < in->truth->plan->alert_count; alert++) {
+        const struct truth_alert *a = &in->truth->alerts[alert];
+        if (inbox_may_have(in, alert) && periods_overlap(&a->may_run_out, p) &&
+            a->has_escalation.possibly.count > 0)
+            return in->is_fallback || !in->route->is_escalation;
+    }
+    return false;
+}
+
 // Whether no flush can have found the episode unacknowledged, so that it is in no backlog either.
 static bool was_always_acknowledged(const struct inbox *in, const struct notification *n,
                                     size_t alert)

@@ -6,11 +6,12 @@
 #include "tests/sim/alertmanager/checker.h"
 #include "tests/sim/alertmanager/due.h"
 #include "tests/sim/alertmanager/excuse.h"
+#include "tests/sim/alertmanager/waits.h"
 
 #define UNMUTE_TIME DUR_SECONDS(5) // from the end of what withholds an alert to its flush
 
 struct expectation {
-    const char *what; // firing, resolved or repeat
+    const char *what; // firing, fallback, resolved, repeat or reminder
     size_t alert, episode;
     mono_ns due, arrived; // FOREVER: never
 };
@@ -41,49 +42,7 @@ static mono_ns first_due(const struct inbox *in, unsigned peers, struct period s
     return due;
 }
 
-static struct period gap_after(const struct truth_alert *a, size_t episode)
-{
-    bool is_last = episode + 1 == a->episode_count;
-    return (struct period){a->episodes[episode].possibly.until,
-                           is_last ? FOREVER : a->episodes[episode + 1].possibly.from};
-}
-
 // ---- firing ------------------------------------------------------------------------------------
-
-static bool is_flushed_everywhere(const struct inbox *in, struct period state)
-{
-    for (size_t peer = 0; peer < in->truth->plan->peer_count; peer++) {
-        if (due_flush(in, peer, due_regular_flush(in, state.from)) >= state.until)
-            return false;
-    }
-    return true;
-}
-
-// A later episode stands for this one in a backlog. An earlier one does if no flush had to see the
-// gap between them and the destination did not get it as resolved. The other side of a partition
-// cannot know of that "resolved": check_firing_again has the deadline then.
-static mono_ns firing_arrived(const struct inbox *in, size_t alert, size_t episode)
-{
-    const struct truth_alert *a = &in->truth->alerts[alert];
-    size_t oldest = episode;
-    while (oldest > 0 && !is_flushed_everywhere(in, gap_after(a, oldest - 1)))
-        oldest--;
-    mono_ns arrived = FOREVER;
-    for (size_t i = 0; i < in->accepted_count; i++) {
-        const struct notification *n = in->accepted[i];
-        const struct mention *m = &n->alerts[alert];
-        if (m->status == AS_FIRING && m->episode >= episode)
-            return MIN(arrived, n->at);
-        if (m->status == AS_FIRING &&
-            (m->episode >= oldest || n->at > a->episodes[oldest].possibly.from))
-            arrived = MIN(arrived, n->at);
-        if (m->status == AS_RESOLVED && m->episode < episode &&
-            n->at < a->episodes[episode].resolved_as_former_at &&
-            !(oldest < episode && excuse_partitioned_until(in, n) > 0))
-            arrived = FOREVER;
-    }
-    return arrived;
-}
 
 // An alert that a flush has found withheld by a silence, a time interval or an acknowledgement, and
 // by nothing else, gets an extra flush when that ends.
@@ -111,10 +70,68 @@ static void check_firing(struct checker *c, const struct inbox *in, size_t alert
         if (due < FOREVER && periods_cover(&notifiable, (struct period){state.from, due})) {
             expect(c, in,
                    (struct expectation){"firing", alert, episode, due,
-                                        firing_arrived(in, alert, episode)});
+                                        inbox_firing_arrived(in, alert, episode)});
             return;
         }
     }
+}
+
+// ---- firing, after a wait ----------------------------------------------------------------------
+
+// The end of a wait causes a flush, unless the group has notified within group_interval.
+static mono_ns flush_after_wait(const struct inbox *in, const struct bounds *waited, mono_ns over)
+{
+    const struct plan *p = in->truth->plan;
+    const struct period *earliest = periods_find(&waited->possibly, over);
+    struct period recently = {(earliest ? earliest->from : over) - in->route->group_interval, over};
+    recently = period_widen(recently, 2 * p->clock_error + TRANSIT_TIME);
+    for (size_t i = 0; i < in->accepted_count; i++) {
+        if (period_has(recently, in->accepted[i]->at))
+            return over + in->route->group_interval + p->response_time_max;
+    }
+    return over;
+}
+
+static mono_ns peer_due_after_wait(const struct inbox *in, size_t alert, size_t episode,
+                                   size_t peer, struct period within)
+{
+    const struct bounds *waited = &in->alerts[alert]->waited[episode][peer];
+    struct periods notifiable = inbox_notifiable(in, alert, episode);
+    struct periods over = periods_within(&waited->surely, within);
+    struct periods states = periods_intersect(&over, &notifiable);
+    for (size_t i = 0; i < states.count; i++) {
+        struct period state = states.items[i], whole = *periods_find(&waited->surely, state.from);
+        mono_ns flush = state.from == whole.from
+                            ? flush_after_wait(in, waited, state.from)
+                            : firing_flush(in, alert, *periods_find(&over, state.from), state.from);
+        if (in->is_fallback) // the peers before this one may have no failed attempt
+            flush += plan_peer_wait(in->truth->plan);
+        mono_ns due = first_due(in, 1U << peer, state, flush);
+        if (due < FOREVER && periods_cover(&notifiable, (struct period){state.from, due}))
+            return due;
+    }
+    return FOREVER;
+}
+
+static mono_ns due_after_wait(const struct inbox *in, size_t alert, size_t episode,
+                              struct period within)
+{
+    mono_ns due = FOREVER;
+    for (size_t peer = 0; peer < in->truth->plan->peer_count; peer++)
+        due = MIN(due, peer_due_after_wait(in, alert, episode, peer, within));
+    return due;
+}
+
+// G8: a fallback is also due for an episode that has resolved.
+static void check_firing_after_wait(struct checker *c, const struct inbox *in, size_t alert,
+                                    size_t episode)
+{
+    struct period firing = in->truth->alerts[alert].episodes[episode].surely;
+    struct period within = in->is_fallback ? (struct period){0, FOREVER} : firing;
+    expect(c, in,
+           (struct expectation){in->is_fallback ? "fallback" : "firing", alert, episode,
+                                due_after_wait(in, alert, episode, within),
+                                inbox_firing_arrived(in, alert, episode)});
 }
 
 // ---- what follows accepted[index], which lists the alert as firing -----------------------------
@@ -150,7 +167,7 @@ static void check_resolved(struct checker *c, const struct inbox *in, size_t ind
     const struct notification *n = in->accepted[index];
     const struct truth_alert *a = &in->truth->alerts[alert];
     for (size_t e = n->alerts[alert].episode; e < a->episode_count; e++) {
-        struct period gap = gap_after(a, e);
+        struct period gap = truth_gap_after(a, e);
         bool is_backlog = gap.from < n->at - TRANSIT_TIME;
         mono_ns flush = due_regular_flush(in, gap.from);
         if (is_backlog)
@@ -172,27 +189,68 @@ static void check_resolved(struct checker *c, const struct inbox *in, size_t ind
     }
 }
 
-// A repeat that an acknowledgement withholds is due at the first flush after that.
+static mono_ns logged_at(const struct inbox *in, const struct notification *n)
+{
+    if (in->truth->plan->kind->interrupts_peers || excuse_is_log_in_doubt(in, n))
+        return due_delivery(in, n->peer, (struct period){n->at, n->at}); // the entry may be newer
+    return n->answered_at;
+}
+
+static mono_ns next_arrived(const struct inbox *in, size_t index)
+{
+    return index + 1 < in->accepted_count ? in->accepted[index + 1]->at : FOREVER;
+}
+
+// A repeat that an acknowledgement or a new wait withholds is due at the first flush after that.
 static void check_repeat(struct checker *c, const struct inbox *in, size_t index, size_t alert)
 {
     const struct plan *p = in->truth->plan;
     const struct notification *n = in->accepted[index];
     size_t episode = n->alerts[alert].episode;
-    mono_ns logged = n->answered_at;
-    if (p->kind->interrupts_peers || excuse_is_log_in_doubt(in, n)) // the entry may be newer
-        logged = due_delivery(in, n->peer, (struct period){n->at, n->at});
+    mono_ns logged = logged_at(in, n), next = next_arrived(in, index);
     const struct truth_alert *a = &in->truth->alerts[alert];
     struct periods states = {0};
     periods_add(&states, (struct period){logged + in->route->repeat_interval + 2 * p->clock_error,
                                          a->episodes[episode].surely.until});
     states = truth_unacknowledged(a, episode, states);
-    mono_ns next = index + 1 < in->accepted_count ? in->accepted[index + 1]->at : FOREVER;
+    for (size_t peer = 0; peer < p->peer_count && inbox_has_wait(in); peer++)
+        states = periods_intersect(&states, &in->alerts[alert]->waited[episode][peer].surely);
     for (size_t i = 0; i < states.count; i++) {
         struct period state = states.items[i];
         mono_ns due = first_due(in, UINT32_MAX, state, state.from + in->route->group_interval);
         if (due < state.until &&
             periods_cover(&in->alerts[alert]->notifiable.surely, (struct period){n->at, due}))
             expect(c, in, (struct expectation){"repeat", alert, episode, due, next});
+    }
+}
+
+// When an acknowledgement runs out, the routes beside an escalation repeat their notification at
+// once, and so before that has served its new wait.
+static void check_reminder(struct checker *c, const struct inbox *in, size_t index, size_t alert)
+{
+    const struct plan *p = in->truth->plan;
+    const struct notification *n = in->accepted[index];
+    const struct truth_alert *a = &in->truth->alerts[alert];
+    size_t episode = n->alerts[alert].episode;
+    struct periods states = {0};
+    periods_add(&states, a->episodes[episode].surely);
+    states =
+        truth_unacknowledged(a, episode, periods_intersect(&states, &a->has_escalation.surely));
+    for (size_t peer = 0; peer < p->peer_count; peer++) {
+        const struct periods *runs_out = &a->episodes[episode].runs_out[peer];
+        for (size_t i = 0; i < runs_out->count; i++) {
+            struct period end = runs_out->items[i];
+            const struct period *state = periods_find(&states, end.until);
+            if (!state || end.from < logged_at(in, n) + 2 * p->clock_error)
+                continue;
+            mono_ns due = first_due(in, 1U << peer, (struct period){end.from, state->until},
+                                    end.until + waits_check_interval(plan_flush_wait_max(p)));
+            if (due < state->until &&
+                periods_cover(&in->alerts[alert]->notifiable.surely, (struct period){n->at, due}))
+                expect(
+                    c, in,
+                    (struct expectation){"reminder", alert, episode, due, next_arrived(in, index)});
+        }
     }
 }
 
@@ -210,7 +268,9 @@ static mono_ns firing_again_arrived(const struct inbox *in, size_t index, size_t
 static void expect_firing_again(struct checker *c, const struct inbox *in, size_t index,
                                 size_t alert, size_t episode, struct period state)
 {
-    mono_ns due = first_due(in, UINT32_MAX, state, due_regular_flush(in, state.from));
+    mono_ns due = inbox_has_wait(in)
+                      ? due_after_wait(in, alert, episode, state)
+                      : first_due(in, UINT32_MAX, state, due_regular_flush(in, state.from));
     struct period pending = {in->accepted[index]->at, due};
     struct periods notifiable = inbox_notifiable(in, alert, episode);
     if (due < state.until && periods_cover(&notifiable, pending))
@@ -244,13 +304,15 @@ void checker_check_arrival(struct checker *c, const struct inbox *in)
         if (!inbox_may_have(in, alert))
             continue;
         for (size_t e = 0; e < in->truth->alerts[alert].episode_count; e++)
-            check_firing(c, in, alert, e);
+            (inbox_has_wait(in) ? check_firing_after_wait : check_firing)(c, in, alert, e);
         for (size_t i = 0; i < in->accepted_count; i++) {
             if (in->accepted[i]->alerts[alert].status == AS_RESOLVED)
                 check_firing_again(c, in, i, alert);
             if (in->accepted[i]->alerts[alert].status != AS_FIRING)
                 continue;
             check_repeat(c, in, i, alert);
+            if (!inbox_has_wait(in))
+                check_reminder(c, in, i, alert);
             if (in->webhook->send_resolved)
                 check_resolved(c, in, i, alert);
         }

@@ -75,12 +75,23 @@ static bool is_surely_muted(const struct request *r, size_t alert)
     return periods_cover(&a->muted.surely, r->composed);
 }
 
+// While the first receiver is still owed a resolved episode, only the log shows that the fallback
+// has had it: under the same key, and by the time of the entry.
+static bool may_fall_back_again(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    const struct notification *last = inbox_last_listing(in, r->n, alert);
+    return in->is_fallback &&
+           (!str_eq(last->group_key, r->n->group_key) || excuse_is_log_misdated(in, r->n));
+}
+
 // An episode that has resolved is listed as firing only while the destination is owed it.
 static void check_backlog(const struct request *r, size_t alert, size_t episode)
 {
     const struct inbox *in = r->inbox;
     struct period fired = in->truth->alerts[alert].episodes[episode].possibly;
-    if (inbox_got_firing(in, r->n, alert, episode) && !excuse_find(in, r->n))
+    if (inbox_got_firing(in, r->n, alert, episode) && !excuse_find(in, r->n) &&
+        !may_fall_back_again(r, alert))
         report(r, "false-firing", alert, "has resolved, and was notified as firing before");
     else if (is_surely_silenced(r, alert))
         report(r, "muted", alert, "is in a backlog despite a silence");
@@ -178,7 +189,18 @@ static bool may_await_first_flush(const struct request *r, size_t alert)
     return !surely_fires(&earlier, alert);
 }
 
-// An escalation that has the alert keeps it in its notifications after an acknowledgement.
+static bool has_surely_waited(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    for (size_t e = 0; e < in->truth->alerts[alert].episode_count && inbox_has_wait(in); e++) {
+        if (truth_surely_fires(&in->truth->alerts[alert].episodes[e], r->composed))
+            return periods_cover(&in->alerts[alert]->waited[e][r->n->peer].surely, r->composed);
+    }
+    return !inbox_has_wait(in);
+}
+
+// An escalation or a fallback that has the alert keeps it in its notifications, whatever becomes of
+// an acknowledgement or the wait.
 static bool is_surely_notifiable(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
@@ -192,7 +214,7 @@ static bool is_surely_notifiable(const struct request *r, size_t alert)
                               (struct period){last->at, r->n->at});
     struct periods notifiable =
         has_it ? in->alerts[alert]->notifiable.surely : inbox_notifiable(in, alert, 0);
-    return periods_cover(&notifiable, r->composed);
+    return periods_cover(&notifiable, r->composed) && (has_it || has_surely_waited(r, alert));
 }
 
 // Peers hold different parts of a storm, so an exchange of all alerts also brings replicas to a
@@ -222,7 +244,8 @@ static void check_alert(const struct request *r, size_t alert)
     if (r->n->alerts[alert].status == NOT_LISTED) {
         if (inbox_may_have(r->inbox, alert) && surely_fires(r, alert) &&
             is_part_of_incident(r, alert) && !may_await_first_flush(r, alert) &&
-            !may_await_last_batch(r, alert) && is_surely_notifiable(r, alert))
+            !may_await_last_batch(r, alert) && is_surely_notifiable(r, alert) &&
+            !inbox_may_be_reduced(r->inbox, r->n))
             report(r, "incomplete", alert, "fires unmuted and is not listed");
     } else if (!belongs_here(r, alert)) {
         report(r, "misrouted", alert, "does not belong to this group and destination");

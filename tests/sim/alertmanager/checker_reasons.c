@@ -104,12 +104,23 @@ static bool may_take_removed_entry(const struct inbox *in, const struct notifica
     return false;
 }
 
+// A peer keeps its doubt whether the destination shows the alert, if that fires again before the
+// peer has the log entry of another one's "resolved".
+static bool has_returned_during(const struct inbox *in, const struct notification *last,
+                                const struct notification *n, size_t alert)
+{
+    const struct truth_alert *a = &in->truth->alerts[alert];
+    size_t next = last->alerts[alert].episode + 1;
+    return last->peer != n->peer && next <= n->alerts[alert].episode &&
+           a->episodes[next].possibly.from < last->answered_at + in->truth->spread.delay;
+}
+
 // G3: once for each key under which the destination may have the alert as firing.
 static bool is_resolved_news(const struct inbox *in, const struct notification *n, size_t alert)
 {
     const struct notification *last = inbox_last_listing_under_key(in, n, alert);
     return may_have_got_firing(in, alert, (struct period){last ? last->at : 0, n->at}) ||
-           (!last && may_take_removed_entry(in, n, alert));
+           (last ? has_returned_during(in, last, n, alert) : may_take_removed_entry(in, n, alert));
 }
 
 static bool has_news(const struct inbox *in, const struct notification *previous,
@@ -170,18 +181,30 @@ static void report_needless(struct checker *c, const struct inbox *in, const str
     checker_report(c, in, n->at, "duplicate", "am-%zu sends nothing new", n->peer);
 }
 
+// Any notification after the acknowledgement has run out is the one reminder.
+static bool is_reminder(const struct inbox *in, const struct notification *previous,
+                        const struct notification *n)
+{
+    return previous && lists_firing(in, n) &&
+           checker_may_remind(in, (struct period){inbox_composed_within(in, previous).from, n->at});
+}
+
 static void check_reason(struct checker *c, const struct inbox *in, size_t i)
 {
     const struct notification *n = in->accepted[i], *previous = i ? in->accepted[i - 1] : NULL;
     dur_ns repeat_min = in->route->repeat_interval - 2 * in->truth->plan->kind->clock_error_max -
                         FLUSH_TO_REQUEST - TRANSIT_TIME;
     bool is_repeat = previous && lists_firing(in, n) && n->at - previous->at >= repeat_min;
+    is_repeat = is_repeat || is_reminder(in, previous, n);
     bool has_same_key = previous && str_eq(n->idempotency_key, previous->idempotency_key);
     const char *excuse = excuse_is_log_misdated(in, n) ? "a wrong clock" : excuse_find(in, n);
     bool is_news = has_news(in, previous, n);
     if (is_repeat && !is_news && !excuse && checker_is_all_acknowledged(in, n))
         checker_report(c, in, n->at, "acknowledged-repeat", "am-%zu repeats acknowledged alerts",
                        n->peer);
+    if (is_repeat && !is_news && !excuse && in->is_fallback && !checker_may_repeat_fallback(in, n))
+        checker_report(c, in, n->at, "needless-fallback",
+                       "am-%zu repeats alerts that were accepted", n->peer);
     if (is_news || is_repeat) {
         if (has_same_key && !(excuse && is_dispensable(in, previous, n)))
             checker_report(c, in, n->at, "key-reused", "the previous notification had this key");
@@ -241,7 +264,7 @@ static bool has_only_regular_flushes(const struct inbox *in)
     const struct plan *p = in->truth->plan;
     return p->peer_count == 1 && p->version_count == 1 && p->silence_count == 0 &&
            p->response_time_max == 0 && in->route->schedule == ALWAYS_ACTIVE &&
-           !in->route->is_escalation && in->truth->history->fault_count == 0;
+           !inbox_has_wait(in) && in->truth->history->fault_count == 0;
 }
 
 static void check_group_interval(struct checker *c, const struct inbox *in,
@@ -249,7 +272,8 @@ static void check_group_interval(struct checker *c, const struct inbox *in,
 {
     dur_ns gap = n->at - previous->at;
     bool ends_backlog = gap < TRANSIT_TIME;
-    if (lists_firing(in, previous) && !ends_backlog &&
+    struct period recently = {previous->at - in->route->group_interval, n->at};
+    if (lists_firing(in, previous) && !ends_backlog && !checker_may_remind(in, recently) &&
         gap < in->route->group_interval - TRANSIT_TIME)
         checker_report(c, in, n->at, "early", "group_interval ends after %.1f s",
                        dur_to_seconds(gap));

@@ -5,7 +5,6 @@
 #define SETTLE_TIME     DUR_SECONDS(15) // a peer that starts waits for the cluster
 #define TAKEOVER_TIME   DUR_SECONDS(10) // peers wait in vain for one that does not answer
 #define REQUEST_TIMEOUT DUR_SECONDS(60) // also how long peers wait for another one's request
-#define BACKOFF_MAX     DUR_SECONDS(90)
 
 static dur_ns flush_wait(const struct inbox *in)
 {
@@ -19,7 +18,7 @@ mono_ns due_regular_flush(const struct inbox *in, mono_ns changed)
 {
     const struct plan *p = in->truth->plan;
     mono_ns first = in->first_alert_at + in->route->group_wait;
-    if (changed < first && p->version_count == 1)
+    if (changed < first && p->version_count == 1 && !inbox_has_wait(in))
         return first;
     return changed + flush_wait(in) + p->response_time_max;
 }
@@ -60,6 +59,15 @@ mono_ns due_flush(const struct inbox *in, size_t peer, mono_ns regular)
     return due;
 }
 
+bool due_is_flushed_everywhere(const struct inbox *in, struct period state)
+{
+    for (size_t peer = 0; peer < in->truth->plan->peer_count; peer++) {
+        if (due_flush(in, peer, due_regular_flush(in, state.from)) >= state.until)
+            return false;
+    }
+    return true;
+}
+
 // When the peer makes its next attempt after a fault that blocks it, or 0 if the fault does not.
 static mono_ns resumes_at(const struct inbox *in, size_t peer, const struct fault *f)
 {
@@ -69,7 +77,7 @@ static mono_ns resumes_at(const struct inbox *in, size_t peer, const struct faul
         return flush_after_interruption(in, peer, f);
     dur_ns backoff = MIN(2 * (f->period.until - f->period.from) + SLACK, BACKOFF_MAX);
     if (f->kind == FAULT_REJECTING)
-        return f->period.until + backoff;
+        return f->period.until + (f->response == GOT_400 ? in->route->group_interval : backoff);
     if (f->kind == FAULT_NO_RESPONSE || f->kind == FAULT_NO_CONNECTION)
         return f->period.until + MAX(REQUEST_TIMEOUT, in->route->group_interval) + backoff;
     return 0;

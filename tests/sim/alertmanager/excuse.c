@@ -94,7 +94,8 @@ static bool is_unannounced(const struct inbox *in, const struct notification *ea
            (mask_has(f->peers, earlier->peer) || mask_has(f->peers, n->peer));
 }
 
-// Peers wait only so long for a request that hangs. Its retry may then be open beside theirs.
+// Peers wait only so long for requests that hang, or that fail after a long time. The next one may
+// then be open beside theirs.
 static bool has_stopped_waiting(const struct inbox *in, const struct notification *earlier,
                                 const struct notification *n)
 {
@@ -103,6 +104,8 @@ static bool has_stopped_waiting(const struct inbox *in, const struct notificatio
     const struct notification *before = NULL;
     for (size_t i = 0; in->requests[i] != earlier; i++)
         before = in->requests[i];
+    if (before && plan_is_slow(in->truth->plan) && before->response != GOT_200)
+        return true;
     return before && before->peer == earlier->peer && before->response == GOT_NOTHING;
 }
 

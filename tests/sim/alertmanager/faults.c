@@ -8,7 +8,10 @@ static struct fault *begin(struct run *run, enum fault_kind kind, unsigned peers
 {
     assert(run->history.fault_count < HISTORY_FAULTS_MAX);
     struct fault *f = &run->history.faults[run->history.fault_count++];
-    *f = (struct fault){kind, peers, EVERY, {sim_now(run->world), FOREVER}, SAME_DISK};
+    *f = (struct fault){.kind = kind,
+                        .peers = peers,
+                        .destinations = EVERY,
+                        .period = {sim_now(run->world), FOREVER}};
     return f;
 }
 
@@ -106,6 +109,7 @@ static struct fault *begin_rejecting(struct run *run)
 {
     await_any_moment(run);
     struct fault *f = begin(run, FAULT_REJECTING, EVERY);
+    f->response = run->plan.has_retry_after ? GOT_429 : GOT_503;
     if (draw_chance(&run->rand, 50))
         f->destinations = (unsigned)rand_u64(&run->rand);
     return f;
@@ -116,6 +120,15 @@ static void reject_requests(struct run *run)
     struct fault *f = begin_rejecting(run);
     pass_time(run, DUR_SECONDS(1), run->plan.pace * (draw_chance(&run->rand, 70) ? 3 : 8));
     end(run, f);
+}
+
+void run_add_outage(struct run *run)
+{
+    const struct plan_outage *o = &run->plan.outage;
+    struct fault *f = begin(run, FAULT_REJECTING, EVERY);
+    f->destinations = o->destinations;
+    f->period = o->period;
+    f->response = o->status == 400 ? GOT_400 : o->status == 500 ? GOT_500 : GOT_503;
 }
 
 static void hang_requests(struct run *run)

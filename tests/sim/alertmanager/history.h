@@ -12,7 +12,7 @@ enum fault_kind {
     FAULT_PAUSED,
     FAULT_PARTITION, // between its peers and the others, in one direction or both
     FAULT_BAD_LINKS,
-    FAULT_REJECTING,     // its destinations respond with 503 or 429
+    FAULT_REJECTING,     // its destinations respond with an error
     FAULT_NO_RESPONSE,   // the peer's requests are read, but not processed or answered
     FAULT_NO_CONNECTION, // the peer's connection attempts time out
     FAULT_DISK_HANGS,
@@ -22,11 +22,15 @@ enum fault_kind {
     FAULT_NO_CLAIMS, // like an upstream peer, it does not announce its requests
 };
 
+// A 400 is not retried before the next flush. It and a 500 may be about the content.
+enum response { GOT_200, GOT_400, GOT_413, GOT_429, GOT_500, GOT_503, GOT_NOTHING };
+
 struct fault {
     enum fault_kind kind;
     unsigned peers, destinations;                             // that it affects
     struct period period;                                     // until FOREVER: it never ends
     enum fault_disk { SAME_DISK, EMPTY_DISK, OLD_DISK } disk; // with which a peer restarts
+    enum response response;                                   // of destinations that reject
 };
 
 struct report { // about an alert in a post
@@ -54,7 +58,7 @@ struct notification { // one request to a destination
     mono_ns at, answered_at;
     dur_ns retry_after; // of a 429
     size_t peer, destination;
-    enum { GOT_200, GOT_413, GOT_429, GOT_503, GOT_NOTHING } response;
+    enum response response;
     str group_key, idempotency_key;
     struct mention *alerts; // one for each alert of the plan, or of its storm
 };
@@ -81,7 +85,7 @@ struct acknowledgement {
 };
 
 struct history {
-    struct fault faults[HISTORY_FAULTS_MAX]; // in order of their start
+    struct fault faults[HISTORY_FAULTS_MAX]; // the plan's outage, then in order of their start
     size_t fault_count;
     struct post *first_post, *last_post;
     struct notification *first, *last; // in order of arrival

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/alertmanager/inbox.h"
 
-#define CONNECT_TIMEOUT DUR_SECONDS(30)
+#include "tests/sim/alertmanager/due.h"
+#include "tests/sim/alertmanager/excuse.h"
 
-static const struct inbox_alert OF_ANOTHER_GROUP = {0};
+#define CONNECT_TIMEOUT DUR_SECONDS(30)
 
 static void add_time_interval(const struct inbox *in, struct bounds *muted)
 {
@@ -49,6 +50,9 @@ static void add_versions(struct inbox *in, struct arena *mem)
     for (size_t v = 0; v < p->version_count; v++) {
         struct buf key = {.mem = mem};
         setup_put_route_key(&key, &p->versions[v].setup, in->route_index);
+        if (in->is_fallback)
+            buf_printf(&key, "/{fallback_of=\"r%zu\"}",
+                       p->versions[v].setup.routes[in->route_index].receiver);
         buf_printf(&key, ":%.*s", STR(in->group_labels));
         in->group_keys[v] = buf_str(&key);
         versions |= (unsigned)setup_has_destination(&p->versions[v].setup, in->destination) << v;
@@ -77,6 +81,7 @@ struct builder {
     const struct truth *truth;
     struct arena *mem;
     struct inbox *first;
+    struct inbox_alert *of_another_group;
 };
 
 static void ensure_inbox(struct builder *b, const struct setup *s, size_t route, size_t destination,
@@ -100,6 +105,7 @@ static void ensure_inbox(struct builder *b, const struct setup *s, size_t route,
         .group_labels = buf_str(&text),
         .route = &s->routes[route],
         .webhook = &s->webhooks[destination],
+        .is_fallback = s->webhooks[destination].receiver >= SETUP_FIRST_FALLBACK,
         .first_alert_at = FOREVER,
     };
     b->first = in;
@@ -107,7 +113,7 @@ static void ensure_inbox(struct builder *b, const struct setup *s, size_t route,
         if (setup_labels_agree(labels, &p->alerts[a].labels, group_by))
             add_alert(in, a, group_by, b->mem);
         else
-            in->alerts[a] = &OF_ANOTHER_GROUP;
+            in->alerts[a] = b->of_another_group;
     }
     add_versions(in, b->mem);
     add_requests(in, b->mem);
@@ -127,7 +133,8 @@ static void route_alert(struct builder *b, const struct setup *s, const struct s
 struct inbox *inboxes_build(const struct truth *truth, struct arena *mem)
 {
     const struct plan *p = truth->plan;
-    struct builder b = {.truth = truth, .mem = mem};
+    struct builder b = {
+        .truth = truth, .mem = mem, .of_another_group = arena_new(mem, struct inbox_alert)};
     for (size_t v = 0; v < p->version_count; v++) {
         for (size_t a = 0; a < p->alert_count; a++)
             route_alert(&b, &p->versions[v].setup, &p->alerts[a].labels);
@@ -145,6 +152,26 @@ bool inbox_owns(const struct inbox *in, const struct notification *n)
     for (size_t v = 0; v < in->truth->plan->version_count; v++) {
         if (n->destination == in->destination && str_eq(n->group_key, in->group_keys[v]))
             return true;
+    }
+    return false;
+}
+
+// The steps follow each other at once, and so do the notifications with the changes left out,
+// unless another peer's slow request comes between them.
+bool inbox_may_be_reduced(const struct inbox *in, const struct notification *n)
+{
+    const struct plan *p = in->truth->plan;
+    dur_ns pause = DUR_SECONDS(1) + (dur_ns)(p->peer_count - 1) * 2 * p->response_time_max;
+    for (size_t i = in->request_count; i-- > 0;) {
+        const struct notification *before = in->requests[i];
+        if (before->at >= n->at || before->peer != n->peer ||
+            !str_eq(before->group_key, n->group_key))
+            continue;
+        if (before->answered_at < inbox_composed_within(in, n).from - pause)
+            return false;
+        if (before->response == GOT_400 || before->response == GOT_500)
+            return true;
+        n = before;
     }
     return false;
 }
@@ -195,6 +222,46 @@ bool inbox_got_firing(const struct inbox *in, const struct notification *n, size
             return true;
     }
     return false;
+}
+
+static bool may_have_missed(const struct inbox *in, const struct notification *n, struct period p)
+{
+    history_each_fault (f, in->truth->history) {
+        if (fault_is_restart(f) && mask_has(f->peers, n->peer) && in->truth->plan->peer_count > 1 &&
+            f->period.until > p.from && f->period.from < (f->disk == SAME_DISK ? p.until : n->at))
+            return true;
+    }
+    return false;
+}
+
+// A peer that has missed the episode may list it as resolved, and so end the others' backlog.
+// A later episode stands for this one in a backlog. An earlier one does if no flush had to see the
+// gap between them and the destination did not get it as resolved. The other side of a partition
+// cannot know of that "resolved": check_firing_again has the deadline then.
+mono_ns inbox_firing_arrived(const struct inbox *in, size_t alert, size_t episode)
+{
+    const struct truth_alert *a = &in->truth->alerts[alert];
+    size_t oldest = episode;
+    while (oldest > 0 && !due_is_flushed_everywhere(in, truth_gap_after(a, oldest - 1)))
+        oldest--;
+    mono_ns arrived = FOREVER;
+    for (size_t i = 0; i < in->accepted_count; i++) {
+        const struct notification *n = in->accepted[i];
+        const struct mention *m = &n->alerts[alert];
+        if (m->status == AS_FIRING && m->episode >= episode)
+            return MIN(arrived, n->at);
+        if (m->status == AS_RESOLVED && m->episode >= episode &&
+            may_have_missed(in, n, a->episodes[episode].possibly))
+            return MIN(arrived, n->at);
+        if (m->status == AS_FIRING &&
+            (m->episode >= oldest || n->at > a->episodes[oldest].possibly.from))
+            arrived = MIN(arrived, n->at);
+        if (m->status == AS_RESOLVED && m->episode < episode &&
+            n->at < a->episodes[episode].resolved_as_former_at &&
+            !(oldest < episode && excuse_partitioned_until(in, n) > 0))
+            arrived = FOREVER;
+    }
+    return arrived;
 }
 
 const struct notification *inbox_last_listing_under_key(const struct inbox *in,

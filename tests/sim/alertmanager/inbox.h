@@ -7,9 +7,10 @@
 #include "tests/sim/alertmanager/truth.h"
 
 struct inbox_alert {
-    struct bounds routed;     // to this inbox
-    struct bounds muted;      // by a silence, an inhibition or a time interval
-    struct bounds notifiable; // routed and not muted, whether it fires or not
+    struct bounds routed;                     // to this inbox
+    struct bounds muted;                      // by a silence, an inhibition or a time interval
+    struct bounds notifiable;                 // routed and not muted, whether it fires or not
+    struct bounds *waited[PLAN_EPISODES_MAX]; // [episode][peer]: its wait (waits.h) is over
 };
 
 struct inbox {
@@ -20,8 +21,9 @@ struct inbox {
     str group_keys[PLAN_VERSIONS_MAX];
     const struct setup_route *route; // for its timers and time interval
     const struct setup_webhook *webhook;
+    bool is_fallback;         // the destination belongs to the fallback of the route's receiver
     struct bounds configured; // the destination is in the configuration
-    const struct inbox_alert *alerts[PLAN_ALERTS_MAX];
+    struct inbox_alert *alerts[PLAN_ALERTS_MAX];
     mono_ns first_alert_at; // the group cannot exist earlier
 
     const struct notification **requests, **accepted; // all, and those answered with 200
@@ -33,6 +35,13 @@ struct inbox *inboxes_build(const struct truth *truth, struct arena *mem);
 bool inbox_may_have(const struct inbox *in, size_t alert); // in some version
 bool inbox_owns(const struct inbox *in, const struct notification *n);
 
+static inline bool inbox_has_wait(const struct inbox *in)
+{
+    return in->is_fallback || in->route->is_escalation;
+}
+
+// Whether n may lack alerts because the destination has just rejected a larger notification.
+bool inbox_may_be_reduced(const struct inbox *in, const struct notification *n);
 // When the peer may have looked at its alerts for this request.
 struct period inbox_composed_within(const struct inbox *in, const struct notification *n);
 // When nothing can withhold the episode's first notification: it is routed here, is not muted, and
@@ -46,6 +55,8 @@ const struct notification *inbox_last_listing(const struct inbox *in, const stru
 // began to fire.
 bool inbox_got_firing(const struct inbox *in, const struct notification *n, size_t alert,
                       size_t episode);
+// When the destination accepted the episode as firing, or FOREVER.
+mono_ns inbox_firing_arrived(const struct inbox *in, size_t alert, size_t episode);
 // The same as inbox_last_listing, among the notifications with n's groupKey.
 const struct notification *inbox_last_listing_under_key(const struct inbox *in,
                                                         const struct notification *n, size_t alert);

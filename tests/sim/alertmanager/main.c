@@ -6,6 +6,7 @@
 //   --all-groups   with --seed: the timeline of every group
 //   --posts        with --seed: the timeline also has the senders' posts
 //   --no-acks      leaves acknowledgements and escalations out of the worlds that have them
+//   --no-waits     leaves fallbacks and long escalation waits out of the worlds that have them
 //   --small        leaves the hundreds of alerts out of the worlds that have them
 //   --world KIND   skips the seeds of other kinds (faults.c)
 //   --with NAME    skips the seeds without that feature (plan.c)
@@ -82,6 +83,8 @@ static int take_options(struct batch *batch, int argc, char **argv)
             batch->prints_posts = true;
         else if (str_eq(name, S("--no-acks")))
             batch->options.omits_acks = true;
+        else if (str_eq(name, S("--no-waits")))
+            batch->options.omits_waits = true;
         else if (str_eq(name, S("--small")))
             batch->options.is_small = true;
         else if (str_eq(name, S("--world")) && i + 1 < argc)

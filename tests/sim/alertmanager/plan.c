@@ -36,6 +36,8 @@ static const struct {
     [WITH_HISTORY] = {"history"},
     [WITH_COPIES] = {"copies"},
     [WITH_STORM] = {"storm"},
+    [WITH_LONG_WAITS] = {"long-waits"},
+    [WITH_FALLBACKS] = {"fallbacks"},
 };
 
 static void draw_features(struct plan *p, struct rand *r)

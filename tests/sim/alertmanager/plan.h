@@ -55,6 +55,9 @@ enum plan_feature {
     WITH_HISTORY,
     WITH_COPIES, // of the original alerts, hundreds in all
     WITH_STORM,  // and a budget that has no room for all of it
+
+    WITH_LONG_WAITS, // before escalations
+    WITH_FALLBACKS,  // and an outage of the first receivers
     PLAN_FEATURES
 };
 
@@ -128,6 +131,12 @@ struct plan_storm {
     uint64_t pressure_bytes;
 };
 
+struct plan_outage {
+    struct period period;
+    unsigned destinations; // never those of a fallback
+    int status;
+};
+
 struct plan_version { // of the configuration
     struct setup setup;
     const char *edit;      // how it differs from the one before; NULL: not at all
@@ -153,6 +162,7 @@ struct plan {
     dur_ns clock_error; // the largest of any peer
     uint64_t budget_bytes; // of each peer
     struct plan_storm storm;
+    struct plan_outage outage;
     struct plan_replica replicas[PLAN_REPLICAS];
 
     struct plan_version versions[PLAN_VERSIONS_MAX];
@@ -169,12 +179,15 @@ void plan_draw(struct plan *p, uint64_t seed, const struct world_kind *kind, str
 // own.
 void plan_draw_acks(struct plan *p);
 
-// Adds integrations, the memory budget and the last three features, also from a generator of its
-// own. Without may_be_large it adds neither copies nor a storm.
+// Adds integrations, the memory budget and the history, copies and a storm, also from a generator
+// of its own. Without may_be_large it adds neither copies nor a storm.
 void plan_draw_load(struct plan *p, bool may_be_large);
 
 // Adds what changes no expected notification, from a third generator.
 void plan_draw_details(struct plan *p);
+
+// Adds long waits before escalations, and fallbacks: last, and each from a generator of its own.
+void plan_draw_waits(struct plan *p);
 
 // Parts of plan_draw, in plan_versions.c and plan_senders.c.
 void plan_draw_versions(struct plan *p, struct rand *r);

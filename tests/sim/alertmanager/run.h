@@ -54,7 +54,8 @@ struct run_observed { // the episodes of an alert that some vmalert has seen
 
 struct run_options { // what to leave out of the plan
     bool omits_acks;
-    bool is_small; // no copies and no storm
+    bool is_small;    // no copies and no storm
+    bool omits_waits; // no fallbacks and no long waits before escalations
 };
 
 struct run {
@@ -113,3 +114,4 @@ void run_check_failover(const struct run *run);  // panics if a blind member has
 
 // faults.c
 const struct world_kind *world_kind_of(uint64_t seed);
+void run_add_outage(struct run *run); // the plan's

@@ -98,9 +98,11 @@ static const struct fault *find_fault(const struct history *h, const struct noti
 static void reject(struct run *run, const struct fault *f, struct notification *n,
                    struct sim_http_answer *answer)
 {
-    n->response = run->plan.has_retry_after ? GOT_429 : GOT_503;
-    answer->status = run->plan.has_retry_after ? 429 : 503;
-    if (!run->plan.has_retry_after)
+    static const int STATUSES[] = {
+        [GOT_400] = 400, [GOT_429] = 429, [GOT_500] = 500, [GOT_503] = 503};
+    n->response = f->response;
+    answer->status = STATUSES[f->response];
+    if (f->response != GOT_429)
         return;
     long long seconds = MIN(n->at - f->period.from, RETRY_AFTER_MAX) / DUR_SECONDS(1);
     n->retry_after = DUR_SECONDS(seconds);

@@ -49,8 +49,10 @@ bool setup_has_destination(const struct setup *s, size_t destination)
 
 bool setup_delivers(const struct setup *s, size_t route, size_t destination)
 {
+    const struct setup_route *r = &s->routes[route];
+    size_t receiver = s->webhooks[destination].receiver;
     return setup_has_destination(s, destination) &&
-           s->webhooks[destination].receiver == s->routes[route].receiver;
+           (receiver == r->receiver || (r->fallback_after > 0 && receiver == r->fallback));
 }
 
 bool setup_inhibits(const struct setup *s, const struct setup_labels *source,

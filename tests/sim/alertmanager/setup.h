@@ -7,13 +7,14 @@
 #include "base/core/buf.h"
 #include "tests/sim/alertmanager/periods.h"
 
-#define SETUP_ROUTES_MAX    5
-#define SETUP_WEBHOOKS_MAX  24
-#define SETUP_INSTANCES_MAX 300
-#define SETUP_VALUES        2 // of each label but instance
-#define RECEIVER_IP         "10.0.2.1"
-#define RECEIVER_PORT       8080
-#define CHAT_PATH           "/chat"
+#define SETUP_ROUTES_MAX     5
+#define SETUP_WEBHOOKS_MAX   24
+#define SETUP_INSTANCES_MAX  300
+#define SETUP_VALUES         2   // of each label but instance
+#define SETUP_FIRST_FALLBACK 100 // receivers from this number on are fallbacks
+#define RECEIVER_IP          "10.0.2.1"
+#define RECEIVER_PORT        8080
+#define CHAT_PATH            "/chat"
 
 // The destinations of a storm come after the others. The first one's requests are streamed. The
 // second has a templated URL, so its notifications need memory for template data.
@@ -36,7 +37,8 @@ struct setup_route {
     size_t parent; // has a lower number; the root is route 0
     struct setup_matcher matcher;
     bool continues, is_escalation;
-    size_t receiver;
+    size_t receiver, fallback;
+    dur_ns fallback_after; // 0: its receiver has no fallback
     unsigned group_by;
     dur_ns group_wait, group_interval, repeat_interval;
     enum { ALWAYS_ACTIVE, MUTED_DURING, ACTIVE_DURING } schedule;
@@ -72,7 +74,7 @@ bool setup_matches(const struct setup_matcher *m, const struct setup_labels *lab
 bool setup_labels_agree(const struct setup_labels *a, const struct setup_labels *b, unsigned on);
 unsigned setup_routes_of(const struct setup *s, const struct setup_labels *labels);
 bool setup_has_destination(const struct setup *s, size_t destination);
-bool setup_delivers(const struct setup *s, size_t route, size_t destination);
+bool setup_delivers(const struct setup *s, size_t route, size_t destination); // or its fallback
 bool setup_inhibits(const struct setup *s, const struct setup_labels *source,
                     const struct setup_labels *target);
 

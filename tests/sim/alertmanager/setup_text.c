@@ -146,9 +146,21 @@ static void put_route(struct buf *out, const struct setup *s, size_t index, int 
     }
 }
 
+static void put_fallback(struct buf *out, const struct setup *s, size_t receiver)
+{
+    for (const struct setup_route *r = s->routes; r < s->routes + s->route_count; r++) {
+        if (r->receiver == receiver && r->fallback_after > 0) {
+            buf_printf(out, "  fallback: {receiver: r%zu, after: %.0fs}\n", r->fallback,
+                       dur_to_seconds(r->fallback_after));
+            return;
+        }
+    }
+}
+
 static void put_receiver(struct buf *out, const struct setup *s, size_t receiver)
 {
     buf_printf(out, "- name: r%zu\n", receiver);
+    put_fallback(out, s, receiver);
     if (s->has_chat)
         buf_printf(out,
                    "  slack_configs:\n"
@@ -194,6 +206,10 @@ void setup_put_yaml(struct buf *out, const struct setup *s)
     buf_put(out, S("receivers:\n"));
     for (size_t i = 0; i < s->receiver_count; i++)
         put_receiver(out, s, i);
+    for (size_t i = 0; i < s->route_count; i++) {
+        if (s->routes[i].fallback_after > 0 && s->routes[i].fallback == SETUP_FIRST_FALLBACK + i)
+            put_receiver(out, s, s->routes[i].fallback);
+    }
     if (s->storm != NO_STORM)
         put_storm_receiver(out);
     put_time_intervals(out, s);

@@ -3,11 +3,9 @@
 
 #include "base/core/alloc.h"
 
-static const char *const RESPONSES[] = {[GOT_200] = "200",
-                                        [GOT_413] = "413",
-                                        [GOT_429] = "429",
-                                        [GOT_503] = "503",
-                                        [GOT_NOTHING] = "hangs"};
+static const char *const RESPONSES[] = {
+    [GOT_200] = "200", [GOT_400] = "400", [GOT_413] = "413",      [GOT_429] = "429",
+    [GOT_500] = "500", [GOT_503] = "503", [GOT_NOTHING] = "hangs"};
 
 struct line {
     mono_ns at;
@@ -311,6 +309,8 @@ static void print_settings(const struct plan *p, const struct inbox *focus)
            r->is_escalation ? "escalation route" : "route", focus->route_index,
            STR(focus->group_labels), dur_to_seconds(r->group_wait),
            dur_to_seconds(r->group_interval), dur_to_seconds(r->repeat_interval));
+    if (focus->is_fallback)
+        printf("fallback after %.0f s\n", dur_to_seconds(r->fallback_after));
     printf("d%zu: send_resolved %d, send_resolved_when_muted %d\n", focus->destination,
            focus->webhook->send_resolved, focus->webhook->send_resolved_when_muted);
 }

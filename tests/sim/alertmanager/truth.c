@@ -19,6 +19,13 @@ bool truth_surely_fires(const struct truth_episode *e, struct period p)
            (e->contested.from <= p.from && p.until < e->contested.until);
 }
 
+struct period truth_gap_after(const struct truth_alert *a, size_t episode)
+{
+    bool is_last = episode + 1 == a->episode_count;
+    return (struct period){a->episodes[episode].possibly.until,
+                           is_last ? FOREVER : a->episodes[episode + 1].possibly.from};
+}
+
 size_t truth_episode_meant(const struct truth_alert *a, size_t number, struct period p)
 {
     size_t episode = number;

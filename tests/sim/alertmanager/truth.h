@@ -19,6 +19,8 @@ struct truth_episode {
     mono_ns resolved_as_former_at; // by a replica, with an earlier episode's number; or FOREVER
     struct periods acknowledged[PLAN_PEERS_MAX]; // surely, as far as that peer knows
     struct periods may_be_acknowledged;          // on some peer
+    struct periods runs_out[PLAN_PEERS_MAX]; // in each, an acknowledgement surely does on that peer
+    bool is_acknowledged_to_end; // by an acknowledgement that neither runs out nor is undone
 };
 
 struct truth_alert {
@@ -26,6 +28,8 @@ struct truth_alert {
     size_t episode_count;
     struct bounds silenced, inhibited;
     struct periods may_expire[PLAN_PEERS_MAX]; // it fires, but the peer cannot learn its endsAt
+    struct periods may_run_out;                // an acknowledgement, on some peer
+    struct bounds has_escalation;              // among its routes
 };
 
 struct truth {
@@ -44,6 +48,9 @@ void bounds_add(struct bounds *b, struct period p, dur_ns margin);
 
 // Whether the episode surely fires throughout p.
 bool truth_surely_fires(const struct truth_episode *e, struct period p);
+
+// When the alert is surely resolved after this episode.
+struct period truth_gap_after(const struct truth_alert *a, size_t episode);
 
 // The episode that a firing alert with this number stands for, if it was read within p.
 size_t truth_episode_meant(const struct truth_alert *a, size_t number, struct period p);

@@ -2,6 +2,8 @@
 // When episodes were acknowledged, by the rules of docs/acknowledgements.md.
 #include "tests/sim/alertmanager/truth.h"
 
+#define NOTICE_TIME DUR_SECONDS(10) // by then a peer has seen that an acknowledgement ran out
+
 struct subject { // one alert of one acknowledgement
     struct truth *t;
     const struct acknowledgement *ack;
@@ -32,6 +34,13 @@ static bool is_about(const struct acknowledgement *ack, size_t alert)
 static bool has_surely_covered(const struct acknowledgement *ack)
 {
     return ack->post.outcome == CALL_ACCEPTED && !ack->has_skipped;
+}
+
+static struct period runs_out_within(const struct subject *s)
+{
+    struct period made = handled_within(s->t, &s->ack->post);
+    return period_widen((struct period){made.from + s->duration, made.until + s->duration + 1},
+                        clock_difference(s->t));
 }
 
 // ---- possibly ----------------------------------------------------------------------------------
@@ -99,6 +108,8 @@ static void add_possibly(const struct subject *s)
         if (is_covered)
             periods_add(&e->may_be_acknowledged,
                         (struct period){handled.from, MIN(until, e->possibly.until)});
+        if (is_covered && runs_out_within(s).from <= MIN(until, e->possibly.until))
+            periods_add(&a->may_run_out, runs_out_within(s));
     }
 }
 
@@ -143,7 +154,7 @@ static void add_surely(const struct subject *s)
     struct truth *t = s->t;
     const struct acknowledgement *ack = s->ack;
     struct truth_episode *e = &t->alerts[s->alert].episodes[ack->episodes[s->alert]];
-    mono_ns until = MIN(ack->post.sent_at + s->duration - clock_difference(t), resolved_at(s, e));
+    mono_ns until = FOREVER;
     history_each_ack(other, t->history)
     {
         if (!is_about(other, s->alert))
@@ -151,16 +162,37 @@ static void add_surely(const struct subject *s)
         until = MIN(until, replaced_at(s, &other->undo));
         until = MIN(until, other == ack ? FOREVER : replaced_at(s, &other->post));
     }
+    struct period end = runs_out_within(s), noticed = {end.from, end.until + NOTICE_TIME};
+    e->is_acknowledged_to_end |= MIN(until, end.from) > e->possibly.until;
+    until = MIN(until, resolved_at(s, e));
     struct periods holds[PLAN_PEERS_MAX];
     spread_stored(&t->spread, &ack->post, holds);
     for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
         struct periods covered = periods_within(&holds[peer], (struct period){0, until});
+        if (periods_cover(&covered, noticed))
+            periods_add(&e->runs_out[peer], end);
+        periods_remove(&covered, (struct period){end.from, FOREVER});
         periods_add_all(&e->acknowledged[peer], &covered);
     }
 }
 
+static unsigned versions_with_escalation(const struct plan *p, size_t alert)
+{
+    unsigned versions = 0;
+    for (size_t v = 0; v < p->version_count; v++) {
+        const struct setup *s = &p->versions[v].setup;
+        unsigned routes = setup_routes_of(s, &p->alerts[alert].labels);
+        for (size_t route = 0; route < s->route_count; route++)
+            versions |= (unsigned)(mask_has(routes, route) && s->routes[route].is_escalation) << v;
+    }
+    return versions;
+}
+
 void truth_add_acks(struct truth *t)
 {
+    for (size_t alert = 0; alert < t->plan->alert_count; alert++)
+        t->alerts[alert].has_escalation =
+            truth_versions_loaded(t, versions_with_escalation(t->plan, alert));
     for (size_t i = 0; i < t->plan->ack_count; i++) {
         for (size_t alert = 0; alert < t->plan->alert_count; alert++) {
             const struct subject s = {t, &t->history->acks[i], t->plan->acks[i].duration, alert};
