@@ -75,23 +75,13 @@ static bool is_surely_muted(const struct request *r, size_t alert)
     return periods_cover(&a->muted.surely, r->composed);
 }
 
-// While the first receiver is still owed a resolved episode, only the log shows that the fallback
-// has had it: under the same key, and by the time of the entry.
-static bool may_fall_back_again(const struct request *r, size_t alert)
-{
-    const struct inbox *in = r->inbox;
-    const struct notification *last = inbox_last_listing(in, r->n, alert);
-    return in->is_fallback &&
-           (!str_eq(last->group_key, r->n->group_key) || excuse_is_log_misdated(in, r->n));
-}
-
 // An episode that has resolved is listed as firing only while the destination is owed it.
 static void check_backlog(const struct request *r, size_t alert, size_t episode)
 {
     const struct inbox *in = r->inbox;
     struct period fired = in->truth->alerts[alert].episodes[episode].possibly;
     if (inbox_got_firing(in, r->n, alert, episode) && !excuse_find(in, r->n) &&
-        !may_fall_back_again(r, alert))
+        !(in->is_fallback && excuse_is_log_misdated(in, r->n)))
         report(r, "false-firing", alert, "has resolved, and was notified as firing before");
     else if (is_surely_silenced(r, alert))
         report(r, "muted", alert, "is in a backlog despite a silence");
@@ -127,11 +117,23 @@ static void check_firing(const struct request *r, size_t alert)
         report(r, "muted", alert, "is listed as firing while it is muted");
 }
 
+// By a clock that is ahead, the endsAt of a new episode has passed until a peer's copy arrives.
+static bool may_misread_start(const struct request *r, const struct truth_episode *e)
+{
+    history_each_fault (f, r->inbox->truth->history) {
+        if (f->kind == FAULT_CLOCK_AHEAD && mask_has(f->peers, r->n->peer) &&
+            f->period.from < r->n->at)
+            return r->composed.from < e->surely.from;
+    }
+    return false;
+}
+
 static void check_resolved(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
     const struct truth_alert *a = &in->truth->alerts[alert];
-    bool is_early = r->n->at < a->episodes[r->n->alerts[alert].episode].surely.until &&
+    const struct truth_episode *e = &a->episodes[r->n->alerts[alert].episode];
+    bool is_early = r->n->at < e->surely.until && !may_misread_start(r, e) &&
                     !periods_overlap(&a->may_expire[r->n->peer], r->composed);
     if (!in->webhook->send_resolved)
         report(r, "needless-resolved", alert, "is listed despite send_resolved: false");

@@ -147,7 +147,8 @@ static bool have_same_history(const struct inbox *in, size_t i)
         if (p->versions[v].edit && period_overlaps(in->truth->rollouts[v], since))
             return false;
     }
-    if (excuse_is_log_misdated(in, n) || excuse_follows_late_response(in, n))
+    if (excuse_is_log_misdated(in, n) || excuse_follows_late_response(in, n) ||
+        excuse_misses_reused_start(in, n))
         return false;
     if (!base)
         return true;

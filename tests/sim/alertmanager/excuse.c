@@ -54,13 +54,16 @@ static bool was_in_rollout(const struct inbox *in, const struct notification *n)
 // An attempt during a rollout may open the incident under one key, which its retries then keep.
 static bool is_retry_from_rollout(const struct inbox *in, const struct notification *n)
 {
+    bool is_retry = false;
     for (size_t i = 0; in->requests[i] != n; i++) {
         const struct notification *attempt = in->requests[i];
         if (attempt->response != GOT_200 && attempt->peer == n->peer &&
-            str_eq(attempt->idempotency_key, n->idempotency_key) && was_in_rollout(in, attempt))
-            return true;
+            str_eq(attempt->group_key, n->group_key) && was_in_rollout(in, attempt))
+            is_retry = true;
+        if (attempt->response == GOT_200 && str_eq(attempt->group_key, n->group_key))
+            is_retry = false;
     }
-    return false;
+    return is_retry;
 }
 
 // The log keeps one of two entries that peers write for requests that were open at the same time.
@@ -102,9 +105,14 @@ static bool has_stopped_waiting(const struct inbox *in, const struct notificatio
     if (earlier->peer == n->peer || !period_has(in_flight(in, earlier), n->at))
         return false;
     const struct notification *before = NULL;
-    for (size_t i = 0; in->requests[i] != earlier; i++)
+    bool is_slow = plan_is_slow(in->truth->plan);
+    for (size_t i = 0; in->requests[i] != earlier; i++) {
         before = in->requests[i];
-    if (before && plan_is_slow(in->truth->plan) && before->response != GOT_200)
+        if (is_slow && before->response != GOT_200 &&
+            before->answered_at + in->route->group_interval > earlier->at)
+            return true;
+    }
+    if (is_slow && inbox_may_be_reduced(in, earlier))
         return true;
     return before && before->peer == earlier->peer && before->response == GOT_NOTHING;
 }
@@ -143,6 +151,43 @@ static bool resends_unknown(const struct inbox *in, const struct notification *n
     return false;
 }
 
+// While the first receiver is still owed a resolved episode, only the log shows that the fallback
+// has had it, under the group key of that time.
+static bool falls_back_under_new_key(const struct inbox *in, const struct notification *n)
+{
+    for (size_t a = 0; a < in->truth->plan->alert_count && in->is_fallback; a++) {
+        const struct notification *last = inbox_last_listing(in, n, a);
+        if (n->alerts[a].status == AS_FIRING && last && !str_eq(last->group_key, n->group_key) &&
+            n->at >= in->truth->alerts[a].episodes[n->alerts[a].episode].surely.until)
+            return true;
+    }
+    return false;
+}
+
+static bool has_former_start(const struct inbox *in, const struct notification *n, size_t alert)
+{
+    for (size_t i = 0; i < in->accepted_count && in->accepted[i]->at < n->at; i++) {
+        const struct mention *m = &in->accepted[i]->alerts[alert];
+        if (m->status == AS_RESOLVED && str_eq(m->starts_at, n->alerts[alert].starts_at))
+            return true;
+    }
+    return false;
+}
+
+bool excuse_misses_reused_start(const struct inbox *in, const struct notification *n)
+{
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
+        const struct notification *last = inbox_last_listing(in, n, a);
+        if (n->alerts[a].status != AS_FIRING || !last || last->peer == n->peer)
+            continue;
+        mono_ns start = in->truth->alerts[a].episodes[n->alerts[a].episode].possibly.from;
+        const struct period *missed = periods_find(&in->truth->uninformed[n->peer], start);
+        if (missed && last->at < missed->until && has_former_start(in, n, a))
+            return true;
+    }
+    return false;
+}
+
 bool excuse_follows_late_response(const struct inbox *in, const struct notification *n)
 {
     const struct fault *f = NULL;
@@ -161,6 +206,10 @@ const char *excuse_find(const struct inbox *in, const struct notification *n)
 {
     if (resends_unknown(in, n))
         return "the alert's last request was interrupted, or beyond a partition";
+    if (excuse_misses_reused_start(in, n))
+        return "the peer has missed the start of an episode with the former startsAt";
+    if (falls_back_under_new_key(in, n))
+        return "an edit has changed the fallback's group key";
     if (excuse_follows_late_response(in, n))
         return "the peer was paused inside its last request";
     for (size_t i = in->accepted_count, age = 0; i-- > 0;) {

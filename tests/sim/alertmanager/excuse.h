@@ -17,6 +17,10 @@ bool excuse_is_log_misdated(const struct inbox *in, const struct notification *n
 // whether the requests of others overtook that one, and sends the state again.
 bool excuse_follows_late_response(const struct inbox *in, const struct notification *n);
 
+// Whether n's peer learned of an episode only after another had notified it. If the episode has the
+// former startsAt, the peer cannot tell that the notification was about this one.
+bool excuse_misses_reused_start(const struct inbox *in, const struct notification *n);
+
 // Until when a partition may keep the log entry of n from some peer, or 0.
 mono_ns excuse_partitioned_until(const struct inbox *in, const struct notification *n);
 
