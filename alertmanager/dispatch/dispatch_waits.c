@@ -13,6 +13,10 @@
 #define CHECK_INTERVAL_MIN DUR_MS(200)
 #define CHECK_INTERVAL_MAX DUR_SECONDS(10)
 #define CHECK_DELAY_MAX    DUR_SECONDS(1) // one check serves all changes within this time
+// An escalation may be later by a thirtieth of its wait, within these limits, so that it includes
+// the alerts that arrived just after the first.
+#define GATHER_MIN DUR_SECONDS(1)
+#define GATHER_MAX DUR_SECONDS(30)
 
 struct waits_check { // a check that spans several time slices
     struct notify_alerts alerts;
@@ -192,12 +196,31 @@ struct wait group_wait_of(const struct group *g, const struct labels *labels)
 
 // ---- checks ------------------------------------------------------------------------------------
 
+// Returns when the last of the waits ends that escalate together with the first to end.
+static time_ns gathered_at(const struct waits *all, const struct notify_alerts *alerts)
+{
+    time_ns first = TIME_MAX, last = 0;
+    for (size_t i = 0; i < alerts->count && all->group->route->is_escalation; i++) {
+        struct wait w = waits_get(all->record, alerts->items[i].hash);
+        if (w.state == WAIT_RUNNING)
+            first = MIN(first, wait_ends_at(&w, all->length));
+    }
+    time_ns limit = add_saturated(first, CLAMP(all->length / 30, GATHER_MIN, GATHER_MAX));
+    for (size_t i = 0; i < alerts->count && first <= all->now; i++) {
+        struct wait w = waits_get(all->record, alerts->items[i].hash);
+        if (w.state == WAIT_RUNNING && wait_ends_at(&w, all->length) <= limit)
+            last = MAX(last, wait_ends_at(&w, all->length));
+    }
+    return last;
+}
+
 // Returns when the alert needs the next check.
-static dur_ns next_check(const struct waits *all, const struct notify_alert *a, struct wait w)
+static dur_ns next_check(const struct waits *all, const struct notify_alert *a, struct wait w,
+                         dur_ns held_for)
 {
     dur_ns interval = check_interval(all->group);
     if (w.state == WAIT_RUNNING)
-        return MIN(interval, wait_left(&w, all->length, all->now));
+        return MIN(interval, MAX(wait_left(&w, all->length, all->now), held_for));
     bool may_begin_again = w.state == WAIT_OVER && (all->primary || a->is_acknowledged);
     return w.state == WAIT_PAUSED || may_begin_again ? interval : DUR_MAX;
 }
@@ -225,16 +248,17 @@ static void advance(struct group *g, const struct notify_alerts *alerts, time_ns
     const struct waits all = waits_of(g, now);
     struct ledger_edit edit = {.record = all.record ?: waits_add(d->opt.ledger, &g->notify)};
     time_ns needed_until = add_saturated(now, add_saturated(all.length, g->route->group_interval));
-    dur_ns next = DUR_MAX;
+    dur_ns next = DUR_MAX, held_for = sub_saturated(gathered_at(&all, alerts), now);
     bool is_any_newly_over = false;
     for (size_t i = 0; i < alerts->total; i++) {
         const struct notify_alert *a = &alerts->items[i];
         if (a->only_for)
             continue;
         struct wait_facts facts = facts_of(&all, a, debt_of(all.primary, a->hash));
+        facts.is_held = held_for > 0;
         struct wait before = waits_get(edit.record, a->hash), w = wait_advance(before, &facts, now);
         waits_set(&edit, a->hash, w, needed_until);
-        next = MIN(next, next_check(&all, a, w));
+        next = MIN(next, next_check(&all, a, w, held_for));
         is_any_newly_over |= w.state == WAIT_OVER && !wait_is_over(&before, &facts);
         if (!g->route->primary && facts.restart_at > before.since && !a->is_resolved &&
             !a->follows_acknowledged)

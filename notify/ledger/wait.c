@@ -14,6 +14,11 @@ dur_ns wait_left(const struct wait *w, dur_ns length, time_ns now)
     return w->state == WAIT_OVER ? 0 : MAX(length - served_at(w, now), 0);
 }
 
+time_ns wait_ends_at(const struct wait *running, dur_ns length)
+{
+    return add_saturated(running->since, sub_saturated(length, running->served));
+}
+
 static bool has_fired_again(const struct wait *w, const struct wait_facts *f)
 {
     return w->state == WAIT_RESOLVED || sub_saturated(f->changed_at, w->since) > CHANGE_JITTER;
@@ -62,7 +67,7 @@ struct wait wait_advance(struct wait w, const struct wait_facts *facts, time_ns 
     if (w.state == WAIT_PAUSED && !facts->is_muted)
         w = (struct wait){WAIT_RUNNING, w.since,
                           sub_saturated(w.served, sub_saturated(now, w.since)), w.is_flapping};
-    if (w.state == WAIT_RUNNING && wait_left(&w, facts->length, now) == 0)
+    if (w.state == WAIT_RUNNING && !facts->is_held && wait_left(&w, facts->length, now) == 0)
         return (struct wait){WAIT_OVER, now, 0, false};
     return w;
 }

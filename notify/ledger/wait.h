@@ -34,11 +34,13 @@ struct wait_facts {
     time_ns changed_at;    // when the alert began to fire, or resolved
     time_ns restart_at;    // a wait from before this time begins again; 0: none
     bool is_resolved, is_muted;
+    bool is_held; // a wait that is served is not over yet, because others are about to end
 };
 
 struct wait wait_advance(struct wait w, const struct wait_facts *facts, time_ns now);
 // Returns whether the wait is over, and no later fact has begun a new one.
 bool wait_is_over(const struct wait *w, const struct wait_facts *facts);
+time_ns wait_ends_at(const struct wait *running, dur_ns length); // it may be in the past
 dur_ns wait_left(const struct wait *w, dur_ns length, time_ns now);
 
 // ---- in the ledger -----------------------------------------------------------------------------

@@ -19,12 +19,12 @@ static dur_ns clock_jumps(const struct waiter *w, struct period span)
     return sum;
 }
 
-static dur_ns serve(const struct waiter *w, const struct periods *counted, mono_ns until,
-                    dur_ns served, struct periods *over)
+static dur_ns serve(dur_ns length, const struct periods *counted, mono_ns until, dur_ns served,
+                    struct periods *over)
 {
     for (size_t i = 0; i < counted->count; i++) {
         struct period p = counted->items[i];
-        mono_ns end = p.from + MAX(w->length - served, 0);
+        mono_ns end = p.from + MAX(length - served, 0);
         if (end < p.until)
             periods_add(over, (struct period){end, until});
         served += p.until - p.from;
@@ -48,7 +48,8 @@ dur_ns waits_serve_most(const struct waiter *w, struct period span, dur_ns serve
         if (p.until - p.from > w->check_interval + w->in->truth->spread.delay)
             periods_remove(&counted, p);
     }
-    return serve(w, &counted, span.until, served + clock_jumps(w, span) + TRANSIT_TIME, over);
+    return serve(w->length, &counted, span.until, served + clock_jumps(w, span) + TRANSIT_TIME,
+                 over);
 }
 
 // A wait that runs also counts downtime, but only a peer that runs can begin or resume one.
@@ -72,7 +73,9 @@ dur_ns waits_serve_least(const struct waiter *w, struct period span, dur_ns serv
             served -= w->check_interval;
         periods_add(&counted, p);
     }
-    return serve(w, &counted, span.until, served - clock_jumps(w, span), over);
+    // An escalation may be held for the alerts that arrived just after this one.
+    dur_ns held = w->in->is_fallback ? 0 : CLAMP(w->length / 30, DUR_SECONDS(1), DUR_SECONDS(30));
+    return serve(w->length + held, &counted, span.until, served - clock_jumps(w, span), over);
 }
 
 static bool changes_key_or_receiver(const struct inbox *in, size_t version)

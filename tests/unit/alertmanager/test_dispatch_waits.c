@@ -116,6 +116,19 @@ static void each_alert_of_a_group_gets_the_whole_wait(UNUSED void **state)
     end(&w);
 }
 
+static void alerts_that_arrive_in_several_posts_escalate_together(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    fire_at(&w, "n=2", 0.5);
+    fire_at(&w, "n=3", 1.5);
+    fire_at(&w, "n=4", 3);
+    run_until(&w, 300);
+    check_lead(&w, "61.5: q 1 2 3; 91.5: q 1 2 3 4; ");
+    end(&w);
+}
+
 static void an_alert_that_returns_after_it_escalated_waits_again(UNUSED void **state)
 {
     struct world w;
@@ -405,6 +418,7 @@ int test_dispatch_waits(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_alert_of_a_group_gets_the_whole_wait),
+        cmocka_unit_test(alerts_that_arrive_in_several_posts_escalate_together),
         cmocka_unit_test(an_alert_that_returns_after_it_escalated_waits_again),
         cmocka_unit_test(only_a_return_during_the_wait_keeps_the_time_served),
         cmocka_unit_test(an_alert_that_is_mostly_resolved_escalates_if_it_keeps_flapping),
