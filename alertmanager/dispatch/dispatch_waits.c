@@ -179,6 +179,10 @@ void waits_apply(const struct group *g, struct notify_alerts *alerts, time_ns no
         a->is_waiting = !is_over && !a->is_resolved;
         if (is_over && a->is_resolved)
             a->due_at = debt.changed_at;
+        if (is_over && debt.exists && !a->is_resolved && a->evidence == EVIDENCE_UNCONFIRMED) {
+            a->evidence = EVIDENCE_RESTORED; // what is owed does not wait for a sender
+            a->is_overdue = false;
+        }
     }
 }
 

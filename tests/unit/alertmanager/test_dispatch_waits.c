@@ -353,6 +353,25 @@ static void an_alert_that_has_resolved_since_still_falls_back_once(UNUSED void *
     end(&w);
 }
 
+static void a_restored_alert_falls_back_although_no_sender_confirms_it(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, FALLBACK("r"), "r", 3000);
+    struct label label = {S("n"), S("1")};
+    struct alert_draft d = {.labels = &label,
+                            .label_count = 1,
+                            .starts_at = {w.epoch, 0},
+                            .ends_at = {w.epoch + DUR_SECONDS(1000), 0}};
+    struct alert_restored *r =
+        alert_restored_new(NULL, alert_draft_labels(&w.labels, &d), &d, w.epoch);
+    r->confirm_by = w.epoch;
+    r->promised_end = w.epoch + DUR_SECONDS(30);
+    assert_true(alerts_restore(w.alerts, &r->alert, NULL));
+    run_until(&w, 1100);
+    check_lead(&w, "61.0: q 1; 1021.0: q -1; ");
+    end(&w);
+}
+
 static void only_alerts_that_were_not_accepted_fall_back(UNUSED void **state)
 {
     struct world w;
@@ -434,6 +453,7 @@ int test_dispatch_waits(void)
         cmocka_unit_test(a_receiver_that_recovers_in_time_needs_no_fallback),
         cmocka_unit_test(one_failing_integration_is_enough_and_is_still_retried),
         cmocka_unit_test(an_alert_that_has_resolved_since_still_falls_back_once),
+        cmocka_unit_test(a_restored_alert_falls_back_although_no_sender_confirms_it),
         cmocka_unit_test(only_alerts_that_were_not_accepted_fall_back),
         cmocka_unit_test(a_fallback_has_its_own_fallback),
         cmocka_unit_test(a_silence_cancels_the_fallback),
