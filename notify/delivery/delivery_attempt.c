@@ -56,6 +56,9 @@ static void on_logged(void *owner, const struct err *err)
         d->retries =
             (struct delivery_retries){.reduction = d->retries.reduction, .parts = d->retries.parts};
         d->retries.reduction.omits_backlog = false;
+        // Slow parts take the place of later flushes, which would start with the whole one.
+        if (now - d->retries.reduction.began_at >= d->opt.group->group_interval)
+            d->retries.reduction = (struct delivery_reduction){0};
         // Allow more alerts, since the memory shortage may be over.
         d->memory.alerts_max += d->memory.alerts_max / 4;
         d->opt.deadline = MAX(d->opt.deadline, now + FLUSH_TIME_MIN);
@@ -109,6 +112,8 @@ static bool reduce(struct delivery *d)
     bool can_omit = plan_can_omit_backlog(&in, &d->attempt.plan);
     if (!can_omit && d->state != SENDING) // the failure was local, such as an unreadable file
         return false;
+    if (!delivery_is_reduced(d))
+        r->began_at = env_mono(delivery_env(d));
     if (can_omit) {
         r->omits_backlog = true;
     } else if (d->attempt.alert_count > 1) {

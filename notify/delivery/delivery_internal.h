@@ -70,6 +70,7 @@ struct delivery_reduction {
     size_t alerts_max;  // 0: no limit
     bool is_plain;      // notify_message.is_plain
     uint32_t skipped;   // the number of changes that are left out because they were rejected alone
+    mono_ns began_at;   // the time of the first step
 };
 
 struct delivery_retries {

@@ -1300,6 +1300,22 @@ static void a_slow_rejection_is_reduced_before_the_deadline(UNUSED void **state)
     rig_free(r);
 }
 
+static void a_reduction_lasts_no_longer_than_group_interval(UNUSED void **state)
+{
+    struct rig *r = rig_with_flush_of(5);
+    reject(r, expect_attempt(r, 5, false), false);
+    for (size_t part = 0; part < 2; part++) {
+        size_t attempt = expect_attempt(r, 2, false);
+        fake_env_advance(&r->fake, r->group.group_interval / 2);
+        deliver(r, attempt);
+        sync_log(r, part, NULL);
+    }
+    deliver(r, expect_attempt(r, 5, false));
+    sync_log(r, 2, NULL);
+    assert_done(r, true);
+    rig_free(r);
+}
+
 static void a_rate_limit_keeps_the_reduction_and_an_outage_ends_it(UNUSED void **state)
 {
     struct rig *r = rig_with_flush_of(4);
@@ -2034,6 +2050,7 @@ int test_pipeline(void)
         cmocka_unit_test(a_rejected_notification_gets_fewer_alerts_then_the_fallback_text),
         cmocka_unit_test(a_possible_outage_is_reduced_once_and_ends_with_a_whole_one),
         cmocka_unit_test(a_slow_rejection_is_reduced_before_the_deadline),
+        cmocka_unit_test(a_reduction_lasts_no_longer_than_group_interval),
         cmocka_unit_test(a_rate_limit_keeps_the_reduction_and_an_outage_ends_it),
         cmocka_unit_test(a_resolved_alert_that_is_left_out_is_not_logged),
         cmocka_unit_test(a_peer_that_cannot_connect_hands_over_after_a_peer_timeout),
