@@ -69,7 +69,7 @@ static bool is_surely_muted(const struct request *r, size_t alert)
     const struct inbox_alert *a = r->inbox->alerts[alert];
     if (!r->is_informed || !periods_cover(&a->routed.surely, r->composed))
         return is_surely_silenced(r, alert);
-    if (completes_flush(r))
+    if (completes_flush(r) || inbox_may_be_reduced(r->inbox, r->n))
         return is_surely_silenced(r, alert) ||
                periods_cover(&r->inbox->truth->alerts[alert].inhibited.surely, r->composed);
     return periods_cover(&a->muted.surely, r->composed);

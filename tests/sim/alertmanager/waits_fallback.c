@@ -86,9 +86,13 @@ static size_t episode_owed(const struct waiter *w, const struct inbox *first,
     size_t episode = n->alerts[w->alert].episode;
     if (period_has(first->truth->alerts[w->alert].episodes[episode].surely, n->at))
         return episode;
-    while (episode > 0 && inbox_firing_arrived(first, w->alert, episode - 1) > n->at)
-        episode--;
-    return episode;
+    size_t oldest = 0;
+    for (size_t i = 0; i < first->accepted_count && first->accepted[i]->at < n->at; i++) {
+        const struct mention *m = &first->accepted[i]->alerts[w->alert];
+        if (m->status == AS_FIRING)
+            oldest = m->episode + 1;
+    }
+    return MIN(episode, oldest);
 }
 
 // A peer whose flushes have missed the episode lists it only as resolved.
