@@ -41,9 +41,11 @@ static time_ns ack_expired_at(const struct ack *ack, const struct notify_alert *
 // its episode has resolved. One that was undone does not count.
 static time_ns ack_ended_at(const struct ack *ack, const struct notify_alert *a, time_ns now)
 {
-    time_ns at = ack && ack->state == ACK_RESOLVED ? ack->version
-                 : a->follows_acknowledged         ? MIN(a->starts_at.t, ack->ends_at)
-                                                   : ack_expired_at(ack, a, now);
+    if (!ack)
+        return 0;
+    time_ns at = ack->state == ACK_RESOLVED ? ack->version
+                 : a->follows_acknowledged  ? MIN(a->starts_at.t, ack->ends_at)
+                                            : ack_expired_at(ack, a, now);
     return at <= now ? at : 0; // another machine's clock may be ahead
 }
 
