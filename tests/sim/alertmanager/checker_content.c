@@ -75,6 +75,16 @@ static bool is_surely_muted(const struct request *r, size_t alert)
     return periods_cover(&a->muted.surely, r->composed);
 }
 
+// A retry during a time interval also lists the alerts that began after its flush.
+static bool was_attempted(const struct request *r, size_t alert)
+{
+    for (size_t i = 0; r->inbox->requests[i] != r->n; i++) {
+        if (r->inbox->requests[i]->alerts[alert].status == AS_FIRING)
+            return true;
+    }
+    return false;
+}
+
 // An episode that has resolved is listed as firing only while the destination is owed it.
 static void check_backlog(const struct request *r, size_t alert, size_t episode)
 {
@@ -88,7 +98,8 @@ static void check_backlog(const struct request *r, size_t alert, size_t episode)
     else if (!periods_overlap(&in->alerts[alert]->notifiable.possibly,
                               (struct period){in->truth->alerts[alert].episodes[0].possibly.from,
                                               fired.until}) &&
-             !periods_overlap(&in->truth->uninformed[r->n->peer], fired))
+             !periods_overlap(&in->truth->uninformed[r->n->peer], fired) &&
+             !(in->route->schedule != ALWAYS_ACTIVE && was_attempted(r, alert)))
         report(r, "muted", alert, "is in a backlog, but never fired unmuted");
 }
 

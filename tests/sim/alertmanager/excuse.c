@@ -97,24 +97,42 @@ static bool is_unannounced(const struct inbox *in, const struct notification *ea
            (mask_has(f->peers, earlier->peer) || mask_has(f->peers, n->peer));
 }
 
-// Peers wait only so long for requests that hang, or that fail after a long time. The next one may
-// then be open beside theirs.
+// Whether n follows a slow request that failed, or is the next part of its peer's backlog.
+static bool prolongs_slow_request(const struct inbox *in, const struct notification *n)
+{
+    for (size_t i = 0; in->requests[i] != n && plan_is_slow(in->truth->plan); i++) {
+        const struct notification *before = in->requests[i];
+        dur_ns pause = n->at - before->answered_at;
+        if (before->response == GOT_200 ? before->peer == n->peer && pause < DUR_SECONDS(1)
+                                        : pause < in->route->group_interval)
+            return true;
+    }
+    return false;
+}
+
+// Peers wait only so long for a request that hangs, or for several slow ones. The next one may then
+// be open beside theirs.
 static bool has_stopped_waiting(const struct inbox *in, const struct notification *earlier,
                                 const struct notification *n)
 {
     if (earlier->peer == n->peer || !period_has(in_flight(in, earlier), n->at))
         return false;
     const struct notification *before = NULL;
-    bool is_slow = plan_is_slow(in->truth->plan);
-    for (size_t i = 0; in->requests[i] != earlier; i++) {
+    for (size_t i = 0; in->requests[i] != earlier; i++)
         before = in->requests[i];
-        if (is_slow && before->response != GOT_200 &&
-            before->answered_at + in->route->group_interval > earlier->at)
-            return true;
-    }
-    if (is_slow && inbox_may_be_reduced(in, earlier))
-        return true;
-    return before && before->peer == earlier->peer && before->response == GOT_NOTHING;
+    return (before && before->peer == earlier->peer && before->response == GOT_NOTHING) ||
+           prolongs_slow_request(in, earlier);
+}
+
+// A log entry that is too large for a datagram has one TCP stream, which stalls while its packets
+// are lost.
+static bool was_entry_delayed(const struct inbox *in, const struct notification *earlier,
+                              const struct notification *n)
+{
+    return find_fault(in, FAULT_BAD_LINKS, earlier) && earlier->peer != n->peer &&
+           earlier->group_key.n > SETUP_LONG_LIST_BYTES &&
+           period_has((struct period){DUR_SECONDS(2), DUR_SECONDS(5)},
+                      n->at - earlier->answered_at);
 }
 
 static const char *excuse_by(const struct inbox *in, const struct notification *earlier,
@@ -131,6 +149,8 @@ static const char *excuse_by(const struct inbox *in, const struct notification *
         return "two peers had requests open at once";
     if (has_stopped_waiting(in, earlier, n))
         return "a response took longer than the peers wait";
+    if (was_entry_delayed(in, earlier, n))
+        return "the packets with the log entry were lost";
     if (is_unannounced(in, earlier, n))
         return "a peer does not announce its requests";
     return NULL;

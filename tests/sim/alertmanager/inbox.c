@@ -157,11 +157,12 @@ bool inbox_owns(const struct inbox *in, const struct notification *n)
 }
 
 // The steps follow each other at once, and so do the notifications with the changes left out,
-// unless another peer's slow request comes between them.
+// unless other peers' requests come between them.
 bool inbox_may_be_reduced(const struct inbox *in, const struct notification *n)
 {
     const struct plan *p = in->truth->plan;
-    dur_ns pause = DUR_SECONDS(1) + (dur_ns)(p->peer_count - 1) * 2 * p->response_time_max;
+    dur_ns pause =
+        DUR_SECONDS(1) + plan_peer_wait(p) + (dur_ns)(p->peer_count - 1) * 2 * p->response_time_max;
     for (size_t i = in->request_count; i-- > 0;) {
         const struct notification *before = in->requests[i];
         if (before->at >= n->at || before->peer != n->peer ||

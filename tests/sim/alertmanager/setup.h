@@ -7,14 +7,15 @@
 #include "base/core/buf.h"
 #include "tests/sim/alertmanager/periods.h"
 
-#define SETUP_ROUTES_MAX     5
-#define SETUP_WEBHOOKS_MAX   24
-#define SETUP_INSTANCES_MAX  300
-#define SETUP_VALUES         2   // of each label but instance
-#define SETUP_FIRST_FALLBACK 100 // receivers from this number on are fallbacks
-#define RECEIVER_IP          "10.0.2.1"
-#define RECEIVER_PORT        8080
-#define CHAT_PATH            "/chat"
+#define SETUP_ROUTES_MAX      5
+#define SETUP_WEBHOOKS_MAX    24
+#define SETUP_INSTANCES_MAX   300
+#define SETUP_VALUES          2   // of each label but instance
+#define SETUP_FIRST_FALLBACK  100 // receivers from this number on are fallbacks
+#define SETUP_LONG_LIST_BYTES 800 // a log entry with such a key is too large for a datagram
+#define RECEIVER_IP           "10.0.2.1"
+#define RECEIVER_PORT         8080
+#define CHAT_PATH             "/chat"
 
 // The destinations of a storm come after the others. The first one's requests are streamed. The
 // second has a templated URL, so its notifications need memory for template data.

@@ -2,8 +2,6 @@
 // The text of labels, group keys and the configuration file.
 #include "tests/sim/alertmanager/setup.h"
 
-#define LONG_LIST_BYTES 800 // a log entry with such a key is too large for a gossip datagram
-
 const char *setup_label_name(enum setup_label label)
 {
     static const char *const NAMES[] = {"alertname", "instance", "severity", "team"};
@@ -41,7 +39,7 @@ void setup_put_matcher(struct buf *out, const struct setup_matcher *m)
                m->test == IS_ANY ? ".+" : setup_label_value(m->label, m->value));
     if (m->test == IS_IN_LONG_LIST) {
         buf_put_c(out, '|');
-        buf_put_fill(out, 'x', LONG_LIST_BYTES);
+        buf_put_fill(out, 'x', SETUP_LONG_LIST_BYTES);
     }
     buf_put_c(out, '"');
 }

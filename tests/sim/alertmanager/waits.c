@@ -97,6 +97,9 @@ static void add_disturbances(struct waiter *w)
             periods_add(&w->blind, felt);
         if (mask_has(f->peers, w->peer) && f->disk != SAME_DISK)
             periods_add(&w->lost, felt);
+        if (mask_has(f->peers, w->peer) &&
+            f->disk == OLD_DISK) // it has missed all since the backup
+            periods_add(&w->blind, (struct period){t->plan->busy.from, felt.until});
     }
     for (size_t v = 1; v < t->plan->version_count; v++) {
         if (changes_key_or_receiver(w->in, v) || !periods_cover(routed, t->rollouts[v]))
