@@ -117,11 +117,11 @@ static bool has_stopped_waiting(const struct inbox *in, const struct notificatio
 {
     if (earlier->peer == n->peer || !period_has(in_flight(in, earlier), n->at))
         return false;
-    const struct notification *before = NULL;
+    bool follows_hang = false;
     for (size_t i = 0; in->requests[i] != earlier; i++)
-        before = in->requests[i];
-    return (before && before->peer == earlier->peer && before->response == GOT_NOTHING) ||
-           prolongs_slow_request(in, earlier);
+        follows_hang =
+            in->requests[i]->peer == earlier->peer && in->requests[i]->response == GOT_NOTHING;
+    return follows_hang || prolongs_slow_request(in, earlier);
 }
 
 // A log entry that is too large for a datagram has one TCP stream, which stalls while its packets
