@@ -157,7 +157,9 @@ static struct wait_facts facts_of(const struct waits *all, const struct notify_a
                                   struct debt debt)
 {
     const struct group *g = all->group;
-    struct wait_facts facts = {all->length, check_interval(g), .is_muted = a->mute != MUTE_NONE};
+    struct wait_facts facts = {.length = all->length,
+                               .check_interval = check_interval(g),
+                               .is_muted = a->mute != MUTE_NONE};
     if (g->route->primary) { // each debt is one wait, whatever the alert does meanwhile
         facts.restart_at = MAX(debt.not_before, 1);
         facts.is_resolved = !debt.exists;

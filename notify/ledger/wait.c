@@ -42,7 +42,7 @@ static struct wait after_resolution(struct wait w, const struct wait_facts *f, t
     if (w.state == WAIT_RUNNING || w.state == WAIT_PAUSED)
         w = (struct wait){WAIT_RESOLVED, f->changed_at, served_at(&w, f->changed_at),
                           w.is_flapping};
-    return is_in_time(&w, f->length, now) ? w : (struct wait){WAIT_NONE};
+    return is_in_time(&w, f->length, now) ? w : (struct wait){0};
 }
 
 static struct wait begin_episode(const struct wait *w, const struct wait_facts *f, time_ns now)
@@ -99,13 +99,13 @@ struct ledger_record *waits_add(struct ledger *l, const struct notify_group *g)
 static struct wait wait_from(const struct ledger_episode *e)
 {
     if (e->state == EPISODE_NONE)
-        return (struct wait){WAIT_NONE};
+        return (struct wait){0};
     return (struct wait){WAIT_RUNNING + e->origin, e->at, e->starts_at, e->may_be_open};
 }
 
 struct wait waits_get(const struct ledger_record *waits, uint64_t hash)
 {
-    return waits ? wait_from(ledger_episode(waits, hash)) : (struct wait){WAIT_NONE};
+    return waits ? wait_from(ledger_episode(waits, hash)) : (struct wait){0};
 }
 
 void waits_set(struct ledger_edit *edit, uint64_t hash, struct wait w, time_ns needed_until)

@@ -119,7 +119,7 @@ FAULTS = [
     Fault("ack-unlists-escalated-alerts", "notify/ledger/plan.c",
           "|| episode_is_sent(e, a))", "|| (episode_is_sent(e, a) && !a->is_acknowledged))"),
     Fault("ack-not-replicated", "alertmanager/wiring/am_acks.c",
-          "if (am_stores_are_closed(am))", "if (true)"),
+          "if (am_stores_are_closed(am))\n        return true", "if (true)\n        return true"),
     Fault("ack-not-durable", "alertmanager/states/ack.c",
           ".path = opt->path,", ""),
     Fault("ack-lets-log-entry-expire", "notify/ledger/plan.c",
