@@ -68,7 +68,8 @@ class Static(unittest.TestCase):
                 self.assertNotRegex(run("readelf", "--program-headers", "--dynamic", directory / program), "INTERP|NEEDED")
 
     def test_the_programs_are_hardened(self):
-        marks = {"amd64": ("x86_64", "endbr64", r"orq +\$0x0,\(%rsp\)"), "arm64": ("aarch64", "paciasp", r"str\txzr, \[sp, #1024\]")}
+        marks = {"amd64": ("x86_64", "endbr64", r"orq +\$0x0,\(%rsp\)"),
+                 "arm64": ("aarch64", "paciasp", r"str\txzr, \[sp, #1024\]")}
         for arch, (cpu, control_flow, stack_probe) in marks.items():
             program = self.unpacked[arch] / "alertmanager"
             headers = run("readelf", "--wide", "--file-header", "--program-headers", program)

@@ -31,6 +31,8 @@ class Acknowledgements(OnCall):
         self.assertEqual(self.acknowledge(a, "h1", "h2")["unsupportedPeers"], [])
         wait_for("all peers to have it", lambda: all(self.acknowledged(am) == ["h1", "h2"] for am in peers), alive=peers)
         self.assertEqual(hosts(self.sink.wait(1, peer="team")[0]), {"h1": "firing", "h2": "firing"})
+        wait_for("all peers to know of the notification",  # a kill before that may cause a duplicate
+                 lambda: all('"decision":"told' in am.get("/api/v2/decisions").text for am in peers), alive=peers)
         a.kill()
         self.expect_quiet(9)
         self.assertEqual(self.sink.find(peer="boss"), [])

@@ -70,8 +70,8 @@ class Waits(OnCall):
         am = self.single(self.config(repeat="1h", escalate_after="1h"))
 
         def why():
-            return subprocess.check_output([self.world.program("amtool"), f"--alertmanager.url=http://{am.address}", "why", "Down"],
-                                           text=True)
+            url = f"--alertmanager.url=http://{am.address}"
+            return subprocess.check_output([self.world.program("amtool"), url, "why", "Down"], text=True)
 
         self.fire(am, "h1", "h2")
         wait_for("the wait", lambda: re.search(r"boss .* Waiting to escalate: 2 unacknowledged, the first until \S+Z\.\n", why()))
