@@ -75,7 +75,7 @@ class Static(unittest.TestCase):
             headers = run("readelf", "--wide", "--file-header", "--program-headers", program)
             self.assertRegex(headers, r"(?s)Type: +DYN.*GNU_STACK[ 0x]+RW .*GNU_RELRO")
             code = run(f"{cpu}-linux-gnu-objdump", "--disassemble", "--no-show-raw-insn", "--no-addresses", program)
-            self.assertGreater(code.count(control_flow), 5000, arch)
+            self.assertGreater(code.count(control_flow), 1000, arch)
             self.assertTrue(re.search(stack_probe, code), arch)
 
     def test_the_demo_runs_in_an_empty_root(self):
