@@ -48,7 +48,7 @@ static bool survives_calls(void)
 
 bool landlock_init(struct landlock *l, struct err *err)
 {
-    *l = (struct landlock){.fd = -1, .handled = FS_FILES | FS_SOCKETS | FS_NEVER};
+    *l = (struct landlock){.fd = -1, .handled = FS_FILES | FS(MAKE_SOCK) | FS_NEVER};
     if (seccomp_is_active() && !survives_calls())
         return err_set(err, ERR_UNSUPPORTED, "an inherited system call filter forbids Landlock");
     long version = find_version();
