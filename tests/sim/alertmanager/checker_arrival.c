@@ -78,11 +78,16 @@ static void check_firing(struct checker *c, const struct inbox *in, size_t alert
 
 // ---- firing, after a wait ----------------------------------------------------------------------
 
-// The end of a wait causes a flush, unless the group has notified within group_interval.
-static mono_ns flush_after_wait(const struct inbox *in, const struct bounds *waited, mono_ns over)
+// The end of a wait causes a flush, unless the group has notified within group_interval. If the
+// wait may have ended just before an inhibition, the end of that inhibition causes none (G5).
+static mono_ns flush_after_wait(const struct inbox *in, size_t alert, const struct bounds *waited,
+                                mono_ns over)
 {
     const struct plan *p = in->truth->plan;
     const struct period *earliest = periods_find(&waited->possibly, over);
+    if (earliest && periods_overlap(&in->truth->alerts[alert].inhibited.possibly,
+                                    (struct period){earliest->from, over}))
+        return due_regular_flush(in, over);
     struct period recently = {(earliest ? earliest->from : over) - in->route->group_interval, over};
     recently = period_widen(recently, 2 * p->clock_error + TRANSIT_TIME);
     for (size_t i = 0; i < in->accepted_count; i++) {
@@ -102,7 +107,7 @@ static mono_ns peer_due_after_wait(const struct inbox *in, size_t alert, size_t 
     for (size_t i = 0; i < states.count; i++) {
         struct period state = states.items[i], whole = *periods_find(&waited->surely, state.from);
         mono_ns flush = state.from == whole.from
-                            ? flush_after_wait(in, waited, state.from)
+                            ? flush_after_wait(in, alert, waited, state.from)
                             : firing_flush(in, alert, *periods_find(&over, state.from), state.from);
         if (in->is_fallback) // the peers before this one may have no failed attempt
             flush += plan_peer_wait(in->truth->plan);
