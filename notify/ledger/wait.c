@@ -48,6 +48,11 @@ static struct wait after_resolution(struct wait w, const struct wait_facts *f, t
 static struct wait begin_episode(const struct wait *w, const struct wait_facts *f, time_ns now)
 {
     bool returns = is_in_time(w, f->length, f->changed_at);
+    // A wall clock that jumps ahead moves changed_at too, perhaps to before the end of a pause.
+    if (returns && w->state == WAIT_RUNNING && f->changed_at <= now)
+        return (struct wait){WAIT_RUNNING, f->changed_at,
+                             add_saturated(w->served, sub_saturated(f->changed_at, w->since)),
+                             true};
     return (struct wait){f->is_muted ? WAIT_PAUSED : WAIT_RUNNING, MIN(f->changed_at, now),
                          returns ? served_at(w, f->changed_at) : 0, returns};
 }

@@ -188,6 +188,17 @@ static void the_wait_pauses_while_the_alert_is_silenced(UNUSED void **state)
     end(&w);
 }
 
+static void a_pause_outlasts_a_start_that_the_clock_has_moved(UNUSED void **state)
+{
+    struct wait_facts facts = {.length = DUR_SECONDS(60), .is_muted = true};
+    struct wait w = wait_advance((struct wait){0}, &facts, DUR_SECONDS(1));
+    facts.is_muted = false;
+    w = wait_advance(w, &facts, DUR_SECONDS(40));
+    facts.changed_at = DUR_SECONDS(10);
+    w = wait_advance(w, &facts, DUR_SECONDS(55));
+    assert_int_equal(wait_left(&w, facts.length, DUR_SECONDS(55)), DUR_SECONDS(45));
+}
+
 static void the_wait_pauses_while_the_alert_is_inhibited(UNUSED void **state)
 {
     struct world w;
@@ -442,6 +453,7 @@ int test_dispatch_waits(void)
         cmocka_unit_test(only_a_return_during_the_wait_keeps_the_time_served),
         cmocka_unit_test(an_alert_that_is_mostly_resolved_escalates_if_it_keeps_flapping),
         cmocka_unit_test(the_wait_pauses_while_the_alert_is_silenced),
+        cmocka_unit_test(a_pause_outlasts_a_start_that_the_clock_has_moved),
         cmocka_unit_test(the_wait_pauses_while_the_alert_is_inhibited),
         cmocka_unit_test(an_acknowledgement_that_runs_out_reminds_first_and_waits_again),
         cmocka_unit_test(without_an_escalation_no_reminder_is_sent),
