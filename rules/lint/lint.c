@@ -16,9 +16,6 @@ static const char *const CHECK_NAMES[LINT_CHECK_COUNT] = {
     [LINT_FIRING_COUNT] = "firing-count",
 };
 
-static const char *const SEVERITY_NAMES[] = {
-    [LINT_INFO] = "info", [LINT_WARNING] = "warning", [LINT_ERROR] = "error"};
-
 static const char *const FIELD_NAMES[] = {[LINT_IN_EXPR] = "expr",
                                           [LINT_IN_NAME] = "name",
                                           [LINT_IN_LABEL] = "label",
@@ -51,11 +48,6 @@ bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check)
     return false;
 }
 
-str lint_severity_name(enum lint_severity severity)
-{
-    return str_c(SEVERITY_NAMES[severity]);
-}
-
 bool lint_findings_wants(const struct lint_findings *list, const struct rule_conf *rule,
                          enum lint_check check)
 {
@@ -82,7 +74,7 @@ void lint_findings_done(struct lint_findings *list)
 void lint_finding_put_json(struct json_writer *w, const struct lint_finding *finding)
 {
     json_member_str(w, "check", lint_check_name(finding->check));
-    json_member_str(w, "severity", lint_severity_name(finding->severity));
+    json_member_str(w, "severity", diagnostic_level_name(finding->severity));
     json_member_str(w, "message", finding->message);
     json_member_nonempty(w, "advice", finding->advice);
     json_member_str(w, "field", str_c(FIELD_NAMES[finding->span.field]));

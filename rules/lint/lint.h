@@ -8,6 +8,7 @@
 // Thread: any. The rules must not change while the checks run.
 #pragma once
 #include "base/core/arena.h"
+#include "base/text/diagnostic.h"
 #include "rules/file/rule_file.h"
 #include "rules/templates/template.h"
 
@@ -38,14 +39,6 @@ str lint_check_name(enum lint_check check);
 bool lint_check_find(str name, enum lint_check *ret);
 bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check);
 
-enum lint_severity {
-    LINT_INFO,
-    LINT_WARNING, // probably a mistake
-    LINT_ERROR,   // certainly a mistake
-};
-
-str lint_severity_name(enum lint_severity severity); // "info", "warning", "error"
-
 enum lint_field { LINT_IN_EXPR, LINT_IN_NAME, LINT_IN_LABEL, LINT_IN_ANNOTATION };
 
 // The part of a rule's expression, name, label or annotation that a finding refers to.
@@ -57,7 +50,7 @@ struct lint_span {
 
 struct lint_finding {
     enum lint_check check;
-    enum lint_severity severity;
+    enum diagnostic_level severity;
     const struct group_conf *group;
     const struct rule_conf *rule;
     struct lint_span span;

@@ -40,7 +40,7 @@ void live_report(struct lint_live *run, struct live_rule *rule, struct lint_find
     rule->notes_end = &note->next;
 }
 
-void live_report_at(struct live_worker *w, enum lint_check check, enum lint_severity severity,
+void live_report_at(struct live_worker *w, enum lint_check check, enum diagnostic_level severity,
                     const struct mql_expr *part, str message, str advice)
 {
     struct lint_span span = {LINT_IN_EXPR, .begin = part ? part->begin : 0,
@@ -64,7 +64,7 @@ static void report_failure(struct lint_live *run, struct live_rule *rule)
                      STR(rules), STR(f->text));
     live_report(run, rule,
                 (struct lint_finding){
-                    LINT_DATASOURCE, LINT_ERROR, .message = message,
+                    LINT_DATASOURCE, DIAGNOSTIC_ERROR, .message = message,
                     .advice = S("check -datasource.url, its credentials, and the group's tenant, "
                                 "params and headers")});
 }

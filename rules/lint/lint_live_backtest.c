@@ -188,12 +188,12 @@ void live_check_backtest(struct live_worker *w, UNUSED const struct site *none)
     else if (!collect(w, &h))
         return;
     if (h.covered == 0)
-        live_report_at(w, LINT_FIRING_COUNT, LINT_INFO, NULL,
+        live_report_at(w, LINT_FIRING_COUNT, DIAGNOSTIC_INFO, NULL,
                        arena_printf(&w->mem, "past alerts were not counted: %.*s", STR(h.limit)),
                        S(""));
     else
         live_report_at(
-            w, LINT_FIRING_COUNT, LINT_INFO, NULL, describe(&h, rule->conf, &w->mem),
+            w, LINT_FIRING_COUNT, DIAGNOSTIC_INFO, NULL, describe(&h, rule->conf, &w->mem),
             h.limit.n ? arena_printf(&w->mem, "older alerts were not counted: %.*s", STR(h.limit))
                       : S(""));
 }

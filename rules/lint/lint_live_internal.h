@@ -132,7 +132,7 @@ static inline bool live_is_stopped(const struct live_worker *w)
 void live_report(struct lint_live *run, struct live_rule *rule, struct lint_finding finding);
 // Reports a finding about `part` of the worker's rule, or about the whole expression if `part` is
 // NULL.
-void live_report_at(struct live_worker *w, enum lint_check check, enum lint_severity severity,
+void live_report_at(struct live_worker *w, enum lint_check check, enum diagnostic_level severity,
                     const struct mql_expr *part, str message, str advice);
 bool live_is_recorded(const struct lint_live *run, struct live_record record);
 

@@ -99,8 +99,8 @@ static void report_side(struct live_worker *w, const struct side *s, bool is_fai
         arena_printf(&w->mem, "%saggregate this side: max %.*s (...)",
                      is_one_to_one ? arena_printf(&w->mem, "add group_%s, or ", s->name).p : "",
                      STR(grouping_text(s->join, true, &w->mem)));
-    live_report_at(w, LINT_MANY_TO_MANY, is_failing ? LINT_ERROR : LINT_WARNING, s->own, message,
-                   advice);
+    live_report_at(w, LINT_MANY_TO_MANY, is_failing ? DIAGNOSTIC_ERROR : DIAGNOSTIC_WARNING, s->own,
+                   message, advice);
 }
 
 // Returns false if the caller must stop: a finding was reported, or the worker is stopped.
@@ -146,12 +146,12 @@ void live_check_join(struct live_worker *w, const struct site *join)
 void live_check_join_error(struct live_worker *w, UNUSED const struct site *none)
 {
     for (const struct live_note *n = w->rule->notes; n; n = n->next) {
-        if (n->finding.check == LINT_MANY_TO_MANY && n->finding.severity == LINT_ERROR)
+        if (n->finding.check == LINT_MANY_TO_MANY && n->finding.severity == DIAGNOSTIC_ERROR)
             return;
     }
     const struct live_response *own = live_fetch_rule(w);
     if (own && has_join_error(own))
-        live_report_at(w, LINT_MANY_TO_MANY, LINT_ERROR, NULL,
+        live_report_at(w, LINT_MANY_TO_MANY, DIAGNOSTIC_ERROR, NULL,
                        arena_printf(&w->mem,
                                     "an operator matches several series with several: %.*s",
                                     STR(own->error)),

@@ -304,7 +304,7 @@ const struct live_response *live_query(struct live_worker *w, str expr)
     if (!r || r->state == RESPONSE_COMPLETE)
         return r;
     if (!w->rule->has_skipped_check)
-        live_report_at(w, LINT_DATASOURCE, LINT_WARNING, NULL,
+        live_report_at(w, LINT_DATASOURCE, DIAGNOSTIC_WARNING, NULL,
                        arena_printf(&w->mem, "a check was skipped, because its query failed: %.*s",
                                     STR(r->error)),
                        arena_printf(&w->mem, "the query was %.*s", STR(expr)));

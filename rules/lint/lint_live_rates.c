@@ -76,7 +76,7 @@ void live_check_gauge(struct live_worker *w, const struct site *selector)
             arena_printf(&w->mem, "a series dropped %.0f times in the last hour", drops->value);
     }
     str function = selector->call->call.func->name;
-    live_report_at(w, LINT_RATE_OF_GAUGE, LINT_WARNING, selector->call,
+    live_report_at(w, LINT_RATE_OF_GAUGE, DIAGNOSTIC_WARNING, selector->call,
                    arena_printf(&w->mem, "%.*s() needs a counter, but \"%.*s\" is a gauge: %.*s",
                                 STR(function), STR(metric), STR(evidence)),
                    arena_printf(&w->mem, "use %s(); %.*s() takes every drop for a counter reset",
@@ -125,7 +125,7 @@ void live_check_range(struct live_worker *w, const struct site *selector)
     if (selector->range >= 2 * interval)
         return;
     live_report_at(
-        w, LINT_SHORT_RANGE, LINT_WARNING, selector->call,
+        w, LINT_SHORT_RANGE, DIAGNOSTIC_WARNING, selector->call,
         arena_printf(&w->mem,
                      "the range %.*s is shorter than two scrapes of %.*s, which has a "
                      "sample about every %.*s",

@@ -12,7 +12,7 @@ const struct live_response *live_fetch_rule(struct live_worker *w)
 
 static void report_error(struct live_worker *w, const char *what, str error)
 {
-    live_report_at(w, LINT_DATASOURCE, LINT_ERROR, NULL,
+    live_report_at(w, LINT_DATASOURCE, DIAGNOSTIC_ERROR, NULL,
                    arena_printf(&w->mem, "%s: %.*s", what, STR(error)), S(""));
 }
 
@@ -32,7 +32,7 @@ void live_check_query(struct live_worker *w, UNUSED const struct site *none)
             arena_printf(&w->mem, "the query took %s%.1fs, and its group runs every %.*s",
                          r->state == RESPONSE_TIMED_OUT ? "more than " : "",
                          dur_to_seconds(r->duration), STR(live_duration_text(interval, &w->mem)));
-        live_report_at(w, LINT_SLOW_RULE, LINT_WARNING, NULL, message, S(SLOW_ADVICE));
+        live_report_at(w, LINT_SLOW_RULE, DIAGNOSTIC_WARNING, NULL, message, S(SLOW_ADVICE));
     } else if (r->state != RESPONSE_COMPLETE) {
         report_error(w, "the query could not be completed", r->error);
     }
@@ -58,6 +58,6 @@ void live_check_group_time(struct lint_live *run, struct live_rule *rules, size_
         dur_to_seconds(slowest->duration));
     live_report(run, slowest,
                 (struct lint_finding){
-                    LINT_SLOW_RULE, LINT_WARNING, .message = message,
+                    LINT_SLOW_RULE, DIAGNOSTIC_WARNING, .message = message,
                     .advice = S("raise the group's interval or concurrency, or split the group")});
 }

@@ -22,7 +22,7 @@ static const char *const OUTCOME_LABELS[] = {"code",     "status",    "state",  
 
 // What is wrong with a selector.
 struct verdict {
-    enum lint_severity severity;
+    enum diagnostic_level severity;
     str message, advice; // an empty message means no finding
     str nearest;         // the name that the advice proposes, or empty
 };
@@ -117,7 +117,7 @@ static struct nearest nearest_among(const struct live_response *r, str wanted)
 static struct verdict propose(const struct suspect *s, str message, const struct live_response *r,
                               str wanted, const char *what)
 {
-    struct verdict v = {LINT_WARNING, message, .nearest = nearest_among(r, wanted).name};
+    struct verdict v = {DIAGNOSTIC_WARNING, message, .nearest = nearest_among(r, wanted).name};
     struct buf advice = {.mem = s->mem};
     size_t count = 0;
     if (v.nearest.n)
@@ -137,7 +137,7 @@ static struct verdict propose(const struct suspect *s, str message, const struct
 static struct verdict blame_selector(const struct suspect *s, str advice)
 {
     str message = arena_printf(s->mem, "%.*s matched no series in the last week", STR(s->text));
-    return (struct verdict){LINT_WARNING, message, .advice = advice};
+    return (struct verdict){DIAGNOSTIC_WARNING, message, .advice = advice};
 }
 
 static struct verdict blame_metric(const struct suspect *s)
@@ -151,13 +151,13 @@ static struct verdict blame_metric(const struct suspect *s)
             nearest_consider(&nearest, record->metric);
     }
     struct verdict v = {
-        LINT_WARNING,
+        DIAGNOSTIC_WARNING,
         arena_printf(s->mem, "metric \"%.*s\" had no series in the last week", STR(s->metric)),
         S("check that its exporter is scraped, and that the metric was not renamed"), nearest.name};
     if (nearest.name.n) {
         v.advice = arena_printf(s->mem, "did you mean \"%.*s\"?", STR(nearest.name));
     } else if (has_outage_word(s->metric)) {
-        v.severity = LINT_INFO;
+        v.severity = DIAGNOSTIC_INFO;
         v.advice = S("that is normal for a metric that appears with the first error");
     }
     return v;
@@ -174,7 +174,7 @@ static struct verdict blame_filter(const struct suspect *s, const struct mql_fil
                          STR(s->metric_text), STR(f->label));
         struct verdict v = propose(s, message, names, f->label, "its labels");
         if (!v.nearest.n && has_outage_word(f->label)) // error="…" is often set only on failures
-            v.severity = LINT_INFO;
+            v.severity = DIAGNOSTIC_INFO;
         return v;
     }
     const struct live_response *values =
@@ -234,11 +234,11 @@ static struct verdict judge_not_now(const struct suspect *s)
         return (struct verdict){0};
     if (metric == PRESENT)
         return (struct verdict){
-            LINT_INFO,
+            DIAGNOSTIC_INFO,
             .message = arena_printf(s->mem, "%.*s matches no series now, but did in the last week",
                                     STR(s->text))};
     return (struct verdict){
-        LINT_WARNING,
+        DIAGNOSTIC_WARNING,
         arena_printf(s->mem, "metric \"%.*s\" has no series now, but had in the last week",
                      STR(s->metric)),
         .advice = S("check whether its exporter is down, or an upgrade has renamed the metric")};
@@ -252,7 +252,7 @@ static struct verdict judge(const struct suspect *s)
     if (week->state == RESPONSE_COMPLETE)
         return week->name_count ? judge_not_now(s) : judge_never(s);
     return (struct verdict){
-        may_need_outage(s) ? LINT_INFO : LINT_WARNING,
+        may_need_outage(s) ? DIAGNOSTIC_INFO : DIAGNOSTIC_WARNING,
         arena_printf(s->mem, "%.*s matches no series now", STR(s->text)),
         .advice =
             arena_printf(s->mem, "the last week could not be looked up (%.*s)", STR(week->error))};

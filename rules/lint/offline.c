@@ -69,7 +69,7 @@ static void report_mismatch(const struct subject *s, const struct mismatch *m)
     explain_mismatch(s, m, &reason, &advice);
     struct lint_finding finding = {
         .check = LINT_NEVER_MATCHES,
-        .severity = is_error ? LINT_ERROR : LINT_WARNING,
+        .severity = is_error ? DIAGNOSTIC_ERROR : DIAGNOSTIC_WARNING,
         .group = s->group,
         .rule = s->rule,
         .span = operator_span(s->rule->expr, m->operation),

@@ -41,8 +41,8 @@ void subject_analyse(struct subject *s)
 void subject_warn(const struct subject *s, enum lint_check check, struct lint_span span,
                   str message, str advice)
 {
-    lint_findings_add(s->findings, &(struct lint_finding){check, LINT_WARNING, s->group, s->rule,
-                                                          span, message, advice});
+    lint_findings_add(s->findings, &(struct lint_finding){check, DIAGNOSTIC_WARNING, s->group,
+                                                          s->rule, span, message, advice});
 }
 
 static str cut(struct arena *mem, str text)

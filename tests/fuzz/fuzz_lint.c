@@ -21,7 +21,7 @@ static void check_findings(const struct lint_findings *findings, str input, str 
     for (size_t i = 0; i < findings->count; i++) {
         const struct lint_finding *f = &findings->items[i];
         str text = f->span.field == LINT_IN_EXPR ? f->rule->expr : template;
-        struct lint_place place = lint_source_locate(&source, mem, f);
+        struct diagnostic_place place = lint_source_locate(&source, mem, f);
         if (f->span.begin > f->span.end || f->span.end > text.n || f->message.n == 0 ||
             place.begin > place.end || place.end > place.text.n)
             abort();

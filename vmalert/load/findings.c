@@ -60,10 +60,10 @@ static void check(void *owner)
     lint_offline(job->groups, job->group_count, &job->templates, &all);
     size_t errors = 0;
     for (size_t i = 0; i < all.count; i++)
-        errors += all.items[i].severity == LINT_ERROR;
+        errors += all.items[i].severity == DIAGNOSTIC_ERROR;
     size_t error_room = MIN(errors, FINDINGS_MAX), other_room = FINDINGS_MAX - error_room;
     for (size_t i = 0; i < all.count; i++) {
-        size_t *room = all.items[i].severity == LINT_ERROR ? &error_room : &other_room;
+        size_t *room = all.items[i].severity == DIAGNOSTIC_ERROR ? &error_room : &other_room;
         if (*room == 0) {
             job->report.omitted_count++;
             continue;

@@ -8,12 +8,9 @@
 #include "base/text/json/json_writer.h"
 #include "base/text/terminal.h"
 
-#define EXCERPT_CHARS_MAX 110 // A longer line is cut down to the part around the span.
-#define CONTEXT_CHARS     30  // the minimum shown on each side of the span
-
-static enum lint_severity severity_of(const struct lint_entry *e)
+static enum diagnostic_level severity_of(const struct lint_entry *e)
 {
-    return e->finding ? e->finding->severity : LINT_ERROR;
+    return e->finding ? e->finding->severity : DIAGNOSTIC_ERROR;
 }
 
 void lint_report_add(struct lint_report *r, struct lint_entry entry)
@@ -53,106 +50,15 @@ static void sort_entries(struct lint_report *r)
 
 // ---- text --------------------------------------------------------------------------------------
 
-struct printer {
-    struct buf *out;
-    bool has_colours;
-};
-
-static const enum paint SEVERITY_PAINTS[] = {
-    [LINT_INFO] = PAINT_GREEN, [LINT_WARNING] = PAINT_YELLOW, [LINT_ERROR] = PAINT_RED};
-
-static void paint(struct printer *p, size_t from, enum paint colour)
+static void put_entry(const struct lint_entry *e, bool has_colours, struct buf *out)
 {
-    terminal_paint(p->out, from, p->has_colours ? colour : PAINT_NONE);
-}
-
-// Appends the text with tabs expanded and control characters escaped. Returns its width in columns.
-static size_t put_shown(struct buf *out, str text)
-{
-    size_t from = out->n;
-    for (str before; text.n;) {
-        bool has_tab = str_cut(text, '\t', &before, &text);
-        buf_put_without_controls(out, before, CONTROLS_ONE_LINE);
-        buf_put(out, has_tab ? S("    ") : S(""));
-    }
-    return terminal_columns(str_skip(buf_str(out), from));
-}
-
-// Returns up to *chars characters from the start or end of the text, and subtracts their number
-// from *chars.
-static str take_chars(str text, bool from_end, size_t *chars)
-{
-    size_t n = 0;
-    for (size_t bytes = 0; n<text.n && * chars> 0; n += bytes, --*chars) {
-        if (from_end)
-            utf8_decode_last(str_slice(text, 0, text.n - n), &bytes);
-        else
-            utf8_decode(str_skip(text, n), &bytes);
-    }
-    return from_end ? str_skip(text, text.n - n) : str_slice(text, 0, n);
-}
-
-// Prints the source line with the finding underlined:
-//     12 |     summary: "{{ $labels.pod }}"
-//        |                  ^~~~~~~~~~~
-static void put_excerpt(struct printer *p, const struct lint_entry *e)
-{
-    const struct lint_place *at = &e->place;
-    str all_before = str_slice(at->text, 0, at->begin), rest = str_skip(at->text, at->begin);
-    size_t room = EXCERPT_CHARS_MAX - CONTEXT_CHARS, reserved = CONTEXT_CHARS;
-    str span = take_chars(str_slice(rest, 0, at->end - at->begin), false, &room);
-    size_t room_after = MIN(room, (size_t)CONTEXT_CHARS);
-    reserved += room - room_after;
-    str before = take_chars(all_before, true, &reserved);
-    room_after += reserved;
-    str after = take_chars(str_skip(rest, span.n), false, &room_after);
-
-    size_t from = p->out->n;
-    buf_printf(p->out, "%5u ", at->line);
-    size_t margin = p->out->n - from;
-    buf_put(p->out, S("| "));
-    size_t indent = put_shown(p->out, before.n < all_before.n ? S("...") : S(""));
-    indent += put_shown(p->out, before);
-    size_t width = put_shown(p->out, span);
-    put_shown(p->out, after);
-    buf_put(p->out, span.n + after.n < rest.n ? S("...\n") : S("\n"));
-
-    buf_put_fill(p->out, ' ', margin);
-    buf_put(p->out, S("| "));
-    buf_put_fill(p->out, ' ', indent);
-    from = p->out->n;
-    buf_put_c(p->out, '^');
-    buf_put_fill(p->out, '~', MAX(width, (size_t)1) - 1);
-    paint(p, from, SEVERITY_PAINTS[severity_of(e)]);
-    buf_put_c(p->out, '\n');
-}
-
-static void put_entry(struct printer *p, const struct lint_entry *e)
-{
-    struct buf *out = p->out;
-    size_t from = out->n;
-    put_shown(out, e->file.n ? e->file : S("vmalert-tool"));
-    if (e->place.line)
-        buf_printf(out, ":%u", e->place.line);
-    if (e->place.column)
-        buf_printf(out, ":%u", e->place.column);
-    buf_put_c(out, ':');
-    paint(p, from, PAINT_BOLD);
-    buf_put_c(out, ' ');
-    from = out->n;
-    buf_printf(out, "%.*s:", STR(lint_severity_name(severity_of(e))));
-    paint(p, from, SEVERITY_PAINTS[severity_of(e)]);
-    buf_put_c(out, ' ');
-    put_shown(out, e->message);
-    buf_printf(out, " [%.*s]\n", STR(e->check));
-    if (e->place.text.n)
-        put_excerpt(p, e);
-    if (e->finding && e->finding->advice.n) {
-        buf_put(out, S("      = help: "));
-        put_shown(out, e->finding->advice);
-        buf_put_c(out, '\n');
-    }
-    buf_put_c(out, '\n');
+    diagnostic_put(&(struct diagnostic){.file = e->file.n ? e->file : S("vmalert-tool"),
+                                        .place = e->place,
+                                        .level = severity_of(e),
+                                        .check = e->check,
+                                        .message = e->message,
+                                        .advice = e->finding ? e->finding->advice : S("")},
+                   has_colours, out);
 }
 
 static void put_count(struct buf *out, size_t count, const char *noun)
@@ -162,28 +68,27 @@ static void put_count(struct buf *out, size_t count, const char *noun)
 
 void lint_report_put_text(struct lint_report *r, bool has_colours, struct buf *out)
 {
-    struct printer p = {out, has_colours};
     sort_entries(r);
     for (size_t i = 0; i < r->count; i++)
-        put_entry(&p, &r->items[i]);
+        put_entry(&r->items[i], has_colours, out);
     size_t from = out->n;
     buf_put(out, S("Checked "));
     put_count(out, r->rule_count, "rule");
     buf_put(out, S(" in "));
     put_count(out, r->file_count, "file");
     buf_put(out, S(": "));
-    put_count(out, r->by_severity[LINT_ERROR], "error");
+    put_count(out, r->by_severity[DIAGNOSTIC_ERROR], "error");
     buf_put(out, S(", "));
-    put_count(out, r->by_severity[LINT_WARNING], "warning");
+    put_count(out, r->by_severity[DIAGNOSTIC_WARNING], "warning");
     buf_put(out, S(".\n"));
-    paint(&p, from, PAINT_BOLD);
+    terminal_paint(out, from, has_colours ? PAINT_BOLD : PAINT_NONE);
 }
 
 // ---- JSON --------------------------------------------------------------------------------------
 
 static void put_entry_json(struct json_writer *w, const struct lint_entry *e)
 {
-    const struct lint_place *at = &e->place;
+    const struct diagnostic_place *at = &e->place;
     json_object_begin(w);
     json_member_nonempty(w, "file", e->file);
     if (at->line)
@@ -199,7 +104,7 @@ static void put_entry_json(struct json_writer *w, const struct lint_entry *e)
         lint_finding_put_json(w, e->finding);
     } else {
         json_member_str(w, "check", e->check);
-        json_member_str(w, "severity", lint_severity_name(LINT_ERROR));
+        json_member_str(w, "severity", diagnostic_level_name(DIAGNOSTIC_ERROR));
         json_member_str(w, "message", e->message);
     }
     json_object_end(w);
@@ -213,8 +118,8 @@ void lint_report_put_json(struct lint_report *r, struct buf *out)
     json_object_begin(&w);
     json_member_u64(&w, "files", r->file_count);
     json_member_u64(&w, "rules", r->rule_count);
-    json_member_u64(&w, "errors", r->by_severity[LINT_ERROR]);
-    json_member_u64(&w, "warnings", r->by_severity[LINT_WARNING]);
+    json_member_u64(&w, "errors", r->by_severity[DIAGNOSTIC_ERROR]);
+    json_member_u64(&w, "warnings", r->by_severity[DIAGNOSTIC_WARNING]);
     json_member_array(&w, "findings");
     for (size_t i = 0; i < r->count; i++)
         put_entry_json(&w, &r->items[i]);

@@ -8,7 +8,7 @@
 // A finding about a rule, or an error that belongs to no rule.
 struct lint_entry {
     str file; // the name to display; empty if the entry is about the whole run
-    struct lint_place place;
+    struct diagnostic_place place;
     const struct lint_finding *finding; // NULL for an error, which `check` and `message` describe
     str check, message;
     size_t number; // set by lint_report_add
@@ -17,7 +17,7 @@ struct lint_entry {
 struct lint_report { // A zeroed struct is an empty report.
     struct lint_entry *items;
     size_t count, cap;
-    size_t by_severity[LINT_ERROR + 1];
+    size_t by_severity[DIAGNOSTIC_ERROR + 1];
     size_t file_count, rule_count; // how many were checked
 };
 

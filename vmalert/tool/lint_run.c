@@ -115,7 +115,7 @@ static void check_offline(struct lint_run *run)
         run->groups[i] = &rules->groups[i];
         run->report.rule_count += rules->groups[i].rule_count;
     }
-    if (run->report.rule_count == 0 && run->report.by_severity[LINT_ERROR] == 0)
+    if (run->report.rule_count == 0 && run->report.by_severity[DIAGNOSTIC_ERROR] == 0)
         lint_report_add(
             &run->report,
             (struct lint_entry){.check = LOAD_CHECK, .message = S("the files contain no rules")});
@@ -213,5 +213,5 @@ bool lint_run_finish(struct lint_run *run, bool has_colours, struct buf *out)
         lint_report_put_json(&run->report, out);
     else
         lint_report_put_text(&run->report, has_colours, out);
-    return run->report.by_severity[LINT_ERROR] > 0;
+    return run->report.by_severity[DIAGNOSTIC_ERROR] > 0;
 }

@@ -40,14 +40,14 @@ static str text_of_line(const struct lint_source *source, uint32_t line)
 }
 
 // `part` must be a slice of source->text. Only its first line is underlined.
-static struct lint_place place_of(const struct lint_source *source, str part)
+static struct diagnostic_place place_of(const struct lint_source *source, str part)
 {
     size_t at = (size_t)(part.p - source->text.p), low = 0, high = source->line_count;
     while (high - low > 1) {
         size_t middle = (low + high) / 2;
         *(source->line_begins[middle] <= at ? &low : &high) = middle;
     }
-    struct lint_place place = {.line = (uint32_t)low + 1};
+    struct diagnostic_place place = {.line = (uint32_t)low + 1};
     place.text = text_of_line(source, place.line);
     place.begin = MIN(at - source->line_begins[low], place.text.n);
     place.end = MIN(place.begin + part.n, place.text.n);
@@ -55,11 +55,12 @@ static struct lint_place place_of(const struct lint_source *source, str part)
     return place;
 }
 
-struct lint_place lint_source_line(struct lint_source *source, struct arena *mem, uint32_t line)
+struct diagnostic_place lint_source_line(struct lint_source *source, struct arena *mem,
+                                         uint32_t line)
 {
     index_lines(source, mem);
     str text = str_trim(text_of_line(source, line));
-    return text.n ? place_of(source, text) : (struct lint_place){.line = line};
+    return text.n ? place_of(source, text) : (struct diagnostic_place){.line = line};
 }
 
 // ---- matching a decoded value against the file --------------------------------------------------
@@ -212,8 +213,8 @@ static bool find_span(const struct lint_source *source, const struct lint_findin
     return value && find_text(lines, key, *value, f->span, ret);
 }
 
-struct lint_place lint_source_locate(struct lint_source *source, struct arena *mem,
-                                     const struct lint_finding *finding)
+struct diagnostic_place lint_source_locate(struct lint_source *source, struct arena *mem,
+                                           const struct lint_finding *finding)
 {
     index_lines(source, mem);
     str part;

@@ -15,14 +15,9 @@ struct lint_source {
     size_t line_count;
 };
 
-struct lint_place {
-    uint32_t line, column; // 1-based, or 0 if unknown; the column counts characters
-    str text;              // the line, without its line ending
-    size_t begin, end;     // the byte range of `text` to underline
-};
-
 // Falls back to the start of the rule if the value is written elsewhere, as with a YAML alias.
-struct lint_place lint_source_locate(struct lint_source *source, struct arena *mem,
-                                     const struct lint_finding *finding);
+struct diagnostic_place lint_source_locate(struct lint_source *source, struct arena *mem,
+                                           const struct lint_finding *finding);
 // Returns the place of a whole line. Only `line` is set if that line is blank or does not exist.
-struct lint_place lint_source_line(struct lint_source *source, struct arena *mem, uint32_t line);
+struct diagnostic_place lint_source_line(struct lint_source *source, struct arena *mem,
+                                         uint32_t line);

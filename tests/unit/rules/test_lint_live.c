@@ -143,7 +143,7 @@ static str lint(struct scene *s, str yaml, enum lint_check only)
     for (size_t i = 0; i < s->findings.count; i++) {
         const struct lint_finding *f = &s->findings.items[i];
         buf_printf(&text, "%s%.*s [%.*s] %.*s%s%.*s", i ? "\n" : "",
-                   STR(lint_severity_name(f->severity)),
+                   STR(diagnostic_level_name(f->severity)),
                    STR(str_slice(f->rule->expr, f->span.begin, f->span.end)), STR(f->message),
                    f->advice.n ? "; " : "", STR(f->advice));
     }

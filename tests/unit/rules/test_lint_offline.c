@@ -44,7 +44,7 @@ static void check_file(const char *yaml, bool wants_messages, const char *want)
             buf_put(&got, f->message);
         else
             buf_printf(&got, "%.*s<%.*s>%s", STR(lint_check_name(f->check)), STR(text_of(f)),
-                       f->severity == LINT_ERROR ? "!" : "");
+                       f->severity == DIAGNOSTIC_ERROR ? "!" : "");
     }
     if (!str_eq(buf_str(&got), str_c(want)))
         fail_msg("%s\ngot:  %.*s\nwant: %s", yaml, STR(buf_str(&got)), want);
