@@ -1,26 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // amtool cluster show, config show, config routes show, config routes test.
 #include "alertmanager/amtool/args.h"
-#include "alertmanager/amtool/client.h"
+#include "alertmanager/amtool/load.h"
 #include "alertmanager/amtool/output.h"
 #include "alertmanager/amtool/route_tree.h"
 #include "alertmanager/config/config.h"
-
-static bool fetch_status(struct amtool *t, const json **ret, struct err *err)
-{
-    struct client client;
-    struct client_call call = {.op = CLIENT_GET_STATUS};
-    if (!client_open(&client, t, err) || !client_do(&client, &call, err))
-        return false;
-    *ret = call.value;
-    return true;
-}
 
 bool cmd_cluster_show(struct amtool *t, struct err *err)
 {
     const json *status;
     struct output o = output_of(t);
-    if (!fetch_status(t, &status, err))
+    if (!load_status(t, &status, err))
         return false;
     output_cluster(&t->out, &o, json_get_nocase(status, S("cluster")));
     return true;
@@ -30,7 +20,7 @@ bool cmd_config_show(struct amtool *t, struct err *err)
 {
     const json *status;
     struct output o = output_of(t);
-    if (!fetch_status(t, &status, err))
+    if (!load_status(t, &status, err))
         return false;
     output_status(&t->out, &o, status);
     return true;
@@ -38,31 +28,9 @@ bool cmd_config_show(struct amtool *t, struct err *err)
 
 // ---- routes ------------------------------------------------------------------------------------
 
-// Loads the configuration from --config.file, or else from the server, which omits the secrets.
-static struct config *load_config(struct amtool *t, struct err *err)
-{
-    const json *status;
-    struct config_options options = {
-        .env = t->env, .matchers = amtool_matcher_mode(t), .log = &t->env->log};
-    if (t->has_url && t->routes.config_file.n)
-        buf_put(&t->notes, S("Warning: --config.file flag overrides the --alertmanager.url.\n"));
-    if (t->routes.config_file.n)
-        return config_load_file(t->routes.config_file, &options, NULL, err);
-    if (!t->has_url) {
-        t->has_plain_error = true;
-        err_set(err, ERR_INVALID,
-                "You have to specify one of --config.file or --alertmanager.url flags.");
-        return NULL;
-    }
-    if (!fetch_status(t, &status, err))
-        return NULL;
-    const json *original = json_get_nocase(json_get_nocase(status, S("config")), S("original"));
-    return config_load(json_str(original), S(""), &options, err);
-}
-
 bool cmd_routes_show(struct amtool *t, struct err *err)
 {
-    defer(config_unref_p) struct config *config = load_config(t, err);
+    defer(config_unref_p) struct config *config = load_config_chosen(t, err);
     t->has_plain_error = !config;
     if (!config)
         return false;
@@ -108,7 +76,7 @@ static bool test_routes(struct amtool *t, const struct config *config, const str
 bool cmd_routes_test(struct amtool *t, struct err *err)
 {
     struct label_array given;
-    defer(config_unref_p) struct config *config = load_config(t, err);
+    defer(config_unref_p) struct config *config = load_config_chosen(t, err);
     if (!config || !read_labels(t, &given, err))
         return false;
     struct label_store store;

@@ -175,9 +175,13 @@ static void join_dir(struct config *c)
 static bool bind(struct config_loader *l, str text, struct err *err)
 {
     struct config *c = l->config;
-    struct yaml_node *document = NULL;
-    if (!yaml_parse(text, &(struct yaml_options){0}, &c->mem, &document, err))
+    struct config_source *source = arena_new(&c->mem, struct config_source);
+    *source = (struct config_source){{c->path, arena_str(&c->mem, text), NULL}, &CONFIG_YAML};
+    vec_push_in(&c->sources, &c->mem, source);
+    if (!yaml_parse(text, &(struct yaml_options){.source = &source->yaml}, &c->mem,
+                    &source->yaml.root, err))
         return false;
+    const struct yaml_node *document = source->yaml.root;
     if (document->kind == YAML_NULL)
         return err_set(err, ERR_INVALID, "no route provided in config");
     // `c` is bound in place and not cleared, since it already has members that the table does not

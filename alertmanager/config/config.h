@@ -10,6 +10,7 @@
 // Files: config.c (the top level), config_global.c, config_http.c, config_headers.c,
 // config_route.c, config_receivers.c and receivers/, config_outputs.c (tracing, event recorder).
 #pragma once
+#include "alertmanager/config/finding.h"
 #include "alertmanager/config/route.h"
 #include "alertmanager/config/timeinterval.h"
 #include "base/text/yaml/yaml_types.h"
@@ -146,6 +147,7 @@ struct opt_dur {
 };
 
 struct config_route {
+    const struct yaml_node *node; // its place in the files (finding.h)
     str receiver;
     struct str_list group_by;
     bool has_group_by; // given, perhaps as an empty list
@@ -170,7 +172,8 @@ struct inhibit_rule { // see alertmanager/dispatch/inhibit.h
     struct str_list equal; // sorted, unique
 };
 
-struct config_rule { // an inhibition rule as written
+struct config_rule {              // an inhibition rule as written
+    const struct yaml_node *node; // its place in the files (finding.h)
     str name;
     struct yaml_str_map source_match, source_match_re;
     struct matchers_conf source_matchers;
@@ -196,6 +199,7 @@ struct fallback_conf {
 };
 
 struct config_receiver {
+    const struct yaml_node *node; // its place in the files (finding.h)
     str name;
     struct yaml_str_map labels;     // always includes "name"
     struct fallback_conf *fallback; // NULL: none
@@ -279,6 +283,8 @@ struct config {
     struct arena mem;
     str path;    // empty if it was not loaded from a file
     double hash; // the value of the metric alertmanager_config_hash
+
+    VEC(struct config_source *) sources; // the main file, then the included ones; in `mem`
 
     struct config_global *global; // never NULL
     struct str_list templates;    // glob patterns, resolved against the file's directory

@@ -120,7 +120,8 @@ static const struct yaml_field RECEIVER_FIELDS[] = {
 const struct yaml_struct CONFIG_RECEIVER_YAML = {.type_name = "config.plain",
                                                  .bytes = sizeof(struct config_receiver),
                                                  .fields = RECEIVER_FIELDS,
-                                                 .check = check_receiver};
+                                                 .check = check_receiver,
+                                                 YAML_KEEPS_NODE(struct config_receiver, node)};
 
 // ---- the section's checks, and what receivers inherit ------------------------------------------
 

@@ -242,7 +242,8 @@ static const struct yaml_field ROUTE_FIELDS[] = {
 const struct yaml_struct CONFIG_ROUTE_YAML = {.type_name = "config.plain",
                                               .bytes = sizeof(struct config_route),
                                               .fields = ROUTE_FIELDS,
-                                              .check = check_route};
+                                              .check = check_route,
+                                              YAML_KEEPS_NODE(struct config_route, node)};
 
 // ---- checks over the whole tree ----------------------------------------------------------------
 
@@ -356,7 +357,8 @@ static const struct yaml_field RULE_FIELDS[] = {
 const struct yaml_struct CONFIG_RULE_YAML = {.type_name = "common.plain",
                                              .bytes = sizeof(struct config_rule),
                                              .fields = RULE_FIELDS,
-                                             .check = check_rule};
+                                             .check = check_rule,
+                                             YAML_KEEPS_NODE(struct config_rule, node)};
 
 static struct str_list sorted_unique(const struct str_list *list, struct arena *mem)
 {

@@ -96,23 +96,13 @@ struct below {
     unsigned mark;
 };
 
-static const struct yaml_field *find_field(const struct yaml_struct *type, str name)
-{
-    for (const struct yaml_field *f = type->fields; f->name; f++) {
-        const struct yaml_field *inner = f->is_inline ? find_field(f->sub, name) : NULL;
-        if (inner || (!f->is_inline && str_eq(str_c(f->name), name)))
-            return inner ? inner : f;
-    }
-    return NULL;
-}
-
 // Describes the member `name` in *ret. Returns false if it contains nothing to check.
 static bool below_member(struct below in, const struct yaml_node *node, str name, struct below *ret)
 {
     *ret = in;
     if (!in.type)
         return true;
-    const struct yaml_field *f = find_field(in.type, name);
+    const struct yaml_field *f = yaml_struct_field(in.type, name);
     if (!f)
         return false;
     *ret = (struct below){f->mark ? NULL : f->sub, mark_of(in.type, node, f)};

@@ -139,6 +139,7 @@ static bool compile(struct compiler *c, const struct config_route *written,
     if (!r)
         return false;
     r->parent = parent;
+    r->node = written->node;
     r->matchers = written->all;
     r->is_continue = written->is_continue;
     assert(parent || written->receiver.n); // the configuration was checked

@@ -22,8 +22,9 @@ struct config_receiver;
 struct named_interval;
 struct matcher_table;
 
-struct route {                  // the configuration owns its matchers
-    const struct route *parent; // NULL for the root
+struct route {                    // the configuration owns its matchers
+    const struct route *parent;   // NULL for the root
+    const struct yaml_node *node; // its place in the files (finding.h)
     const struct route *const *children;
     size_t child_count;
     uint32_t index; // its position in the file, from 0; below config.route_count

@@ -38,6 +38,7 @@ struct time_interval {
 };
 
 struct named_interval {
+    const struct yaml_node *node; // its place in the files
     str name;
     struct yaml_list intervals; // holds struct time_interval
 };

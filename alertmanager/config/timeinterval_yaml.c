@@ -407,8 +407,10 @@ static const struct yaml_field NAMED_FIELDS[] = {
 const struct yaml_struct NAMED_INTERVAL_YAML = {.type_name = "config.plain",
                                                 .bytes = sizeof(struct named_interval),
                                                 .fields = NAMED_FIELDS,
-                                                .check = check_named};
+                                                .check = check_named,
+                                                YAML_KEEPS_NODE(struct named_interval, node)};
 const struct yaml_struct NAMED_MUTE_INTERVAL_YAML = {.type_name = "config.plain",
                                                      .bytes = sizeof(struct named_interval),
                                                      .fields = NAMED_FIELDS,
-                                                     .check = check_named_mute};
+                                                     .check = check_named_mute,
+                                                     YAML_KEEPS_NODE(struct named_interval, node)};

@@ -169,6 +169,7 @@ static struct yaml_node *node_new(struct builder *b, enum yaml_kind kind, const 
 {
     struct yaml_node *node = arena_new(b->mem, struct yaml_node);
     node->kind = kind;
+    node->source = b->opt->source;
     node->line = line_of(b, event->start_mark);
     node->column = (uint32_t)event->start_mark.column + 1;
     return node;
@@ -539,6 +540,7 @@ bool yaml_parse(str text, const struct yaml_options *opt, struct arena *mem, str
     if (!doc) {
         doc = arena_new(mem, struct yaml_node);
         doc->kind = YAML_NULL;
+        doc->source = b.opt->source;
         doc->is_plain = true;
         doc->line = doc->column = doc->end_line = doc->end_column = 1;
     }

@@ -20,6 +20,8 @@ enum yaml_style {
     YAML_STYLE_FOLDED,  // ">"
 };
 
+struct yaml_source; // a file; see below
+
 struct yaml_node {
     enum yaml_kind kind;   // YAML_NULL for a plain scalar that is empty, ~, null …
     str text;              // scalar: as written, escapes resolved
@@ -32,6 +34,13 @@ struct yaml_node {
     struct yaml_node **items;      // sequence: count items
     struct yaml_member *members;   // mapping: count members, in order; merge keys applied
     size_t count;
+    const struct yaml_source *source; // from yaml_options; may be NULL
+};
+
+// Where a tree came from, for a program that combines the nodes of several files.
+struct yaml_source {
+    str path, text;
+    struct yaml_node *root;
 };
 
 struct yaml_member {
@@ -46,7 +55,8 @@ struct yaml_options {
     // If true, the last of duplicate keys wins, and the others are marked is_replaced. If false,
     // the first wins, the others are marked is_repeated, and yaml_bind reports them as errors.
     bool duplicates_are_fine;
-    uint32_t line_offset; // added to line numbers, for a text embedded in a file
+    uint32_t line_offset;             // added to line numbers, for a text embedded in a file
+    const struct yaml_source *source; // stored in each node
 };
 
 // All documents of a text. Errors: ERR_SYNTAX ("yaml: line 3: mapping values are not allowed in

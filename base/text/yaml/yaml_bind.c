@@ -305,6 +305,16 @@ static const struct yaml_field *find_field(const struct yaml_struct *type, str n
     return NULL;
 }
 
+const struct yaml_field *yaml_struct_field(const struct yaml_struct *type, str key)
+{
+    for (const struct yaml_field *f = type->fields; f->name; f++) {
+        const struct yaml_field *inner = f->is_inline ? yaml_struct_field(f->sub, key) : NULL;
+        if (inner || (!f->is_inline && str_eq(str_c(f->name), key)))
+            return inner ? inner : f;
+    }
+    return NULL;
+}
+
 static void bind_unknown(struct yaml_binder *b, const struct yaml_struct *type,
                          const struct yaml_node *key, str name, void *to)
 {
@@ -364,6 +374,8 @@ bool yaml_bind_struct(struct yaml_binder *b, const struct yaml_node *node,
         type->set_defaults(b, to);
     if (node->kind != YAML_MAPPING)
         return yaml_problem_type(b, node, type->type_name);
+    if (type->node_end)
+        *(const struct yaml_node **)((char *)to + type->node_end - 1) = node;
 
     size_t problems_before = b->problem_count;
     yaml_each (i, node) {

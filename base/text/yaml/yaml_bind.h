@@ -75,7 +75,10 @@ struct yaml_struct {
     // Optional. It is skipped if the struct had problems. As in Go, its error (yaml_fail) stops the
     // whole binding.
     yaml_check_fn *check;
+    size_t node_end; // set by YAML_KEEPS_NODE: where to store the mapping that the struct came from
 };
+
+#define YAML_KEEPS_NODE(struct_, member) .node_end = offsetof(struct_, member) + 1
 
 struct yaml_field {
     const char *name;
@@ -117,6 +120,9 @@ struct yaml_binder {
     size_t problem_count;
     struct err error; // set by yaml_fail; reported without the problems, as upstream
 };
+
+// Returns the field with this key, also from an inline struct, or NULL.
+const struct yaml_field *yaml_struct_field(const struct yaml_struct *type, str key);
 
 // Error text: "yaml: unmarshal errors:\n  line 2: …", or the error of a check function alone.
 bool yaml_bind(struct yaml_binder *b, const struct yaml_node *node, const struct yaml_struct *type,

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/amtool/load.h"
+
+#include "alertmanager/amtool/client.h"
+
+struct config_options load_options(const struct amtool *t)
+{
+    return (struct config_options){
+        .env = t->env, .matchers = amtool_matcher_mode(t), .log = &t->env->log};
+}
+
+struct config *load_config_file(struct amtool *t, str path, struct err *err)
+{
+    struct config_options options = load_options(t);
+    return config_load_file(path, &options, NULL, err);
+}
+
+struct config *load_config_of_server(struct amtool *t, struct err *err)
+{
+    const json *status;
+    struct config_options options = load_options(t);
+    if (!load_status(t, &status, err))
+        return NULL;
+    const json *original = json_get_nocase(json_get_nocase(status, S("config")), S("original"));
+    return config_load(json_str(original), S(""), &options, err);
+}
+
+struct config *load_config_chosen(struct amtool *t, struct err *err)
+{
+    if (t->has_url && t->routes.config_file.n)
+        buf_put(&t->notes, S("Warning: --config.file flag overrides the --alertmanager.url.\n"));
+    if (t->routes.config_file.n)
+        return load_config_file(t, t->routes.config_file, err);
+    if (t->has_url)
+        return load_config_of_server(t, err);
+    t->has_plain_error = true;
+    err_set(err, ERR_INVALID,
+            "You have to specify one of --config.file or --alertmanager.url flags.");
+    return NULL;
+}
+
+bool load_status(struct amtool *t, const json **ret, struct err *err)
+{
+    struct client client;
+    struct client_call call = {.op = CLIENT_GET_STATUS};
+    if (!client_open(&client, t, err) || !client_do(&client, &call, err))
+        return false;
+    *ret = call.value;
+    return true;
+}

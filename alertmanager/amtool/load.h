@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// load.h: loads an Alertmanager configuration for a command, from files or from the server.
+#pragma once
+#include "alertmanager/amtool/amtool.h"
+#include "alertmanager/config/config.h"
+#include "base/text/json/json.h"
+
+// Returns the options with which the server would load a configuration, given amtool's flags.
+struct config_options load_options(const struct amtool *t);
+
+// Loads a file and the files that it includes. On failure, `notes` gets each error with its place.
+struct config *load_config_file(struct amtool *t, str path, struct err *err);
+// Loads the active configuration of the server, which omits the secrets.
+struct config *load_config_of_server(struct amtool *t, struct err *err);
+// Loads --config.file, or else the configuration of the server.
+struct config *load_config_chosen(struct amtool *t, struct err *err);
+
+bool load_status(struct amtool *t, const json **ret, struct err *err); // GET /api/v2/status
