@@ -1,71 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds the existing name that the author of a rule most likely meant.
+#include "base/text/typo_distance.h"
 #include "rules/lint/lint_live_internal.h"
-
-// The longest names that are compared, not counting their common prefix and suffix.
-#define DIFFERING_BYTES_MAX 64
-#define TOO_FAR             ((size_t)1000)
 
 // Suffixes that metrics gain or lose when they are renamed, and that authors forget.
 static const char *const SUFFIXES[] = {
     "_total", "_count", "_sum",   "_bucket",        "_seconds",
     "_bytes", "_info",  "_ratio", "_seconds_total", "_bytes_total",
 };
-
-static int fold(char c)
-{
-    uint8_t byte = (uint8_t)c;
-    return byte >= 'A' && byte <= 'Z' ? byte | 0x20 : byte;
-}
-
-// Returns the case-insensitive edit distance with swaps of neighbors (optimal string alignment), or
-// TOO_FAR if it exceeds `max`.
-static size_t align(str a, str b, size_t max)
-{
-    size_t rows[3][DIFFERING_BYTES_MAX + 1] = {{0}};
-    for (size_t i = 0; i <= a.n; i++) {
-        size_t *row = rows[i % 3], least = row[0] = i;
-        const size_t *above = rows[(i + 2) % 3], *two_above = rows[(i + 1) % 3];
-        for (size_t k = 1; k <= b.n; k++) {
-            row[k] = k;
-            if (i == 0)
-                continue;
-            int x = fold(a.p[i - 1]), y = fold(b.p[k - 1]);
-            row[k] = MIN(MIN(above[k], row[k - 1]) + 1, above[k - 1] + (x != y));
-            if (i > 1 && k > 1 && x == fold(b.p[k - 2]) && y == fold(a.p[i - 2]))
-                row[k] = MIN(row[k], two_above[k - 2] + 1);
-            least = MIN(least, row[k]);
-        }
-        if (least > max)
-            return TOO_FAR;
-    }
-    return rows[a.n % 3][b.n] > max ? TOO_FAR : rows[a.n % 3][b.n];
-}
-
-static bool is_number(str s)
-{
-    for (size_t i = 0; i < s.n; i++) {
-        if (!char_is_digit(s.p[i]))
-            return false;
-    }
-    return s.n > 0;
-}
-
-static size_t edit_distance(str a, str b, size_t max)
-{
-    if (MAX(a.n, b.n) - MIN(a.n, b.n) > max)
-        return TOO_FAR;
-    while (a.n && b.n && fold(a.p[0]) == fold(b.p[0])) {
-        a = str_skip(a, 1);
-        b = str_skip(b, 1);
-    }
-    for (; a.n && b.n && fold(a.p[a.n - 1]) == fold(b.p[b.n - 1]); b.n--)
-        a.n--;
-    // Names that differ only in a number are not typos: 500 and 200, or node-2 and node-1.
-    if (MAX(a.n, b.n) > DIFFERING_BYTES_MAX || (is_number(a) && is_number(b)))
-        return TOO_FAR;
-    return align(a, b, max);
-}
 
 static bool differs_by_suffix(str shorter, str longer)
 {
@@ -84,8 +26,9 @@ void nearest_consider(struct nearest *n, str candidate)
     size_t max = wanted.n < 3 ? 0 : wanted.n < 8 ? 1 : wanted.n < 24 ? 2 : 3;
     size_t distance = differs_by_suffix(wanted, candidate) || differs_by_suffix(candidate, wanted)
                           ? 2
-                          : edit_distance(wanted, candidate, max);
-    if (distance == TOO_FAR || str_eq(wanted, candidate) || (n->name.n && distance >= n->distance))
+                          : typo_distance(wanted, candidate, max);
+    if (distance == TYPO_TOO_FAR || str_eq(wanted, candidate) ||
+        (n->name.n && distance >= n->distance))
         return;
     n->name = candidate;
     n->distance = distance;
