@@ -102,8 +102,12 @@ def million(t: Trial) -> None:
     t.add("memory", "MB", memory_mb(am), most=400)
     t.add_turns(am.address)
     am.kill()
-    small = alertmanager(t, sites.config(), "small").start()
-    t.add("CPU per first arrival, against 10,000", "×", first / post_us(small, 10_000), most=GROWTH_MOST)
+    firsts = []  # One post of 10,000 alerts is too short to be measured once.
+    for i in range(7):
+        small = alertmanager(t, sites.config(), f"small{i}").start()
+        firsts.append(post_us(small, 10_000))
+    t.add("CPU per first arrival", "µs", first)
+    t.add("CPU per first arrival, against 10,000", "×", first / statistics.median(firsts), most=GROWTH_MOST)
     t.add("CPU per re-posted alert, against 10,000", "×", again / post_us(small, 10_000, 20), most=GROWTH_MOST)
 
 
