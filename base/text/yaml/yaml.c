@@ -40,6 +40,8 @@ struct builder {
     VEC(struct yaml_node *) pending;
     struct frame frames[YAML_DEPTH_MAX];
     size_t depth;
+    str text;
+    yaml_mark_t start;       // the start of the last event
     yaml_mark_t end;         // the end of the last non-empty event
     size_t spent, spent_max; // nodes so far in all documents, with aliases and merges expanded
     // The first scalar whose text contradicts its tag. It is reported only if the document has no
@@ -49,6 +51,8 @@ struct builder {
 
 static void builder_done(struct builder *b)
 {
+    if (b->opt->nodes_left)
+        *b->opt->nodes_left = b->spent_max - MIN(b->spent, b->spent_max);
     yaml_parser_delete(&b->parser);
     map_done(&b->anchors);
     vec_done(&b->pending);
@@ -57,6 +61,11 @@ static void builder_done(struct builder *b)
 static void event_done(yaml_event_t *event)
 {
     yaml_event_delete(event);
+}
+
+static uint32_t line_of(const struct builder *b, yaml_mark_t mark)
+{
+    return b->opt->line_offset + (uint32_t)mark.line + 1;
 }
 
 // ---- errors --------------------------------------------------------------------------------
@@ -77,6 +86,31 @@ static bool parser_failed(struct builder *b)
     if (line)
         return err_set(b->err, ERR_SYNTAX, "yaml: line %zu: %s", line, problem);
     return err_set(b->err, ERR_SYNTAX, "yaml: %s", problem);
+}
+
+// The reader, which rejects control characters and invalid UTF-8, reports only a byte offset.
+static yaml_mark_t mark_at(str text, size_t offset)
+{
+    yaml_mark_t mark = {0};
+    for (size_t i = 0; i < MIN(offset, text.n); i++) {
+        mark.line += text.p[i] == '\n';
+        mark.column = text.p[i] == '\n' ? 0 : mark.column + ((text.p[i] & 0xc0) != 0x80);
+    }
+    return mark;
+}
+
+static bool place_error(const struct builder *b)
+{
+    const yaml_parser_t *p = &b->parser;
+    yaml_mark_t at = p->error == YAML_NO_ERROR       ? b->start
+                     : p->error == YAML_READER_ERROR ? mark_at(b->text, p->problem_offset)
+                                                     : p->problem_mark;
+    if (b->opt->ret_error_place)
+        *b->opt->ret_error_place =
+            (struct yaml_error_place){.line = line_of(b, at),
+                                      .column = (uint32_t)at.column + 1,
+                                      .context_line = p->context ? line_of(b, p->context_mark) : 0};
+    return false;
 }
 
 static bool next_event(struct builder *b, yaml_event_t *ret)
@@ -152,11 +186,6 @@ static str short_tag(struct builder *b, const yaml_char_t *text)
     if (str_starts(tag, S(TAG_PREFIX)))
         return arena_printf(b->mem, "!!%s", tag.p + strlen(TAG_PREFIX));
     return arena_str(b->mem, tag);
-}
-
-static uint32_t line_of(const struct builder *b, yaml_mark_t mark)
-{
-    return b->opt->line_offset + (uint32_t)mark.line + 1;
 }
 
 static void node_end(const struct builder *b, struct yaml_node *node)
@@ -449,6 +478,8 @@ static bool close_mapping(struct builder *b)
 
 static bool handle_event(struct builder *b, const yaml_event_t *event)
 {
+    if (b->tag_error.code == ERR_NONE) // that error is reported later, but keeps its place
+        b->start = event->start_mark;
     if (event->end_mark.index > event->start_mark.index)
         b->end = event->end_mark;
     switch (event->type) {
@@ -501,8 +532,8 @@ static void builder_init(struct builder *b, str text, const struct yaml_options 
                          struct arena *mem, struct err *err)
 {
     static const struct yaml_options strict = {0};
-    *b = (struct builder){
-        .opt = opt ? opt : &strict, .mem = mem, .err = err, .spent_max = YAML_NODES_MAX + text.n};
+    *b = (struct builder){.opt = opt ? opt : &strict, .mem = mem, .err = err, .text = text};
+    b->spent_max = (b->opt->nodes_left ? *b->opt->nodes_left : YAML_NODES_MAX) + text.n;
     vec_reserve(&b->pending, PENDING_CAP_FIRST);
     if (!yaml_parser_initialize(&b->parser))
         panic("out of memory");
@@ -519,7 +550,7 @@ bool yaml_parse_all(str text, const struct yaml_options *opt, struct arena *mem,
     for (;;) {
         struct yaml_node *doc;
         if (!next_document(&b, &doc))
-            return false;
+            return place_error(&b);
         if (!doc)
             break;
         vec_push_in(&docs, mem, doc);
@@ -536,7 +567,7 @@ bool yaml_parse(str text, const struct yaml_options *opt, struct arena *mem, str
     builder_init(&b, text, opt, mem, err);
     struct yaml_node *doc;
     if (!next_document(&b, &doc))
-        return false;
+        return place_error(&b);
     if (!doc) {
         doc = arena_new(mem, struct yaml_node);
         doc->kind = YAML_NULL;

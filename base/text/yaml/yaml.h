@@ -25,9 +25,10 @@ struct yaml_source; // a file; see below
 struct yaml_node {
     enum yaml_kind kind;   // YAML_NULL for a plain scalar that is empty, ~, null …
     str text;              // scalar: as written, escapes resolved
-    str written;           // the original base64 of a !!binary scalar, for errors
+    str written;           // the text before base64 was decoded or variables were expanded
     str tag;               // explicit tag ("!!str", "!!binary", …) or empty
     bool is_plain;         // an unquoted scalar, which may resolve to a number, bool or null
+    bool is_expanded;      // it had variables (yaml_expand.h)
     enum yaml_style style; // scalars only
     uint32_t line, column; // from 1
     uint32_t end_line, end_column; // the position after the node's last character
@@ -49,6 +50,11 @@ struct yaml_member {
     bool is_replaced; // a later member with the same key overrides it; only its type is checked
 };
 
+struct yaml_error_place {
+    uint32_t line, column; // from 1
+    uint32_t context_line; // where the construct began that could not be completed; 0 if unknown
+};
+
 // Merge keys (<<) are applied in order, and later entries win. So an ordinary key overrides the
 // same key from a merge that precedes it.
 struct yaml_options {
@@ -57,6 +63,8 @@ struct yaml_options {
     bool duplicates_are_fine;
     uint32_t line_offset;             // added to line numbers, for a text embedded in a file
     const struct yaml_source *source; // stored in each node
+    size_t *nodes_left; // if set, several texts share this count in place of YAML_NODES_MAX
+    struct yaml_error_place *ret_error_place; // if set, gets the exact place of an error
 };
 
 // All documents of a text. Errors: ERR_SYNTAX ("yaml: line 3: mapping values are not allowed in
@@ -70,7 +78,8 @@ bool yaml_parse(str text, const struct yaml_options *opt, struct arena *mem, str
 // The value of a key, or NULL.
 struct yaml_node *yaml_get(const struct yaml_node *mapping, str key);
 
-// Convert a scalar as yaml.v2 does for a Go value of that type. They return false on a mismatch.
+// Convert a scalar as yaml.v2 does for a Go value of that type. They return false on a mismatch. An
+// expanded scalar is a string, but converts as if it had no quotes.
 bool yaml_to_bool(const struct yaml_node *n, bool *ret);
 bool yaml_to_i64(const struct yaml_node *n, int64_t *ret);
 bool yaml_to_u64(const struct yaml_node *n, uint64_t *ret);

@@ -6,6 +6,7 @@
 
 #define VALUE_SHOWN_BYTES 10 // longer values are cut to VALUE_CUT_BYTES and "..."
 #define VALUE_CUT_BYTES   7
+#define KEY_SHOWN_BYTES   1024
 
 static bool is_stopped(const struct yaml_binder *b)
 {
@@ -14,6 +15,18 @@ static bool is_stopped(const struct yaml_binder *b)
 
 // ---- problems ------------------------------------------------------------------------------
 
+static bool add_problem(struct yaml_binder *b, const struct yaml_error *e)
+{
+    b->problem_count++;
+    if (b->on_error) {
+        b->on_error(b, e);
+    } else {
+        buf_printf(&b->problems, "\n  line %u: ", e->node->line);
+        buf_put(&b->problems, e->text);
+    }
+    return false;
+}
+
 bool yaml_problem(struct yaml_binder *b, const struct yaml_node *node, const char *fmt, ...)
 {
     char text[ERR_TEXT_BYTES];
@@ -21,10 +34,8 @@ bool yaml_problem(struct yaml_binder *b, const struct yaml_node *node, const cha
     va_start(args, fmt);
     int n = message_vprint(text, sizeof(text), fmt, args);
     va_end(args);
-    buf_printf(&b->problems, "\n  line %u: ", node->line);
-    buf_put(&b->problems, str_from(text, n > 0 ? MIN((size_t)n, sizeof(text) - 1) : 0));
-    b->problem_count++;
-    return false;
+    str shown = str_from(text, n > 0 ? MIN((size_t)n, sizeof(text) - 1) : 0);
+    return add_problem(b, &(struct yaml_error){.node = node, .text = shown});
 }
 
 bool yaml_problem_type(struct yaml_binder *b, const struct yaml_node *node, const char *go_type)
@@ -49,6 +60,15 @@ bool yaml_fail(struct yaml_binder *b, const char *fmt, ...)
     message_vprint(text, sizeof(text), fmt, args);
     va_end(args);
     return err_set(&b->error, ERR_INVALID, "%s", text);
+}
+
+bool yaml_recover(struct yaml_binder *b)
+{
+    if (is_stopped(b) && b->on_error) {
+        add_problem(b, &(struct yaml_error){.node = b->at, .text = err_str(&b->error)});
+        err_clear(&b->error);
+    }
+    return !is_stopped(b);
 }
 
 // ---- scalars and their containers ----------------------------------------------------------
@@ -228,14 +248,17 @@ static bool bind_list(struct yaml_binder *b, const struct yaml_node *node,
     to->items = arena_array_bytes(b->mem, node->count, item_bytes);
     to->count = 0;
     yaml_each (i, node) {
-        void *item = (char *)to->items + to->count * item_bytes;
+        void *slot = (char *)to->items + to->count * item_bytes, *item = slot;
         const struct yaml_node *value = node->items[i];
-        if (is_of_ptrs && value->kind != YAML_NULL)
-            item = *(void **)item = arena_alloc(b->mem, f->sub->bytes);
-        if (value->kind == YAML_NULL || yaml_bind_struct(b, value, f->sub, item))
-            to->count++;
+        bool is_null_ptr = is_of_ptrs && value->kind == YAML_NULL;
+        if (is_of_ptrs && !is_null_ptr)
+            item = *(void **)slot = arena_alloc(b->mem, f->sub->bytes);
+        bool ok = is_null_ptr || yaml_bind_struct(b, value, f->sub, item);
         if (is_stopped(b))
             return false;
+        if (!ok)
+            memset(slot, 0, item_bytes);
+        to->count += ok || b->on_error;
     }
     return true;
 }
@@ -321,7 +344,12 @@ static void bind_unknown(struct yaml_binder *b, const struct yaml_struct *type,
     if (b->on_unknown)
         b->on_unknown(b, type, key, to);
     else if (!b->unknown_keys_are_fine)
-        yaml_problem(b, key, "field %.*s not found in type %s", STR(name), type->type_name);
+        add_problem(
+            b, &(struct yaml_error){.node = key,
+                                    .text = arena_printf(b->mem, "field %.*s not found in type %s",
+                                                         STR(str_slice(name, 0, KEY_SHOWN_BYTES)),
+                                                         type->type_name),
+                                    .unknown_in = type});
 }
 
 static void bind_member(struct yaml_binder *b, const struct yaml_struct *type,
@@ -346,6 +374,7 @@ static void bind_member(struct yaml_binder *b, const struct yaml_struct *type,
         memset(owner + f->offset, 0, f->bytes);
         return;
     }
+    b->at = m->value;
     bind_value(b, m->value, f, owner + f->offset);
 }
 
@@ -360,6 +389,12 @@ static void set_inline_defaults(struct yaml_binder *b, const struct yaml_struct 
     }
 }
 
+static void keep_node(const struct yaml_struct *type, const struct yaml_node *node, char *to)
+{
+    if (type->node_end)
+        *(const struct yaml_node **)(to + type->node_end - 1) = node;
+}
+
 bool yaml_bind_struct(struct yaml_binder *b, const struct yaml_node *node,
                       const struct yaml_struct *type, void *to)
 {
@@ -367,6 +402,7 @@ bool yaml_bind_struct(struct yaml_binder *b, const struct yaml_node *node,
         return false;
     if (node->kind == YAML_NULL) {
         memset(to, 0, type->bytes);
+        keep_node(type, node, to);
         return true;
     }
     set_inline_defaults(b, type, to);
@@ -374,18 +410,20 @@ bool yaml_bind_struct(struct yaml_binder *b, const struct yaml_node *node,
         type->set_defaults(b, to);
     if (node->kind != YAML_MAPPING)
         return yaml_problem_type(b, node, type->type_name);
-    if (type->node_end)
-        *(const struct yaml_node **)((char *)to + type->node_end - 1) = node;
+    keep_node(type, node, to);
 
+    bool survives = b->on_error && type->survives_errors;
     size_t problems_before = b->problem_count;
     yaml_each (i, node) {
         bind_member(b, type, &node->members[i], to);
-        if (is_stopped(b))
+        if (!yaml_recover(b))
             return false;
     }
-    if (b->problem_count != problems_before)
+    if (b->problem_count != problems_before && !survives)
         return false;
-    return !type->check || type->check(b, node, to);
+    b->at = node;
+    bool ok = !type->check || type->check(b, node, to);
+    return yaml_recover(b) && (ok || survives);
 }
 
 bool yaml_bind(struct yaml_binder *b, const struct yaml_node *node, const struct yaml_struct *type,

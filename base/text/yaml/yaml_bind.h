@@ -75,6 +75,8 @@ struct yaml_struct {
     // Optional. It is skipped if the struct had problems. As in Go, its error (yaml_fail) stops the
     // whole binding.
     yaml_check_fn *check;
+    // With yaml_binder.on_error, the struct is checked and kept although its parts had errors.
+    bool survives_errors;
     size_t node_end; // set by YAML_KEEPS_NODE: where to store the mapping that the struct came from
 };
 
@@ -109,6 +111,12 @@ struct yaml_field {
     }
 #define YAML_SEEN(struct_, member) .seen_end = offsetof(struct_, member) + 1
 
+struct yaml_error {
+    const struct yaml_node *node;
+    str text;                             // without "line N: "
+    const struct yaml_struct *unknown_in; // if `node` is an unknown key, the table that lacks it
+};
+
 struct yaml_binder {
     struct arena *mem;
     void *user;                 // for custom readers and checks
@@ -116,7 +124,11 @@ struct yaml_binder {
     // If set, it handles unknown keys. Rule files use it to report them in their own wording.
     void (*on_unknown)(struct yaml_binder *, const struct yaml_struct *,
                        const struct yaml_node *key, void *to);
-    struct buf problems; // lines "  line N: …"; emptied by yaml_bind
+    // If set, it gets every problem and every error, and the binding goes on after each. A failed
+    // item stays in its list as a null item. The result is then good for nothing but more checks.
+    void (*on_error)(struct yaml_binder *, const struct yaml_error *);
+    const struct yaml_node *at; // the place of the next yaml_fail; a reader or check may refine it
+    struct buf problems;        // lines "  line N: …"; emptied by yaml_bind
     size_t problem_count;
     struct err error; // set by yaml_fail; reported without the problems, as upstream
 };
@@ -136,3 +148,6 @@ bool yaml_problem(struct yaml_binder *b, const struct yaml_node *node, const cha
     PRINTF(3, 4);
 // Sets the error that stops the binding, for use in checks. Always returns false.
 bool yaml_fail(struct yaml_binder *b, const char *fmt, ...) PRINTF(2, 3);
+// Returns whether the binding goes on: there is no error, or on_error has now been given it. A
+// reader or check calls it after each of several independent parts.
+bool yaml_recover(struct yaml_binder *b);

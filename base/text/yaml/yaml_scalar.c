@@ -306,11 +306,16 @@ static bool is_scalar(const struct yaml_node *n)
     return n->kind == YAML_SCALAR || n->kind == YAML_NULL;
 }
 
+static struct scalar resolve_for_field(const struct yaml_node *n)
+{
+    return n->is_expanded ? resolve_plain(n->text, false) : resolve(n);
+}
+
 bool yaml_to_bool(const struct yaml_node *n, bool *ret)
 {
     if (!is_scalar(n))
         return false;
-    struct scalar v = resolve(n);
+    struct scalar v = resolve_for_field(n);
     if (v.type != SCALAR_BOOL)
         return false;
     *ret = v.b;
@@ -322,7 +327,7 @@ bool yaml_to_i64(const struct yaml_node *n, int64_t *ret)
 {
     if (!is_scalar(n))
         return false;
-    struct scalar v = resolve(n);
+    struct scalar v = resolve_for_field(n);
     if (v.type == SCALAR_INT)
         *ret = v.i;
     else if (v.type == SCALAR_FLOAT && v.f >= -0x1p63 && v.f < 0x1p63)
@@ -336,7 +341,7 @@ bool yaml_to_u64(const struct yaml_node *n, uint64_t *ret)
 {
     if (!is_scalar(n))
         return false;
-    struct scalar v = resolve(n);
+    struct scalar v = resolve_for_field(n);
     if (v.type == SCALAR_INT && v.i >= 0)
         *ret = (uint64_t)v.i;
     else if (v.type == SCALAR_UINT)
@@ -352,7 +357,7 @@ bool yaml_to_f64(const struct yaml_node *n, double *ret)
 {
     if (!is_scalar(n))
         return false;
-    struct scalar v = resolve(n);
+    struct scalar v = resolve_for_field(n);
     if (v.type == SCALAR_INT)
         *ret = (double)v.i;
     else if (v.type == SCALAR_UINT)

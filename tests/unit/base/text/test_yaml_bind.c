@@ -53,58 +53,58 @@ static void set_shared_defaults(struct yaml_binder *b, void *to)
 }
 
 static const struct yaml_struct INNER = {
-    "config.plain",
-    sizeof(struct inner),
-    (const struct yaml_field[]){
-        YAML_FIELD(struct inner, x, "x", YAML_T_STR),
-        YAML_FIELD(struct inner, n, "n", YAML_T_INT, YAML_SEEN(struct inner, has_n)),
-        {0},
-    },
-    set_inner_defaults,
-    check_inner,
+    .type_name = "config.plain",
+    .bytes = sizeof(struct inner),
+    .fields =
+        (const struct yaml_field[]){
+            YAML_FIELD(struct inner, x, "x", YAML_T_STR),
+            YAML_FIELD(struct inner, n, "n", YAML_T_INT, YAML_SEEN(struct inner, has_n)),
+            {0},
+        },
+    .set_defaults = set_inner_defaults,
+    .check = check_inner,
 };
 
 static const struct yaml_struct SHARED = {
-    "config.Shared",
-    sizeof(struct shared),
-    (const struct yaml_field[]){
-        YAML_FIELD(struct shared, user, "user", YAML_T_STR),
-        YAML_FIELD(struct shared, follow, "follow", YAML_T_BOOL),
-        {0},
-    },
-    set_shared_defaults,
-    NULL,
+    .type_name = "config.Shared",
+    .bytes = sizeof(struct shared),
+    .fields =
+        (const struct yaml_field[]){
+            YAML_FIELD(struct shared, user, "user", YAML_T_STR),
+            YAML_FIELD(struct shared, follow, "follow", YAML_T_BOOL),
+            {0},
+        },
+    .set_defaults = set_shared_defaults,
 };
 
 static const struct yaml_struct OUTER = {
-    "config.plain",
-    sizeof(struct outer),
-    (const struct yaml_field[]){
-        YAML_FIELD(struct outer, name, "name", YAML_T_STR),
-        YAML_FIELD(struct outer, password, "password", YAML_T_SECRET),
-        YAML_FIELD(struct outer, on, "on_", YAML_T_BOOL),
-        YAML_FIELD(struct outer, count, "count", YAML_T_INT),
-        YAML_FIELD(struct outer, size, "size", YAML_T_UINT, .go_type = "uint"),
-        YAML_FIELD(struct outer, ratio, "ratio", YAML_T_FLOAT),
-        YAML_FIELD(struct outer, list, "list", YAML_T_STRS),
-        YAML_FIELD(struct outer, map, "map", YAML_T_STR_MAP),
-        YAML_FIELD(struct outer, one, "one", YAML_T_STRUCT, .sub = &INNER),
-        YAML_FIELD(struct outer, ptr, "ptr", YAML_T_PTR, .sub = &INNER),
-        YAML_FIELD(struct outer, many, "many", YAML_T_LIST, .sub = &INNER),
-        YAML_FIELD(struct outer, pointers, "pointers", YAML_T_PTR_LIST, .sub = &INNER),
-        YAML_FIELD(struct outer, shared, "", YAML_T_STRUCT, .sub = &SHARED, .is_inline = true),
-        YAML_FIELD(struct outer, wait, "wait", YAML_T_CUSTOM, YAML_DUR_PROMETHEUS,
-                   YAML_SEEN(struct outer, has_wait)),
-        YAML_FIELD(struct outer, timeout, "timeout", YAML_T_CUSTOM, YAML_DUR_GO),
-        YAML_FIELD(struct outer, vm, "vm", YAML_T_CUSTOM, YAML_DUR_VM),
-        YAML_FIELD(struct outer, url, "url", YAML_T_CUSTOM, YAML_URL),
-        YAML_FIELD(struct outer, secret_url, "secret_url", YAML_T_CUSTOM, YAML_SECRET_URL),
-        YAML_FIELD(struct outer, regex, "regex", YAML_T_CUSTOM, YAML_REGEX),
-        YAML_FIELD(struct outer, any, "any", YAML_T_NODE),
-        {0},
-    },
-    NULL,
-    NULL,
+    .type_name = "config.plain",
+    .bytes = sizeof(struct outer),
+    .fields =
+        (const struct yaml_field[]){
+            YAML_FIELD(struct outer, name, "name", YAML_T_STR),
+            YAML_FIELD(struct outer, password, "password", YAML_T_SECRET),
+            YAML_FIELD(struct outer, on, "on_", YAML_T_BOOL),
+            YAML_FIELD(struct outer, count, "count", YAML_T_INT),
+            YAML_FIELD(struct outer, size, "size", YAML_T_UINT, .go_type = "uint"),
+            YAML_FIELD(struct outer, ratio, "ratio", YAML_T_FLOAT),
+            YAML_FIELD(struct outer, list, "list", YAML_T_STRS),
+            YAML_FIELD(struct outer, map, "map", YAML_T_STR_MAP),
+            YAML_FIELD(struct outer, one, "one", YAML_T_STRUCT, .sub = &INNER),
+            YAML_FIELD(struct outer, ptr, "ptr", YAML_T_PTR, .sub = &INNER),
+            YAML_FIELD(struct outer, many, "many", YAML_T_LIST, .sub = &INNER),
+            YAML_FIELD(struct outer, pointers, "pointers", YAML_T_PTR_LIST, .sub = &INNER),
+            YAML_FIELD(struct outer, shared, "", YAML_T_STRUCT, .sub = &SHARED, .is_inline = true),
+            YAML_FIELD(struct outer, wait, "wait", YAML_T_CUSTOM, YAML_DUR_PROMETHEUS,
+                       YAML_SEEN(struct outer, has_wait)),
+            YAML_FIELD(struct outer, timeout, "timeout", YAML_T_CUSTOM, YAML_DUR_GO),
+            YAML_FIELD(struct outer, vm, "vm", YAML_T_CUSTOM, YAML_DUR_VM),
+            YAML_FIELD(struct outer, url, "url", YAML_T_CUSTOM, YAML_URL),
+            YAML_FIELD(struct outer, secret_url, "secret_url", YAML_T_CUSTOM, YAML_SECRET_URL),
+            YAML_FIELD(struct outer, regex, "regex", YAML_T_CUSTOM, YAML_REGEX),
+            YAML_FIELD(struct outer, any, "any", YAML_T_NODE),
+            {0},
+        },
 };
 
 static struct arena mem;

@@ -92,45 +92,44 @@ struct config {
 };
 
 static const struct yaml_struct ITEM = {
-    "item",
-    sizeof(struct item),
-    (const struct yaml_field[]){
-        YAML_FIELD(struct item, name, "name", YAML_T_STR, .is_omitted_when_empty = true),
-        YAML_FIELD(struct item, days, "days", YAML_T_STRS, .is_flow = true,
-                   .is_omitted_when_empty = true),
-        {0},
-    },
-    NULL,
-    NULL,
+    .type_name = "item",
+    .bytes = sizeof(struct item),
+    .fields =
+        (const struct yaml_field[]){
+            YAML_FIELD(struct item, name, "name", YAML_T_STR, .is_omitted_when_empty = true),
+            YAML_FIELD(struct item, days, "days", YAML_T_STRS, .is_flow = true,
+                       .is_omitted_when_empty = true),
+            {0},
+        },
 };
 
 static const struct yaml_struct CONFIG = {
-    "config",
-    sizeof(struct config),
-    (const struct yaml_field[]){
-        YAML_FIELD(struct config, first, "first", YAML_T_STRUCT, .sub = &ITEM,
-                   .is_omitted_when_empty = true),
-        YAML_FIELD(struct config, second, "second", YAML_T_PTR, .sub = &ITEM),
-        YAML_FIELD(struct config, items, "items", YAML_T_LIST, .sub = &ITEM),
-        YAML_FIELD(struct config, password, "password", YAML_T_SECRET),
-        YAML_FIELD(struct config, empty_password, "empty_password", YAML_T_SECRET),
-        YAML_FIELD(struct config, map, "map", YAML_T_STR_MAP),
-        YAML_FIELD(struct config, wait, "wait", YAML_T_CUSTOM, YAML_DUR_PROMETHEUS),
-        YAML_FIELD(struct config, url, "url", YAML_T_CUSTOM, YAML_URL),
-        YAML_FIELD(struct config, secret_url, "secret_url", YAML_T_CUSTOM, YAML_SECRET_URL),
-        YAML_FIELD(struct config, proxy, "proxy", YAML_T_CUSTOM, YAML_URL_ANY_SCHEME),
-        YAML_FIELD(struct config, unset, "unset", YAML_T_CUSTOM, YAML_URL,
-                   .is_omitted_when_empty = true),
-        YAML_FIELD(struct config, on, "on", YAML_T_BOOL),
-        YAML_FIELD(struct config, count, "count", YAML_T_INT),
-        YAML_FIELD(struct config, ratio, "ratio", YAML_T_FLOAT),
-        YAML_FIELD(struct config, hidden, "hidden", YAML_T_STR, .is_hidden = true),
-        YAML_FIELD(struct config, omitted, "omitted", YAML_T_STR, .is_omitted_when_empty = true),
-        YAML_FIELD(struct config, any, "any", YAML_T_NODE, .is_omitted_when_empty = true),
-        {0},
-    },
-    NULL,
-    NULL,
+    .type_name = "config",
+    .bytes = sizeof(struct config),
+    .fields =
+        (const struct yaml_field[]){
+            YAML_FIELD(struct config, first, "first", YAML_T_STRUCT, .sub = &ITEM,
+                       .is_omitted_when_empty = true),
+            YAML_FIELD(struct config, second, "second", YAML_T_PTR, .sub = &ITEM),
+            YAML_FIELD(struct config, items, "items", YAML_T_LIST, .sub = &ITEM),
+            YAML_FIELD(struct config, password, "password", YAML_T_SECRET),
+            YAML_FIELD(struct config, empty_password, "empty_password", YAML_T_SECRET),
+            YAML_FIELD(struct config, map, "map", YAML_T_STR_MAP),
+            YAML_FIELD(struct config, wait, "wait", YAML_T_CUSTOM, YAML_DUR_PROMETHEUS),
+            YAML_FIELD(struct config, url, "url", YAML_T_CUSTOM, YAML_URL),
+            YAML_FIELD(struct config, secret_url, "secret_url", YAML_T_CUSTOM, YAML_SECRET_URL),
+            YAML_FIELD(struct config, proxy, "proxy", YAML_T_CUSTOM, YAML_URL_ANY_SCHEME),
+            YAML_FIELD(struct config, unset, "unset", YAML_T_CUSTOM, YAML_URL,
+                       .is_omitted_when_empty = true),
+            YAML_FIELD(struct config, on, "on", YAML_T_BOOL),
+            YAML_FIELD(struct config, count, "count", YAML_T_INT),
+            YAML_FIELD(struct config, ratio, "ratio", YAML_T_FLOAT),
+            YAML_FIELD(struct config, hidden, "hidden", YAML_T_STR, .is_hidden = true),
+            YAML_FIELD(struct config, omitted, "omitted", YAML_T_STR,
+                       .is_omitted_when_empty = true),
+            YAML_FIELD(struct config, any, "any", YAML_T_NODE, .is_omitted_when_empty = true),
+            {0},
+        },
 };
 
 static void structs_print_by_their_tables(void **state)
