@@ -213,6 +213,7 @@ static bool start(struct am *am, struct err *err)
     am_metrics_watch_alerts(am);
     am->api = api_new(am);
     am_runtime_apply(am, first);
+    am_watch_start(am);
     return true;
 }
 
@@ -388,6 +389,7 @@ void am_stop(struct am *am, void (*on_stopped)(void *owner), void *owner)
     am->stop.on_stopped = on_stopped;
     am->stop.owner = owner;
     log_info(&am->log, "Shutting down gracefully");
+    am_watch_stop(am);
     am->stop.open_count = count;
     am->web.server_count = 0;
     for (size_t i = 0; i < count; i++)
@@ -423,6 +425,7 @@ void am_free(struct am *am)
         env_http_server_stop(am->env, am->web.servers[i], 0, ignore_stopped, NULL);
     env_timer_cancel(am->env, &am->stores.maintenance_timer);
     env_timer_cancel(am->env, &am->stop.timer);
+    am_watch_stop(am);
     api_free(am->api);
     free_retired(am);
     am_runtime_free(am->runtime);

@@ -34,11 +34,13 @@ struct amtool_world {
     bool (*find_file)(void *owner, str path, struct err *err);
     void (*write)(void *owner, bool is_error, str text); // writes to stdout or stderr, unbuffered
     void *owner;
-    const char *user;          // the user's name; "": unknown
-    const char *home, *tz;     // $HOME and $TZ; NULL: not set
+    const char *user;                                       // the user's name; "": unknown
+    const char *(*env_find)(void *owner, const char *name); // like getenv
+    const char *home, *tz;                                  // $HOME and $TZ; NULL: not set
     bool is_stdin_interactive; // Stdin is a terminal or another device, so no input is piped in.
     bool is_terminal;          // Stdout is a terminal, so control codes are escaped.
     bool has_colours;          // Stdout supports colours.
+    bool has_error_colours;    // Stderr supports colours.
     size_t columns;            // the width of the terminal at stdout; 0: none
 };
 
@@ -66,7 +68,7 @@ struct amtool {
 
     // Global flags.
     struct flags_info asked;
-    bool verbose, version_check;
+    bool verbose, version_check, expand_env;
     struct url url;
     bool has_url;
     str date_format, output, http_config_file, enable_feature;

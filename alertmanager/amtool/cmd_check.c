@@ -2,8 +2,7 @@
 // amtool check-config: loads configurations as the server would, and test-renders their templated
 // fields. The server itself accepts a field whose template fails: it then sends notifications
 // without that text, or cannot send them if the field is the destination.
-#include "alertmanager/amtool/amtool.h"
-#include "alertmanager/config/config.h"
+#include "alertmanager/amtool/load.h"
 #include "alertmanager/config/field_check.h"
 #include "base/env/env.h"
 #include "base/service/zones.h"
@@ -23,7 +22,7 @@ static void on_field_problem(void *owner, const struct field_problem *p)
     struct check *c = owner;
     struct buf *out = &c->amtool->out;
     bool fails = p->verdict == TEXT_FAILS;
-    buf_printf(out, "  %s: %.*s:%u:%u: %.*s: %.*s", fails ? "FAILED" : "WARNING", STR(c->path),
+    buf_printf(out, "  %s: %.*s:%u:%u: %.*s: %.*s", fails ? "FAILED" : "WARNING", STR(p->file),
                p->line, p->column, STR(p->field), STR(p->error));
     if (p->receiver.n)
         buf_printf(out, " (receiver \"%.*s\")", STR(p->receiver));
@@ -40,13 +39,14 @@ static bool on_file_failure(void *owner, const struct err *err)
 }
 
 // Prints the problems that it finds, and returns false if any of them is a failure.
-static bool check_templates(struct check *c, const struct str_list *patterns, str text)
+static bool check_templates(struct check *c, const struct str_list *patterns,
+                            const struct config_sources *sources)
 {
     struct templates sets;
     c->problems = 0;
     templates_load_most(&sets, c->builtin, c->amtool->env, patterns, on_file_failure, c);
     struct text_checker texts = {.clock = c->clock, .are_templates_missing = c->problems > 0};
-    field_check(text, &sets, &texts, on_field_problem, c);
+    field_check(sources, &sets, &texts, on_field_problem, c);
     text_checker_done(&texts);
     templates_done(&sets);
     return c->problems == 0;
@@ -55,14 +55,17 @@ static bool check_templates(struct check *c, const struct str_list *patterns, st
 static void check_rejected(struct check *c, str text, const struct err *why)
 {
     struct arena mem = {0};
-    struct str_list patterns = config_find_templates(text, c->path, &mem);
+    struct config_options options = load_options(c->amtool);
+    struct config_sources sources;
+    config_sources_read(text, c->path, &options, &mem, &sources, NULL);
+    struct str_list patterns = config_sources_patterns(&sources, "templates", &mem);
     buf_printf(&c->amtool->out, "  FAILED: %.*s\n", STR(err_str(why)));
-    check_templates(c, &patterns, text);
+    check_templates(c, &patterns, &sources);
     c->failed++;
     arena_done(&mem);
 }
 
-static void check_loaded(struct check *c, str text, const struct config *config)
+static void check_loaded(struct check *c, const struct config *config)
 {
     buf_printf(&c->amtool->out,
                "  SUCCESS\n"
@@ -73,7 +76,7 @@ static void check_loaded(struct check *c, str text, const struct config *config)
                " - %zu receivers\n"
                " - %zu templates\n",
                config->rule_count, config->receiver_count, config->templates.count);
-    if (!check_templates(c, &config->templates, text))
+    if (!check_templates(c, &config->templates, &config->sources))
         c->failed++;
     else if (config->templates.count > 0)
         buf_put(&c->amtool->out, S("  SUCCESS\n"));
@@ -83,17 +86,19 @@ static void check_file(struct check *c)
 {
     struct err err = ERR_INIT;
     defer(buf_done) struct buf text = {0};
-    struct config_options load = {.env = c->amtool->env,
-                                  .matchers = amtool_matcher_mode(c->amtool),
-                                  .log = &c->amtool->env->log,
-                                  .is_strict = true};
+    defer(config_findings_done) struct config_findings findings = {0};
+    struct config_options load = load_options(c->amtool);
+    load.is_strict = true;
+    load.findings = &findings;
     buf_printf(&c->amtool->out, "Checking '%.*s'", STR(c->path));
     struct config *config = config_load_file(c->path, &load, &text, &err);
     if (config)
-        check_loaded(c, buf_str(&text), config);
+        check_loaded(c, config);
     else
         check_rejected(c, buf_str(&text), &err);
     buf_put_c(&c->amtool->out, '\n');
+    load_put_findings(c->amtool, &findings);
+    amtool_flush(c->amtool);
     config_unref(config);
 }
 

@@ -231,6 +231,9 @@ static const struct flag *global_flags(struct amtool *t, struct arena *mem, size
         F("enable-feature", FLAG_STR, enable_feature, "",
           "Comma separated features, as the server has them: classic-mode, utf8-strict-mode.",
           .choices = "classic-mode, utf8-strict-mode"),
+        F("config.expand-env", FLAG_BOOL, expand_env, "false",
+          "Replace ${NAME} in Alertmanager's configuration files, as the server does with this "
+          "flag."),
         FLAGS_INFO_VERSION(&t->asked),
     };
     *ret_count = ARRAY_LEN(items);

@@ -5,20 +5,36 @@
 
 struct config_options load_options(const struct amtool *t)
 {
-    return (struct config_options){
-        .env = t->env, .matchers = amtool_matcher_mode(t), .log = &t->env->log};
+    return (struct config_options){.env = t->env,
+                                   .matchers = amtool_matcher_mode(t),
+                                   .log = &t->env->log,
+                                   .env_find = t->expand_env ? t->world->env_find : NULL};
 }
 
 struct config *load_config_file(struct amtool *t, str path, struct err *err)
 {
     struct config_options options = load_options(t);
-    return config_load_file(path, &options, NULL, err);
+    defer(config_findings_done) struct config_findings findings = {0};
+    options.findings = &findings;
+    struct config *config = config_load_file(path, &options, NULL, err);
+    load_put_findings(t, &findings);
+    return config;
+}
+
+void load_put_findings(struct amtool *t, struct config_findings *findings)
+{
+    config_findings_sort(findings);
+    for (size_t i = 0; i < findings->count; i++)
+        config_finding_put(&findings->items[i], t->world->has_error_colours, &t->notes);
+    if (config_findings_count(findings, DIAGNOSTIC_ERROR) >= CONFIG_ERRORS_MAX)
+        buf_printf(&t->notes, "Only the first %d errors are shown.\n", CONFIG_ERRORS_MAX);
 }
 
 struct config *load_config_of_server(struct amtool *t, struct err *err)
 {
     const json *status;
     struct config_options options = load_options(t);
+    options.env_find = NULL; // the server has expanded the variables
     if (!load_status(t, &status, err))
         return NULL;
     const json *original = json_get_nocase(json_get_nocase(status, S("config")), S("original"));

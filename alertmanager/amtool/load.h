@@ -10,6 +10,7 @@ struct config_options load_options(const struct amtool *t);
 
 // Loads a file and the files that it includes. On failure, `notes` gets each error with its place.
 struct config *load_config_file(struct amtool *t, str path, struct err *err);
+void load_put_findings(struct amtool *t, struct config_findings *findings); // sorted, to `notes`
 // Loads the active configuration of the server, which omits the secrets.
 struct config *load_config_of_server(struct amtool *t, struct err *err);
 // Loads --config.file, or else the configuration of the server.

@@ -56,6 +56,11 @@ static void complain(const struct err *err, bool has_empty_line)
     fputs(has_empty_line ? "\n\n" : "\n", stderr);
 }
 
+static const char *find_variable(UNUSED void *owner, const char *name)
+{
+    return getenv(name);
+}
+
 int main(int argc, char **argv)
 {
     static char user_room[PASSWD_ENTRY_BYTES_MAX];
@@ -78,11 +83,13 @@ int main(int argc, char **argv)
         .write = write_all,
         .owner = &write_failure,
         .user = find_user(user_room, sizeof(user_room)),
+        .env_find = find_variable,
         .home = getenv("HOME"),
         .tz = getenv("TZ"),
         .is_stdin_interactive = fstat(0, &st) != 0 || S_ISCHR(st.st_mode),
         .is_terminal = console_is_terminal(STDOUT_FILENO),
         .columns = console_columns(STDOUT_FILENO),
+        .has_error_colours = console_has_colours(STDERR_FILENO),
         .has_colours = console_has_colours(STDOUT_FILENO),
     };
     struct amtool t = {.world = &world, .env = env};

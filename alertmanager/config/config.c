@@ -11,41 +11,116 @@
 
 #define OMIT .is_omitted_when_empty = true
 
-static const struct yaml_field CONFIG_FIELDS[] = {
-    YAML_FIELD(struct config, global, "global", YAML_T_PTR, .sub = &CONFIG_GLOBAL_YAML, OMIT),
-    YAML_FIELD(struct config, written_route, "route", YAML_T_PTR, .sub = &CONFIG_ROUTE_YAML, OMIT),
-    YAML_FIELD(struct config, written_rules, "inhibit_rules", YAML_T_LIST, .sub = &CONFIG_RULE_YAML,
-               .go_type = "[]common.InhibitRule", OMIT),
-    YAML_FIELD(struct config, receiver_list, "receivers", YAML_T_LIST, .sub = &CONFIG_RECEIVER_YAML,
-               .go_type = "[]config.Receiver", OMIT),
-    YAML_FIELD(struct config, templates, "templates", YAML_T_STRS),
-    YAML_FIELD(struct config, mute_interval_list, "mute_time_intervals", YAML_T_LIST,
-               .sub = &NAMED_MUTE_INTERVAL_YAML, .go_type = "[]config.MuteTimeInterval", OMIT),
-    YAML_FIELD(struct config, interval_list, "time_intervals", YAML_T_LIST,
-               .sub = &NAMED_INTERVAL_YAML, .go_type = "[]config.TimeInterval", OMIT),
-    YAML_FIELD(struct config, tracing, "tracing", YAML_T_PTR, .sub = &CONFIG_TRACING_YAML, OMIT),
-    YAML_FIELD(struct config, recorder, "event_recorder", YAML_T_PTR, .sub = &CONFIG_RECORDER_YAML,
-               OMIT),
+// The lists that both the main file and an included one may have.
+#define RULES(struct_, member)                                                                     \
+    YAML_FIELD(struct_, member, "inhibit_rules", YAML_T_LIST, .sub = &CONFIG_RULE_YAML,            \
+               .go_type = "[]common.InhibitRule", OMIT)
+#define RECEIVERS(struct_, member)                                                                 \
+    YAML_FIELD(struct_, member, "receivers", YAML_T_LIST, .sub = &CONFIG_RECEIVER_YAML,            \
+               .go_type = "[]config.Receiver", OMIT)
+#define MUTE_INTERVALS(struct_, member)                                                            \
+    YAML_FIELD(struct_, member, "mute_time_intervals", YAML_T_LIST,                                \
+               .sub = &NAMED_MUTE_INTERVAL_YAML, .go_type = "[]config.MuteTimeInterval", OMIT)
+#define INTERVALS(struct_, member)                                                                 \
+    YAML_FIELD(struct_, member, "time_intervals", YAML_T_LIST, .sub = &NAMED_INTERVAL_YAML,        \
+               .go_type = "[]config.TimeInterval", OMIT)
+
+// ---- included files ----------------------------------------------------------------------------
+
+static const struct yaml_field PART_FIELDS[] = {
+    YAML_FIELD(struct config_part, routes, "routes", YAML_T_PTR_LIST, .sub = &CONFIG_ROUTE_YAML,
+               .go_type = "[]*config.Route"),
+    RULES(struct config_part, rules),
+    RECEIVERS(struct config_part, receivers),
+    MUTE_INTERVALS(struct config_part, mute_intervals),
+    INTERVALS(struct config_part, intervals),
     {0},
 };
 
-static bool check_config(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
+static bool check_part(struct yaml_binder *b, const struct yaml_node *node, UNUSED void *to)
+{
+    return check_route_items(b, node);
+}
+
+const struct yaml_struct CONFIG_PART_YAML = {.type_name = "config.IncludedFile",
+                                             .bytes = sizeof(struct config_part),
+                                             .fields = PART_FIELDS,
+                                             .check = check_part,
+                                             .survives_errors = true};
+
+// Appends the list that each part has at `offset`.
+static void append_parts(struct config_loader *l, size_t offset, size_t item_bytes,
+                         struct yaml_list *to)
+{
+    defer(buf_done) struct buf all = {0};
+    buf_put(&all, str_from(to->items, to->count * item_bytes));
+    for (size_t i = 0; i < l->parts.count; i++) {
+        const struct yaml_list *list = (const void *)((const char *)&l->parts.items[i] + offset);
+        buf_put(&all, str_from(list->items, list->count * item_bytes));
+    }
+    to->count = all.n / item_bytes;
+    to->items = arena_array_bytes(l->mem, to->count, item_bytes);
+    if (all.n)
+        memcpy(to->items, buf_str(&all).p, all.n);
+}
+
+static void merge_parts(struct config_loader *l)
+{
+    struct config *c = l->config;
+#define APPEND(member, item, to)                                                                   \
+    append_parts(l, offsetof(struct config_part, member), sizeof(item), to)
+    if (c->written_route)
+        APPEND(routes, void *, &c->written_route->routes);
+    APPEND(rules, struct config_rule, &c->written_rules);
+    APPEND(receivers, struct config_receiver, &c->receiver_list);
+    APPEND(mute_intervals, struct named_interval, &c->mute_interval_list);
+    APPEND(intervals, struct named_interval, &c->interval_list);
+#undef APPEND
+}
+
+// ---- the main file -----------------------------------------------------------------------------
+
+static const struct yaml_field CONFIG_FIELDS[] = {
+    YAML_FIELD(struct config, global, "global", YAML_T_PTR, .sub = &CONFIG_GLOBAL_YAML, OMIT),
+    YAML_FIELD(struct config, written_route, "route", YAML_T_PTR, .sub = &CONFIG_ROUTE_YAML, OMIT),
+    RULES(struct config, written_rules),
+    RECEIVERS(struct config, receiver_list),
+    YAML_FIELD(struct config, templates, "templates", YAML_T_STRS),
+    MUTE_INTERVALS(struct config, mute_interval_list),
+    INTERVALS(struct config, interval_list),
+    YAML_FIELD(struct config, tracing, "tracing", YAML_T_PTR, .sub = &CONFIG_TRACING_YAML, OMIT),
+    YAML_FIELD(struct config, recorder, "event_recorder", YAML_T_PTR, .sub = &CONFIG_RECORDER_YAML,
+               OMIT),
+    // The printed configuration has the content of the included files instead.
+    YAML_FIELD(struct config, includes, "include", YAML_T_STRS, .is_hidden = true),
+    {0},
+};
+
+static bool check_config(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
     struct config *c = to;
+    struct config_loader *l = loader_of(b);
+    if (l->parts.count)
+        merge_parts(l);
     if (!c->global)
         c->global = config_global_default(b->mem);
     if (!c->global->http)
         c->global->http = http_conf_default(b->mem);
     if (c->written_rules.count > CONFIG_RULES_MAX)
         return yaml_fail(b, "too many inhibit rules: the limit is %d", CONFIG_RULES_MAX);
-    return config_global_check(b, c->global) && config_receivers_check(b, c) &&
-           config_routes_check(b, c);
+    b->at = yaml_get(node, S("global")) ?: node;
+    if (!l->is_global_invalid && !config_global_check(b, c->global) && !yaml_recover(b))
+        return false;
+    // Without one of the files, each use of its names would be a further error.
+    b->at = node;
+    return !c->sources.is_complete || (config_receivers_check(b, c) && config_routes_check(b, c));
 }
 
 const struct yaml_struct CONFIG_YAML = {.type_name = "config.plain",
                                         .bytes = sizeof(struct config),
                                         .fields = CONFIG_FIELDS,
-                                        .check = check_config};
+                                        .check = check_config,
+                                        .survives_errors = true};
 
 // ---- shared by the files of the loader ---------------------------------------------------------
 
@@ -85,7 +160,7 @@ str path_join(str dir, str path, struct arena *mem)
     return arena_printf(mem, "%.*s/%.*s", STR(dir), STR(path));
 }
 
-static str dir_of(str path)
+str path_dir(str path)
 {
     size_t slash = str_find_last(path, '/');
     if (slash == STR_NONE)
@@ -154,15 +229,20 @@ static bool compile(struct config_loader *l, struct err *err)
     config_rules_compile(l);
     config_receivers_compile(c);
     struct route_names names = {name_receiver, name_interval, c};
-    if (!route_compile(c->written_route, &names, &c->mem, &c->route, &c->route_count, err))
+    struct route_tree tree;
+    if (!route_compile(c->written_route, &names, &c->mem, &tree, err)) {
+        l->failed_route = tree.failed;
         return false;
+    }
+    c->route = tree.root;
+    c->route_count = tree.count;
     route_walk(c->route, count_routed, c);
     return true;
 }
 
 static void join_dir(struct config *c)
 {
-    str dir = dir_of(c->path);
+    str dir = path_dir(c->path);
     for (size_t i = 0; i < c->templates.count; i++)
         c->templates.items[i] = path_join(dir, c->templates.items[i], &c->mem);
     http_conf_join_dir(c->global->http, dir, &c->mem);
@@ -172,34 +252,54 @@ static void join_dir(struct config *c)
 
 // ---- loading -----------------------------------------------------------------------------------
 
-static bool bind(struct config_loader *l, str text, struct err *err)
+void config_loader_init(struct config_loader *l, struct config *c, const struct config_options *opt)
 {
-    struct config *c = l->config;
-    struct config_source *source = arena_new(&c->mem, struct config_source);
-    *source = (struct config_source){{c->path, arena_str(&c->mem, text), NULL}, &CONFIG_YAML};
-    vec_push_in(&c->sources, &c->mem, source);
-    if (!yaml_parse(text, &(struct yaml_options){.source = &source->yaml}, &c->mem,
-                    &source->yaml.root, err))
-        return false;
-    const struct yaml_node *document = source->yaml.root;
-    if (document->kind == YAML_NULL)
-        return err_set(err, ERR_INVALID, "no route provided in config");
-    // `c` is bound in place and not cleared, since it already has members that the table does not
-    // set.
-    struct yaml_binder binder = {.mem = &c->mem, .user = l};
-    return yaml_bind(&binder, document, &CONFIG_YAML, c, err);
+    *l = (struct config_loader){
+        .intervals = {.env = opt->env, .log = opt->log, .is_strict = opt->is_strict},
+        .config = c,
+        .parser = {.mode = opt->matchers, .log = opt->log, .origin = "config"},
+        .names = config_name_mode(opt->matchers),
+        .mem = &c->mem,
+    };
 }
 
-static bool load(struct config_loader *l, str text, struct err *err)
+bool config_bind(struct config_loader *l,
+                 void (*on_error)(struct yaml_binder *, const struct yaml_error *), struct err *err)
 {
     struct config *c = l->config;
-    if (text.n > CONFIG_BYTES_MAX)
-        return err_set(err, ERR_LIMIT, "configuration is larger than %zu bytes", CONFIG_BYTES_MAX);
-    if (!bind(l, text, err))
+    struct yaml_binder binder = {.mem = &c->mem, .user = l, .on_error = on_error};
+    const struct yaml_node *main = c->sources.items[0]->yaml.root;
+    if (main->kind == YAML_NULL)
+        return err_set(err, ERR_INVALID, "no route provided in config");
+    for (size_t i = 1; i < c->sources.count; i++) {
+        struct config_part part = {0};
+        if (!yaml_bind(&binder, c->sources.items[i]->yaml.root, &CONFIG_PART_YAML, &part, err) &&
+            !on_error)
+            return false;
+        vec_push_in(&l->parts, l->mem, part);
+    }
+    // `c` is bound in place and not cleared, since it already has members that the table does not
+    // set.
+    return yaml_bind(&binder, main, &CONFIG_YAML, c, err);
+}
+
+static double hash_of_files(const struct config_sources *s)
+{
+    defer(buf_done) struct buf all = {0};
+    for (size_t i = 0; i < s->count; i++)
+        buf_put(&all, s->items[i]->yaml.text);
+    return config_hash(buf_str(&all));
+}
+
+static bool load(struct config_loader *l, struct err *err)
+{
+    struct config *c = l->config;
+    if (!config_bind(l, NULL, err))
         return false;
     join_dir(c);
     if (!compile(l, err))
         return false;
+    c->hash = hash_of_files(&c->sources);
     config_receivers_complete(c, true);
     defer(buf_done) struct buf printed = {0};
     yaml_print(&printed, &CONFIG_YAML, c);
@@ -211,19 +311,19 @@ static bool load(struct config_loader *l, str text, struct err *err)
 struct config *config_load(str text, str path, const struct config_options *opt, struct err *err)
 {
     defer(config_unref_p) struct config *c = mem_new(struct config);
+    struct err why = ERR_INIT;
+    struct config_loader l;
     c->refs = 1;
     c->path = arena_str(&c->mem, path);
-    c->hash = config_hash(text);
-    struct config_loader l = {
-        .intervals = {.env = opt->env, .log = opt->log, .is_strict = opt->is_strict},
-        .config = c,
-        .parser = {.mode = opt->matchers, .log = opt->log, .origin = "config"},
-        .names = config_name_mode(opt->matchers),
-        .mem = &c->mem,
-    };
-    bool ok = load(&l, text, err);
+    config_loader_init(&l, c, opt);
+    bool ok = config_sources_read(text, c->path, opt, &c->mem, &c->sources, &why) && load(&l, &why);
     interval_loader_done(&l.intervals);
-    return ok ? take(&c) : NULL;
+    if (ok)
+        return take(&c);
+    if (opt->findings)
+        config_errors_explain(&l, opt, &why);
+    err_set(err, why.code, "%.*s", STR(err_str(&why)));
+    return NULL;
 }
 
 struct config *config_load_file(str path, const struct config_options *opt, struct buf *ret_text,
@@ -237,23 +337,6 @@ struct config *config_load_file(str path, const struct config_options *opt, stru
         buf_put(ret_text, buf_str(&text));
     }
     return config_load(buf_str(&text), path, opt, err);
-}
-
-struct str_list config_find_templates(str text, str path, struct arena *mem)
-{
-    struct yaml_node *document, *list = NULL;
-    struct str_list found = {0};
-    if (yaml_parse(text, &(struct yaml_options){0}, mem, &document, NULL))
-        list = yaml_get(document, S("templates"));
-    if (!list || list->kind != YAML_SEQUENCE)
-        return found;
-    found.items = arena_array(mem, str, list->count);
-    yaml_each (i, list)
-        if (yaml_to_str(list->items[i], &found.items[found.count]))
-            found.count++;
-    for (size_t i = 0; i < found.count; i++)
-        found.items[i] = path_join(dir_of(path), found.items[i], mem);
-    return found;
 }
 
 void config_unref(struct config *c)

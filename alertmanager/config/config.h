@@ -7,16 +7,16 @@
 //
 // Error texts are upstream's, and never show secrets.
 //
-// Files: config.c (the top level), config_global.c, config_http.c, config_headers.c,
-// config_route.c, config_receivers.c and receivers/, config_outputs.c (tracing, event recorder).
+// Files: config.c (the top level), sources.h (its files), config_errors.c, config_global.c,
+// config_http.c, config_headers.c, config_route.c, config_receivers.c and receivers/,
+// config_outputs.c (tracing, event recorder).
 #pragma once
-#include "alertmanager/config/finding.h"
 #include "alertmanager/config/route.h"
+#include "alertmanager/config/sources.h"
 #include "alertmanager/config/timeinterval.h"
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"
 
-#define CONFIG_BYTES_MAX     ((size_t)16 << 20)
 #define CONFIG_RECEIVERS_MAX 100000
 #define CONFIG_RULES_MAX     10000 // inhibition rules
 #define CONFIG_OUTPUTS_MAX   64    // the most outputs of the event recorder
@@ -284,7 +284,8 @@ struct config {
     str path;    // empty if it was not loaded from a file
     double hash; // the value of the metric alertmanager_config_hash
 
-    VEC(struct config_source *) sources; // the main file, then the included ones; in `mem`
+    struct config_sources sources; // the parsed files, in `mem`
+    struct str_list includes;      // as written
 
     struct config_global *global; // never NULL
     struct str_list templates;    // glob patterns, resolved against the file's directory
@@ -322,20 +323,21 @@ struct config_options {
     enum matcher_mode matchers;
     const struct log *log; // gets warnings about matchers and doubtful values; may be NULL
     bool is_strict;        // for amtool: also reject mistakes that the server tolerates
+    // With --config.expand-env, it finds a variable like getenv; NULL: ${NAME} is text.
+    const char *(*env_find)(void *owner, const char *name);
+    // If set, it gets every error with its place, and the include patterns that match no file.
+    struct config_findings *findings;
 };
 
 // Loads a configuration from `text`; the caller owns its one reference. Relative paths start at the
-// directory of `path`. Errors: ERR_SYNTAX, ERR_INVALID, ERR_LIMIT, with upstream's texts and
-// without the file's name.
+// directory of `path`. Errors: ERR_SYNTAX, ERR_INVALID, ERR_LIMIT, with upstream's text for the
+// first error, and without the file's name.
 struct config *config_load(str text, str path, const struct config_options *opt, struct err *err);
 
 // Reads and loads a file. A read error looks like "open <path>: no such file or directory".
 // ret_text (may be NULL) gets the file's contents for field_check, even if they are invalid.
 struct config *config_load_file(str path, const struct config_options *opt, struct buf *ret_text,
                                 struct err *err);
-
-// Returns the template patterns of a configuration that may be invalid, for field_check.
-struct str_list config_find_templates(str text, str path, struct arena *mem);
 
 static inline struct config *config_ref(struct config *c)
 {

@@ -9,19 +9,39 @@ struct owned_matchers {
     struct owned_matchers *next;
 };
 
+struct config_part {                                                      // an included file
+    struct yaml_list routes, rules, receivers, mute_intervals, intervals; // as in struct config
+};
+
+extern const struct yaml_struct CONFIG_PART_YAML;
+
 // The binder's user pointer. It must begin with an interval_loader; see timeinterval.h.
 struct config_loader {
     struct interval_loader intervals;
     struct config *config;
     struct matcher_parser parser;
     enum name_mode names;
-    struct arena *mem; // the configuration's arena
+    struct arena *mem;             // the configuration's arena
+    VEC(struct config_part) parts; // the included files, in `mem`
+
+    // For config_errors.c.
+    const struct yaml_node *failed_route; // the route that did not compile
+    struct config_findings *findings;
+    struct err *first_error; // what config_load returns
+    bool is_global_invalid;
 };
 
 static inline struct config_loader *loader_of(const struct yaml_binder *b)
 {
     return b->user;
 }
+
+void config_loader_init(struct config_loader *l, struct config *c,
+                        const struct config_options *opt);
+// Binds and checks l->config->sources. With `on_error`, it goes on after each error.
+bool config_bind(struct config_loader *l,
+                 void (*on_error)(struct yaml_binder *, const struct yaml_error *),
+                 struct err *err);
 
 // Makes the configuration free the matchers' regular expressions.
 void config_own_matchers(struct config_loader *l, struct matchers m);
@@ -36,10 +56,17 @@ uint64_t config_name_hash(str name); // for receivers_by_name and intervals_by_n
 // Fails with "at most one of <names> must be configured" if both strings are non-empty.
 bool check_at_most_one(struct yaml_binder *b, str one, str other, const char *names);
 
+str path_dir(str path); // "." if the path has no directory
 // Resolves a relative path against `dir`. An empty path stays empty.
 str path_join(str dir, str path, struct arena *mem);
 // Resolves the file paths in `t` against `dir`. NULL is fine.
 void tls_conf_join_dir(struct tls_conf *t, str dir, struct arena *mem);
+
+// ---- config_errors.c
+// Gives opt->findings all errors of a configuration that failed to load with *err, from which it
+// removes a quoted secret.
+void config_errors_explain(const struct config_loader *failed, const struct config_options *opt,
+                           struct err *err);
 
 // ---- config_global.c
 extern const struct yaml_struct CONFIG_GLOBAL_YAML;
@@ -71,6 +98,8 @@ yaml_bind_fn bind_proxy_headers;
 void print_proxy_headers(struct yaml_printer *p, const void *from);
 
 // ---- config_route.c
+// Rejects null items in the member `routes` of `node`.
+bool check_route_items(struct yaml_binder *b, const struct yaml_node *node);
 // Checks the routes, and indexes the time intervals by name.
 bool config_routes_check(struct yaml_binder *b, struct config *c);
 // Builds config.rules from the rules as written.

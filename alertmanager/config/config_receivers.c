@@ -121,6 +121,7 @@ const struct yaml_struct CONFIG_RECEIVER_YAML = {.type_name = "config.plain",
                                                  .bytes = sizeof(struct config_receiver),
                                                  .fields = RECEIVER_FIELDS,
                                                  .check = check_receiver,
+                                                 .survives_errors = true,
                                                  YAML_KEEPS_NODE(struct config_receiver, node)};
 
 // ---- the section's checks, and what receivers inherit ------------------------------------------
@@ -143,7 +144,7 @@ static bool each_integration(const struct config_receiver *r, each_fn *fn, void 
 struct inheritance {
     struct yaml_binder *b;
     const struct config_global *global;
-    str receiver;
+    const struct config_receiver *receiver;
     // The last kind of integration that was warned about in this receiver.
     const struct receiver_kind *warned;
 };
@@ -155,14 +156,13 @@ static void warn(struct inheritance *in, const struct receiver_kind *kind, const
     if (!log || !warning || in->warned == kind)
         return;
     log_write(log, LOG_WARN, LOG_WHERE, str_c(warning),
-              LOG_ATTRS(LOG_STR("receiver", in->receiver)));
+              LOG_ATTRS(LOG_STR("receiver", in->receiver->name)));
     in->warned = kind;
 }
 
-static bool inherit(void *owner, const struct receiver_kind *kind, UNUSED size_t idx,
+static bool inherit(struct inheritance *in, const struct receiver_kind *kind,
                     struct integration_conf *conf)
 {
-    struct inheritance *in = owner;
     if (!conf && kind->null_bytes &&
         !kind->inherit(in->b, in->global, arena_alloc(in->b->mem, kind->null_bytes)))
         return false;
@@ -178,13 +178,39 @@ static bool inherit(void *owner, const struct receiver_kind *kind, UNUSED size_t
     return true;
 }
 
-static bool has_integrations(const struct config_receiver *r)
+static enum receiver_kind_id id_of(const struct receiver_kind *kind)
 {
-    for (size_t k = 0; k < RECEIVER_KIND_COUNT; k++) {
-        if (r->lists[k].count > 0)
-            return true;
-    }
-    return false;
+    enum receiver_kind_id id = 0;
+    while (KINDS[id] != kind)
+        id++;
+    return id;
+}
+
+static const struct yaml_node *integration_node(const struct config_receiver *r,
+                                                const struct receiver_kind *kind, size_t idx)
+{
+    size_t offset = offsetof(struct config_receiver, lists) + id_of(kind) * sizeof(*r->lists);
+    const struct yaml_field *f = RECEIVER_FIELDS;
+    while (f->offset != offset)
+        f++;
+    return yaml_get(r->node, str_c(f->name))->items[idx];
+}
+
+static bool check_integration(void *owner, const struct receiver_kind *kind, size_t idx,
+                              struct integration_conf *conf)
+{
+    struct inheritance *in = owner;
+    in->b->at = integration_node(in->receiver, kind, idx);
+    bool has_failed = !conf && in->b->at->kind != YAML_NULL;
+    return has_failed || inherit(in, kind, conf) || yaml_recover(in->b);
+}
+
+static size_t count_integrations(const struct config_receiver *r)
+{
+    size_t count = 0;
+    for (size_t k = 0; k < RECEIVER_KIND_COUNT; k++)
+        count += r->lists[k].count;
+    return count;
 }
 
 static bool check_fallbacks(struct yaml_binder *b, const struct config *c,
@@ -192,7 +218,8 @@ static bool check_fallbacks(struct yaml_binder *b, const struct config *c,
 {
     struct buf path = {.mem = b->mem};
     const struct config_receiver *r = first, *seen[CONFIG_FALLBACKS_MAX];
-    for (size_t count = 0; r->fallback; count++) {
+    for (size_t count = 0; r->fallback && r->fallback->receiver.n; count++) {
+        b->at = yaml_get(yaml_get(r->node, S("fallback")), S("receiver"));
         str name = quoted(b->mem, r->name), next = quoted(b->mem, r->fallback->receiver);
         buf_printf(&path, "%.*s -> ", STR(name));
         if (count == CONFIG_FALLBACKS_MAX)
@@ -200,7 +227,7 @@ static bool check_fallbacks(struct yaml_binder *b, const struct config *c,
                              CONFIG_FALLBACKS_MAX, STR(buf_str(&path)), STR(next));
         seen[count] = r;
         r = config_find_receiver(c, r->fallback->receiver);
-        if (!r || !has_integrations(r))
+        if (!r || count_integrations(r) == 0)
             return yaml_fail(b, "the fallback of receiver %.*s is %.*s, which %s", STR(name),
                              STR(next), r ? "has no integrations" : "is not defined");
         for (size_t i = 0; i <= count; i++) {
@@ -212,26 +239,33 @@ static bool check_fallbacks(struct yaml_binder *b, const struct config *c,
     return true;
 }
 
+static bool add_receiver(struct yaml_binder *b, struct config *c, struct config_receiver *r)
+{
+    b->at = yaml_get(r->node, S("name")) ?: r->node;
+    if (r->name.n == 0) // check_receiver reports all but a null entry
+        return r->node->kind != YAML_NULL || yaml_fail(b, "missing name in receiver");
+    if (config_find_receiver(c, r->name))
+        return yaml_fail(b, "notification config name %.*s is not unique",
+                         STR(quoted(b->mem, r->name)));
+    map_insert(&c->receivers_by_name, config_name_hash(r->name), r);
+    return true;
+}
+
 bool config_receivers_check(struct yaml_binder *b, struct config *c)
 {
-    struct inheritance in = {.b = b, .global = c->global};
     if (c->receiver_list.count > CONFIG_RECEIVERS_MAX)
         return yaml_fail(b, "too many receivers: the limit is %d", CONFIG_RECEIVERS_MAX);
     for (size_t i = 0; i < c->receiver_list.count; i++) {
         struct config_receiver *r = YAML_LIST_AT(&c->receiver_list, struct config_receiver, i);
-        if (r->name.n == 0) // a null entry
-            return yaml_fail(b, "missing name in receiver");
-        if (config_find_receiver(c, r->name))
-            return yaml_fail(b, "notification config name %.*s is not unique",
-                             STR(quoted(b->mem, r->name)));
-        map_insert(&c->receivers_by_name, config_name_hash(r->name), r);
-        in.receiver = r->name;
-        in.warned = NULL;
-        if (!each_integration(r, inherit, &in))
+        struct inheritance in = {.b = b, .global = c->global, .receiver = r};
+        if (r->node && !add_receiver(b, c, r) && !yaml_recover(b))
+            return false;
+        if (!loader_of(b)->is_global_invalid && !each_integration(r, check_integration, &in))
             return false;
     }
     for (size_t i = 0; i < c->receiver_list.count; i++) {
-        if (!check_fallbacks(b, c, YAML_LIST_AT(&c->receiver_list, struct config_receiver, i)))
+        if (!check_fallbacks(b, c, YAML_LIST_AT(&c->receiver_list, struct config_receiver, i)) &&
+            !yaml_recover(b))
             return false;
     }
     return true;
@@ -283,9 +317,7 @@ static bool make(void *owner, const struct receiver_kind *kind, size_t idx,
     conf->http = conf->written_http == c->global->http
                      ? m->global_http
                      : config_httpconf(conf->written_http, &c->mem);
-    enum receiver_kind_id id = 0;
-    while (KINDS[id] != kind)
-        id++;
+    enum receiver_kind_id id = id_of(kind);
     uint64_t destination = receiver_destination(id, kind->ops->name, conf);
     struct integration *made = arena_new(&c->mem, struct integration);
     *made = (struct integration){.ops = kind->ops,
@@ -300,14 +332,6 @@ static bool make(void *owner, const struct receiver_kind *kind, size_t idx,
                                  .conf = conf};
     m->made[m->receiver->integration_count++] = made;
     return true;
-}
-
-static size_t count_integrations(const struct config_receiver *r)
-{
-    size_t count = 0;
-    for (size_t k = 0; k < RECEIVER_KIND_COUNT; k++)
-        count += r->lists[k].count;
-    return count;
 }
 
 void config_receivers_compile(struct config *c)

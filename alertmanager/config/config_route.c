@@ -36,8 +36,11 @@ static bool bind_matchers(struct yaml_binder *b, const struct yaml_node *node, v
         struct err err = ERR_INIT;
         if (!is_complete)
             continue;
+        b->at = node->items[i];
         if (!matchers_parse(&l->parser, text, l->mem, &parsed, &err))
-            return yaml_fail_err(b, &err);
+            yaml_fail_err(b, &err);
+        if (!yaml_recover(b))
+            return false;
         config_own_matchers(l, parsed);
         append_matchers(l, &conf->parsed, &parsed);
     }
@@ -88,13 +91,15 @@ static bool bind_regex_map(struct yaml_binder *b, const struct yaml_node *node, 
                          STR(quoted(b->mem, pair->key)));
             continue;
         }
+        b->at = m->value;
         if (m->value->kind == YAML_NULL)
-            return yaml_fail(b, "invalid regexp value for %.*s", STR(quoted(b->mem, pair->key)));
-        if (yaml_bind_regex(b, m->value, &pair->value))
+            yaml_fail(b, "invalid regexp value for %.*s", STR(quoted(b->mem, pair->key)));
+        else if (yaml_bind_regex(b, m->value, &pair->value))
             map->count++;
-        else if (b->error.code != ERR_NONE)
+        if (!yaml_recover(b))
             return false;
     }
+    b->at = node;
     yaml_str_map_sort(map);
     return check_names(b, map);
 }
@@ -189,22 +194,32 @@ static bool check_route_labels(struct yaml_binder *b, const struct config_route 
     return true;
 }
 
-static bool check_route(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
+bool check_route_items(struct yaml_binder *b, const struct yaml_node *node)
+{
+    const struct yaml_node *routes = yaml_get(node, S("routes"));
+    for (size_t i = 0; routes && routes->kind == YAML_SEQUENCE && i < routes->count; i++) {
+        if (routes->items[i]->kind != YAML_NULL)
+            continue;
+        b->at = routes->items[i];
+        return yaml_fail(b, "missing route in routes list");
+    }
+    return true;
+}
+
+static bool check_not_zero(struct yaml_binder *b, struct opt_dur d, const char *key)
+{
+    return !d.is_set || d.value > 0 || yaml_fail(b, "%s cannot be zero", key);
+}
+
+static bool check_route(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
     struct config_route *r = to;
-    if (!check_names(b, &r->match) || !check_group_by(b, r))
-        return false;
-    if (r->group_interval.is_set && r->group_interval.value == 0)
-        return yaml_fail(b, "group_interval cannot be zero");
-    if (r->repeat_interval.is_set && r->repeat_interval.value == 0)
-        return yaml_fail(b, "repeat_interval cannot be zero");
-    if (!check_route_labels(b, r))
-        return false;
-    for (size_t i = 0; i < r->routes.count; i++) {
-        if (!YAML_PTR_LIST_AT(&r->routes, struct config_route, i))
-            return yaml_fail(b, "missing route in routes list");
-    }
-    if (!add_old_form(b, &r->all, &r->match, &r->match_re))
+    if (!(check_names(b, &r->match) || yaml_recover(b)) ||
+        !(check_group_by(b, r) || yaml_recover(b)) ||
+        !(check_not_zero(b, r->group_interval, "group_interval") || yaml_recover(b)) ||
+        !(check_not_zero(b, r->repeat_interval, "repeat_interval") || yaml_recover(b)) ||
+        !(check_route_labels(b, r) || yaml_recover(b)) || !check_route_items(b, node) ||
+        !add_old_form(b, &r->all, &r->match, &r->match_re))
         return false;
     append_matchers(loader_of(b), &r->all, &r->matchers.parsed);
     matchers_sort(&r->all);
@@ -243,29 +258,45 @@ const struct yaml_struct CONFIG_ROUTE_YAML = {.type_name = "config.plain",
                                               .bytes = sizeof(struct config_route),
                                               .fields = ROUTE_FIELDS,
                                               .check = check_route,
+                                              .survives_errors = true,
                                               YAML_KEEPS_NODE(struct config_route, node)};
 
 // ---- checks over the whole tree ----------------------------------------------------------------
 
-static bool check_receivers_known(struct yaml_binder *b, const struct config *c,
-                                  const struct config_route *r)
+typedef bool route_check_fn(struct yaml_binder *b, const struct config *c,
+                            const struct config_route *r);
+
+// Checks the children before their parent, as upstream does. A route that failed to bind is NULL.
+static bool check_each(struct yaml_binder *b, const struct config *c, const struct config_route *r,
+                       route_check_fn *check)
 {
     for (size_t i = 0; i < r->routes.count; i++) {
-        if (!check_receivers_known(b, c, YAML_PTR_LIST_AT(&r->routes, struct config_route, i)))
+        const struct config_route *child = YAML_PTR_LIST_AT(&r->routes, struct config_route, i);
+        if (child && !check_each(b, c, child, check))
             return false;
     }
+    b->at = r->node;
+    return check(b, c, r) || yaml_recover(b);
+}
+
+static bool check_receiver_known(struct yaml_binder *b, const struct config *c,
+                                 const struct config_route *r)
+{
     if (r->receiver.n == 0 || config_find_receiver(c, r->receiver))
         return true;
     return yaml_fail(b, "undefined receiver %.*s used in route", STR(quoted(b->mem, r->receiver)));
 }
 
 static bool check_names_known(struct yaml_binder *b, const struct config *c,
-                              const struct str_list *names)
+                              const struct yaml_node *list)
 {
-    for (size_t i = 0; i < names->count; i++) {
-        if (!config_find_interval(c, names->items[i]))
-            return yaml_fail(b, "undefined time interval %.*s used in route",
-                             STR(quoted(b->mem, names->items[i])));
+    for (size_t i = 0; list && list->kind == YAML_SEQUENCE && i < list->count; i++) {
+        str name;
+        b->at = list->items[i];
+        if (yaml_to_str(b->at, &name) && !config_find_interval(c, name))
+            yaml_fail(b, "undefined time interval %.*s used in route", STR(quoted(b->mem, name)));
+        if (!yaml_recover(b))
+            return false;
     }
     return true;
 }
@@ -273,54 +304,58 @@ static bool check_names_known(struct yaml_binder *b, const struct config *c,
 static bool check_intervals_known(struct yaml_binder *b, const struct config *c,
                                   const struct config_route *r)
 {
-    for (size_t i = 0; i < r->routes.count; i++) {
-        if (!check_intervals_known(b, c, YAML_PTR_LIST_AT(&r->routes, struct config_route, i)))
+    return check_names_known(b, c, yaml_get(r->node, S("mute_time_intervals"))) &&
+           check_names_known(b, c, yaml_get(r->node, S("active_time_intervals")));
+}
+
+static bool add_intervals(struct yaml_binder *b, struct config *c, const struct yaml_list *list,
+                          const char *kind)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        struct named_interval *n = YAML_LIST_AT(list, struct named_interval, i);
+        if (!n->node) // it failed to bind
+            continue;
+        b->at = yaml_get(n->node, S("name")) ?: n->node;
+        if (config_find_interval(c, n->name))
+            yaml_fail(b, "%s %.*s is not unique", kind, STR(quoted(b->mem, n->name)));
+        else
+            map_insert(&c->intervals_by_name, config_name_hash(n->name), n);
+        if (!yaml_recover(b))
             return false;
     }
-    return check_names_known(b, c, &r->mute_intervals) &&
-           check_names_known(b, c, &r->active_intervals);
-}
-
-static bool add_interval(struct config *c, struct named_interval *n)
-{
-    if (config_find_interval(c, n->name))
-        return false;
-    map_insert(&c->intervals_by_name, config_name_hash(n->name), n);
     return true;
 }
 
-static bool add_intervals(struct yaml_binder *b, struct config *c)
+static bool forbid(struct yaml_binder *b, const struct config_route *root, bool is_used,
+                   const char *key, const char *message)
 {
-    for (size_t i = 0; i < c->mute_interval_list.count; i++) {
-        struct named_interval *n = YAML_LIST_AT(&c->mute_interval_list, struct named_interval, i);
-        if (!add_interval(c, n))
-            return yaml_fail(b, "mute time interval %.*s is not unique",
-                             STR(quoted(b->mem, n->name)));
-    }
-    for (size_t i = 0; i < c->interval_list.count; i++) {
-        struct named_interval *n = YAML_LIST_AT(&c->interval_list, struct named_interval, i);
-        if (!add_interval(c, n))
-            return yaml_fail(b, "time interval %.*s is not unique", STR(quoted(b->mem, n->name)));
-    }
-    return true;
+    b->at = config_key_node(root->node, key);
+    return !is_used || yaml_fail(b, "%s", message) || yaml_recover(b);
 }
 
 bool config_routes_check(struct yaml_binder *b, struct config *c)
 {
     const struct config_route *root = c->written_route;
+    b->at = c->sources.items[0]->yaml.root;
     if (!root)
         return yaml_fail(b, "no routes provided");
-    if (root->receiver.n == 0)
-        return yaml_fail(b, "root route must specify a default receiver");
-    if (root->all.count)
-        return yaml_fail(b, "root route must not have any matchers");
-    if (root->mute_intervals.count)
-        return yaml_fail(b, "root route must not have any mute time intervals");
-    if (root->active_intervals.count)
-        return yaml_fail(b, "root route must not have any active time intervals");
-    return check_receivers_known(b, c, root) && add_intervals(b, c) &&
-           check_intervals_known(b, c, root) &&
-           (!root->is_continue || yaml_fail(b, "cannot have continue in root route"));
+    if (!root->node) // it failed to bind
+        return false;
+    const char *matchers = root->match.count      ? "match"
+                           : root->match_re.count ? "match_re"
+                                                  : "matchers";
+    return forbid(b, root, root->receiver.n == 0, "receiver",
+                  "root route must specify a default receiver") &&
+           forbid(b, root, root->all.count, matchers, "root route must not have any matchers") &&
+           forbid(b, root, root->mute_intervals.count, "mute_time_intervals",
+                  "root route must not have any mute time intervals") &&
+           forbid(b, root, root->active_intervals.count, "active_time_intervals",
+                  "root route must not have any active time intervals") &&
+           check_each(b, c, root, check_receiver_known) &&
+           add_intervals(b, c, &c->mute_interval_list, "mute time interval") &&
+           add_intervals(b, c, &c->interval_list, "time interval") &&
+           check_each(b, c, root, check_intervals_known) &&
+           forbid(b, root, root->is_continue, "continue", "cannot have continue in root route");
 }
 
 // ---- inhibit rules -----------------------------------------------------------------------------

@@ -23,7 +23,8 @@ static void check_text(struct checker *c, const struct yaml_node *node, str text
     enum text_verdict verdict =
         text_check(c->texts, is_html ? c->sets->html : c->sets->text, text, &err);
     if (verdict != TEXT_IS_GOOD)
-        c->on_problem(c->owner, &(struct field_problem){.field = buf_str(&c->field),
+        c->on_problem(c->owner, &(struct field_problem){.file = node->source->path,
+                                                        .field = buf_str(&c->field),
                                                         .receiver = c->receiver,
                                                         .line = node->line,
                                                         .column = node->column,
@@ -149,15 +150,14 @@ static void check_node(struct checker *c, const struct yaml_node *node, struct b
         check_members(c, node, in);
 }
 
-void field_check(str text, const struct templates *sets, struct text_checker *texts,
-                 field_problem_fn *on_problem, void *owner)
+void field_check(const struct config_sources *sources, const struct templates *sets,
+                 struct text_checker *texts, field_problem_fn *on_problem, void *owner)
 {
-    struct arena mem = {0};
     struct checker c = {.sets = sets, .texts = texts, .on_problem = on_problem, .owner = owner};
-    struct yaml_node *document;
-    if (yaml_parse(text, &(struct yaml_options){0}, &mem, &document, NULL))
-        check_node(&c, document, (struct below){&CONFIG_YAML, FIELD_IS_PLAIN});
+    for (size_t i = 0; i < sources->count; i++) {
+        const struct config_source *s = sources->items[i];
+        check_node(&c, s->yaml.root, (struct below){s->type, FIELD_IS_PLAIN});
+    }
     buf_done(&c.field);
     arena_done(&c.mem);
-    arena_done(&mem);
 }

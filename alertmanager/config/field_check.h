@@ -7,6 +7,7 @@
 // configuration's template files may redefine the templates that the default calls. The
 // configuration may be one that failed to load, so that more than its first error can be reported.
 #pragma once
+#include "alertmanager/config/sources.h"
 #include "alertmanager/config/templates.h"
 #include "alertmanager/config/text_check.h"
 
@@ -17,6 +18,7 @@ enum field_mark { // for yaml_field.mark; it applies to all strings in the field
 };
 
 struct field_problem {
+    str file;
     str field;    // "receivers[0].webhook_configs[1].payload.title"
     str receiver; // empty if the field belongs to a route
     uint32_t line,
@@ -27,6 +29,6 @@ struct field_problem {
 
 typedef void field_problem_fn(void *owner, const struct field_problem *p);
 
-// Reports the problems in the order of the file.
-void field_check(str text, const struct templates *sets, struct text_checker *texts,
-                 field_problem_fn *on_problem, void *owner);
+// Reports the problems in the order of the files.
+void field_check(const struct config_sources *sources, const struct templates *sets,
+                 struct text_checker *texts, field_problem_fn *on_problem, void *owner);

@@ -5,8 +5,6 @@
 #include "base/text/yaml/yaml_print.h"
 #include "base/text/yaml/yaml_types.h"
 
-#define INDENT_MAX 40 // of an excerpt; a file in one line has columns in the thousands
-
 // ---- places ------------------------------------------------------------------------------------
 
 // The way from the top of a file down to a node.
@@ -23,12 +21,17 @@ static bool is_before(uint32_t line, uint32_t column, uint32_t other_line, uint3
     return line != other_line ? line < other_line : column < other_column;
 }
 
+static bool begins_before(const struct yaml_node *a, const struct yaml_node *b)
+{
+    return is_before(a->line, a->column, b->line, b->column);
+}
+
 static bool contains(const struct yaml_node *outer, const struct yaml_node *node)
 {
     if (outer->kind != YAML_MAPPING && outer->kind != YAML_SEQUENCE)
         return outer == node;
-    return !is_before(node->line, node->column, outer->line, outer->column) &&
-           !is_before(outer->end_line, outer->end_column, node->end_line, node->end_column);
+    return !begins_before(node, outer) &&
+           is_before(node->line, node->column, outer->end_line, outer->end_column);
 }
 
 static bool is_routing_section(str key)
@@ -62,33 +65,50 @@ static void enter_member(struct descent *d, const struct yaml_member *m)
     d->type = f ? f->sub : NULL;
 }
 
-// Returns the child of `from` that contains the node, or NULL if no child does.
+// Returns the index of the child of `from` that contains the node. An empty value at the end of a
+// container lies beyond the container's end, so the default is the last child that begins before
+// it.
+static size_t find_child(const struct yaml_node *from, const struct yaml_node *node)
+{
+    size_t last = from->count;
+    yaml_each (i, from) {
+        const struct yaml_member *m = from->kind == YAML_MAPPING ? &from->members[i] : NULL;
+        const struct yaml_node *child = m ? m->value : from->items[i];
+        if (contains(child, node) || (m && m->key == node))
+            return i;
+        if (node->kind == YAML_NULL && begins_before(child, node))
+            last = i;
+    }
+    return last;
+}
+
+// Takes one step towards the node. Returns NULL if there is none.
 static const struct yaml_node *descend(struct descent *d, const struct yaml_node *from,
                                        const struct yaml_node *node)
 {
-    yaml_each (i, from) {
-        if (from->kind == YAML_SEQUENCE && contains(from->items[i], node)) {
-            buf_printf(&d->key, "[%zu]", i);
-            d->member = NULL;
-            return from->items[i];
-        }
-        const struct yaml_member *m = from->kind == YAML_MAPPING ? &from->members[i] : NULL;
-        if (m && (m->key == node || contains(m->value, node))) {
-            enter_member(d, m);
-            return m->key == node ? node : m->value;
-        }
+    size_t i = find_child(from, node);
+    if (i == from->count)
+        return NULL;
+    if (from->kind == YAML_MAPPING) {
+        enter_member(d, &from->members[i]);
+        return from->members[i].key == node ? node : from->members[i].value;
     }
-    return NULL;
+    buf_printf(&d->key, "[%zu]", i);
+    d->member = NULL;
+    return from->items[i];
 }
 
-static str shown_value(const struct descent *d, const struct yaml_node *value)
+static void put_value(struct buf *out, const struct descent *d, const struct yaml_node *value)
 {
-    str text = value->written.n ? value->written : value->text, first_line, rest;
-    if (value->kind != YAML_SCALAR)
-        return S("");
+    str first_line, rest;
+    bool has_quotes = !value->is_plain && !value->is_expanded && value->style == YAML_STYLE_FLOW;
+    const char *quote = has_quotes ? "'" : "";
+    bool is_cut =
+        str_cut(value->written.n ? value->written : value->text, '\n', &first_line, &rest);
     if (d->is_secret)
-        return S(YAML_SECRET_TEXT);
-    return str_cut(text, '\n', &first_line, &rest) ? first_line : text;
+        buf_put(out, S(YAML_SECRET_TEXT));
+    else
+        buf_printf(out, "%s%.*s%s%s", quote, STR(first_line), is_cut ? "..." : "", quote);
 }
 
 // Rebuilds the line of `node` as "key: value" or "- value". A mapping shows its first member.
@@ -96,26 +116,29 @@ static struct diagnostic_place excerpt(struct descent *d, const struct yaml_node
                                        struct arena *mem)
 {
     struct diagnostic_place at = {.line = node->line, .column = node->column};
-    if (node->kind == YAML_MAPPING && node->count && node->members[0].key->line == node->line) {
+    struct buf text = {.mem = mem};
+    buf_put(&text, !d->member && d->key.n ? S("- ") : S(""));
+    if (node->kind == YAML_MAPPING && node->count && node->members[0].key->kind == YAML_SCALAR &&
+        node->members[0].key->line == node->line) {
         enter_member(d, &node->members[0]);
         node = d->member->key;
     }
-    const struct yaml_member *m =
-        d->member && d->member->key->line == node->line ? d->member : NULL;
-    const struct yaml_node *value = m ? m->value : node;
-    str shown = value->line == node->line ? shown_value(d, value) : S("");
-    struct buf text = {.mem = mem};
-    buf_put_fill(&text, ' ', MIN((m ? m->key : node)->column - 1, (uint32_t)INDENT_MAX));
-    at.begin = text.n;
-    buf_put(&text, m ? m->key->text : S(""));
-    at.end = text.n;
-    buf_put(&text, !m ? S("") : shown.n ? S(": ") : S(":"));
-    if (node == value && shown.n) {
+    const struct yaml_node *value = d->member ? d->member->value : node;
+    if (d->member && d->member->key->line == node->line) {
         at.begin = text.n;
-        at.end = text.n + shown.n;
+        at.end = at.begin + d->member->key->text.n;
+        buf_printf(&text, "%.*s: ", STR(d->member->key->text));
     }
-    buf_put(&text, shown);
-    at.text = at.end > at.begin ? buf_str(&text) : S("");
+    size_t begin = text.n;
+    if (value->kind == YAML_SCALAR && value->line == node->line && (value == node || !d->is_secret))
+        put_value(&text, d, value);
+    if (value == node && text.n > begin) {
+        at.begin = begin;
+        at.end = text.n;
+    }
+    at.text = at.end > at.begin ? str_trim_right(buf_str(&text), ' ') : S("");
+    at.end = MIN(at.end, at.text.n);
+    at.begin = MIN(at.begin, at.end);
     return at;
 }
 
@@ -166,6 +189,23 @@ void config_findings_add(struct config_findings *list, const struct yaml_node *n
     d.message = arena_str(mem, d.message);
     d.advice = arena_str(mem, d.advice);
     vec_push_in(list, mem, (struct config_finding){d, place.key, list->count});
+}
+
+void config_findings_add_error(struct config_findings *list, const struct yaml_node *node,
+                               struct diagnostic d)
+{
+    if (config_findings_count(list, DIAGNOSTIC_ERROR) >= CONFIG_ERRORS_MAX)
+        return;
+    for (size_t i = 0; node && i < list->count; i++) {
+        const struct diagnostic *earlier = &list->items[i].diagnostic;
+        if (earlier->place.line == node->line && earlier->place.column == node->column &&
+            str_eq(earlier->file, node->source->path) &&
+            (node->written.n || str_eq(earlier->message, d.message)))
+            return;
+    }
+    d.level = DIAGNOSTIC_ERROR;
+    d.check = S("load");
+    config_findings_add(list, node, d);
 }
 
 void config_findings_done(struct config_findings *list)

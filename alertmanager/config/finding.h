@@ -9,6 +9,9 @@
 #include "base/text/diagnostic.h"
 #include "base/text/yaml/yaml_bind.h"
 
+#define CONFIG_ERRORS_MAX          100 // later errors are not listed
+#define CONFIG_CHECK_EMPTY_INCLUDE "empty-include"
+
 struct json_writer;
 
 // One file of a configuration. Every node of the file points to `yaml`.
@@ -46,6 +49,10 @@ struct config_findings {
 // Adds `d` with the file and the place of `node`. If that is NULL, `d` has its own.
 void config_findings_add(struct config_findings *list, const struct yaml_node *node,
                          struct diagnostic d);
+// Likewise for an error that keeps the configuration from loading. It is left out if it repeats an
+// earlier one, or follows from a variable that could not be expanded.
+void config_findings_add_error(struct config_findings *list, const struct yaml_node *node,
+                               struct diagnostic d);
 void config_findings_done(struct config_findings *list);
 size_t config_findings_count(const struct config_findings *list, enum diagnostic_level level);
 void config_findings_sort(struct config_findings *list); // by file, line and column

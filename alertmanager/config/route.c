@@ -17,6 +17,7 @@ struct compiler {
     struct arena *mem;
     size_t count;
     struct map by_log_key; // the first route for each pair of route key and receiver
+    const struct yaml_node *current;
     struct err *err;
 };
 
@@ -135,6 +136,7 @@ static bool add_fallback(struct compiler *c, struct route *primary)
 static bool compile(struct compiler *c, const struct config_route *written,
                     const struct route *parent, size_t place, struct route **ret)
 {
+    c->current = written->node;
     struct route *r = *ret = route_new(c);
     if (!r)
         return false;
@@ -182,18 +184,16 @@ static void index_children(UNUSED void *owner, const struct route *r)
 }
 
 bool route_compile(const struct config_route *root, const struct route_names *names,
-                   struct arena *mem, const struct route **ret, size_t *ret_count, struct err *err)
+                   struct arena *mem, struct route_tree *ret, struct err *err)
 {
     struct compiler c = {.names = names, .mem = mem, .err = err};
     struct route *made;
     bool ok = compile(&c, root, NULL, 0, &made);
     map_done(&c.by_log_key);
-    if (!ok)
-        return false;
-    route_walk(made, index_children, NULL);
-    *ret = made;
-    *ret_count = c.count;
-    return true;
+    if (ok)
+        route_walk(made, index_children, NULL);
+    *ret = (struct route_tree){made, c.count, ok ? NULL : c.current};
+    return ok;
 }
 
 static void free_index(UNUSED void *owner, const struct route *r)

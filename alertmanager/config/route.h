@@ -68,9 +68,15 @@ struct route_names {
     void *owner;
 };
 
+struct route_tree {
+    const struct route *root;
+    size_t count;
+    const struct yaml_node *failed; // after an error, the route that has it
+};
+
 // Compiles a tree whose names have all been checked. Errors: ERR_LIMIT, ERR_INVALID.
 bool route_compile(const struct config_route *root, const struct route_names *names,
-                   struct arena *mem, const struct route **ret, size_t *ret_count, struct err *err);
+                   struct arena *mem, struct route_tree *ret, struct err *err);
 void route_done(const struct route *root); // before its arena is freed; NULL is fine
 
 // route_match appends the routes for a label set to this list, in order. There is at least one.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/config/templates.h"
 
+#include "alertmanager/config/sources.h"
 #include "base/core/alloc.h"
 #include "base/env/files.h"
 #include "notify/templates/tpldefaults.h"
@@ -9,7 +10,7 @@
 void templates_init_builtin(struct templates *t)
 {
     struct err err = ERR_INIT;
-    *t = (struct templates){tplfuncs_set_new(false), tplfuncs_set_new(true)};
+    *t = (struct templates){.text = tplfuncs_set_new(false), .html = tplfuncs_set_new(true)};
     if (!tpldefaults_parse(t->text, &err) || !tpldefaults_parse(t->html, &err))
         panic("built-in templates: %.*s", STR(err_str(&err)));
 }
@@ -27,17 +28,19 @@ static str base_name(str path)
     return str_cut_last(path, '/', &folder, &base) ? base : path;
 }
 
-static bool parse_file(const struct templates *t, struct env *env, str path, struct err *err)
+static bool parse_file(struct templates *t, struct env *env, str path, struct err *err)
 {
     defer(buf_done) struct buf text = {0};
     str name = base_name(path);
-    return env_file_read(env, path, TPL_TEXT_BYTES_MAX, &text, err) &&
-           tpl_parse(t->text, name, buf_str(&text), err) &&
+    if (!env_file_read(env, path, TPL_TEXT_BYTES_MAX, &text, err))
+        return false;
+    t->digest += config_file_digest(path, buf_str(&text));
+    return tpl_parse(t->text, name, buf_str(&text), err) &&
            tpl_parse(t->html, name, buf_str(&text), err);
 }
 
 // Returns false if on_failure did.
-static bool parse_matching(const struct templates *t, struct env *env, str pattern,
+static bool parse_matching(struct templates *t, struct env *env, str pattern,
                            templates_failure_fn *on_failure, void *owner)
 {
     struct arena mem = {0};
@@ -58,7 +61,8 @@ bool templates_load_most(struct templates *ret, const struct templates *builtin,
                          void *owner)
 {
     bool goes_on = true;
-    *ret = (struct templates){tpl_set_clone(builtin->text), tpl_set_clone(builtin->html)};
+    *ret = (struct templates){.text = tpl_set_clone(builtin->text),
+                              .html = tpl_set_clone(builtin->html)};
     for (size_t i = 0; i < patterns->count && goes_on; i++)
         goes_on = parse_matching(ret, env, patterns->items[i], on_failure, owner);
     if (!goes_on)

@@ -12,6 +12,7 @@ struct tpl_set;
 
 struct templates {
     struct tpl_set *text, *html;
+    uint64_t digest; // of the files that were read (sources.h)
 };
 
 void templates_init_builtin(struct templates *t);

@@ -152,9 +152,11 @@ static bool bind_ranges(struct yaml_binder *b, const struct yaml_node *node, con
         }
         defer(buf_done) struct buf lower = {0};
         buf_put_lower(&lower, text);
-        if (!read_range(b, buf_str(&lower), read_end, range) || (check && !check(b, *range)))
+        b->at = node->items[i];
+        to->count +=
+            read_range(b, buf_str(&lower), read_end, range) && (!check || check(b, *range));
+        if (!yaml_recover(b))
             return false;
-        to->count++;
     }
     return true;
 }
@@ -408,9 +410,11 @@ const struct yaml_struct NAMED_INTERVAL_YAML = {.type_name = "config.plain",
                                                 .bytes = sizeof(struct named_interval),
                                                 .fields = NAMED_FIELDS,
                                                 .check = check_named,
+                                                .survives_errors = true,
                                                 YAML_KEEPS_NODE(struct named_interval, node)};
 const struct yaml_struct NAMED_MUTE_INTERVAL_YAML = {.type_name = "config.plain",
                                                      .bytes = sizeof(struct named_interval),
                                                      .fields = NAMED_FIELDS,
                                                      .check = check_named_mute,
+                                                     .survives_errors = true,
                                                      YAML_KEEPS_NODE(struct named_interval, node)};

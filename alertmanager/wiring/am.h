@@ -94,6 +94,7 @@ struct am_reloading {
     struct err error;     // AM_RELOAD_FAILED: the latest failure
     // The am_runtime of earlier configurations that still await receivers' responses.
     struct list retired;
+    struct am_watch *watch;             // NULL unless the files are watched
     struct templates builtin_templates; // the base of each configuration's templates
 };
 
@@ -185,6 +186,10 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh /* takes */);
 void am_warn_of_template_errors(const struct log *log, const struct am_runtime *r);
 // Reloads the configuration file. If that fails, the active configuration stays.
 bool am_reload(struct am *am, struct err *err);
+
+// am_watch.c: reloads when the configuration's files change, with --config.auto-reload-interval.
+void am_watch_start(struct am *am);
+void am_watch_stop(struct am *am); // also if it has not started
 
 // am_cluster.c: connects the cluster to the pipeline and the states.
 bool am_cluster_start(struct am *am, struct err *err);

@@ -5,11 +5,59 @@
 #include "alertmanager/wiring/am_events.h"
 #include "alertmanager/wiring/am_traces.h"
 
+#define FINDINGS_LOGGED_MAX 20
+
+static void log_findings(struct am *am, const struct config_findings *findings)
+{
+    struct log log = log_with(&am->log, LOG_STR("component", S("configuration")));
+    for (size_t i = 0; i < MIN(findings->count, (size_t)FINDINGS_LOGGED_MAX); i++) {
+        const struct config_finding *f = &findings->items[i];
+        const struct diagnostic *d = &f->diagnostic;
+        bool is_error = d->level == DIAGNOSTIC_ERROR;
+        log_write(&log, is_error ? LOG_ERROR : LOG_WARN, LOG_WHERE,
+                  is_error ? S("The configuration has an error")
+                           : S("The configuration may lose notifications"),
+                  LOG_ATTRS(LOG_STR("file", d->file), LOG_INT("line", d->place.line),
+                            LOG_STR("key", f->key), LOG_STR("err", d->message),
+                            LOG_STR("help", d->advice)));
+    }
+}
+
+// Appends the place of the error whose text *err has, or else of the first error.
+static void add_place(const struct config_findings *findings, struct err *err)
+{
+    const struct config_finding *chosen = NULL;
+    const struct err before = *err;
+    for (size_t i = findings->count; i-- > 0;) {
+        const struct config_finding *f = &findings->items[i];
+        bool is_named = str_find_str(err_str(err), f->diagnostic.message) != STR_NONE ||
+                        str_starts(f->diagnostic.message, err_str(err));
+        if (f->diagnostic.level == DIAGNOSTIC_ERROR && (is_named || !chosen))
+            chosen = f;
+    }
+    if (!chosen || chosen->diagnostic.place.line == 0)
+        return;
+    const struct diagnostic *d = &chosen->diagnostic;
+    str text = str_starts(d->message, err_str(&before)) ? d->message : err_str(&before);
+    err_set(err, before.code, "%.*s (%.*s:%u%s%.*s)", STR(text), STR(d->file), d->place.line,
+            chosen->key.n ? ": " : "", STR(chosen->key));
+}
+
 struct config *am_config_load(struct am *am, struct err *err)
 {
-    struct config_options options = {
-        .env = am->env, .matchers = am_matcher_mode(&am->opt), .log = &am->log};
-    return config_load_file(am->opt.config_file, &options, NULL, err);
+    defer(config_findings_done) struct config_findings findings = {0};
+    struct config_options options = {.env = am->env,
+                                     .matchers = am_matcher_mode(&am->opt),
+                                     .log = &am->log,
+                                     .env_find =
+                                         am->opt.config_expand_env ? am->opt.env_find : NULL,
+                                     .findings = &findings};
+    struct config *config = config_load_file(am->opt.config_file, &options, NULL, err);
+    config_findings_sort(&findings);
+    log_findings(am, &findings);
+    if (!config && err)
+        add_place(&findings, err);
+    return config;
 }
 
 void am_log_load_failed(struct am *am, const struct err *why)

@@ -43,6 +43,12 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
         F("config.file", FLAG_STR, config_file,
           is_debian ? "/etc/prometheus/alertmanager.yml" : "alertmanager.yml",
           "Configuration file. Relative paths in it start at its directory."),
+        F("config.expand-env", FLAG_BOOL, config_expand_env, "false",
+          "Replace ${NAME} and ${NAME:-default} in the configuration's values by environment "
+          "variables."),
+        F("config.auto-reload-interval", FLAG_DUR, config_reload_interval, "0s",
+          "How often to check the configuration's files and templates, and reload them if they "
+          "have changed. 0 disables it."),
         F("storage.path", FLAG_STR, storage_path,
           is_debian ? "/var/lib/prometheus/alertmanager/" : "data/",
           "Directory for alerts, silences, acknowledgements, the notification log, the ledger and "
@@ -289,6 +295,8 @@ bool am_options_check(struct am_options *o, struct err *err)
         return err_wrap(err, "--web.frame-ancestors");
     if (o->config_file.n == 0)
         return err_set(err, ERR_INVALID, OPTIONS_ERROR "ConfigFile is required");
+    if (o->config_reload_interval != 0 && o->config_reload_interval < DUR_SECONDS(1))
+        return err_set(err, ERR_INVALID, "--config.auto-reload-interval must be 0 or at least 1s");
     if (o->storage_path.n == 0)
         return err_set(err, ERR_INVALID, OPTIONS_ERROR "DataDir is required");
     for (size_t i = 0; i < ARRAY_LEN(durations); i++) {

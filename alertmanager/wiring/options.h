@@ -17,6 +17,8 @@ struct aws_environment; // notify/integrations/aws/aws_environment.h
 
 struct am_options {
     str config_file, storage_path;
+    bool config_expand_env;
+    dur_ns config_reload_interval; // 0: the files are not watched
     bool storage_fold;
     dur_ns data_retention, data_maintenance_interval;
     int64_t silences_max, silence_bytes_max;

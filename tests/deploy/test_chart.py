@@ -117,7 +117,7 @@ class Chart(unittest.TestCase):
 
     def test_new_files_are_checked_before_any_change(self):
         objects = render(REQUIRED[1], values={
-            "alertmanager": {"config": "route: {}", "extraArgs": ["--enable-feature=classic-mode"]},
+            "alertmanager": {"config": "route: {}", "extraArgs": ["--enable-feature=classic-mode", "--config.expand-env"]},
             "vmalert": {"rules": {"a.yml": "groups: []"}, "extraArgs": ["-rule", "/more/*", "-rule=/b", "-clusterMode"],
                         "extraVolumes": [{"name": "a", "persistentVolumeClaim": {"claimName": "a"}},
                                          {"name": "b", "secret": {"items": []}}],
@@ -130,7 +130,7 @@ class Chart(unittest.TestCase):
             self.assertNotEqual(labels["app"], f"r-{program}")
         self.assertEqual(objects["Secret", "r-alertmanager-check"]["data"], objects["Secret", "r-alertmanager"]["data"])
         check, = pod(objects["Job", "r-alertmanager-check"])["containers"]
-        self.assertIn("check-config --enable-feature=classic-mode", check["command"][2])
+        self.assertIn("check-config --enable-feature=classic-mode --config.expand-env ", check["command"][2])
         self.assertEqual(check["args"], args(objects["StatefulSet", "r-alertmanager"]))
         job = objects["Job", "r-vmalert-check"]
         self.assertEqual([a for a in args(job) if not re.match("-rule=/(new-rules|rule-files)/", a)], ["-dryRun", "-clusterMode"])

@@ -83,7 +83,10 @@ def check_config(a):
     a.write("sample.yml", CONFIG.replace("'http://h/'", "'http://h/', payload: '{{ (index .Alerts 9).Status }}'"))
     a.write("old.yml", CONFIG.replace("{receiver: a}", "{receiver: a, routes: [{matchers: [\"x =~ 'a|b'\"]}]}"))
     a.expect(["check-config", "good.yml"], 0, found("good.yml"), error=None)
-    a.expect(["check-config", "good.yml", "bad.yml"], 1, found("good.yml") + bad, "failed to validate 1 file(s)")
+    a.expect(["check-config", "good.yml", "bad.yml"], 1, found("good.yml") + bad)
+    if not re.fullmatch(r"(?s)bad.yml:1:19: error: .*\n\namtool: error: failed to validate 1 file\(s\)\n\n",
+                        a.run("check-config", "bad.yml").stderr):
+        raise Failure("check-config does not give the error's place")
     a.expect(["check-config", "field.yml"], 1, found("field.yml", 0, broken), "failed to validate 1 file(s)")
     a.write("url.yml", CONFIG.replace("'http://h/'", "'http://h/{{', payload: '{{ template \"x\" }}{{ template \"y\" }}'")
             + "templates: [t/*]\n")

@@ -3,6 +3,9 @@
 // on print the same: an empty text is left out when it is printed, and reads back as the default.
 // Every label set must find a route. (A webhook of the event recorder refuses the placeholder of
 // its secret URL, as upstream's does: such a text does not load again.)
+//
+// A form feed ends the main file; the rest is part.yml, which it may include. Variables are
+// expanded. What does not load must have an error with a place.
 #include "alertmanager/config/config.h"
 #include "tests/support/fake_env.h"
 
@@ -40,13 +43,47 @@ static void check_printed(const struct config *c, const struct config_options *o
     config_unref(third);
 }
 
+static const char *find_variable(UNUSED void *owner, const char *name)
+{
+    static const char *const VALUES[] = {NULL, "", "1", "a: [b\n\"${A}"};
+    return VALUES[strlen(name) % ARRAY_LEN(VALUES)];
+}
+
+static bool glob_part(UNUSED struct env *env, UNUSED str pattern, struct arena *mem, str **ret,
+                      size_t *ret_count, UNUSED struct err *err)
+{
+    *ret = arena_new(mem, str);
+    **ret = S("part.yml");
+    *ret_count = 1;
+    return true;
+}
+
+static void check_findings(const struct config_findings *findings, bool is_loaded)
+{
+    defer(buf_done) struct buf out = {0};
+    if (is_loaded != (config_findings_count(findings, DIAGNOSTIC_ERROR) == 0))
+        abort();
+    for (size_t i = 0; i < findings->count; i++)
+        config_finding_put(&findings->items[i], false, &out);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct fake_env fake;
     fake_env_init(&fake);
     const struct config_options opt = {.env = &fake.env};
     struct err err = ERR_INIT;
-    struct config *c = config_load(str_from(data, size), S("am.yml"), &opt, &err);
+    struct env_ops ops = *fake.env.ops;
+    ops.glob = glob_part;
+    fake.env.ops = &ops;
+    str main, part;
+    str_cut(str_from(data, size), '\f', &main, &part);
+    fake_file_set(&fake, "part.yml", part);
+    defer(config_findings_done) struct config_findings findings = {0};
+    const struct config_options all = {
+        .env = &fake.env, .env_find = find_variable, .findings = &findings};
+    struct config *c = config_load(main, S("am.yml"), &all, &err);
+    check_findings(&findings, c != NULL);
     if (!c && err.n == 0)
         abort();
     if (c) {

@@ -33,7 +33,7 @@ static const struct {
     {"alertmanager", &CONFIG_YAML},      {"web-config", &WEBCONF_YAML},
     {"cluster-tls", &CLUSTER_TLS_YAML},  {"rules", &RULE_DOC_YAML},
     {"unit-tests", &UNITTEST_FILE_YAML}, {"notifiers", &NOTIFIER_CONFIG_YAML},
-    {"targets", &SD_GROUP_YAML},
+    {"targets", &SD_GROUP_YAML},         {"alertmanager-include", &CONFIG_PART_YAML},
 };
 
 // The names are those of TYPES in key_tables.py.

@@ -7,11 +7,13 @@ from key_tables import NESTED_TYPES, TYPES, Key, KeyTables, default_text, full_s
 
 TITLES = {
     "alertmanager": "alertmanager.yml",
+    "alertmanager-include": "file that alertmanager.yml includes",
     "rules": "vmalert rule file",
     "unit-tests": "vmalert-tool unit test file",
     "notifiers": "vmalert -notifier.config file",
     "web-config": "alertmanager --web.config.file",
 }
+VARIABLE = {"description": "A value with a variable, for --config.expand-env.", "type": "string", "pattern": r"\$\{"}
 LINE_COLUMNS = 200  # a longer object is split into lines, except for the schema of one key
 
 
@@ -51,6 +53,17 @@ def or_manifest(document: dict) -> dict:
     return {"if": {"type": "object", "required": ["kind"]}, "then": manifest, "else": document}
 
 
+def allow_variables(definitions: dict) -> None:
+    """Lets a variable stand wherever a single value is restricted."""
+    restricted = [TYPES[name][1]["type"] for name in ("integer", "number", "boolean")]
+    for table in definitions.values():
+        for name, key in table["properties"].items():
+            if "enum" in key or key.get("type") in restricted:
+                notes = {word: key.pop(word) for word in ("description", "default") if word in key}
+                table["properties"][name] = {**notes, "anyOf": [key, {"$ref": "#/definitions/variable"}]}
+    definitions["variable"] = VARIABLE
+
+
 def to_text(value, indent: str = "") -> str:
     line = json.dumps(value, ensure_ascii=False)
     if not isinstance(value, dict) or isinstance(value.get("description"), str) or len(line) < LINE_COLUMNS:
@@ -62,5 +75,7 @@ def to_text(value, indent: str = "") -> str:
 def schema(tables: KeyTables, name: str) -> str:
     definitions = {}
     root = define(tables, tables.roots[name], definitions)
+    if name in ("alertmanager", "alertmanager-include"):
+        allow_variables(definitions)
     return to_text({"$schema": "http://json-schema.org/draft-07/schema#", "title": TITLES[name],
                     **(or_manifest(root) if name == "rules" else {"allOf": [root]}), "definitions": definitions}) + "\n"

@@ -21,7 +21,7 @@ from harness import Failure, Process, World, wait_for
 EXEMPT = re.compile(r"<!-- not validated: \S.* -->")
 TEMPLATES = re.compile(r"\{\{.*\bdefine \"", re.DOTALL)
 RULE_FILES = re.compile(r"^rule_files:.*\n(?:[ -].*\n)*", re.MULTILINE)
-KINDS = ("alertmanager", "rules", "unit-tests", "notifiers", "web-config")
+KINDS = ("alertmanager", "rules", "unit-tests", "notifiers", "web-config", "alertmanager-include")
 SAMPLES = {
     "alertmanager": ("alertmanager/install/etc/alertmanager/alertmanager.yml", "docker/alertmanager.yml",
                      "docker/compose/alertmanager.yml", "docker/kubernetes/config/alertmanager.yml"),
@@ -80,6 +80,8 @@ def recognise(document) -> tuple:
             document = {"receivers": [{"name": "example", **document}]}
         if document.get("kind") in ("PrometheusRule", "VMRule"):
             return "rules", document
+        if "routes" in document:
+            return "alertmanager-include", document
         if "tls_client_config" in document:
             return "cluster-tls", document
         for kind in KINDS:
@@ -105,6 +107,10 @@ class Validators:
     def check(self, kind: str, document, text: str) -> None:
         if kind in KINDS and (errors := schema_errors(kind, document)):
             raise Failure(f"schemas/{kind}.json rejects it: {errors}")
+        if kind == "alertmanager-include":
+            self.world.write("included.yml", text)
+            kind, document = "alertmanager", complete_config({"include": ["included.yml"]})
+            text = yaml.safe_dump(document)
         path = self.world.write("example.yml", text)
         if kind == "alertmanager":
             if document.get("templates"):
@@ -186,6 +192,7 @@ class Examples(unittest.TestCase):
                 ("rules", "{kind: PrometheusRule, metadata: {name: n}, spec: {groups: []}}", "groups", "group"),
                 ("unit-tests", "tests: [{input_series: []}]", "input_series", "input"),
                 ("notifiers", "consul_sd_configs: [{bearer_token: t}]", "bearer_token", "bearer"),
+                ("alertmanager-include", "routes: [{continue: '${GOES_ON}', group_wait: '${WAIT}'}]", "routes", "route"),
                 ("web-config", "rate_limit: {burst: 1}", "burst", "bursts")):
             self.assertEqual(schema_errors(kind, yaml.safe_load(text)), [])
             self.assertIn(repr(wrong), "".join(schema_errors(kind, yaml.safe_load(text.replace(right, wrong)))))

@@ -118,7 +118,8 @@ spec:
 {{- if $data -}}
 {{- $features := list -}}
 {{- range list "classic-mode" "utf8-strict-mode" }}{{ if contains . (join " " $values.extraArgs) }}{{ $features = append $features . }}{{ end }}{{ end -}}
-{{- $script = printf "%s; /bin/amtool check-config --enable-feature=%s /etc/alertmanager/alertmanager.yml" $script (join "," $features) -}}
+{{- $expand := ternary " --config.expand-env" "" (has "--config.expand-env" $values.extraArgs) -}}
+{{- $script = printf "%s; /bin/amtool check-config --enable-feature=%s%s /etc/alertmanager/alertmanager.yml" $script (join "," $features) $expand -}}
 {{- end }}
 {{- $container := set (include "tocsin.alertmanagerArgs" $self | printf "args:\n%s" | fromYaml) "command" (list "/bin/sh" "-ec" $script "check") }}
 {{ include "tocsin.check" (merge (dict "data" $data "mountPath" "/etc/alertmanager" "container" $container) $self) }}

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Template files, templated fields, and the zones that templates ask for.
+#include "alertmanager/config/config.h"
 #include "alertmanager/config/field_check.h"
 #include "base/service/zones.h"
 #include "base/text/go/tzone.h"
@@ -121,7 +122,12 @@ static void check_fields(const char *text, const char *file, const char *want)
     templates_init_builtin(&sets);
     assert_true(tpl_parse(sets.text, S("f"), str_c(file ? file : ""), &err) &&
                 tpl_parse(sets.html, S("f"), str_c(file ? file : ""), &err));
-    field_check(str_c(text), &sets, &texts, note_problem, &got);
+    struct arena mem = {0};
+    struct config_sources sources;
+    config_sources_read(str_c(text), S("am.yml"), &(struct config_options){0}, &mem, &sources,
+                        NULL);
+    field_check(&sources, &sets, &texts, note_problem, &got);
+    arena_done(&mem);
     check_str(buf_str(&got), str_c(want));
     text_checker_done(&texts);
     templates_done(&sets);

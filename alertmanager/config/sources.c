@@ -1,0 +1,279 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/config/sources.h"
+
+#include "alertmanager/config/advice.h"
+#include "alertmanager/config/config_internal.h"
+#include "base/core/hash.h"
+#include "base/env/files.h"
+#include "base/text/yaml/yaml_expand.h"
+
+// ---- the files of the patterns -----------------------------------------------------------------
+
+struct includes {
+    struct env *env;
+    struct arena *mem;
+    struct map seen; // the paths so far, which are `str *`
+};
+
+static bool is_path(const void *item, const void *key)
+{
+    return str_eq(*(const str *)item, *(const str *)key);
+}
+
+static bool is_new(struct includes *in, str path)
+{
+    while (str_starts(path, S("./")))
+        path = str_skip(path, 2);
+    if (map_find(&in->seen, xxh64(path), is_path, &path))
+        return false;
+    str *kept = arena_new(in->mem, str);
+    *kept = path;
+    map_insert(&in->seen, xxh64(path), kept);
+    return true;
+}
+
+// Returns the last part of the path, and removes it.
+static str take_name(str *path)
+{
+    str directory, name, whole = *path;
+    bool has_directory = str_cut_last(whole, '/', &directory, &name);
+    *path = has_directory ? directory : S("");
+    return has_directory ? name : whole;
+}
+
+// As in a shell, a wildcard does not match a leading dot. That leaves out the files of editors, and
+// the second and third name that each file of a mounted ConfigMap has.
+static bool is_hidden(str path, str pattern)
+{
+    while (path.n) {
+        bool has_dot = str_starts(take_name(&path), S("."));
+        if (!str_starts(take_name(&pattern), S(".")) && has_dot)
+            return true;
+    }
+    return false;
+}
+
+static bool has_wildcard(str pattern)
+{
+    return str_find(pattern, '*') != STR_NONE || str_find(pattern, '?') != STR_NONE ||
+           str_find(pattern, '[') != STR_NONE;
+}
+
+// Lists the files that a pattern adds. A plain name counts even if the file does not exist.
+static bool find_included(struct includes *in, str pattern, struct str_list *ret, struct err *err)
+{
+    struct str_list found = {&pattern, 1};
+    if (has_wildcard(pattern) &&
+        !env_glob(in->env, pattern, in->mem, &found.items, &found.count, err))
+        return false;
+    *ret = (struct str_list){arena_array(in->mem, str, found.count), 0};
+    for (size_t i = 0; i < found.count; i++) {
+        if (!is_hidden(found.items[i], pattern) && is_new(in, found.items[i]))
+            ret->items[ret->count++] = found.items[i];
+    }
+    return in->seen.count <= CONFIG_FILES_MAX ||
+           err_set(err, ERR_LIMIT, "too many files: the limit is %d", CONFIG_FILES_MAX);
+}
+
+// ---- reading -----------------------------------------------------------------------------------
+
+struct reader {
+    const struct config_options *opt;
+    struct config_sources *sources;
+    struct includes includes;
+    struct yaml_expander expander;
+    size_t bytes_left, nodes_left;
+    struct err first;
+};
+
+static void fail_at(struct reader *r, const struct yaml_node *node, const struct err *err,
+                    str advice)
+{
+    if (r->first.code == ERR_NONE)
+        r->first = *err;
+    if (r->opt->findings)
+        config_findings_add_error(r->opt->findings, node,
+                                  (struct diagnostic){.message = err_str(err), .advice = advice});
+}
+
+static void on_variable_error(void *owner, const struct yaml_node *node, const struct err *err)
+{
+    fail_at(owner, node, err,
+            err->code == ERR_NOT_FOUND
+                ? S("set it, give a default with ${NAME:-default}, or write $${NAME} for the text")
+                : S("write $${ for the text ${"));
+}
+
+static void fail_parse(struct reader *r, const struct yaml_source *source,
+                       const struct yaml_error_place *at, struct err *err)
+{
+    struct diagnostic d = {
+        .file = source->path,
+        .place = {.line = at->line, .column = at->column},
+    };
+    advice_for_syntax(source->text, at, r->includes.mem, err, &d);
+    r->sources->is_complete = false;
+    if (r->first.code == ERR_NONE)
+        r->first = *err;
+    if (r->opt->findings)
+        config_findings_add_error(r->opt->findings, NULL, d);
+}
+
+// Upstream ignores all but the first document of a file. In an included file, that would drop
+// routes without a word.
+static bool parse_included(struct reader *r, struct yaml_source *source,
+                           const struct yaml_options *opt, struct err *err)
+{
+    struct yaml_node **documents;
+    size_t count;
+    if (!yaml_parse_all(source->text, opt, r->includes.mem, &documents, &count, err))
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        if (documents[i]->kind == YAML_NULL)
+            continue;
+        if (source->root) {
+            *opt->ret_error_place = (struct yaml_error_place){documents[i]->line, 1, 0};
+            return err_set(err, ERR_INVALID, "the file has more than one document");
+        }
+        source->root = documents[i];
+    }
+    return source->root || yaml_parse(S(""), opt, r->includes.mem, &source->root, err);
+}
+
+static void add_source(struct reader *r, str path, str text, const struct yaml_struct *type)
+{
+    struct arena *mem = r->includes.mem;
+    struct config_source *source = arena_new(mem, struct config_source);
+    *source = (struct config_source){{arena_str(mem, path), arena_str(mem, text), NULL}, type};
+    struct err err = ERR_INIT;
+    struct yaml_error_place at = {0};
+    struct yaml_options opt = {
+        .source = &source->yaml, .nodes_left = &r->nodes_left, .ret_error_place = &at};
+    r->bytes_left -= text.n;
+    if (type == &CONFIG_YAML ? !yaml_parse(text, &opt, mem, &source->yaml.root, &err)
+                             : !parse_included(r, &source->yaml, &opt, &err)) {
+        fail_parse(r, &source->yaml, &at, &err);
+        return;
+    }
+    if (r->opt->env_find)
+        yaml_expand(&r->expander, source->yaml.root);
+    vec_push_in(r->sources, mem, source);
+}
+
+static bool read_included(struct reader *r, str path, struct err *err)
+{
+    defer(buf_done) struct buf text = {0};
+    if (!env_file_read(r->opt->env, path, CONFIG_BYTES_MAX, &text, err))
+        return false;
+    if (text.n > r->bytes_left)
+        return err_set(err, ERR_LIMIT, "configuration is larger than %zu bytes", CONFIG_BYTES_MAX);
+    add_source(r, path, buf_str(&text), &CONFIG_PART_YAML);
+    return true;
+}
+
+static void read_pattern(struct reader *r, const struct yaml_node *node, str pattern)
+{
+    struct err err = ERR_INIT;
+    struct str_list paths = {0};
+    bool ok = find_included(&r->includes, pattern, &paths, &err);
+    for (size_t i = 0; ok && i < paths.count; i++)
+        ok = read_included(r, paths.items[i], &err);
+    if (!ok) {
+        r->sources->is_complete = false;
+        fail_at(r, node, &err, S("a relative pattern starts at the directory of this file"));
+    } else if (paths.count == 0 && r->opt->findings) {
+        config_findings_add(
+            r->opt->findings, node,
+            (struct diagnostic){.level = DIAGNOSTIC_WARNING,
+                                .check = S(CONFIG_CHECK_EMPTY_INCLUDE),
+                                .message = S("the pattern adds no file"),
+                                .advice =
+                                    S("a relative pattern starts at the directory of this file")});
+    }
+}
+
+static const struct yaml_node *top_level_list(const struct config_sources *s, const char *key)
+{
+    const struct yaml_node *list = s->count ? yaml_get(s->items[0]->yaml.root, str_c(key)) : NULL;
+    return list && list->kind == YAML_SEQUENCE ? list : NULL;
+}
+
+bool config_sources_read(str text, str path, const struct config_options *opt, struct arena *mem,
+                         struct config_sources *ret, struct err *err)
+{
+    *ret = (struct config_sources){.is_complete = true};
+    if (text.n > CONFIG_BYTES_MAX)
+        return err_set(err, ERR_LIMIT, "configuration is larger than %zu bytes", CONFIG_BYTES_MAX);
+    struct reader r = {.opt = opt,
+                       .sources = ret,
+                       .includes = {.env = opt->env, .mem = mem},
+                       .expander = {opt->env_find, mem, CONFIG_BYTES_MAX, on_variable_error, &r},
+                       .bytes_left = CONFIG_BYTES_MAX,
+                       .nodes_left = YAML_NODES_MAX};
+    add_source(&r, path, text, &CONFIG_YAML);
+    is_new(&r.includes, path);
+    ret->patterns = config_sources_patterns(ret, "include", mem);
+    for (size_t i = 0; i < ret->patterns.count; i++)
+        read_pattern(&r, top_level_list(ret, "include")->items[i], ret->patterns.items[i]);
+    map_done(&r.includes.seen);
+    return r.first.code == ERR_NONE || err_set(err, r.first.code, "%.*s", STR(err_str(&r.first)));
+}
+
+struct str_list config_sources_patterns(const struct config_sources *s, const char *key,
+                                        struct arena *mem)
+{
+    const struct yaml_node *list = top_level_list(s, key);
+    if (!list)
+        return (struct str_list){0};
+    struct str_list patterns = {arena_array(mem, str, list->count), list->count};
+    yaml_each (i, list) {
+        yaml_to_str(list->items[i], &patterns.items[i]);
+        patterns.items[i] = path_join(path_dir(s->items[0]->yaml.path), patterns.items[i], mem);
+    }
+    return patterns;
+}
+
+// ---- digests -----------------------------------------------------------------------------------
+
+uint64_t config_file_digest(str path, str text)
+{
+    return hash_mix(xxh64(path), xxh64(text));
+}
+
+uint64_t config_sources_digest(const struct config_sources *s)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < s->count; i++)
+        sum += config_file_digest(s->items[i]->yaml.path, s->items[i]->yaml.text);
+    return sum;
+}
+
+static uint64_t digest_now(struct env *env, struct str_list paths)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < paths.count; i++) {
+        defer(buf_done) struct buf text = {0};
+        bool is_read = env_file_read(env, paths.items[i], CONFIG_BYTES_MAX, &text, NULL);
+        sum += config_file_digest(paths.items[i], buf_str(&text)) + !is_read;
+    }
+    return sum;
+}
+
+uint64_t config_files_digest_now(struct env *env, str path, struct str_list includes,
+                                 struct str_list templates)
+{
+    struct arena mem = {0};
+    struct includes in = {.env = env, .mem = &mem};
+    struct str_list paths = {&path, 1};
+    uint64_t sum = digest_now(env, paths);
+    is_new(&in, path);
+    for (size_t i = 0; i < includes.count; i++)
+        sum += find_included(&in, includes.items[i], &paths, NULL) ? digest_now(env, paths) : 1;
+    for (size_t i = 0; i < templates.count; i++) {
+        if (env_glob(env, templates.items[i], &mem, &paths.items, &paths.count, NULL))
+            sum += digest_now(env, paths);
+    }
+    map_done(&in.seen);
+    arena_done(&mem);
+    return sum;
+}
