@@ -9,9 +9,10 @@
 #define SUBJECT     USE("__subject")
 #define PRODUCT     USE("__alertmanager")
 #define URL         USE("__alertmanagerURL")
-#define FALLBACK    SUBJECT " | " URL
 #define ANNOTATIONS "{{ .CommonAnnotations.SortedPairs.Values | join \" \" }}"
 #define COLOR       "{{ if eq .Status \"firing\" }}danger{{ else }}good{{ end }}"
+
+#define FALLBACK(kind) USE(kind ".default.title") " | " USE(kind ".default.titlelink")
 
 // Renders `body` only if the group has Firing or Resolved alerts, as `which` selects.
 #define IF_ANY(which, body) "{{ if gt (len .Alerts." which ") 0 }}" body "{{ end }}"
@@ -45,8 +46,10 @@
     "{{ $priority := \"\" }}" PRIORITY_OF("Firing") "{{ if eq $priority \"\" }}" PRIORITY_OF(      \
         "Resolved") "{{ end }}{{ $priority }}"
 
+// A shortened notification may be firing and list only resolved alerts. It then shows no count.
 #define SUBJECT_TEXT                                                                               \
-    "[{{ .Status | toUpper }}{{ if eq .Status \"firing\" }}:{{ len .Alerts.Firing }}{{ end }}] "   \
+    "[{{ .Status | toUpper }}{{ if eq .Status \"firing\" }}"                                       \
+    "{{ with len .Alerts.Firing }}:{{ . }}{{ end }}{{ end }}] "                                    \
     "{{ .GroupLabels.SortedPairs.Values | join \" \" }} "                                          \
     "{{ if gt (len .CommonLabels) (len .GroupLabels) }}"                                           \
     "({{ (.CommonLabels.Remove .GroupLabels.Names).Values | join \" \" }}){{ end }}"
@@ -64,7 +67,7 @@ static const struct {
 
     {"slack.default.title", SUBJECT},
     {"slack.default.username", PRODUCT},
-    {"slack.default.fallback", FALLBACK},
+    {"slack.default.fallback", FALLBACK("slack")},
     {"slack.default.callbackid", ""},
     {"slack.default.pretext", ""},
     {"slack.default.titlelink", URL},
@@ -128,7 +131,7 @@ static const struct {
     {"mattermost.default.username", PRODUCT},
     {"mattermost.default.title", SUBJECT},
     {"mattermost.default.titlelink", URL},
-    {"mattermost.default.fallback", FALLBACK},
+    {"mattermost.default.fallback", FALLBACK("mattermost")},
     {"mattermost.default.color", COLOR},
     {"mattermost.default.text", MARKDOWN},
 };
