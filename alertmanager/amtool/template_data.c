@@ -103,6 +103,8 @@ bool template_data_parse(str text, struct arena *mem, struct tpldata *ret, struc
         return true;
     if (!json_is_object(v))
         return wrong_type(v, "value", "template.Data", err);
+    // Upstream ignores this member, so another type is no error.
+    ret->group_key = json_str(json_get_nocase(v, S("groupKey")));
     return read_str(v, "receiver", "Data.receiver", &ret->receiver, err) &&
            read_str(v, "status", "Data.status", &ret->status, err) &&
            read_alerts(v, mem, ret, err) &&
@@ -175,6 +177,8 @@ void template_data_sample(const struct tplfuncs_context *clock, struct arena *me
         .status = S("alertstatus"),
         .alerts = alerts,
         .alert_count = 2,
+        .group_key =
+            S("{}:{grouplabelkey1=\"grouplabelvalue1\", grouplabelkey2=\"grouplabelvalue2\"}"),
         .group_labels = KV(GROUP),
         .common_labels = KV(LABELS),
         .common_annotations = KV(ANNOTATIONS),

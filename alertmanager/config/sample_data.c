@@ -49,6 +49,7 @@ void sample_data(const struct tplfuncs_context *clock, bool is_resolved, struct 
         .receiver = S("receiver"),
         .alerts = alerts,
         .alert_count = 2,
+        .group_key = S("{}:{alertname=\"InstanceDown\"}"),
         .notification_reason = S("first notification"),
         .group_labels = KV(GROUP),
         .external_url = S("https://example.com"),

@@ -67,6 +67,7 @@ struct tpldata *notify_data(const struct integration *integration, const struct 
         .receiver = tpldata_quote_receiver(integration->receiver, mem),
         .alerts = alerts,
         .alert_count = alert_count,
+        .group_key = m->group->group_key,
         .notification_reason = notify_reason_str(m->reason),
         .fallback_reason = m->fallback_reason,
         .group_labels = tplkv_from_labels(m->group->group_labels, mem),
@@ -120,7 +121,8 @@ static bool render_within(const struct rendering *r, size_t bytes_max, str *ret,
     const struct tpl_limits limits = {.output_bytes = bytes_max,
                                       .memory_bytes =
                                           MIN(bytes_max * SCRATCH_EXPANSION, TPL_MEMORY_BYTES_MAX)};
-    struct tpl_run run = {tpldata_value(r->data), r->mem, &context, &limits, c->local};
+    struct tpl_run run = {tpldata_value(r->data), r->mem, &context, &limits, c->local,
+                          r->data->escape};
     struct arena_mark mark = arena_mark(r->mem);
     struct buf out = {.mem = r->mem};
     bool ok = r->cache ? tplcache_render(r->cache, r->text, &run, &out, err)

@@ -7,9 +7,6 @@
 
 #define SHOWN_TEMPLATE_RUNES_MAX 100 // how much of a template the log and the metric show
 #define PLAIN_SUMMARY_RUNES_MAX  1024
-// In a plain message, a longer detail is left out. Short ones stay, since a severity, a priority or
-// a tag may decide who is paged.
-#define PLAIN_DETAIL_BYTES_MAX 1024
 
 // ---- reporting failures -------------------------------------------------------------------------
 
@@ -48,13 +45,28 @@ static size_t count_firing(const struct tpldata *d)
     return count;
 }
 
-str text_plain_heading(const struct texts *t)
+static str escaped(const struct texts *t, str text)
+{
+    struct buf out = {.mem = t->message->mem};
+    if (!t->data->escape)
+        return text;
+    t->data->escape(&out, text);
+    return buf_str(&out);
+}
+
+static str heading(const struct texts *t)
 {
     size_t firing = count_firing(t->data);
     str name = alert_name(t);
-    bool is_firing = firing > 0 || t->message->has_truncated_firing;
-    return is_firing ? arena_printf(t->message->mem, "[FIRING:%zu] %.*s", firing, STR(name))
-                     : arena_printf(t->message->mem, "[RESOLVED] %.*s", STR(name));
+    if (firing > 0)
+        return arena_printf(t->message->mem, "[FIRING:%zu] %.*s", firing, STR(name));
+    return arena_printf(t->message->mem, "[%s] %.*s",
+                        t->message->has_truncated_firing ? "FIRING" : "RESOLVED", STR(name));
+}
+
+str text_plain_heading(const struct texts *t)
+{
+    return escaped(t, heading(t));
 }
 
 static void put_alert(struct buf *out, const struct tpldata_alert *a)
@@ -75,10 +87,10 @@ static void put_alert(struct buf *out, const struct tpldata_alert *a)
 str text_plain_some(const struct texts *t, size_t alert_count)
 {
     struct buf out = {.mem = t->message->mem};
-    buf_put(&out, text_plain_heading(t));
+    buf_put(&out, heading(t));
     for (size_t i = 0; i < alert_count; i++)
         put_alert(&out, &t->data->alerts[i]);
-    return buf_str(&out);
+    return escaped(t, buf_str(&out));
 }
 
 void text_put_left_out(struct buf *out, size_t alert_count)
@@ -121,7 +133,7 @@ str text_detail(const struct texts *t, const char *field, str text)
     str ret;
     if (!text_render(t, field, text, false, &ret))
         return S("");
-    return t->message->is_plain && ret.n > PLAIN_DETAIL_BYTES_MAX ? S("") : ret;
+    return t->message->is_plain && ret.n > TEXT_PLAIN_DETAIL_BYTES_MAX ? S("") : ret;
 }
 
 str text_heading(const struct texts *t, const char *field, str text)

@@ -37,6 +37,9 @@ str text_plain(const struct texts *t); // a heading and a line for each alert
 // ---- for integrations that do their own rendering -----------------------------------------------
 
 #define TEXT_PLAIN_ALERTS_MAX 50 // alerts listed in the fallback text; the others are counted
+// In a plain message, a longer detail is left out. Short ones stay, since a severity, a priority or
+// a tag may decide who is paged.
+#define TEXT_PLAIN_DETAIL_BYTES_MAX 1024
 
 // Returns the fallback text for the first `alert_count` alerts, without mentioning the others.
 str text_plain_some(const struct texts *t, size_t alert_count);

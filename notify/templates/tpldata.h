@@ -38,12 +38,16 @@ struct tpldata {
     str status;   // "firing", "resolved"
     const struct tpldata_alert *alerts;
     size_t alert_count;
+    str group_key;
     str notification_reason;
     str fallback_reason; // empty unless a fallback receiver is notified
     struct tplkv group_labels, common_labels, common_annotations, route_labels;
     str external_url;
     struct ack_link *ack_link;      // NULL in sample data
     bool are_route_labels_rendered; // else routeLabels renders them on demand
+    // Escapes a value for the markup of the text that is being rendered. It applies to what
+    // templates print and to the fallback texts (texts.h). May be NULL.
+    void (*escape)(struct buf *out, str text);
 };
 
 // Puts a backslash before each of \ . + * ? ( ) | [ ] { } ^ $, as upstream does for .Receiver.

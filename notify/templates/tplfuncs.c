@@ -9,6 +9,7 @@
 #include "base/text/unicode.h"
 #include "base/text/web/url.h"
 #include "notify/templates/tpldata.h"
+#include "notify/templates/tplmath.h"
 
 static const struct tplfuncs_context NO_CONTEXT;
 
@@ -201,6 +202,12 @@ static bool fn_to_json(TPL_ARGS)
     return tpl_put_json(&text, &args[0], err) && tpl_return(&text, ret, err);
 }
 
+static bool fn_default(TPL_ARGS)
+{
+    *ret = args[tpl_is_true(&args[1])];
+    return true;
+}
+
 // ---- lists and maps ---------------------------------------------------------------------------
 
 static bool fn_string_slice(TPL_ARGS)
@@ -343,7 +350,7 @@ static bool fn_to_date(TPL_ARGS)
 
 static bool to_seconds(const struct tpl_value *v, double *ret, struct err *err)
 {
-    if (v->type == &TPL_F64)
+    if (v->type == &TPL_F64 || v->type == &TPL_DECIMAL)
         *ret = v->f;
     else if (v->type == &TPL_INT || v->type == &TPL_INT64)
         *ret = (double)v->i;
@@ -433,6 +440,7 @@ static bool fn_route_labels(TPL_ARGS)
 
 #define NAME(text) .name = {text, sizeof(text) - 1}
 #define TEXT       &TPL_STRING
+#define OPERANDS   .params = {&TPL_ANY, &TPL_ANY}, .variadic = &TPL_ANY
 
 static const struct tpl_func FUNCS[] = {
     {NAME("addDuration"), .params = {TEXT, &TPL_TIME}, .call = fn_add_duration},
@@ -461,6 +469,18 @@ static const struct tpl_func FUNCS[] = {
     {NAME("trimSpace"), .params = {TEXT}, .call = fn_trim_space},
     {NAME("tz"), .params = {TEXT, &TPL_TIME}, .call = fn_tz},
     {NAME("urlUnescape"), .params = {TEXT}, .call = fn_url_unescape},
+    // Upstream lacks the following.
+    {NAME("default"), .params = {&TPL_ANY, &TPL_ANY}, .call = fn_default},
+    {NAME("add"), OPERANDS, .call = tplmath_add},
+    {NAME("sub"), OPERANDS, .call = tplmath_sub},
+    {NAME("mul"), OPERANDS, .call = tplmath_mul},
+    {NAME("div"), OPERANDS, .call = tplmath_div},
+    {NAME("mod"), OPERANDS, .call = tplmath_mod},
+    {NAME("min"), OPERANDS, .call = tplmath_min},
+    {NAME("max"), OPERANDS, .call = tplmath_max},
+    {NAME("int"), .params = {&TPL_ANY}, .call = tplmath_int},
+    {NAME("float64"), .params = {&TPL_ANY}, .call = tplmath_float64},
+    {NAME("round"), .params = {&TPL_ANY}, .variadic = &TPL_INT, .call = tplmath_round},
 };
 
 const struct tpl_funcs TPLFUNCS = {FUNCS, ARRAY_LEN(FUNCS)};

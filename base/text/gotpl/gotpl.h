@@ -318,6 +318,8 @@ struct tpl_run {
     void *context;                   // for the functions; borrowed
     const struct tpl_limits *limits; // NULL: defaults
     const struct tzone *local;       // the zone of a time's method Local; NULL: UTC
+    // If set, every value that an action prints goes through it, except those of type TPL_HTML.
+    void (*escape)(struct buf *out, str text);
 };
 
 // Sets a prelude for every text that is later compiled or rendered with the set or its clones. The

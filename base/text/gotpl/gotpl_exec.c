@@ -202,13 +202,16 @@ static enum walk walk_in(struct tpl_exec *e, struct tpl_value dot, const struct 
 // Formats in the arena first, so that the printer's temporary buffers are in the arena too.
 static void put_value(struct tpl_exec *e, const struct tpl_value *v)
 {
-    if (v->type == &TPL_STRING) {
+    if (v->type == &TPL_STRING && !e->run->escape) {
         buf_put(e->out, v->s);
         return;
     }
     struct buf text = {.max = e->budget->output_bytes_max, .mem = e->mem};
     tpl_put_value(&text, v);
-    buf_put(e->out, buf_str(&text));
+    if (e->run->escape && v->type != &TPL_HTML)
+        e->run->escape(e->out, buf_str(&text));
+    else
+        buf_put(e->out, buf_str(&text));
     e->out->is_full |= text.is_full;
 }
 
@@ -537,6 +540,7 @@ bool tpl_call_render(struct tpl_call *call, str text, struct buf *out, struct er
         return false;
     struct tpl_run run = *outer->run;
     run.data = *outer->root;
+    run.escape = NULL; // the caller's result is escaped when it is printed
     outer->budget->depth_left--;
     bool is_good = execute(set, S(""), &run, outer->root, outer->budget, out, err);
     outer->budget->depth_left++;

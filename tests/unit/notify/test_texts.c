@@ -5,6 +5,7 @@
 #include "base/core/utf8.h"
 #include "base/metrics/metrics.h"
 #include "notify/templates/fit.h"
+#include "notify/templates/tpldefaults.h"
 #include "notify/truncate.h"
 #include "tests/support/test_budget.h"
 #include "tests/unit/notify/attempt_rig.h"
@@ -166,6 +167,32 @@ static void a_large_text_needs_room_and_a_small_one_does_not(UNUSED void **state
     attempt_rig_done(&r);
 }
 
+static void the_group_key_is_not_part_of_the_encoded_data(void **state)
+{
+    (void)state;
+    struct attempt_rig r;
+    init(&r);
+    const struct texts t = texts_of(&r);
+    check_str(text_main(&t, "text",
+                        S("{{ .GroupKey }} {{ print (toJson .) . | match `(?i)groupKey|{}:{}` }}")),
+              S("{}:{} false"));
+    attempt_rig_done(&r);
+}
+
+static void a_part_without_firing_alerts_has_no_count(void **state)
+{
+    (void)state;
+    struct attempt_rig r;
+    init(&r);
+    assert_true(tpldefaults_parse(r.templates, NULL));
+    rig_resolve(&r);
+    r.message.has_truncated_firing = true;
+    const struct texts t = texts_of(&r);
+    check_str(text_plain_heading(&t), S("[FIRING] a"));
+    check_str(text_heading(&t, "title", S("{{ template `__subject` . }}")), S("[FIRING]  (a)"));
+    attempt_rig_done(&r);
+}
+
 int test_texts(void)
 {
     const struct CMUnitTest tests[] = {
@@ -177,6 +204,8 @@ int test_texts(void)
         cmocka_unit_test(one_that_is_too_long_alone_is_cut),
         cmocka_unit_test(a_plain_form_fits_too),
         cmocka_unit_test(a_large_text_needs_room_and_a_small_one_does_not),
+        cmocka_unit_test(the_group_key_is_not_part_of_the_encoded_data),
+        cmocka_unit_test(a_part_without_firing_alerts_has_no_count),
     };
     return run_group("texts", tests);
 }

@@ -149,6 +149,79 @@ static void lists_are_joined_and_times_shifted(void **state)
     arena_done(&mem);
 }
 
+static void default_replaces_empty_values(void **state)
+{
+    (void)state;
+    check_output(
+        false, "{{ .CommonLabels.none | default `-` }}{{ default `-` .CommonLabels.zone }}", "-eu");
+    check_output(
+        false,
+        "{{ default 1 0 }} {{ default 1 `0` }} {{ default 1 list }} {{ (dict).x | default 2 }}",
+        "1 0 1 2");
+}
+
+static void operand_types_decide_the_type_of_the_result(void **state)
+{
+    (void)state;
+    check_output(false, "{{ add 1 2 3 }} {{ sub 1 3 }} {{ mul 2 3 }} {{ div 7 2 }} {{ mod -7 2 }}",
+                 "6 -2 6 3 -1");
+    check_output(
+        false,
+        "{{ add ` 1.5` 2 }} {{ div `7` 2 }} {{ mod `7.5` 2 }} {{ mul `-0` 1 }} {{ sub `010` 1 }}",
+        "3.5 3.5 1.5 0 9");
+    check_output(false, "{{ mul `1.7e+09` 1000 }} {{ div `1` 1e7 }}", "1700000000000 0.0000001");
+    check_output(true, "<b>{{ mul `1e6` 2 }}</b>", "<b>2000000</b>");
+    check_output(
+        false,
+        "{{ add `1` 1 | printf `%.1f` }} {{ add 1 1 | printf `%d` }} {{ add `1` 1.5 | toJson }}",
+        "2.0 2 2.5");
+    check_output(false,
+                 "{{ gt (add `1` 1) 1.5 }} {{ eq (add 1 1) (len .Alerts) }} {{ mul `2` 60 | "
+                 "humanizeDuration }}",
+                 "true true 2m 0s");
+    check_output(false, "{{ len (slice .Alerts 0 (min 5 (len .Alerts))) }} {{ max `2.5` 1 }}",
+                 "2 2.5");
+    check_output(false, "{{ int `-2.9` }} {{ int `9223372036854775807` }} {{ div (float64 1) 4 }}",
+                 "-2 9223372036854775807 0.25");
+    check_output(false, "{{ round 2.5 }} {{ round `0.9567` 2 }} {{ eq (round 1e300 15) 1e300 }}",
+                 "3 0.96 true");
+    check_output(false, "{{ mod -9223372036854775808 -1 }}", "0");
+}
+
+static void bad_arithmetic_is_an_error(void **state)
+{
+    (void)state;
+    check_failure("{{ div 1 0 }}", "error calling div: division by zero");
+    check_failure("{{ mod 1 `0` }}", "division by zero");
+    check_failure("{{ add 9223372036854775807 1 }}", "out of range");
+    check_failure("{{ sub -9223372036854775808 1 }}", "out of range");
+    check_failure("{{ mul 4294967296 4294967296 }}", "out of range");
+    check_failure("{{ div -9223372036854775808 -1 }}", "out of range");
+    check_failure("{{ mul `1e308` 10 }}", "out of range");
+    check_failure("{{ int `9223372036854775808` }}", "out of range");
+    check_failure("{{ add .CommonLabels.none 1 }}", "\"\" is not a number");
+    check_failure("{{ int `NaN` }}", "\"NaN\" is not a number");
+    check_failure("{{ add nil 1 }}", "is not a number");
+    check_failure("{{ div (since now) 60 }}", "use its method Seconds");
+    check_failure("{{ round 1 16 }}", "0 to 15 places");
+    check_failure("{{ add 1 }}", "wrong number of args");
+}
+
+static void a_fallback_is_made_of_the_title_and_its_link(void **state)
+{
+    (void)state;
+    check_output(false,
+                 "{{ define `slack.default.title` }}T{{ end }}{{ define `slack.default.titlelink` "
+                 "}}L{{ end }}"
+                 "{{ template `slack.default.fallback` . }}",
+                 "T | L");
+    check_output(false,
+                 "{{ define `mattermost.default.title` }}T{{ end }}{{ define "
+                 "`mattermost.default.titlelink` }}L{{ end }}"
+                 "{{ template `mattermost.default.fallback` . }}",
+                 "T | L");
+}
+
 int test_tplfuncs(void)
 {
     const struct CMUnitTest tests[] = {
@@ -157,6 +230,10 @@ int test_tplfuncs(void)
         cmocka_unit_test(functions_are_upstreams),
         cmocka_unit_test(route_labels_render_on_demand),
         cmocka_unit_test(defaults_render_both_engines),
+        cmocka_unit_test(default_replaces_empty_values),
+        cmocka_unit_test(operand_types_decide_the_type_of_the_result),
+        cmocka_unit_test(bad_arithmetic_is_an_error),
+        cmocka_unit_test(a_fallback_is_made_of_the_title_and_its_link),
     };
     int failed = run_group("notify/tplfuncs", tests);
     arena_done(&mem);
