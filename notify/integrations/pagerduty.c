@@ -28,13 +28,33 @@ struct event {
 
 // ---- rendering ---------------------------------------------------------------------------------
 
+// The details "firing" and "resolved" hold all annotations, which PagerDuty may have rejected. A
+// plain event has the fallback text instead.
+static void put_plain_details(struct notify_attempt *a, struct json_writer *w,
+                              const struct payload_members *members)
+{
+    json_object_begin(w);
+    json_member_str(w, "alerts", text_plain(&a->texts));
+    for (size_t i = 0; i < members->count; i++) {
+        str name = members->items[i].name;
+        if (str_eq(name, S("alerts")) || str_eq(name, S("firing")) || str_eq(name, S("resolved")))
+            continue;
+        json_put_key(w, name);
+        json_put_raw(w, members->items[i].json);
+    }
+    json_object_end(w);
+}
+
 static str render_details(struct notify_attempt *a)
 {
     const struct pagerduty_conf *conf = a->integration->conf;
     struct payload_members members = payload_expand(&a->texts, "details", conf->details);
     struct buf out = {.mem = a->mem};
     struct json_writer w = {.out = &out, .escape = JSON_ESCAPE_HTML};
-    payload_put_members(&w, &members);
+    if (a->message.is_plain)
+        put_plain_details(a, &w, &members);
+    else
+        payload_put_members(&w, &members);
     return buf_str(&out);
 }
 

@@ -227,10 +227,10 @@ struct payload_members payload_expand(const struct texts *t, const char *field,
         struct buf json = {.mem = mem};
         p.w = (struct json_writer){.out = &json, .escape = JSON_ESCAPE_HTML};
         err_clear(&err);
-        if (put_value(&p, m->value, true, 1))
-            all.items[all.count++] = (struct payload_member){m->name, buf_str(&json)};
-        else
+        if (!put_value(&p, m->value, true, 1))
             leave_out(t, field, m, &err);
+        else if (!t->message->is_plain || json.n <= TEXT_PLAIN_DETAIL_BYTES_MAX)
+            all.items[all.count++] = (struct payload_member){m->name, buf_str(&json)};
     }
     return all;
 }

@@ -27,8 +27,8 @@ struct payload_members {
 };
 
 // Renders the members of a mapping (NULL: none), whose top-level keys are not templates. A member
-// that fails is reported and left out, like a text_detail (texts.h). The result is in the message's
-// arena.
+// is left out like a text_detail (texts.h): if it fails, or is long in a plain message. The result
+// is in the message's arena.
 struct payload_members payload_expand(const struct texts *t, const char *field,
                                       const struct yaml_node *mapping);
 // Writes the members as one object.

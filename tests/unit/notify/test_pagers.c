@@ -405,6 +405,26 @@ static void incidentio_keeps_the_first_alert_of_many(void **state)
     attempt_rig_done(&r);
 }
 
+static void a_plain_event_has_the_fallback_text_instead_of_the_alerts(void **state)
+{
+    (void)state;
+    struct attempt_rig r;
+    struct pagerduty_conf conf = version_1();
+    struct yaml_node *details;
+    attempt_rig_init(&r, &PAGERDUTY_OPS, &conf);
+    assert_true(yaml_parse(
+        S("{firing: '{{ toJson .Alerts.Firing }}', resolved: '[]', count: '{{ len .Alerts }}',"
+          " long: 'x{{ printf `%2000d` 1 }}', team: db}"),
+        &(struct yaml_options){0}, &r.mem, &details, NULL));
+    conf.details = details;
+    r.message.is_plain = true;
+    attempt_rig_start(&r);
+    assert_true(body_has(&r, "\"details\":{\"alerts\":\"[FIRING:1] a\\nfiring: "
+                             "alertname=a\",\"count\":1,\"team\":\"db\"}"));
+    attempt_rig_cancel(&r);
+    attempt_rig_done(&r);
+}
+
 int test_pagers(void)
 {
     const struct CMUnitTest tests[] = {
@@ -421,6 +441,7 @@ int test_pagers(void)
         cmocka_unit_test(pushover_tells_what_it_can),
         cmocka_unit_test(incidentio_authorizes_with_its_token),
         cmocka_unit_test(incidentio_keeps_the_first_alert_of_many),
+        cmocka_unit_test(a_plain_event_has_the_fallback_text_instead_of_the_alerts),
     };
     return run_group("notify/integrations: pagers", tests);
 }
