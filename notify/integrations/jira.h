@@ -11,6 +11,11 @@ struct jira_field {
     struct opt_bool enable_update; // if false, the field is only sent at creation; default: true
 };
 
+struct jira_labels {
+    struct str_list values;        // templated
+    struct opt_bool enable_update; // as in jira_field
+};
+
 // upstream: config.JiraConfig.
 struct jira_conf {
     struct integration_conf base;
@@ -19,12 +24,13 @@ struct jira_conf {
     str project;  // this and the following strings are templated
     struct jira_field summary;
     struct jira_field description; // a JSON document for version 3 of the API
-    struct str_list labels;
+    struct jira_labels labels;
     str priority, issue_type;
     str reopen_transition, resolve_transition; // empty: the status is not changed
     str wont_fix_resolution;                   // issues with this resolution are not reopened
     dur_ns reopen_duration;                    // how long an issue that is done may be reopened
     const struct yaml_node *fields;            // a mapping; its entries override the other fields
+    struct str_list create_only_fields;        // IDs of fields that an update leaves out
 };
 
 extern const struct integration_ops JIRA_OPS;

@@ -133,7 +133,7 @@ static str without_space(str label, struct arena *mem)
 
 static str render_labels(struct notify_attempt *a)
 {
-    const struct str_list *written = &conf_of(a)->labels;
+    const struct str_list *written = &conf_of(a)->labels.values;
     struct str_list labels = {arena_array(a->mem, str, written->count + 1), 0};
     for (size_t i = 0; i < written->count; i++) {
         str label = without_space(text_detail(&a->texts, "labels", written->items[i]), a->mem);
@@ -211,9 +211,9 @@ static str render_summary(struct notify_attempt *a)
     return attempt_truncate(a, line, SUMMARY_RUNES_MAX, "summary");
 }
 
-static bool is_sent(const struct jira_field *f, bool is_update)
+static bool is_sent(struct opt_bool enable_update, bool is_update)
 {
-    return !is_update || !f->enable_update.is_set || f->enable_update.value;
+    return !is_update || !enable_update.is_set || enable_update.value;
 }
 
 static void add(struct payload_members *members, const char *name, str value)
@@ -248,32 +248,38 @@ static struct payload_members make_fields(struct notify_attempt *a, bool is_upda
     str project = render(a, conf->project, "project template");
     str type = render(a, conf->issue_type, "issue_type template");
     str priority = text_detail(&a->texts, "priority", conf->priority);
-    if (is_sent(&conf->description, is_update))
+    if (is_sent(conf->description.enable_update, is_update))
         add(&fields, "description", render_description(a));
     add(&fields, "issuetype", json_of_name(a, type));
     add(&fields, "labels", render_labels(a));
     if (priority.n)
         add(&fields, "priority", json_of_name(a, priority));
     add(&fields, "project", json_of_member(a, "key", project));
-    if (is_sent(&conf->summary, is_update))
+    if (is_sent(conf->summary.enable_update, is_update))
         add(&fields, "summary", json_of_text(a, render_summary(a)));
     return merge(&fields, &custom, a->mem);
 }
 
-static void drop(struct payload_members *fields, const json *rejected)
+// Jira keeps what an update does not mention, and so also the label by which the issue is found.
+static bool is_updated(const struct jira_conf *conf, str field)
 {
-    size_t kept = 0;
-    for (size_t i = 0; i < fields->count; i++) {
-        if (!json_get_nocase(rejected, fields->items[i].name))
-            fields->items[kept++] = fields->items[i];
+    for (size_t i = 0; i < conf->create_only_fields.count; i++) {
+        if (str_eq_nocase(field, conf->create_only_fields.items[i]))
+            return false;
     }
-    fields->count = kept;
+    return !str_eq(field, S("labels")) || is_sent(conf->labels.enable_update, true);
 }
 
 void jira_put_issue(struct notify_attempt *a, bool is_update, const json *rejected)
 {
     struct payload_members fields = make_fields(a, is_update);
-    drop(&fields, rejected);
+    size_t kept = 0;
+    for (size_t i = 0; i < fields.count; i++) {
+        str name = fields.items[i].name;
+        if (!json_get_nocase(rejected, name) && (!is_update || is_updated(conf_of(a), name)))
+            fields.items[kept++] = fields.items[i];
+    }
+    fields.count = kept;
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
     json_put_key(&w, S("fields"));

@@ -43,6 +43,49 @@ static bool text_is_empty(const void *from)
 
 #define JIRA_TEXT .bind = bind_text, .print = print_text, .is_empty = text_is_empty
 
+// ---- labels: a list, or a mapping with values and enable_update ---------------------------------
+
+static const struct yaml_field LABELS_FIELDS[] = {
+    YAML_FIELD(struct jira_labels, values, "values", YAML_T_STRS, OMIT, TEMPLATE),
+    YAML_FIELD(struct jira_labels, enable_update, "enable_update", YAML_T_CUSTOM, YAML_OPT_BOOL,
+               OMIT),
+    {0},
+};
+static const struct yaml_struct LABELS_YAML = {
+    .type_name = "jira.labels", .bytes = sizeof(struct jira_labels), .fields = LABELS_FIELDS};
+
+static bool bind_labels(struct yaml_binder *b, const struct yaml_node *node, void *to)
+{
+    struct str_list *values = &((struct jira_labels *)to)->values;
+    if (node->kind == YAML_MAPPING)
+        return yaml_bind_struct(b, node, &LABELS_YAML, to);
+    if (node->kind != YAML_SEQUENCE)
+        return yaml_problem_type(b, node, "[]string");
+    *values = (struct str_list){arena_array(b->mem, str, node->count), node->count};
+    yaml_each (i, node) {
+        if (!yaml_to_str(node->items[i], &values->items[i]))
+            yaml_problem_type(b, node->items[i], "string");
+    }
+    return true;
+}
+
+static void print_labels(struct yaml_printer *p, const void *from)
+{
+    const struct jira_labels *labels = from;
+    if (labels->enable_update.is_set)
+        yaml_put_struct(p, &LABELS_YAML, labels);
+    else
+        yaml_put_strs(p, &labels->values);
+}
+
+static bool labels_are_empty(const void *from)
+{
+    const struct jira_labels *labels = from;
+    return labels->values.count == 0 && !labels->enable_update.is_set;
+}
+
+#define JIRA_LABELS .bind = bind_labels, .print = print_labels, .is_empty = labels_are_empty
+
 // ---- checks ------------------------------------------------------------------------------------
 
 static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
@@ -79,7 +122,7 @@ static const struct yaml_field FIELDS[] = {
     FIELD(project, YAML_T_STR, TEMPLATE),
     FIELD(summary, YAML_T_CUSTOM, JIRA_TEXT, TEMPLATE),
     FIELD(description, YAML_T_CUSTOM, JIRA_TEXT, TEMPLATE),
-    FIELD(labels, YAML_T_STRS, TEMPLATE),
+    FIELD(labels, YAML_T_CUSTOM, JIRA_LABELS, TEMPLATE),
     FIELD(priority, YAML_T_STR, TEMPLATE),
     FIELD(issue_type, YAML_T_STR, TEMPLATE),
     PLAIN(reopen_transition),
@@ -87,6 +130,7 @@ static const struct yaml_field FIELDS[] = {
     PLAIN(wont_fix_resolution),
     FIELD(reopen_duration, YAML_T_CUSTOM, YAML_DUR_PROMETHEUS),
     FIELD(fields, YAML_T_CUSTOM, VALUE_MAP, TEMPLATE),
+    YAML_FIELD(struct jira_conf, create_only_fields, "create_only_fields", YAML_T_STRS, OMIT),
     {0},
 };
 const struct yaml_struct JIRA_YAML = {.type_name = "jira.plain",

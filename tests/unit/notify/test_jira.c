@@ -38,7 +38,7 @@ static void an_issue_is_created(void **state)
     struct attempt_rig r;
     struct jira_conf conf = plain();
     str labels[] = {S("z"), S("{{ .Status }}")};
-    conf.labels = (struct str_list){labels, 2};
+    conf.labels.values = (struct str_list){labels, 2};
     attempt_rig_init(&r, &JIRA_OPS, &conf);
     attempt_rig_start(&r);
     check_call(&r, "POST", "http://j/rest/api/2/search");
@@ -260,7 +260,7 @@ static void a_broken_issue_is_created_all_the_same(void **state)
     assert_true(yaml_parse(S("{customfield_1: '{{ nope }}', customfield_2: 7}"),
                            &(struct yaml_options){0}, &r.mem, &fields, NULL));
     conf.fields = fields;
-    conf.labels = (struct str_list){labels, 2};
+    conf.labels.values = (struct str_list){labels, 2};
     conf.priority = conf.description.text = S("{{ nope }}");
     conf.summary.text = S("two\nlines");
     attempt_rig_start(&r);
@@ -422,6 +422,42 @@ static void it_can_be_cancelled_at_each_step(void **state)
     }
 }
 
+// Checks that a new issue has all fields, and what an update of a done issue has.
+static void check_update(struct jira_conf conf, const char *fields)
+{
+    struct attempt_rig r;
+    struct yaml_node *custom;
+    attempt_rig_init(&r, &JIRA_OPS, &conf);
+    assert_true(
+        yaml_parse(S("{assignee: {name: ops}}"), &(struct yaml_options){0}, &r.mem, &custom, NULL));
+    conf.fields = custom;
+    attempt_rig_start(&r);
+    attempt_rig_answer(&r, 200, NONE_FOUND);
+    assert_true(has(&r, "\"assignee\"") && has(&r, "\"labels\":[\"ALERT{" RIG_HASH "}\"]"));
+    attempt_rig_answer(&r, 201, "");
+    attempt_rig_start(&r);
+    attempt_rig_answer(&r, 200, FOUND("done"));
+    check_str(attempt_rig_call(&r)->body,
+              arena_printf(&r.mem,
+                           "{\"fields\":{%s\"description\":\"d\",\"issuetype\":{\"name\":\"Bug\"},"
+                           "\"project\":{\"key\":\"P\"},\"summary\":\"s\"}}\n",
+                           fields));
+    attempt_rig_cancel(&r);
+    attempt_rig_done(&r);
+}
+
+static void an_update_leaves_out_create_only_fields(void **state)
+{
+    (void)state;
+    str names[] = {S("Assignee"), S("labels")};
+    struct jira_conf conf = plain();
+    conf.create_only_fields = (struct str_list){names, 2};
+    check_update(conf, "");
+    conf = plain();
+    conf.labels.enable_update.is_set = true;
+    check_update(conf, "\"assignee\":{\"name\":\"ops\"},");
+}
+
 int test_jira(void)
 {
     const struct CMUnitTest tests[] = {
@@ -439,6 +475,7 @@ int test_jira(void)
         cmocka_unit_test(a_new_issue_is_remembered),
         cmocka_unit_test(an_issue_that_is_gone_does_not_matter),
         cmocka_unit_test(it_can_be_cancelled_at_each_step),
+        cmocka_unit_test(an_update_leaves_out_create_only_fields),
     };
     return run_group("notify/integrations/jira", tests);
 }
