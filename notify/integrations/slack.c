@@ -3,6 +3,7 @@
 
 #include "notify/integrations/common/chat.h"
 #include "notify/integrations/common/response.h"
+#include "notify/integrations/slack_blocks.h"
 
 #define TITLE_RUNES_MAX 1024
 #define POST_METHOD     S("/chat.postMessage")
@@ -96,10 +97,29 @@ static void put_attachment(struct notify_attempt *a, struct json_writer *w, bool
     json_object_end(w);
 }
 
-static void put_message(struct notify_attempt *a, const struct slack_message *m)
+static void put_with_attachment(struct notify_attempt *a, struct json_writer *w)
 {
     const struct slack_conf *conf = a->integration->conf;
     str text = text_heading(&a->texts, "message_text", conf->message_text);
+    json_member_nonempty(w, "text", text);
+    json_member_array(w, "attachments");
+    put_attachment(a, w, text.n > 0);
+    json_array_end(w);
+}
+
+static void put_with_blocks(struct notify_attempt *a, struct json_writer *w, bool is_update)
+{
+    bool has_blocks = slack_put_blocks(a, w);
+    // An update keeps the old message's blocks and attachments unless it has empty lists.
+    if (is_update && !has_blocks)
+        json_member_raw(w, "blocks", S("[]"));
+    if (is_update)
+        json_member_raw(w, "attachments", S("[]"));
+}
+
+static void put_message(struct notify_attempt *a, const struct slack_message *m)
+{
+    const struct slack_conf *conf = a->integration->conf;
     struct json_writer w = attempt_json(a);
     json_object_begin(&w);
     json_member_nonempty(&w, "channel", m->channel);
@@ -110,10 +130,10 @@ static void put_message(struct notify_attempt *a, const struct slack_message *m)
     if (conf->link_names) {
         json_member_bool(&w, "link_names", true);
     }
-    json_member_nonempty(&w, "text", text);
-    json_member_array(&w, "attachments");
-    put_attachment(a, &w, text.n > 0);
-    json_array_end(&w);
+    if (conf->blocks)
+        put_with_blocks(a, &w, m->way == SLACK_UPDATE);
+    else
+        put_with_attachment(a, &w);
     json_object_end(&w);
 }
 

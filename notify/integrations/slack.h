@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// slack.h: posts a message with one attachment to a webhook or to Slack's Web API.
+// slack.h: posts a message with one attachment, or with blocks (slack_blocks.h), to a webhook or to
+// Slack's Web API.
 //
 // The first notification of a group stores the message's location in the notification log
 // ("threadTs", "channelId"). Later ones edit that message (update_message), reply to it
@@ -31,10 +32,11 @@ struct slack_conf {
     str channel, username, icon_emoji, icon_url, message_text;
     str color, title, title_link, pretext, text, footer, fallback, callback_id;
     str image_url, thumb_url;
-    struct yaml_list fields;   // struct chat_field
-    bool short_fields;         // the default for fields without `short`
-    struct yaml_list actions;  // struct slack_action
-    struct str_list mrkdwn_in; // empty: fallback, pretext and text
+    struct yaml_list fields;        // struct chat_field
+    bool short_fields;              // the default for fields without `short`
+    struct yaml_list actions;       // struct slack_action
+    struct str_list mrkdwn_in;      // empty: fallback, pretext and text
+    const struct yaml_node *blocks; // a list that replaces the attachment; NULL: none
     bool link_names, update_message, post_updates_to_thread;
 };
 

@@ -14,6 +14,8 @@ from on_call import OnCall
 TEXT = "{{ range .Alerts }}OWN {{ .Labels.instance }} {{ end }}"
 TITLE = "OWN {{ .Status }}"
 HOSTS = {f"host-{i:02}" for i in range(12)}
+BLOCKS = {"api_url": "@", "blocks": [{"for_each_alert": [
+    {"type": "section", "text": {"type": "mrkdwn", "text": "{{ .CommonLabels.instance }}"}}]}]}
 # By integration: its settings, and the status and body of a rejection.
 SERVICES = {
     "slack": ({"api_url": "@", "title": TITLE, "text": TEXT}, 200, "invalid_attachments"),
@@ -76,6 +78,14 @@ class Rejections(unittest.TestCase):
         for kind, bodies in self.accepted_by_each(lambda body: "OWN" in body).items():
             self.assertEqual(len(bodies), 1, kind)
             self.assertIn("[FIRING:12] Disk", bodies[0])
+
+    def test_rejected_slack_blocks_arrive_as_fallback_text(self):
+        self.start(lambda _, body: (400, "invalid_blocks") if "blocks" in body else None, {"slack": BLOCKS})
+        wait_for("the fallback text", lambda: any(request[2] for request in self.server.requests), alive=[self.am])
+        first, *_, last = (json.loads(body) for _, body, _ in self.server.requests)
+        self.assertEqual({block["text"]["text"] for block in first["blocks"]}, HOSTS)
+        self.assertEqual(hosts_in(last["text"]), HOSTS)
+        self.am.stop()
 
     def test_a_rejected_mail_arrives_as_fallback_text(self):
         server = self.enterContext(MailServer())

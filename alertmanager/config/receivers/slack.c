@@ -3,6 +3,7 @@
 
 #include "alertmanager/config/receivers/chat.h"
 #include "notify/integrations/common/chat.h"
+#include "notify/integrations/slack_blocks.h"
 
 #define POST_URL "https://slack.com/api/chat.postMessage"
 
@@ -20,6 +21,47 @@ static void set_defaults(UNUSED struct yaml_binder *b, void *to)
     c->fallback = S("{{ template \"slack.default.fallback\" . }}");
     c->callback_id = S("{{ template \"slack.default.callbackid\" . }}");
     c->footer = S("{{ template \"slack.default.footer\" . }}");
+}
+
+// ---- blocks ------------------------------------------------------------------------------------
+
+static bool check_block(struct yaml_binder *b, const struct yaml_node *block, bool is_repeated)
+{
+    const struct yaml_node *type = yaml_get(block, S("type")), *id = yaml_get(block, S("block_id"));
+    const struct yaml_node *unused;
+    if (slack_repeated_blocks(block))
+        return yaml_problem(b, block, SLACK_FOR_EACH_ALERT " must be an item of blocks by itself");
+    if (!type || type->kind != YAML_SCALAR || has_template(type->text))
+        return yaml_problem(b, block, "a Slack block needs a constant type, such as section");
+    if (is_repeated && id && !has_template(id->text))
+        return yaml_problem(b, id, "a block_id in " SLACK_FOR_EACH_ALERT " must differ by alert");
+    return bind_value_map(b, block, &unused); // reports duplicate keys
+}
+
+static bool bind_blocks(struct yaml_binder *b, const struct yaml_node *node, void *to)
+{
+    if (node->kind != YAML_SEQUENCE)
+        return yaml_problem(b, node, "blocks must be a list of Slack blocks");
+    size_t repeated_count = 0;
+    yaml_each (i, node) {
+        const struct yaml_node *item = node->items[i], *repeated = slack_repeated_blocks(item);
+        if (!repeated || item->count > 1) {
+            check_block(b, item, false);
+        } else if (repeated->kind != YAML_SEQUENCE || repeated->count == 0) {
+            yaml_problem(b, item, SLACK_FOR_EACH_ALERT " must be a list of Slack blocks");
+        } else if (repeated_count > 0) {
+            yaml_problem(b, item, "blocks may have only one " SLACK_FOR_EACH_ALERT);
+        } else {
+            repeated_count = repeated->count;
+            yaml_each (k, repeated)
+                check_block(b, repeated->items[k], true);
+        }
+    }
+    // The item for_each_alert counts for the block that says how many alerts are left out.
+    if (node->count + repeated_count > SLACK_BLOCKS_MAX)
+        return yaml_problem(b, node, "a Slack message has at most %d blocks", SLACK_BLOCKS_MAX);
+    *(const struct yaml_node **)to = node->count ? node : NULL;
+    return true;
 }
 
 // ---- checks ------------------------------------------------------------------------------------
@@ -183,6 +225,7 @@ static const struct yaml_field FIELDS[] = {
     FIELD(mrkdwn_in, YAML_T_STRS, OMIT),
     FIELD(actions, YAML_T_LIST, .sub = &ACTION_YAML, .go_type = "[]*config.SlackAction", OMIT,
           TEMPLATE),
+    FIELD(blocks, YAML_T_CUSTOM, .bind = bind_blocks, .print = print_value_map, OMIT, TEMPLATE),
     FLAG(update_message),
     FIELD(post_updates_to_thread, YAML_T_BOOL, OMIT),
     REQUEST_TIMEOUT(slack_conf),

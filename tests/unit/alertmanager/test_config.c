@@ -488,6 +488,62 @@ static void the_printed_text_has_defaults_and_no_secrets(void **state)
     config_unref(c);
 }
 
+// ---- Slack's blocks and Jira's labels -----------------------------------------------------------
+
+#define BLOCKS(list)                                                                               \
+    ROUTE "receivers: [{name: r, slack_configs: [{api_url: 'http://h/', blocks: " list "}]}]"
+#define JIRA(labels)                                                                               \
+    ROUTE "receivers: [{name: r, jira_configs: [{api_url: 'http://h/', project: P, issue_type: "   \
+          "B, labels: " labels "}]}]"
+#define EACH        "{for_each_alert: [{type: divider}]}"
+#define SEVEN(item) item item item item item item item
+#define BLOCKS_49   SEVEN(SEVEN("{type: divider},"))
+
+static void malformed_blocks_and_labels_are_rejected(void **state)
+{
+    static const struct {
+        const char *text, *part;
+    } cases[] = {
+        {BLOCKS("'[]'"), "line 2: blocks must be a list"},
+        {BLOCKS("[text]"), "needs a constant type"},
+        {BLOCKS("[~]"), "needs a constant type"},
+        {BLOCKS("[{type: '{{ 1 }}'}]"), "needs a constant type"},
+        {BLOCKS("[{type: a, text: {b: 1, b: 2}}]"), "key \"b\" already set"},
+        {BLOCKS("[{for_each_alert: []}]"), "for_each_alert must be a list"},
+        {BLOCKS("[{type: a, for_each_alert: true}]"), "an item of blocks by itself"},
+        {BLOCKS("[{for_each_alert: [" EACH "]}]"), "an item of blocks by itself"},
+        {BLOCKS("[" EACH "," EACH "]"), "only one for_each_alert"},
+        {BLOCKS("[{for_each_alert: [{type: a, block_id: b}]}]"), "must differ by alert"},
+        {BLOCKS("[" BLOCKS_49 EACH "]"), "at most 50 blocks"},
+        {JIRA("a"), "cannot unmarshal !!str `a` into []string"},
+        {JIRA("[[a]]"), "cannot unmarshal !!seq into string"},
+        {JIRA("{value: [a]}"), "field value not found"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct err err = ERR_INIT;
+        if (load(state, cases[i].text, "a.yml", &err) ||
+            str_find_str(err_str(&err), str_c(cases[i].part)) == STR_NONE)
+            fail_msg("%s: %.*s", cases[i].text, STR(err_str(&err)));
+    }
+}
+
+static void blocks_and_labels_are_printed_as_written(void **state)
+{
+    static const struct {
+        const char *text, *part;
+    } cases[] = {
+        {BLOCKS("[" BLOCKS_49 "{type: last}]"), "\n    - type: last\n"},
+        {JIRA("[a]"), "    labels:\n    - a\n"},
+        {JIRA("{values: [a], enable_update: false}"),
+         "    labels:\n      values:\n      - a\n      enable_update: false\n"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        defer(config_unref_p) struct config *c = load_good(state, cases[i].text);
+        if (str_find_str(c->original, str_c(cases[i].part)) == STR_NONE)
+            fail_msg("%.*s", STR(c->original));
+    }
+}
+
 int test_config(void)
 {
     const struct CMUnitTest tests[] = {
@@ -505,6 +561,8 @@ int test_config(void)
         cmocka_unit_test_setup_teardown(a_file_is_read_and_its_text_handed_out, setup, teardown),
         cmocka_unit_test_setup_teardown(the_printed_text_has_defaults_and_no_secrets, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(malformed_blocks_and_labels_are_rejected, setup, teardown),
+        cmocka_unit_test_setup_teardown(blocks_and_labels_are_printed_as_written, setup, teardown),
     };
     return run_group("config", tests);
 }
