@@ -48,6 +48,7 @@ TYPES = {
     "map": ("map of strings", mapping_of({"type": SCALAR})),
     "map-of-lists": ("map of lists of strings", mapping_of(STRINGS)),
     "any-map": ("map", mapping_of({})),
+    "any-maps": ("list of maps", {"type": ["array", "null"], "items": {"type": "object"}}),
     "any": ("any", {}),
 }
 # The same for keys that hold a table, as functions of the link and the reference to it.
@@ -56,6 +57,7 @@ NESTED_TYPES = {
     "tables": ("list of {}", lambda table: {"type": ["array", "null"], "items": table}),
     "named-tables": ("map of {}", mapping_of),
     "string-or-table": ("string or {}", lambda table: {"anyOf": [{"type": SCALAR}, table]}),
+    "strings-or-table": ("list of strings, or {}", lambda table: {"anyOf": [STRINGS, table]}),
 }
 BLOCK = re.compile(r"^@(keys|shared) ?(\S*)(?: like (\S+))?\n((?:.+\n)*)\n?", re.MULTILINE)
 LINE = re.compile(r"([\w, ]+?)(?: \[(.*?)\])?: (.+\.)")
