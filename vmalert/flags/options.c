@@ -175,7 +175,8 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "Maximum size of the queue of each -remoteWrite.url in -remoteWrite.tmpDataPath; above "
           "it, the oldest samples are dropped. From 1MiB to 64GiB; 0: 64GiB"),
         F("remoteWrite.maxQueueSize", FLAG_INT, remote_write_max_queue_size, "100000",
-          "Maximum number of series queued for -remoteWrite.url"),
+          "Maximum number of series queued for a -remoteWrite.url that fails, hangs or is a minute "
+          "behind"),
         F("remoteWrite.retryMaxTime", FLAG_DUR, remote_write_retry_max_time, "30s",
           "How long a failed request to -remoteWrite.url is retried"),
         F("remoteWrite.retryMinInterval", FLAG_DUR, remote_write_retry_min_interval, "1s",

@@ -8,6 +8,7 @@
 // order within each series unless its timestamps go backwards.
 #pragma once
 #include "base/core/list.h"
+#include "base/core/time.h"
 #include "base/env/env.h"
 
 #define BATCH_PLAIN_BYTES_MAX ((size_t)1 << 30) // the limit on the decompressed size
@@ -32,6 +33,7 @@ struct batch {
     struct buf bytes;
     enum batch_form form;
     size_t rows;        // the number of series, with one sample each
+    mono_ns begun_at;   // when it got its first series, if it is in the memory queue
     uint64_t first_row; // the first row's number in the disk queue, if the batch came from there
 
     struct batch_row *index; // `rows` entries in sending order; NULL until needed

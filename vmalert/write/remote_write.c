@@ -22,7 +22,10 @@ static struct batch *growing_batch(struct remote_write *w)
 {
     if (w->queued == 0 || is_full(w, list_item(w->batches.prev, struct batch, link)))
         list_append(&w->batches, &mem_new(struct batch)->link);
-    return list_item(w->batches.prev, struct batch, link);
+    struct batch *b = list_item(w->batches.prev, struct batch, link);
+    if (b->rows == 0)
+        b->begun_at = env_mono(w->env);
+    return b;
 }
 
 static struct batch *take_from_memory(struct remote_write *w, bool even_small)
@@ -46,6 +49,19 @@ static bool has_room(const struct remote_write *w)
     int64_t idle = (int64_t)(w->opt.concurrency - w->busy);
     int64_t room = mul_saturated(idle, (int64_t)w->opt.batch_max);
     return (int64_t)w->queued < add_saturated(room, (int64_t)w->opt.queue_max);
+}
+
+// Returns whether the target works off the queue. A large result then waits in the queue whatever
+// its length, where it takes less memory than in its evaluation, and holds up no other rule.
+static bool keeps_up(const struct remote_write *w)
+{
+    mono_ns now = env_mono(w->env);
+    for (size_t i = 0; i < w->opt.concurrency; i++) {
+        if (w->senders[i].batch && now - w->senders[i].started >= REMOTE_WRITE_STALLED_AFTER)
+            return false;
+    }
+    const struct batch *oldest = w->queued ? list_item(w->batches.next, struct batch, link) : NULL;
+    return !w->stats.is_failing && (!oldest || now - oldest->begun_at < REMOTE_WRITE_LAG_MAX);
 }
 
 // Returns whether the memory budget allows the rule to queue `count` more series. The rule is
@@ -82,7 +98,8 @@ bool remote_write_push(struct remote_write *w, const struct series *series, size
     w->stats.pushed += count;
     if (w->spool && w->queued == 0 && !w->is_closed)
         env_timer_after(w->env, &w->keep_timer, REMOTE_WRITE_KEEP_DELAY);
-    for (; i < wanted && !w->is_closed && has_room(w); i++) {
+    bool is_unlimited = w->queued + count > w->opt.queue_max && keeps_up(w);
+    for (; i < wanted && !w->is_closed && (is_unlimited || has_room(w)); i++) {
         struct batch *b = growing_batch(w);
         size_t before = b->bytes.n;
         buf_put_write_request_series(&b->bytes, &series[i]);

@@ -36,6 +36,11 @@ struct remote_write;
 // The longest time from a push until its write to the disk queue.
 #define REMOTE_WRITE_KEEP_DELAY      DUR_MS(500)
 #define REMOTE_WRITE_RETRY_AFTER_MAX DUR_MINUTES(10)
+// Only the memory budget limits the queue while the target keeps up. queue_max applies when the
+// last request has failed, a batch has been under way for STALLED_AFTER, or one has waited for
+// LAG_MAX.
+#define REMOTE_WRITE_STALLED_AFTER DUR_SECONDS(5)
+#define REMOTE_WRITE_LAG_MAX       DUR_MINUTES(1)
 
 struct remote_write_options {
     str url; // the full URL, including the path

@@ -10,6 +10,7 @@ struct storage {
     struct sim_world *world;
     struct remote_write *writer;
     mono_ns silent_until;
+    dur_ns delay;
     size_t requests;
     size_t pushed_before; // by the rule that pushes
 };
@@ -21,6 +22,7 @@ static void take_series(void *owner, const struct http_exchange *request,
     (void)request;
     s->requests++;
     answer->status = 204;
+    answer->delay = s->delay;
     if (sim_now(s->world) < s->silent_until)
         answer->fate = SIM_HTTP_NEVER;
 }
@@ -71,18 +73,44 @@ static void check_stats(const struct storage *s, uint64_t sent, uint64_t dropped
     assert_int_equal(stats.dropped_samples, dropped);
 }
 
-static void a_large_push_finds_room_with_idle_senders(void **state)
+static void a_healthy_storage_gets_more_than_the_queue_holds(void **state)
 {
     (void)state;
     struct storage s;
     storage_init(&s, 10, 20);
-    assert_true(push(&s, 90)); // four batches and a full queue
-    sim_run(s.world, DUR_SECONDS(5));
-    check_stats(&s, 90, 0);
-    s.silent_until = sim_now(s.world) + DUR_SECONDS(10);
-    assert_true(push(&s, 80));
-    assert_false(push(&s, 11)); // nobody is idle now
-    check_stats(&s, 90, 1);
+    for (int i = 0; i < 100; i++)
+        assert_true(push(&s, 100));
+    sim_run(s.world, DUR_SECONDS(30));
+    check_stats(&s, 10000, 0);
+    storage_done(&s);
+}
+
+static void a_hanging_storage_limits_the_queue(void **state)
+{
+    (void)state;
+    struct storage s;
+    storage_init(&s, 10, 20);
+    s.silent_until = DUR_HOURS(1);
+    assert_true(push(&s, 20));
+    sim_run(s.world, REMOTE_WRITE_STALLED_AFTER);
+    assert_true(push(&s, 70)); // a batch for each idle sender, and a full queue
+    assert_false(push(&s, 1));
+    check_stats(&s, 0, 1);
+    storage_done(&s);
+}
+
+static void a_storage_that_falls_behind_limits_the_queue(void **state)
+{
+    (void)state;
+    struct storage s;
+    storage_init(&s, 10, 10);
+    s.delay = DUR_SECONDS(1); // 40 series a second, of 100
+    for (int second = 0; second < 600; second++) {
+        push(&s, 100);
+        sim_run(s.world, DUR_SECONDS(1));
+        assert_in_range(remote_write_stats(s.writer).queued, 0, 100 * 100);
+    }
+    assert_in_range(remote_write_stats(s.writer).sent_series, 35 * 600, 40 * 600);
     storage_done(&s);
 }
 
@@ -134,7 +162,9 @@ static void the_budget_refuses_a_large_rule_before_a_small_one(void **state)
 int test_remote_write(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_large_push_finds_room_with_idle_senders),
+        cmocka_unit_test(a_healthy_storage_gets_more_than_the_queue_holds),
+        cmocka_unit_test(a_hanging_storage_limits_the_queue),
+        cmocka_unit_test(a_storage_that_falls_behind_limits_the_queue),
         cmocka_unit_test(a_silent_connection_costs_no_sample),
         cmocka_unit_test(the_budget_refuses_a_large_rule_before_a_small_one),
         cmocka_unit_test(a_dead_storage_is_given_up),
