@@ -96,7 +96,7 @@ static bool response_end(struct response *a, str body, struct err *err)
 {
     if (a->quota->is_exceeded)
         return explain_quota(a, err);
-    if (json_read_end(&a->json))
+    if (!a->json.has_failed) // like Go's decoder, it ignores what follows the value
         return true;
     if (json_parse(body, false, a->mem, err)) // parse again, for a precise error text
         err_set(err, ERR_SYNTAX, "unexpected JSON value");
@@ -140,8 +140,11 @@ static bool read_labels(struct response *a, struct err *err)
     if (!enter(&a->json, '{'))
         return err_set(err, ERR_SYNTAX, "labels must be an object");
     while (json_read_member(&a->json, &l.name)) {
-        if (json_peek(&a->json) != '"')
+        if (json_peek(&a->json) != '"') {
+            if (json_read_null(&a->json))
+                continue;
             return err_set(err, ERR_SYNTAX, "label \"%.*s\" is not a string", STR(l.name));
+        }
         l.value = json_read_str(&a->json);
         add_item(a, &a->labels, &l, sizeof(l));
     }
@@ -261,7 +264,7 @@ static bool read_series(struct response *a, struct err *err)
     for (bool is_in = enter(r, '{'); is_in && json_read_member(r, &key);) {
         bool ok = true;
         if (str_eq(key, S("metric"))) {
-            has_metric = json_peek(r) == '{';
+            has_metric = true;
             ok = read_labels(a, err);
         } else if (str_eq(key, a->is_range ? S("values") : S("value"))) {
             ok = read_samples(a, read_sample, err);
@@ -296,7 +299,7 @@ static bool read_result(struct response *a, str type, struct err *err)
                err_wrap(err, "failed to decode response");
     if (!a->is_range && !str_eq(type, S("vector")))
         return err_set(err, ERR_INVALID, "unknown result type \"%.*s\"", STR(type));
-    if (a->is_range && json_read_null(&a->json))
+    if (json_read_null(&a->json)) // Go's encoder writes an empty list so
         return true;
     if (!enter(&a->json, '['))
         return err_set(err, ERR_SYNTAX, "failed to decode response: the result must be an array");
@@ -309,6 +312,7 @@ static bool read_result(struct response *a, str type, struct err *err)
 
 // ---- Prometheus: the envelope -------------------------------------------------------------------
 
+// Its keys may be in any case, as for Go's decoder.
 struct envelope {
     str status, error_type, error, result_type, series_fetched;
     // The JSON of `result`, if it must be parsed again: it failed, or came before resultType.
@@ -320,9 +324,9 @@ static void read_data(struct response *a, struct envelope *e)
     str key;
     for (bool is_in = enter(&a->json, '{'); is_in && json_read_member(&a->json, &key);) {
         struct json_reader before = a->json;
-        if (str_eq(key, S("resultType"))) {
+        if (str_eq_nocase(key, S("resultType"))) {
             e->result_type = read_text(&a->json);
-        } else if (!str_eq(key, S("result"))) {
+        } else if (!str_eq_nocase(key, S("result"))) {
             json_read_raw(&a->json);
         } else if (read_result(a, e->result_type, NULL)) {
             e->unread_result = (str){0};
@@ -337,7 +341,7 @@ static void read_stats(struct response *a, struct envelope *e)
 {
     str key;
     for (bool is_in = enter(&a->json, '{'); is_in && json_read_member(&a->json, &key);) {
-        if (!str_eq(key, S("seriesFetched"))) {
+        if (!str_eq_nocase(key, S("seriesFetched"))) {
             json_read_raw(&a->json);
         } else if (!json_read_null(&a->json)) {
             a->result->has_series_fetched = true;
@@ -366,23 +370,25 @@ static void read_envelope(struct response *a, struct envelope *e)
 {
     struct json_reader *r = &a->json;
     str key;
-    *e = (struct envelope){S(""), S(""), S(""), S(""), S(""), .unread_result = S("null")};
+    // An instant query without `result` is an error. As an empty result, it would resolve alerts.
+    *e = (struct envelope){S(""), S(""), S(""),
+                           S(""), S(""), .unread_result = a->is_range ? S("null") : S("false")};
     for (bool is_in = enter(r, '{'); is_in && json_read_member(r, &key);) {
-        if (str_eq(key, S("status")))
+        if (str_eq_nocase(key, S("status")))
             e->status = read_text(r);
-        else if (str_eq(key, S("data")))
+        else if (str_eq_nocase(key, S("data")))
             read_data(a, e);
-        else if (str_eq(key, S("stats")))
+        else if (str_eq_nocase(key, S("stats")))
             read_stats(a, e);
-        else if (str_eq(key, S("isPartial")))
+        else if (str_eq_nocase(key, S("isPartial")))
             a->result->is_partial |= str_eq(json_read_raw(r), S("true"));
-        else if (str_eq(key, S("errorType")))
+        else if (str_eq_nocase(key, S("errorType")))
             e->error_type = read_text(r);
-        else if (str_eq(key, S("error")))
+        else if (str_eq_nocase(key, S("error")))
             e->error = read_text(r);
-        else if (str_eq(key, S("warnings")))
+        else if (str_eq_nocase(key, S("warnings")))
             read_notes(a, true);
-        else if (str_eq(key, S("infos")))
+        else if (str_eq_nocase(key, S("infos")))
             read_notes(a, false);
         else
             json_read_raw(r);
@@ -443,9 +449,9 @@ static bool read_target(struct response *a, struct err *err)
     str key;
     buf_clear(&a->labels);
     for (bool is_in = enter(&a->json, '{'); ok && is_in && json_read_member(&a->json, &key);) {
-        if (str_eq(key, S("tags")))
+        if (str_eq_nocase(key, S("tags")))
             ok = read_labels(a, err);
-        else if (str_eq(key, S("datapoints")))
+        else if (str_eq_nocase(key, S("datapoints")))
             ok = read_points(a, err);
         else
             json_read_raw(&a->json);
@@ -457,6 +463,8 @@ bool result_parse_graphite(str body, struct arena *mem, struct quota *quota,
                            struct query_result *ret, struct err *err)
 {
     defer(response_done) struct response a = response_of(body, mem, quota, ret);
+    if (json_read_null(&a.json))
+        return true;
     bool ok = enter(&a.json, '[') || err_set(err, ERR_SYNTAX, "the response must be an array");
     while (ok && json_read_item(&a.json))
         ok = read_target(&a, err);

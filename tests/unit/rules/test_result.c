@@ -38,7 +38,7 @@ static void a_result_is_a_list(void **state)
 {
     (void)state;
     check_answer("vector", "{}", false, "failed to decode response: the result must be an array");
-    check_answer("vector", "null", false, "failed to decode response: the result must be an array");
+    check_answer("vector", "null", false, "");
     check_answer("matrix", "{}", true, "failed to decode response: the result must be an array");
     check_answer("matrix", "null", true, "");
 }
@@ -78,6 +78,35 @@ static void graphite_answers_with_a_list(void **state)
     assert_true(got.series[0].samples[0].value == 2);
     assert_int_equal(got.series[0].samples[0].ts_ms, 20000);
     arena_done(&mem);
+}
+
+static void what_go_decodes_is_accepted(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *body;
+        int count; // -1: an error
+    } CASES[] = {
+        {"{\"status\":\"success\",\"data\":{\"result\":null,\"resultType\":\"vector\"}}", 0},
+        {"{\"status\":\"success\",\"data\":{\"resultType\":\"vector\"}}", -1},
+        {"{\"status\":\"success\",\"data\":null}", -1},
+        {"{\"Status\":\"success\",\"Data\":{\"ResultType\":\"scalar\",\"Result\":[1,\"1\"]}}", 1},
+        {"{\"status\":\"success\",\"data\":{\"resultType\":\"vector\",\"result\":[]},\"stats\":"
+         "null,\"warnings\":null,\"isPartial\":null}\n{}",
+         0},
+        {"{\"status\":\"success\",\"data\":{\"resultType\":\"vector\",\"result\":[{\"metric\":null,"
+         "\"value\":[1,\"1\"]},{\"metric\":{\"a\":null,\"b\":\"c\"},\"value\":[1,\"1\"]}]}}",
+         2},
+    };
+    defer(arena_done) struct arena mem = {0};
+    struct query_result r;
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        bool ok = result_parse_prometheus(str_c(CASES[i].body), false, &mem, &(struct quota){0}, &r,
+                                          NULL);
+        assert_int_equal(ok ? (int)r.count : -1, CASES[i].count);
+    }
+    assert_true(result_parse_graphite(S("null"), &mem, &(struct quota){0}, &r, NULL));
+    assert_int_equal(r.count, 0);
 }
 
 static void members_come_in_any_order(void **state)
@@ -154,6 +183,7 @@ static void a_native_histogram_gives_its_count(void **state)
 int test_result(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(what_go_decodes_is_accepted),
         cmocka_unit_test(members_come_in_any_order),
         cmocka_unit_test(instant_series_need_labels),
         cmocka_unit_test(a_result_is_a_list),
