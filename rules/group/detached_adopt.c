@@ -2,8 +2,12 @@
 // Moves detached alerts (those whose rule was edited, moved or removed) to loaded rules. A rule
 // adopts an alert if it could produce the alert's labels, has not already been evaluated without
 // producing the alert, and is the most similar to the alert's former rule.
+//
+// Generators write hundreds of rules that differ only in their expression. Of those, the rules
+// whose expressions share the most words with the alert and its former expression are tried first.
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/vec.h"
 #include "rules/group/detached_internal.h"
 #include "rules/group/group_send.h"
 #include "rules/rule/sorted_labels.h"
@@ -43,6 +47,15 @@ struct candidate {
     struct group *group;
     size_t rule;
     struct candidate *next; // the next candidate with the same key, in file order
+    size_t count;           // this one and those that follow it
+    bool has_words;         // of the first one: the words of all of them are in adoption.words
+    size_t votes;           // words in common with the alert that is being placed
+};
+
+// The candidates of one key whose expressions have a word.
+struct word {
+    uint64_t key; // a hash of the candidates' key and the word
+    VEC(struct candidate *) candidates;
 };
 
 struct adoption {
@@ -53,7 +66,9 @@ struct adoption {
     // For each level of similarity: the first candidate of each key.
     struct map levels[ARRAY_LEN(LEVELS)];
     bool is_indexed[ARRAY_LEN(LEVELS)];
-    struct map stored; // firing alerts of the state file, by ID and tenant
+    struct map words;               // struct word
+    VEC(struct candidate *) ranked; // the candidates that have votes
+    struct map stored;              // firing alerts of the state file, by ID and tenant
 };
 
 struct adopters {
@@ -74,9 +89,9 @@ static uint64_t key_at(const struct adoption *d, size_t level, const struct rule
     return key;
 }
 
-static bool has_key(const void *candidate, const void *key)
+static bool has_key(const void *item, const void *key) // for an item that begins with its key
 {
-    return ((const struct candidate *)candidate)->key == *(const uint64_t *)key;
+    return *(const uint64_t *)item == *(const uint64_t *)key;
 }
 
 static void index_group(struct adoption *d, size_t level, struct group *g)
@@ -89,6 +104,7 @@ static void index_group(struct adoption *d, size_t level, struct group *g)
         struct candidate *c = arena_new(&d->mem, struct candidate);
         *c = (struct candidate){.key = key_at(d, level, &identity), .group = g, .rule = i};
         c->next = map_find(index, c->key, has_key, &c->key);
+        c->count = c->next ? c->next->count + 1 : 1;
         if (c->next)
             map_replace_item(index, c->key, c->next, c);
         else
@@ -98,8 +114,8 @@ static void index_group(struct adoption *d, size_t level, struct group *g)
 
 // Returns the first loaded rule that matches the former rule `p` at this level of similarity, or
 // NULL. A level's index is built on first use, since a restart needs only the first level.
-static const struct candidate *first_candidate(struct adoption *d, size_t level,
-                                               const struct detached_rule *p)
+static struct candidate *first_candidate(struct adoption *d, size_t level,
+                                         const struct detached_rule *p)
 {
     for (size_t i = d->is_indexed[level] ? 0 : d->group_count; i-- > 0;)
         index_group(d, level, d->groups[i]);
@@ -108,6 +124,81 @@ static const struct candidate *first_candidate(struct adoption *d, size_t level,
     return map_find(&d->levels[level], key, has_key, &key);
 }
 
+// ---- many rules of one name --------------------------------------------------------------------
+
+static bool is_in_word(char c)
+{
+    return char_is_digit(c) || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || (c & 0x80);
+}
+
+// Removes the next run of letters and digits from *text, and returns its key, or 0 at the end.
+static uint64_t take_word(uint64_t candidates_key, str *text)
+{
+    size_t begin = 0;
+    while (begin < text->n && !is_in_word(text->p[begin]))
+        begin++;
+    size_t end = begin;
+    while (end < text->n && is_in_word(text->p[end]))
+        end++;
+    str word = str_slice(*text, begin, end);
+    *text = str_skip(*text, end);
+    return word.n ? hash_seeded(candidates_key, word) | 1 : 0;
+}
+
+static void index_words(struct adoption *d, struct candidate *c)
+{
+    str expr = c->group->conf->rules[c->rule].expr;
+    for (uint64_t key; (key = take_word(c->key, &expr)) != 0;) {
+        struct word *w = map_find(&d->words, key, has_key, &key);
+        if (!w) {
+            w = arena_new(&d->mem, struct word);
+            w->key = key;
+            map_insert(&d->words, key, w);
+        }
+        if (w->candidates.count == 0 || w->candidates.items[w->candidates.count - 1] != c)
+            vec_push_in(&w->candidates, &d->mem, c);
+    }
+}
+
+static void vote(struct adoption *d, const struct candidate *first, str text)
+{
+    for (uint64_t key; (key = take_word(first->key, &text)) != 0;) {
+        const struct word *w = map_find(&d->words, key, has_key, &key);
+        if (!w || w->candidates.count == first->count || w->candidates.count > CANDIDATES_MAX)
+            continue; // a common word distinguishes nothing
+        for (size_t i = 0; i < w->candidates.count; i++) {
+            if (w->candidates.items[i]->votes++ == 0)
+                vec_push_in(&d->ranked, &d->mem, w->candidates.items[i]);
+        }
+    }
+}
+
+static int compare_votes(const void *x, const void *y) // the most first, then in file order
+{
+    const struct candidate *a = *(struct candidate *const *)x, *b = *(struct candidate *const *)y;
+    return a->votes != b->votes ? (a->votes > b->votes ? -1 : 1) : (a->count > b->count ? -1 : 1);
+}
+
+// Fills d->ranked. The state file has no expressions, so after a restart only the labels count.
+static void rank(struct adoption *d, struct candidate *first, const struct detached_rule *p,
+                 const struct rule_alert *a)
+{
+    for (; d->ranked.count > 0; d->ranked.count--)
+        d->ranked.items[d->ranked.count - 1]->votes = 0;
+    if (!first || first->count <= ADOPTERS_MAX)
+        return;
+    for (struct candidate *c = first->has_words ? NULL : first; c; c = c->next)
+        index_words(d, c);
+    first->has_words = true;
+    vote(d, first, p->rule->rule.conf->expr);
+    for (size_t i = 0; i < a->labels->count; i++)
+        vote(d, first, labels_value_at(a->labels, i));
+    if (d->ranked.count)
+        qsort((void *)d->ranked.items, d->ranked.count, vec_item_bytes(&d->ranked), compare_votes);
+}
+
+// ---- choosing adopters -------------------------------------------------------------------------
+
 static bool may_adopt(const struct candidate *c, const struct rule_alert *a)
 {
     const struct group *g = c->group;
@@ -115,13 +206,14 @@ static bool may_adopt(const struct candidate *c, const struct rule_alert *a)
     return is_open && rule_identity_fits(g->shared, g->conf, &g->conf->rules[c->rule], a->labels);
 }
 
-static void add_adopter(struct adopters *adopters, const struct candidate *c)
+static void try_adopter(struct adopters *adopters, const struct candidate *c,
+                        const struct rule_alert *a)
 {
     for (size_t i = 0; i < adopters->count; i++) {
         if (adopters->items[i]->group == c->group && adopters->items[i]->rule == c->rule)
             return;
     }
-    if (adopters->count < ADOPTERS_MAX)
+    if (adopters->count < ADOPTERS_MAX && may_adopt(c, a))
         adopters->items[adopters->count++] = c;
 }
 
@@ -134,11 +226,12 @@ static struct adopters find_adopters(struct adoption *d, const struct detached_r
             break;
         if (p->is_file_invalid && !(LEVELS[level].equal & ID))
             break; // the original rule may still be in the invalid file
-        const struct candidate *c = first_candidate(d, level, p);
-        for (int tried = 0; c && tried < CANDIDATES_MAX; c = c->next, tried++) {
-            if (may_adopt(c, a))
-                add_adopter(&adopters, c);
-        }
+        struct candidate *c = first_candidate(d, level, p);
+        rank(d, c, p, a);
+        for (size_t i = 0; i < MIN(d->ranked.count, (size_t)CANDIDATES_MAX); i++)
+            try_adopter(&adopters, d->ranked.items[i], a);
+        for (int tried = 0; c && tried < CANDIDATES_MAX; c = c->next, tried++)
+            try_adopter(&adopters, c, a);
     }
     return adopters;
 }
@@ -267,5 +360,6 @@ void detached_alerts_adopt(struct detached_alerts *o, struct group *const *group
     each_detached(o, &d, pass_ages_on);
     for (size_t i = 0; i < ARRAY_LEN(d.levels); i++)
         map_done(&d.levels[i]);
+    map_done(&d.words);
     arena_done(&d.mem);
 }

@@ -196,6 +196,38 @@ static void a_split_rule_survives_a_restart_before_its_evaluation(void **state)
     scene_done(&s);
 }
 
+// 300 rules of one name, of which the last two have the alerts.
+static const char *namesakes(struct scene *s, int threshold)
+{
+    struct buf rules = {.mem = &s->mem};
+    for (int i = 0; i < 300; i++)
+        buf_printf(&rules, HOT("in_x%d > %d") ",", i, threshold);
+    return arena_printf(&s->mem, GROUP("", "%.*s" HOT("in_a > %d") "," HOT("in_b > %d")),
+                        STR(buf_str(&rules)), threshold, threshold)
+        .p;
+}
+
+static void an_edit_of_hundreds_of_namesakes_keeps_their_alerts(void **state)
+{
+    (void)state;
+    struct scene s;
+    scene_init(&s);
+    s.hot = "ab";
+    scene_put_rules(&s, "a", namesakes(&s, 1));
+    scene_start(&s, "-storageDataPath=/data");
+    sim_run(s.world, DUR_MINUTES(3));
+    change(&s, (struct files){.a = namesakes(&s, 2)});
+    scene_expect_firing(&s, "ab", DUR_SECONDS(30));
+    check_str(scene_alerts(&s), S("a+ b+"));
+    scene_stop(&s);
+    scene_put_rules(&s, "a", namesakes(&s, 3));
+    scene_start(&s, "-storageDataPath=/data");
+    scene_expect_firing(&s, "ab", DUR_SECONDS(30));
+    check_str(scene_alerts(&s), S("a+ b+"));
+    assert_int_equal(s.ends, 0);
+    scene_done(&s);
+}
+
 static void a_split_rule_survives_a_hand_over_before_its_evaluation(void **state)
 {
     (void)state;
@@ -365,6 +397,7 @@ int test_edits(void)
         cmocka_unit_test(a_rule_in_another_group_fires_without_waiting_again),
         cmocka_unit_test(a_running_rule_takes_no_age_from_a_removed_group),
         cmocka_unit_test(a_split_rule_survives_a_restart_before_its_evaluation),
+        cmocka_unit_test(an_edit_of_hundreds_of_namesakes_keeps_their_alerts),
         cmocka_unit_test(a_split_rule_survives_a_hand_over_before_its_evaluation),
         cmocka_unit_test(a_split_rule_resends_no_resolution_of_the_other_half),
         cmocka_unit_test(a_new_tenant_gets_the_alerts_despite_the_resend_delay),
