@@ -156,6 +156,7 @@ class OpenApi(unittest.TestCase):
         self.assertTrue(api.call("GET", "/api/v1/graph", **group, rule_id=firing["rule_id"])["values"]["series"])
         finding, = api.call("GET", "/api/v1/lint")["data"]["findings"]
         self.assertTrue(api.call("POST", "/api/v1/lint/live", **group, rule_id=finding["rule_id"])["data"]["findings"])
+        self.assertIn("vmalert", api.call("GET", "/api/v1/status/buildinfo")["data"]["version"])
         api.call("GET", "/ping", status=204)
         api.call_the_rest()
 

@@ -269,6 +269,17 @@ static void serve_pprof(struct vmalert *v, struct http_exchange *x)
     web_respond_error(v, x, 404, S("there are no profiles"));
 }
 
+// Grafana asks for this before it lists a datasource's rules, and gives up after a 400.
+static void serve_build_info(struct vmalert *v, struct http_exchange *x)
+{
+    static const struct http_header JSON = {S_INIT("Content-Type"), S_INIT("application/json")};
+    str body = arena_printf(x->mem, "{\"status\":\"success\",\"data\":{\"version\":\"%s\"}}",
+                            VMALERT_VERSION);
+    web_respond(
+        v, x,
+        &(struct http_reply){.status = 200, .headers = &JSON, .header_count = 1, .body = body});
+}
+
 // ---- routes ------------------------------------------------------------------------------------
 
 struct route {
@@ -292,6 +303,7 @@ static const struct route API[] = {
     {"/api/v1/alert", web_api_alert, WEB_BASIC},
     {"/api/v1/group", web_api_group, WEB_BASIC},
     {"/api/v1/notifiers", web_api_notifiers, WEB_BASIC},
+    {"/api/v1/status/buildinfo", serve_build_info, WEB_BASIC},
     {"/api/v1/graph", web_graph, WEB_BASIC},
     {"/api/v1/lint", web_lint_offline, WEB_BASIC},
     {"/api/v1/lint/live", web_lint_live, WEB_BASIC},

@@ -89,6 +89,14 @@ paths:
         '200':
           description: The notifiers by kind of discovery.
           content: {application/json: {schema: {$ref: '#/components/schemas/NotifiersResponse'}}}
+  /api/v1/status/buildinfo:
+    get:
+      operationId: getBuildInfo
+      summary: Get the version, which Grafana requests before it lists rules (Tocsin only)
+      responses:
+        '200':
+          description: The version.
+          content: {application/json: {schema: {type: object, required: [status, data], properties: {status: {type: string}, data: {type: object, required: [version], properties: {version: {type: string}}}}}}}
   /api/v1/graph:
     get:
       operationId: getGraph
