@@ -4,6 +4,7 @@
 // Every label set must find a route. (A webhook of the event recorder refuses the placeholder of
 // its secret URL, as upstream's does: such a text does not load again.)
 #include "alertmanager/config/config.h"
+#include "alertmanager/config/warnings.h"
 #include "tests/support/fake_env.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -52,6 +53,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (c) {
         check_routes(c);
         check_printed(c, &opt);
+        defer(config_findings_done) struct config_findings warnings = {0};
+        config_warnings(c, &(struct warning_options){.env = &fake.env}, &warnings);
     }
     config_unref(c);
     fake_env_done(&fake);

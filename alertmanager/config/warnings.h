@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+// warnings.h: finds the mistakes in a valid configuration that lose notifications.
+//
+// A check warns only about what follows from the configuration alone, so it misses a mistake rather
+// than reporting a correct route. docs/config-warnings.md describes the checks.
+//
+// Time is about linear in the size of the configuration, and WARNING_STEPS_MAX bounds it where it
+// is not. A check that reaches one of the limits adds a finding of level "info" that says so.
+//
+// Files: warnings.c (receivers and inhibition rules), warnings_routes.c, warnings_intervals.c,
+// warnings_variables.c, and condition.[ch], which reasons about matchers.
+#pragma once
+#include "alertmanager/config/config.h"
+
+#define WARNINGS_PER_CHECK_MAX 50
+#define WARNING_STEPS_MAX      30000000 // for each check; a step is about one comparison of names
+#define WARNING_YEARS          28 // how far time intervals are searched; then the calendar repeats
+
+enum warning_check {
+    WARNING_SHADOWED_ROUTE,
+    WARNING_IMPOSSIBLE_MATCHERS,
+    WARNING_LONE_ESCALATION,
+    WARNING_ALWAYS_MUTED,
+    WARNING_NEVER_ACTIVE,
+    WARNING_BROAD_INHIBITION,
+    WARNING_UNEXPANDED_VARIABLE,
+    WARNING_UNUSED_RECEIVER,
+};
+#define WARNING_CHECK_COUNT (WARNING_UNUSED_RECEIVER + 1)
+
+str warning_check_name(enum warning_check check); // such as "shadowed-route"
+// Errors: ERR_INVALID, with the names of all checks.
+bool warning_check_find(str name, enum warning_check *ret, struct err *err);
+
+struct warning_options {
+    struct env *env; // its clock decides which time intervals are in the past
+    bool is_disabled[WARNING_CHECK_COUNT];
+    // May be NULL. Gets one item for each added finding: the route that it is about, or NULL.
+    struct route_list *routes;
+};
+
+// Appends the warnings to `findings`, unsorted.
+void config_warnings(const struct config *config, const struct warning_options *opt,
+                     struct config_findings *findings);

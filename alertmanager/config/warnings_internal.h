@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+// warnings_internal.h: what the files of warnings.h share.
+#pragma once
+#include "alertmanager/config/condition.h"
+#include "alertmanager/config/warnings.h"
+
+struct warner {
+    const struct config *config;
+    const struct warning_options *opt;
+    struct config_findings *findings;
+    struct arena mem; // freed after the last check
+    size_t counts[WARNING_CHECK_COUNT];
+    struct steps steps[WARNING_CHECK_COUNT];
+};
+
+struct warning {
+    enum warning_check check;
+    const struct yaml_node *node;
+    const struct route *route; // NULL if the warning is not about a route
+    str message, advice;
+};
+
+// Returns false if the check is disabled or has reached a limit.
+bool warner_wants(const struct warner *w, enum warning_check check);
+void warner_add(struct warner *w, struct warning warning);
+// Reports matchers that contradict each other. `subject` names them, such as "this route".
+void warner_add_impossible(struct warner *w, const struct condition *c, const char *subject,
+                           const struct route *route);
+
+void warn_of_routes(struct warner *w);
+void warn_of_time_intervals(struct warner *w, const struct route *r);
+void warn_of_variables(struct warner *w);

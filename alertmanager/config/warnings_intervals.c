@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finds routes whose time intervals leave no time to notify.
+//
+// The search goes through the coming days until it finds a minute in which the route is active and
+// not muted. The first such minute of a day is at midnight, at the start of an active range or at
+// the end of a muted one, so only those are tried. All times are wall-clock times of one zone.
+#include "alertmanager/config/warnings_internal.h"
+
+#define CONTAINS_STEPS 6 // the cost of time_interval_contains, besides one step for each range
+#define DAY            DUR_HOURS(24)
+
+struct interval_list {
+    VEC_MEMBERS(struct time_interval);
+};
+
+struct schedule {
+    struct env *env;
+    struct steps *steps;
+    bool is_always_active;
+    struct interval_list active, muted;
+};
+
+static bool is_same_zone(const struct time_zone *a, const struct time_zone *b)
+{
+    return a->kind == b->kind && (a->kind != ZONE_NAMED || str_eq(a->name, b->name));
+}
+
+// Appends copies in UTC of the intervals that are in `zone`, or of all if that is NULL. Returns
+// false if it has left one out.
+static bool collect(struct schedule *s, const struct named_interval *const *named, size_t count,
+                    const struct time_zone *zone, struct interval_list *out)
+{
+    bool is_complete = true;
+    for (size_t i = 0; i < count; i++) {
+        for (size_t j = 0; j < named[i]->intervals.count && steps_take(s->steps, 100); j++) {
+            struct time_interval copy =
+                *YAML_LIST_AT(&named[i]->intervals, struct time_interval, j);
+            bool is_in_zone = !zone || is_same_zone(zone, &copy.zone);
+            copy.zone = (struct time_zone){.kind = ZONE_UTC};
+            if (is_in_zone)
+                vec_push(out, copy);
+            is_complete &= is_in_zone;
+        }
+    }
+    return is_complete;
+}
+
+static bool is_in_any(struct schedule *s, const struct interval_list *list, time_ns t)
+{
+    for (size_t i = 0; i < list->count && s->steps->left; i++) {
+        const struct time_interval *x = &list->items[i];
+        steps_take(s->steps, CONTAINS_STEPS + x->times.count + x->weekdays.count +
+                                 x->days_of_month.count + x->months.count + x->years.count);
+        if (time_interval_contains(x, s->env, t))
+            return true;
+    }
+    return false;
+}
+
+// When no steps are left, every time counts as open, which ends the search without a warning.
+static bool is_open(struct schedule *s, time_ns day, int64_t minute)
+{
+    time_ns t = add_saturated(day, DUR_MINUTES(minute));
+    return ((s->is_always_active || is_in_any(s, &s->active, t)) && !is_in_any(s, &s->muted, t)) ||
+           !steps_take(s->steps, 1);
+}
+
+static bool is_open_on(struct schedule *s, time_ns day)
+{
+    for (size_t i = 0; i < s->active.count; i++) {
+        for (size_t j = 0; j < s->active.items[i].times.count; j++) {
+            if (is_open(s, day, s->active.items[i].times.items[j].begin))
+                return true;
+        }
+    }
+    for (size_t i = 0; i < s->muted.count; i++) {
+        for (size_t j = 0; j < s->muted.items[i].times.count; j++) {
+            if (is_open(s, day, s->muted.items[i].times.items[j].end))
+                return true;
+        }
+    }
+    return is_open(s, day, 0);
+}
+
+// The search starts yesterday, which is still today in some zones.
+static bool is_ever_open(struct schedule *s)
+{
+    time_ns day = (env_now(s->env) / DAY - 1) * DAY;
+    for (int i = 0; i < WARNING_YEARS * 366; i++, day = add_saturated(day, DAY)) {
+        if (is_open_on(s, day))
+            return true;
+    }
+    return false;
+}
+
+static void schedule_done(struct schedule *s)
+{
+    vec_done(&s->active);
+    vec_done(&s->muted);
+}
+
+static bool is_never_active(struct warner *w, const struct route *r)
+{
+    defer(schedule_done) struct schedule s = {.env = w->opt->env,
+                                              .steps = &w->steps[WARNING_NEVER_ACTIVE]};
+    collect(&s, r->active_intervals, r->active_names.count, NULL, &s.active);
+    return !is_ever_open(&s);
+}
+
+static const struct time_zone *first_zone(const struct named_interval *const *named, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (named[i]->intervals.count)
+            return &YAML_LIST_AT(&named[i]->intervals, struct time_interval, 0)->zone;
+    }
+    return NULL;
+}
+
+// Only the intervals in the zone of the first one are compared. The others are assumed to let
+// notifications through.
+static bool is_always_muted(struct warner *w, const struct route *r)
+{
+    defer(schedule_done) struct schedule s = {.env = w->opt->env,
+                                              .steps = &w->steps[WARNING_ALWAYS_MUTED]};
+    const struct time_zone *zone = first_zone(r->mute_intervals, r->mute_names.count);
+    if (!zone)
+        return false;
+    collect(&s, r->mute_intervals, r->mute_names.count, zone, &s.muted);
+    s.is_always_active = r->active_names.count == 0 ||
+                         !collect(&s, r->active_intervals, r->active_names.count, zone, &s.active);
+    return !is_ever_open(&s);
+}
+
+// Returns `"night" (am.yml:12)`, followed by the number of further intervals.
+static str describe(const struct named_interval *const *named, size_t count, struct arena *mem)
+{
+    struct buf text = {.mem = mem};
+    buf_printf(&text, "\"%.*s\" (%.*s)", STR(named[0]->name),
+               STR(config_place_text(named[0]->node, mem)));
+    if (count > 1)
+        buf_printf(&text, " and %zu more", count - 1);
+    return buf_str(&text);
+}
+
+void warn_of_time_intervals(struct warner *w, const struct route *r)
+{
+    size_t active = r->active_names.count, muted = r->mute_names.count;
+    if (active && warner_wants(w, WARNING_NEVER_ACTIVE) && is_never_active(w, r)) {
+        str message = arena_printf(
+            &w->mem, "this route never notifies \"%.*s\": no time in the next %d years is in %.*s",
+            STR(r->receiver->name), WARNING_YEARS,
+            STR(describe(r->active_intervals, active, &w->mem)));
+        warner_add(w,
+                   (struct warning){WARNING_NEVER_ACTIVE,
+                                    config_key_node(r->node, "active_time_intervals"), r, message,
+                                    S("look for past years, empty lists and dates that do not "
+                                      "exist; all fields of an interval must match at once")});
+    } else if (muted && warner_wants(w, WARNING_ALWAYS_MUTED) && is_always_muted(w, r)) {
+        str message =
+            arena_printf(&w->mem, "this route never notifies \"%.*s\": it is muted %s by %.*s",
+                         STR(r->receiver->name), active ? "whenever it is active" : "at all times",
+                         STR(describe(r->mute_intervals, muted, &w->mem)));
+        warner_add(w, (struct warning){WARNING_ALWAYS_MUTED,
+                                       config_key_node(r->node, "mute_time_intervals"), r, message,
+                                       S("each list item of an interval mutes on its own; to "
+                                         "combine weekdays and times, write them in one item")});
+    }
+}

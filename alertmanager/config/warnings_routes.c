@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finds routes that no alert reaches, and escalations that are an alert's only route.
+#include "alertmanager/config/warnings_internal.h"
+#include "base/core/hash.h"
+
+struct route_facts {
+    struct terms terms;  // its own matchers
+    size_t position;     // among its siblings
+    bool notifies_first; // the route or one below it is not an escalation
+};
+
+struct tree {
+    struct warner *w;
+    struct route_facts *facts; // by route index
+    struct arena scratch;      // conditions, which are freed when the walk leaves their route
+};
+
+static void collect_facts(struct tree *t, const struct route *r, size_t position)
+{
+    struct route_facts *facts = &t->facts[r->index];
+    *facts = (struct route_facts){terms_of(&r->matchers, r->node, &t->w->mem), position,
+                                  !r->is_escalation};
+    for (size_t i = 0; i < r->child_count; i++) {
+        collect_facts(t, r->children[i], i);
+        facts->notifies_first |= t->facts[r->children[i]->index].notifies_first;
+    }
+}
+
+// ---- shadowed routes ---------------------------------------------------------------------------
+
+// The earlier siblings without `continue` are indexed, each by one of its terms. A sibling can
+// shadow a route only if the route implies that term, so the route looks in a few buckets:
+//
+//   the sibling's term    its buckets                           the route looks there if it
+//   one of some values    (label, value) for each of them       lists that value first
+//   a pattern             (label, pattern)                      has that pattern
+//                         (label)                               lists values of that label
+//   none of those         KEY_OTHER                             always
+//
+// The keys are hashes. A collision only adds a candidate.
+#define KEY_OTHER 0
+
+struct bucket {
+    VEC_MEMBERS(const struct route *);
+};
+
+static uint64_t label_key(const struct term *term)
+{
+    return xxh64(term->matcher->name);
+}
+
+static uint64_t text_key(const struct term *term, str text)
+{
+    return hash_seeded(label_key(term), text);
+}
+
+static void bucket_add(struct tree *t, struct map *index, uint64_t key, const struct route *r)
+{
+    struct bucket *b = map_find(index, key, map_eq_any, NULL);
+    if (!b) {
+        b = arena_new(&t->w->mem, struct bucket);
+        map_insert(index, key, b);
+    }
+    vec_push_in(b, &t->w->mem, r);
+}
+
+// Returns the term whose bucket is smallest, or NULL if no term can be indexed.
+static const struct term *rarest_term(const struct map *index, struct terms terms)
+{
+    const struct term *rarest = NULL;
+    size_t least = SIZE_MAX;
+    for (const struct term *term = terms.items; term < terms.items + terms.count; term++) {
+        if (term->kind == TERM_NONE_OF || (term->kind == TERM_ONE_OF && term->values.count == 0))
+            continue;
+        str text = term->kind == TERM_PATTERN ? term->pattern : term->values.items[0];
+        const struct bucket *b = map_find(index, text_key(term, text), map_eq_any, NULL);
+        if ((b ? b->count : 0) < least) {
+            rarest = term;
+            least = b ? b->count : 0;
+        }
+    }
+    return rarest;
+}
+
+static void index_add(struct tree *t, struct map *index, const struct route *r)
+{
+    const struct term *term = rarest_term(index, t->facts[r->index].terms);
+    if (!term) {
+        bucket_add(t, index, KEY_OTHER, r);
+    } else if (term->kind == TERM_PATTERN) {
+        bucket_add(t, index, text_key(term, term->pattern), r);
+        bucket_add(t, index, label_key(term), r);
+    } else {
+        for (size_t i = 0; i < term->values.count; i++)
+            bucket_add(t, index, text_key(term, term->values.items[i]), r);
+    }
+}
+
+// Sets *first to a route of the bucket that matches all alerts of `c`, if that is an earlier one.
+static void search_bucket(struct tree *t, const struct map *index, uint64_t key,
+                          const struct condition *c, const struct route **first)
+{
+    struct steps *steps = &t->w->steps[WARNING_SHADOWED_ROUTE];
+    const struct bucket *b = map_find(index, key, map_eq_any, NULL);
+    for (size_t i = 0; b && i < b->count && steps->left; i++) {
+        const struct route *r = b->items[i];
+        if (*first && (*first)->index <= r->index)
+            return;
+        if (condition_implies(c, t->facts[r->index].terms, steps))
+            *first = r;
+    }
+}
+
+// Returns the first indexed route that matches all alerts of `c`, or NULL.
+static const struct route *find_cover(struct tree *t, const struct map *index,
+                                      const struct condition *c)
+{
+    struct steps *steps = &t->w->steps[WARNING_SHADOWED_ROUTE];
+    const struct route *first = NULL;
+    search_bucket(t, index, KEY_OTHER, c, &first);
+    for (const struct condition *part = c; part; part = part->rest) {
+        const struct term *term = part->term;
+        str text = part->is_listed ? part->values.items[0] : term->pattern;
+        if (!steps_take(steps, 10 + (term->matcher->name.n + text.n) / 16))
+            break;
+        if (part->is_listed)
+            search_bucket(t, index, label_key(term), c, &first);
+        if (part->is_listed || term->kind == TERM_PATTERN)
+            search_bucket(t, index, text_key(term, text), c, &first);
+    }
+    return first;
+}
+
+// Several routes can shadow one together, each for some values of a label. Returns the last of
+// them, or NULL.
+static const struct route *find_joint_cover(struct tree *t, const struct map *index,
+                                            const struct condition *c)
+{
+    struct steps *steps = &t->w->steps[WARNING_SHADOWED_ROUTE];
+    for (const struct condition *part = c; part && steps_take(steps, 1); part = part->rest) {
+        if (part->values.count < 2 || condition_find(c, part->term->matcher->name, steps) != part)
+            continue;
+        const struct route *last = NULL, *cover = NULL;
+        for (size_t i = 0; i < part->values.count && (i == 0 || cover); i++) {
+            struct condition one = {c, part->term, true, {&part->values.items[i], 1}};
+            cover = find_cover(t, index, &one);
+            last = cover && (!last || cover->index > last->index) ? cover : last;
+        }
+        if (cover)
+            return last;
+    }
+    return NULL;
+}
+
+static str shadow_advice(const struct tree *t, const struct route *r, const struct route *cover)
+{
+    struct terms terms = t->facts[cover->index].terms;
+    if (terms.count == 1 && str_eq(terms.items[0].pattern, S(".*")))
+        return S("\".*\" in the earlier route also matches alerts without that label; write \".+\" "
+                 "to require the label, or move that route to the end");
+    if (r->is_escalation)
+        return S("add \"continue: true\" to the earlier route, so that its alerts also reach this "
+                 "escalation");
+    if (cover->is_escalation)
+        return S("move this route before the escalation, and add \"continue: true\" to it");
+    return S("move this route before the earlier one, or add \"continue: true\" to the earlier one "
+             "to notify both");
+}
+
+static bool warn_if_shadowed(struct tree *t, const struct map *index, const struct route *r,
+                             const struct condition *c)
+{
+    struct warner *w = t->w;
+    if (index->count == 0 || !warner_wants(w, WARNING_SHADOWED_ROUTE))
+        return false;
+    const struct route *single = find_cover(t, index, c),
+                       *cover = single ? single : find_joint_cover(t, index, c);
+    if (!cover)
+        return false;
+    struct buf message = {.mem = &w->mem};
+    buf_printf(&message, "no alert reaches this %s to \"%.*s\": the route at %.*s %s",
+               r->is_escalation ? "escalation" : "route", STR(r->receiver->name),
+               STR(config_place_text(cover->node, &w->mem)),
+               single ? "matches all of its alerts first"
+                      : "and routes before that match all of its alerts first");
+    if (cover->mute_names.count + cover->active_names.count > 0)
+        buf_put(&message, S(", even while it is muted or inactive"));
+    warner_add(w, (struct warning){WARNING_SHADOWED_ROUTE, r->node, r, buf_str(&message),
+                                   shadow_advice(t, r, cover)});
+    return true;
+}
+
+// ---- escalations -------------------------------------------------------------------------------
+
+// Returns false if it is certain that `r` sends no first notification for an alert that meets `c`.
+static bool may_notify_first(struct tree *t, const struct route *r, const struct condition *c)
+{
+    struct steps *steps = &t->w->steps[WARNING_LONE_ESCALATION];
+    if (!t->facts[r->index].notifies_first)
+        return false;
+    struct arena_mark mark = arena_mark(&t->scratch);
+    bool is_disjoint =
+        condition_is_impossible(condition_and(c, t->facts[r->index].terms, steps, &t->scratch));
+    arena_rewind(&t->scratch, mark);
+    return !is_disjoint;
+}
+
+// An alert reaches a sibling of `r` as well if the earlier one of the two has `continue`.
+static bool may_share_with_sibling(struct tree *t, const struct route *r, const struct condition *c)
+{
+    struct steps *steps = &t->w->steps[WARNING_LONE_ESCALATION];
+    const struct route *const *siblings = r->parent->children;
+    size_t position = t->facts[r->index].position;
+    for (size_t i = position; i-- > 0;) {
+        if (!steps_take(steps, 1) ||
+            (siblings[i]->is_continue && may_notify_first(t, siblings[i], c)))
+            return true;
+    }
+    for (size_t i = position + 1; r->is_continue && i < r->parent->child_count; i++) {
+        if (!steps_take(steps, 1) || may_notify_first(t, siblings[i], c))
+            return true;
+    }
+    return false;
+}
+
+static void warn_if_lone_escalation(struct tree *t, const struct route *r,
+                                    const struct condition *c)
+{
+    // A subtree of escalations gets one warning, at its top.
+    if (t->facts[r->index].notifies_first || !warner_wants(t->w, WARNING_LONE_ESCALATION) ||
+        (r->parent && !t->facts[r->parent->index].notifies_first))
+        return;
+    for (const struct route *above = r; above->parent; above = above->parent) {
+        if (may_share_with_sibling(t, above, c))
+            return;
+    }
+    str message = arena_printf(&t->w->mem,
+                               "nobody is notified before this escalation to \"%.*s\": its alerts "
+                               "reach no route that is not an escalation",
+                               STR(r->receiver->name));
+    warner_add(t->w, (struct warning){WARNING_LONE_ESCALATION, r->node, r, message,
+                                      S("put a route with the same matchers and \"continue: true\" "
+                                        "before it, for the person on call")});
+}
+
+// ---- the walk ----------------------------------------------------------------------------------
+
+// `c` holds for the alerts that match `r` and its ancestors. A route that no alert reaches gets one
+// warning, and the routes below it get none.
+static void visit(struct tree *t, const struct route *r, const struct condition *c)
+{
+    defer(map_done) struct map index = {0};
+    warn_if_lone_escalation(t, r, c);
+    warn_of_time_intervals(t->w, r);
+    for (size_t i = 0; i < r->child_count; i++) {
+        const struct route *child = r->children[i];
+        struct arena_mark mark = arena_mark(&t->scratch);
+        const struct condition *its =
+            condition_and(c, t->facts[child->index].terms,
+                          &t->w->steps[WARNING_IMPOSSIBLE_MATCHERS], &t->scratch);
+        if (condition_is_impossible(its)) {
+            warner_add_impossible(t->w, its, "this route", child);
+        } else if (!warn_if_shadowed(t, &index, child, its)) {
+            visit(t, child, its);
+            if (!child->is_continue)
+                index_add(t, &index, child);
+        }
+        arena_rewind(&t->scratch, mark);
+    }
+}
+
+void warn_of_routes(struct warner *w)
+{
+    struct tree t = {.w = w,
+                     .facts = arena_array(&w->mem, struct route_facts, w->config->route_count)};
+    arena_alloc(&t.scratch, 1); // keeps the first block, which each rewind would free otherwise
+    collect_facts(&t, w->config->route, 0);
+    visit(&t, w->config->route, NULL);
+    arena_done(&t.scratch);
+}

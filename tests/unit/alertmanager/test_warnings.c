@@ -1,0 +1,414 @@
+// SPDX-License-Identifier: Apache-2.0
+// The warnings about a configuration: what triggers each, and the near misses that do not.
+#include "alertmanager/config/warnings.h"
+
+#include "base/core/rand.h"
+#include "tests/support/check.h"
+#include "tests/support/fake_env.h"
+
+#define RECEIVERS "receivers: [{name: a}, {name: b}]\n"
+
+struct world {
+    struct fake_env fake; // its date is 2026-01-05
+    struct config *config;
+    struct config_findings found;
+    struct route_list routes;
+};
+
+static void world_init(struct world *w, str text)
+{
+    *w = (struct world){0};
+    fake_env_init(&w->fake);
+    struct err err = ERR_INIT;
+    w->config = config_load(text, S("am.yml"), &(struct config_options){.env = &w->fake.env}, &err);
+    check_err(&err, "");
+    config_warnings(w->config, &(struct warning_options){.env = &w->fake.env, .routes = &w->routes},
+                    &w->found);
+}
+
+static void world_done(struct world *w)
+{
+    route_list_done(&w->routes);
+    config_findings_done(&w->found);
+    config_unref(w->config);
+    fake_env_done(&w->fake);
+}
+
+struct row {
+    const char *yaml;
+    const char *want; // "<check> <key>" for each warning
+};
+
+// Loads each row's YAML between `before` and `after`.
+static void check_rows(const char *before, const char *after, const struct row *rows, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        defer(buf_done) struct buf text = {0}, got = {0};
+        buf_printf(&text, "%s%s%s", before, rows[i].yaml, after);
+        defer(world_done) struct world w;
+        world_init(&w, buf_str(&text));
+        for (size_t j = 0; j < w.found.count; j++)
+            buf_printf(&got, "%s%.*s %.*s", j ? ", " : "", STR(w.found.items[j].diagnostic.check),
+                       STR(w.found.items[j].key));
+        if (!str_eq(buf_str(&got), str_c(rows[i].want)))
+            print_message("%s\n", rows[i].yaml);
+        check_str(buf_str(&got), str_c(rows[i].want));
+    }
+}
+
+static void check_routes(const struct row *rows, size_t count)
+{
+    check_rows(RECEIVERS "time_intervals: [{name: night, time_intervals: [{times: [{start_time: "
+                         "'00:00', end_time: '06:00'}]}]}]\nroute: {receiver: a, routes: [",
+               "]}", rows, count);
+}
+
+// ---- routes ------------------------------------------------------------------------------------
+
+#define SECOND "shadowed-route route.routes[1]"
+
+static void shadowed_routes_are_found(UNUSED void **state)
+{
+    static const struct row ROWS[] = {
+        {"{matchers: [x=1]}, {matchers: [x=1]}", SECOND},
+        {"{}, {matchers: [x=1]}", SECOND},
+        {"{match: {x: 1}}, {matchers: [x=1, y=2], continue: true}", SECOND},
+        {"{matchers: [x=~1|2|3]}, {match_re: {x: '^(3|1)$'}}", SECOND},
+        {"{matchers: [x=~db.*]}, {matchers: [x=~db1|db2]}", SECOND},
+        {"{matchers: [x=~db.*]}, {match_re: {x: db.*}}", SECOND},
+        {"{matchers: [x=~.*]}, {matchers: [y=1]}", SECOND},
+        {"{matchers: [x=~.+]}, {matchers: [x=~db.*]}", SECOND},
+        {"{matchers: [x!=1]}, {matchers: [x=2]}", SECOND},
+        {"{matchers: [x!=1]}, {matchers: [x!~1|2]}", SECOND},
+        {"{matchers: [x=1], mute_time_intervals: [night]}, {matchers: [x=1]}", SECOND},
+        {"{matchers: [x=1], active_time_intervals: [night]}, {matchers: [x=1]}", SECOND},
+        {"{}, {routes: [{}, {}]}", SECOND},
+        {"{matchers: [x=1]}, {matchers: [x=2]}, {matchers: [x=~1|2]}",
+         "shadowed-route route.routes[2]"},
+        {"{matchers: [x=1], routes: [{matchers: [x=1, y=2]}, {matchers: [y=2]}]}",
+         "shadowed-route route.routes[0].routes[1]"},
+
+        {"{matchers: [x=1], continue: true}, {matchers: [x=1]}", ""},
+        {"{matchers: [x=1, y=2]}, {matchers: [x=1]}, {}", ""},
+        {"{matchers: [x=1]}, {matchers: [y=1]}", ""},
+        {"{matchers: [x=1]}, {matchers: [x=2]}, {matchers: [x=~1|2|3]}", ""},
+        {"{matchers: [x=1, y=1]}, {matchers: [x=2]}, {matchers: [x=~1|2]}", ""},
+        {"{matchers: [x=~.+]}, {matchers: [x!=1]}", ""},
+        {"{matchers: [x=~db.*]}, {matchers: [x!~db.*]}", ""},
+        {"{matchers: [x=~db.*]}, {matchers: [x=mydb]}", ""},
+        {"{matchers: [x=a.b]}, {matchers: [x=~a.b]}", ""},
+        {"{matchers: [x=a]}, {matchers: ['x=~(?i)a']}", ""},
+        {"{matchers: [x=a]}, {matchers: ['x=~(a)|(b)']}", ""},
+        {"{matchers: [x!~1|2]}, {matchers: [x!=1]}", ""},
+    };
+    check_routes(ROWS, ARRAY_LEN(ROWS));
+}
+
+#define IMPOSSIBLE "impossible-matchers route.routes[0]"
+
+static void impossible_matchers_are_found(UNUSED void **state)
+{
+    static const struct row ROWS[] = {
+        {"{matchers: [x=1, x=2]}", IMPOSSIBLE},
+        {"{matchers: [x=1, x!=1]}", IMPOSSIBLE},
+        {"{match: {x: web}, match_re: {x: db.*}}", IMPOSSIBLE},
+        {"{matchers: [x=~1|2, x!=1, x!=2]}", IMPOSSIBLE},
+        {"{matchers: [x!~.*]}", IMPOSSIBLE},
+        {"{matchers: [x=~db.*, x!~db.*]}", IMPOSSIBLE},
+        {"{matchers: [x=1], routes: [{routes: [{matchers: [x=2], routes: [{}, {}]}]}]}",
+         IMPOSSIBLE ".routes[0].routes[0]"},
+
+        {"{matchers: [x=1, y=2]}", ""},
+        {"{matchers: [x!=1, x!=2]}", ""},
+        {"{matchers: [x=~1|2, x!=1]}", ""},
+        {"{matchers: [x!~.+, 'x=\"\"']}", ""},
+        {"{matchers: [x=~db.*, x=~.*1]}", ""},
+        {"{matchers: [x=~1|2], routes: [{matchers: [x=2]}]}", ""},
+    };
+    check_routes(ROWS, ARRAY_LEN(ROWS));
+}
+
+#define LEAD "receiver: b, escalation: true"
+
+static void lone_escalations_are_found(UNUSED void **state)
+{
+    static const struct row ROWS[] = {
+        {"{matchers: [x=1], " LEAD "}", "lone-escalation route.routes[0]"},
+        {"{matchers: [x=1], " LEAD "}, {matchers: [x=1]}",
+         "lone-escalation route.routes[0], " SECOND},
+        {"{matchers: [x=1]}, {matchers: [x=1], " LEAD "}", SECOND},
+        {"{matchers: [x=2], continue: true}, {matchers: [x=1], " LEAD "}",
+         "lone-escalation route.routes[1]"},
+        {"{matchers: [x=1], routes: [{" LEAD "}]}", "lone-escalation route.routes[0].routes[0]"},
+        {"{" LEAD ", routes: [{matchers: [x=1]}, {matchers: [x=2]}]}",
+         "lone-escalation route.routes[0]"},
+
+        {"{matchers: [x=1], continue: true}, {matchers: [x=1], " LEAD "}", ""},
+        {"{matchers: [x=1], continue: true, " LEAD "}, {matchers: [x=1]}", ""},
+        {"{continue: true}, {matchers: [x=1], routes: [{" LEAD "}]}", ""},
+        {"{" LEAD ", routes: [{receiver: a, escalation: false, continue: true}, {}]}", ""},
+    };
+    check_routes(ROWS, ARRAY_LEN(ROWS));
+}
+
+static void put_random_routes(struct buf *text, struct rand *rand, int depth)
+{
+    static const char *const OPS[] = {"=", "=", "!=", "=~", "=~", "!~"};
+    static const char *const VALUES[] = {"a",  "b",  "ab",  "",      "a|b",     "a|",
+                                         ".*", ".+", "a.*", "[ab]+", "^(b|ab)$"};
+    buf_put(text, S("routes: ["));
+    for (uint64_t n = depth ? rand_below(rand, 5) : 0; n > 0; n--) {
+        buf_put(text, S("{matchers: ["));
+        for (uint64_t m = rand_below(rand, 3); m > 0; m--) {
+            char name = "xy"[rand_below(rand, 2)];
+            uint64_t op = rand_below(rand, ARRAY_LEN(OPS));
+            buf_printf(text, "'%c%s\"%s\"', ", name, OPS[op],
+                       VALUES[rand_below(rand, op < 3 ? 4 : ARRAY_LEN(VALUES))]);
+        }
+        buf_printf(text, "], continue: %s, ", rand_below(rand, 3) ? "false" : "true");
+        put_random_routes(text, rand, depth - 1);
+        buf_put(text, S("}, "));
+    }
+    buf_put(text, S("]"));
+}
+
+static void check_unreached(const struct world *w, const struct labels *labels)
+{
+    defer(route_list_done) struct route_list matched = {0};
+    route_match(w->config->route, labels, &matched);
+    for (size_t i = 0; i < matched.count; i++) {
+        for (const struct route *r = matched.items[i]; r; r = r->parent) {
+            for (size_t j = 0; j < w->routes.count; j++)
+                assert_true(w->routes.items[j] != r);
+        }
+    }
+}
+
+static void no_alert_reaches_a_reported_route(UNUSED void **state)
+{
+    static const char *const VALUES[] = {"", "a", "b", "ab", "ac", "ba", "c"};
+    const size_t n = ARRAY_LEN(VALUES);
+    defer(label_store_done) struct label_store store;
+    label_store_init(&store, 1);
+    struct rand rand;
+    rand_seed(&rand, 1);
+    size_t reported = 0;
+    for (int round = 0; round < 300; round++) {
+        defer(buf_done) struct buf text = {0};
+        buf_put(&text, S(RECEIVERS "route: {receiver: a, "));
+        put_random_routes(&text, &rand, 3);
+        buf_put(&text, S("}"));
+        defer(world_done) struct world w;
+        world_init(&w, buf_str(&text));
+        reported += w.routes.count;
+        for (size_t i = 0; i < n * n; i++) {
+            struct label pairs[] = {{S("x"), str_c(VALUES[i / n])}, {S("y"), str_c(VALUES[i % n])}};
+            defer(labels_unref_p) struct labels *labels = labels_get(&store, pairs, 2);
+            check_unreached(&w, labels);
+        }
+    }
+    assert_true(reported > 300);
+}
+
+// ---- time intervals, rules, receivers ----------------------------------------------------------
+
+#define TIMES(from, to) "times: [{start_time: '" from "', end_time: '" to "'}]"
+#define INTERVAL        "\ntime_intervals: [{name: t, time_intervals: ["
+#define MUTED           "always-muted route.routes[0].mute_time_intervals"
+#define INACTIVE        "never-active route.routes[0].active_time_intervals"
+
+static void routes_that_are_always_muted_are_found(UNUSED void **state)
+{
+    static const struct row ROWS[] = {
+        {"{}", MUTED},
+        {"{" TIMES("00:00", "24:00") "}", MUTED},
+        {"{weekdays: ['monday:friday']}, {weekdays: [saturday, sunday]}", MUTED},
+        {"{" TIMES("00:00", "09:00") "}, {" TIMES("09:00", "24:00") "}", MUTED},
+        {"{days_of_month: ['1:-1'], months: ['1:12']}", MUTED},
+
+        {"", ""},
+        {"{" TIMES("00:00", "23:59") "}", ""},
+        {"{weekdays: ['monday:saturday']}", ""},
+        {"{days_of_month: ['1:30']}", ""},
+        {"{years: ['2026:2027']}", ""},
+        {"{" TIMES("00:00", "09:00") "}, {location: Local, " TIMES("09:00", "24:00") "}", ""},
+    };
+    check_rows(RECEIVERS "route: {receiver: a, routes: [{mute_time_intervals: [t]}]}" INTERVAL,
+               "]}]", ROWS, ARRAY_LEN(ROWS));
+    static const struct row WHILE_ACTIVE[] = {
+        {"{" TIMES("08:00", "17:00") "}", MUTED},
+        {"{" TIMES("08:00", "16:59") "}", ""},
+        {"{location: Local, " TIMES("08:00", "17:00") "}", ""},
+    };
+    check_rows(RECEIVERS "route: {receiver: a, routes: [{mute_time_intervals: [t], "
+                         "active_time_intervals: [day]}]}" INTERVAL,
+               "]}, {name: day, time_intervals: [{" TIMES("09:00", "17:00") "}]}]", WHILE_ACTIVE,
+               ARRAY_LEN(WHILE_ACTIVE));
+}
+
+static void routes_that_are_never_active_are_found(UNUSED void **state)
+{
+    static const struct row ROWS[] = {
+        {"", INACTIVE},
+        {"{weekdays: []}", INACTIVE},
+        {"{years: ['2020:2025']}", INACTIVE},
+        {"{months: [february], days_of_month: ['30']}", INACTIVE},
+
+        {"{}", ""},
+        {"{years: ['2030']}", ""},
+        {"{years: ['2025']}, {" TIMES("23:58", "23:59") "}", ""},
+        {"{months: [february], days_of_month: ['29'], weekdays: [thursday]}", ""},
+    };
+    check_rows(RECEIVERS "route: {receiver: a, routes: [{active_time_intervals: [t]}]}" INTERVAL,
+               "]}]", ROWS, ARRAY_LEN(ROWS));
+}
+
+static void inhibition_rules_are_checked(UNUSED void **state)
+{
+    static const struct row ROWS[] = {
+        {"source_matchers: [x=1]", "broad-inhibition inhibit_rules[0]"},
+        {"source_matchers: [x=1], target_match_re: {y: .*}", "broad-inhibition inhibit_rules[0]"},
+        {"source_matchers: [x=1], target_matchers: [alertname=~.+], equal: []",
+         "broad-inhibition inhibit_rules[0]"},
+        {"target_matchers: [x=1]", "broad-inhibition inhibit_rules[0]"},
+        {"source_matchers: [x=1, x=2]", "impossible-matchers inhibit_rules[0]"},
+        {"target_matchers: [x=1, x=2], equal: [y]", "impossible-matchers inhibit_rules[0]"},
+
+        {"source_matchers: [x=1], equal: [y]", ""},
+        {"source_matchers: [x=1], target_matchers: [x=2]", ""},
+        {"source_matchers: [x=1], target_matchers: [y=~.+]", ""},
+        {"", ""},
+    };
+    check_rows(RECEIVERS "route: {receiver: a}\ninhibit_rules: [{", "}]", ROWS, ARRAY_LEN(ROWS));
+}
+
+#define HOOK "webhook_configs: [{url: 'http://hook.example'}]"
+
+static void unused_receivers_are_found(UNUSED void **state)
+{
+    static const struct row ROWS[] = {
+        {"{name: a}, {name: b, " HOOK "}", "unused-receiver receivers[1]"},
+        {"{name: a}, {name: b, fallback: {receiver: c}, " HOOK "}, {name: c, " HOOK "}",
+         "unused-receiver receivers[1], unused-receiver receivers[2]"},
+
+        {"{name: a, fallback: {receiver: b}, " HOOK "}, {name: b, fallback: {receiver: c}, " HOOK
+         "}, {name: c, " HOOK "}",
+         ""},
+        {"{name: a}, {name: 'null'}", ""},
+    };
+    check_rows("route: {receiver: a}\nreceivers: [", "]", ROWS, ARRAY_LEN(ROWS));
+}
+
+// ---- variables ---------------------------------------------------------------------------------
+
+#define IN_TEXT   "unexpanded-variable global.smtp_from"
+#define IN_SECRET "unexpanded-variable global.smtp_auth_password"
+
+static void variables_are_found(UNUSED void **state)
+{
+    static const struct row ROWS[] = {
+        {"smtp_from: '${FROM}'", IN_TEXT},
+        {"smtp_from: $from", IN_TEXT},
+        {"smtp_from: 'alerts@$DOMAIN'", IN_TEXT},
+        {"smtp_from: 'on ${site:-here}'", IN_TEXT},
+        {"smtp_from: '{{ $x := 1 }} in $CLUSTER_NAME now'", IN_TEXT},
+        {"smtp_from: &v '${FROM}', smtp_hello: *v", IN_TEXT},
+        {"smtp_auth_password: '${password}'", IN_SECRET},
+        {"smtp_auth_password: $SMTP_PASSWORD", IN_SECRET},
+        {"smtp_auth_password: 'key-${KEY}'", IN_SECRET},
+
+        {"smtp_from: '{{ range $I_X, $A := .Alerts }}{{ $A }}{{ end }}'", ""},
+        {"smtp_from: '{{ reReplaceAll \"(?P<host>.*)$\" \"${host}\" .Receiver }}'", ""},
+        {"smtp_from: '^(a|b)$|^c$ ${1} $1 $'", ""},
+        {"smtp_from: 'costs $5, US$10 or ${{ .Receiver }}, in $USD'", ""},
+        {"smtp_from: '$labels.instance $${NAME} \\$NAME ${__data.name}'", ""},
+        {"smtp_auth_password: $ECRET1", ""},
+        {"smtp_auth_password: $ecret", ""},
+        {"smtp_auth_password: 'x9$K_Q2'", ""},
+        {"smtp_auth_password: 'p${aB}7'", ""},
+        {"smtp_auth_password: '$2y$10$ABC_DEF'", ""},
+    };
+    check_rows(RECEIVERS "route: {receiver: a}\nglobal: {", "}", ROWS, ARRAY_LEN(ROWS));
+}
+
+// ---- texts and limits --------------------------------------------------------------------------
+
+static void warnings_name_the_other_place_and_no_secret(UNUSED void **state)
+{
+    defer(world_done) struct world w;
+    world_init(&w, S("global:\n"
+                     "  smtp_auth_password: $UPER_DUPER\n"
+                     "  smtp_auth_secret: ${SMTP_KEY:-hunter2}\n"
+                     "route:\n"
+                     "  receiver: a\n"
+                     "  routes:\n"
+                     "  - matchers: [x=1]\n"
+                     "    routes: [{matchers: [x=2]}]\n"
+                     "  - matchers: [x=1]\n"
+                     "  - match_re: {y: .*}\n"
+                     "  - matchers: [z=1]\n" RECEIVERS));
+    defer(buf_done) struct buf printed = {0};
+    for (size_t i = 0; i < w.found.count; i++)
+        config_finding_put(&w.found.items[i], false, &printed);
+    static const char *const PARTS[] = {
+        "satisfies x=\"2\" and x=\"1\" (from the route at am.yml:7)",
+        "am.yml:9:5: warning: route.routes[1]: no alert reaches this route to \"a\"",
+        "the route at am.yml:7 matches all",
+        "write \".+\" to require the label",
+        "this secret looks like a $VARIABLE",
+        "write ${SMTP_KEY}, or"};
+    for (size_t i = 0; i < ARRAY_LEN(PARTS); i++)
+        assert_true(str_find_str(buf_str(&printed), str_c(PARTS[i])) != STR_NONE);
+    assert_true(str_find_str(buf_str(&printed), S("UPER")) == STR_NONE);
+    assert_true(str_find_str(buf_str(&printed), S("hunter2")) == STR_NONE);
+}
+
+// Loads `count` siblings with the matchers <prefix><number>. The numbers repeat after `distinct`.
+static void world_init_siblings(struct world *w, const char *prefix, int count, int distinct)
+{
+    defer(buf_done) struct buf text = {0};
+    buf_put(&text, S(RECEIVERS "route:\n  receiver: a\n  routes:\n"));
+    for (int i = 0; i < count; i++)
+        buf_printf(&text, "  - matchers: [%s%d]\n", prefix, i % distinct);
+    world_init(w, buf_str(&text));
+}
+
+static void large_trees_are_checked_within_the_limits(UNUSED void **state)
+{
+    struct world w;
+    // Comparing all pairs of these would take more than WARNING_STEPS_MAX.
+    world_init_siblings(&w, "severity=page, team=~db.*", 4001, 4000);
+    assert_int_equal(w.found.count, 1);
+    check_str(w.found.items[0].key, S("route.routes[4000]"));
+    world_done(&w);
+
+    world_init_siblings(&w, "team=", 200, 1);
+    assert_int_equal(config_findings_count(&w.found, DIAGNOSTIC_WARNING), WARNINGS_PER_CHECK_MAX);
+    check_str(w.found.items[WARNINGS_PER_CHECK_MAX].diagnostic.message,
+              S("only the first 50 warnings of this check are shown"));
+    world_done(&w);
+
+    world_init_siblings(&w, "team!=", 6000, 6000); // these cannot be indexed
+    assert_int_equal(w.found.count, 1);
+    check_str(w.found.items[0].diagnostic.message,
+              S("this check stopped early, because the configuration is too large"));
+    world_done(&w);
+}
+
+int test_warnings(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(shadowed_routes_are_found),
+        cmocka_unit_test(impossible_matchers_are_found),
+        cmocka_unit_test(lone_escalations_are_found),
+        cmocka_unit_test(no_alert_reaches_a_reported_route),
+        cmocka_unit_test(routes_that_are_always_muted_are_found),
+        cmocka_unit_test(routes_that_are_never_active_are_found),
+        cmocka_unit_test(inhibition_rules_are_checked),
+        cmocka_unit_test(unused_receivers_are_found),
+        cmocka_unit_test(variables_are_found),
+        cmocka_unit_test(warnings_name_the_other_place_and_no_secret),
+        cmocka_unit_test(large_trees_are_checked_within_the_limits),
+    };
+    return run_group("warnings", tests);
+}
