@@ -83,6 +83,12 @@ import { iso, setServerTime } from "./time.js";
  *     matchers: { text: string, fits?: true }[], delivery?: Delivery, routes: Route[], leftOut: number,
  * }} Route */
 
+/** A warning about the configuration. `route` is the id of the route that it is about.
+ * @typedef {{
+ *     check: string, severity: "warning" | "info", message: string, advice?: string,
+ *     file?: string, line?: number, column?: number, key?: string, route?: string,
+ * }} ConfigWarning */
+
 /** @template T @typedef {{ name: string, address?: string, isSelf?: true, isSuspect?: true, says?: T }} Peer */
 
 /** @typedef {{ peer: string, key: string, bytes: number, ageMs: number, isSendingState?: true }} Lag */
@@ -199,7 +205,7 @@ export const saveSilence = async (body) => (await call("POST", "silences", undef
 /** @type {(id: string) => Promise<null>} */
 export const expireSilence = (id) => call("DELETE", "silence/" + encodeURIComponent(id));
 
-/** @type {(labels: Labels) => Promise<{ root: Route, mayTest?: true }>} */
+/** @type {(labels: Labels) => Promise<{ root: Route, warnings: ConfigWarning[], mayTest?: true }>} */
 export const routes = (labels) => call("GET", "pages/routes", labelParams(labels));
 /** @type {(g: GroupName) => Promise<Why>} */
 export const why = (g) => call("GET", "pages/why", groupParams(g));

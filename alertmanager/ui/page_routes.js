@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The routing tree, and the routes that match the labels that one types.
+// The routing tree, the routes that match the labels that one types, and the warnings about the configuration.
 import { suppressionLine } from "./alert_words.js";
 import * as api from "./api.js";
 import { h } from "./dom.js";
@@ -11,7 +11,7 @@ import { chips, error, facts, joined, panel, shape, verdict } from "./pieces.js"
 import { testButton } from "./test_notification.js";
 import { counted, span } from "./words.js";
 
-/** @import { Delivery, Route } from "./api.js" */
+/** @import { ConfigWarning, Delivery, Route } from "./api.js" */
 /** @import { Child } from "./dom.js" */
 
 const VERDICTS = { unreached: "", refuses: "no match", late: "an earlier route matched", passes: "matches, and so does a child",
@@ -20,15 +20,37 @@ const VERDICTS = { unreached: "", refuses: "no match", late: "an earlier route m
 /** @param {Route} route @returns {(Route & Delivery)[]} */
 const matchedRoutes = (route) => (route.delivery ? [{ ...route, ...route.delivery }] : route.routes.flatMap(matchedRoutes));
 
-/** @param {Route} route @returns {Child} */
-const viewRoute = (route) => h("li", { key: route.id, "data-verdict": route.verdict },
+/** @param {Route} route @returns {string[]} */
+const routeIds = (route) => [route.id, ...route.routes.flatMap(routeIds)];
+
+/** @param {string} text */
+const sentence = (text) => text[0].toUpperCase() + text.slice(1) + ".";
+
+/** @param {ConfigWarning} w */
+const viewWarning = (w) => h("div.finding", null, shape(w.severity, w.severity),
+    h("div", null, h("p", null, sentence(w.message)), w.advice && h("p.soft", null, sentence(w.advice)),
+        h("p.soft", null, joined([w.line !== undefined && `${w.file}:${w.line}`, !w.route && w.key, w.check]))));
+
+/** The number of warnings, and those that the tree does not show at a route.
+ * @param {Route} root @param {ConfigWarning[]} warnings */
+function viewWarnings(root, warnings) {
+    const shown = new Set(routeIds(root));
+    const others = warnings.filter((w) => !w.route || !shown.has(w.route)), inTree = warnings.length - others.length;
+    return warnings.length > 0 && panel("Configuration warnings", others.map(viewWarning),
+        h("p.soft", null, inTree > 0 && `The tree shows ${counted(inTree, "warning")} about routes. `,
+            h("a", { href: "manual/config-warnings.md", target: "_blank" }, "What the warnings mean")));
+}
+
+/** @param {Route} route @param {ConfigWarning[]} warnings @returns {Child} */
+const viewRoute = (route, warnings) => h("li", { key: route.id, "data-verdict": route.verdict },
     h("div.route", null, shape(route.verdict === "takes" ? "good" : "other"),
         h("span.line", null,
             route.matchers.length ? route.matchers.map((m) =>
                 h(route.verdict === "refuses" && !m.fits ? "s.chip" : "span.chip", null, m.text)) : "everything",
             h("b", null, "→ " + route.receiver)),
         h("span.soft", null, joined([VERDICTS[route.verdict], route.continues && "continue", route.isEscalation && "escalation"]))),
-    route.routes.length + route.leftOut > 0 && h("ul", null, route.routes.map(viewRoute),
+    warnings.filter((w) => w.route === route.id).map(viewWarning),
+    route.routes.length + route.leftOut > 0 && h("ul", null, route.routes.map((child) => viewRoute(child, warnings)),
         route.leftOut > 0 && h("li", null, h("div.route.soft", null, `and ${counted(route.leftOut, "other route")}`))));
 
 export class RoutesPage {
@@ -70,6 +92,7 @@ export class RoutesPage {
 
     view() {
         const root = this.tree.value?.root, matches = root ? matchedRoutes(root) : [];
+        const warnings = this.tree.value?.warnings ?? [];
         const unfit = this.box.allMatchers.filter((m) => m.op !== "=");
         return h("div.stack", null,
             h("div", null, h("h1", null, "Routes"), h("p.soft", null, "Type the labels of an alert to see who would be notified.")),
@@ -82,7 +105,8 @@ export class RoutesPage {
                     t.suppressions.map((suppression) => [`${t.receiver} would not be notified now. `, suppressionLine(suppression)])))),
             root && h("div", { class: matches.length > 0 && "columns" },
                 panel(matches.length ? "Matched routes" : "Routing tree",
-                    h("ul.tree", { "data-tried": matches.length > 0 }, viewRoute(root))),
-                h("div.stack", null, matches.map((matched) => this.viewMatched(matched)))));
+                    h("ul.tree", { "data-tried": matches.length > 0 }, viewRoute(root, warnings))),
+                h("div.stack", null, matches.map((matched) => this.viewMatched(matched)))),
+            root && viewWarnings(root, warnings));
     }
 }

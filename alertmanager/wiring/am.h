@@ -32,6 +32,8 @@ struct am_runtime {
     struct list node; // in am->reload.retired, once another runtime is active
     struct am *am;
     struct config *config;
+    struct config_findings warnings; // config/warnings.h; sorted
+    struct route_list warned_routes; // the route of each warning, or NULL, by its `number`
     struct templates templates;
     struct tplcache *texts, *html_texts; // caches of compiled templated fields
     struct zones zones;                  // time zones that templates have used
@@ -183,6 +185,8 @@ void am_log_load_failed(struct am *am, const struct err *why);
 void am_runtime_apply(struct am *am, struct am_runtime *fresh /* takes */);
 // am_template_errors.c: logs which templates of the configuration cannot be rendered.
 void am_warn_of_template_errors(const struct log *log, const struct am_runtime *r);
+// am_warnings.c: sets the runtime's warnings, and logs the first few.
+void am_runtime_find_warnings(struct am_runtime *r);
 // Reloads the configuration file. If that fails, the active configuration stays.
 bool am_reload(struct am *am, struct err *err);
 

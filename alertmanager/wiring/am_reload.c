@@ -65,6 +65,7 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh)
     log_unused_receivers(am, fresh->config);
     route_walk(fresh->config->route, warn_of_intervals, am);
     am_warn_of_template_errors(&am->log, fresh);
+    am_runtime_find_warnings(fresh);
     am_events_configure(am, fresh->config);
     am_traces_configure(am, fresh->config);
     am->runtime = fresh;

@@ -213,6 +213,8 @@ void am_runtime_free(struct am_runtime *r)
     tplcache_free(r->html_texts);
     templates_done(&r->templates);
     zones_done(&r->zones);
+    config_findings_done(&r->warnings);
+    route_list_done(&r->warned_routes);
     config_unref(r->config);
     mem_free(r);
 }

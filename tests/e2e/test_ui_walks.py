@@ -9,6 +9,16 @@ from datetime import datetime, timedelta, timezone
 import browser
 from night import Night, PageTest
 
+MISTAKEN = """
+global: {smtp_auth_password: '${SMTP_PASSWORD}'}
+route:
+  receiver: on-call
+  routes:
+  - {matchers: [severity=page]}
+  - {matchers: [severity=page], receiver: lead, escalation: true, group_wait: 15m}
+receivers: [{name: on-call}, {name: lead}, {name: spare, webhook_configs: [{url: 'http://127.0.0.1:1/'}]}]
+"""
+
 
 class Walks(PageTest):
     @classmethod
@@ -94,6 +104,20 @@ class Walks(PageTest):
         self.assertEqual(page.clicks, 3)
         page.click("Send the resolved", "dialog")
         self.assertEqual([m.status for m in self.night.sink.wait(2, name="Trial", peer="web-chat")], ["firing", "resolved"])
+
+    def test_find_out_why_a_route_gets_nothing(self):
+        am = self.world.alertmanager("mistaken", MISTAKEN).start()
+        self.addCleanup(am.stop)
+        self.assertIn("check=shadowed-route", am.log())
+        self.assertNotIn("check=unused-receiver", am.log())
+        page = self.page
+        page.go(f"http://{am.address}/#/routes")
+        page.wait_text('No alert reaches this escalation to "lead"', ".tree li li:nth-child(2)")
+        page.wait_text("The variable SMTP_PASSWORD was not replaced", ".panel > .finding")
+        page.wait_text("The tree shows 1 warning")
+        self.assertEqual(page.evaluate("document.querySelectorAll('.finding').length"), 3)
+        if os.path.exists(browser.AXE):
+            self.assertEqual(page.barriers(), [])
 
     def test_compare_peers(self):
         self.page.click("Peers", "nav")

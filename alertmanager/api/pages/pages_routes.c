@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /api/v2/pages/routes: the routing tree, and how each route treats an alert with the given
-// labels. route_match decides, as it does for a real alert.
+// labels. route_match decides, as it does for a real alert. The response also has the warnings
+// about the configuration.
 #include "alertmanager/api/pages/pages.h"
 
 #define BYSTANDERS_MAX 300 // the most routes that are shown although the alert does not match them
@@ -87,6 +88,21 @@ static void put_route(struct exploration *e, const struct route *route)
     json_object_end(w);
 }
 
+static void put_warnings(struct json_writer *w, const struct am_runtime *runtime)
+{
+    json_member_array(w, "warnings");
+    for (size_t i = 0; i < runtime->warnings.count; i++) {
+        const struct config_finding *warning = &runtime->warnings.items[i];
+        const struct route *route = runtime->warned_routes.items[warning->number];
+        json_object_begin(w);
+        config_finding_put_json(w, warning);
+        if (route)
+            json_member_str(w, "route", route->id);
+        json_object_end(w);
+    }
+    json_array_end(w);
+}
+
 void pages_get_routes(struct web_request *r, UNUSED str id)
 {
     const struct config *config = r->am->runtime->config;
@@ -108,5 +124,6 @@ void pages_get_routes(struct web_request *r, UNUSED str id)
     pages_put_flag(&e.w, "mayTest", r->am->opt.web_enable_receiver_tests);
     json_put_key(&e.w, S("root"));
     put_route(&e, config->route);
+    put_warnings(&e.w, r->am->runtime);
     pages_response_end(r, &e.w);
 }
