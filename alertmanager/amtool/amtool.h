@@ -102,6 +102,10 @@ struct amtool {
         int64_t workers;
     } import;
     struct {
+        bool fails_on_warnings;
+        struct flag_strs disabled;
+    } check;
+    struct {
         str config_file, expected;
         bool with_tree;
     } routes;

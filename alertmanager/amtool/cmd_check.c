@@ -5,6 +5,7 @@
 #include "alertmanager/amtool/amtool.h"
 #include "alertmanager/config/config.h"
 #include "alertmanager/config/field_check.h"
+#include "alertmanager/config/warnings.h"
 #include "base/env/env.h"
 #include "base/service/zones.h"
 #include "notify/templates/tplfuncs.h"
@@ -16,6 +17,8 @@ struct check {
     str path;
     size_t problems; // problems in the current file
     size_t failed;   // the number of files that failed
+    size_t warnings; // in all files
+    struct warning_options warning_options;
 };
 
 static void on_field_problem(void *owner, const struct field_problem *p)
@@ -29,6 +32,7 @@ static void on_field_problem(void *owner, const struct field_problem *p)
         buf_printf(out, " (receiver \"%.*s\")", STR(p->receiver));
     buf_put_c(out, '\n');
     c->problems += fails;
+    c->warnings += !fails;
 }
 
 static bool on_file_failure(void *owner, const struct err *err)
@@ -62,6 +66,16 @@ static void check_rejected(struct check *c, str text, const struct err *why)
     arena_done(&mem);
 }
 
+static void put_warnings(struct check *c, const struct config *config)
+{
+    defer(config_findings_done) struct config_findings found = {0};
+    config_warnings(config, &c->warning_options, &found);
+    config_findings_sort(&found);
+    for (size_t i = 0; i < found.count; i++)
+        config_finding_put(&found.items[i], false, &c->amtool->notes);
+    c->warnings += config_findings_count(&found, DIAGNOSTIC_WARNING);
+}
+
 static void check_loaded(struct check *c, str text, const struct config *config)
 {
     buf_printf(&c->amtool->out,
@@ -77,6 +91,7 @@ static void check_loaded(struct check *c, str text, const struct config *config)
         c->failed++;
     else if (config->templates.count > 0)
         buf_put(&c->amtool->out, S("  SUCCESS\n"));
+    put_warnings(c, config);
 }
 
 static void check_file(struct check *c)
@@ -122,12 +137,20 @@ bool cmd_check_config(struct amtool *t, struct err *err)
 {
     str standard_input = S("/dev/stdin");
     struct flag_strs files = t->args;
-    struct check c = {.amtool = t};
+    struct check c = {.amtool = t, .warning_options.env = t->env};
+    for (size_t i = 0; i < t->check.disabled.count; i++) {
+        enum warning_check check;
+        if (!warning_check_find(t->check.disabled.items[i], &check, err))
+            return err_wrap(err, "--disable");
+        c.warning_options.is_disabled[check] = true;
+    }
     if (files.count == 0) {
         if (t->world->is_stdin_interactive)
             return err_set(err, ERR_INVALID, "Failed to read from standard input");
         files = (struct flag_strs){&standard_input, 1};
     }
     check_files(t, &c, &files);
+    if (c.failed == 0 && c.warnings > 0 && t->check.fails_on_warnings)
+        return err_set(err, ERR_INVALID, "found %zu warning(s)", c.warnings);
     return c.failed == 0 || err_set(err, ERR_INVALID, "failed to validate %zu file(s)", c.failed);
 }

@@ -248,7 +248,12 @@ struct flags amtool_flags(struct amtool *t, struct arena *mem)
         {.name = "check-config",
          .help = "Check configuration files the way the server reads them, and the templates in "
                  "them and in the files they name: each templated field is rendered with sample "
-                 "alerts. Without a file, standard input is checked.",
+                 "alerts. Without a file, standard input is checked. Warnings about mistakes "
+                 "that lose notifications go to standard error.",
+         FLAGS(F("fail-on-warnings", FLAG_BOOL, check.fails_on_warnings, NULL,
+                 "Exit with 1 if a file has a warning."),
+               F("disable", FLAG_STRS, check.disabled, NULL,
+                 "Name of a check whose warnings are not wanted; repeatable.")),
          ARGS("check-files", "Files to check.")},
         cluster_command(mem),
         config_command(t, mem),

@@ -553,6 +553,26 @@ static void what_a_receiver_answered_is_shown(void **state)
     tool_world_done(&w);
 }
 
+static void warnings_fail_check_config_only_with_the_flag(void **state)
+{
+    (void)state;
+    struct tool_world w;
+    tool_world_init(&w);
+    fake_file_set(&w.fake, "am.yml",
+                  S("receivers: [{name: a}]\nroute: {receiver: a, routes: [{}, {}]}\n"));
+    assert_true(tool_run_line(&w, "check-config am.yml"));
+    assert_true(str_starts(buf_str(&w.out), S("Checking 'am.yml'  SUCCESS")));
+    assert_true(str_starts(buf_str(&w.err), S("am.yml:2:35: warning: route.routes[1]: no alert")));
+    assert_false(tool_run_line(&w, "check-config --fail-on-warnings am.yml"));
+    assert_true(str_ends(buf_str(&w.err), S("found 1 warning(s)")));
+    assert_true(tool_run_line(&w, "check-config --fail-on-warnings --disable=never-active "
+                                  "--disable=shadowed-route am.yml"));
+    check_error(&w, "");
+    assert_false(tool_run_line(&w, "check-config --disable=shadow am.yml"));
+    assert_true(str_starts(buf_str(&w.err), S("--disable: unknown check \"shadow\"; the checks")));
+    tool_world_done(&w);
+}
+
 int test_amtool_commands(void)
 {
     const struct CMUnitTest tests[] = {
@@ -572,6 +592,7 @@ int test_amtool_commands(void)
         cmocka_unit_test(routes_are_drawn),
         cmocka_unit_test(routes_come_from_the_file_before_the_server),
         cmocka_unit_test(what_a_receiver_answered_is_shown),
+        cmocka_unit_test(warnings_fail_check_config_only_with_the_flag),
     };
     return run_group("amtool commands", tests);
 }
