@@ -59,7 +59,8 @@ class Versions(unittest.TestCase):
         config = NEW.replace("URL", repr(sink.url("x"))).replace("OTHER_DAYS", other_days)
         am = self.world.alertmanager("am", config, cluster=False,
                                      flags=["--enable-feature=event-recorder", "--auto-gomemlimit"]).start()
-        self.assertEqual(warnings(am), [])
+        (warning,) = warnings(am)
+        self.assertIn("check=always-muted", warning)  # friday:thursday is the whole week
         self.assertEqual(self.check_config(am)[0], 0)
         self.assertEqual(am.status()["versionInfo"]["version"], "0.35.0")
         am.post_alerts([alert("Told"), alert("Muted")])
