@@ -9,13 +9,16 @@
 #define CONFIG_BYTES_MAX ((size_t)16 << 20) // for all files, and again for their variables
 #define CONFIG_FILES_MAX 10000
 
+#define CONFIG_PATTERN_ADVICE "a relative pattern starts at the directory of this file"
+
 struct config_options;
 struct env;
 
 struct config_sources {
     VEC_MEMBERS(struct config_source *); // the files that parsed; the main one is first
     struct str_list patterns;            // of `include`, resolved against the main file's directory
-    bool is_complete;                    // every file was read and parsed
+    VEC(const struct yaml_node *) empty_patterns; // those that added no file
+    bool is_complete;                             // every file was read and parsed
 };
 
 // Fills *ret as far as it can, also if it fails. *err gets the first error, and opt->findings gets

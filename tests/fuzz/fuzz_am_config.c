@@ -7,6 +7,7 @@
 // A form feed ends the main file; the rest is part.yml, which it may include. Variables are
 // expanded. What does not load must have an error with a place.
 #include "alertmanager/config/config.h"
+#include "alertmanager/config/warnings.h"
 #include "tests/support/fake_env.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -89,6 +90,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (c) {
         check_routes(c);
         check_printed(c, &opt);
+        defer(config_findings_done) struct config_findings warnings = {0};
+        config_warnings(c, &(struct warning_options){.env = &fake.env}, &warnings);
     }
     config_unref(c);
     fake_env_done(&fake);

@@ -205,10 +205,10 @@ static void defaults_are_tried_with_the_files_of_the_configuration(void **state)
                        "{{ define \"email.default.subject\" }}{{ template \"x\" }}{{ end }}";
     check_fields("receivers:\n"
                  "- name: a\n"
-                 "  slack_configs: [{title: written}, {channel: c}]\n"
+                 "  slack_configs: [{title: t, fallback: f}, {fallback: f}]\n"
                  "  email_configs: [{to: x, headers: {SUBJECT: s}}, {to: x}]\n",
                  file,
-                 "3:37 receivers[0].slack_configs[1].title of a: template: f:1:37: executing "
+                 "3:44 receivers[0].slack_configs[1].title of a: template: f:1:37: executing "
                  "\"slack.default.title\" at <.Foo>: can't evaluate field Foo in type "
                  "*template.Data\n"
                  "4:51 receivers[0].email_configs[1].headers.Subject of a: template: f:1: template "
