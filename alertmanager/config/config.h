@@ -325,7 +325,7 @@ struct config_options {
     bool is_strict;        // for amtool: also reject mistakes that the server tolerates
     // With --config.expand-env, it finds a variable like getenv; NULL: ${NAME} is text.
     const char *(*env_find)(void *owner, const char *name);
-    // If set, it gets every error with its place, and the include patterns that match no file.
+    // If set, it gets every error with its place.
     struct config_findings *findings;
 };
 

@@ -9,8 +9,7 @@
 #include "base/text/diagnostic.h"
 #include "base/text/yaml/yaml_bind.h"
 
-#define CONFIG_ERRORS_MAX          100 // later errors are not listed
-#define CONFIG_CHECK_EMPTY_INCLUDE "empty-include"
+#define CONFIG_ERRORS_MAX 100 // later errors are not listed
 
 struct json_writer;
 

@@ -180,15 +180,9 @@ static void read_pattern(struct reader *r, const struct yaml_node *node, str pat
         ok = read_included(r, paths.items[i], &err);
     if (!ok) {
         r->sources->is_complete = false;
-        fail_at(r, node, &err, S("a relative pattern starts at the directory of this file"));
-    } else if (paths.count == 0 && r->opt->findings) {
-        config_findings_add(
-            r->opt->findings, node,
-            (struct diagnostic){.level = DIAGNOSTIC_WARNING,
-                                .check = S(CONFIG_CHECK_EMPTY_INCLUDE),
-                                .message = S("the pattern adds no file"),
-                                .advice =
-                                    S("a relative pattern starts at the directory of this file")});
+        fail_at(r, node, &err, S(CONFIG_PATTERN_ADVICE));
+    } else if (paths.count == 0) {
+        vec_push_in(&r->sources->empty_patterns, r->includes.mem, node);
     }
 }
 

@@ -5,25 +5,21 @@
 #include "alertmanager/wiring/am_events.h"
 #include "alertmanager/wiring/am_traces.h"
 
-#define FINDINGS_LOGGED_MAX 20
+#define ERRORS_LOGGED_MAX 20
 
-static void log_findings(struct am *am, const struct config_findings *findings)
+static void log_errors(struct am *am, const struct config_findings *findings)
 {
     struct log log = log_with(&am->log, LOG_STR("component", S("configuration")));
-    for (size_t i = 0; i < MIN(findings->count, (size_t)FINDINGS_LOGGED_MAX); i++) {
+    for (size_t i = 0; i < MIN(findings->count, (size_t)ERRORS_LOGGED_MAX); i++) {
         const struct config_finding *f = &findings->items[i];
         const struct diagnostic *d = &f->diagnostic;
-        bool is_error = d->level == DIAGNOSTIC_ERROR;
-        log_write(&log, is_error ? LOG_ERROR : LOG_WARN, LOG_WHERE,
-                  is_error ? S("The configuration has an error")
-                           : S("The configuration may lose notifications"),
-                  LOG_ATTRS(LOG_STR("file", d->file), LOG_INT("line", d->place.line),
-                            LOG_STR("key", f->key), LOG_STR("err", d->message),
-                            LOG_STR("help", d->advice)));
+        log_error(&log, "The configuration has an error", LOG_STR("file", d->file),
+                  LOG_INT("line", d->place.line), LOG_STR("key", f->key),
+                  LOG_STR("err", d->message), LOG_STR("help", d->advice));
     }
 }
 
-// Appends the place of the error whose text *err has, or else of the first error.
+// Appends the place of the error whose text *err has, or else of any error.
 static void add_place(const struct config_findings *findings, struct err *err)
 {
     const struct config_finding *chosen = NULL;
@@ -32,7 +28,7 @@ static void add_place(const struct config_findings *findings, struct err *err)
         const struct config_finding *f = &findings->items[i];
         bool is_named = str_find_str(err_str(err), f->diagnostic.message) != STR_NONE ||
                         str_starts(f->diagnostic.message, err_str(err));
-        if (f->diagnostic.level == DIAGNOSTIC_ERROR && (is_named || !chosen))
+        if (is_named || !chosen)
             chosen = f;
     }
     if (!chosen || chosen->diagnostic.place.line == 0)
@@ -54,7 +50,7 @@ struct config *am_config_load(struct am *am, struct err *err)
                                      .findings = &findings};
     struct config *config = config_load_file(am->opt.config_file, &options, NULL, err);
     config_findings_sort(&findings);
-    log_findings(am, &findings);
+    log_errors(am, &findings);
     if (!config && err)
         add_place(&findings, err);
     return config;
@@ -113,6 +109,7 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh)
     log_unused_receivers(am, fresh->config);
     route_walk(fresh->config->route, warn_of_intervals, am);
     am_warn_of_template_errors(&am->log, fresh);
+    am_runtime_find_warnings(fresh);
     am_events_configure(am, fresh->config);
     am_traces_configure(am, fresh->config);
     am->runtime = fresh;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Errors with their places, environment variables and included files.
-#include "alertmanager/config/config.h"
+#include "alertmanager/config/warnings.h"
 
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
@@ -238,6 +238,8 @@ static void variables_are_expanded_inside_values(void **state)
                  ROUTE "receivers:\n- name: r\n  labels:\n    a: &v %s\n    b: *v\n", CASES[i][0]);
         check_str(load(w, text), S(""));
         check_str(*yaml_str_map_find(&w->config->receivers[0].labels, S("b")), str_c(CASES[i][1]));
+        config_warnings(w->config, &(struct warning_options){.env = &w->fake.env}, &w->findings);
+        check_str(printed(w), S(""));
     }
 }
 
@@ -323,8 +325,9 @@ static void nothing_that_is_included_is_dropped_silently(void **state)
     check_str(load(w, "include: [none.yml]\nroute: {receiver: there}\n"),
               S("am.yml:1 include[0]\n"));
     assert_null(w->config);
-    check_str(load(w, "include: ['none/*']\n" TAIL), S("am.yml:1 include[0]\n"));
-    assert_non_null(w->config); // only a warning
+    check_str(load(w, "include: ['none/*']\n" TAIL), S(""));
+    config_warnings(w->config, &(struct warning_options){.env = &w->fake.env}, &w->findings);
+    check_has(printed(w), "am.yml:1:11: warning: include[0]: the pattern adds no file", true);
 }
 
 static void the_digest_changes_with_any_file(void **state)
