@@ -256,7 +256,8 @@ static bool find_in_config_map(struct finder *f, struct rule_document at)
 
 static bool is_manifest_key(str key)
 {
-    static const str KEYS[] = {S("apiVersion"), S("kind"), S("metadata"), S("spec"), S("status")};
+    static const str KEYS[] = {S("apiVersion"), S("kind"),   S("metadata"),
+                               S("spec"),       S("status"), S("$schema")};
     for (size_t i = 0; i < ARRAY_LEN(KEYS); i++) {
         if (str_eq(key, KEYS[i]))
             return true;

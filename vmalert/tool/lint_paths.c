@@ -2,6 +2,7 @@
 #include "vmalert/tool/lint_paths.h"
 
 #include "base/env/files.h"
+#include "base/text/yaml/yaml.h"
 #include "vmalert/load/file_glob.h"
 #include "vmalert/load/loader.h"
 #include "vmalert/load/rule_urls.h"
@@ -40,16 +41,46 @@ static void add_path(struct lint_paths *p, str path)
     map_insert(&p->seen, xxh64(key), item);
 }
 
-// Returns whether the file contains a rule keyword. It also returns true for a file that cannot be
-// read, so that the error is reported later.
-static bool may_have_rules(struct env *env, str path)
+static bool has_rule_word(str text)
 {
     static const char *const WORDS[] = {"groups", "alert:", "record:"};
+    for (size_t i = 0; i < ARRAY_LEN(WORDS); i++) {
+        if (str_find_str(text, str_c(WORDS[i])) != STR_NONE)
+            return true;
+    }
+    return false;
+}
+
+static bool has_rule(const struct yaml_node *node)
+{
+    if (yaml_get(node, S("expr")) && (yaml_get(node, S("alert")) || yaml_get(node, S("record"))))
+        return true;
+    yaml_each (i, node) {
+        if (has_rule(node->kind == YAML_MAPPING ? node->members[i].value : node->items[i]))
+            return true;
+    }
+    return false;
+}
+
+// Returns false for other YAML files, such as unit tests. A file that cannot be read or parsed may
+// have rules, and so may a manifest; the loader then reports what is wrong with it.
+static bool may_have_rules(struct env *env, str path)
+{
     defer(buf_done) struct buf text = {0};
+    defer(arena_done) struct arena mem = {0};
+    struct yaml_node **documents;
+    size_t count;
     if (!env_file_read(env, path, RULE_FILE_BYTES_MAX, &text, NULL))
         return true;
-    for (size_t i = 0; i < ARRAY_LEN(WORDS); i++) {
-        if (str_find_str(buf_str(&text), str_c(WORDS[i])) != STR_NONE)
+    if (!has_rule_word(buf_str(&text)))
+        return false;
+    if (!yaml_parse_all(buf_str(&text), NULL, &mem, &documents, &count, NULL))
+        return true;
+    for (size_t i = 0; i < count; i++) {
+        const struct yaml_node *top = documents[i];
+        if (top->kind == YAML_SEQUENCE && top->count)
+            top = top->items[0];
+        if (yaml_get(top, S("groups")) || yaml_get(top, S("kind")) || has_rule(documents[i]))
             return true;
     }
     return false;

@@ -56,6 +56,8 @@ static const char UNITTEST_HELP[] =
     "                                                        evaluated without a server.\n"
     "   --loggerLevel string                                 INFO, WARN, ERROR, FATAL or PANIC\n"
     "                                                        (default: ERROR).\n"
+    "   --startTime string                                   When tests without start_timestamp\n"
+    "                                                        start: RFC 3339 or Unix seconds.\n"
     "   --help, -h                                           show help\n";
 
 static volatile sig_atomic_t caught_signal; // global because a signal handler sets it
@@ -195,6 +197,7 @@ static struct flags unittest_flags(struct program *p)
         {.name = "help", .type = FLAG_BOOL, .to = &p->wants_help},
         {.name = "httpListenPort", .type = FLAG_STR, .to = &p->http_port},
         {.name = "loggerLevel", .type = FLAG_STR, .to = &p->logger_level, .default_text = "ERROR"},
+        {.name = "startTime", .type = FLAG_STR, .to = &p->unittest.start_time},
     };
     struct flag *copy = arena_array(&p->mem, struct flag, ARRAY_LEN(items));
     memcpy(copy, items, sizeof(items));

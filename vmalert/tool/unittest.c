@@ -57,18 +57,21 @@ static const char *missing_in(const struct unittest_options *opt, const struct t
     return what;
 }
 
-static bool verify_test(const struct unittest_options *opt, enum unittest_dialect dialect,
+static bool verify_test(const struct unittest_options *opt, const struct unittest_file *f,
                         const struct test_group *test, struct label_list *errors)
 {
     str name =
         test->name.n ? arena_printf(errors->mem, "testGroupName: %.*s\n", STR(test->name)) : S("");
     const char *what =
-        dialect == UNITTEST_PROMTOOL ? missing_in_promtool_test(test) : missing_in(opt, test);
+        f->dialect == UNITTEST_PROMTOOL ? missing_in_promtool_test(test) : missing_in(opt, test);
     if (what) {
-        label_list_add(errors, S(""), arena_printf(errors->mem, "\n%.*s    %s", STR(name), what));
+        struct buf text = {.mem = errors->mem};
+        buf_printf(&text, "\n%.*s    %s", STR(name), what);
+        test_explain_place(f, test->node, &text);
+        label_list_add(errors, S(""), buf_str(&text));
         return false;
     }
-    if (test->has_external_labels && dialect == UNITTEST_VMALERT)
+    if (test->has_external_labels && f->dialect == UNITTEST_VMALERT)
         PRINT(opt,
               "\n%.*s    warning: filed `external_labels` will be deprecated soon, please use "
               "`-external.label` cmd-line flag instead. Check https://github.com/VictoriaMetrics/"
@@ -137,6 +140,7 @@ static bool run_file(const struct unittest *u, str name, str text, struct label_
     struct unittest_file f;
     if (!unittest_file_parse(text, !u->opt->disable_alertgroup_label, errors->mem, &f, err))
         return false;
+    f.path = name;
     if (f.evaluation_interval == 0) {
         PRINT(u->opt, "evaluation_interval set to 1m by default\n");
         f.evaluation_interval = DUR_MINUTES(1);
@@ -148,7 +152,7 @@ static bool run_file(const struct unittest *u, str name, str text, struct label_
         return false;
     for (size_t i = 0; i < f.tests.count && !unittest_is_cancelled(u->opt); i++) {
         const struct test_group *test = YAML_LIST_AT(&f.tests, struct test_group, i);
-        if (verify_test(u->opt, f.dialect, test, errors))
+        if (verify_test(u->opt, &f, test, errors))
             test_run(u, &f, test, files, errors);
     }
     rule_files_unref(files);
@@ -264,6 +268,15 @@ static bool read_external_labels(struct unittest *u, struct arena *mem, struct e
     return true;
 }
 
+static bool read_start(struct unittest *u, struct err *err)
+{
+    u->start = TIME_UNSET;
+    return u->opt->start_time.n == 0 || unittest_start_parse(u->opt->start_time, &u->start) ||
+           err_set(err, ERR_INVALID,
+                   "--startTime \"%.*s\" is neither RFC 3339 nor Unix seconds since 1970",
+                   STR(u->opt->start_time));
+}
+
 enum unittest_outcome unittest_run(struct env *env, const struct unittest_options *opt,
                                    struct err *err)
 {
@@ -276,7 +289,8 @@ enum unittest_outcome unittest_run(struct env *env, const struct unittest_option
     opt->vmalert->rule_validate_expressions = true;
     opt->vmalert->rule_validate_templates = false;
     opt->vmalert->evaluation_interval = DUR_MINUTES(1);
-    if (!load_texts(env, opt, &texts, err) || !read_external_labels(&u, &mem, err))
+    if (!read_start(&u, err) || !load_texts(env, opt, &texts, err) ||
+        !read_external_labels(&u, &mem, err))
         outcome = UNITTEST_BROKEN;
     // The run stops at the first file that fails.
     for (size_t i = 0; outcome == UNITTEST_PASSED && i < texts.count; i++) {

@@ -11,6 +11,7 @@
 struct unittest_options {
     struct flag_strs files, external_labels; // Each external label is name=value.
     str external_url;
+    str start_time; // of tests without start_timestamp; empty: that of the file's dialect
     bool disable_alertgroup_label;
     struct vmalert_options *vmalert; // vmalert's flags at their defaults; the run modifies them
     void (*print)(void *owner, str text); // prints to standard output

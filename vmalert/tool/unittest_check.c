@@ -13,16 +13,6 @@
 
 // ---- label sets --------------------------------------------------------------------------------
 
-struct labelled {
-    struct label_list labels, annotations;
-    double value; // used only for samples
-};
-
-struct labelled_list {
-    struct labelled *items;
-    size_t count, cap;
-};
-
 static struct labelled *add(struct labelled_list *l, struct arena *mem)
 {
     vec_push_in(l, mem, (struct labelled){.labels = {.mem = mem}, .annotations = {.mem = mem}});
@@ -58,9 +48,11 @@ static void sort(struct labelled_list *l)
 }
 
 // NaN equals nothing, as in Go. With fuzzy_compare, the values may differ in the last bit.
-static bool are_equal_values(const struct test_run *t, double a, double b)
+bool test_are_equal(const struct test_run *t, const struct labelled *a, const struct labelled *b)
 {
-    return a == b || (t->file->fuzzy_compare && nextafter(a, b) == b);
+    return cmp_items(a, b) == 0 &&
+           (a->value == b->value ||
+            (t->file->fuzzy_compare && nextafter(a->value, b->value) == b->value));
 }
 
 static bool are_equal(const struct test_run *t, const struct labelled_list *a,
@@ -69,14 +61,13 @@ static bool are_equal(const struct test_run *t, const struct labelled_list *a,
     if (a->count != b->count)
         return false;
     for (size_t i = 0; i < a->count; i++) {
-        if (cmp_items(&a->items[i], &b->items[i]) != 0 ||
-            !are_equal_values(t, a->items[i].value, b->items[i].value))
+        if (!test_are_equal(t, &a->items[i], &b->items[i]))
             return false;
     }
     return true;
 }
 
-static void put_labels(struct buf *b, const struct label_list *l)
+void test_put_labels(struct buf *b, const struct label_list *l)
 {
     buf_put_c(b, '{');
     for (size_t i = 0; i < l->count; i++) {
@@ -109,10 +100,10 @@ static void put_alerts(struct buf *b, const struct labelled_list *l)
         buf_printf(b, "%zu:", i);
         put_line(b, INDENT_OUTER + INDENT_INNER);
         buf_put(b, S("Labels:"));
-        put_labels(b, &l->items[i].labels);
+        test_put_labels(b, &l->items[i].labels);
         put_line(b, INDENT_OUTER + INDENT_INNER);
         buf_put(b, S("Annotations:"));
-        put_labels(b, &l->items[i].annotations);
+        test_put_labels(b, &l->items[i].annotations);
     }
     put_line(b, INDENT_OUTER);
     buf_put_c(b, ']');
@@ -171,7 +162,7 @@ static struct labelled_list expected_alerts(struct test_run *t, const struct tes
     return ret;
 }
 
-static void check_alerts(struct test_run *t, const struct test_alert_case *c)
+static void check_alerts(struct test_run *t, const struct test_alert_case *c, dur_ns at)
 {
     struct labelled_list want = expected_alerts(t, c), got = firing_alerts(t, c->group, c->alert);
     if (are_equal(t, &want, &got))
@@ -187,6 +178,7 @@ static void check_alerts(struct test_run *t, const struct test_alert_case *c)
     buf_put(&b, S(", \n        got:"));
     put_alerts(&b, &got);
     buf_put_c(&b, ' ');
+    test_explain_alerts(t, c, at, &want, &got, &b);
     test_fail(t, buf_str(&b));
 }
 
@@ -211,7 +203,7 @@ void test_check_alerts(struct test_run *t, dur_ns at)
             YAML_LIST_AT(&t->test->alert_cases, struct test_alert_case, i);
         if (c->eval_time >= at && c->eval_time - at < t->step &&
             (t->file->dialect == UNITTEST_PROMTOOL || !is_superseded(t->test, i)))
-            check_alerts(t, c);
+            check_alerts(t, c, at);
     }
 }
 
@@ -284,7 +276,7 @@ static void put_samples(struct buf *b, const struct labelled_list *l)
     for (size_t i = 0; i < l->count; i++) {
         if (i)
             buf_put(b, S(", "));
-        put_labels(b, &l->items[i].labels);
+        test_put_labels(b, &l->items[i].labels);
         buf_put_c(b, ' ');
         buf_put_f64(b, l->items[i].value, 'E', -1);
     }
@@ -300,11 +292,13 @@ static void check_expr(struct test_run *t, const struct test_expr_case *c)
     t->source.now = at;
     if (!memory_source_query(&t->source, c->expr, at, t->mem, &result, &err)) {
         buf_printf(&b, "%.*s, err: %.*s", STR(expr_title(t, c)), STR(err_str(&err)));
+        test_explain_place(t->file, c->node, &b);
         test_fail(t, buf_str(&b));
         return;
     }
     if (!expected_samples(t, c, &want, &err)) {
         buf_printf(&b, "\n%.*s, err: %.*s", STR(expr_title(t, c)), STR(err_str(&err)));
+        test_explain_place(t->file, c->node, &b);
         test_fail(t, buf_str(&b));
         return;
     }
@@ -315,6 +309,7 @@ static void check_expr(struct test_run *t, const struct test_expr_case *c)
     put_samples(&b, &want);
     buf_put(&b, S("\n        got: "));
     put_samples(&b, &got);
+    test_explain_samples(t, c, &want, &got, &b);
     test_fail(t, buf_str(&b));
 }
 

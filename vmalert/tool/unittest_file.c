@@ -12,21 +12,27 @@ static bool bind_duration(struct yaml_binder *b, const struct yaml_node *node, v
     return true;
 }
 
-// Accepts RFC 3339 or Unix seconds.
-static bool bind_start(struct yaml_binder *b, const struct yaml_node *node, void *to)
+bool unittest_start_parse(str text, time_ns *ret)
 {
     struct zoned_time time;
     double seconds;
+    if (str_to_f64(text, &seconds) && seconds >= 0 && seconds * 1e9 < 0x1p63)
+        time.t = DUR_MS((int64_t)(seconds * 1000));
+    else if (!time_parse_rfc3339(text, &time) || time.t < 0)
+        return false;
+    *ret = time.t;
+    return true;
+}
+
+static bool bind_start(struct yaml_binder *b, const struct yaml_node *node, void *to)
+{
     if (node->kind != YAML_SCALAR)
         return yaml_problem_type(b, node, "string");
-    if (str_to_f64(node->text, &seconds) && seconds >= 0 && seconds * 1e9 < 0x1p63)
-        time.t = DUR_MS((int64_t)(seconds * 1000));
-    else if (!time_parse_rfc3339(node->text, &time) || time.t < 0)
-        return yaml_fail(
-            b, "line %u: start_timestamp \"%.*s\" is neither RFC 3339 nor Unix seconds since 1970",
-            node->line, STR(node->text));
-    *(time_ns *)to = time.t;
-    return true;
+    return unittest_start_parse(node->text, to) ||
+           yaml_fail(
+               b,
+               "line %u: start_timestamp \"%.*s\" is neither RFC 3339 nor Unix seconds since 1970",
+               node->line, STR(node->text));
 }
 
 static const struct yaml_field SERIES_FIELDS[] = {
@@ -34,8 +40,10 @@ static const struct yaml_field SERIES_FIELDS[] = {
     YAML_FIELD(struct test_series, values, "values", YAML_T_STR),
     {0},
 };
-static const struct yaml_struct SERIES = {
-    .type_name = "unittest.series", .bytes = sizeof(struct test_series), .fields = SERIES_FIELDS};
+static const struct yaml_struct SERIES = {.type_name = "unittest.series",
+                                          .bytes = sizeof(struct test_series),
+                                          .fields = SERIES_FIELDS,
+                                          YAML_KEEPS_NODE(struct test_series, node)};
 
 static const struct yaml_field ALERT_FIELDS[] = {
     YAML_FIELD(struct test_alert, labels, "exp_labels", YAML_T_STR_MAP),
@@ -55,7 +63,8 @@ static const struct yaml_field ALERT_CASE_FIELDS[] = {
 };
 static const struct yaml_struct ALERT_CASE = {.type_name = "unittest.alertTestCase",
                                               .bytes = sizeof(struct test_alert_case),
-                                              .fields = ALERT_CASE_FIELDS};
+                                              .fields = ALERT_CASE_FIELDS,
+                                              YAML_KEEPS_NODE(struct test_alert_case, node)};
 
 static const struct yaml_field SAMPLE_FIELDS[] = {
     YAML_FIELD(struct test_sample, labels, "labels", YAML_T_STR),
@@ -76,7 +85,8 @@ static const struct yaml_field EXPR_CASE_FIELDS[] = {
 };
 static const struct yaml_struct EXPR_CASE = {.type_name = "unittest.metricsqlTestCase",
                                              .bytes = sizeof(struct test_expr_case),
-                                             .fields = EXPR_CASE_FIELDS};
+                                             .fields = EXPR_CASE_FIELDS,
+                                             YAML_KEEPS_NODE(struct test_expr_case, node)};
 
 static const struct yaml_field GROUP_FIELDS[] = {
     YAML_FIELD(struct test_group, interval, "interval", YAML_T_CUSTOM, .bind = bind_duration,
@@ -94,8 +104,10 @@ static const struct yaml_field GROUP_FIELDS[] = {
                YAML_SEEN(struct test_group, has_start)),
     {0},
 };
-static const struct yaml_struct GROUP = {
-    .type_name = "unittest.testGroup", .bytes = sizeof(struct test_group), .fields = GROUP_FIELDS};
+static const struct yaml_struct GROUP = {.type_name = "unittest.testGroup",
+                                         .bytes = sizeof(struct test_group),
+                                         .fields = GROUP_FIELDS,
+                                         YAML_KEEPS_NODE(struct test_group, node)};
 
 static const struct yaml_field FILE_FIELDS[] = {
     YAML_FIELD(struct unittest_file, rule_files, "rule_files", YAML_T_STRS),

@@ -8,6 +8,7 @@
 #define UNITTEST_FILE_BYTES_MAX ((size_t)64 << 20)
 
 struct test_series { // unittest.series
+    const struct yaml_node *node;
     str series, values;
 };
 
@@ -16,6 +17,7 @@ struct test_alert { // unittest.expAlert
 };
 
 struct test_alert_case { // unittest.alertTestCase
+    const struct yaml_node *node;
     dur_ns eval_time;
     bool has_eval_time;
     str group, alert;
@@ -29,6 +31,7 @@ struct test_sample { // unittest.expSample
 };
 
 struct test_expr_case { // unittest.metricsqlTestCase
+    const struct yaml_node *node;
     str expr;
     dur_ns eval_time;
     bool has_eval_time;
@@ -36,6 +39,7 @@ struct test_expr_case { // unittest.metricsqlTestCase
 };
 
 struct test_group { // unittest.testGroup
+    const struct yaml_node *node;
     str name;
     dur_ns interval;
     bool has_interval;
@@ -56,6 +60,7 @@ struct test_group { // unittest.testGroup
 enum unittest_dialect { UNITTEST_VMALERT, UNITTEST_PROMTOOL };
 
 struct unittest_file { // unittest.unitTestFile
+    str path;          // set by the caller
     struct str_list rule_files, group_order;
     dur_ns evaluation_interval; // 0 if not set
     struct yaml_list tests;     // struct test_group
@@ -68,5 +73,8 @@ struct unittest_file { // unittest.unitTestFile
 // Errors: "failed to unmarshal file: yaml: unmarshal errors: …".
 bool unittest_file_parse(str text, bool needs_group_names, struct arena *mem,
                          struct unittest_file *ret, struct err *err);
+
+// Parses the start time of a test: RFC 3339, or Unix seconds. It cannot be before 1970.
+bool unittest_start_parse(str text, time_ns *ret);
 
 extern const struct yaml_struct UNITTEST_FILE_YAML; // the schema of a test file

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // unittest_internal.h: the state of a running test; private to vmalert/tool.
 #pragma once
+#include "base/core/vec.h"
 #include "base/model/label_list.h"
 #include "rules/group/evaluation.h"
 #include "vmalert/tool/memory_source.h"
@@ -17,6 +18,7 @@ struct unittest {
     struct label *external_labels; // from the command line, sorted
     size_t external_label_count;
     struct tpl_set *templates;
+    time_ns start; // from --startTime; TIME_UNSET: not given
 };
 
 struct group_run {
@@ -24,6 +26,12 @@ struct group_run {
     str name; // empty if group names are ignored
     struct any_rule *rules;
     size_t rule_count;
+};
+
+// A time at which the latest sample of an input series is exactly as old as a selector looks back.
+struct lookback_end {
+    str series, metric;
+    dur_ns at; // since the start of the test
 };
 
 struct test_run {
@@ -40,6 +48,7 @@ struct test_run {
     struct rules_shared shared;
     struct group_run *groups;
     size_t group_count;
+    VEC(struct lookback_end) lookback_ends;
     struct arena *mem;
     struct label_list *errors; // Each value is one error message; the names are empty.
 };
@@ -59,3 +68,29 @@ void test_fail(struct test_run *t, str text);
 // since the start of the test.
 void test_check_alerts(struct test_run *t, dur_ns at);
 void test_check_exprs(struct test_run *t);
+
+// ---- failures (unittest_check.c, unittest_explain.c) --------------------------------------------
+
+struct labelled { // an alert or a sample
+    struct label_list labels, annotations;
+    double value; // used only for samples
+};
+
+struct labelled_list { // sorted
+    struct labelled *items;
+    size_t count, cap;
+};
+
+bool test_are_equal(const struct test_run *t, const struct labelled *a, const struct labelled *b);
+void test_put_labels(struct buf *b, const struct label_list *l);
+
+// These append lines to upstream's text of a failure: its place, what differs, and why. `at` is the
+// step whose alerts were compared.
+void test_explain_place(const struct unittest_file *f, const struct yaml_node *node,
+                        struct buf *out);
+void test_explain_alerts(struct test_run *t, const struct test_alert_case *c, dur_ns at,
+                         const struct labelled_list *want, const struct labelled_list *got,
+                         struct buf *out);
+void test_explain_samples(struct test_run *t, const struct test_expr_case *c,
+                          const struct labelled_list *want, const struct labelled_list *got,
+                          struct buf *out);

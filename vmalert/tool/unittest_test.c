@@ -6,6 +6,8 @@
 #include "vmalert/tool/input_series.h"
 #include "vmalert/tool/unittest_internal.h"
 
+#define LOOKBACK_ENDS_MAX 10000
+
 void test_fail(struct test_run *t, str text)
 {
     label_list_add(t->errors, S(""), arena_str(t->errors->mem, text));
@@ -23,12 +25,26 @@ static bool is_promtools(const struct test_run *t)
 
 // ---- input -------------------------------------------------------------------------------------
 
+// Remembers where Prometheus 2 would still find a sample that this engine no longer finds.
+static void note_lookback_ends(struct test_run *t, const struct test_series *s, str metric,
+                               const struct sample *samples, size_t count)
+{
+    for (size_t i = 0; i < count && t->lookback_ends.count < LOOKBACK_ENDS_MAX; i++) {
+        dur_ns at = add_saturated(DUR_MS(samples[i].ts_ms) - t->start, MEMORY_SOURCE_STEP);
+        if (!is_stale_nan(samples[i].value) &&
+            (i + 1 == count ||
+             DUR_MS(samples[i + 1].ts_ms - samples[i].ts_ms) > MEMORY_SOURCE_STEP))
+            vec_push_in(&t->lookback_ends, t->mem, (struct lookback_end){s->series, metric, at});
+    }
+}
+
 static bool add_input(struct test_run *t, const struct test_series *s, struct err *err)
 {
     struct label_list labels;
     struct input_values values;
     dur_ns interval = t->test->has_interval ? t->test->interval : t->step;
-    if (!input_series_parse(s->series, s->values, t->mem, &labels, &values, err))
+    str text = is_promtools(t) && str_trim(s->values).n == 0 ? S("_") : s->values;
+    if (!input_series_parse(s->series, text, t->mem, &labels, &values, err))
         return false;
     struct sample *samples = arena_array(t->mem, struct sample, values.count + 1);
     size_t count = 0;
@@ -37,14 +53,21 @@ static bool add_input(struct test_run *t, const struct test_series *s, struct er
         if (!values.items[i].is_omitted)
             samples[count++] = (struct sample){values.items[i].value, at / DUR_MS(1)};
     }
+    if (is_promtools(t))
+        note_lookback_ends(t, s, labels.items[0].value, samples, count);
     return memstore_add(t->store, labels.items, labels.count, samples, count, err);
 }
 
 static bool add_inputs(struct test_run *t, struct err *err)
 {
     for (size_t i = 0; i < t->test->series.count; i++) {
-        if (!add_input(t, YAML_LIST_AT(&t->test->series, struct test_series, i), err))
-            return false;
+        const struct test_series *s = YAML_LIST_AT(&t->test->series, struct test_series, i);
+        if (add_input(t, s, err))
+            continue;
+        struct buf text = {.mem = t->mem};
+        buf_put(&text, err_str(err));
+        test_explain_place(t->file, s->node, &text);
+        return err_set(err, err->code, "%.*s", STR(buf_str(&text)));
     }
     return true;
 }
@@ -303,6 +326,8 @@ void test_run(const struct unittest *u, const struct unittest_file *f,
     t.step = f->evaluation_interval;
     t.has_group_names = !u->opt->disable_alertgroup_label && !is_promtools(&t);
     t.start = test->has_start || is_promtools(&t) ? test->start : TEST_START;
+    if (!test->has_start && u->start != TIME_UNSET)
+        t.start = u->start;
     t.store = memstore_new(NULL);
     if (is_promtools(&t))
         memstore_keep_exact_values(t.store);

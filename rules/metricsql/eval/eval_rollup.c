@@ -197,11 +197,11 @@ bool eval_absent(struct eval *q, const struct range *r, const struct mql_expr *e
 }
 
 // Computes absent_over_time from the per-series results: a point is absent only if it is absent in
-// every series.
-static bool absent_of_all(struct eval *q, const struct range *r, const struct mql_expr *e,
+// every series. The result of a subquery has no labels.
+static bool absent_of_all(struct eval *q, const struct range *r, const struct source *src,
                           const struct mql_vec *all, struct mql_vec *ret)
 {
-    if (!eval_absent(q, r, e, ret))
+    if (src->is_subquery ? !eval_constant(q, r, 1, ret) : !eval_absent(q, r, src->series, ret))
         return false;
     double *values = ret->items[ret->count - 1]->values;
     for (size_t i = 0; i < all->count; i++) {
@@ -232,7 +232,7 @@ static bool eval_moved(struct eval *q, const struct range *r, struct rollup_plan
     if (!ok)
         return false;
     if (p->func->flags & ROLLUP_ABSENT)
-        return absent_of_all(q, r, src->series, &all, ret);
+        return absent_of_all(q, r, src, &all, ret);
     mql_vec_add_all(ret, q->mem, &all);
     return true;
 }
