@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The runtime of one configuration: its templates, inhibitor, pipeline and dispatcher.
+#include "alertmanager/dispatch/route_labels.h"
 #include "alertmanager/wiring/am.h"
 #include "alertmanager/wiring/am_events.h"
 #include "alertmanager/wiring/am_history.h"
@@ -9,7 +10,6 @@
 #include "alertmanager/wiring/receiver_test.h"
 #include "alertmanager/wiring/version.h"
 #include "base/core/alloc.h"
-#include "notify/templates/notify_data.h"
 #include "notify/templates/tplcache.h"
 
 // ---- hooks of the pipeline ---------------------------------------------------------------------
@@ -56,50 +56,11 @@ static void on_flush_failed(void *owner, const struct notify_group *group, size_
     outages_log_flush(&am->delivery.outages, &log, group, alert_count, err);
 }
 
-// Returns the data with which a route's labels are rendered. It holds the labels unrendered, so
-// that the function routeLabels can render one inside another.
-static struct tpldata *route_data(const struct integration *integration,
-                                  const struct notify_message *m, const struct route *route)
-{
-    struct tpldata *data = notify_data(integration, m, m->alert_count);
-    struct label *raw = arena_array(m->mem, struct label, route->labels.count + 1);
-    for (size_t i = 0; i < route->labels.count; i++)
-        raw[i] = (struct label){route->labels.items[i].key, route->labels.items[i].value};
-    data->route_labels = (struct tplkv){raw, route->labels.count};
-    data->are_route_labels_rendered = false;
-    data->notification_reason = S("unknown");
-    return data;
-}
-
-// A route's labels are templates over the notification data. A label whose template fails is left
-// out.
 static struct labels *render_labels(void *owner, const struct route *route,
                                     struct notify_group *group, const struct notify_alerts *alerts)
 {
     struct am *am = owner;
-    struct arena mem = {0};
-    static const struct integration_ops NO_OPS = {.name = S_INIT("")};
-    struct integration integration = {
-        .ops = &NO_OPS, .context = &am->runtime->config->context, .receiver = group->receiver};
-    struct notify_message message = {
-        .group = group, .alerts = alerts->items, .alert_count = alerts->count, .mem = &mem};
-    struct tpldata *data = route_data(&integration, &message, route);
-    struct label *labels = arena_array(&mem, struct label, route->labels.count + 1);
-    size_t count = 0;
-    for (size_t i = 0; i < route->labels.count; i++) {
-        struct err err = ERR_INIT;
-        struct label *l = &labels[count];
-        l->name = route->labels.items[i].key;
-        if (notify_render(&integration, &message, data, route->labels.items[i].value, &l->value,
-                          &err))
-            count++;
-        else
-            log_warn(&am->log, "failed to render route label", LOG_STR("label", l->name),
-                     LOG_STR("value", route->labels.items[i].value), LOG_ERR(&err));
-    }
-    struct labels *rendered = labels_get(&am->labels, labels, count);
-    arena_done(&mem);
-    return rendered;
+    return route_labels_render(route, &am->runtime->config->context, group, alerts, &am->log);
 }
 
 // ---- lifecycle ----------------------------------------------------------------------------------
