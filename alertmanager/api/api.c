@@ -32,6 +32,7 @@ static const struct operation OPERATIONS[] = {
     {"POST", "/api/v2/acknowledgements", "/api/v2/acknowledgements", api_post_acks},
     {"DELETE", "/api/v2/acknowledgement/", "/api/v2/acknowledgement/{id}", api_delete_ack},
     {"GET", HISTORY_PATH, HISTORY_PATH, api_get_history},
+    {"GET", HISTORY_PATH "/alerts", HISTORY_PATH "/alerts", api_get_history_alerts},
     {"GET", HISTORY_PATH "/summary", HISTORY_PATH "/summary", api_get_history_summary},
     {"GET", PAGES_PATH "changes", PAGES_PATH "changes", pages_get_changes},
     {"GET", PAGES_PATH "alerts", PAGES_PATH "alerts", pages_get_alerts},

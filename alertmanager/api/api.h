@@ -200,4 +200,5 @@ void api_get_acks(struct web_request *r, str id);
 void api_post_acks(struct web_request *r, str id);
 void api_delete_ack(struct web_request *r, str id);
 void api_get_history(struct web_request *r, str id);
+void api_get_history_alerts(struct web_request *r, str id);
 void api_get_history_summary(struct web_request *r, str id);

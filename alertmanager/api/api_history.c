@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The history: pages of events, and summaries.
+// The history: pages of events and of distinct alerts, and summaries.
 #include "alertmanager/api/api.h"
 #include "alertmanager/history/history_query.h"
 #include "alertmanager/wiring/am_history.h"
@@ -76,17 +76,20 @@ static bool read_kinds(const struct url_params *p, unsigned *ret, struct err *er
     return true;
 }
 
+static bool read_range(const struct url_params *p, time_ns now, struct history_filter *f,
+                       struct err *err)
+{
+    return read_time(p, "from", now, &f->from, err) && read_time(p, "to", now, &f->to, err) &&
+           (f->from < f->to || err_set(err, ERR_INVALID, "from must be before to"));
+}
+
 static bool read_filter(struct am *am, const struct url_params *p, struct history_query *q,
                         struct err *err)
 {
     struct history_filter *f = &q->scan.filter;
-    time_ns now = env_now(am->env);
     f->receiver = arena_str(&q->mem, url_param_first(p, S("receiver"), NULL));
-    if (!read_time(p, "from", now, &f->from, err) || !read_time(p, "to", now, &f->to, err))
-        return false;
-    if (f->from >= f->to)
-        return err_set(err, ERR_INVALID, "from must be before to");
-    return api_param_fingerprint(p, &f->has_fingerprint, &f->fingerprint, err) &&
+    return read_range(p, env_now(am->env), f, err) &&
+           api_param_fingerprint(p, &f->has_fingerprint, &f->fingerprint, err) &&
            api_param_matchers(am, p, S("filter"), &q->mem, &f->matchers, err);
 }
 
@@ -190,6 +193,16 @@ static void put_page(struct json_writer *w, const struct history_call *c)
     json_array_end(w);
     if (q->scan.state == SCAN_STOPPED)
         put_cursor(w, &q->scan.position);
+}
+
+static void put_alerts(struct json_writer *w, const struct history_call *c)
+{
+    const struct history_query *q = c->query;
+    json_member_raw(w, "alerts", buf_str(&q->alerts));
+    if (q->scan.state == SCAN_STOPPED)
+        put_cursor(w, &q->scan.position);
+    json_member_u64(w, "gaps", q->gap_count);
+    put_time(w, "oldestEventAt", q->oldest_event_at);
 }
 
 static int compare_noise(const void *left, const void *right)
@@ -297,7 +310,7 @@ static void on_done(void *owner, const struct err *err)
     defer(buf_done) struct buf body = {0};
     struct json_writer w = {.out = &body, .escape = JSON_ESCAPE_GO};
     json_object_begin(&w);
-    (c->query->limit > 0 ? put_page : put_summary)(&w, c);
+    (c->query->lists_alerts ? put_alerts : c->query->limit > 0 ? put_page : put_summary)(&w, c);
     put_status(&w, r);
     json_object_end(&w);
     buf_put_c(&body, '\n');
@@ -352,6 +365,21 @@ void api_get_history(struct web_request *r, UNUSED str id)
     q->scan.filter.to = TIME_MAX;
     if (read_filter(r->am, &p, q, &err) && read_kinds(&p, &q->scan.filter.kinds, &err) &&
         read_count(&p, "limit", HISTORY_PAGE_EVENTS_MAX, &q->limit, &err))
+        read_cursor(&p, &q->scan.position, &err);
+    start(c, &err);
+}
+
+void api_get_history_alerts(struct web_request *r, UNUSED str id)
+{
+    struct err err = ERR_INIT;
+    struct url_params p;
+    struct history_call *c = call_new(r, &p);
+    if (!c)
+        return;
+    struct history_query *q = c->query;
+    q->lists_alerts = true;
+    q->scan.filter.to = TIME_MAX;
+    if (read_range(&p, env_now(r->am->env), &q->scan.filter, &err))
         read_cursor(&p, &q->scan.position, &err);
     start(c, &err);
 }

@@ -71,6 +71,8 @@ uint64_t history_db_export(struct history_db *db, uint64_t after, uint64_t reade
 
 // ---- history_db_scan.c -------------------------------------------------------------------------
 
+#define HISTORY_ALERTS_EXAMINED_MAX 5000
+
 struct history_filter {
     time_ns from, to; // `to` is excluded; a failure matches if its attempts overlap the range
     unsigned kinds;   // a mask of HISTORY_KIND_BIT
@@ -106,11 +108,17 @@ struct history_scan {
 
 // Runs one slice of about 50 ms.
 void history_scan_run(struct history_scan *scan, struct history_db *db);
+// Instead of events, visits each alert that has an event in the filter's time range, once and in
+// the order of the fingerprints. `visit` gets only a subject and labels. One call examines at most
+// HISTORY_ALERTS_EXAMINED_MAX alerts, and then stops the scan.
+void history_scan_alerts(struct history_scan *scan, struct history_db *db);
 void history_scan_done(struct history_scan *scan);
 // Fills in the rest of the event that is being visited, with copies in mem.
 void history_scan_complete(struct history_scan *scan, struct history_db *db, struct arena *mem,
                            struct history_event *e);
 
+time_ns history_db_oldest(struct history_db *db); // the time of the oldest event; 0: none
+uint64_t history_db_count_gaps(struct history_db *db, time_ns from, time_ns to);
 str history_db_labels(struct history_db *db, uint64_t fingerprint, struct arena *mem); // or empty
 // Returns when the destination accepted the notification that a HISTORY_FAILED event is about, or
 // 0.

@@ -27,6 +27,20 @@ str history_db_labels(struct history_db *db, uint64_t fingerprint, struct arena 
     return arena_str(mem, stored_labels(db, fingerprint));
 }
 
+time_ns history_db_oldest(struct history_db *db)
+{
+    return history_sql_number(db, history_sql(db, "SELECT min(time) FROM events"));
+}
+
+uint64_t history_db_count_gaps(struct history_db *db, time_ns from, time_ns to)
+{
+    return (uint64_t)history_sql_number(
+        db, history_sql(db,
+                        "SELECT count(*) FROM events INDEXED BY gaps WHERE " IS_GAP
+                        " AND time >= ? AND other_time < ?",
+                        from, to));
+}
+
 time_ns history_db_delivered_at(struct history_db *db, const struct history_event *failed)
 {
     return history_sql_number(
@@ -232,6 +246,43 @@ void history_scan_run(struct history_scan *scan, struct history_db *db)
                         history_sql(db, SELECTS[i], at->time, at->subject, at->kind, filter->from,
                                     signature, kinds)))
             return;
+    }
+    scan->state = SCAN_EXHAUSTED;
+}
+
+static bool has_event_in_range(struct history_db *db, int64_t fingerprint,
+                               const struct history_filter *filter)
+{
+    return history_sql_number(
+        db, history_sql(db,
+                        "SELECT 1 FROM events INDEXED BY events_by_subject WHERE subject = ?"
+                        " AND kind IN (?, ?, ?, ?) AND time >= ? AND time < ? LIMIT 1",
+                        fingerprint, HISTORY_FIRING, HISTORY_RESOLVED, HISTORY_MUTED, HISTORY_ACK,
+                        filter->from, filter->to));
+}
+
+// The cost depends on the number of alerts, and not on how often they have fired.
+void history_scan_alerts(struct history_scan *scan, struct history_db *db)
+{
+    const struct history_position start = scan->position;
+    sqlite3_stmt *s =
+        history_sql(db, "SELECT fingerprint FROM alerts WHERE fingerprint >= ? ORDER BY 1",
+                    start.kind ? start.subject : INT64_MIN);
+    for (size_t examined = 0; history_sql_next(db, s); examined++) {
+        int64_t fingerprint = sqlite3_column_int64(s, 0);
+        if (start.kind && fingerprint == start.subject)
+            continue;
+        bool is_full = examined >= HISTORY_ALERTS_EXAMINED_MAX;
+        if (!is_full && has_event_in_range(db, fingerprint, &scan->filter)) {
+            struct history_event e = {.subject = (uint64_t)fingerprint,
+                                      .labels = stored_labels(db, (uint64_t)fingerprint)};
+            is_full = !scan->visit(scan, db, &e);
+        }
+        if (is_full) {
+            scan->state = SCAN_STOPPED;
+            return;
+        }
+        scan->position = (struct history_position){0, fingerprint, HISTORY_FIRING};
     }
     scan->state = SCAN_EXHAUSTED;
 }

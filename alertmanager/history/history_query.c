@@ -29,6 +29,37 @@ static bool add_to_page(struct history_scan *scan, struct history_db *db, struct
     return true;
 }
 
+// ---- pages of alerts ---------------------------------------------------------------------------
+
+static bool add_alert(struct history_scan *scan, UNUSED struct history_db *db,
+                      struct history_event *e)
+{
+    struct history_query *q = query_of(scan);
+    struct json_writer *w = &q->alerts_writer;
+    if (q->alerts.n > HISTORY_ALERTS_BYTES_MAX)
+        return false;
+    char digits[16];
+    struct buf fingerprint = {.p = digits, .cap = sizeof(digits), .max = sizeof(digits)};
+    buf_put_hex64(&fingerprint, e->subject);
+    json_object_begin(w);
+    json_member_str(w, "fingerprint", buf_str(&fingerprint));
+    json_put_key(w, S("labels"));
+    history_labels_put_json(w, e->labels);
+    json_object_end(w);
+    return true;
+}
+
+static void list_alerts(struct history_task *task, struct history_db *db)
+{
+    struct history_query *q = container_of(task, struct history_query, task);
+    q->alerts_writer = (struct json_writer){.out = &q->alerts, .escape = JSON_ESCAPE_GO};
+    json_array_begin(&q->alerts_writer);
+    history_scan_alerts(&q->scan, db);
+    json_array_end(&q->alerts_writer);
+    q->gap_count = history_db_count_gaps(db, q->scan.filter.from, q->scan.filter.to);
+    q->oldest_event_at = history_db_oldest(db);
+}
+
 // ---- summaries ---------------------------------------------------------------------------------
 
 static bool has_name(const void *item, const void *name)
@@ -139,8 +170,12 @@ struct history_query *history_query_new(uint64_t seed)
 bool history_query_start(struct history_query *q, struct history *h)
 {
     struct history_filter *filter = &q->scan.filter;
-    assert(filter->from < filter->to && (q->limit > 0) != (q->bucket_count > 0));
-    if (q->limit > 0) {
+    assert(filter->from < filter->to &&
+           (q->limit > 0) + q->lists_alerts + (q->bucket_count > 0) == 1);
+    if (q->lists_alerts) {
+        q->task.run = list_alerts;
+        q->scan.visit = add_alert;
+    } else if (q->limit > 0) {
         q->items = arena_array(&q->mem, struct history_item, q->limit);
         q->scan.visit = add_to_page;
     } else {
@@ -160,6 +195,7 @@ void history_query_free(struct history_query *q)
         return;
     }
     history_scan_done(&q->scan);
+    buf_done(&q->alerts);
     map_done(&q->alert_names);
     map_done(&q->receivers);
     arena_done(&q->mem);

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// history_query.h: a page of events, or a summary of a time range.
+// history_query.h: a page of events, a page of distinct alerts, or a summary of a time range.
 //
 // A query runs in slices, so that writes and other queries do not wait for its end.
 // Thread: core, except that a started query belongs to the worker until on_done.
 #pragma once
 #include "alertmanager/history/history.h"
 
-#define HISTORY_PAGE_EVENTS_MAX 1000
-#define HISTORY_PAGE_BYTES_MAX  ((size_t)2 << 20) // a page ends early once it has this many bytes
-#define HISTORY_MEMBERS_SHOWN   10
-#define HISTORY_BUCKETS_MAX     1440
+#define HISTORY_PAGE_EVENTS_MAX  1000
+#define HISTORY_PAGE_BYTES_MAX   ((size_t)2 << 20) // a page ends early once it has this many bytes
+#define HISTORY_ALERTS_BYTES_MAX ((size_t)1 << 20) // the same for a page of alerts
+#define HISTORY_MEMBERS_SHOWN    10
+#define HISTORY_BUCKETS_MAX      1440
 // A summary counts at most this many alert names, and as many receivers.
 #define HISTORY_NAMES_MAX 10000
 
@@ -42,6 +43,12 @@ struct history_query {
     struct history_item *items;
     size_t count, page_bytes;
 
+    // It reads a page of alerts if lists_alerts is set, and counts the gaps in gap_count.
+    bool lists_alerts;
+    struct buf alerts; // a JSON array, which the worker writes to spare the core thread
+    struct json_writer alerts_writer;
+    time_ns oldest_event_at;
+
     // Otherwise it computes a summary, with the range divided into buckets.
     size_t bucket_count;
     struct history_counts *buckets;
@@ -56,7 +63,7 @@ struct history_query {
 };
 
 struct history_query *history_query_new(uint64_t seed);
-// The caller has set scan.filter, perhaps scan.position, limit or bucket_count, on_done and owner.
-// Returns false if the history is closing.
+// The caller has set scan.filter, perhaps scan.position, one of limit, lists_alerts and
+// bucket_count, on_done and owner. Returns false if the history is closing.
 bool history_query_start(struct history_query *q, struct history *h);
 void history_query_free(struct history_query *q); // cancels a running query, without on_done

@@ -169,6 +169,19 @@ paths:
         '400': {description: A parameter is invalid., content: {application/json: {schema: {type: string}}}}
         '404': {description: The history is disabled., content: {application/json: {schema: {type: string}}}}
         '503': {description: The history is busy or did not respond in time., content: {application/json: {schema: {type: string}}}}
+  /api/v2/history/alerts:
+    get:
+      operationId: getHistoryAlerts
+      summary: List the distinct alerts that have an event in a time range (Tocsin only)
+      parameters:
+        - {$ref: '#/components/parameters/from'}
+        - {$ref: '#/components/parameters/to'}
+        - {$ref: '#/components/parameters/cursor'}
+      responses:
+        '200': {description: A page of alerts., content: {application/json: {schema: {$ref: '#/components/schemas/HistoryAlerts'}}}}
+        '400': {description: A parameter is invalid., content: {application/json: {schema: {type: string}}}}
+        '404': {description: The history is disabled., content: {application/json: {schema: {type: string}}}}
+        '503': {description: The history is busy or did not respond in time., content: {application/json: {schema: {type: string}}}}
   /api/v2/history/summary:
     get:
       operationId: getHistorySummary
@@ -588,6 +601,23 @@ components:
       properties:
         events: {type: array, items: {$ref: '#/components/schemas/HistoryEvent'}, description: Newest first.}
         next: {type: string, description: 'Cursor of the next page, if there may be one.'}
+        status: {$ref: '#/components/schemas/HistoryStatus'}
+    HistoryAlerts:
+      type: object
+      description: A page of the distinct alerts in the history. It may be empty and still have a next page.
+      required: [alerts, gaps, status]
+      properties:
+        alerts:
+          type: array
+          items:
+            type: object
+            required: [fingerprint, labels]
+            properties:
+              fingerprint: {type: string}
+              labels: {type: object, additionalProperties: {type: string}}
+        next: {type: string, description: 'Cursor of the next page, if there may be one.'}
+        gaps: {type: integer, description: Number of gaps in the range.}
+        oldestEventAt: {type: string, format: date-time, description: 'Time of the oldest event in the history, if it has any.'}
         status: {$ref: '#/components/schemas/HistoryStatus'}
     HistoryEvent:
       type: object
