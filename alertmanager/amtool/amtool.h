@@ -12,7 +12,7 @@
 // Files: amtool.c, commands*.[ch] (the tables), config_file.c, args.[ch] (arguments to matchers,
 // labels, times), client.[ch] and client_open.c (requests), model.[ch] (the API's objects),
 // output*.[ch], cells.[ch], table.[ch] and route_tree.[ch] (what is printed), and the commands:
-// cmd_*.c.
+// cmd_*.c. routing/ has the work of `config test` and `config diff`.
 #pragma once
 #include "alertmanager/wiring/options.h"
 #include "base/core/arena.h"
@@ -21,6 +21,7 @@
 #include "base/text/web/url.h"
 #include "base/text/yaml/yaml_bind.h"
 
+struct cJSON;
 struct config;
 struct env;
 struct tpldata;
@@ -69,6 +70,7 @@ struct amtool {
     bool verbose, version_check;
     struct url url;
     bool has_url;
+    bool has_output; // --output is on the command line, and not just a default
     str date_format, output, http_config_file, enable_feature;
     dur_ns timeout;
     struct am_features features;
@@ -106,6 +108,9 @@ struct amtool {
         bool with_tree;
     } routes;
     struct {
+        str old_file, fail_on;
+    } diff;
+    struct {
         str author, duration, comment;
         bool needs_comment, is_quiet;
     } ack;
@@ -124,12 +129,19 @@ void amtool_flush(struct amtool *t); // writes and clears `out` and `notes`
 
 typedef bool amtool_command_fn(struct amtool *t, struct err *err);
 amtool_command_fn cmd_ack_add, cmd_ack_query, cmd_ack_undo, cmd_alert_add, cmd_alert_query,
-    cmd_check_config, cmd_cluster_show, cmd_config_show, cmd_history_query, cmd_history_summary,
-    cmd_receivers_test, cmd_routes_show, cmd_routes_test, cmd_silence_add, cmd_silence_expire,
-    cmd_silence_import, cmd_silence_query, cmd_silence_update, cmd_template_render, cmd_why;
+    cmd_check_config, cmd_cluster_show, cmd_config_diff, cmd_config_show, cmd_config_test,
+    cmd_history_query, cmd_history_summary, cmd_receivers_test, cmd_routes_show, cmd_routes_test,
+    cmd_silence_add, cmd_silence_expire, cmd_silence_import, cmd_silence_query, cmd_silence_update,
+    cmd_template_render, cmd_why;
 
 // Returns the parameters with which `alert query` selects alerts, from `alerts` and `args`.
 struct url_params cmd_alert_params(struct amtool *t);
+
+// Parses the value of a flag such as --from. Leaves *ret unchanged if the value is empty.
+bool cmd_history_time(struct amtool *t, const char *flag, str text, time_ns now, time_ns *ret,
+                      struct err *err);
+// Warns if the history lacks events since `from`, given the `status` of its response.
+void cmd_history_warn(struct amtool *t, time_ns from, double gap_count, const struct cJSON *status);
 
 // Returns the matcher grammar that --enable-feature selects.
 enum matcher_mode amtool_matcher_mode(const struct amtool *t);

@@ -50,6 +50,8 @@ static const struct operation OPERATIONS[] = {
                             .feature = "history"},
     [CLIENT_GET_SUMMARY] = {"GET", "/history/summary", "getHistorySummary", &MODEL_HISTORY_SUMMARY,
                             .feature = "history"},
+    [CLIENT_GET_PAST_ALERTS] = {"GET", "/history/alerts", "getHistoryAlerts", &MODEL_HISTORY_ALERTS,
+                                .feature = "history"},
 };
 
 static const char *status_name(int status)

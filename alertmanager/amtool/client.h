@@ -30,6 +30,7 @@ enum client_op {
     CLIENT_DELETE_ACK,
     CLIENT_GET_HISTORY,
     CLIENT_GET_SUMMARY,
+    CLIENT_GET_PAST_ALERTS,
 };
 
 #define CLIENT_RESPONSE_BYTES_MAX ((size_t)1 << 30) // enough for a million alerts

@@ -4,7 +4,7 @@
 #include "alertmanager/amtool/load.h"
 #include "alertmanager/amtool/output.h"
 #include "alertmanager/amtool/route_tree.h"
-#include "alertmanager/config/config.h"
+#include "alertmanager/amtool/routing/route_report.h"
 
 bool cmd_cluster_show(struct amtool *t, struct err *err)
 {
@@ -56,6 +56,35 @@ static void put_receivers(const struct route *root, const struct labels *labels,
     route_list_done(&routes);
 }
 
+static bool is_verified(const struct amtool *t, const struct buf *receivers)
+{
+    return t->routes.expected.n == 0 || str_eq(t->routes.expected, buf_str(receivers));
+}
+
+static bool test_routes_json(struct amtool *t, const struct config *config,
+                             const struct labels *labels)
+{
+    defer(buf_done) struct buf receivers = {0};
+    defer(route_list_done) struct route_list routes = {0};
+    struct json_writer w = {.out = &t->out, .escape = JSON_ESCAPE_GO};
+    put_receivers(config->route, labels, &receivers);
+    route_match_with_fallbacks(config->route, labels, &routes);
+    t->style = STYLE_TEXT;
+    json_object_begin(&w);
+    json_put_key(&w, S("labels"));
+    route_report_put_labels_json(&w, labels);
+    json_member_array(&w, "receivers");
+    for (size_t i = 0; i < routes.count && !routes.items[i]->primary; i++)
+        json_put_str(&w, routes.items[i]->receiver->name);
+    json_array_end(&w);
+    route_report_put_list_json(&w, "routes", &routes);
+    if (t->routes.expected.n)
+        json_member_bool(&w, "verified", is_verified(t, &receivers));
+    json_object_end(&w);
+    buf_put_c(&t->out, '\n');
+    return is_verified(t, &receivers);
+}
+
 static bool test_routes(struct amtool *t, const struct config *config, const struct labels *labels)
 {
     defer(buf_done) struct buf receivers = {0};
@@ -67,7 +96,7 @@ static bool test_routes(struct amtool *t, const struct config *config, const str
     put_receivers(config->route, labels, &receivers);
     buf_put(&t->out, buf_str(&receivers));
     buf_put_c(&t->out, '\n');
-    if (t->routes.expected.n == 0 || str_eq(t->routes.expected, buf_str(&receivers)))
+    if (is_verified(t, &receivers))
         return true;
     buf_put(&t->out, S("WARNING: Expected receivers did not match resolved receivers.\n"));
     return false;
@@ -82,7 +111,9 @@ bool cmd_routes_test(struct amtool *t, struct err *err)
     struct label_store store;
     label_store_init(&store, env_random(t->env));
     struct labels *labels = labels_get(&store, given.items, given.count);
-    bool ok = test_routes(t, config, labels); // prints its own error
+    // Scripts read the text, and `output: json` in amtool's own file never applied to this command.
+    bool is_json = t->has_output && output_of(t).kind == OUTPUT_JSON;
+    bool ok = (is_json ? test_routes_json : test_routes)(t, config, labels); // prints its own error
     labels_unref(labels);
     label_store_done(&store);
     return ok;

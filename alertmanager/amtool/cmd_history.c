@@ -45,8 +45,7 @@ static time_ns latest_at_clock(struct env *env, dur_ns clock, time_ns limit)
     return time + offset - DUR_SECONDS(env_utc_offset_s(env, time)); // daylight saving time
 }
 
-// Leaves *ret unchanged if the flag was not given.
-static bool read_time(struct amtool *t, const char *flag, str text, time_ns now, time_ns *ret,
+bool cmd_history_time(struct amtool *t, const char *flag, str text, time_ns now, time_ns *ret,
                       struct err *err)
 {
     struct zoned_time time;
@@ -72,12 +71,13 @@ static bool read_time(struct amtool *t, const char *flag, str text, time_ns now,
 static bool history_request_open(struct history_request *q, struct amtool *t, struct err *err)
 {
     time_ns now = env_now(t->env), to = now;
-    if (!args_complete(t, &t->args, err) || !read_time(t, "to", t->history.to, now, &to, err))
+    if (!args_complete(t, &t->args, err) ||
+        !cmd_history_time(t, "to", t->history.to, now, &to, err))
         return false;
     *q = (struct history_request){.client.t = t,
                                   .query = args_filters(t, FIXED_PARAMS + t->history.kinds.count),
                                   .from = sub_saturated(to, RANGE_DEFAULT)};
-    if (!read_time(t, "from", t->history.from, now, &q->from, err))
+    if (!cmd_history_time(t, "from", t->history.from, now, &q->from, err))
         return false;
     dur_ns clock; // at 03:00, the range from 02:00 to 04:00 ends in the future
     if (parse_clock(t, t->history.from, &clock) && parse_clock(t, t->history.to, &clock))
@@ -102,13 +102,15 @@ static void warn_with(struct amtool *t, const char *sentence, str data)
     buf_put_c(&t->notes, '\n');
 }
 
-static void warn_of_status(const struct history_request *q, const json *status)
+void cmd_history_warn(struct amtool *t, time_ns from, double gap_count, const json *status)
 {
-    struct amtool *t = q->client.t;
-    struct gotime pruned = model_time(member(status, "prunedUntil")),
-                  from = gotime_from_ns(q->from);
+    struct gotime pruned = model_time(member(status, "prunedUntil")), start = gotime_from_ns(from);
     str error = member_text(status, "writeError");
-    if (gotime_cmp(&from, &pruned) < 0) {
+    if (gap_count > 0)
+        buf_printf(&t->notes,
+                   "Warning: this range has %.0f %s in which events may have been lost.\n",
+                   gap_count, gap_count == 1 ? "gap" : "gaps");
+    if (gotime_cmp(&start, &pruned) < 0) {
         buf_put(&t->notes, S("Warning: the history does not keep events from before "));
         buf_put_gotime(&t->notes, &pruned, t->date_format);
         buf_put(&t->notes, S(".\n"));
@@ -118,14 +120,6 @@ static void warn_of_status(const struct history_request *q, const json *status)
     json_each (peer, member(status, "unsharedPeers"))
         warn_with(t, "only successful notifications are known of a peer that shares no history",
                   json_str(peer));
-}
-
-static void warn_of_gaps(struct amtool *t, double count)
-{
-    if (count > 0)
-        buf_printf(&t->notes,
-                   "Warning: this range has %.0f %s in which events may have been lost.\n", count,
-                   count == 1 ? "gap" : "gaps");
 }
 
 // ---- the commands ------------------------------------------------------------------------------
@@ -179,8 +173,7 @@ bool cmd_history_query(struct amtool *t, struct err *err)
     output_events(&t->out, output_of(t), &events);
     if (member_text(last, "next").n)
         buf_printf(&t->notes, "Warning: older events are not shown; --limit is %zu.\n", count);
-    warn_of_gaps(t, (double)gap_count);
-    warn_of_status(&q, member(last, "status"));
+    cmd_history_warn(t, q.from, (double)gap_count, member(last, "status"));
     return true;
 }
 
@@ -195,7 +188,7 @@ bool cmd_history_summary(struct amtool *t, struct err *err)
     if (!client_do(&q.client, &call, err))
         return false;
     output_summary(&t->out, output_of(t), call.value);
-    warn_of_gaps(t, json_number(member(call.value, "gaps")));
-    warn_of_status(&q, member(call.value, "status"));
+    cmd_history_warn(t, q.from, json_number(member(call.value, "gaps")),
+                     member(call.value, "status"));
     return true;
 }

@@ -125,6 +125,35 @@ static struct flags_command silence_command(struct amtool *t, struct arena *mem)
         .name = "silence", .help = "Show, add, update or expire silences.", COMMANDS(list)};
 }
 
+static struct flags_command config_test_command(struct amtool *t, struct arena *mem)
+{
+    return (struct flags_command){
+        .name = "test",
+        .help = "Run files of tests against a configuration: which receivers are notified about "
+                "which alerts, in which groups and with which texts. Nothing is sent.",
+        FLAGS(F("config.file", FLAG_STR, routes.config_file, NULL,
+                "Configuration file; overrides config_file in the test files.")),
+        ARG_WITH("test-files", "Files with tests.", .is_required = true, .is_repeated = true)};
+}
+
+static struct flags_command config_diff_command(struct amtool *t, struct arena *mem)
+{
+    return (struct flags_command){
+        .name = "diff",
+        .help =
+            "Show which of the server's current and past alerts would reach other receivers, or "
+            "nobody, with a new configuration.",
+        FLAGS(F("old", FLAG_STR, diff.old_file, NULL,
+                "Configuration file to compare with; by default the server's configuration."),
+              F("from", FLAG_STR, history.from, "7d",
+                "Use the alerts in the history since this time." TIME_HELP),
+              F("fail-on", FLAG_ENUM, diff.fail_on, "never",
+                "Exit with 1 on any change, or on a loss: a receiver is notified later or no "
+                "longer.",
+                .choices = "never, change, loss")),
+        ARG_WITH("new-file", "The new configuration file.", .is_required = true)};
+}
+
 static struct flags_command config_command(struct amtool *t, struct arena *mem)
 {
     const struct flags_command routes[] = {
@@ -147,9 +176,11 @@ static struct flags_command config_command(struct amtool *t, struct arena *mem)
          FLAGS(F("config.file", FLAG_STR, routes.config_file, NULL,
                  "Configuration file; overrides --alertmanager.url.")),
          COMMANDS(routes)},
+        config_test_command(t, mem),
+        config_diff_command(t, mem),
     };
     return (struct flags_command){
-        .name = "config", .help = "Show the configuration.", COMMANDS(list)};
+        .name = "config", .help = "Show, test or compare configurations.", COMMANDS(list)};
 }
 
 static struct flags_command receivers_command(struct amtool *t, struct arena *mem)
@@ -222,7 +253,7 @@ static const struct flag *global_flags(struct amtool *t, struct arena *mem, size
          .parse = parse_url,
          .help = "URL of the Alertmanager."},
         F("output", FLAG_ENUM, output, "simple", "How results are printed.", .short_name = 'o',
-          .choices = "simple, extended, json"),
+          .choices = "simple, extended, json", .is_set = &t->has_output),
         F("timeout", FLAG_DUR, timeout, "30s", "Maximum duration of a command."),
         F("http.config.file", FLAG_STR, http_config_file, NULL,
           "File with the settings of the HTTP client.", .placeholder = "<filename>"),
@@ -284,6 +315,8 @@ struct amtool_command amtool_command_find(const struct flags_chosen *chosen)
         {"check-config", "check-config", 1, {cmd_check_config, false, STYLE_REPORT}},
         {"cluster", "show", 2, {cmd_cluster_show, true, STYLE_TABLE}},
         {"config", "show", 2, {cmd_config_show, true, STYLE_TEXT}},
+        {"config", "test", 2, {cmd_config_test, false, STYLE_REPORT}},
+        {"config", "diff", 2, {cmd_config_diff, true, STYLE_TEXT}},
         {"config", "show", 3, {cmd_routes_show, false, STYLE_TEXT}},
         {"config", "test", 3, {cmd_routes_test, false, STYLE_REPORT}},
         {"receivers", "test", 2, {cmd_receivers_test, true, STYLE_TABLE}},

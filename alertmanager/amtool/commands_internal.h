@@ -8,6 +8,8 @@
     "Each argument is one matcher: name=value, name!=value, name=~regex or name!~regex. A first "  \
     "argument that is none of these is the value of alertname."
 #define RFC3339_HELP " As RFC 3339, for instance 2006-01-02T15:04:05-07:00."
+#define TIME_HELP                                                                                  \
+    " A local time such as 02:00, RFC 3339, or a duration before now such as 90m or 7d."
 
 #define F(name_, type_, member, default_, help_, ...)                                              \
     {                                                                                              \
@@ -29,17 +31,20 @@ static inline const struct flag *copy_flags(const struct flag *items, size_t cou
                         ARRAY_LEN(((const struct flag[]){__VA_ARGS__})), mem),                     \
     .count = ARRAY_LEN(((const struct flag[]){__VA_ARGS__}))
 
-static inline const struct flags_arg *make_arg(struct amtool *t, const char *name, const char *help,
-                                               bool is_repeated, struct arena *mem)
+static inline const struct flags_arg *copy_arg(struct flags_arg arg, struct arena *mem)
 {
-    struct flags_arg *arg = arena_new(mem, struct flags_arg);
-    *arg =
-        (struct flags_arg){.name = name, .help = help, .to = &t->args, .is_repeated = is_repeated};
-    return arg;
+    struct flags_arg *copy = arena_new(mem, struct flags_arg);
+    *copy = arg;
+    return copy;
 }
 
-#define ARGS(name_, help_)    .args = make_arg(t, (name_), (help_), true, mem), .arg_count = 1
-#define ONE_ARG(name_, help_) .args = make_arg(t, (name_), (help_), false, mem), .arg_count = 1
+// Initialises `args` and `arg_count` with a command's positional arguments.
+#define ARG_WITH(name_, help_, ...)                                                                \
+    .args = copy_arg(                                                                              \
+        (struct flags_arg){.name = (name_), .help = (help_), .to = &t->args, __VA_ARGS__}, mem),   \
+    .arg_count = 1
+#define ARGS(name_, help_)    ARG_WITH(name_, help_, .is_repeated = true)
+#define ONE_ARG(name_, help_) ARG_WITH(name_, help_, .is_repeated = false)
 
 static inline const struct flags_command *copy_commands(const struct flags_command *items,
                                                         size_t count, struct arena *mem)

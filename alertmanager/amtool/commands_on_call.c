@@ -2,9 +2,6 @@
 // The commands for the person on call: ack, history and why.
 #include "alertmanager/amtool/commands_internal.h"
 
-#define TIME_HELP                                                                                  \
-    " A local time such as 02:00, RFC 3339, or a duration before now such as 90m or 7d."
-
 static struct flag author_flag(struct amtool *t, const char *help)
 {
     return (struct flag)F("author", FLAG_STR, ack.author, t->world->user, help, .short_name = 'a',

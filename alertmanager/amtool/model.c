@@ -148,6 +148,16 @@ const struct model MODEL_HISTORY_PAGE = {
 const struct model MODEL_HISTORY_SUMMARY = {
     "HistorySummary", (const struct model_field[]){{"gaps", MODEL_COUNT, NULL}, {0}}};
 
+static const struct model PAST_ALERT = {
+    "PastAlert", (const struct model_field[]){{"labels", MODEL_LABELS, NULL}, {0}}};
+
+const struct model MODEL_HISTORY_ALERTS = {
+    "HistoryAlerts", (const struct model_field[]){{"alerts", MODEL_LIST, &PAST_ALERT},
+                                                  {"next", MODEL_TEXT, NULL},
+                                                  {"gaps", MODEL_COUNT, NULL},
+                                                  {"oldestEventAt", MODEL_TIME, NULL},
+                                                  {0}}};
+
 // ---- times -------------------------------------------------------------------------------------
 
 struct gotime model_time(const json *v)

@@ -28,6 +28,7 @@ static const char *const COMMANDS[] = {
     "silence query -q",
     "silence update id -d 1h -q",
     "ack query -q",
+    "config diff /new.yml",
 };
 
 static const char *const FORMATS[] = {"simple", "extended", "json"};
@@ -68,6 +69,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
     struct tool tool;
     struct rig *r = &tool.rig;
     rig_init(r, str_from(bytes, n));
+    sim_disk_put(r->node, "/new.yml", S("{route: {receiver: b}, receivers: [name: b]}"));
     r->responses = str_from(bytes, n);
     size_t command = (uint8_t)(script_take_byte(&r->responses) - 'a') % ARRAY_LEN(COMMANDS);
     size_t format = script_take_byte(&r->responses) % ARRAY_LEN(FORMATS);

@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/amtool/routing/route_report.h"
+#include "alertmanager/amtool/routing/test_run_internal.h"
+#include "alertmanager/dispatch/muting.h"
+
+#define TIME_DEFAULT DUR_SECONDS(946684800) // 2000-01-01T00:00:00Z; only templates see it
+
+// ---- failures and errors -----------------------------------------------------------------------
+
+bool test_run_error(struct test_run *run, const struct yaml_node *node, const struct err *why)
+{
+    run->result.has_failed = true;
+    return test_file_error(&run->report->errors, run->report->path, node->line, err_str(why));
+}
+
+const struct config_receiver *test_run_receiver(struct test_run *run, const struct yaml_node *node,
+                                                str name)
+{
+    const struct config *config = run->dry.opt.config;
+    const struct config_receiver *receiver = config_find_receiver(config, name);
+    struct err why = ERR_INIT;
+    if (receiver)
+        return receiver;
+    err_set(&why, ERR_NOT_FOUND, "%.*s has no receiver \"%.*s\"", STR(config->path), STR(name));
+    test_run_error(run, node, &why);
+    return NULL;
+}
+
+void test_run_fail(struct test_run *run, const struct test_failure *failure)
+{
+    run->result.has_failed = true;
+    if (run->result.failures.count < TEST_FAILURES_MAX)
+        vec_push_in(&run->result.failures, &run->report->mem, *failure);
+}
+
+// Returns "[a, b]". The names are sorted in place, and each is shown once.
+static str set_text(struct str_list *names, struct arena *mem)
+{
+    struct buf text = {.mem = mem};
+    if (names->count)
+        qsort(names->items, names->count, sizeof(str), str_cmp_items);
+    buf_put_c(&text, '[');
+    for (size_t i = 0; i < names->count; i++) {
+        if (i == 0 || !str_eq(names->items[i - 1], names->items[i]))
+            buf_printf(&text, "%s%.*s", i ? ", " : "", STR(names->items[i]));
+    }
+    buf_put_c(&text, ']');
+    return buf_str(&text);
+}
+
+static str inhibition_text(const struct config *config, const struct inhibit_hit *hit,
+                           struct arena *mem)
+{
+    const struct config_rule *written =
+        YAML_LIST_AT(&config->written_rules, struct config_rule, hit->rule - config->rules);
+    str place = config_place_text(written->node, mem);
+    struct buf text = {.mem = mem};
+    buf_printf(&text, "%.*s: inhibited by ", STR(place));
+    buf_put_labels(&text, hit->source->labels);
+    return buf_str(&text);
+}
+
+static str muting_text(struct test_run *run, const struct route *r, struct arena *mem)
+{
+    time_ns time = run->dry.opt.time;
+    bool is_inactive = muting_is_inactive(r, run->env, time);
+    struct str_list names = muting_intervals(r, run->env, time, mem);
+    names.count = is_inactive ? r->active_names.count : names.count;
+    return arena_printf(mem, "%s: %.*s is muted %s %.*s", config_place_text(r->node, mem).p,
+                        STR(r->receiver->name), is_inactive ? "outside" : "during",
+                        STR(set_text(&names, mem)));
+}
+
+void test_run_explain(struct test_run *run, const struct dry_alert *a, struct test_failure *f)
+{
+    struct arena *mem = &run->report->mem;
+    if (a->inhibition.rule)
+        vec_push_in(&f->notes, mem, inhibition_text(run->dry.opt.config, &a->inhibition, mem));
+    for (size_t i = 0; i < a->routes.count; i++) {
+        const struct route *r = a->routes.items[i];
+        vec_push_in(&f->routes, mem, r);
+        if (run->has_time && !r->primary && muting_is_on(r, run->env, run->dry.opt.time))
+            vec_push_in(&f->notes, mem, muting_text(run, r, mem));
+    }
+}
+
+// ---- expectations about one alert --------------------------------------------------------------
+
+// Returns whether the route's receiver belongs in the list, as far as the time does not matter.
+static bool may_be_listed(enum test_list list, const struct dry_alert *a, const struct route *r)
+{
+    bool notifies = route_can_notify(r) && !a->inhibition.rule;
+    switch (list) {
+    case TEST_RECEIVERS:
+        return route_role(r) == ROUTE_DIRECT;
+    case TEST_NOTIFIED:
+        return notifies && route_role(r) == ROUTE_DIRECT;
+    case TEST_ESCALATIONS:
+        return notifies && route_role(r) == ROUTE_ESCALATION;
+    case TEST_FALLBACKS:
+        return notifies && route_role(r) == ROUTE_FALLBACK;
+    case TEST_MUTED:
+        return route_role(r) != ROUTE_FALLBACK;
+    case TEST_LIST_COUNT:
+        break;
+    }
+    return false;
+}
+
+// Errors: ERR_INVALID if the list depends on the time, and the test gives none.
+static bool find_list(struct test_run *run, enum test_list list, const struct dry_alert *a,
+                      struct str_list *ret, struct err *err)
+{
+    *ret = (struct str_list){.items = arena_array(&run->dry.mem, str, a->routes.count)};
+    for (size_t i = 0; i < a->routes.count; i++) {
+        const struct route *r = a->routes.items[i];
+        if (!may_be_listed(list, a, r))
+            continue;
+        bool is_timed = list != TEST_RECEIVERS && r->mute_names.count + r->active_names.count > 0;
+        if (is_timed && !run->has_time)
+            return err_set(err, ERR_INVALID,
+                           "%s depends on the time intervals of the route at %s: give the test a "
+                           "time",
+                           test_list_key(list), config_place_text(r->node, &run->dry.mem).p);
+        bool is_muted = is_timed && muting_is_on(r, run->env, run->dry.opt.time);
+        if (is_muted == (list == TEST_MUTED))
+            ret->items[ret->count++] = r->receiver->name;
+    }
+    return true;
+}
+
+static void fail_alert(struct test_run *run, const struct case_alert *expected,
+                       const struct dry_alert *a, struct test_failure f)
+{
+    struct buf subject = {.mem = &run->report->mem};
+    buf_put(&subject, S("alert "));
+    buf_put_labels(&subject, a->alert->labels);
+    f.subject = buf_str(&subject);
+    f.line = config_key_node(expected->node, f.key)->line;
+    test_run_explain(run, a, &f);
+    test_run_fail(run, &f);
+}
+
+// Both lists must be sorted.
+static bool is_same_set(const struct str_list *a, const struct str_list *b)
+{
+    size_t i = 0, k = 0;
+    while (i < a->count && k < b->count && str_eq(a->items[i], b->items[k])) {
+        str name = a->items[i];
+        while (i < a->count && str_eq(a->items[i], name))
+            i++;
+        while (k < b->count && str_eq(b->items[k], name))
+            k++;
+    }
+    return i == a->count && k == b->count;
+}
+
+static void check_list(struct test_run *run, enum test_list list, const struct case_alert *expected,
+                       const struct dry_alert *a)
+{
+    const struct yaml_node *key = config_key_node(expected->node, test_list_key(list));
+    struct str_list wanted = expected->lists[list], found;
+    struct err why = ERR_INIT;
+    bool are_known = true;
+    for (size_t i = 0; i < wanted.count; i++)
+        are_known &= test_run_receiver(run, key, wanted.items[i]) != NULL;
+    if (!are_known)
+        return;
+    if (!find_list(run, list, a, &found, &why)) {
+        test_run_error(run, key, &why);
+        return;
+    }
+    struct test_failure f = {.key = test_list_key(list),
+                             .expected = set_text(&wanted, &run->report->mem),
+                             .actual = set_text(&found, &run->report->mem)};
+    if (!is_same_set(&wanted, &found))
+        fail_alert(run, expected, a, f);
+}
+
+static void check_alert(struct test_run *run, const struct case_alert *expected,
+                        const struct dry_alert *a)
+{
+    for (enum test_list list = 0; list < TEST_LIST_COUNT; list++) {
+        if (expected->has_list[list])
+            check_list(run, list, expected, a);
+    }
+    bool is_inhibited = a->inhibition.rule != NULL;
+    if (expected->has_inhibited && expected->is_inhibited != is_inhibited)
+        fail_alert(run, expected, a,
+                   (struct test_failure){.key = "inhibited",
+                                         .expected = is_inhibited ? S("false") : S("true"),
+                                         .actual = is_inhibited ? S("true") : S("false")});
+}
+
+// ---- tests -------------------------------------------------------------------------------------
+
+static void run_test(struct test_run *run)
+{
+    const struct case_alert *alerts = run->test->alerts.items;
+    struct err why = ERR_INIT;
+    for (size_t i = 0; i < run->test->alerts.count; i++) {
+        if (!dry_run_add(&run->dry, &alerts[i].labels, &alerts[i].annotations, &why)) {
+            test_run_error(run, alerts[i].node, &why);
+            return;
+        }
+    }
+    dry_run_flush(&run->dry);
+    for (size_t i = 0; i < run->test->alerts.count; i++)
+        check_alert(run, &alerts[i], &run->dry.alerts.items[i]);
+    test_run_groups(run);
+}
+
+void test_run_file(const struct test_file *file, const struct test_run_options *opt,
+                   struct test_report *report)
+{
+    defer(zones_done) struct zones zones = {.env = opt->env};
+    struct dry_run_options dry = {.config = opt->config,
+                                  .names = opt->names,
+                                  .templates = opt->templates,
+                                  .zones = &zones,
+                                  .external_url = file->external_url};
+    for (size_t i = 0; i < file->tests.count; i++) {
+        const struct test_case *test = YAML_LIST_AT(&file->tests, struct test_case, i);
+        const struct test_time *time = test->time.is_given ? &test->time : &file->time;
+        struct test_run run = {.test = test,
+                               .env = opt->env,
+                               .has_time = time->is_given,
+                               .report = report,
+                               .result = {.test = test}};
+        dry.time = time->is_now ? env_now(opt->env) : time->is_given ? time->value : TIME_DEFAULT;
+        dry_run_init(&run.dry, &dry);
+        run_test(&run);
+        dry_run_done(&run.dry);
+        report->failed_count += run.result.has_failed;
+        vec_push_in(&report->results, &report->mem, run.result);
+    }
+}
+
+void test_report_done(struct test_report *report)
+{
+    config_findings_done(&report->errors);
+    arena_done(&report->mem);
+}
