@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # The generator of docs/reference, and the tests that compare the reference with the programs.
 add_executable(reference_keys keys.c)
-target_link_libraries(reference_keys PRIVATE alertmanager_core vmalert_tool_core)
+target_link_libraries(reference_keys PRIVATE amtool_core vmalert_tool_core)
 add_executable(reference_parse_notifiers parse_notifiers.c)
 target_link_libraries(reference_parse_notifiers PRIVATE vmalert_core)
 

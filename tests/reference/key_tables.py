@@ -46,6 +46,7 @@ TYPES = {
     "string-or-strings": ("string or list of strings", {**STRINGS, "type": [*SCALAR, "array"]}),
     "matchers": ("list of [matchers](README.md#matchers)", STRINGS),
     "map": ("map of strings", mapping_of({"type": SCALAR})),
+    "maps": ("list of maps of strings", {"type": ["array", "null"], "items": mapping_of({"type": SCALAR})}),
     "map-of-lists": ("map of lists of strings", mapping_of(STRINGS)),
     "any-map": ("map", mapping_of({})),
     "any": ("any", {}),

@@ -4,6 +4,7 @@
 //   {"roots": {"rules": 3, …}, "tables": [[{"name": "groups", "type": "tables", …}, …], …]}
 //
 // A table is referred to by its index.
+#include "alertmanager/amtool/routing/test_file.h"
 #include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/field_check.h"
 #include "base/core/alloc.h"
@@ -33,7 +34,7 @@ static const struct {
     {"alertmanager", &CONFIG_YAML},      {"web-config", &WEBCONF_YAML},
     {"cluster-tls", &CLUSTER_TLS_YAML},  {"rules", &RULE_DOC_YAML},
     {"unit-tests", &UNITTEST_FILE_YAML}, {"notifiers", &NOTIFIER_CONFIG_YAML},
-    {"targets", &SD_GROUP_YAML},
+    {"targets", &SD_GROUP_YAML},         {"config-tests", &TEST_FILE_YAML},
 };
 
 // The names are those of TYPES in key_tables.py.

@@ -7,6 +7,7 @@ from key_tables import NESTED_TYPES, TYPES, Key, KeyTables, default_text, full_s
 
 TITLES = {
     "alertmanager": "alertmanager.yml",
+    "config-tests": "amtool config test file",
     "rules": "vmalert rule file",
     "unit-tests": "vmalert-tool unit test file",
     "notifiers": "vmalert -notifier.config file",

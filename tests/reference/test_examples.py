@@ -21,7 +21,7 @@ from harness import Failure, Process, World, wait_for
 EXEMPT = re.compile(r"<!-- not validated: \S.* -->")
 TEMPLATES = re.compile(r"\{\{.*\bdefine \"", re.DOTALL)
 RULE_FILES = re.compile(r"^rule_files:.*\n(?:[ -].*\n)*", re.MULTILINE)
-KINDS = ("alertmanager", "rules", "unit-tests", "notifiers", "web-config")
+KINDS = ("alertmanager", "rules", "unit-tests", "notifiers", "web-config", "config-tests")
 SAMPLES = {
     "alertmanager": ("alertmanager/install/etc/alertmanager/alertmanager.yml", "docker/alertmanager.yml",
                      "docker/compose/alertmanager.yml", "docker/kubernetes/config/alertmanager.yml"),
@@ -80,6 +80,8 @@ def recognise(document) -> tuple:
             document = {"receivers": [{"name": "example", **document}]}
         if document.get("kind") in ("PrometheusRule", "VMRule"):
             return "rules", document
+        if "config_file" in document:
+            return "config-tests", document
         if "tls_client_config" in document:
             return "cluster-tls", document
         for kind in KINDS:
@@ -92,7 +94,7 @@ class Validators:
     """The programs' own checks. Nothing here connects to an address that an example names."""
 
     def __init__(self, world: World, page: str = ""):
-        self.world, self.count = world, 0
+        self.world, self.count, self.config = world, 0, ""
         self.templates = "".join(text for _, _, text in sources.code_blocks(page, ".*") if TEMPLATES.match(text))
         (_, _, self.rules), = sources.code_blocks(sources.read("docs/reference/rule-files.md"), "yaml")
 
@@ -111,6 +113,9 @@ class Validators:
                 templates = [self.world.write("example.tmpl", self.templates)]
                 path = self.world.write("example.yml", yaml.safe_dump(document | {"templates": templates}))
             self.run("amtool", "check-config", path)
+            self.config = text
+        elif kind == "config-tests":
+            self.run("amtool", "config", "test", "--config.file=" + self.world.write("tested.yml", self.config), path)
         elif kind == "rules":
             self.run("vmalert", "-dryRun", f"-rule={path}", *self.rule_flags(document, text))
             self.rules = text
