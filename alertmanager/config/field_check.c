@@ -32,10 +32,8 @@ static void check_text(struct checker *c, const struct yaml_node *node, str text
                                                         .verdict = verdict});
 }
 
-// Returns the enum field_mark that says whether a field is a template, and of which kind. The
-// `message` of Telegram and Pushover is HTML if `parse_mode` or `html` says so.
-static unsigned mark_of(const struct yaml_struct *type, const struct yaml_node *node,
-                        const struct yaml_field *f)
+unsigned field_mark_of(const struct yaml_struct *type, const struct yaml_node *node,
+                       const struct yaml_field *f)
 {
     const struct yaml_node *mode = yaml_get(node, S("parse_mode")),
                            *html = yaml_get(node, S("html"));
@@ -82,7 +80,7 @@ static void check_defaults(struct checker *c, const struct yaml_node *node,
     for (const struct yaml_field *f = type->fields; f->name; f++) {
         if (f->mark && f->type == YAML_T_STR && !yaml_get(node, str_c(f->name)))
             check_default(c, node, f->name, *(const str *)(defaults + f->offset),
-                          mark_of(type, node, f));
+                          field_mark_of(type, node, f));
     }
     arena_clear(&c->mem);
     if (type == &EMAIL_YAML)
@@ -106,7 +104,7 @@ static bool below_member(struct below in, const struct yaml_node *node, str name
     const struct yaml_field *f = yaml_struct_field(in.type, name);
     if (!f)
         return false;
-    *ret = (struct below){f->mark ? NULL : f->sub, mark_of(in.type, node, f)};
+    *ret = (struct below){f->mark ? NULL : f->sub, field_mark_of(in.type, node, f)};
     return ret->type || ret->mark;
 }
 

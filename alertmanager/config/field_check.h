@@ -17,6 +17,11 @@ enum field_mark { // for yaml_field.mark; it applies to all strings in the field
     FIELD_HTML_TEMPLATE,
 };
 
+// Returns the enum field_mark of field `f` in the mapping `node`. The `message` of Telegram and
+// Pushover is HTML if `parse_mode` or `html` says so.
+unsigned field_mark_of(const struct yaml_struct *type, const struct yaml_node *node,
+                       const struct yaml_field *f);
+
 struct field_problem {
     str file;
     str field;    // "receivers[0].webhook_configs[1].payload.title"

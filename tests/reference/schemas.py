@@ -8,6 +8,7 @@ from key_tables import NESTED_TYPES, TYPES, Key, KeyTables, default_text, full_s
 TITLES = {
     "alertmanager": "alertmanager.yml",
     "alertmanager-include": "file that alertmanager.yml includes",
+    "config-tests": "amtool config test file",
     "rules": "vmalert rule file",
     "unit-tests": "vmalert-tool unit test file",
     "notifiers": "vmalert -notifier.config file",
