@@ -123,7 +123,7 @@ static bool add_group(struct reader *r, const struct group_source *source, str s
     struct group_conf *g = &r->out->groups[r->out->group_count++];
     *g = group_conf_copy(&made, &r->out->mem);
     bool is_known = is_duplicate(known, g);
-    if (!group_conf_check(g, source, r->opt, err)) {
+    if (!group_conf_check(r->out, source, r->opt, err)) {
         rule_document_locate(source->doc, err);
         err_wrap(err, "invalid group \"%.*s\" in file \"%.*s\"", STR(g->name), STR(shown_file));
         err_list_add(&r->problems, err_str(err));
@@ -165,6 +165,9 @@ static void skip_if_invalid(struct reader *r, const struct rule_file_text *file,
     if (r->problems.count == 0)
         return;
     out->group_count = group_count_before;
+    while (out->remarks.count &&
+           out->remarks.items[out->remarks.count - 1].group_index >= group_count_before)
+        out->remarks.count--;
     rule_files_add_invalid(out, file, buf_str(&r->problems.lines));
     err_list_end(&r->problems, ERR_INVALID, NULL);
 }

@@ -10,10 +10,12 @@
 // reads the files, so vmalert-tool and -dryRun use the same code.
 #pragma once
 #include "base/core/map.h"
+#include "base/core/vec.h"
 #include "base/text/web/url.h"
 #include "base/text/yaml/yaml_bind.h"
 #include "rules/file/tenant.h"
 #include "rules/query/datasource.h"
+#include "rules/query/expr_remark.h"
 
 #define RULE_FILE_BYTES_MAX ((size_t)64 << 20)
 
@@ -71,6 +73,11 @@ struct invalid_file {
     bool is_unreadable; // reading or fetching failed, so the content may be valid
 };
 
+struct rule_remark {
+    size_t group_index, rule_index;
+    struct expr_remark remark;
+};
+
 struct rule_files {
     struct arena mem;
     uint32_t refs;
@@ -80,6 +87,8 @@ struct rule_files {
     size_t invalid_count;
     // Hashes of all words in the invalid files, for rule_files_invalid_may_have.
     struct map invalid_words;
+    // What check_expr has remarked, at most once for each rule. rule_files_add_groups empties it.
+    VEC(struct rule_remark) remarks;
 };
 
 struct rule_file_text {
@@ -93,8 +102,9 @@ struct rule_file_options {
     int64_t default_limit;
     struct tenant_options tenants;
     // Optional checks; NULL skips one. rule_files_parse prefixes their errors with the group, file
-    // and rule.
-    bool (*check_expr)(void *owner, enum rule_type, str expr, struct err *err);
+    // and rule. check_expr may fill *remark, with a text in `mem`.
+    bool (*check_expr)(void *owner, enum rule_type, str expr, struct arena *mem,
+                       struct expr_remark *remark, struct err *err);
     bool (*check_template)(void *owner, str text, struct err *err);
     bool (*check_group)(void *owner, const struct group_conf *g, struct err *err);
     void *owner;

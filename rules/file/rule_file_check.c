@@ -57,13 +57,26 @@ static bool check_texts(const struct rule_file_options *opt, const struct rule_r
                     STR(raw->alert.n ? raw->alert : raw->record));
 }
 
-static bool check_rule(const struct rule_file_options *opt, enum rule_type type,
+// Checks the expression of rule `index` in the last group of `files`.
+static bool check_expr(const struct rule_file_options *opt, struct rule_files *files, size_t index,
+                       struct err *err)
+{
+    struct rule_remark r = {.group_index = files->group_count - 1, .rule_index = index};
+    const struct group_conf *g = &files->groups[r.group_index];
+    if (!opt->check_expr(opt->owner, g->type, g->rules[index].expr, &files->mem, &r.remark, err))
+        return false;
+    if (r.remark.text.n)
+        vec_push_in(&files->remarks, &files->mem, r);
+    return true;
+}
+
+static bool check_rule(const struct rule_file_options *opt, struct rule_files *files, size_t index,
                        const struct rule_raw *raw, uint32_t *line, struct err *err)
 {
     str name = raw->alert.n ? raw->alert : raw->record; // a rule with both is rejected below
     if (!check_rule_keys(raw, line, err))
         return err_wrap(err, "invalid rule \"%.*s\"", STR(name));
-    if (opt->check_expr && !opt->check_expr(opt->owner, type, raw->expr, err)) {
+    if (opt->check_expr && !check_expr(opt, files, index, err)) {
         *line = yaml_get(raw->node, S("expr"))->line;
         return err_wrap(err, "invalid expression for rule \"%.*s\"", STR(name));
     }
@@ -88,14 +101,15 @@ static bool check_is_new(struct map *known, const struct rule_conf *c, struct er
     return err_set(err, ERR_INVALID, "%.*s is a duplicate in group", STR(buf_str(&quoted)));
 }
 
-static bool check_rules(const struct group_conf *g, const struct group_source *source,
+static bool check_rules(struct rule_files *files, const struct group_source *source,
                         const struct rule_file_options *opt, struct err *err)
 {
+    const struct group_conf *g = &files->groups[files->group_count - 1];
     defer(map_done) struct map known = {0}; // rules by ID
     for (size_t i = 0; i < g->rule_count; i++) {
         const struct rule_raw *raw = YAML_LIST_AT(&source->raw->rules, struct rule_raw, i);
         uint32_t line = raw->node ? raw->node->line : group_source_line(source, "rules");
-        if (!check_is_new(&known, &g->rules[i], err) || !check_rule(opt, g->type, raw, &line, err))
+        if (!check_is_new(&known, &g->rules[i], err) || !check_rule(opt, files, i, raw, &line, err))
             return err_wrap(err, "line %u", line);
     }
     return true;
@@ -143,14 +157,15 @@ static const char *find_wrong_key(const struct group_raw *raw, struct err *err)
     return key;
 }
 
-bool group_conf_check(const struct group_conf *g, const struct group_source *source,
+bool group_conf_check(struct rule_files *files, const struct group_source *source,
                       const struct rule_file_options *opt, struct err *err)
 {
+    const struct group_conf *g = &files->groups[files->group_count - 1];
     const struct unknown_keys *unknown = &source->raw->unknown;
     const char *key = find_wrong_key(source->raw, err);
     if (key)
         return err_wrap(err, "line %u", group_source_line(source, key));
-    if (!check_rules(g, source, opt, err))
+    if (!check_rules(files, source, opt, err))
         return false;
     if (unknown->text.n)
         return err_set(err, ERR_INVALID, "line %u: unknown fields in group \"%.*s\": %.*s",

@@ -120,6 +120,7 @@ void rule_files_add_groups(struct rule_files *f, const struct group_conf *const 
     }
     f->groups = all;
     f->group_count = total;
+    f->remarks.count = 0; // their indexes are out of date
 }
 
 struct rule_files *rule_files_ref(struct rule_files *f)

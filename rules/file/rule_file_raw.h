@@ -72,8 +72,8 @@ bool doc_raw_bind(const struct rule_document *doc, struct arena *mem, struct doc
 // borrows from `source`.
 bool group_conf_make(const struct group_source *source, const struct rule_file_options *opt,
                      struct arena *mem, struct group_conf *ret, struct err *err);
-// Validates a group and its rules (rule_file_check.c).
-bool group_conf_check(const struct group_conf *g, const struct group_source *source,
+// Validates the last group of `files` and its rules, and adds their remarks (rule_file_check.c).
+bool group_conf_check(struct rule_files *files, const struct group_source *source,
                       const struct rule_file_options *opt, struct err *err);
 
 // Sets g->id and g->checksum (rule_file_id.c).

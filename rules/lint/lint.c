@@ -13,7 +13,7 @@ static const char *const CHECK_NAMES[LINT_CHECK_COUNT] = {
     [LINT_DATASOURCE] = "datasource",         [LINT_NO_SERIES] = "no-series",
     [LINT_MANY_TO_MANY] = "many-to-many",     [LINT_RATE_OF_GAUGE] = "rate-of-gauge",
     [LINT_SHORT_RANGE] = "short-range",       [LINT_SLOW_RULE] = "slow-rule",
-    [LINT_FIRING_COUNT] = "firing-count",
+    [LINT_FIRING_COUNT] = "firing-count",     [LINT_SYNTAX] = "syntax",
 };
 
 static const char *const FIELD_NAMES[] = {[LINT_IN_EXPR] = "expr",

@@ -15,6 +15,7 @@
 struct json_writer;
 
 enum lint_check {
+    LINT_SYNTAX,         // a remark of the loader (rule_files.remarks)
     LINT_TEMPLATE_LABEL, // a template uses a label that no result can have
     LINT_NEVER_MATCHES,  // the sides of an operator can never match
     LINT_VALUE_IN_LABEL,

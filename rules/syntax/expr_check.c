@@ -6,27 +6,48 @@
 #include "rules/syntax/graphiteql.h"
 #include "rules/syntax/logsql_stats.h"
 
-struct language {
-    const char *name;
-    bool (*check)(str expr, struct err *err);
-};
+static const char *const LANGUAGE_NAMES[] = {
+    [RULE_PROMETHEUS] = "MetricsQL", [RULE_GRAPHITE] = "GraphiteQL", [RULE_VLOGS] = "LogsQL"};
 
-static const struct language LANGUAGES[] = {
-    [RULE_PROMETHEUS] = {"MetricsQL", mql_check},
-    [RULE_GRAPHITE] = {"GraphiteQL", graphiteql_check},
-    [RULE_VLOGS] = {"LogsQL", logsql_check_stats},
-};
-
-bool rule_expr_check(enum rule_type type, str expr, struct err *err)
+static bool wrap(enum rule_type type, str expr, struct err *err)
 {
-    const struct language *l = &LANGUAGES[type];
-    if (l->check(expr, err))
-        return true;
+    if (!err)
+        return false;
     defer(buf_done) struct buf quoted = {0}, cause = {0};
     buf_put_quoted_excerpt(&quoted, expr);
     buf_put_excerpt(&cause, err_str(err));
-    return err_set(err, err->code, "bad %s expr: %.*s, err: %.*s", l->name, STR(buf_str(&quoted)),
-                   STR(buf_str(&cause)));
+    return err_set(err, err->code, "bad %s expr: %.*s, err: %.*s", LANGUAGE_NAMES[type],
+                   STR(buf_str(&quoted)), STR(buf_str(&cause)));
+}
+
+static bool reject_for_remark(enum rule_type type, str expr, const struct expr_remark *remark,
+                              struct err *err)
+{
+    defer(buf_done) struct buf why = {0};
+    buf_put_expr_remark(&why, expr, remark);
+    err_set(err, ERR_SYNTAX, "%.*s", STR(buf_str(&why)));
+    return wrap(type, expr, err);
+}
+
+bool rule_expr_check(enum rule_type type, str expr, UNUSED struct arena *mem,
+                     UNUSED struct expr_remark *remark, struct err *err)
+{
+    switch (type) {
+    case RULE_PROMETHEUS:
+        return mql_check(expr, err) || wrap(type, expr, err);
+    case RULE_GRAPHITE:
+        return graphiteql_check(expr, err) || wrap(type, expr, err);
+    case RULE_VLOGS:
+        break;
+    }
+    return logsql_check_stats(expr, err) || wrap(type, expr, err);
+}
+
+bool rule_expr_check_strictly(enum rule_type type, str expr, struct arena *mem,
+                              struct expr_remark *remark, struct err *err)
+{
+    return rule_expr_check(type, expr, mem, remark, err) &&
+           (remark->level != DIAGNOSTIC_ERROR || reject_for_remark(type, expr, remark, err));
 }
 
 static void note_selector(void *has_selector, const struct mql_expr *e,

@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // expr_check.h: checks that a rule's expression is valid in the query language of its group.
 #pragma once
+#include "base/core/arena.h"
 #include "base/core/err.h"
 #include "rules/query/datasource.h"
+#include "rules/query/expr_remark.h"
 
+// Returns whether a rule with this expression may load. If so, *remark may be filled, with a text
+// in `mem`; pass it zeroed.
 // Errors: `bad MetricsQL expr: "E", err: …`, `bad GraphiteQL expr: …`, `bad LogsQL expr: …`.
-bool rule_expr_check(enum rule_type type, str expr, struct err *err);
+bool rule_expr_check(enum rule_type type, str expr, struct arena *mem, struct expr_remark *remark,
+                     struct err *err);
+// Like rule_expr_check, but a remark of level DIAGNOSTIC_ERROR is an error too.
+bool rule_expr_check_strictly(enum rule_type type, str expr, struct arena *mem,
+                              struct expr_remark *remark, struct err *err);
 
 // Returns false only for valid MetricsQL without a series selector, such as vector(1) or hour() <
 // 25.

@@ -10,9 +10,11 @@
 #include "vmalert/load/file_glob.h"
 #include "vmalert/load/rule_urls.h"
 
+#define REMARKS_LOGGED_MAX 100
+
 struct checker {
     const struct tpl_set *templates;
-    bool validates_expressions;
+    bool validates_expressions, is_strict;
     const struct rule_outputs *outputs;
 };
 
@@ -42,10 +44,14 @@ static bool check_group(void *owner, const struct group_conf *g, struct err *err
 }
 
 // A LogsQL expression is always checked, because its pipes decide how it can be queried.
-static bool check_expr(void *owner, enum rule_type type, str expr, struct err *err)
+static bool check_expr(void *owner, enum rule_type type, str expr, struct arena *mem,
+                       struct expr_remark *remark, struct err *err)
 {
     const struct checker *c = owner;
-    return (!c->validates_expressions && type != RULE_VLOGS) || rule_expr_check(type, expr, err);
+    if (c->is_strict)
+        return rule_expr_check_strictly(type, expr, mem, remark, err);
+    return (!c->validates_expressions && type != RULE_VLOGS) ||
+           rule_expr_check(type, expr, mem, remark, err);
 }
 
 static bool check_template(void *owner, str text, struct err *err)
@@ -244,7 +250,8 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
     const struct vmalert_options *opt = r->opt;
     struct checker checker = {
         .templates = templates,
-        .validates_expressions = opt->rule_validate_expressions || opt->dry_run,
+        .validates_expressions = opt->rule_validate_expressions,
+        .is_strict = opt->dry_run,
         .outputs = &r->outputs,
     };
     struct rule_file_options options = {
@@ -279,8 +286,29 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
     return parsed;
 }
 
+static void log_remark(struct env *env, const struct rule_files *parsed,
+                       const struct rule_remark *r)
+{
+    const struct group_conf *g = &parsed->groups[r->group_index];
+    const struct rule_conf *rule = &g->rules[r->rule_index];
+    defer(buf_done) struct buf file = {0}, text = {0};
+    buf_put_rule_url(&file, g->file);
+    buf_put_expr_remark(&text, rule->expr, &r->remark);
+    log_printf(&env->log, LOG_WARN, LOG_WHERE,
+               "group \"%.*s\" in file \"%.*s\": line %u: %s expression for rule \"%.*s\": %.*s",
+               STR(g->name), STR(buf_str(&file)), rule->lines.first,
+               r->remark.level == DIAGNOSTIC_ERROR ? "loading the invalid" : "questionable",
+               STR(rule->name), STR(buf_str(&text)));
+}
+
 void rule_reader_warn(const struct rule_reader *r, const struct rule_files *parsed)
 {
+    for (size_t i = 0; i < MIN(parsed->remarks.count, REMARKS_LOGGED_MAX); i++)
+        log_remark(r->env, parsed, &parsed->remarks.items[i]);
+    if (parsed->remarks.count > REMARKS_LOGGED_MAX)
+        log_printf(&r->env->log, LOG_WARN, LOG_WHERE,
+                   "%zu more expressions have problems; vmalert-tool lint lists all",
+                   parsed->remarks.count - REMARKS_LOGGED_MAX);
     if (parsed->group_count > 0)
         return;
     struct buf names = {0};

@@ -66,7 +66,7 @@ static inline bool rule_reader_has_more(const struct rule_reader *r)
 // Uses only the reader and immutable data, so it may run on a worker thread.
 struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set *templates,
                                      struct err *err);
-// Warns if there are no groups.
+// Logs the remarks about expressions, and warns if there are no groups.
 void rule_reader_warn(const struct rule_reader *r, const struct rule_files *parsed);
 void rule_reader_done(struct rule_reader *r); // also safe after a failed init
 

@@ -104,6 +104,19 @@ static void report_invalid(struct lint_run *run, const struct invalid_file *inva
 
 // ---- checking ----------------------------------------------------------------------------------
 
+static void report_remark(struct lint_run *run, const struct rule_remark *r)
+{
+    const struct group_conf *group = &run->rules->groups[r->group_index];
+    lint_findings_add(&run->findings, &(struct lint_finding){
+                                          .check = LINT_SYNTAX,
+                                          .severity = r->remark.level,
+                                          .group = group,
+                                          .rule = &group->rules[r->rule_index],
+                                          .span = {.begin = r->remark.begin, .end = r->remark.end},
+                                          .message = r->remark.text,
+                                      });
+}
+
 static void check_offline(struct lint_run *run)
 {
     const struct rule_files *rules = run->rules;
@@ -120,6 +133,8 @@ static void check_offline(struct lint_run *run)
             &run->report,
             (struct lint_entry){.check = LOAD_CHECK, .message = S("the files contain no rules")});
     memcpy(run->findings.is_disabled, run->opt->is_disabled, sizeof(run->findings.is_disabled));
+    for (size_t i = 0; i < rules->remarks.count; i++)
+        report_remark(run, &rules->remarks.items[i]);
     lint_offline(run->groups, rules->group_count, &run->vmalert->shared.templates, &run->findings);
 }
 

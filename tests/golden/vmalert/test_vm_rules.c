@@ -129,10 +129,11 @@ static void group_times(void **state)
 
 static struct tpl_set *templates;
 
-static bool check_expr(void *owner, enum rule_type type, str expr, struct err *err)
+static bool check_expr(void *owner, enum rule_type type, str expr, struct arena *mem,
+                       struct expr_remark *remark, struct err *err)
 {
     (void)owner;
-    return rule_expr_check(type, expr, err);
+    return rule_expr_check_strictly(type, expr, mem, remark, err);
 }
 
 static bool check_template(void *owner, str text, struct err *err)

@@ -21,19 +21,25 @@ static void check_bad(bool (*check)(str, struct err *), const char *text, const 
     check_err(&err, want);
 }
 
+static bool is_valid(enum rule_type type, str expr, struct err *err)
+{
+    defer(arena_done) struct arena mem = {0};
+    return rule_expr_check_strictly(type, expr, &mem, &(struct expr_remark){0}, err);
+}
+
 static void each_language_has_its_words(void **state)
 {
     (void)state;
     struct err err = ERR_INIT;
-    assert_true(rule_expr_check(RULE_PROMETHEUS, S("up == 0"), NULL));
-    assert_true(rule_expr_check(RULE_GRAPHITE, S("sumSeries(a.*)"), NULL));
-    assert_true(rule_expr_check(RULE_VLOGS, S("error | count() n"), NULL));
-    assert_false(rule_expr_check(RULE_PROMETHEUS, S("f(\"x\")"), &err));
+    assert_true(is_valid(RULE_PROMETHEUS, S("up == 0"), NULL));
+    assert_true(is_valid(RULE_GRAPHITE, S("sumSeries(a.*)"), NULL));
+    assert_true(is_valid(RULE_VLOGS, S("error | count() n"), NULL));
+    assert_false(is_valid(RULE_PROMETHEUS, S("f(\"x\")"), &err));
     check_err(&err, "bad MetricsQL expr: \"f(\\\"x\\\")\", err: unsupported function \"f\"");
-    assert_false(rule_expr_check(RULE_GRAPHITE, S("up == 1"), &err));
+    assert_false(is_valid(RULE_GRAPHITE, S("up == 1"), &err));
     check_err(&err, "bad GraphiteQL expr: \"up == 1\", err: unexpected tail left after parsing "
                     "\"up\"; context: \"== 1\"");
-    assert_false(rule_expr_check(RULE_VLOGS, S("error"), &err));
+    assert_false(is_valid(RULE_VLOGS, S("error"), &err));
     check_err(&err, "bad LogsQL expr: \"error\", err: missing `| stats ...` pipe in the query "
                     "[error]");
 }

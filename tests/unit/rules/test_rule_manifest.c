@@ -8,10 +8,11 @@
 #define GROUPS   "groups: [{name: g, " RULES "}]"
 #define GROUP(k) "groups: [{name: g, " k ", " RULES "}]"
 
-static bool check_expr(void *owner, enum rule_type type, str expr, struct err *err)
+static bool check_expr(void *owner, enum rule_type type, str expr, struct arena *mem,
+                       struct expr_remark *remark, struct err *err)
 {
     (void)owner;
-    return rule_expr_check(type, expr, err);
+    return rule_expr_check_strictly(type, expr, mem, remark, err);
 }
 
 static struct rule_files *parse(const char *text, struct err *err)
