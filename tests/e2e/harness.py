@@ -373,6 +373,10 @@ class Alertmanager(Process):
     def peer_names(self):
         return [p["name"] for p in self.status()["cluster"]["peers"]]
 
+    def knows_a_notification(self):
+        """A peer that is killed or paused before its notification is logged may cause a duplicate, which is allowed."""
+        return '"decision":"told' in self.get("/api/v2/decisions").text
+
     def is_settled(self, members):
         cluster = self.status()["cluster"]
         return cluster["status"] == "ready" and len(cluster["peers"]) == members

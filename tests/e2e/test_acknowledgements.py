@@ -31,8 +31,7 @@ class Acknowledgements(OnCall):
         self.assertEqual(self.acknowledge(a, "h1", "h2")["unsupportedPeers"], [])
         wait_for("all peers to have it", lambda: all(self.acknowledged(am) == ["h1", "h2"] for am in peers), alive=peers)
         self.assertEqual(hosts(self.sink.wait(1, peer="team")[0]), {"h1": "firing", "h2": "firing"})
-        wait_for("all peers to know of the notification",  # a kill before that may cause a duplicate
-                 lambda: all('"decision":"told' in am.get("/api/v2/decisions").text for am in peers), alive=peers)
+        wait_for("all peers to know of the notification", lambda: all(am.knows_a_notification() for am in peers), alive=peers)
         a.kill()
         self.expect_quiet(9)
         self.assertEqual(self.sink.find(peer="boss"), [])
@@ -129,7 +128,7 @@ class Acknowledgements(OnCall):
         am = self.single(self.config(escalate_after="2s"))
         self.fire(am, "h1", "h2")
         made = self.acknowledge(am, "h1", "h2")
-        self.sink.wait(1, peer="team")
+        wait_for("the notification to be logged", am.knows_a_notification, alive=[am])
         am.kill()
         am.start().post_alerts(list(self.firing.values()))
         self.assertEqual(request("POST", am.address, "/-/reload").status, 200)

@@ -154,7 +154,7 @@ class Replication(unittest.TestCase):
 
         pool, waiting, is_paused = self.enterContext(concurrent.futures.ThreadPoolExecutor()), [], False
         post(peers, "Again")
-        self.sink.wait(1, alive=peers)
+        wait_for("all peers to know of the notification", lambda: all(am.knows_a_notification() for am in peers), alive=peers)
         os.kill(paused.pid, signal.SIGSTOP)
         is_paused = True
         try:
