@@ -85,6 +85,7 @@ struct mql_string {
 struct mql_duration {
     str text;              // 5m, -1h30m or 300 (seconds); see dur_ms_parse_metricsql
     bool source_is_a_name; // `text` names a WITH template
+    bool is_computed;      // `text` is the result of PromQL's arithmetic on durations
 };
 
 struct mql_filter {
@@ -133,6 +134,7 @@ struct mql_call {
     struct mql_expr **args;
     size_t count;
     bool keep_metric_names;       // MQL_CALL only
+    bool had_buckets_first;       // it was written as PromQL's histogram_quantiles
     struct mql_modifier modifier; // MQL_AGGREGATE only
     int64_t limit;                // MQL_AGGREGATE only; 0: no limit
 };

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rules/metricsql/funcs.h"
 
-#define FUNC(text, class, push, arg)                                                               \
+#define FUNC(text, class_, push_, ...)                                                             \
     {                                                                                              \
-        {"" text, sizeof(text) - 1}, class, push, arg                                              \
+        .name = {"" text, sizeof(text) - 1}, .class = class_, .push = push_,                       \
+        .series_arg = __VA_ARGS__                                                                  \
     }
-#define ROLLUP(text, push, arg)    FUNC(text, MQL_FUNC_ROLLUP, MQL_PUSH_##push, arg)
-#define TRANSFORM(text, push, arg) FUNC(text, MQL_FUNC_TRANSFORM, MQL_PUSH_##push, arg)
-#define AGGREGATE(text, push, arg) FUNC(text, MQL_FUNC_AGGREGATE, MQL_PUSH_##push, arg)
+#define ROLLUP(text, push, ...)    FUNC(text, MQL_FUNC_ROLLUP, MQL_PUSH_##push, __VA_ARGS__)
+#define TRANSFORM(text, push, ...) FUNC(text, MQL_FUNC_TRANSFORM, MQL_PUSH_##push, __VA_ARGS__)
+#define AGGREGATE(text, push, ...) FUNC(text, MQL_FUNC_AGGREGATE, MQL_PUSH_##push, __VA_ARGS__)
+#define PROMQL_ONLY                .is_promql_only = true
 
-// Sorted by name. The empty name is union, written as (a, b). Functions marked "PromQL" exist in
-// Prometheus but not in VictoriaMetrics.
+// Sorted by name. The empty name is union, written as (a, b).
 static const struct mql_func FUNCS[] = {
     TRANSFORM("", ALL, 0),
     TRANSFORM("abs", SERIES, 0),
@@ -67,7 +68,7 @@ static const struct mql_func FUNCS[] = {
     ROLLUP("descent_over_time", SERIES, 0),
     AGGREGATE("distinct", ALL, 0),
     ROLLUP("distinct_over_time", SERIES, 0),
-    ROLLUP("double_exponential_smoothing", SERIES, 0), // PromQL
+    ROLLUP("double_exponential_smoothing", SERIES, 0, PROMQL_ONLY),
     TRANSFORM("drop_common_labels", NONE, 0),
     TRANSFORM("drop_empty_series", SERIES, 0),
     ROLLUP("duration_over_time", SERIES, 0),
@@ -80,7 +81,7 @@ static const struct mql_func FUNCS[] = {
     AGGREGATE("group", ALL, 0),
     AGGREGATE("histogram", ALL, 0),
     TRANSFORM("histogram_avg", SERIES, 0),
-    TRANSFORM("histogram_count", SERIES, 0), // PromQL
+    TRANSFORM("histogram_count", SERIES, 0, PROMQL_ONLY),
     TRANSFORM("histogram_fraction", SERIES, 2),
     ROLLUP("histogram_over_time", SERIES, 0),
     TRANSFORM("histogram_quantile", SERIES, 1),
@@ -88,7 +89,7 @@ static const struct mql_func FUNCS[] = {
     TRANSFORM("histogram_share", SERIES, 1),
     TRANSFORM("histogram_stddev", SERIES, 0),
     TRANSFORM("histogram_stdvar", SERIES, 0),
-    TRANSFORM("histogram_sum", SERIES, 0), // PromQL
+    TRANSFORM("histogram_sum", SERIES, 0, PROMQL_ONLY),
     ROLLUP("hoeffding_bound_lower", SERIES, 1),
     ROLLUP("hoeffding_bound_upper", SERIES, 1),
     ROLLUP("holt_winters", SERIES, 0),
@@ -99,7 +100,7 @@ static const struct mql_func FUNCS[] = {
     ROLLUP("increase_prometheus", SERIES, 0),
     ROLLUP("increase_pure", SERIES, 0),
     ROLLUP("increases_over_time", SERIES, 0),
-    TRANSFORM("info", NONE, 0), // PromQL
+    TRANSFORM("info", NONE, 0, PROMQL_ONLY),
     ROLLUP("integrate", SERIES, 0),
     TRANSFORM("interpolate", SERIES, 0),
     ROLLUP("irate", SERIES, 0),
@@ -125,7 +126,7 @@ static const struct mql_func FUNCS[] = {
     ROLLUP("last_over_time", SERIES, 0),
     ROLLUP("lifetime", SERIES, 0),
     TRANSFORM("limit_offset", SERIES, 2),
-    AGGREGATE("limit_ratio", SERIES, 1), // PromQL
+    AGGREGATE("limit_ratio", SERIES, 1, PROMQL_ONLY),
     AGGREGATE("limitk", SERIES, 1),
     TRANSFORM("ln", SERIES, 0),
     TRANSFORM("log10", SERIES, 0),
@@ -133,12 +134,12 @@ static const struct mql_func FUNCS[] = {
     AGGREGATE("mad", ALL, 0),
     ROLLUP("mad_over_time", SERIES, 0),
     AGGREGATE("max", ALL, 0),
-    TRANSFORM("max_of", NONE, 0), // PromQL
+    TRANSFORM("max_of", NONE, 0, PROMQL_ONLY),
     ROLLUP("max_over_time", SERIES, 0),
     AGGREGATE("median", ALL, 0),
     ROLLUP("median_over_time", SERIES, 0),
     AGGREGATE("min", ALL, 0),
-    TRANSFORM("min_of", NONE, 0), // PromQL
+    TRANSFORM("min_of", NONE, 0, PROMQL_ONLY),
     ROLLUP("min_over_time", SERIES, 0),
     TRANSFORM("minute", SERIES, 0),
     AGGREGATE("mode", ALL, 0),
@@ -161,7 +162,7 @@ static const struct mql_func FUNCS[] = {
     TRANSFORM("rand", SERIES, 0),
     TRANSFORM("rand_exponential", SERIES, 0),
     TRANSFORM("rand_normal", SERIES, 0),
-    TRANSFORM("range", NONE, 0), // PromQL
+    TRANSFORM("range", NONE, 0, PROMQL_ONLY),
     TRANSFORM("range_avg", SERIES, 0),
     TRANSFORM("range_first", SERIES, 0),
     TRANSFORM("range_last", SERIES, 0),
@@ -215,7 +216,7 @@ static const struct mql_func FUNCS[] = {
     TRANSFORM("sqrt", SERIES, 0),
     ROLLUP("stale_samples_over_time", SERIES, 0),
     TRANSFORM("start", NONE, 0),
-    TRANSFORM("start_timestamp", SERIES, 0), // PromQL
+    TRANSFORM("start_timestamp", SERIES, 0, PROMQL_ONLY),
     AGGREGATE("stddev", ALL, 0),
     ROLLUP("stddev_over_time", SERIES, 0),
     AGGREGATE("stdvar", ALL, 0),
@@ -245,10 +246,10 @@ static const struct mql_func FUNCS[] = {
     AGGREGATE("topk_max", SERIES, 1),
     AGGREGATE("topk_median", SERIES, 1),
     AGGREGATE("topk_min", SERIES, 1),
-    ROLLUP("ts_of_first_over_time", SERIES, 0), // PromQL
-    ROLLUP("ts_of_last_over_time", SERIES, 0),  // PromQL
-    ROLLUP("ts_of_max_over_time", SERIES, 0),   // PromQL
-    ROLLUP("ts_of_min_over_time", SERIES, 0),   // PromQL
+    ROLLUP("ts_of_first_over_time", SERIES, 0, PROMQL_ONLY),
+    ROLLUP("ts_of_last_over_time", SERIES, 0, PROMQL_ONLY),
+    ROLLUP("ts_of_max_over_time", SERIES, 0, PROMQL_ONLY),
+    ROLLUP("ts_of_min_over_time", SERIES, 0, PROMQL_ONLY),
     TRANSFORM("union", ALL, 0),
     TRANSFORM("vector", SERIES, 0),
     TRANSFORM("year", SERIES, 0),

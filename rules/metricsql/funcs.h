@@ -26,7 +26,8 @@ struct mql_func {
     str name; // lower case
     enum mql_func_class class;
     enum mql_push push;
-    int series_arg; // index of the argument that holds the series, or MQL_ARG_LAST
+    int series_arg;      // index of the argument that holds the series, or MQL_ARG_LAST
+    bool is_promql_only; // Prometheus has it, and VictoriaMetrics does not
 };
 
 const struct mql_func *mql_func_find(str name); // case-insensitive; NULL if unsupported

@@ -13,6 +13,7 @@ static void reorder_quantile_args(struct mql_call *c, struct arena *mem)
     for (size_t i = 0; i < c->count; i++)
         args[i] = c->args[(i + 1) % c->count];
     c->args = args;
+    c->had_buckets_first = true;
 }
 
 // Looks up the function of every call, in the order of mql_visit.

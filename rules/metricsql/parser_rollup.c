@@ -95,6 +95,8 @@ static bool parse_computed(struct mql_parser *p, uint32_t begin, enum mql_durati
     str value =
         ms % 1000 ? arena_printf(p->mem, "%lldms", ms) : arena_printf(p->mem, "%llds", ms / 1000);
     *ret = mql_read_from(p, begin, mql_duration_node(p->mem, value, p->err));
+    if (*ret)
+        (*ret)->duration.is_computed = true;
     return *ret != NULL;
 }
 

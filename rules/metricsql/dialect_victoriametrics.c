@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finds what only Prometheus has.
+#include "rules/metricsql/dialect.h"
+#include "rules/metricsql/metricsql.h"
+#include "rules/metricsql/words.h"
+
+struct search {
+    struct arena *mem;
+    struct mql_objection found;
+};
+
+// Returns the name of what VictoriaMetrics lacks in this node, or an empty text.
+static str find_addition(const struct mql_expr *e, struct arena *mem)
+{
+    bool is_call = e->kind == MQL_CALL || e->kind == MQL_AGGREGATE;
+    if (is_call && e->call.func->is_promql_only)
+        return arena_printf(mem, "the function %.*s", STR(e->call.func->name));
+    if (is_call && e->call.had_buckets_first)
+        return S("histogram_quantiles with the buckets as its first argument");
+    if (e->kind == MQL_DURATION && e->duration.is_computed)
+        return S("arithmetic on durations");
+    if (e->kind == MQL_BINARY && mql_op_is_trim(e->binary.op))
+        return arena_printf(mem, "the operator %.*s", STR(mql_op_text(e->binary.op)));
+    if (e->kind != MQL_ROLLUP)
+        return S("");
+    if (e->rollup.edges != MQL_EDGES_PLAIN)
+        return arena_printf(mem, "the modifier %.*s", STR(mql_edges_text(e->rollup.edges)));
+    if (e->rollup.expr->kind == MQL_ROLLUP && e->rollup.expr->begin == e->begin)
+        return S("a subquery after offset or @ without parentheses");
+    return S("");
+}
+
+static void visit(void *owner, const struct mql_expr *e, UNUSED const struct mql_modifier *m)
+{
+    struct search *s = owner;
+    str addition = e && s->found.text.n == 0 ? find_addition(e, s->mem) : S("");
+    if (addition.n)
+        s->found = (struct mql_objection){
+            e->begin, e->end,
+            arena_printf(s->mem, "VictoriaMetrics cannot run this: only Prometheus has %.*s",
+                         STR(addition))};
+}
+
+struct mql_objection mql_check_for_victoriametrics(const struct mql_expr *tree, struct arena *mem)
+{
+    struct search s = {.mem = mem};
+    mql_visit(tree, visit, &s);
+    return s.found;
+}
