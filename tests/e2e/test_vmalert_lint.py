@@ -106,6 +106,7 @@ class Lint(unittest.TestCase):
         for name in ("rules/a[1].yml", "rules/team/b.yaml", "rules/.git/c.yml", "rules/notes.txt"):
             self.write(name, WARNS)
         self.write("rules/values.yaml", "replicas: 2\n")
+        self.write("rules/a_test.yml", "# of all groups\ntests: [{alert_rule_test: [{groupname: g}]}]\n")
         both = [("rules/a[1].yml", "template-label"), ("rules/team/b.yaml", "template-label")]
         self.assertEqual(self.found("rules/"), both)
         self.assertEqual(self.found("rules/a[1].yml", "rules/*/b.yaml", "./rules"), both)

@@ -58,6 +58,7 @@ static void manifests_and_lists_give_their_groups(void **state)
                  "g:9-9");
     check_groups("kind: List\nitems:\n- kind: Secret\n- {kind: VMRule, spec: {" GROUPS "}}",
                  "g:4-4");
+    check_groups("$schema: rule.json\nkind: VMRule\nspec: {" GROUPS "}", "g:3-3");
     check_groups("kind: VMRuleList\nitems: [{spec: {" GROUPS "}}]", "g:2-2");
     check_groups("[{\"kind\": \"VMRule\", \"spec\": {\"groups\": [{\n\t\"name\": "
                  "\"\\ud83d\\udd25\\\\ud83d\", \"rules\": [{\"alert\": \"A\", \"expr\": 1}]}]}}]",

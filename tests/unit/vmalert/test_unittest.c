@@ -200,14 +200,30 @@ static void differences_are_shown(void **state)
                  "            0:\n"
                  "              Labels:{alertgroup=\"g\", alertname=\"Down\", job=\"a\"}\n"
                  "              Annotations:{summary=\"a is down, 1 known\"}\n"
-                 "            ]  \n"
+                 "            ] \n"
+                 "    at /t/test.yml:7\n"
+                 "    the alert {alertgroup=\"g\", alertname=\"Down\", job=\"a\"} is not expected\n"
+                 "    the rule at /t/rules.yml:4 has 1 firing and 0 pending at 4m0s:\n"
+                 "      {alertgroup=\"g\", alertname=\"Down\", job=\"a\"} has the value 0 and is "
+                 "firing since 3m0s\n"
+                 "      \"up\" is 0 for {__name__=\"up\", job=\"a\"}\n"
+                 " \n"
                  "    expr: \"up\", time: 1m0s,\n"
                  "        exp: {job=\"b\"} 1.5E+00\n"
-                 "        got: {__name__=\"up\", job=\"a\"} 0E+00 \n"
+                 "        got: {__name__=\"up\", job=\"a\"} 0E+00\n"
+                 "    at /t/test.yml:9\n"
+                 "    the sample {__name__=\"up\", job=\"a\"} differs:\n"
+                 "      label __name__ is \"up\", but it is not expected\n"
+                 "      label job is \"a\", but \"b\" is expected\n"
+                 "      its value is 0, but 1.5 is expected\n"
+                 " \n"
                  "    expr: \"up * 2\", time: 0s,\n"
                  "        exp: nil\n"
-                 "        got: {job=\"a\"} 2E+00     expr: \"up[5m]\", time: 0s, err: unknown "
-                 "result type \"matrix\"]");
+                 "        got: {job=\"a\"} 2E+00\n"
+                 "    at /t/test.yml:12\n"
+                 "    the sample {job=\"a\"} is not expected\n"
+                 "     expr: \"up[5m]\", time: 0s, err: unknown "
+                 "result type \"matrix\"\n    at /t/test.yml:13]");
 }
 
 static void what_cannot_be_run_is_said(void **state)
@@ -225,19 +241,19 @@ static void what_cannot_be_run_is_said(void **state)
          "group name repeated in `group_eval_order`: a"},
         {TEST_HEAD "  alert_rule_test: [{eval_time: 1m, alertname: Down}, {groupname: g}]\n",
          "\ntestGroupName: t\n    missing required field \"groupname\" when flag "
-         "\"disableAlertgroupLabel\" is false"},
+         "\"disableAlertgroupLabel\" is false\n    at /t/test.yml:4"},
         {TEST_HEAD "  metricsql_expr_test: [{expr: up}]\n",
-         "\ntestGroupName: t\n    missing required field \"eval_time\""},
+         "\ntestGroupName: t\n    missing required field \"eval_time\"\n    at /t/test.yml:4"},
         {"rule_files: [rules.yml]\nevaluation_interval: 1m\ntests:\n- input_series: [{series: up, "
          "values: 1xx}]\n",
          "failed to parse input series value 1xx: strconv.ParseFloat: parsing \"1x\": invalid "
-         "syntax"},
+         "syntax\n    at /t/test.yml:4"},
         {"rule_files: [rules.yml]\nevaluation_interval: 1m\ntests:\n- input_series: [{series: "
          "'up{a=\"1\" or b=\"2\"}', values: 1}]\n",
-         "got invalid input series up{a=\"1\" or b=\"2\"}: %!w(<nil>)"},
+         "got invalid input series up{a=\"1\" or b=\"2\"}: %!w(<nil>)\n    at /t/test.yml:4"},
         {TEST_HEAD "  promql_expr_test: [{expr: up, exp_samples: [{histogram: '{{count:1}}'}]}]\n",
          "\n    expr: \"up\", time: 0s, err: `histogram`: native histograms are not supported in "
-         "tests"},
+         "tests\n    at /t/test.yml:6"},
         {"rule_files: [rules.yml]\nevaluation_interval: 1ms\ntests:\n- metricsql_expr_test: "
          "[{expr: up, eval_time: 100d}]\n",
          "too many steps of evaluation_interval up to the largest eval_time"},
@@ -325,6 +341,97 @@ static void files_of_promtool_run_by_its_conventions(void **state)
     world_done(&w);
 }
 
+// Runs a test file against the rules, and looks for each text in the output.
+static void check_mentions(const char *rules, const char *test, enum unittest_outcome outcome,
+                           const char *const *texts)
+{
+    struct world w;
+    struct err err = ERR_INIT;
+    world_init(&w, test);
+    fake_file_set(&w.fake, "/t/rules.yml", str_c(rules));
+    assert_int_equal(unittest_run(&w.fake.env, &w.opt, &err), outcome);
+    for (; *texts; texts++) {
+        bool is_unwanted = **texts == '!';
+        if ((str_find_str(buf_str(&w.out), str_c(*texts + is_unwanted)) == STR_NONE) != is_unwanted)
+            fail_msg("\"%s\" does not hold for: %.*s", *texts, STR(buf_str(&w.out)));
+    }
+    world_done(&w);
+}
+
+// A text that starts with "!" must not occur.
+#define TEXTS(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static void a_failure_shows_the_state_of_its_rule(void **state)
+{
+    (void)state;
+    check_mentions(RULES,
+                   TEST_HEAD
+                   "  alert_rule_test:\n"
+                   "  - {eval_time: 2m, groupname: g, alertname: Down, exp_alerts: [{}]}\n"
+                   "  - {eval_time: 0m, groupname: g, alertname: Down, exp_alerts: [{}]}\n"
+                   "  - {eval_time: 4m, groupname: g, alertname: Dowm, exp_alerts: [{}]}\n"
+                   "  - eval_time: 4m\n"
+                   "    groupname: g\n"
+                   "    alertname: Down\n"
+                   "    exp_alerts: [{exp_labels: {job: b, team: db}}]\n",
+                   UNITTEST_FAILED,
+                   TEXTS("at /t/test.yml:7", "is pending since 1m0s; `for` is 2m0s",
+                         "the rule at /t/rules.yml:4 has 0 firing and 0 pending at 0s",
+                         "\"up\" is 1 for {__name__=\"up\", job=\"a\"}",
+                         "there is no alerting rule Dowm in group g; group g has Down",
+                         "label job is \"a\", but \"b\" is expected",
+                         "label team is missing, but \"db\" is expected", "!hint"));
+}
+
+static void a_failure_names_where_promtool_differs(void **state)
+{
+    (void)state;
+    static const char RULE[] = "groups: [{name: g, rules: [{alert: A, expr: x, labels: {team: db}, "
+                               "annotations: {all: '{{ $labels }}'}}]}]";
+#define HEAD "rule_files: [rules.yml]\ntests:\n- input_series: [{series: x, values: '1'}]\n"
+    check_mentions(
+        RULE, HEAD "  alert_rule_test: [{eval_time: 5m, alertname: A, exp_alerts: [{}]}]",
+        UNITTEST_FAILED, TEXTS("hint: at 5m0s, the last sample of x is exactly five minutes old"));
+    check_mentions(RULE,
+                   HEAD "  alert_rule_test: [{eval_time: 7m, alertname: A, exp_alerts: [{}]}]",
+                   UNITTEST_FAILED, TEXTS("!hint"));
+    check_mentions(RULE,
+                   HEAD "  alert_rule_test: [{eval_time: 1m, alertname: A, exp_alerts: [{}]}]",
+                   UNITTEST_FAILED, TEXTS("hint: in annotation all, $labels also has alertname"));
+#undef HEAD
+}
+
+static void a_series_may_lack_values_and_a_subquery_gives_absent_no_labels(void **state)
+{
+    (void)state;
+    check_mentions(RULES,
+                   "tests:\n"
+                   "- input_series: [{series: x, values: ''}]\n"
+                   "  promql_expr_test:\n"
+                   "  - expr: 'absent_over_time(x{a=\"b\"}[5m:1m])'\n"
+                   "    exp_samples: [{labels: '{}', value: 1}]\n"
+                   "  - expr: 'absent_over_time(x{a=\"b\"}[5m])'\n"
+                   "    exp_samples: [{labels: '{a=\"b\"}', value: 1}]\n",
+                   UNITTEST_PASSED, TEXTS("SUCCESS"));
+}
+
+static void the_start_time_applies_unless_a_test_has_its_own(void **state)
+{
+    (void)state;
+    struct world w;
+    struct err err = ERR_INIT;
+    world_init(&w, "tests:\n"
+                   "- promql_expr_test: [{expr: time(), exp_samples: [{value: 86400}]}]\n"
+                   "- start_timestamp: 60\n"
+                   "  promql_expr_test: [{expr: time(), exp_samples: [{value: 60}]}]\n");
+    w.opt.start_time = S("1970-01-02T00:00:00Z");
+    assert_int_equal(unittest_run(&w.fake.env, &w.opt, &err), UNITTEST_PASSED);
+    w.opt.start_time = S("noon");
+    assert_int_equal(unittest_run(&w.fake.env, &w.opt, &err), UNITTEST_BROKEN);
+    check_err(&err, "--startTime \"noon\" is neither RFC 3339 nor Unix seconds since 1970");
+    world_done(&w);
+}
+
 int test_unittest(void)
 {
     const struct CMUnitTest tests[] = {
@@ -335,6 +442,10 @@ int test_unittest(void)
         cmocka_unit_test(a_rule_that_fails_ends_its_test),
         cmocka_unit_test(set_ups_that_are_broken),
         cmocka_unit_test(files_of_promtool_run_by_its_conventions),
+        cmocka_unit_test(a_failure_shows_the_state_of_its_rule),
+        cmocka_unit_test(a_failure_names_where_promtool_differs),
+        cmocka_unit_test(a_series_may_lack_values_and_a_subquery_gives_absent_no_labels),
+        cmocka_unit_test(the_start_time_applies_unless_a_test_has_its_own),
     };
     return run_group("unittest", tests);
 }
