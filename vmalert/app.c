@@ -288,7 +288,7 @@ void vmalert_free(struct vmalert *v)
     rule_files_unref(v->config.first_files);
     vmalert_write_free(&v->write);
     vmalert_notifiers_free(v);
-    http_datasource_free(v->datasources.query);
+    datasources_done(&v->datasources.query);
     http_datasource_free(v->datasources.remote_read);
     rule_texts_done(&v->config.link);
     findings_retire_templates(&v->findings, v->config.templates);

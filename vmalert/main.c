@@ -219,6 +219,8 @@ static void free_app(struct program *p)
 // Fetches the URLs among -rule, then starts the app or, with -dryRun, only checks the rules.
 static bool start(struct program *p, struct vmalert_options *opt, struct err *err)
 {
+    if (!vmalert_read_datasources(p->env, opt, err))
+        return false;
     struct rule_urls *urls = rule_urls_new(p->env, &opt->rule, on_urls, p);
     if (urls)
         env_uv_run(p->env);

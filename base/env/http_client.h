@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // http_client.h: outgoing HTTP requests.
 #pragma once
+#include "base/core/list.h"
 #include "base/env/env.h"
 #include "base/env/http_header.h"
 
@@ -29,6 +30,24 @@ enum http_redirect_policy {
     HTTP_REDIRECT_QUERY,
 };
 
+// A fixed share of the client's limits: requests in flight, pending requests, and memory for
+// connections. Requests that hang in some pools leave the other pools their shares, and leave room
+// for requests without a pool.
+struct http_pool {
+    uint32_t pool_count; // the number of pools in the process; each gets an equal share
+
+    // The client's bookkeeping.
+    uint32_t call_count, in_flight;
+    struct list idle, busy; // queues that wait for room in this pool
+};
+
+static inline void http_pool_init(struct http_pool *pool, uint32_t pool_count)
+{
+    *pool = (struct http_pool){.pool_count = pool_count};
+    list_init(&pool->idle);
+    list_init(&pool->busy);
+}
+
 // An outgoing request. Its callbacks get the `owner` that was passed to env_http, and must not
 // start or cancel calls.
 struct http_request {
@@ -47,6 +66,7 @@ struct http_request {
     // Any pointer; it is only compared. Each requester has its own limit of requests in flight (see
     // env_http), so that slow responses delay no other requester. NULL is one shared requester.
     const void *requester;
+    struct http_pool *pool; // borrowed until on_done has returned; NULL: none
     enum http_redirect_policy redirect_policy;
     bool no_redirects;   // a redirect is returned as the response, not followed
     bool is_body_secret; // the request's body is never redirected to another host

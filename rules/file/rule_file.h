@@ -12,6 +12,7 @@
 #include "base/core/map.h"
 #include "base/text/web/url.h"
 #include "base/text/yaml/yaml_bind.h"
+#include "rules/file/datasource_choice.h"
 #include "rules/file/tenant.h"
 #include "rules/query/datasource.h"
 
@@ -43,8 +44,10 @@ struct group_conf {
     // group of the file has the same name.
     str scope;
     struct rule_lines lines;
-    str shard_key; // groups with equal keys run on the same shard members; empty: none
-    str tenant;    // empty: none; see tenant.h
+    str shard_key;  // groups with equal keys run on the same shard members; empty: none
+    str tenant;     // empty: none; see tenant.h
+    str datasource; // empty: the default one; see datasource_choice.h
+    enum datasource_dialect dialect; // that of the datasource
     enum rule_type type;
     dur_ns interval; // with the default applied
     bool has_eval_offset, has_eval_delay, has_eval_alignment, has_limit;
@@ -92,6 +95,7 @@ struct rule_file_options {
     dur_ns default_interval;
     int64_t default_limit;
     struct tenant_options tenants;
+    struct datasource_choices datasources;
     // Optional checks; NULL skips one. rule_files_parse prefixes their errors with the group, file
     // and rule.
     bool (*check_expr)(void *owner, enum rule_type, str expr, struct err *err);

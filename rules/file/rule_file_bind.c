@@ -100,6 +100,7 @@ static const struct yaml_field GROUP_FIELDS[] = {
                YAML_SEEN(struct group_raw, has_eval_alignment)),
     YAML_FIELD(struct group_raw, limit, "limit", YAML_T_INT,
                YAML_SEEN(struct group_raw, has_limit)),
+    YAML_FIELD(struct group_raw, datasource, "datasource", YAML_T_STR),
     YAML_FIELD(struct group_raw, shard_key, "shard_key", YAML_T_STR),
     YAML_FIELD(struct group_raw, tenant, "tenant", YAML_T_STR),
     YAML_FIELD(struct group_raw, concurrency, "concurrency", YAML_T_INT),

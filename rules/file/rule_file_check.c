@@ -150,6 +150,8 @@ bool group_conf_check(const struct group_conf *g, const struct group_source *sou
     const char *key = find_wrong_key(source->raw, err);
     if (key)
         return err_wrap(err, "line %u", group_source_line(source, key));
+    if (!datasource_check_choice(g->datasource, &opt->datasources, err))
+        return err_wrap(err, "line %u", group_source_line(source, "datasource"));
     if (!check_rules(g, source, opt, err))
         return false;
     if (unknown->text.n)

@@ -66,6 +66,7 @@ struct group_conf group_conf_copy(const struct group_conf *g, struct arena *mem)
     copy.name = arena_str(mem, g->name);
     copy.scope = arena_str(mem, g->scope);
     copy.shard_key = arena_str(mem, g->shard_key);
+    copy.datasource = arena_str(mem, g->datasource);
     copy.tenant = arena_str(mem, g->tenant);
     copy.labels = copy_map(&g->labels, mem);
     copy.params = copy_params(&g->params, mem);

@@ -225,6 +225,7 @@ bool group_conf_make(const struct group_source *source, const struct rule_file_o
         .scope = source->scope,
         .shard_key = raw->shard_key,
         .tenant = raw->tenant,
+        .datasource = raw->datasource,
         .type = opt->default_type,
         .interval = raw->interval ? raw->interval : opt->default_interval,
         .has_eval_offset = raw->eval_offset.is_set,
@@ -250,6 +251,9 @@ bool group_conf_make(const struct group_source *source, const struct rule_file_o
     make_rules(&m);
     if (!tenant_assign(ret, &opt->tenants, mem, err))
         return fail_at(&m, "tenant");
+    // The checksum has the datasource as the file names it. Shard members with the same file then
+    // agree on it while a new default_for is rolled out.
     group_conf_identify(ret);
+    datasource_choose(ret, &opt->datasources);
     return true;
 }

@@ -97,6 +97,10 @@ static uint64_t group_checksum(const struct group_conf *g)
         sum_str(&x, g->scope);
     if (g->has_source_tenants)
         sum_i64(&x, 1);
+    if (g->datasource.n) {
+        sum_str(&x, S("datasource"));
+        sum_str(&x, g->datasource);
+    }
     const int64_t numbers[] = {g->type,           g->interval,   g->has_eval_offset, g->eval_offset,
                                g->has_eval_delay, g->eval_delay, g->eval_alignment,  g->limit,
                                g->concurrency,    g->debug};

@@ -28,7 +28,7 @@ struct rule_raw {
 
 struct group_raw {
     const struct yaml_node *node; // must be the first member; NULL for an empty list item
-    str name, type, shard_key, tenant;
+    str name, type, shard_key, tenant, datasource;
     dur_ns interval;
     struct raw_duration eval_offset, eval_delay;
     bool eval_alignment, has_eval_alignment, has_limit;

@@ -338,7 +338,10 @@ static void begin_late(struct group *g)
     g->is_late = true;
     buf_put(&why, S("no evaluation since "));
     buf_put_time(&why, since, env_utc_offset_s(g->shared->env, since), 0);
-    buf_put(&why, S(", because the datasource has not responded to all of its queries"));
+    buf_put(&why, S(", because the datasource "));
+    if (g->conf->datasource.n)
+        buf_printf(&why, "\"%.*s\" ", STR(g->conf->datasource));
+    buf_put(&why, S("has not responded to all of its queries"));
     group_begin_outage(g, buf_str(&why));
     buf_done(&why);
 }

@@ -16,7 +16,7 @@ struct group;
 // The services that the program provides to its groups. Groups borrow this struct.
 struct group_hooks {
     void *owner;
-    struct datasource datasource;
+    struct datasource datasource;         // each request names the group's datasource
     const struct datasource *remote_read; // for restoring alert state; NULL: none
     dur_ns remote_read_lookback;
     // True if this process shares its groups with other vmalerts, one of which may have run the

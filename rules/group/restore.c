@@ -107,11 +107,14 @@ static void send_query(struct restore *r)
         .tenant = g->conf->tenant,
         .ts = r->rule->restore_at,
         .interval = g->conf->interval,
-        .params = &g->conf->params,
         .requester = g->conf,
-        .headers = g->conf->headers,
-        .header_count = g->conf->header_count - g->conf->has_source_tenants,
     };
+    // With a named datasource, the group's parameters and headers are meant for that server alone.
+    if (g->conf->datasource.n == 0) {
+        request.params = &g->conf->params;
+        request.headers = g->conf->headers;
+        request.header_count = g->conf->header_count - g->conf->has_source_tenants;
+    }
     r->query = ds->start(ds->owner, &request, on_response, r);
     buf_done(&expr);
 }

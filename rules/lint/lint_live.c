@@ -62,11 +62,15 @@ static void report_failure(struct lint_live *run, struct live_rule *rule)
     str message =
         arena_printf(&run->mem, "the datasource failed, so %.*s could not be checked: %.*s",
                      STR(rules), STR(f->text));
+    str name = run->opt.datasource_name;
+    str url =
+        name.n ? arena_printf(&run->mem, "the url of \"%.*s\"", STR(name)) : S("-datasource.url");
+    str advice = arena_printf(
+        &run->mem, "check %.*s, its credentials, and the group's tenant, params and headers",
+        STR(url));
     live_report(run, rule,
-                (struct lint_finding){
-                    LINT_DATASOURCE, DIAGNOSTIC_ERROR, .message = message,
-                    .advice = S("check -datasource.url, its credentials, and the group's tenant, "
-                                "params and headers")});
+                (struct lint_finding){LINT_DATASOURCE, DIAGNOSTIC_ERROR, .message = message,
+                                      .advice = advice});
 }
 
 static void finish(struct lint_live *run)
@@ -184,7 +188,8 @@ static void add_rule(struct lint_live *run, const struct group_conf *g,
             (struct live_record){arena_str(&run->mem, g->tenant), arena_str(&run->mem, conf->name)};
         map_insert(&run->recorded, record_hash(run, *record), record);
     }
-    if (run->opt.only_rule && conf != run->opt.only_rule)
+    if (!str_eq(g->datasource, run->opt.datasource_name) ||
+        (run->opt.only_rule && conf != run->opt.only_rule))
         return;
     struct live_rule *rule = &run->rules[run->rule_count++];
     *rule = (struct live_rule){.group = g, .conf = conf, .notes_end = &rule->notes};

@@ -20,7 +20,8 @@ struct lint_live_options {
     // rules records may not exist yet.
     const struct group_conf *const *groups;
     size_t group_count;
-    const struct rule_conf *only_rule; // NULL: every rule of the groups
+    str datasource_name;               // only the groups of this datasource are checked
+    const struct rule_conf *only_rule; // NULL: every rule of those groups
     uint32_t concurrency;              // the maximum number of queries in flight
     struct lint_findings *findings;    // filled at the end, in the order of groups and rules
     void (*on_progress)(void *owner, double share); // may be NULL

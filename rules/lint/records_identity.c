@@ -73,7 +73,7 @@ static void read_node(void *owner, const struct mql_expr *e, UNUSED const struct
 // extra_label, can make the same query read other series.
 static uint64_t hash_source(const struct group_conf *g)
 {
-    uint64_t hash = hash_seeded(g->type, g->tenant);
+    uint64_t hash = hash_pair(g->type, g->datasource, g->tenant);
     for (size_t i = 0; i < g->params.count; i++)
         hash = hash_pair(hash, g->params.items[i].name, g->params.items[i].value);
     for (size_t i = 0; i < g->header_count; i++)

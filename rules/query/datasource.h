@@ -25,6 +25,7 @@ enum query_kind {
 #define LISTING_BYTES_MAX ((size_t)16 << 20) // the size limit of a listing's response
 
 struct query_request {
+    str datasource; // the name of the group's datasource; empty: the default one
     enum rule_type type;
     enum query_kind kind;
     str expr;

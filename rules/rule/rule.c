@@ -162,6 +162,7 @@ void rule_update_conf(struct rule *r, struct rule_files *files, const struct gro
 struct query_request rule_group_request(const struct group_conf *g, str expr, time_ns ts)
 {
     return (struct query_request){
+        .datasource = g->datasource,
         .type = g->type,
         .expr = expr,
         .tenant = g->tenant,

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/cluster/prober.h"
 
+#include "base/core/alloc.h"
+
 // After a timeout, the next probe waits this many intervals, since the datasource may still be
 // working on the query.
 #define INTERVALS_AFTER_TIMEOUT 4
@@ -69,8 +71,9 @@ static void start_next(void *owner)
     env_timer_after(p->opt.env, &slot->timer, MIN(conf->interval, PROBER_TIMEOUT_MAX));
 }
 
-void prober_request(struct prober *p, struct probe *probe)
+void prober_request(struct probe *probe)
 {
+    struct prober *p = probe->prober;
     if (probe->slot || list_is_linked(&probe->link) || env_mono(p->opt.env) < probe->not_before)
         return;
     list_append(&p->queue, &probe->link);
@@ -80,26 +83,50 @@ void prober_request(struct prober *p, struct probe *probe)
     }
 }
 
-void prober_cancel(struct prober *p, struct probe *probe)
+void prober_cancel(struct probe *probe)
 {
     list_remove(&probe->link);
     if (!probe->slot)
         return;
-    p->opt.datasource->cancel(probe->slot->query);
+    probe->prober->opt.datasource->cancel(probe->slot->query);
     slot_release(probe->slot, 0);
 }
 
-void prober_init(struct prober *p, const struct prober_options *opt)
+struct prober *probers_get(struct probers *set, str datasource)
 {
-    *p = (struct prober){.opt = *opt};
+    for (size_t i = 0; i < set->all.count; i++) {
+        if (str_eq(str_c(set->all.items[i]->datasource), datasource))
+            return set->all.items[i];
+    }
+    struct prober *p = mem_new(struct prober);
+    *p = (struct prober){.datasource = mem_dup(datasource), .opt = set->opt};
     list_init(&p->queue);
     for (size_t i = 0; i < PROBER_SLOTS; i++)
         p->slots[i].prober = p;
+    vec_push(&set->all, p);
+    return p;
 }
 
-void prober_done(struct prober *p)
+uint64_t probers_started(const struct probers *set)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < set->all.count; i++)
+        sum += set->all.items[i]->started;
+    return sum;
+}
+
+static void prober_free(struct prober *p)
 {
     assert(list_is_empty(&p->queue));
     for (size_t i = 0; i < PROBER_SLOTS; i++)
         env_timer_cancel(p->opt.env, &p->slots[i].timer);
+    mem_free(p->datasource);
+    mem_free(p);
+}
+
+void probers_done(struct probers *set)
+{
+    for (size_t i = 0; i < set->all.count; i++)
+        prober_free(set->all.items[i]);
+    vec_done(&set->all);
 }

@@ -6,9 +6,11 @@
 // used.
 //
 // Probes must add little load to a struggling datasource. At most PROBER_SLOTS run at a time, and a
-// slot pauses after each probe without a complete response.
+// slot pauses after each probe without a complete response. Each datasource has its own prober, so
+// that probes that hang delay none of another datasource.
 #pragma once
 #include "base/core/list.h"
+#include "base/core/vec.h"
 #include "vmalert/cluster/health.h"
 
 #define PROBER_SLOTS 4
@@ -16,6 +18,7 @@
 #define PROBER_TIMEOUT_MAX DUR_MINUTES(2)
 
 struct probe {
+    struct prober *prober; // that of the group's datasource
     const struct group *group;
     struct source_health *health; // receives the results
     bool needs_repeat; // a better result counts only when two probes in a row have shown it
@@ -41,17 +44,24 @@ struct prober_options {
 };
 
 struct prober {
+    char *datasource; // heap; the name
     struct prober_options opt;
     struct list queue;
     struct prober_slot slots[PROBER_SLOTS];
     uint64_t started;
 };
 
-void prober_init(struct prober *p, const struct prober_options *opt);
-void prober_done(struct prober *p); // all probes must be cancelled first
+struct probers {
+    struct prober_options opt;
+    VEC(struct prober *) all;
+};
+
+struct prober *probers_get(struct probers *set, str datasource); // creates it on first use
+uint64_t probers_started(const struct probers *set);             // the number of probes so far
+void probers_done(struct probers *set); // all probes must be cancelled first
 
 // Queues the probe if it is due. The probe must not move in memory until it is cancelled.
-void prober_request(struct prober *p, struct probe *probe);
+void prober_request(struct probe *probe);
 // Stops the probe if it is queued or running. It may also be idle, and its group may have been
 // freed.
-void prober_cancel(struct prober *p, struct probe *probe);
+void prober_cancel(struct probe *probe);

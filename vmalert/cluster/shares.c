@@ -92,11 +92,13 @@ static void share_init(struct share *share, bool has_namesake)
         group_start(g);
 }
 
-// Carries a group's state over a reload. A reload does not affect the datasource, so what is known
-// about its health is kept.
+// Carries a group's state over a reload. What is known about its health is kept, unless the group
+// has changed its datasource.
 static void share_inherit(struct share *share, const struct share *old)
 {
     share->merged_from = old->merged_from;
+    if (share->probe.prober != old->probe.prober)
+        return;
     share->source = old->source;
     share->probe.rule = old->probe.rule;
     share->probe.not_before = old->probe.not_before;
@@ -105,7 +107,7 @@ static void share_inherit(struct share *share, const struct share *old)
 static void cancel_probes(struct shares *s)
 {
     for (size_t i = 0; i < s->count; i++)
-        prober_cancel(&s->prober, &s->items[i].probe);
+        prober_cancel(&s->items[i].probe);
 }
 
 void shares_set_groups(struct shares *s, struct group *const *groups, size_t count)
@@ -127,7 +129,10 @@ void shares_set_groups(struct shares *s, struct group *const *groups, size_t cou
     }
     qsort(s->items, count, sizeof(*s->items), compare_keys);
     for (struct share *share = s->items; share < s->items + count; share++)
-        share->probe = (struct probe){.group = share->group, .health = &share->source};
+        share->probe =
+            (struct probe){.prober = probers_get(&s->probers, share->group->conf->datasource),
+                           .group = share->group,
+                           .health = &share->source};
     for (size_t i = 0; i < old_count; i++) {
         struct share *share = share_find(s, old[i].own.key);
         if (share)
@@ -155,10 +160,10 @@ struct shares *shares_new(const struct shares_options *opt)
     timer_init(&s->timer, shares_review, s);
     roster_init(&s->roster, &(struct roster_options){opt->hub, &s->own, opt->conf, opt->timeout,
                                                      review_soon, s});
-    prober_init(&s->prober, &(struct prober_options){.env = s->env,
-                                                     .datasource = opt->datasource,
-                                                     .pause = poll_interval,
-                                                     .report_delay = 3 * poll_interval});
+    s->probers.opt = (struct prober_options){.env = s->env,
+                                             .datasource = opt->datasource,
+                                             .pause = poll_interval,
+                                             .report_delay = 3 * poll_interval};
     s->handover = handover_new(&(struct handover_options){.env = s->env,
                                                           .timeout = STATES_TIMEOUT * opt->timeout,
                                                           .retry_after = poll_interval,
@@ -173,7 +178,7 @@ void shares_free(struct shares *s)
     if (!s)
         return;
     cancel_probes(s);
-    prober_done(&s->prober);
+    probers_done(&s->probers);
     handover_free(s->handover);
     env_timer_cancel(s->env, &s->timer);
     roster_done(&s->roster);
@@ -209,7 +214,7 @@ struct shares_stats shares_stats(const struct shares *s)
     return (struct shares_stats){
         .groups = s->groups,
         .fetched = *handover_stats(s->handover),
-        .probes = s->prober.started,
+        .probes = probers_started(&s->probers),
         .has_lost_notifiers = notifier_health_at(&s->notifiers, env_mono(s->env)) == NOTIFIERS_DOWN,
     };
 }

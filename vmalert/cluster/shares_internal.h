@@ -28,7 +28,7 @@ struct shares {
     struct share *items; // sorted by key; NULL: there are no groups yet
     size_t count;
     struct handover *handover;
-    struct prober prober;
+    struct probers probers;
     struct notifier_health notifiers;
     struct shares_groups groups;
     struct timer timer; // runs the next review

@@ -185,9 +185,9 @@ static void review_probe(struct shares *s, struct share *share, const struct vie
     share->probe.needs_repeat =
         share->group->is_resting && !(c->holding & c->by_health[HEALTH_NO_NOTIFIER]);
     if (needs_probe(s, share, v, r, is_owner))
-        prober_request(&s->prober, &share->probe);
+        prober_request(&share->probe);
     else
-        prober_cancel(&s->prober, &share->probe);
+        prober_cancel(&share->probe);
 }
 
 // ---- one group ---------------------------------------------------------------------------------

@@ -69,7 +69,7 @@ void buf_put_datasource_curl(struct buf *b, const struct http_datasource_options
 {
     struct http_header *headers = takes->headers;
     size_t count = takes->header_count;
-    // The headers from -datasource.headers may hold secrets, so they are masked.
+    // The datasource's own headers may hold secrets, so they are masked.
     for (size_t i = 0; !opt->show_url && i < opt->header_count; i++) {
         const struct http_header *h = &opt->headers[i];
         if (str_eq(http_header_find(headers, count, h->name), h->value))

@@ -15,6 +15,8 @@ struct http_datasource {
     struct env *env;
     struct datasource_target target; // its strings are in `mem`
     struct balancer *balancer;       // NULL: the URL names one host
+    struct http_pool pool;
+    struct http_datasource_stats stats;
     struct arena mem;
 };
 
@@ -76,6 +78,7 @@ http_datasource_new(struct env *env, const struct http_datasource_options *opt, 
     struct http_datasource *d = mem_new(struct http_datasource);
     struct url *base = &d->target.base;
     d->env = env;
+    http_pool_init(&d->pool, opt->pool_count);
     if (!target_init(&d->target, opt, &d->mem, err)) {
         http_datasource_free(d);
         return NULL;
@@ -93,6 +96,11 @@ void http_datasource_free(struct http_datasource *d)
     balancer_free(d->balancer);
     arena_done(&d->mem);
     mem_free(d);
+}
+
+const struct http_datasource_stats *http_datasource_stats(const struct http_datasource *d)
+{
+    return &d->stats;
 }
 
 // ---- queries -----------------------------------------------------------------------------------
@@ -114,6 +122,8 @@ static void query_end(struct query *q, const struct query_result *result, struct
         .mem = &q->mem,
         .duration = env_mono(d->env) - q->started,
     };
+    d->stats.ended++;
+    d->stats.failed += !result;
     q->on_done(q->owner, &outcome, err);
     query_free(q);
 }
@@ -301,6 +311,7 @@ static void query_send(struct query *q)
         .timeout = MAX(1, sub_saturated(q->deadline, env_mono(q->datasource->env))),
         .conf = q->datasource->target.opt.conf,
         .requester = q->requester,
+        .pool = q->datasource->pool.pool_count ? &q->datasource->pool : NULL,
         .redirect_policy = HTTP_REDIRECT_QUERY,
         .on_piece = on_piece,
     };
@@ -338,6 +349,7 @@ static struct query *query_start(void *owner, const struct query_request *reques
         .owner = done_owner,
         .started = env_mono(d->env),
     };
+    d->stats.started++;
     q->deadline = add_saturated(q->started, query_timeout(d, request));
     timer_init(&q->timer, on_rejection, q);
     q->has_tenant = d->target.opt.has_tenants;
@@ -351,8 +363,9 @@ static struct query *query_start(void *owner, const struct query_request *reques
     return q;
 }
 
-static void query_cancel(struct query *q)
+void http_datasource_cancel(struct query *q)
 {
+    q->datasource->stats.ended++;
     if (q->is_reading) {
         q->is_canceled = true;
         return;
@@ -372,6 +385,8 @@ static void query_put_curl(void *owner, const struct query_request *r, struct bu
 
 struct datasource http_datasource_interface(struct http_datasource *d)
 {
-    return (struct datasource){
-        .owner = d, .start = query_start, .cancel = query_cancel, .put_curl = query_put_curl};
+    return (struct datasource){.owner = d,
+                               .start = query_start,
+                               .cancel = http_datasource_cancel,
+                               .put_curl = query_put_curl};
 }

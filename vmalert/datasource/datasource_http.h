@@ -28,9 +28,15 @@ struct http_datasource_options {
     int64_t round_digits;    // 0: not sent
     bool no_cache;           // send nocache=1, as a replay does
     bool uses_ipv6;          // see balancer_options.uses_ipv6
+    uint32_t pool_count;     // it gets one of this many shares of the HTTP client's limits; 0: all
     const struct http_header *headers;
     size_t header_count;
     const struct httpconf *conf;
+};
+
+struct http_datasource_stats { // numbers of queries
+    uint64_t started, failed;
+    uint64_t ended; // also by failing or by being cancelled
 };
 
 // Copies the URL and the headers. Fails if the URL is invalid.
@@ -38,3 +44,5 @@ struct http_datasource *
 http_datasource_new(struct env *env, const struct http_datasource_options *opt, struct err *err);
 void http_datasource_free(struct http_datasource *d); // no query may be in flight
 struct datasource http_datasource_interface(struct http_datasource *d);
+void http_datasource_cancel(struct query *q); // datasource.cancel, for a query of any of them
+const struct http_datasource_stats *http_datasource_stats(const struct http_datasource *d);

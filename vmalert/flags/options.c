@@ -44,6 +44,9 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "reload at any time"),
         F("datasource.appendTypePrefix", FLAG_BOOL, datasource_append_type_prefix, "false",
           "Whether to add /prometheus or /graphite in front of the API path of -datasource.url"),
+        F("datasource.config", FLAG_STR, datasource_config, "",
+          "File with more datasources, which groups choose by name or by type; read only at the "
+          "start"),
         F("datasource.disableKeepAlive", FLAG_BOOL, datasource_disable_keep_alive, "false",
           "Whether to use each connection to -datasource.url for one request only"),
         F("datasource.disableStepParam", FLAG_BOOL, datasource_disable_step_param, "false",

@@ -5,6 +5,7 @@
 #include "base/env/safe_mode.h"
 #include "base/flags/flags.h"
 #include "rules/file/tenant.h"
+#include "vmalert/flags/datasource_config.h"
 #include "vmalert/flags/ignored_flags.h"
 #include "vmalert/flags/options_auth.h"
 #include "vmalert/flags/push_metrics.h"
@@ -32,7 +33,7 @@ struct vmalert_options {
     str default_tenant_prometheus, default_tenant_graphite;
 
     // Datasource.
-    str datasource_url, datasource_headers;
+    str datasource_url, datasource_headers, datasource_config;
     bool datasource_disable_keep_alive;
     bool datasource_show_url, datasource_append_type_prefix, datasource_disable_step_param;
     dur_ns datasource_query_step, datasource_query_timeout;
@@ -96,7 +97,7 @@ struct vmalert_options {
     bool version;
 
     // The remaining members are not flags.
-    bool evaluates_rules; // false for vmalert-tool, which accepts `tenant` without -clusterMode
+    bool evaluates_rules; // false for vmalert-tool, which accepts any `tenant` and `datasource`
     enum safe_mode safe_mode;
     str sandbox_status; // what the sandbox restricts, as sentences
     str hostname;
@@ -110,6 +111,8 @@ struct vmalert_options {
     // The fetched URLs among -rule (rule_urls.h). Set only during the start, and NULL if there are
     // none.
     const struct rule_urls *rule_urls;
+    // The content of -datasource.config, set by vmalert_read_datasources; NULL without that flag.
+    const struct datasource_config *datasources;
     const struct flags *flags; // the table, for /flags and metrics; may be NULL
 };
 
@@ -122,6 +125,12 @@ bool vmalert_flag_is_set(const struct vmalert_options *opt, const void *member);
 struct tenant_options vmalert_tenant_options(const struct vmalert_options *opt);
 // Errors: a malformed -defaultTenant.*, or flags that contradict -clusterMode.
 bool vmalert_check_tenant_flags(const struct vmalert_options *opt, struct err *err);
+
+// Reads the file of -datasource.config, if there is one. Call it before any rule file is loaded.
+bool vmalert_read_datasources(struct env *env, struct vmalert_options *opt, struct err *err);
+// Returns the datasource_config.sum of that file's current text, or 0 if it cannot be read.
+uint64_t vmalert_datasources_sum_now(struct env *env, const struct vmalert_options *opt);
+struct datasource_choices vmalert_datasource_choices(const struct vmalert_options *opt);
 
 // Writes a flag's value for logs, /flags and metrics. A secret value is written as "secret".
 void buf_put_flag_value(struct buf *b, const struct flag *flag, const struct vmalert_options *opt);

@@ -252,6 +252,7 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
         .default_interval = opt->evaluation_interval,
         .default_limit = opt->rule_results_limit,
         .tenants = vmalert_tenant_options(opt),
+        .datasources = vmalert_datasource_choices(opt),
         .check_expr = check_expr,
         .check_template = opt->rule_validate_templates || opt->dry_run ? check_template : NULL,
         .check_group = r->skips_invalid ? check_group : NULL,

@@ -59,7 +59,7 @@ static struct flags *lint_flags(struct lint_options *opt, struct given *given,
          .type = FLAG_INT,
          .to = &given->concurrency,
          .default_text = "4",
-         .help = "Queries to -datasource.url at the same time"},
+         .help = "Queries to each datasource at the same time"},
         {.name = "disable",
          .type = FLAG_STRS,
          .to = &given->disable,
@@ -80,7 +80,10 @@ static struct flags *lint_flags(struct lint_options *opt, struct given *given,
             continue;
         items[count] = of_vmalert->items[i];
         if (items[count].to == &opt->vmalert.datasource_url)
-            items[count].help = "URL of the datasource for the live checks; empty: none are run";
+            items[count].help =
+                "URL of the default datasource for the live checks; empty: none are run";
+        if (items[count].to == &opt->vmalert.datasource_config)
+            items[count].help = "File with the named datasources; empty: any name is accepted";
         count++;
     }
     qsort(items, count, sizeof(*items), compare_flags);

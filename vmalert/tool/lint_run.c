@@ -2,6 +2,7 @@
 #include "vmalert/tool/lint_run.h"
 
 #include "base/core/alloc.h"
+#include "rules/file/err_list.h"
 #include "rules/lint/lint_live.h"
 #include "vmalert/load/loader.h"
 #include "vmalert/load/rule_urls.h"
@@ -18,6 +19,14 @@ struct file {
     struct lint_source source;
 };
 
+// The live checks of one datasource. All run at the same time, so one that hangs delays no other.
+struct live_part {
+    struct lint_run *run;
+    struct lint_live *live; // NULL unless its checks are running
+    size_t rule_count;
+    double share; // its progress
+};
+
 struct lint_run {
     struct env *env;
     const struct lint_options *opt;
@@ -30,7 +39,8 @@ struct lint_run {
 
     struct lint_findings findings;
     struct lint_report report;
-    struct lint_live *live; // NULL unless live checks are running
+    struct live_part parts[DATASOURCES_MAX + 1]; // in the order of vmalert_datasources.query
+    size_t running_count;                        // parts whose checks are running
     void (*on_progress)(void *owner, double share);
     void (*on_done)(void *owner);
     void *owner;
@@ -141,8 +151,9 @@ struct lint_run *lint_run_new(const struct vmalert *v, struct lint_options *opt,
 
 static void stop_live(struct lint_run *run)
 {
-    lint_live_free(run->live);
-    run->live = NULL;
+    for (size_t i = 0; i < ARRAY_LEN(run->parts); i++)
+        lint_live_free(take(&run->parts[i].live));
+    run->running_count = 0;
 }
 
 void lint_run_free(struct lint_run *run)
@@ -161,15 +172,54 @@ void lint_run_free(struct lint_run *run)
 
 static void on_live_progress(void *owner, double share)
 {
-    struct lint_run *run = owner;
-    run->on_progress(run->owner, share);
+    struct live_part *part = owner;
+    struct lint_run *run = part->run;
+    double done = 0, all = 0;
+    part->share = share;
+    for (const struct live_part *p = run->parts; p < run->parts + ARRAY_LEN(run->parts); p++) {
+        done += p->share * (double)p->rule_count;
+        all += (double)p->rule_count;
+    }
+    run->on_progress(run->owner, done / all);
 }
 
 static void on_live_done(void *owner)
 {
-    struct lint_run *run = owner;
-    stop_live(run);
-    run->on_done(run->owner);
+    struct live_part *part = owner;
+    lint_live_free(take(&part->live));
+    if (--part->run->running_count == 0)
+        part->run->on_done(part->run->owner);
+}
+
+// Without -datasource.config a group may name any datasource, but that one cannot be queried.
+static void report_skipped(struct lint_run *run, const struct group_conf *g)
+{
+    defer(buf_done) struct buf message = {0};
+    buf_put(&message, S("the live checks skip this group, because its datasource "));
+    buf_put_quoted_excerpt(&message, g->datasource);
+    buf_put(&message, S(" is not defined"));
+    lint_findings_add(&run->findings,
+                      &(struct lint_finding){LINT_DATASOURCE, DIAGNOSTIC_WARNING, .group = g,
+                                             .rule = g->rules, .message = buf_str(&message),
+                                             .advice = S("pass -datasource.config")});
+}
+
+static void start_part(struct lint_run *run, struct live_part *part, str datasource_name)
+{
+    part->run = run;
+    run->running_count++;
+    part->live = lint_live_start(&(struct lint_live_options){
+        .env = run->env,
+        .datasource = run->vmalert->hooks.datasource,
+        .datasource_name = datasource_name,
+        .groups = run->groups,
+        .group_count = run->rules->group_count,
+        .concurrency = run->opt->concurrency,
+        .findings = &run->findings,
+        .on_progress = on_live_progress,
+        .on_done = on_live_done,
+        .owner = part,
+    });
 }
 
 void lint_run_start_live(struct lint_run *run, void (*on_progress)(void *owner, double share),
@@ -178,22 +228,22 @@ void lint_run_start_live(struct lint_run *run, void (*on_progress)(void *owner, 
     run->on_progress = on_progress;
     run->on_done = on_done;
     run->owner = owner;
-    run->live = lint_live_start(&(struct lint_live_options){
-        .env = run->env,
-        .datasource = run->vmalert->hooks.datasource,
-        .groups = run->groups,
-        .group_count = run->rules->group_count,
-        .concurrency = run->opt->concurrency,
-        .findings = &run->findings,
-        .on_progress = on_live_progress,
-        .on_done = on_live_done,
-        .owner = run,
-    });
+    const struct datasources *all = &run->vmalert->datasources.query;
+    for (size_t i = 0; i < run->rules->group_count; i++) {
+        const struct group_conf *g = run->groups[i];
+        const struct named_datasource *d = datasources_find(all, g->datasource);
+        if (d)
+            run->parts[d - all->items].rule_count += g->rule_count;
+        else if (g->rule_count)
+            report_skipped(run, g);
+    }
+    for (size_t i = 0; i < all->count; i++)
+        start_part(run, &run->parts[i], all->items[i].name);
 }
 
 bool lint_run_finish(struct lint_run *run, bool has_colours, struct buf *out)
 {
-    if (run->live)
+    if (run->running_count)
         lint_report_add(&run->report, (struct lint_entry){
                                           .check = lint_check_name(LINT_DATASOURCE),
                                           .message = S("interrupted before all rules were checked"),

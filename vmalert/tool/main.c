@@ -266,6 +266,8 @@ static int run_lint(struct program *p, struct lint_options *options, struct err 
         return EXIT_USAGE;
     env_uv_log_sink_init(&p->sink, p->env);
     p->sink.level = LOG_ERROR;
+    if (!vmalert_read_datasources(p->env, &options->vmalert, err))
+        return EXIT_USAGE;
     defer(vmalert_free_p) struct vmalert *v = vmalert_new_for_lint(p->env, &options->vmalert, err);
     if (!v)
         return EXIT_USAGE;

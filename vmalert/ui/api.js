@@ -22,6 +22,7 @@
  *     id: string, group_id: string, group_name: string, file: string, type: "alerting" | "recording",
  *     name: string, query: string, datasourceType: string, duration: number, keep_firing_for: number,
  *     labels?: Labels, annotations?: Labels, debug: boolean,
+ *     datasource?: string, // its name, unless it is the default one
  *     state: string, health: "ok" | "err", lastError: string, lastEvaluation: string, lastSamples: number,
  *     evaluationTime: number, // of its last query
  *     partialSince?: string, // the datasource's answers have not been complete since
@@ -32,7 +33,7 @@
 
 /** @typedef {{
  *     id: string, name: string, file: string, type: string, interval: number,
- *     tenant?: string, params?: string[], headers?: string[], rules: Rule[],
+ *     datasource?: string, tenant?: string, params?: string[], headers?: string[], rules: Rule[],
  *     states: { [state: string]: number }, // how many rules are in each
  * }} Group */
 

@@ -19,6 +19,12 @@ export function notifierProblems(targets) {
         [failing[0].lastError || `Rejects new alerts: ${failing[0].lastRejection}`, " ", details]);
 }
 
+/** Names the datasources of these rules, unless all have the default one. @param {Rule[]} rules */
+function datasourcesOf(rules) {
+    const names = [...new Set(rules.map((r) => r.datasource ?? "default"))].sort();
+    return rules.some((r) => r.datasource) ? `${names.length > 1 ? "Datasources" : "Datasource"}: ${names.join(", ")}. ` : "";
+}
+
 /** The rules whose state is not known; none: all have been evaluated without an error. @param {Rule[]} rules */
 export function ruleProblems(rules) {
     const failing = rules.filter((r) => r.health !== "ok"), partial = rules.filter((r) => r.partialSince);
@@ -26,10 +32,11 @@ export function ruleProblems(rules) {
     return [
         failing.length > 0 && verdict(failing.length === rules.length ? "critical" : "warning",
             `Evaluation fails for ${failing.length} of ${counted(rules.length, "alerting rule")}`,
-            ["Their alerts may be missing or outdated. ", h("a", { href: api.link("groups", { state: "unhealthy" }) }, "Failing rules")],
+            [datasourcesOf(failing) + "Their alerts may be missing or outdated. ",
+                h("a", { href: api.link("groups", { state: "unhealthy" }) }, "Failing rules")],
             h("code.prose", null, failing[0].lastError)),
         partial.length > 0 && verdict("warning", `The datasource's responses are partial for ${counted(partial.length, "rule")}`,
-            "Alerts may be missing."),
+            datasourcesOf(partial) + "Alerts may be missing."),
         waiting.length > 0 && verdict("other", `${counted(waiting.length, "rule")} not evaluated yet`),
     ].filter(Boolean);
 }

@@ -34,12 +34,15 @@ function durationOf(g) {
 const rowOf = (r, findings = []) =>
     ({ ...r, state: r.health === "ok" ? stateOfRule(r) : r.state, findings, mark: findings.length ? "findings" : undefined });
 
+/** @param {Group} g */
+const sourceOf = (g) => [g.datasource && "datasource " + g.datasource, g.tenant && "tenant " + g.tenant].filter(Boolean);
+
 /** @param {Group} g @param {Map<string, Finding[]>} findings by the IDs of group and rule */
 const entryOf = (g, findings) => ({
-    id: g.id, title: g.name, text: `${g.name}\n${g.file}\n${g.tenant ? "tenant " + g.tenant : ""}`,
+    id: g.id, title: g.name, text: [g.name, g.file, ...sourceOf(g)].join("\n"),
     rows: g.rules.map((r) => rowOf(r, findings.get(`${g.id} ${r.id}`))),
     when: "every " + (g.interval < 1 ? g.interval + " s" : span(g.interval * 1000)),
-    details: joined([g.file, g.type !== "prometheus" && g.type, g.tenant && "tenant " + g.tenant, durationOf(g),
+    details: joined([g.file, g.type !== "prometheus" && g.type, ...sourceOf(g), durationOf(g),
         g.params && "params: " + g.params.join(", "),
         g.headers && "headers: " + g.headers.map((text) => text.split(":")[0]).join(", ")]),
     actions: h("a", { href: "#group-" + g.id }, "Link"),

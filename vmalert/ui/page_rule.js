@@ -62,6 +62,7 @@ export class RulePage {
             r.state === "firing" && notifierProblems(this.targets), r.datasourceType === "prometheus" && this.graph.view(),
             panel("Details", facts([
                 ["Expression", h("pre", null, r.query)],
+                ["Datasource", r.datasource],
                 ["For", r.duration > 0 && span(r.duration * 1000)],
                 ["Keep firing for", r.keep_firing_for > 0 && span(r.keep_firing_for * 1000)],
                 ["Last query took", r.evaluationTime > 0 && took(r.evaluationTime)],

@@ -242,6 +242,14 @@ static bool start(struct vmalert *v, struct http_exchange *x, const struct subje
     return true;
 }
 
+static size_t count_graphs(const struct vmalert *v, str datasource)
+{
+    size_t count = 0;
+    list_each (link, &v->web.graphs)
+        count += str_eq(list_item(link, struct graph, link)->request.datasource, datasource);
+    return count;
+}
+
 void web_graph(struct vmalert *v, struct http_exchange *x)
 {
     struct url_params params;
@@ -265,7 +273,7 @@ void web_graph(struct vmalert *v, struct http_exchange *x)
         web_api_reject(v, x, 404, S("no such rule or alert is known"));
     else if (v->stop.phase >= STOP_CLOSING)
         web_api_reject(v, x, 503, S(WEB_STOPPING));
-    else if (list_length(&v->web.graphs) == WEB_GRAPHS_MAX)
+    else if (count_graphs(v, s.group->conf->datasource) == WEB_GRAPHS_MAX)
         web_api_reject(v, x, 429, S("other graphs are being queried; retry in a moment"));
     else if (!start(v, x, &s, &params, &err))
         web_api_reject_err(v, x, 400, &err);

@@ -7,7 +7,8 @@
 #pragma once
 #include "vmalert/wiring/vmalert.h"
 
-#define WEB_GRAPHS_MAX 4 // the most concurrent graph requests; each runs one query at a time
+// The most concurrent graph requests for one datasource; each runs one query at a time.
+#define WEB_GRAPHS_MAX 4
 // The time limit of a graph request; a member that forwards it waits longer
 // (WEB_GATHERING_TIMEOUT).
 #define WEB_GRAPH_TIMEOUT   DUR_SECONDS(15)

@@ -238,6 +238,7 @@ void api_put_rule(struct api *a, const struct group *g, const struct any_rule *a
     json_member_str(w, "health", problem.n ? S("err") : S("ok"));
     json_member_str(w, "type", any->alerting ? S("alerting") : S("recording"));
     json_member_str(w, "datasourceType", rule_type_str(g->conf->type));
+    json_member_nonempty(w, "datasource", g->conf->datasource);
     json_member_i64(w, "lastSamples", r->last_samples);
     if (r->last_series_fetched >= 0)
         json_member_i64(w, "lastSeriesFetched", r->last_series_fetched);
@@ -269,6 +270,7 @@ void api_put_group_head(struct api *a, const struct group *g)
     json_member_str(w, "type", rule_type_str(g->conf->type));
     api_put_id(w, "id", g->conf->id);
     json_member_str(w, "file", g->file);
+    json_member_nonempty(w, "datasource", g->conf->datasource);
     json_member_nonempty(w, "tenant", g->conf->tenant);
     json_member_i64(w, "concurrency", g->conf->concurrency);
     if (g->conf->params.count) {

@@ -86,6 +86,7 @@ struct live_request {
     struct vmalert *v;
     struct http_exchange *x;
     struct rule_files *files; // keeps the rule alive
+    str datasource;
     struct lint_findings findings;
     struct lint_live *run;
     struct timer timeout;
@@ -125,12 +126,14 @@ static void start_live(struct vmalert *v, struct http_exchange *x, const struct 
                        const struct rule_conf *rule)
 {
     struct live_request *r = mem_new(struct live_request);
-    *r = (struct live_request){.v = v, .x = x, .files = rule_files_ref(g->files)};
+    *r = (struct live_request){
+        .v = v, .x = x, .files = rule_files_ref(g->files), .datasource = g->conf->datasource};
     const struct group_conf **groups = mem_array(const struct group_conf *, v->group_count);
     for (size_t i = 0; i < v->group_count; i++)
         groups[i] = v->groups[i]->conf;
     r->run = lint_live_start(&(struct lint_live_options){.env = v->env,
                                                          .datasource = v->hooks.datasource,
+                                                         .datasource_name = r->datasource,
                                                          .groups = groups,
                                                          .group_count = v->group_count,
                                                          .only_rule = rule,
@@ -142,6 +145,14 @@ static void start_live(struct vmalert *v, struct http_exchange *x, const struct 
     list_append(&v->web.live_checks, &r->link);
     timer_init(&r->timeout, on_live_timeout, r);
     env_timer_after(v->env, &r->timeout, WEB_LINT_LIVE_TIMEOUT);
+}
+
+static size_t count_live(const struct vmalert *v, str datasource)
+{
+    size_t count = 0;
+    list_each (link, &v->web.live_checks)
+        count += str_eq(list_item(link, struct live_request, link)->datasource, datasource);
+    return count;
 }
 
 void web_lint_live(struct vmalert *v, struct http_exchange *x)
@@ -158,7 +169,7 @@ void web_lint_live(struct vmalert *v, struct http_exchange *x)
         web_api_reject(v, x, 404, S("no such rule is loaded"));
     else if (v->stop.phase >= STOP_CLOSING)
         web_api_reject(v, x, 503, S(WEB_STOPPING));
-    else if (list_length(&v->web.live_checks) == WEB_LINT_LIVE_MAX)
+    else if (count_live(v, g->conf->datasource) == WEB_LINT_LIVE_MAX)
         web_api_reject(v, x, 429,
                        S("other live checks are running; retry when they have finished"));
     else

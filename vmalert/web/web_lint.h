@@ -7,7 +7,7 @@
 #include "vmalert/wiring/vmalert.h"
 
 #define WEB_LINT_WAITING_MAX 64 // the most requests that may wait for the offline checks
-// The most concurrent runs of the live checks; each runs one query at a time.
+// The most concurrent runs of the live checks for one datasource; each runs one query at a time.
 #define WEB_LINT_LIVE_MAX     2
 #define WEB_LINT_LIVE_TIMEOUT DUR_MINUTES(3)
 

@@ -5,7 +5,7 @@
 #include "base/env/http_server.h"
 #include "base/metrics/metrics.h"
 #include "base/service/zones.h"
-#include "vmalert/datasource/datasource_http.h"
+#include "vmalert/datasource/datasources.h"
 #include "vmalert/flags/options.h"
 #include "vmalert/flags/password.h"
 #include "vmalert/flags/push_metrics.h"
@@ -64,9 +64,10 @@ struct write_targets {
 };
 
 struct vmalert_datasources {
-    struct http_datasource *query;
+    struct datasources query; // that of -datasource.url, then those of -datasource.config
     struct http_datasource *remote_read;     // NULL without -remoteRead.url
     struct datasource remote_read_interface; // group_hooks.remote_read points here
+    uint64_t seen_sum; // the hash of -datasource.config at the start or the last reload
 };
 
 // Service discovery of the notifiers.
@@ -216,6 +217,8 @@ void vmalert_alert_link(void *owner, const struct group *g, const struct alertin
 // ---- vmalert_clients.c, vmalert_notifiers.c: datasources and notifiers --------------------------
 
 bool vmalert_datasource_init(struct vmalert *v, struct err *err);
+// Logs a warning for each edit of -datasource.config, which a reload does not apply.
+void vmalert_datasource_note_edit(struct vmalert *v);
 bool vmalert_notifiers_init(struct vmalert *v, struct err *err);
 // Returns whether alerts would be lost because discovery has not found its first notifier yet.
 bool vmalert_awaits_notifiers(const struct vmalert *v);
@@ -270,7 +273,8 @@ void vmalert_metrics_iteration(void *owner, const struct group *g, dur_ns durati
 void vmalert_metrics_group_gone(void *owner, const struct group *g);
 void vmalert_metrics_notifier(struct vmalert *v, struct notifier *n);
 void vmalert_metrics_notifier_gone(struct vmalert *v, struct notifier *n);
-void vmalert_metrics_write(void *owner); // the collector for remote write
+void vmalert_metrics_datasources(void *owner); // the collector, with -datasource.config
+void vmalert_metrics_write(void *owner);       // the collector for remote write
 void vmalert_metrics_write_histograms(struct metrics *m, struct remote_write_options *to);
 // Records how long one /metrics response took.
 void vmalert_metrics_served(struct vmalert *v, dur_ns duration);

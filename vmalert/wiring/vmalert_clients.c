@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Builds the datasource and remote read clients from their flags.
+// Builds the datasource and remote read clients from their flags and from -datasource.config.
 #include "base/core/alloc.h"
 #include "vmalert/wiring/vmalert.h"
 
@@ -28,6 +28,62 @@ static void disable_keep_alive(struct vmalert *v, struct http_datasource_options
     o->headers = headers;
 }
 
+// With named datasources, each datasource and remote read get an equal share of the HTTP client.
+static uint32_t pool_count(const struct vmalert_options *o)
+{
+    size_t named = o->datasources ? o->datasources->datasources.count : 0;
+    return named ? (uint32_t)(named + 1 + (o->remote_read_url.n > 0)) : 0;
+}
+
+static bool add_named(struct vmalert *v, const struct datasource_conf *d, struct err *err)
+{
+    struct httpconf *client = arena_new(&v->mem, struct httpconf);
+    *client = d->client;
+    const struct http_datasource_options options = {
+        .user_agent = str_c(VMALERT_VERSION),
+        .url = d->url,
+        .append_type_prefix = d->append_type_prefix,
+        .has_tenants = v->opt->cluster_mode && !d->ignore_tenant,
+        .no_step = d->disable_step_param,
+        .query_step = d->query_step,
+        .query_timeout = d->query_timeout,
+        .uses_ipv6 = v->opt->server.enable_tcp6,
+        .no_cache = v->opt->replay_from.n > 0,
+        .pool_count = pool_count(v->opt),
+        .headers = d->headers,
+        .header_count = d->header_count,
+        .conf = client,
+    };
+    return (client_auth_read_ca(v->env, client, &v->mem, err) &&
+            datasources_add(&v->datasources.query, v->env, d->name, &options, err)) ||
+           err_wrap(err, "failed to init datasource \"%.*s\"", STR(d->name));
+}
+
+static bool add_all_named(struct vmalert *v, const struct datasource_config *config,
+                          struct err *err)
+{
+    for (size_t i = 0; i < config->datasources.count; i++) {
+        if (!add_named(v, YAML_LIST_AT(&config->datasources, struct datasource_conf, i), err))
+            return false;
+    }
+    v->datasources.seen_sum = config->sum;
+    metrics_on_collect(v->metrics, vmalert_metrics_datasources, v);
+    return true;
+}
+
+void vmalert_datasource_note_edit(struct vmalert *v)
+{
+    const struct vmalert_options *o = v->opt;
+    if (!o->datasources)
+        return;
+    uint64_t sum = vmalert_datasources_sum_now(v->env, o);
+    if (sum != v->datasources.seen_sum && sum != o->datasources->sum)
+        log_printf(&v->env->log, LOG_WARN, LOG_WHERE,
+                   "-datasource.config \"%.*s\" has changed; restart vmalert to apply it",
+                   STR(o->datasource_config));
+    v->datasources.seen_sum = sum;
+}
+
 bool vmalert_datasource_init(struct vmalert *v, struct err *err)
 {
     const struct vmalert_options *o = v->opt;
@@ -44,16 +100,18 @@ bool vmalert_datasource_init(struct vmalert *v, struct err *err)
         .round_digits = o->datasource_round_digits,
         .uses_ipv6 = o->server.enable_tcp6,
         .no_cache = o->replay_from.n > 0,
+        .pool_count = pool_count(o),
     };
     if (!vmalert_read_client(v, o->datasource_headers, &o->datasource_auth, "datasource",
                              &options.headers, &options.header_count, &options.conf, err))
         return err_wrap(err, "failed to init datasource");
     if (o->datasource_disable_keep_alive)
         disable_keep_alive(v, &options);
-    v->datasources.query = http_datasource_new(v->env, &options, err);
-    if (!v->datasources.query)
+    if (!datasources_add(&v->datasources.query, v->env, S(""), &options, err))
         return err_wrap(err, "failed to init datasource: invalid -datasource.url");
-    v->hooks.datasource = http_datasource_interface(v->datasources.query);
+    if (o->datasources && !add_all_named(v, o->datasources, err))
+        return false;
+    v->hooks.datasource = datasources_interface(&v->datasources.query);
 
     if (o->remote_read_url.n == 0)
         return true;

@@ -425,6 +425,7 @@ static void on_reload_urls(void *owner)
     bool is_requested = v->reload.is_requested;
     v->reload.is_requested = false;
     vmalert_start_groups(v); // in case the groups still wait for notifier discovery
+    vmalert_datasource_note_edit(v);
     if (v->notifier_discovery.watch && !notifier_watch_reload(v->notifier_discovery.watch, &err)) {
         err_wrap(&err, "failed to reload notifier config");
         end_reload(v, &err);

@@ -95,6 +95,8 @@ static uint64_t task_of(const struct vmalert *v)
     buf_put_hex64(&all, v->config.sums.templates);
     for (size_t i = 0; i < ARRAY_LEN(texts); i++)
         buf_put_hex64(&all, xxh64(texts[i]));
+    if (o->datasources)
+        buf_put_hex64(&all, o->datasources->sum);
     for (size_t i = 0; i < o->external_label.count; i++)
         buf_put_hex64(&all, xxh64(o->external_label.items[i]));
     for (size_t i = 0; i < v->write.count; i++)

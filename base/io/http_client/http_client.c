@@ -110,6 +110,8 @@ static void call_free(struct http_call *call)
     timer_queue_cancel(&call->client->env->timers, &call->deadline);
     list_remove(&call->in_client);
     call->client->call_count--;
+    if (call->pool)
+        call->pool->call_count--;
     buf_done(&call->request.body);
     arena_done(&call->mem);
     mem_free(call);
@@ -457,7 +459,11 @@ struct http_call *http_client_start(struct env *env, const struct http_request *
     list_append(&c->calls, &call->in_client);
     c->call_count++;
     c->env->counts.http_requests++;
-    if (c->call_count > HTTP_CALLS_MAX)
+    call->pool = request->pool;
+    if (call->pool)
+        call->pool->call_count++;
+    if (c->call_count > HTTP_CALLS_MAX ||
+        (call->pool && call->pool->call_count > http_pool_share(call->pool, HTTP_CALLS_MAX)))
         err_set(&call->err, ERR_LIMIT, "too many HTTP requests at once");
     if (call->err.code != ERR_NONE || !http_request_copy(call, request)) {
         call_end_later(call);

@@ -53,6 +53,7 @@ struct http_call {
     http_done_fn *on_done;
     void *owner;
     const struct httpconf *conf; // NULL: none
+    struct http_pool *pool;      // NULL: none
     enum call_state state;
     struct timer deadline; // in CALL_ENDING it fires at once
     struct list in_client;

@@ -5,20 +5,30 @@
 #include "base/core/hash.h"
 #include "base/io/http_client/http_client_internal.h"
 
+#include <sys/resource.h>
+
 // The memory that a call allocates when it starts, without that of its connection.
 #define CALL_BYTES ((uint64_t)16 << 10)
 
 // The calls of one requester to one origin.
 struct http_queue {
     const void *requester;
+    struct http_pool *pool;
     char *origin; // "https://name:443"
     uint64_t hash;
     struct list waiting; // struct http_call
     uint32_t in_flight;
     uint32_t call_count;
-    struct list *ready_list; // one of the lists in http_queues; NULL: no call may start
+    struct list *ready_list; // a list in http_queues or in the pool; NULL: no call may start
     struct list link;
 };
+
+// Returns the number of descriptors that accepted connections cannot take (base/io/net/accept.c).
+static uint64_t descriptors_max(void)
+{
+    struct rlimit files;
+    return getrlimit(RLIMIT_NOFILE, &files) == 0 ? files.rlim_cur / 2 : UINT64_MAX;
+}
 
 void http_queues_init(struct http_queues *all, struct env_uv *e)
 {
@@ -28,6 +38,7 @@ void http_queues_init(struct http_queues *all, struct env_uv *e)
         e->options.http_per_queue_max ? e->options.http_per_queue_max : HTTP_PER_QUEUE_MAX;
     all->in_flight_max =
         e->options.http_in_flight_max ? e->options.http_in_flight_max : HTTP_IN_FLIGHT_MAX;
+    all->pooled_max = (uint32_t)MIN(all->in_flight_max, descriptors_max());
     list_init(&all->paced);
     list_init(&all->sending);
     list_init(&all->idle);
@@ -36,6 +47,7 @@ void http_queues_init(struct http_queues *all, struct env_uv *e)
 
 struct queue_key {
     const void *requester;
+    const struct http_pool *pool;
     str origin;
 };
 
@@ -43,24 +55,27 @@ static bool queue_matches(const void *item, const void *key)
 {
     const struct http_queue *q = item;
     const struct queue_key *k = key;
-    return q->requester == k->requester && str_eq(str_c(q->origin), k->origin);
+    return q->requester == k->requester && q->pool == k->pool &&
+           str_eq(str_c(q->origin), k->origin);
 }
 
-static struct http_queue *queue_get(struct http_queues *all, const void *requester,
-                                    const struct http_url *url)
+static struct http_queue *queue_get(struct http_queues *all, const struct http_call *call)
 {
+    const struct http_url *url = &call->request.url;
+    const void *requester = call->request.requester;
     defer(buf_done) struct buf origin = {0};
     buf_put(&origin, url->is_https ? S("https://") : S("http://"));
     buf_put_lower(&origin, url->host);
     buf_put_c(&origin, ':');
     buf_put_u64(&origin, url->port);
-    struct queue_key key = {requester, buf_str(&origin)};
+    struct queue_key key = {requester, call->pool, buf_str(&origin)};
     uint64_t hash = hash_mix(hash_seeded(all->seed, key.origin), (uintptr_t)requester);
     struct http_queue *q = map_find(&all->by_key, hash, queue_matches, &key);
     if (q)
         return q;
     q = mem_new(struct http_queue);
     q->requester = requester;
+    q->pool = call->pool;
     q->origin = mem_dup(key.origin);
     q->hash = hash;
     list_init(&q->waiting);
@@ -84,15 +99,19 @@ static struct list *ready_list_of(struct http_queues *all, const struct http_que
     return q->in_flight < all->per_queue_max ? &all->busy : NULL;
 }
 
-static void queue_update(struct http_queues *all, struct http_queue *q)
+static void queue_move(struct http_queue *q, struct list *list)
 {
-    struct list *list = ready_list_of(all, q);
     if (list == q->ready_list)
         return;
     list_remove(&q->link);
     q->ready_list = list;
     if (list)
         list_append(list, &q->link);
+}
+
+static void queue_update(struct http_queues *all, struct http_queue *q)
+{
+    queue_move(q, ready_list_of(all, q));
 }
 
 static void queue_leave(struct http_queues *all, struct http_queue *q)
@@ -107,7 +126,7 @@ static void queue_leave(struct http_queues *all, struct http_queue *q)
 
 void http_queues_join(struct http_queues *all, struct http_call *call)
 {
-    call->queue = queue_get(all, call->request.requester, &call->request.url);
+    call->queue = queue_get(all, call);
     call->queue->call_count++;
     call->state = CALL_QUEUED;
     list_append(&call->queue->waiting, &call->link);
@@ -148,17 +167,59 @@ static bool has_memory(const struct http_queues *all, const struct http_queue *q
                                (uint64_t)all->in_flight * HTTP_CONNECTION_BYTES);
 }
 
+static bool pool_has_room(const struct http_queues *all, const struct http_pool *pool, bool is_busy)
+{
+    uint32_t share = http_pool_share(pool, all->pooled_max);
+    return pool->in_flight < (is_busy ? share - share / 4 : share);
+}
+
+// Like has_memory, but the pool reckons as if every pool had as many calls in flight as it has. It
+// thus stays within its share, and does not pay for the calls of another pool.
+static bool pool_has_memory(const struct http_queues *all, const struct http_pool *pool)
+{
+    uint64_t in_flight = (uint64_t)pool->in_flight * pool->pool_count;
+    return in_flight < (uint64_t)2 * HTTP_UNBUDGETED ||
+           budget_take_leaving(all->env->budget, BUDGET_WORK, CALL_BYTES,
+                               in_flight * HTTP_CONNECTION_BYTES);
+}
+
+// Lets the next queue that waits for the pool compete again.
+static void pool_release_queue(struct http_queues *all, struct http_pool *pool)
+{
+    bool is_busy = list_is_empty(&pool->idle);
+    struct list *waiting = is_busy ? &pool->busy : &pool->idle;
+    if (!list_is_empty(waiting) && pool_has_room(all, pool, is_busy))
+        queue_update(all, list_item(waiting->next, struct http_queue, link));
+}
+
+// Returns the next queue whose first call may start now, or NULL.
+static struct http_queue *admit_next(struct http_queues *all)
+{
+    for (struct list *link; (link = next_queue(all)) != NULL;) {
+        struct http_queue *q = list_item(link, struct http_queue, link);
+        if (!q->pool)
+            return has_memory(all, q) ? q : NULL;
+        if (pool_has_room(all, q->pool, q->in_flight > 0) && pool_has_memory(all, q->pool))
+            return q;
+        queue_move(q, q->in_flight ? &q->pool->busy : &q->pool->idle);
+    }
+    return NULL;
+}
+
 struct http_call *http_queues_take_next(struct http_queues *all)
 {
-    struct http_queue *q = list_item(next_queue(all), struct http_queue, link);
-    if (!has_memory(all, q))
+    struct http_queue *q = admit_next(all);
+    if (!q)
         return NULL;
     struct list *first = list_take_first(&q->waiting);
     q->in_flight++;
     all->in_flight++;
-    list_remove(&q->link); // round-robin: the queue goes to the end of its list
-    q->ready_list = NULL;
+    queue_move(q, NULL); // round-robin: the queue goes to the end of its list
     queue_update(all, q);
+    if (q->pool) {
+        q->pool->in_flight++;
+        pool_release_queue(all, q->pool); // memory may have become free for more than this call
+    }
     return list_item(first, struct http_call, link);
 }
 
@@ -170,7 +231,11 @@ void http_queues_leave(struct http_queues *all, struct http_call *call)
     if (call->state != CALL_QUEUED) {
         q->in_flight--;
         all->in_flight--;
+        if (q->pool)
+            q->pool->in_flight--;
     }
+    if (q->pool) // round-robin: a queue that has waited goes before this one
+        pool_release_queue(all, q->pool);
     queue_update(all, q);
     queue_leave(all, q);
 }

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+// -datasource.config.
+#include "base/core/hash.h"
+#include "base/env/files.h"
+#include "vmalert/flags/options.h"
+
+static bool read_text(struct env *env, const struct vmalert_options *o, struct buf *out,
+                      struct err *err)
+{
+    defer(buf_done) struct buf raw = {0};
+    if (!env_file_read(env, o->datasource_config, DATASOURCE_CONFIG_BYTES_MAX, &raw, err))
+        return false;
+    buf_put_expanded(out, buf_str(&raw), o);
+    return true;
+}
+
+bool vmalert_read_datasources(struct env *env, struct vmalert_options *o, struct err *err)
+{
+    struct buf text = {.mem = o->mem};
+    if (o->datasource_config.n == 0)
+        return true;
+    if (read_text(env, o, &text, err))
+        o->datasources = datasource_config_parse(buf_str(&text), o->mem, err);
+    return o->datasources ||
+           err_wrap(err, "cannot load -datasource.config \"%.*s\"", STR(o->datasource_config));
+}
+
+uint64_t vmalert_datasources_sum_now(struct env *env, const struct vmalert_options *o)
+{
+    defer(buf_done) struct buf text = {0};
+    return read_text(env, o, &text, NULL) ? xxh64(buf_str(&text)) : 0;
+}
+
+struct datasource_choices vmalert_datasource_choices(const struct vmalert_options *o)
+{
+    if (!o->datasources)
+        return (struct datasource_choices){.is_complete = o->evaluates_rules};
+    return (struct datasource_choices){
+        .named = o->datasources->choices,
+        .count = o->datasources->datasources.count,
+        .is_complete = true,
+    };
+}
