@@ -12,6 +12,10 @@ static bool starts_character(char c)
 
 void buf_put_expr_remark(struct buf *b, str expr, const struct expr_remark *remark)
 {
+    if (remark->begin == 0 && remark->end == expr.n) {
+        buf_put(b, remark->text);
+        return;
+    }
     size_t line = 1, column = 1;
     for (size_t i = 0; i < remark->begin; i++) {
         line += expr.p[i] == '\n';

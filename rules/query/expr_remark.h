@@ -13,5 +13,5 @@ struct expr_remark {
 };
 
 // Writes the place and the text: `at 2:14 near "cuont() n": unknown function …`. The line and
-// column count within the expression, from 1.
+// column count within the expression, from 1. A remark about the whole expression has no place.
 void buf_put_expr_remark(struct buf *b, str expr, const struct expr_remark *remark);

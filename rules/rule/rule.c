@@ -2,7 +2,7 @@
 #include "rules/rule/rule.h"
 
 #include "base/core/alloc.h"
-#include "rules/syntax/logsql.h"
+#include "rules/logsql/logsql.h"
 
 #define UPDATE_ENTRIES_MAX 100000
 

@@ -2,9 +2,9 @@
 #include "rules/syntax/expr_check.h"
 
 #include "rules/file/err_list.h"
+#include "rules/logsql/logsql.h"
 #include "rules/metricsql/metricsql.h"
 #include "rules/syntax/graphiteql.h"
-#include "rules/syntax/logsql_stats.h"
 
 static const char *const LANGUAGE_NAMES[] = {
     [RULE_PROMETHEUS] = "MetricsQL", [RULE_GRAPHITE] = "GraphiteQL", [RULE_VLOGS] = "LogsQL"};
@@ -29,8 +29,8 @@ static bool reject_for_remark(enum rule_type type, str expr, const struct expr_r
     return wrap(type, expr, err);
 }
 
-bool rule_expr_check(enum rule_type type, str expr, UNUSED struct arena *mem,
-                     UNUSED struct expr_remark *remark, struct err *err)
+bool rule_expr_check(enum rule_type type, str expr, struct arena *mem, struct expr_remark *remark,
+                     struct err *err)
 {
     switch (type) {
     case RULE_PROMETHEUS:
@@ -40,7 +40,7 @@ bool rule_expr_check(enum rule_type type, str expr, UNUSED struct arena *mem,
     case RULE_VLOGS:
         break;
     }
-    return logsql_check_stats(expr, err) || wrap(type, expr, err);
+    return logsql_check(expr, mem, remark) || reject_for_remark(type, expr, remark, err);
 }
 
 bool rule_expr_check_strictly(enum rule_type type, str expr, struct arena *mem,

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // A tree prints as a text that is read as the same tree;
-// optimizing keeps trees printable; refusals say why. The checks of the other two languages of
-// rules get the same inputs.
+// optimizing keeps trees printable; refusals say why. The check of GraphiteQL gets the same
+// inputs.
 #include <math.h>
 #include <stdio.h>
 
 #include "rules/metricsql/metricsql.h"
 #include "rules/syntax/graphiteql.h"
-#include "rules/syntax/logsql_stats.h"
 
 static void fail(str text, str first, str second)
 {
@@ -76,9 +75,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     arena_done(&mem);
     err_clear(&err);
     if (!graphiteql_check(text, &err) && err.n == 0)
-        abort();
-    err_clear(&err);
-    if (!logsql_check_stats(text, &err) && err.n == 0)
         abort();
     return 0;
 }

@@ -4,7 +4,7 @@
 #include "base/env/net.h"
 #include "base/service/client_auth.h"
 #include "base/text/encode.h"
-#include "rules/syntax/logsql.h"
+#include "rules/logsql/logsql.h"
 #include "tests/golden/vmalert/answers.h"
 #include "tests/golden/vmalert/wire.h"
 #include "vmalert/datasource/datasource_http.h"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/syntax/logsql.h"
+#include "rules/logsql/logsql.h"
 #include "tests/golden/vmalert/rig.h"
 #include "tests/unit/rules/one_step.h"
 

@@ -3,7 +3,6 @@
 #include "rules/syntax/expr_check.h"
 
 #include "rules/syntax/graphiteql.h"
-#include "rules/syntax/logsql_stats.h"
 #include "tests/support/check.h"
 
 static void check_good(bool (*check)(str, struct err *), const char *text)
@@ -115,67 +114,20 @@ static void graphite_nesting_is_bounded(void **state)
     buf_done(&text);
 }
 
-static void log_queries_that_end_in_numbers_are_accepted(void **state)
+static void only_the_strict_check_fails_for_a_remark(void **state)
 {
     (void)state;
-    static const char *const GOOD[] = {
-        "* | stats count() as n",
-        "error|count()",
-        "options(concurrency=2) {app=\"x\"} _time:[2024-01-01, 2024-01-02) | by (a) sum(b) c;",
-        "x | stats by (a) count() n, row_any(b) c | total_stats sum(n) as m | sort by (m)",
-        "x | stats by (a) count() n | running_stats by (a) sum(n) m",
-        "x | stats count() n | rename n as m | keep m",
-        "x | stats by (a) count() | format \"<a>\" as b | delete a",
-        "x | stats count() n, row_any(_msg) m | unpack_json from m fields (a, b)",
-        "x:in(y | uniq by (z)) | stats count() # a comment",
-        "x | stats by (_time:1m) count() n | stats max(n)",
-    };
-    for (size_t i = 0; i < ARRAY_LEN(GOOD); i++)
-        check_good(logsql_check_stats, GOOD[i]);
-    check_good(
-        logsql_check_stats,
-        "x | extract \"ip=<ip> \" | stats by (ip) count() if (code:!~200) as failed, count() "
-        "total | math failed / total as share | filter share:>0.01 | fields ip, share");
-}
-
-static void log_queries_without_numbers_are_refused(void **state)
-{
-    (void)state;
-    check_bad(logsql_check_stats, "",
-              "unexpected end of query after \"\"; expecting a filter; "
-              "context: []");
-    check_bad(logsql_check_stats, "stats count(*) as n",
-              "missing `| stats ...` pipe in the query [stats count(*) as n]");
-    check_bad(logsql_check_stats, "x:in(y | stats count())",
-              "missing `| stats ...` pipe in the query [x:in(y | stats count())]");
-    check_bad(logsql_check_stats, "x | stats by (_time:5m) count()",
-              "cannot contain time buckets stats pipe `stats by (_time:step)`");
-    check_bad(logsql_check_stats, "x | stats count() n | delete n",
-              "missing metric fields in the results of query [x | stats count() n | delete n]");
-    check_bad(logsql_check_stats, "x | stats row_any(a)",
-              "missing metric fields in the results of query [x | stats row_any(a)]");
-    check_bad(logsql_check_stats, "x | stats by (a) count() | uniq by (a)",
-              "the \"uniq by (a)\" pipe cannot be put after \"stats by (a) count()\" pipe in the "
-              "query [x | stats by (a) count() | uniq by (a)]");
-    check_bad(
-        logsql_check_stats, "x | stats by (a) count() n | running_stats sum(n)",
-        "the \"running_stats sum(n)\" must contain the same list of fields as `stats` pipe in "
-        "the query [x | stats by (a) count() n | running_stats sum(n)]");
-    check_bad(logsql_check_stats, "x | stats count() n | unpack_json",
-              "missing fields(...) after \"unpack_json\" in the query [x | stats count() n | "
-              "unpack_json]");
-    check_bad(
-        logsql_check_stats, "x | stats count() n | unpack_json fields (a*)",
-        "fields(...) at \"unpack_json fields (a*)\" cannot contain wildcard filter; query [x | "
-        "stats count() n | unpack_json fields (a*)]");
-    check_bad(logsql_check_stats, "x \"y", "cannot find closing quote \" in [x \"y]");
-    check_bad(logsql_check_stats, "(x | stats count()",
-              "missing closing bracket in [(x | stats "
-              "count()]");
-    check_bad(logsql_check_stats, "x) | stats count()", "unexpected \")\" in [x) | stats count()]");
-    check_bad(logsql_check_stats, "x | | stats count()",
-              "missing pipe after \"|\" in [x | | stats "
-              "count()]");
+    defer(arena_done) struct arena mem = {0};
+    struct expr_remark remark = {0};
+    struct err err = ERR_INIT;
+    str slip = S("\"é\"\n| stats cuont()");
+    assert_true(rule_expr_check(RULE_VLOGS, slip, &mem, &remark, &err));
+    assert_int_equal(remark.level, DIAGNOSTIC_ERROR);
+    assert_false(is_valid(RULE_VLOGS, slip, &err));
+    check_err(&err,
+              "bad LogsQL expr: \"\\\"é\\\"\\n| stats cuont()\", err: at 2:9 near \"cuont()\": "
+              "unknown function \"cuont\"; did you mean \"count\"?");
+    assert_true(is_valid(RULE_VLOGS, S("x | geolocate ip | count()"), NULL));
 }
 
 int test_expr_check(void)
@@ -185,8 +137,7 @@ int test_expr_check(void)
         cmocka_unit_test(graphite_targets_are_accepted),
         cmocka_unit_test(graphite_refusals_show_where),
         cmocka_unit_test(graphite_nesting_is_bounded),
-        cmocka_unit_test(log_queries_that_end_in_numbers_are_accepted),
-        cmocka_unit_test(log_queries_without_numbers_are_refused),
+        cmocka_unit_test(only_the_strict_check_fails_for_a_remark),
     };
     return run_group("expr_check", tests);
 }
