@@ -118,8 +118,6 @@ static bool check_against_earlier(const struct datasource_choice *choices, size_
 static bool prepare(struct datasource_config *c, size_t index, struct arena *mem, struct err *err)
 {
     struct datasource_conf *d = YAML_LIST_AT(&c->datasources, struct datasource_conf, index);
-    if (!d->node)
-        return err_set(err, ERR_INVALID, "item %zu of datasources is empty", index + 1);
     if (!check_name(d->name, err))
         return err_wrap(err, "line %u", d->node->line);
     return (make_choice(d, &c->choices[index], err) &&
@@ -127,19 +125,46 @@ static bool prepare(struct datasource_config *c, size_t index, struct arena *mem
            err_wrap(err, "line %u: datasource \"%.*s\"", d->node->line, STR(d->name));
 }
 
+// Keeps the first error. A value of the wrong type is left out of it, since it may be a credential.
+static void on_bind_error(struct yaml_binder *b, const struct yaml_error *e)
+{
+    struct err *first = b->user;
+    str before, value, after;
+    if (first->code != ERR_NONE)
+        return;
+    if (str_starts(e->text, S("cannot unmarshal")) && str_cut(e->text, '`', &before, &value) &&
+        str_cut_last(value, '`', &value, &after))
+        err_set(first, ERR_INVALID, "%.*s%.*s", STR(before), STR(str_trim(after)));
+    else
+        err_set(first, ERR_INVALID, "%.*s", STR(e->text));
+    err_wrap(first, "line %u", e->node->line);
+}
+
+static bool bind_text(str text, struct arena *mem, struct datasource_config *c, struct err *err)
+{
+    struct err first = ERR_INIT;
+    struct yaml_binder binder = {.mem = mem, .user = &first, .on_error = on_bind_error};
+    struct yaml_node **docs;
+    size_t count;
+    if (!yaml_parse_all(text, &(struct yaml_options){0}, mem, &docs, &count, err))
+        return false;
+    for (size_t i = 1; i < count; i++) {
+        if (docs[i]->kind != YAML_NULL)
+            return err_set(err, ERR_INVALID, "line %u: the file may have only one YAML document",
+                           docs[i]->line);
+    }
+    if (count && !yaml_bind(&binder, docs[0], &DATASOURCE_CONFIG_YAML, c, err))
+        return first.code != ERR_NONE && err_set(err, first.code, "%.*s", STR(err_str(&first)));
+    return c->datasources.count <= DATASOURCES_MAX ||
+           err_set(err, ERR_LIMIT, "more than %d datasources", DATASOURCES_MAX);
+}
+
 const struct datasource_config *datasource_config_parse(str text, struct arena *mem,
                                                         struct err *err)
 {
     struct datasource_config *c = arena_new(mem, struct datasource_config);
-    struct yaml_binder binder = {.mem = mem};
-    struct yaml_node *root;
-    if (!yaml_parse(text, &(struct yaml_options){0}, mem, &root, err) ||
-        !yaml_bind(&binder, root, &DATASOURCE_CONFIG_YAML, c, err))
+    if (!bind_text(text, mem, c, err))
         return NULL;
-    if (c->datasources.count > DATASOURCES_MAX) {
-        err_set(err, ERR_LIMIT, "more than %d datasources", DATASOURCES_MAX);
-        return NULL;
-    }
     c->sum = xxh64(text);
     c->choices = arena_array(mem, struct datasource_choice, c->datasources.count + 1);
     for (size_t i = 0; i < c->datasources.count; i++) {

@@ -12,7 +12,7 @@
 #define DATASOURCE_NAME_BYTES_MAX   64
 
 struct datasource_conf {
-    const struct yaml_node *node; // NULL for an empty list item
+    const struct yaml_node *node;
     str name, url, dialect;
     struct str_list default_for;
     dur_ns query_timeout, query_step;
@@ -32,7 +32,7 @@ struct datasource_config {
     uint64_t sum;                      // a hash of the text
 };
 
-// The result is in `mem`. Errors: those of yaml_bind, and "line N: datasource "x": …".
+// The result is in `mem`. Errors: those of yaml_parse, ERR_LIMIT, and "line N: …".
 const struct datasource_config *datasource_config_parse(str text, struct arena *mem,
                                                         struct err *err);
 
