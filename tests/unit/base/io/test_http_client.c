@@ -322,6 +322,45 @@ static void slow_answers_delay_only_whoever_asked(void **state)
     loop_done(&l);
 }
 
+// Two pools get 3 of 8 calls each, however many requesters they have.
+static void a_pool_that_hangs_delays_no_other_call(UNUSED void **state)
+{
+    struct loop l;
+    loop_init_with(&l, &(struct env_uv_options){.http_in_flight_max = 8});
+    struct web w;
+    web_init(&w, &l);
+    struct http_pool hanging, healthy;
+    http_pool_init(&hanging, 2);
+    http_pool_init(&healthy, 2);
+    struct answer slow = {0}, quick = {0};
+    struct http_call *calls[12];
+    for (size_t i = 0; i < ARRAY_LEN(calls); i++) {
+        struct http_request request = {
+            .url = web_url(&w, "/hold"), .requester = &calls[i], .pool = &hanging};
+        calls[i] = env_http(l.env, &request, on_answer, &slow);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(calls); i++) {
+        struct http_request request = {
+            .url = web_url(&w, "/"), .requester = &calls[i], .pool = i % 3 ? &healthy : NULL};
+        env_http(l.env, &request, on_answer, &quick);
+    }
+    loop_wait(&l, &quick.count, 12);
+    loop_wait(&l, &w.held_count, 3);
+    assert_int_equal(hanging.in_flight, 3);
+
+    env_http_cancel(l.env, calls[3]); // the first one that waits for the pool
+    for (int i = 0; i < 11; i++) {
+        loop_wait(&l, &w.held_count, i + 1);
+        web_reply(w.held[i], 200, S(""));
+    }
+    loop_wait(&l, &slow.count, 11);
+    assert_int_equal(hanging.call_count + healthy.call_count, 0);
+    answer_done(&slow);
+    answer_done(&quick);
+    web_done(&w);
+    loop_done(&l);
+}
+
 static void a_cancelled_call_is_never_heard_of(void **state)
 {
     (void)state;
@@ -877,6 +916,7 @@ int test_http_client(void)
         cmocka_unit_test(timeouts_count_from_the_call_on),
         cmocka_unit_test(a_request_is_asked_for_once_more_before_it_leaves),
         cmocka_unit_test(slow_answers_delay_only_whoever_asked),
+        cmocka_unit_test(a_pool_that_hangs_delays_no_other_call),
         cmocka_unit_test(a_cancelled_call_is_never_heard_of),
         cmocka_unit_test(callbacks_may_cancel_and_ask),
         cmocka_unit_test(an_answer_in_front_of_a_reset_is_read),
