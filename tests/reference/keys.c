@@ -12,6 +12,7 @@
 #include "base/text/json/json.h"
 #include "gossip/membership/tls_config.h"
 #include "rules/file/rule_file_raw.h"
+#include "vmalert/flags/datasource_config.h"
 #include "vmalert/notifiers/notifier_config.h"
 #include "vmalert/tool/unittest_file.h"
 
@@ -30,10 +31,15 @@ static const struct {
     const char *name;
     const struct yaml_struct *table;
 } ROOTS[] = {
-    {"alertmanager", &CONFIG_YAML},      {"web-config", &WEBCONF_YAML},
-    {"cluster-tls", &CLUSTER_TLS_YAML},  {"rules", &RULE_DOC_YAML},
-    {"unit-tests", &UNITTEST_FILE_YAML}, {"notifiers", &NOTIFIER_CONFIG_YAML},
-    {"targets", &SD_GROUP_YAML},         {"alertmanager-include", &CONFIG_PART_YAML},
+    {"alertmanager", &CONFIG_YAML},
+    {"web-config", &WEBCONF_YAML},
+    {"cluster-tls", &CLUSTER_TLS_YAML},
+    {"rules", &RULE_DOC_YAML},
+    {"unit-tests", &UNITTEST_FILE_YAML},
+    {"notifiers", &NOTIFIER_CONFIG_YAML},
+    {"targets", &SD_GROUP_YAML},
+    {"alertmanager-include", &CONFIG_PART_YAML},
+    {"datasources", &DATASOURCE_CONFIG_YAML},
 };
 
 // The names are those of TYPES in key_tables.py.

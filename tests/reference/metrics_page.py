@@ -47,6 +47,7 @@ def vmalert(world: World, nowhere: str):
     return Api(world).admit(world.vmalert("vmalert", RULES, nowhere, [], flags=[
         "-notifier.config=" + world.write("notifiers.yml", json.dumps(notifiers)), "-cluster.selector=app=vmalert",
         f"-remoteWrite.url=http://{nowhere}", "-remoteWrite.tmpDataPath=queues", "-storageDataPath=state",
+        "-datasource.config=" + world.write("datasources.yml", "datasources: []"),
         "-rule.skipInvalidFiles", f"-tracing.endpoint={nowhere}"]))
 
 

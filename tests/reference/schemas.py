@@ -11,6 +11,7 @@ TITLES = {
     "rules": "vmalert rule file",
     "unit-tests": "vmalert-tool unit test file",
     "notifiers": "vmalert -notifier.config file",
+    "datasources": "vmalert -datasource.config file",
     "web-config": "alertmanager --web.config.file",
 }
 VARIABLE = {"description": "A value with a variable, for --config.expand-env.", "type": "string", "pattern": r"\$\{"}

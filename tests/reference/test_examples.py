@@ -21,7 +21,7 @@ from harness import Failure, Process, World, wait_for
 EXEMPT = re.compile(r"<!-- not validated: \S.* -->")
 TEMPLATES = re.compile(r"\{\{.*\bdefine \"", re.DOTALL)
 RULE_FILES = re.compile(r"^rule_files:.*\n(?:[ -].*\n)*", re.MULTILINE)
-KINDS = ("alertmanager", "rules", "unit-tests", "notifiers", "web-config", "alertmanager-include")
+KINDS = ("alertmanager", "rules", "unit-tests", "notifiers", "datasources", "web-config", "alertmanager-include")
 SAMPLES = {
     "alertmanager": ("alertmanager/install/etc/alertmanager/alertmanager.yml", "docker/alertmanager.yml",
                      "docker/compose/alertmanager.yml", "docker/kubernetes/config/alertmanager.yml"),
@@ -94,7 +94,7 @@ class Validators:
     """The programs' own checks. Nothing here connects to an address that an example names."""
 
     def __init__(self, world: World, page: str = ""):
-        self.world, self.count = world, 0
+        self.world, self.count, self.datasources = world, 0, []
         self.templates = "".join(text for _, _, text in sources.code_blocks(page, ".*") if TEMPLATES.match(text))
         (_, _, self.rules), = sources.code_blocks(sources.read("docs/reference/rule-files.md"), "yaml")
 
@@ -118,12 +118,15 @@ class Validators:
                 path = self.world.write("example.yml", yaml.safe_dump(document | {"templates": templates}))
             self.run("amtool", "check-config", path)
         elif kind == "rules":
-            self.run("vmalert", "-dryRun", f"-rule={path}", *self.rule_flags(document, text))
+            self.run("vmalert", "-dryRun", f"-rule={path}", *self.datasources, *self.rule_flags(document, text))
             self.rules = text
         elif kind == "unit-tests":
             rules = json.dumps([self.world.write("rules.yml", self.rules)])
             path = self.world.write("example.yml", re.sub(RULE_FILES, f"rule_files: {rules}\\n", text))
             self.run("vmalert-tool", "unittest", f"--files={path}")
+        elif kind == "datasources":
+            self.datasources = ["-datasource.config=" + self.world.write("datasources.yml", text)]
+            self.run("vmalert", "-dryRun", "-rule=" + self.world.write("rules.yml", self.rules), *self.datasources)
         elif kind == "notifiers":
             self.run("reference_parse_notifiers", text)
         else:
@@ -193,6 +196,7 @@ class Examples(unittest.TestCase):
                 ("unit-tests", "tests: [{input_series: []}]", "input_series", "input"),
                 ("notifiers", "consul_sd_configs: [{bearer_token: t}]", "bearer_token", "bearer"),
                 ("alertmanager-include", "routes: [{continue: '${GOES_ON}', group_wait: '${WAIT}'}]", "routes", "route"),
+                ("datasources", "datasources: [{name: n, url: 'http://u', bearer_token: t}]", "bearer_token", "bearer"),
                 ("web-config", "rate_limit: {burst: 1}", "burst", "bursts")):
             self.assertEqual(schema_errors(kind, yaml.safe_load(text)), [])
             self.assertIn(repr(wrong), "".join(schema_errors(kind, yaml.safe_load(text.replace(right, wrong)))))

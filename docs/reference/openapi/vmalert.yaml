@@ -342,6 +342,7 @@ components:
         name: {type: string}
         file: {type: string}
         type: {type: string, enum: [prometheus, graphite, vlogs]}
+        datasource: {type: string, description: 'Its name, unless it is that of -datasource.url.'}
         tenant: {type: string}
         interval: {type: number, description: In seconds.}
         eval_offset: {type: number, description: In seconds.}
@@ -366,6 +367,7 @@ components:
         name: {type: string}
         type: {type: string, enum: [alerting, recording]}
         datasourceType: {type: string, enum: [prometheus, graphite, vlogs]}
+        datasource: {type: string, description: As in the group.}
         query: {type: string}
         duration: {type: number, description: 'The rule''s for, in seconds.'}
         keep_firing_for: {type: number, description: In seconds.}
