@@ -107,7 +107,7 @@ struct rule_file_options {
     struct datasource_choices datasources;
     // Optional checks; NULL skips one. rule_files_parse prefixes their errors with the group, file
     // and rule. check_expr may fill *remark, with a text in `mem`.
-    bool (*check_expr)(void *owner, enum rule_type, str expr, struct arena *mem,
+    bool (*check_expr)(void *owner, const struct group_conf *g, str expr, struct arena *mem,
                        struct expr_remark *remark, struct err *err);
     bool (*check_template)(void *owner, str text, struct err *err);
     bool (*check_group)(void *owner, const struct group_conf *g, struct err *err);

@@ -63,7 +63,7 @@ static bool check_expr(const struct rule_file_options *opt, struct rule_files *f
 {
     struct rule_remark r = {.group_index = files->group_count - 1, .rule_index = index};
     const struct group_conf *g = &files->groups[r.group_index];
-    if (!opt->check_expr(opt->owner, g->type, g->rules[index].expr, &files->mem, &r.remark, err))
+    if (!opt->check_expr(opt->owner, g, g->rules[index].expr, &files->mem, &r.remark, err))
         return false;
     if (r.remark.text.n)
         vec_push_in(&files->remarks, &files->mem, r);

@@ -3,6 +3,7 @@
 
 #include "rules/file/err_list.h"
 #include "rules/logsql/logsql.h"
+#include "rules/metricsql/dialect.h"
 #include "rules/metricsql/metricsql.h"
 #include "rules/syntax/graphiteql.h"
 
@@ -29,25 +30,46 @@ static bool reject_for_remark(enum rule_type type, str expr, const struct expr_r
     return wrap(type, expr, err);
 }
 
-bool rule_expr_check(enum rule_type type, str expr, struct arena *mem, struct expr_remark *remark,
-                     struct err *err)
+static bool check_metricsql(enum datasource_dialect dialect, str expr, struct arena *mem,
+                            struct expr_remark *remark, struct err *err)
 {
-    switch (type) {
+    defer(arena_done) struct arena scratch = {0};
+    const struct mql_expr *tree = mql_parse(expr, &scratch, err);
+    if (!tree)
+        return wrap(RULE_PROMETHEUS, expr, err);
+    struct mql_objection o = dialect == DIALECT_PROMETHEUS
+                                 ? mql_check_for_prometheus(expr, &scratch)
+                                 : mql_check_for_victoriametrics(tree, &scratch);
+    if (o.text.n == 0)
+        return true;
+    struct expr_remark found = {DIAGNOSTIC_WARNING, o.begin, o.end, o.text};
+    if (dialect != DIALECT_UNSPECIFIED)
+        return reject_for_remark(RULE_PROMETHEUS, expr, &found, err);
+    *remark = found;
+    remark->text =
+        arena_printf(mem, "%.*s; -datasource.dialect says which one you use", STR(o.text));
+    return true;
+}
+
+bool rule_expr_check(const struct group_conf *g, str expr, struct arena *mem,
+                     struct expr_remark *remark, struct err *err)
+{
+    switch (g->type) {
     case RULE_PROMETHEUS:
-        return mql_check(expr, err) || wrap(type, expr, err);
+        return check_metricsql(g->dialect, expr, mem, remark, err);
     case RULE_GRAPHITE:
-        return graphiteql_check(expr, err) || wrap(type, expr, err);
+        return graphiteql_check(expr, err) || wrap(g->type, expr, err);
     case RULE_VLOGS:
         break;
     }
-    return logsql_check(expr, mem, remark) || reject_for_remark(type, expr, remark, err);
+    return logsql_check(expr, mem, remark) || reject_for_remark(g->type, expr, remark, err);
 }
 
-bool rule_expr_check_strictly(enum rule_type type, str expr, struct arena *mem,
+bool rule_expr_check_strictly(const struct group_conf *g, str expr, struct arena *mem,
                               struct expr_remark *remark, struct err *err)
 {
-    return rule_expr_check(type, expr, mem, remark, err) &&
-           (remark->level != DIAGNOSTIC_ERROR || reject_for_remark(type, expr, remark, err));
+    return rule_expr_check(g, expr, mem, remark, err) &&
+           (remark->level != DIAGNOSTIC_ERROR || reject_for_remark(g->type, expr, remark, err));
 }
 
 static void note_selector(void *has_selector, const struct mql_expr *e,

@@ -5,6 +5,7 @@
 #include <math.h>
 #include <stdio.h>
 
+#include "rules/metricsql/dialect.h"
 #include "rules/metricsql/metricsql.h"
 #include "rules/syntax/graphiteql.h"
 

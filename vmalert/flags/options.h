@@ -33,7 +33,7 @@ struct vmalert_options {
     str default_tenant_prometheus, default_tenant_graphite;
 
     // Datasource.
-    str datasource_url, datasource_headers, datasource_config;
+    str datasource_url, datasource_headers, datasource_config, datasource_dialect;
     bool datasource_disable_keep_alive;
     bool datasource_show_url, datasource_append_type_prefix, datasource_disable_step_param;
     dur_ns datasource_query_step, datasource_query_timeout;
@@ -113,6 +113,7 @@ struct vmalert_options {
     const struct rule_urls *rule_urls;
     // The content of -datasource.config, set by vmalert_read_datasources; NULL without that flag.
     const struct datasource_config *datasources;
+    enum datasource_dialect dialect; // -datasource.dialect, parsed by vmalert_read_datasources
     const struct flags *flags; // the table, for /flags and metrics; may be NULL
 };
 
@@ -126,7 +127,8 @@ struct tenant_options vmalert_tenant_options(const struct vmalert_options *opt);
 // Errors: a malformed -defaultTenant.*, or flags that contradict -clusterMode.
 bool vmalert_check_tenant_flags(const struct vmalert_options *opt, struct err *err);
 
-// Reads the file of -datasource.config, if there is one. Call it before any rule file is loaded.
+// Parses -datasource.dialect, and reads the file of -datasource.config, if there is one. Call it
+// before any rule file is loaded.
 bool vmalert_read_datasources(struct env *env, struct vmalert_options *opt, struct err *err);
 // Returns the datasource_config.sum of that file's current text, or 0 if it cannot be read.
 uint64_t vmalert_datasources_sum_now(struct env *env, const struct vmalert_options *opt);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// -datasource.config.
+// -datasource.config and -datasource.dialect.
 #include "base/core/hash.h"
 #include "base/env/files.h"
 #include "vmalert/flags/options.h"
@@ -17,6 +17,8 @@ static bool read_text(struct env *env, const struct vmalert_options *o, struct b
 bool vmalert_read_datasources(struct env *env, struct vmalert_options *o, struct err *err)
 {
     struct buf text = {.mem = o->mem};
+    if (!datasource_dialect_parse(o->datasource_dialect, &o->dialect, err))
+        return err_wrap(err, "invalid -datasource.dialect");
     if (o->datasource_config.n == 0)
         return true;
     if (read_text(env, o, &text, err))
@@ -34,10 +36,11 @@ uint64_t vmalert_datasources_sum_now(struct env *env, const struct vmalert_optio
 struct datasource_choices vmalert_datasource_choices(const struct vmalert_options *o)
 {
     if (!o->datasources)
-        return (struct datasource_choices){.is_complete = o->evaluates_rules};
+        return (struct datasource_choices){.default_dialect = o->dialect, .is_complete = o->evaluates_rules};
     return (struct datasource_choices){
         .named = o->datasources->choices,
         .count = o->datasources->datasources.count,
+        .default_dialect = o->dialect,
         .is_complete = true,
     };
 }

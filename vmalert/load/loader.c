@@ -44,14 +44,14 @@ static bool check_group(void *owner, const struct group_conf *g, struct err *err
 }
 
 // A LogsQL expression is always checked, because its pipes decide how it can be queried.
-static bool check_expr(void *owner, enum rule_type type, str expr, struct arena *mem,
+static bool check_expr(void *owner, const struct group_conf *g, str expr, struct arena *mem,
                        struct expr_remark *remark, struct err *err)
 {
     const struct checker *c = owner;
     if (c->is_strict)
-        return rule_expr_check_strictly(type, expr, mem, remark, err);
-    return (!c->validates_expressions && type != RULE_VLOGS) ||
-           rule_expr_check(type, expr, mem, remark, err);
+        return rule_expr_check_strictly(g, expr, mem, remark, err);
+    return (!c->validates_expressions && g->type != RULE_VLOGS) ||
+           rule_expr_check(g, expr, mem, remark, err);
 }
 
 static bool check_template(void *owner, str text, struct err *err)

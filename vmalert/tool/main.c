@@ -47,6 +47,10 @@ static const char UNITTEST_HELP[] =
     "OPTIONS:\n"
     "   --files string [ --files string ]                    Files to run unittest with: paths,\n"
     "                                                        patterns, http(s) URLs.\n"
+    "   --datasource.config string                           As in vmalert; only the names and\n"
+    "                                                        dialects are used.\n"
+    "   --datasource.dialect string                          victoriametrics or prometheus: a rule\n"
+    "                                                        that it cannot run fails the test.\n"
     "   --disableAlertgroupLabel                             The label alertgroup and the field\n"
     "                                                        groupname do not count.\n"
     "   --external.label string [ --external.label string ]  name=value, added to all alerts and\n"
@@ -69,7 +73,7 @@ struct program {
     struct console console;
     struct vmalert_options vmalert;
     struct unittest_options unittest;
-    str http_port, logger_level;
+    str http_port, logger_level, datasource_config, datasource_dialect;
     bool wants_help;
     struct arena mem;
 };
@@ -175,18 +179,22 @@ static bool read_defaults(struct program *p, struct err *err)
     if (!flags_parse(&flags, 1, argv, &p->mem, NULL, err))
         return false;
     p->vmalert.logger_level = p->logger_level;
+    p->vmalert.datasource_config = p->datasource_config;
+    p->vmalert.datasource_dialect = p->datasource_dialect;
     p->unittest.vmalert = &p->vmalert;
     p->unittest.print = print;
     p->unittest.on_progress = on_progress;
     p->unittest.is_cancelled = is_cancelled;
     p->unittest.fetch = fetch;
     p->unittest.owner = p;
-    return true;
+    return vmalert_read_datasources(p->env, &p->vmalert, err);
 }
 
 static struct flags unittest_flags(struct program *p)
 {
     const struct flag items[] = {
+        {.name = "datasource.config", .type = FLAG_STR, .to = &p->datasource_config},
+        {.name = "datasource.dialect", .type = FLAG_STR, .to = &p->datasource_dialect},
         {.name = "disableAlertgroupLabel",
          .type = FLAG_BOOL,
          .to = &p->unittest.disable_alertgroup_label},
