@@ -61,6 +61,12 @@ static void check_again(str text, const struct mql_expr *e, struct arena *mem)
         fail(text, buf_str(&first), again ? buf_str(&second) : err_str(&err));
 }
 
+static void check_place(str text, struct mql_objection o)
+{
+    if (o.begin > o.end || o.end > text.n)
+        fail(text, o.text, S("the objection is outside the text"));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     str text = str_from(data, size);
@@ -72,6 +78,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (e) {
         check_again(text, e, &mem);
         check_again(text, mql_optimize(e, &mem), &mem);
+        check_place(text, mql_check_for_victoriametrics(e, &mem));
+        check_place(text, mql_check_for_prometheus(text, &mem));
     }
     arena_done(&mem);
     err_clear(&err);
