@@ -57,7 +57,7 @@ void logsql_report_failure(struct logsql_parser *p)
         str_cut(rest, '|', &word, &rest);
         buf_printf(&expected, "%s\"%.*s\"", expected.n ? " or " : "", STR(word));
     }
-    const struct logsql_token *end = MAX(logsql_word_end(p->t, LOGSQL_BEFORE_COLON), p->t + 1);
+    const struct logsql_token *end = MAX(logsql_word_end(p->t, LOGSQL_IN_NAME), p->t + 1);
     logsql_report(p, DIAGNOSTIC_ERROR, logsql_text_between(p->t, end), "expected %.*s",
                   STR(buf_str(&expected)));
 }

@@ -116,7 +116,7 @@ static bool check_pipe(struct results *r, const struct logsql_pipe *pipe)
 {
     struct logsql_parser *p = r->p;
     bool is_running = pipe->effect == LOGSQL_RUNNING_STATS || pipe->effect == LOGSQL_TOTAL_STATS;
-    if (pipe->effect == LOGSQL_FORBIDDEN)
+    if (pipe->effect == LOGSQL_FORBIDDEN && !pipe->is_broken)
         return logsql_reject(p, pipe->text, "the \"%.*s\" pipe cannot be put after \"%.*s\" pipe",
                              STR(pipe->text), STR(r->stats->text));
     if (pipe->effect == LOGSQL_UNPACK && !pipe->is_broken &&

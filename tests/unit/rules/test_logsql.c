@@ -141,6 +141,7 @@ static void slips_are_errors_but_load(void **state)
         {"x | count() n | fitler n:>5", "fitler", "did you mean \"filter\"?"},
         {"x | unpack_jsno" COUNT, "unpack_jsno", "did you mean \"unpack_json\"?"},
         {"x | count() n | math n * 2x", "2x", "invalid number"},
+        {"x | count() len.max | len.max:>5", ">", "expected"},
         {"x | extract \"ip=\"" COUNT, "\"ip=\"", "expected a pattern"},
         {"x | extract_regexp \"(a)\"" COUNT, "\"(a)\"", "named group"},
         {"x | geolocate ip | limit ten" COUNT, "ten", "the end of the query"},
