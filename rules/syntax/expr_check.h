@@ -7,8 +7,8 @@
 // in `mem`; pass it zeroed. What the group's dialect cannot run is an error. Without a dialect,
 // what VictoriaMetrics cannot run is a remark.
 // Errors: `bad MetricsQL expr: "E", err: …`, `bad GraphiteQL expr: …`, `bad LogsQL expr: …`.
-bool rule_expr_check(const struct group_conf *g, str expr, struct arena *mem, struct expr_remark *remark,
-                     struct err *err);
+bool rule_expr_check(const struct group_conf *g, str expr, struct arena *mem,
+                     struct expr_remark *remark, struct err *err);
 // Like rule_expr_check, but a remark of level DIAGNOSTIC_ERROR is an error too.
 bool rule_expr_check_strictly(const struct group_conf *g, str expr, struct arena *mem,
                               struct expr_remark *remark, struct err *err);

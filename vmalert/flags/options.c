@@ -48,7 +48,8 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "File with more datasources, which groups choose by name or by type; read only at the "
           "start"),
         F("datasource.dialect", FLAG_STR, datasource_dialect, "",
-          "victoriametrics or prometheus: rejects the expressions that such a -datasource.url cannot run; empty: both languages load"),
+          "victoriametrics or prometheus: rejects the expressions that such a -datasource.url "
+          "cannot run; empty: both languages load"),
         F("datasource.disableKeepAlive", FLAG_BOOL, datasource_disable_keep_alive, "false",
           "Whether to use each connection to -datasource.url for one request only"),
         F("datasource.disableStepParam", FLAG_BOOL, datasource_disable_step_param, "false",

@@ -114,7 +114,7 @@ struct vmalert_options {
     // The content of -datasource.config, set by vmalert_read_datasources; NULL without that flag.
     const struct datasource_config *datasources;
     enum datasource_dialect dialect; // -datasource.dialect, parsed by vmalert_read_datasources
-    const struct flags *flags; // the table, for /flags and metrics; may be NULL
+    const struct flags *flags;       // the table, for /flags and metrics; may be NULL
 };
 
 struct flags vmalert_flags(struct vmalert_options *opt, struct arena *mem); // sorted by name

@@ -36,7 +36,8 @@ uint64_t vmalert_datasources_sum_now(struct env *env, const struct vmalert_optio
 struct datasource_choices vmalert_datasource_choices(const struct vmalert_options *o)
 {
     if (!o->datasources)
-        return (struct datasource_choices){.default_dialect = o->dialect, .is_complete = o->evaluates_rules};
+        return (struct datasource_choices){.default_dialect = o->dialect,
+                                           .is_complete = o->evaluates_rules};
     return (struct datasource_choices){
         .named = o->datasources->choices,
         .count = o->datasources->datasources.count,

@@ -23,7 +23,8 @@ static void check_bad(bool (*check)(str, struct err *), const char *text, const 
 static bool is_valid(enum rule_type type, str expr, struct err *err)
 {
     defer(arena_done) struct arena mem = {0};
-    return rule_expr_check_strictly(&(struct group_conf){.type = type}, expr, &mem, &(struct expr_remark){0}, err);
+    return rule_expr_check_strictly(&(struct group_conf){.type = type}, expr, &mem,
+                                    &(struct expr_remark){0}, err);
 }
 
 static void each_language_has_its_words(void **state)
@@ -121,7 +122,8 @@ static void only_the_strict_check_fails_for_a_remark(void **state)
     struct expr_remark remark = {0};
     struct err err = ERR_INIT;
     str slip = S("\"é\"\n| stats cuont()");
-    assert_true(rule_expr_check(&(struct group_conf){.type = RULE_VLOGS}, slip, &mem, &remark, &err));
+    assert_true(
+        rule_expr_check(&(struct group_conf){.type = RULE_VLOGS}, slip, &mem, &remark, &err));
     assert_int_equal(remark.level, DIAGNOSTIC_ERROR);
     assert_false(is_valid(RULE_VLOGS, slip, &err));
     check_err(&err,
