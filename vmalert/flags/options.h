@@ -107,6 +107,9 @@ struct vmalert_options {
     // Looks up an environment variable, for %{NAME} in rule files. May be NULL.
     const char *(*env_find)(void *owner, const char *name);
     void *env_owner;
+    // If set, gets each warning about an expression as a line of text, instead of the log.
+    void (*print_remark)(void *owner, str line);
+    void *print_owner;
     // The fetched URLs among -rule (rule_urls.h). Set only during the start, and NULL if there are
     // none.
     const struct rule_urls *rule_urls;

@@ -10,7 +10,7 @@
 #include "vmalert/load/file_glob.h"
 #include "vmalert/load/rule_urls.h"
 
-#define REMARKS_LOGGED_MAX 100
+#define REMARKS_SHOWN_MAX 100
 
 struct checker {
     const struct tpl_set *templates;
@@ -286,29 +286,40 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
     return parsed;
 }
 
-static void log_remark(struct env *env, const struct rule_files *parsed,
-                       const struct rule_remark *r)
+static void put_remark(struct buf *b, const struct rule_files *parsed, const struct rule_remark *r)
 {
     const struct group_conf *g = &parsed->groups[r->group_index];
     const struct rule_conf *rule = &g->rules[r->rule_index];
-    defer(buf_done) struct buf file = {0}, text = {0};
-    buf_put_rule_url(&file, g->file);
-    buf_put_expr_remark(&text, rule->expr, &r->remark);
-    log_printf(&env->log, LOG_WARN, LOG_WHERE,
-               "group \"%.*s\" in file \"%.*s\": line %u: %s expression for rule \"%.*s\": %.*s",
-               STR(g->name), STR(buf_str(&file)), rule->lines.first,
+    buf_printf(b, "group \"%.*s\" in file \"", STR(g->name));
+    buf_put_rule_url(b, g->file);
+    buf_printf(b, "\": line %u: %s expression for rule \"%.*s\": ", rule->lines.first,
                r->remark.level == DIAGNOSTIC_ERROR ? "loading the invalid" : "questionable",
-               STR(rule->name), STR(buf_str(&text)));
+               STR(rule->name));
+    buf_put_expr_remark(b, rule->expr, &r->remark);
+}
+
+static void show_remarks(const struct rule_reader *r, const struct rule_files *parsed)
+{
+    size_t count = parsed->remarks.count;
+    for (size_t i = 0; i < MIN(count, REMARKS_SHOWN_MAX + 1); i++) {
+        defer(arena_done) struct arena mem = {0};
+        struct buf text = {.mem = &mem};
+        if (i < REMARKS_SHOWN_MAX)
+            put_remark(&text, parsed, &parsed->remarks.items[i]);
+        else
+            buf_printf(&text, "%zu more expressions have problems; vmalert-tool lint lists all",
+                       count - i);
+        if (r->opt->print_remark)
+            r->opt->print_remark(r->opt->print_owner,
+                                 arena_printf(&mem, "warning: %.*s\n", STR(buf_str(&text))));
+        else
+            log_printf(&r->env->log, LOG_WARN, LOG_WHERE, "%.*s", STR(buf_str(&text)));
+    }
 }
 
 void rule_reader_warn(const struct rule_reader *r, const struct rule_files *parsed)
 {
-    for (size_t i = 0; i < MIN(parsed->remarks.count, REMARKS_LOGGED_MAX); i++)
-        log_remark(r->env, parsed, &parsed->remarks.items[i]);
-    if (parsed->remarks.count > REMARKS_LOGGED_MAX)
-        log_printf(&r->env->log, LOG_WARN, LOG_WHERE,
-                   "%zu more expressions have problems; vmalert-tool lint lists all",
-                   parsed->remarks.count - REMARKS_LOGGED_MAX);
+    show_remarks(r, parsed);
     if (parsed->group_count > 0)
         return;
     struct buf names = {0};

@@ -173,6 +173,8 @@ static bool read_defaults(struct program *p, struct err *err)
     if (!flags_parse(&flags, 1, argv, &p->mem, NULL, err))
         return false;
     p->vmalert.logger_level = p->logger_level;
+    p->vmalert.print_remark = print; // the default level of the log hides warnings
+    p->vmalert.print_owner = p;
     p->unittest.vmalert = &p->vmalert;
     p->unittest.print = print;
     p->unittest.on_progress = on_progress;
