@@ -206,7 +206,7 @@ static str requote(str literal, struct arena *mem)
         char c = literal.p[i];
         if (c != '\'' && (is_escaped || c == '"' || c == '\n'))
             buf_put_c(&out, '\\');
-        buf_put_c(&out, c == '\n' && !is_escaped ? 'n' : c);
+        buf_put(&out, c == '\n' && !is_escaped ? S("n") : str_slice(literal, i, i + 1));
     }
     buf_put_c(&out, '"');
     return buf_str(&out);

@@ -32,6 +32,12 @@ static void put(struct results *r, struct logsql_field field)
         r->is_unknown = true;
 }
 
+static void drop(struct results *r, struct logsql_field *field)
+{
+    assert(r->fields.items);
+    *field = r->fields.items[--r->fields.count];
+}
+
 static bool has_wildcard(const struct logsql_pipe *pipe)
 {
     for (size_t i = 0; i < pipe->fields.count; i++) {
@@ -90,7 +96,7 @@ static void copy_fields(struct results *r, const struct logsql_pipe *pipe, bool 
             continue;
         struct logsql_field copy = {pipe->fields.items[i + 1].name, .is_metric = source->is_metric};
         if (moves)
-            *source = r->fields.items[--r->fields.count];
+            drop(r, source);
         put(r, copy);
     }
 }
