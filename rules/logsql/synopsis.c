@@ -59,6 +59,12 @@ static bool parse_prefix(struct logsql_parser *p)
     return true;
 }
 
+static bool is_regexp(str pattern, struct err *err)
+{
+    regex_free(regex_new(pattern, REGEX_SEARCH, err));
+    return err->code != ERR_SYNTAX;
+}
+
 static bool read_regexp(struct logsql_parser *p, bool needs_named_group)
 {
     const struct logsql_token *first = p->t;
@@ -69,8 +75,9 @@ static bool read_regexp(struct logsql_parser *p, bool needs_named_group)
         return true;
     str where = logsql_text_between(first, p->t);
     struct err err = ERR_INIT;
-    regex_free(regex_new(pattern, REGEX_SEARCH, &err));
-    if (err.code == ERR_SYNTAX)
+    // The pipes of VictoriaLogs put a pattern in a group, which makes "a)(b" valid.
+    if (!is_regexp(pattern, &err) &&
+        !is_regexp(arena_printf(p->mem, "(?:%.*s)", STR(pattern)), &(struct err)ERR_INIT))
         logsql_report(p, DIAGNOSTIC_ERROR, where, "%.*s", STR(err_str(&err)));
     if (needs_named_group && str_find_str(pattern, S("(?P<")) == STR_NONE &&
         str_find_str(pattern, S("(?<")) == STR_NONE)

@@ -70,6 +70,7 @@ static void pipes_are_accepted(void **state)
         "where a:b | c:d | not e | \"f\" | -g",
         "extract if (a:*) \"ip=<ip> \" from line keep_original_fields",
         "extract_regexp `(?P<id>\\d+)` | replace_regexp (\"a+\", b) at c limit 1 | replace (a, b)",
+        "extract_regexp \"a)(?P<b>c\"",
         "unpack_json from body fields (a, b*) result_prefix p_ | unpack_logfmt | unpack_words a b",
         "unpack_syslog offset 2h | unroll by (a, b) | pack_json fields (a) as b | decolorize",
         "copy a as b, c* d* | rename a b | delete c*, d | keep *",
