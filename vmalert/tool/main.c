@@ -182,6 +182,8 @@ static bool read_defaults(struct program *p, struct err *err)
     p->vmalert.logger_level = p->logger_level;
     p->vmalert.datasource_config = p->datasource_config;
     p->vmalert.datasource_dialect = p->datasource_dialect;
+    p->vmalert.print_remark = print; // the default level of the log hides warnings
+    p->vmalert.print_owner = p;
     p->unittest.vmalert = &p->vmalert;
     p->unittest.print = print;
     p->unittest.on_progress = on_progress;
