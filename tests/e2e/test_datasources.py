@@ -165,6 +165,14 @@ class WithMocks(Case):
         self.assertNotIn('"datasource"', v.get("/api/v1/rules").text)
         self.assertNotIn("tocsin_datasource_", v.get("/metrics").text)
 
+    def test_tenants(self):
+        config = self.configure({"name": "cluster", "url": self.eu.url}, {"name": "single", "url": self.eu.url, "ignore_tenant": True})
+        self.vmalert(config, "-clusterMode", "-defaultTenant.prometheus=7",
+                     self.write_groups(group("A", "a", datasource="cluster"), group("B", "b", datasource="single"))).start()
+        self.wait_firing({"A": "eu", "B": "eu"})
+        self.assertEqual({query[:2] for query in self.eu.queries}, {("/select/7/prometheus/api/v1/query", "a"), ("/api/v1/query", "b")})
+        self.assertEqual(self.notifier.alerts["B"]["labels"]["vm_account_id"], "7")
+
     def test_a_datasource_that_hangs_delays_no_other(self):
         """It has more groups than the process has descriptors."""
         self.eu.responds.clear()
