@@ -166,11 +166,13 @@ class WithMocks(Case):
         self.assertNotIn("tocsin_datasource_", v.get("/metrics").text)
 
     def test_tenants(self):
-        config = self.configure({"name": "cluster", "url": self.eu.url}, {"name": "single", "url": self.eu.url, "ignore_tenant": True})
+        config = self.configure({"name": "cluster", "url": self.eu.url},
+                                {"name": "single", "url": self.eu.url, "ignore_tenant": True})
         self.vmalert(config, "-clusterMode", "-defaultTenant.prometheus=7",
                      self.write_groups(group("A", "a", datasource="cluster"), group("B", "b", datasource="single"))).start()
         self.wait_firing({"A": "eu", "B": "eu"})
-        self.assertEqual({query[:2] for query in self.eu.queries}, {("/select/7/prometheus/api/v1/query", "a"), ("/api/v1/query", "b")})
+        self.assertEqual({query[:2] for query in self.eu.queries},
+                         {("/select/7/prometheus/api/v1/query", "a"), ("/api/v1/query", "b")})
         self.assertEqual(self.notifier.alerts["B"]["labels"]["vm_account_id"], "7")
 
     def test_a_datasource_that_hangs_delays_no_other(self):
@@ -260,7 +262,8 @@ class WithMocks(Case):
         rules = self.write_groups(*(group(f"A{i}") for i in range(9)), *(group(f"B{i}", datasource="eu") for i in range(9)))
         members = [self.vmalert(self.configure({"name": "eu", "url": eu.url}, name=f"datasources-{i}.yml"), rules,
                                 f"-cluster.memberNum={i}", "-cluster.membersCount=3", "-cluster.replicationFactor=1",
-                                "-cluster.peerTimeout=1s", name=f"vmalert-{i}") for i, eu in enumerate((eu_of_first, self.eu, self.eu))]
+                                "-cluster.peerTimeout=1s", name=f"vmalert-{i}")
+                   for i, eu in enumerate((eu_of_first, self.eu, self.eu))]
         for v in members:
             v.argv.append("-cluster.peer=" + ",".join(peer.address for peer in members))
             v.start()
@@ -307,7 +310,8 @@ class WithRealServers(Case):
 
         def write_log(n):
             reply = request("POST", address, "/insert/jsonline", json.dumps({"_msg": "error" if n else "fine"}),
-                            {"Authorization": "Basic " + base64.b64encode(b"u:p").decode(), "Content-Type": "application/stream+json"})
+                            {"Authorization": "Basic " + base64.b64encode(b"u:p").decode(),
+                             "Content-Type": "application/stream+json"})
             self.assertEqual(reply.status, 200)
 
         config = self.configure({"name": "logs", "url": f"http://{address}", "default_for": ["vlogs"],
