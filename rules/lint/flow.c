@@ -17,21 +17,6 @@ bool flow_is_full(const struct flow *f)
     return f->mem->used_bytes > f->bytes_max;
 }
 
-bool flow_is_call_of(const struct mql_expr *e, str name)
-{
-    return e->kind == MQL_CALL && str_eq(e->call.func->name, name);
-}
-
-bool flow_is_absent(const struct mql_expr *e)
-{
-    return flow_is_call_of(e, S("absent")) || flow_is_call_of(e, S("absent_over_time"));
-}
-
-bool flow_op_selects(enum mql_op op)
-{
-    return mql_op_is_set(op) || op == MQL_OP_IF || op == MQL_OP_IFNOT || op == MQL_OP_DEFAULT;
-}
-
 // ---- selectors ---------------------------------------------------------------------------------
 
 static void apply_filter(struct flow *f, const struct mql_expr *e, const struct mql_filter *filter,

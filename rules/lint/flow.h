@@ -7,6 +7,7 @@
 // Cost: linear in the size of the expression. After FLOW_BYTES_MAX of memory, the remaining shapes
 // are unknown.
 #pragma once
+#include "base/core/time.h"
 #include "rules/lint/shape.h"
 
 #define FLOW_BYTES_MAX      ((size_t)2 << 20)
@@ -22,7 +23,7 @@ struct mismatch {
 
 struct flow {
     struct arena *mem;
-    // Returns what is known about the labels of a metric that recording rules write, or NULL. The
+    // Returns what recording rules or a datasource show about the labels of a metric, or NULL. The
     // function may be NULL.
     const struct shape *(*find_recorded)(const void *owner, str metric);
     const void *owner;
@@ -40,11 +41,35 @@ struct shapes flow_follow(struct flow *f, const struct mql_expr *e);
 // value with a "%" is assumed to be filled in from a label of the given series.
 bool flow_has_result(const struct mql_expr *query, const struct mql_expr *given);
 
+// ---- single nodes: flow_nodes.c -----------------------------------------------------------------
+
 bool flow_is_call_of(const struct mql_expr *e, str name);
+// Returns whether `e` calls one of these functions or aggregates, which are separated by spaces.
+bool flow_is_one_of(const struct mql_expr *e, const char *names);
 bool flow_is_absent(const struct mql_expr *e); // absent() or absent_over_time()
 // Returns whether the operator selects whole series of its sides: and, or, unless, if, ifnot,
 // default.
 bool flow_op_selects(enum mql_op op);
+// Returns the expression whose series a rollup, function or aggregate works on, or NULL.
+const struct mql_expr *flow_input_of(const struct mql_expr *e);
+// Returns the length of a range or an offset; 0 if `e` is NULL, or the length is negative.
+dur_ns flow_duration_of(const struct mql_expr *e, dur_ns interval);
+
+// A comparison with a number that filters series. `5 < a` is read as `a > 5`.
+struct threshold {
+    const struct mql_expr *operand;
+    enum mql_op op;
+    double number;
+};
+
+bool flow_threshold_of(const struct mql_expr *e, struct threshold *ret);
+bool flow_is_threshold(const struct mql_expr *e); // only with the number on the right
+
+// Returns whether the selector `narrow` has every filter of the selector `wide`, except for those
+// with a "%", which a template fills in.
+bool flow_selects_within(const struct mql_expr *narrow, const struct mql_expr *wide);
+// Returns whether both are the same rollup, or call of one argument, whatever their inputs are.
+bool flow_is_same_step(const struct mql_expr *a, const struct mql_expr *b);
 
 // ---- private to flow*.c -------------------------------------------------------------------------
 

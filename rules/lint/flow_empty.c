@@ -1,71 +1,87 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides whether a query can have an empty result.
 #include "rules/lint/flow.h"
-#include "rules/metricsql/funcs.h"
-#include "rules/metricsql/node.h"
 #include "rules/metricsql/words.h"
 
 #define STEPS_MAX 10000 // after this many steps, the query is assumed to have a result
 
 struct search {
-    const struct mql_expr *given;
     size_t steps;
 };
 
-// Returns the expression whose series a rollup or function passes through, or NULL.
-static const struct mql_expr *input_of(const struct mql_expr *e)
+static bool is_either(const struct mql_expr *e)
 {
-    if (e->kind == MQL_ROLLUP)
-        return e->rollup.expr;
-    if (e->kind != MQL_CALL && e->kind != MQL_AGGREGATE)
-        return NULL;
-    size_t at = mql_func_series_arg(e->call.func, e->call.count);
-    return at < e->call.count ? e->call.args[at] : NULL;
+    return e->kind == MQL_BINARY && (e->binary.op == MQL_OP_OR || e->binary.op == MQL_OP_DEFAULT);
 }
 
-static bool implies(struct search *s, const struct mql_filters *given,
-                    const struct mql_filters *wanted)
-{
-    for (size_t i = 0; i < wanted->count && s->steps < STEPS_MAX; i++) {
-        bool holds = str_find(wanted->items[i].value, '%') != STR_NONE;
-        for (size_t j = 0; j < given->count && !holds; j++, s->steps++)
-            holds = mql_filter_eq(&given->items[j], &wanted->items[i]);
-        if (!holds)
-            return false;
-    }
-    return true;
-}
-
-// Returns whether `e` can have a result only if some series passes the filters `wanted`.
-static bool needs(struct search *s, const struct mql_expr *e, const struct mql_filters *wanted)
+// Returns whether `query` is `given` with fewer or filled-in filters.
+static bool repeats(struct search *s, const struct mql_expr *query, const struct mql_expr *given)
 {
     if (++s->steps >= STEPS_MAX)
         return true;
-    if (e->kind == MQL_SELECTOR)
-        return e->selector.count == 1 && implies(s, &e->selector.alternatives[0], wanted);
-    if (e->kind != MQL_BINARY)
-        return !flow_is_absent(e) && input_of(e) && needs(s, input_of(e), wanted);
-    const struct mql_binary *b = &e->binary;
-    if (b->op == MQL_OP_OR || b->op == MQL_OP_DEFAULT)
-        return needs(s, b->left, wanted) && needs(s, b->right, wanted);
-    bool needs_right = b->op != MQL_OP_UNLESS && b->op != MQL_OP_IFNOT;
-    return needs(s, b->left, wanted) || (needs_right && needs(s, b->right, wanted));
+    if (query->kind != given->kind)
+        return false;
+    if (query->kind == MQL_SELECTOR)
+        return flow_selects_within(given, query);
+    if (query->kind == MQL_NUMBER)
+        return query->number.value == given->number.value;
+    if (query->kind == MQL_BINARY)
+        return query->binary.op == given->binary.op &&
+               query->binary.is_bool == given->binary.is_bool &&
+               repeats(s, query->binary.left, given->binary.left) &&
+               repeats(s, query->binary.right, given->binary.right);
+    return flow_is_same_step(query, given) && flow_input_of(query) &&
+           repeats(s, flow_input_of(query), flow_input_of(given));
 }
 
-static bool has_result(struct search *s, const struct mql_expr *e)
+// Returns whether `given` can have a result only if it has one for a part that `query` repeats.
+static bool needs(struct search *s, const struct mql_expr *given, const struct mql_expr *query)
 {
-    if (e->kind == MQL_SELECTOR)
-        return s->given && e->selector.count && needs(s, s->given, &e->selector.alternatives[0]);
+    if (repeats(s, query, given))
+        return true;
+    if (given->kind != MQL_BINARY)
+        return !flow_is_absent(given) && flow_input_of(given) &&
+               needs(s, flow_input_of(given), query);
+    const struct mql_binary *b = &given->binary;
+    if (is_either(given))
+        return needs(s, b->left, query) && needs(s, b->right, query);
+    bool needs_right = b->op != MQL_OP_UNLESS && b->op != MQL_OP_IFNOT;
+    return needs(s, b->left, query) || (needs_right && needs(s, b->right, query));
+}
+
+static bool has_result(struct search *s, const struct mql_expr *e, const struct mql_expr *given)
+{
+    if (e->kind == MQL_NUMBER || (given && needs(s, given, e)))
+        return true;
     if (e->kind != MQL_BINARY)
-        return !flow_is_absent(e) && (!input_of(e) || has_result(s, input_of(e)));
+        return e->kind != MQL_SELECTOR && !flow_is_absent(e) &&
+               (!flow_input_of(e) || has_result(s, flow_input_of(e), given));
     const struct mql_binary *b = &e->binary;
-    if (b->op == MQL_OP_OR || b->op == MQL_OP_DEFAULT)
-        return flow_is_absent(b->right) || has_result(s, b->left) || has_result(s, b->right);
+    if (is_either(e))
+        return flow_is_absent(b->right) || has_result(s, b->left, given) ||
+               has_result(s, b->right, given);
     bool filters = flow_op_selects(b->op) || (mql_op_is_comparison(b->op) && !b->is_bool);
-    return !filters && has_result(s, b->left) && has_result(s, b->right);
+    return !filters && has_result(s, b->left, given) && has_result(s, b->right, given);
+}
+
+// Tries each alternative of `given` on its own, so that `a or b` follows from `(a or b) > 1`.
+static bool has_result_in_each_case(struct search *s, const struct mql_expr *query,
+                                    const struct mql_expr *given)
+{
+    if (has_result(s, query, given))
+        return true;
+    if (given->kind != MQL_BINARY)
+        return !flow_is_absent(given) && flow_input_of(given) &&
+               has_result_in_each_case(s, query, flow_input_of(given));
+    const struct mql_binary *b = &given->binary;
+    if (is_either(given))
+        return has_result_in_each_case(s, query, b->left) &&
+               has_result_in_each_case(s, query, b->right);
+    return has_result_in_each_case(s, query, b->left);
 }
 
 bool flow_has_result(const struct mql_expr *query, const struct mql_expr *given)
 {
-    return has_result(&(struct search){.given = given}, query);
+    struct search s = {0};
+    return given ? has_result_in_each_case(&s, query, given) : has_result(&s, query, NULL);
 }

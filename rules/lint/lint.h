@@ -23,10 +23,18 @@ enum lint_check {
     LINT_TEMPLATE_ERROR, // a template fails whatever the data
     LINT_DUPLICATE_RECORD,
     LINT_RECORD_ORDER, // a rule reads a series that a later rule records
-    LINT_COMMENT,      // a comment disables a check that does not exist
+    LINT_MISSING_LE,   // histogram_quantile() gets no buckets
+    LINT_NEVER_TRUE,   // count(…) == 0
+    LINT_RATIO_AS_PERCENT,
+    LINT_PATTERN_AS_TEXT, // code="5.."
+    LINT_CONFLICTING_FILTERS,
+    LINT_FOR_EXCEEDS_WINDOW,
+    LINT_COMMENT, // a comment disables a check that does not exist
 
     LINT_DATASOURCE, // a query of a live check failed
     LINT_NO_SERIES,
+    LINT_NO_MATCH, // the series on the two sides of an operator have different labels
+    LINT_NO_LABEL, // a template uses a label that the data lacks
     LINT_MANY_TO_MANY,
     LINT_RATE_OF_GAUGE,
     LINT_SHORT_RANGE,
@@ -57,6 +65,10 @@ struct lint_finding {
     struct lint_span span;
     str message; // what is wrong, in one sentence
     str advice;  // what to do; may be empty
+    // For LINT_FIRING_COUNT: the alert would not even have been pending, in `quiet_period` with
+    // data.
+    bool is_quiet;
+    dur_ns quiet_period;
 };
 
 struct lint_findings { // a zeroed list is empty

@@ -17,6 +17,8 @@ static const struct step {
     {live_check_range, EACH_SELECTOR, LINT_SHORT_RANGE},
     {live_check_join, EACH_JOIN, LINT_MANY_TO_MANY},
     {live_check_join_error, ONCE, LINT_MANY_TO_MANY},
+    {live_check_match, EACH_JOIN, LINT_NO_MATCH},
+    {live_check_labels, ONCE, LINT_NO_LABEL},
     {live_check_backtest, ONCE, LINT_FIRING_COUNT},
 };
 

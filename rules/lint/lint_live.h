@@ -24,6 +24,8 @@ struct lint_live_options {
     const struct rule_conf *only_rule; // NULL: every rule of those groups
     uint32_t concurrency;              // the maximum number of queries in flight
     struct lint_findings *findings;    // filled at the end, in the order of groups and rules
+    // The templates may be replaced during the run.
+    const struct rule_template_env *templates;
     void (*on_progress)(void *owner, double share); // may be NULL
     void (*on_done)(void *owner);                   // may free the run
     void *owner;

@@ -2,7 +2,8 @@
 // The check firing-count: how often an alerting rule would have fired in the last week.
 //
 // The week is queried in ranges of growing length, newest first. If the next range would take too
-// long, the count covers only the ranges so far, and the finding says so.
+// long, the count covers only the ranges so far, and the finding says so. It also begins no
+// earlier than the rule's data.
 #include "base/core/hash.h"
 #include "rules/lint/lint_live_internal.h"
 
@@ -22,6 +23,8 @@
 struct backtest {
     struct buf stretches; // an array of struct live_stretch
     dur_ns step, covered;
+    dur_ns with_data; // the newest part of `covered`, in which the rule's metrics had data
+    time_ns end;
     str limit; // why less than a week is covered; empty if all of it is
 };
 
@@ -69,7 +72,7 @@ bool live_keep_stretches(struct live_response *r, const struct query_result *res
 static bool collect(struct live_worker *w, struct backtest *h)
 {
     // Aligned to the step, as VictoriaMetrics would do.
-    time_ns end = w->run->now / h->step * h->step;
+    time_ns end = h->end = w->run->now / h->step * h->step;
     int64_t left = MAX(LIVE_LOOKBACK / h->step, 1), points = MIN(FIRST_POINTS, left);
     dur_ns cost = 0;
     while (left > 0) {
@@ -123,6 +126,17 @@ static bool continues(const struct live_stretch *alert, const struct live_stretc
     return alert->series == next->series && between(alert->last_ms, next->first_ms) <= gap_max;
 }
 
+// absent() is also true before the first data. Returns false if the alert ends there.
+static bool clip_to_data(const struct backtest *h, struct live_stretch *alert)
+{
+    int64_t from_ms = (h->end - h->with_data) / DUR_MS(1);
+    if (h->with_data == 0 || h->with_data == h->covered ||
+        between(alert->first_ms, from_ms) <= LIVE_PERIOD_STEP)
+        return true;
+    alert->first_ms = from_ms;
+    return between(from_ms, alert->last_ms) > LIVE_PERIOD_STEP;
+}
+
 static struct tally count_alerts(const struct backtest *h, const struct rule_conf *rule)
 {
     struct live_stretch *all = (struct live_stretch *)(void *)h->stretches.p;
@@ -134,6 +148,8 @@ static struct tally count_alerts(const struct backtest *h, const struct rule_con
         struct live_stretch alert = all[i++];
         for (; i < count && continues(&alert, &all[i], rule, h->step); i++)
             alert.last_ms = MAX(alert.last_ms, all[i].last_ms);
+        if (!clip_to_data(h, &alert))
+            continue;
         dur_ns active = CLAMP(between(alert.first_ms, alert.last_ms), 0, LIVE_LOOKBACK);
         if (active >= rule->for_ns) {
             t.fired++;
@@ -153,22 +169,45 @@ static str times(size_t count, struct arena *mem)
     return count == 1 ? S("once") : arena_printf(mem, "%zu times", count);
 }
 
-static str describe(const struct backtest *h, const struct rule_conf *rule, struct arena *mem)
+static str describe_period(const struct backtest *h, struct arena *mem)
 {
-    struct tally t = count_alerts(h, rule);
-    str period = h->limit.n ? live_duration_text(h->covered, mem) : S("week");
+    if (h->with_data && h->with_data < h->covered)
+        return arena_printf(mem, "%.*s with data", STR(live_duration_text(h->with_data, mem)));
+    return h->limit.n ? live_duration_text(h->covered, mem) : S("week");
+}
+
+static str describe(const struct backtest *h, struct tally t, const struct rule_conf *rule,
+                    struct arena *mem)
+{
+    str period = describe_period(h, mem);
     if (t.fired)
         return arena_printf(mem, "the alert would have fired %.*s in the last %.*s, for up to %.*s",
                             STR(times(t.fired, mem)), STR(period),
                             STR(live_duration_text(t.firing_max, mem)));
     if (t.pending_only == 0)
-        return arena_printf(mem, "the alert would not have fired in the last %.*s", STR(period));
+        return arena_printf(mem, "the alert would not have fired in the last %.*s%s", STR(period),
+                            h->with_data ? "" : ": one of its metrics had no data");
     return arena_printf(mem,
                         "the alert would not have fired in the last %.*s: it was pending %.*s, for "
                         "up to %.*s of the required %.*s",
                         STR(period), STR(times(t.pending_only, mem)),
                         STR(live_duration_text(t.pending_max, mem)),
                         STR(live_duration_text(rule->for_ns, mem)));
+}
+
+static void report(struct live_worker *w, const struct backtest *h)
+{
+    const struct rule_conf *rule = w->rule->conf;
+    struct tally t = count_alerts(h, rule);
+    bool is_cut = h->limit.n && (h->with_data == 0 || h->with_data == h->covered);
+    str advice = is_cut
+                     ? arena_printf(&w->mem, "older alerts were not counted: %.*s", STR(h->limit))
+                     : S("");
+    live_report(w->run, w->rule,
+                (struct lint_finding){LINT_FIRING_COUNT, DIAGNOSTIC_INFO,
+                                      .message = describe(h, t, rule, &w->mem), .advice = advice,
+                                      .is_quiet = t.fired + t.pending_only == 0,
+                                      .quiet_period = h->with_data});
 }
 
 void live_check_backtest(struct live_worker *w, UNUSED const struct site *none)
@@ -187,13 +226,13 @@ void live_check_backtest(struct live_worker *w, UNUSED const struct site *none)
         h.limit = TOO_LARGE;
     else if (!collect(w, &h))
         return;
-    if (h.covered == 0)
+    if (h.covered == 0) {
         live_report_at(w, LINT_FIRING_COUNT, DIAGNOSTIC_INFO, NULL,
                        arena_printf(&w->mem, "past alerts were not counted: %.*s", STR(h.limit)),
                        S(""));
-    else
-        live_report_at(
-            w, LINT_FIRING_COUNT, DIAGNOSTIC_INFO, NULL, describe(&h, rule->conf, &w->mem),
-            h.limit.n ? arena_printf(&w->mem, "older alerts were not counted: %.*s", STR(h.limit))
-                      : S(""));
+        return;
+    }
+    h.with_data = live_data_period(w, h.covered);
+    if (!live_is_stopped(w))
+        report(w, &h);
 }

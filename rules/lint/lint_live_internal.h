@@ -7,9 +7,13 @@
 //   lint_live_series.c    no-series
 //   lint_live_names.c     the nearest existing name, for "did you mean"
 //   lint_live_joins.c     many-to-many
+//   lint_live_match.c     no-match
+//   lint_live_widen.c     an expression without its thresholds and filters
+//   lint_live_labels.c    no-label
 //   lint_live_rates.c     rate-of-gauge, short-range
 //   lint_live_rule.c      rejected queries, slow-rule
 //   lint_live_backtest.c  firing-count
+//   lint_live_period.c    the time for which a rule has had data
 //
 // A check is straight-line code without callbacks. If a response that it needs has not arrived, it
 // returns, and is run again from the start once the response is cached. It must therefore report
@@ -21,6 +25,8 @@
 #include "rules/metricsql/metricsql.h"
 
 #define LIVE_LOOKBACK DUR_DAYS(7)
+// The precision of live_data_period. Prometheus looks this far back, so no sample is missed.
+#define LIVE_PERIOD_STEP DUR_MINUTES(5)
 
 // ---- sites: the selectors and joins of an expression --------------------------------------------
 
@@ -58,6 +64,12 @@ str live_filters_text(const struct mql_filter *filters, size_t count, struct are
 str live_selector_text(const struct mql_expr *selector, struct arena *mem);
 str live_expr_text(const struct mql_expr *e, struct arena *mem);
 str live_duration_text(dur_ns d, struct arena *mem);
+str live_modifier_text(const struct mql_modifier *m, struct arena *mem);
+
+const struct mql_expr *live_without_thresholds(const struct mql_expr *e); // the outermost ones
+// Returns a copy with all series that `e` could have for other values: without comparisons, topk(),
+// the right sides of `and` and `unless`, and filters on labels other than `job`.
+struct mql_expr *live_widen(const struct mql_expr *e, struct arena *mem);
 
 // ---- the run -----------------------------------------------------------------------------------
 
@@ -146,7 +158,8 @@ enum live_purpose {
     PURPOSE_PROBE,    // tests whether the datasource works
     PURPOSE_RULE,     // the rule's own query
     PURPOSE_DETAIL,   // an instant query with at most one series, or a listing
-    PURPOSE_BACKTEST, // the rule's query over a time range
+    PURPOSE_OPTIONAL, // the same for a check that only warns; a failure is not an error
+    PURPOSE_BACKTEST, // a query over a time range
 };
 
 struct live_request {
@@ -201,6 +214,9 @@ const struct live_response *live_fetch(struct live_worker *w, const struct live_
 // NULL.
 const struct live_response *live_query(struct live_worker *w, str expr);
 #define LIVE_QUERY(w, ...) live_query((w), arena_printf(&(w)->mem, __VA_ARGS__))
+// Like live_query with PURPOSE_OPTIONAL.
+const struct live_response *live_try_query(struct live_worker *w, str expr);
+#define LIVE_TRY_QUERY(w, ...) live_try_query((w), arena_printf(&(w)->mem, __VA_ARGS__))
 // Fetches a list of label names, label values or metric types for the last LIVE_LOOKBACK. The
 // response may be RESPONSE_REJECTED, because proxies often allow only queries.
 const struct live_response *live_list(struct live_worker *w, enum query_kind kind, str selector,
@@ -218,6 +234,10 @@ void live_sources_done(struct lint_live *run);
 // Fetches the response to the rule's own query, like live_fetch.
 const struct live_response *live_fetch_rule(struct live_worker *w);
 bool live_is_join_error(str error);
+bool live_is_written_by_rules(const struct live_worker *w, str metric);
+// Returns how much of the last `limit` has had data for the rule's metrics. The caller must return
+// if the worker is stopped.
+dur_ns live_data_period(struct live_worker *w, dur_ns limit);
 
 void live_check_query(struct live_worker *w, const struct site *none);
 void live_check_series(struct live_worker *w, const struct site *selector);
@@ -225,6 +245,8 @@ void live_check_gauge(struct live_worker *w, const struct site *selector);
 void live_check_range(struct live_worker *w, const struct site *selector);
 void live_check_join(struct live_worker *w, const struct site *join);
 void live_check_join_error(struct live_worker *w, const struct site *none);
+void live_check_match(struct live_worker *w, const struct site *join);
+void live_check_labels(struct live_worker *w, const struct site *none);
 void live_check_backtest(struct live_worker *w, const struct site *none);
 void live_check_group_time(struct lint_live *run, struct live_rule *rules, size_t count);
 

@@ -4,6 +4,7 @@
 // The datasource rejects such a query only while the other side has series to match. Where that
 // side is filtered, as in (x > 5) * on (a) group_left y, the rule fails exactly when it should
 // fire.
+#include "rules/lint/flow.h"
 #include "rules/lint/lint_live_internal.h"
 #include "rules/metricsql/node.h"
 #include "rules/metricsql/words.h"
@@ -28,13 +29,6 @@ bool live_is_join_error(str error)
     return false;
 }
 
-static str modifier_text(const struct mql_modifier *m, struct arena *mem)
-{
-    struct buf text = {.mem = mem};
-    buf_put_mql_modifier(&text, m);
-    return buf_str(&text);
-}
-
 // Returns the by(…) or without(…) that groups series as the join matches them. With with_copied, it
 // also groups by the labels that group_left(…) copies, since VictoriaMetrics accepts duplicates
 // that differ in those.
@@ -49,9 +43,9 @@ static str grouping_text(const struct mql_binary *b, bool with_copied, struct ar
     }
     for (size_t i = 0; is_on && i < copied; i++)
         mql_names_add(&names, mem, b->join.names[i]);
-    return modifier_text(&(struct mql_modifier){is_on ? MQL_MODIFIER_BY : MQL_MODIFIER_WITHOUT,
-                                                names.items, names.count},
-                         mem);
+    return live_modifier_text(&(struct mql_modifier){is_on ? MQL_MODIFIER_BY : MQL_MODIFIER_WITHOUT,
+                                                     names.items, names.count},
+                              mem);
 }
 
 static str duplicates_text(const struct side *s, bool with_copied, struct arena *mem)
@@ -61,11 +55,13 @@ static str duplicates_text(const struct side *s, bool with_copied, struct arena 
                         STR(live_expr_text(s->own, mem)));
 }
 
-static const struct mql_expr *without_thresholds(const struct mql_expr *e)
+// Removes thresholds such as `> 90`, which several series may pass at once. `== 1` and `> 0` stay,
+// since they often pick one series from a set of states.
+static const struct mql_expr *without_limits(const struct mql_expr *e)
 {
-    while (e->kind == MQL_BINARY && mql_op_is_comparison(e->binary.op) && !e->binary.is_bool &&
-           e->binary.right->kind == MQL_NUMBER)
-        e = e->binary.left;
+    struct threshold t;
+    while (flow_threshold_of(e, &t) && t.op != MQL_OP_EQ && t.number != 0 && t.number != 1)
+        e = t.operand;
     return e;
 }
 
@@ -77,8 +73,9 @@ static const struct live_response *query_hidden(struct live_worker *w, const str
     const struct live_response *any = LIVE_QUERY(w, "topk(1, %.*s)", STR(duplicates));
     if (!any || any->series_count == 0)
         return NULL;
-    str on = modifier_text(&s->join->group, &w->mem), other = live_expr_text(s->other, &w->mem);
-    str unfiltered = live_expr_text(without_thresholds(s->other), &w->mem);
+    str on = live_modifier_text(&s->join->group, &w->mem),
+        other = live_expr_text(s->other, &w->mem);
+    str unfiltered = live_expr_text(live_without_thresholds(s->other), &w->mem);
     const struct live_response *others = LIVE_QUERY(w, "count(%.*s)", STR(unfiltered));
     if (!others || others->series_count == 0)
         return others ? any : NULL;
@@ -86,21 +83,32 @@ static const struct live_response *query_hidden(struct live_worker *w, const str
                       STR(on), STR(unfiltered), STR(on), STR(other));
 }
 
-static void report_side(struct live_worker *w, const struct side *s, bool is_failing,
-                        const struct live_response *example)
+// Looks for duplicate series that the side's own threshold hides, as in (x > 90) / on (a) y.
+static const struct live_response *query_below_limit(struct live_worker *w, const struct side *s)
 {
-    str on = modifier_text(&s->join->group, &w->mem);
+    struct side all = *s;
+    all.own = without_limits(s->own);
+    if (all.own == s->own || live_is_stopped(w))
+        return NULL;
+    return LIVE_TRY_QUERY(w, "topk(1, %.*s and %.*s (%.*s))",
+                          STR(duplicates_text(&all, true, &w->mem)),
+                          STR(live_modifier_text(&s->join->group, &w->mem)),
+                          STR(live_expr_text(live_without_thresholds(s->other), &w->mem)));
+}
+
+static void report_side(struct live_worker *w, const struct side *s, const char *effect,
+                        enum diagnostic_level severity, const struct live_response *example)
+{
+    str on = live_modifier_text(&s->join->group, &w->mem);
     bool is_one_to_one = s->join->join.kind == MQL_MODIFIER_NONE;
-    str message = arena_printf(
-        &w->mem, "the %s side of %.*s %.*s has %.0f series for %.*s, so %s", s->name,
-        STR(mql_op_text(s->join->op)), STR(on), example->value, STR(example->labels),
-        is_failing ? "the query fails" : "the query will fail when the other side matches them");
+    str message = arena_printf(&w->mem, "the %s side of %.*s %.*s has %.0f series for %.*s, so %s",
+                               s->name, STR(mql_op_text(s->join->op)), STR(on), example->value,
+                               STR(example->labels), effect);
     str advice =
         arena_printf(&w->mem, "%saggregate this side: max %.*s (...)",
                      is_one_to_one ? arena_printf(&w->mem, "add group_%s, or ", s->name).p : "",
                      STR(grouping_text(s->join, true, &w->mem)));
-    live_report_at(w, LINT_MANY_TO_MANY, is_failing ? DIAGNOSTIC_ERROR : DIAGNOSTIC_WARNING, s->own,
-                   message, advice);
+    live_report_at(w, LINT_MANY_TO_MANY, severity, s->own, message, advice);
 }
 
 // Returns false if the caller must stop: a finding was reported, or the worker is stopped.
@@ -109,9 +117,15 @@ static bool check_side(struct live_worker *w, const struct side *s, bool is_fail
     const struct live_response *example =
         is_failing ? LIVE_QUERY(w, "topk(1, %.*s)", STR(duplicates_text(s, false, &w->mem)))
                    : query_hidden(w, s);
+    const char *effect =
+        is_failing ? "the query fails" : "the query will fail when the other side matches them";
+    if (!is_failing && (!example || example->series_count == 0)) {
+        example = query_below_limit(w, s);
+        effect = "the query will fail when two of them pass the threshold";
+    }
     if (!example || example->series_count == 0)
         return !live_is_stopped(w);
-    report_side(w, s, is_failing, example);
+    report_side(w, s, effect, is_failing ? DIAGNOSTIC_ERROR : DIAGNOSTIC_WARNING, example);
     return false;
 }
 
@@ -123,6 +137,8 @@ static bool has_join_error(const struct live_response *own)
 void live_check_join(struct live_worker *w, const struct site *join)
 {
     const struct mql_binary *b = &join->expr->binary;
+    if (b->op == MQL_OP_AND || b->group.kind == MQL_MODIFIER_NONE)
+        return;
     const struct live_response *own = live_fetch_rule(w);
     if (!own || (own->state != RESPONSE_COMPLETE && !has_join_error(own)))
         return;

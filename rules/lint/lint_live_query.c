@@ -99,6 +99,7 @@ static bool is_failure(const struct live_response *r)
                (r->state == RESPONSE_TIMED_OUT && r->source->failures_in_a_row >= FAILURES_MAX);
     case PURPOSE_DETAIL:
         return r->state == RESPONSE_FAILED || r->state == RESPONSE_TIMED_OUT;
+    case PURPOSE_OPTIONAL:
     case PURPOSE_BACKTEST:
         return false;
     }
@@ -149,8 +150,8 @@ static void settle(struct live_response *r, enum live_state state, int status, e
     env_timer_cancel(env, &r->timeout);
     r->query = NULL;
     r->state = state;
-    // Range queries often hit server limits, so they do not count.
-    if (r->wanted.purpose != PURPOSE_BACKTEST)
+    // Range queries and widened ones often hit server limits, so they do not count.
+    if (r->wanted.purpose != PURPOSE_BACKTEST && r->wanted.purpose != PURPOSE_OPTIONAL)
         r->source->failures_in_a_row += state == RESPONSE_FAILED || state == RESPONSE_TIMED_OUT;
     if (is_failure(r)) {
         note_failure(r, status, code);
@@ -201,7 +202,7 @@ static enum live_state keep(struct live_response *r, const struct query_outcome 
     }
     if (r->wanted.kind != QUERY_EXPR)
         keep_names(r, &outcome->listing);
-    else if (r->wanted.purpose == PURPOSE_DETAIL && result->count)
+    else if (r->wanted.purpose != PURPOSE_RULE && result->count)
         keep_series(r, result->series);
     return RESPONSE_COMPLETE;
 }
@@ -297,12 +298,14 @@ const struct live_response *live_fetch(struct live_worker *w, const struct live_
     return r->failure ? NULL : r;
 }
 
-const struct live_response *live_query(struct live_worker *w, str expr)
+static const struct live_response *query_or_skip(struct live_worker *w, enum live_purpose purpose,
+                                                 str expr)
 {
-    const struct live_response *r =
-        live_fetch(w, &(struct live_request){PURPOSE_DETAIL, .expr = expr});
+    const struct live_response *r = live_fetch(w, &(struct live_request){purpose, .expr = expr});
     if (!r || r->state == RESPONSE_COMPLETE)
         return r;
+    if (purpose == PURPOSE_OPTIONAL && live_is_join_error(r->error))
+        return NULL; // a widened join may have duplicates that the rule filters out
     if (!w->rule->has_skipped_check)
         live_report_at(w, LINT_DATASOURCE, DIAGNOSTIC_WARNING, NULL,
                        arena_printf(&w->mem, "a check was skipped, because its query failed: %.*s",
@@ -310,6 +313,16 @@ const struct live_response *live_query(struct live_worker *w, str expr)
                        arena_printf(&w->mem, "the query was %.*s", STR(expr)));
     w->rule->has_skipped_check = true;
     return NULL;
+}
+
+const struct live_response *live_query(struct live_worker *w, str expr)
+{
+    return query_or_skip(w, PURPOSE_DETAIL, expr);
+}
+
+const struct live_response *live_try_query(struct live_worker *w, str expr)
+{
+    return query_or_skip(w, PURPOSE_OPTIONAL, expr);
 }
 
 const struct live_response *live_list(struct live_worker *w, enum query_kind kind, str selector,

@@ -5,6 +5,7 @@
 // samples.
 #include "base/text/unicode.h"
 #include "rules/lint/lint_live_internal.h"
+#include "rules/lint/name_words.h"
 #include "rules/metricsql/node.h"
 
 #define INSTANT_LOOKBACK DUR_MINUTES(5)
@@ -12,9 +13,9 @@
 #define FILTERS_MAX      16 // the most filters of one selector that are tested individually
 
 // Series with these words in the metric's name, or in a filter, often exist only during an outage.
-static const char *const OUTAGE_WORDS[] = {"err",       "fail",    "timeout", "panic",  "crash",
-                                           "exception", "fatal",   "reject",  "denied", "drop",
-                                           "discard",   "corrupt", "oom",     "evict",  "throttl"};
+#define OUTAGE_WORDS                                                                               \
+    "err fail timeout panic crash exception fatal reject denied drop discard corrupt oom evict "   \
+    "throttl"
 // A value of one of these labels appears only when that outcome first occurs.
 static const char *const OUTCOME_LABELS[] = {"code",     "status",    "state",   "phase",
                                              "reason",   "result",    "outcome", "level",
@@ -41,20 +42,9 @@ struct suspect {
 
 // ---- series that exist only during an outage ----------------------------------------------------
 
-// Matches only at the start of a word, so "interrupts" does not count as "err".
 static bool has_outage_word(str text)
 {
-    for (size_t at = 0; at < text.n; at++) {
-        bool follows_letter = at > 0 && text.p[at - 1] >= 'a' && text.p[at - 1] <= 'z';
-        if (follows_letter && text.p[at] >= 'a')
-            continue;
-        for (size_t i = 0; i < ARRAY_LEN(OUTAGE_WORDS); i++) {
-            str word = str_c(OUTAGE_WORDS[i]);
-            if (str_eq_nocase(str_slice(text, at, at + word.n), word))
-                return true;
-        }
-    }
-    return false;
+    return name_has_word(text, OUTAGE_WORDS);
 }
 
 static bool is_outage_filter(const struct mql_filter *f)
@@ -284,7 +274,7 @@ static bool is_typo(const struct suspect *s, const struct verdict *v)
            str_find_str(live_expr_text(s->site->fallback, s->mem), v->nearest) == STR_NONE;
 }
 
-static bool is_written_by_rules(const struct live_worker *w, str metric)
+bool live_is_written_by_rules(const struct live_worker *w, str metric)
 {
     return str_eq(metric, S("ALERTS")) || str_eq(metric, S("ALERTS_FOR_STATE")) ||
            live_is_recorded(w->run, (struct live_record){w->rule->group->tenant, metric});
@@ -295,7 +285,7 @@ void live_check_series(struct live_worker *w, const struct site *selector)
     const struct mql_selector *parsed = &selector->expr->selector;
     struct suspect s = {w, &w->mem, selector, live_selector_text(selector->expr, &w->mem),
                         .metric = live_metric_name(selector->expr)};
-    if (selector->role == SITE_OPTIONAL || is_written_by_rules(w, s.metric) ||
+    if (selector->role == SITE_OPTIONAL || live_is_written_by_rules(w, s.metric) ||
         query_now(w, s.text, selector->lookback) != ABSENT)
         return;
     if (parsed->count == 1 && s.metric.n) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds the parts of an expression that the live checks look at, and formats them for queries.
 #include "base/text/unicode.h"
+#include "rules/lint/flow.h"
 #include "rules/lint/lint_live_internal.h"
 #include "rules/metricsql/node.h"
 #include "rules/metricsql/words.h"
@@ -19,14 +20,6 @@ static void add_site(struct sites *sites, const struct mql_expr *e, struct site 
         sites->items[sites->count++] = around;
 }
 
-static dur_ns duration_of(const struct walk *walk, const struct mql_expr *e)
-{
-    int64_t ms = 0;
-    if (!e || !dur_ms_parse_metricsql(e->duration.text, walk->interval / DUR_MS(1), &ms, NULL))
-        return 0;
-    return mul_saturated(MAX(ms, 0), DUR_MS(1));
-}
-
 bool live_is_absent_call(const struct mql_expr *e)
 {
     return e->kind == MQL_CALL && str_starts(e->call.func->name, S("absent"));
@@ -35,9 +28,9 @@ bool live_is_absent_call(const struct mql_expr *e)
 static void visit_rollup(struct walk *walk, const struct mql_rollup *r, struct site around,
                          const struct mql_expr *call)
 {
-    dur_ns range = duration_of(walk, r->window);
-    around.lookback =
-        add_saturated(around.lookback, add_saturated(range, duration_of(walk, r->offset)));
+    dur_ns range = flow_duration_of(r->window, walk->interval);
+    around.lookback = add_saturated(
+        around.lookback, add_saturated(range, flow_duration_of(r->offset, walk->interval)));
     if (r->expr->kind == MQL_SELECTOR && !r->step && !r->inherits_step && range > 0 &&
         r->edges == MQL_EDGES_PLAIN) {
         around.call = call;
@@ -59,12 +52,21 @@ static void visit_call(struct walk *walk, const struct mql_expr *e, struct site 
     }
 }
 
+// Returns whether the result's labels come from series. Otherwise it may be a scalar.
+static bool reads_series(const struct mql_expr *e)
+{
+    if (e->kind == MQL_BINARY)
+        return reads_series(e->binary.right) || reads_series(e->binary.left);
+    if (e->kind == MQL_SELECTOR)
+        return true;
+    return !flow_is_call_of(e, S("scalar")) && flow_input_of(e) && reads_series(flow_input_of(e));
+}
+
 static void visit_binary(struct walk *walk, const struct mql_expr *e, struct site around)
 {
     const struct mql_binary *b = &e->binary;
     struct site left = around, right = around;
     bool has_fallback = b->op == MQL_OP_OR || b->op == MQL_OP_DEFAULT;
-    bool is_filter = mql_op_is_set(b->op) || b->op == MQL_OP_IF || b->op == MQL_OP_IFNOT;
     if (has_fallback && around.role != SITE_OPTIONAL) {
         left.role = SITE_ALTERNATIVE;
         left.fallback = around.fallback ? around.fallback : b->right;
@@ -75,7 +77,8 @@ static void visit_binary(struct walk *walk, const struct mql_expr *e, struct sit
         left.role = SITE_OPTIONAL;
     visit(walk, b->left, left);
     visit(walk, b->right, right);
-    if (!has_fallback && !is_filter && b->group.kind != MQL_MODIFIER_NONE)
+    if ((b->op == MQL_OP_AND || !flow_op_selects(b->op)) &&
+        (b->group.kind != MQL_MODIFIER_NONE || (reads_series(b->right) && reads_series(b->left))))
         add_site(walk->joins, e, around);
 }
 
@@ -187,5 +190,12 @@ str live_duration_text(dur_ns d, struct arena *mem)
 {
     struct buf text = {.mem = mem};
     buf_put_dur_prometheus(&text, d);
+    return buf_str(&text);
+}
+
+str live_modifier_text(const struct mql_modifier *m, struct arena *mem)
+{
+    struct buf text = {.mem = mem};
+    buf_put_mql_modifier(&text, m);
     return buf_str(&text);
 }

@@ -128,6 +128,12 @@ static void check_rule(struct subject *s)
     for (size_t i = 0; i < s->flow.mismatch_count; i++)
         report_mismatch(s, &s->flow.mismatches[i]);
     records_check_order(s->records, s);
+    if (s->expr) {
+        lint_filters(s);
+        lint_histograms(s);
+        lint_comparisons(s);
+        lint_event_window(s);
+    }
     if (!s->rule->is_recording) // the labels of a recording rule are not templates
         lint_templates(s);
 }

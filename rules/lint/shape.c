@@ -188,3 +188,12 @@ struct shape shapes_merge(struct shapes list, struct arena *mem)
         merged = shape_merge(&merged, &list.items[i], mem);
     return merged;
 }
+
+bool shapes_lack(struct shapes list, str label)
+{
+    for (size_t i = 0; i < list.count; i++) {
+        if (shape_get(&list.items[i], label).presence != LABEL_ABSENT)
+            return false;
+    }
+    return list.count > 0;
+}

@@ -74,3 +74,5 @@ void shapes_add(struct shapes *list, struct arena *mem, struct shape s);
 void shapes_add_all(struct shapes *list, struct arena *mem, struct shapes more);
 struct shapes shapes_of(struct arena *mem, struct shape s);
 struct shape shapes_merge(struct shapes list, struct arena *mem); // unknown for an empty list
+// Returns whether the result has series, and none of them can have the label.
+bool shapes_lack(struct shapes list, str label);

@@ -41,8 +41,44 @@ void subject_analyse(struct subject *s)
 void subject_warn(const struct subject *s, enum lint_check check, struct lint_span span,
                   str message, str advice)
 {
-    lint_findings_add(s->findings, &(struct lint_finding){check, DIAGNOSTIC_WARNING, s->group,
-                                                          s->rule, span, message, advice});
+    lint_findings_add(s->findings,
+                      &(struct lint_finding){check, DIAGNOSTIC_WARNING, s->group, s->rule, span,
+                                             message, .advice = advice});
+}
+
+bool subject_is_full(const struct subject *s)
+{
+    const struct lint_findings *all = s->findings;
+    return all->count >= SUBJECT_FINDINGS_MAX &&
+           all->items[all->count - SUBJECT_FINDINGS_MAX].rule == s->rule;
+}
+
+void subject_warn_at(const struct subject *s, enum lint_check check, const struct mql_expr *part,
+                     str message, str advice)
+{
+    const struct lint_findings *all = s->findings;
+    if (subject_is_full(s))
+        return;
+    for (size_t i = all->count; i-- > 0 && all->items[i].rule == s->rule;) {
+        if (str_eq(all->items[i].message, message))
+            return;
+    }
+    subject_warn(s, check, (struct lint_span){.begin = part->begin, .end = part->end}, message,
+                 advice);
+}
+
+static int compare_key(const void *key, const void *pair)
+{
+    return str_cmp(*(const str *)key, ((const struct yaml_str_pair *)pair)->key);
+}
+
+bool subject_adds_label(const struct subject *s, str label)
+{
+    const struct yaml_str_map *map = &s->labels;
+    const struct yaml_str_pair *pair =
+        map->count ? bsearch(&label, map->items, map->count, sizeof(*pair), compare_key) : NULL;
+    return (pair && pair->value.n) || str_eq(label, S("alertname")) ||
+           str_eq(label, S("alertgroup"));
 }
 
 static str cut(struct arena *mem, str text)

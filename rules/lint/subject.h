@@ -4,6 +4,8 @@
 #include "rules/lint/flow.h"
 #include "rules/lint/lint.h"
 
+#define SUBJECT_FINDINGS_MAX 32
+
 struct records;
 
 struct subject {
@@ -26,6 +28,15 @@ void subject_analyse(struct subject *s);
 
 void subject_warn(const struct subject *s, enum lint_check check, struct lint_span span,
                   str message, str advice);
+// Warns about a part of the expression, unless the rule has a finding with this message.
+void subject_warn_at(const struct subject *s, enum lint_check check, const struct mql_expr *part,
+                     str message, str advice);
+// Returns whether the rule has SUBJECT_FINDINGS_MAX findings, after which subject_warn_at adds
+// none.
+bool subject_is_full(const struct subject *s);
+
+// Returns whether the rule's annotations see this label even if no series has it.
+bool subject_adds_label(const struct subject *s, str label);
 
 // Describes the node that removes a label, for a message: "the result of sum by(job)".
 str subject_describe(const struct subject *s, const struct mql_expr *cause);
@@ -34,3 +45,9 @@ str subject_quote(const struct subject *s, str text);
 
 // Checks the labels and annotations of an alerting rule (templates.c).
 void lint_templates(const struct subject *s);
+
+// The checks of `expr`, which must not be NULL. Each is in the file of its name.
+void lint_filters(const struct subject *s);
+void lint_histograms(const struct subject *s);
+void lint_comparisons(const struct subject *s);
+void lint_event_window(const struct subject *s);

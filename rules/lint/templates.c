@@ -25,24 +25,6 @@ struct text {
     size_t query_count;
 };
 
-static int compare_key(const void *key, const void *pair)
-{
-    return str_cmp(*(const str *)key, ((const struct yaml_str_pair *)pair)->key);
-}
-
-static str find_value(const struct yaml_str_map *map, str key)
-{
-    const struct yaml_str_pair *pair =
-        map->count ? bsearch(&key, map->items, map->count, sizeof(*pair), compare_key) : NULL;
-    return pair ? pair->value : S("");
-}
-
-static bool is_added_by_vmalert(const struct subject *s, str label)
-{
-    return find_value(&s->labels, label).n || str_eq(label, S("alertname")) ||
-           str_eq(label, S("alertgroup"));
-}
-
 // Parses the query of a template. Returns NULL if it cannot be analyzed. That includes a printf
 // format that calls a label_… function, since a verb such as %s could stand for a label's name or
 // value.
@@ -79,14 +61,9 @@ static bool is_missing(void *owner, str query, str label)
     if (s->group->tenant.n && tenant_is_label(label)) // added to every series that is read
         return false;
     // Annotations also see the labels that vmalert adds; labels see only those of the series.
-    if (query.n == 0 && t->field == LINT_IN_ANNOTATION && is_added_by_vmalert(s, label))
+    if (query.n == 0 && t->field == LINT_IN_ANNOTATION && subject_adds_label(s, label))
         return false;
-    struct shapes result = result_of(t, query);
-    for (size_t i = 0; i < result.count; i++) {
-        if (shape_get(&result.items[i], label).presence != LABEL_ABSENT)
-            return false;
-    }
-    return result.count > 0;
+    return shapes_lack(result_of(t, query), label);
 }
 
 // ---- findings ----------------------------------------------------------------------------------
@@ -118,8 +95,7 @@ static void report_missing(struct text *t, struct lint_span span,
     const struct shape *shape = &result.items[0];
     const struct mql_expr *cause = shape_get(shape, event->label).cause;
     str advice = advice_for_missing(shape, cause);
-    if (event->query.n == 0 && is_added_by_vmalert(s, event->label) &&
-        !str_eq(event->label, t->key))
+    if (event->query.n == 0 && subject_adds_label(s, event->label) && !str_eq(event->label, t->key))
         advice = S("templates in labels see only the labels of the series; write the value itself, "
                    "or use $externalLabels");
     subject_warn(s, LINT_TEMPLATE_LABEL, span,

@@ -5,6 +5,7 @@ import base64
 import concurrent.futures
 import json
 import os
+import re
 import signal
 import socket
 import unittest
@@ -31,6 +32,10 @@ CASES = [
     ("renamed > 1", "no-series", "warning", "has no series now, but had in the last week"),
     ("probe_ok * on (job) group_left () owner", "many-to-many", "error", 'has 2 series for {job="api"}'),
     ("(probe_ok == 7) * on (job) group_left () owner", "many-to-many", "warning", "will fail"),
+    ("(owner > 5) * on (job) probe_ok", "many-to-many", "warning", "add group_left"),
+    ("http_requests_total / probe_ok > 1", "no-match", "warning", 'only the left side has label "code"'),
+    ("probe_ok == 0 and on (instance) owner", "no-match", "warning", 'only the left side has label "instance"'),
+    ("probe_ok == 7 and on (job) owner",), ("time() - probe_ok < 0",), ("probe_ok / on (job) http_requests_total > 9",),
     ("rate(temperature[5m]) > 9", "rate-of-gauge", "warning", "times in the last hour"),
     ("rate(http_requests_total[45s]) > 9", "short-range", "warning", "about every 30s"),
     ("probe_ok + 1 > histogram_quantile(0.9)", "datasource", "error", "rejects the query: HTTP 4"),
@@ -80,10 +85,25 @@ class EitherServer:
     def test_how_often_it_would_have_fired(self):
         group = {"rules": [{"alert": f"A{wait}", "expr": "probe_ok == 0", "for": wait} for wait in ("5m", "12m", "1h")]}
         code, findings = self.lint(rules(group), self.address)
-        self.assertEqual((code, [f["message"] for f in findings]), (0, [
-            "the alert would have fired 2 times in the last week, for up to 11m",
-            "the alert would have fired once in the last week, for up to 4m",
-            "the alert would not have fired in the last week: it was pending 2 times, for up to 15m of the required 1h"]))
+        self.assertEqual((code, [re.sub("2h(5m)? with data", "2h", f["message"]) for f in findings]), (0, [
+            "the alert would have fired 2 times in the last 2h, for up to 11m",
+            "the alert would have fired once in the last 2h, for up to 4m",
+            "the alert would not have fired in the last 2h: it was pending 2 times, for up to 15m of the required 1h"]))
+
+    def test_alerts_that_would_not_have_fired_share_a_line(self):
+        text = rules(alerts("probe_ok > 1", "owner > 1", "absent(probe_ok)", "ALERTS > 1"))
+        code, output = self.world.run("quiet", [self.world.program("vmalert-tool"), "lint",
+                                                f"-datasource.url=http://{self.address}", self.world.write("quiet.yml", text)])
+        self.assertEqual(code, 0)
+        self.assertRegex(output, r"^4 alerts would not have fired in the last 1h(5m)? to 2h(5m)? with data; "
+                                 r"1 of them had no data.\nChecked 4 rules")
+
+    def test_a_label_that_the_data_lacks(self):
+        group = {"rules": [{"alert": "A", "expr": expr, "annotations": {"a": "{{ $labels.job }} {{ $labels.instanse }}"}}
+                           for expr in ("probe_ok > 1", "never_failed_total > 1")]}
+        code, findings = self.lint(rules(group), self.address)
+        self.assertEqual((code, [(f["check"], f["advice"]) for f in findings if f["severity"] != "info"]),
+                         (0, [("no-label", 'did you mean "instance"?')]))
 
     def test_a_wrong_path_is_one_error(self):
         code, findings = self.lint(rules(alerts("a", "b", "c")), self.address + "/wrong")

@@ -66,11 +66,51 @@ static void put_count(struct buf *out, size_t count, const char *noun)
     buf_printf(out, "%zu %s%s", count, noun, count == 1 ? "" : "s");
 }
 
+static bool is_quiet(const struct lint_entry *e)
+{
+    return e->finding && e->finding->is_quiet;
+}
+
+// Most alerts never fire, so they share one line.
+static void put_quiet_alerts(const struct lint_report *r, struct buf *out)
+{
+    size_t count = 0, without_data = 0;
+    dur_ns shortest = INT64_MAX, longest = 0;
+    for (size_t i = 0; i < r->count; i++) {
+        if (!is_quiet(&r->items[i]))
+            continue;
+        dur_ns period = r->items[i].finding->quiet_period;
+        count++;
+        without_data += period == 0;
+        shortest = period ? MIN(shortest, period) : shortest;
+        longest = MAX(longest, period);
+    }
+    if (count == 0)
+        return;
+    put_count(out, count, "alert");
+    buf_put(out, S(" would not have fired"));
+    if (longest) {
+        buf_put(out, S(" in the last "));
+        if (shortest < longest) {
+            buf_put_dur_prometheus(out, shortest);
+            buf_put(out, S(" to "));
+        }
+        buf_put_dur_prometheus(out, longest);
+        buf_put(out, S(" with data"));
+    }
+    if (without_data)
+        buf_printf(out, "; %zu of them had no data", without_data);
+    buf_put(out, S(".\n"));
+}
+
 void lint_report_put_text(struct lint_report *r, bool has_colours, struct buf *out)
 {
     sort_entries(r);
-    for (size_t i = 0; i < r->count; i++)
-        put_entry(&r->items[i], has_colours, out);
+    for (size_t i = 0; i < r->count; i++) {
+        if (!is_quiet(&r->items[i]))
+            put_entry(&r->items[i], has_colours, out);
+    }
+    put_quiet_alerts(r, out);
     size_t from = out->n;
     buf_put(out, S("Checked "));
     put_count(out, r->rule_count, "rule");

@@ -231,6 +231,7 @@ static void start_part(struct lint_run *run, struct live_part *part, str datasou
         .group_count = run->rules->group_count,
         .concurrency = run->opt->concurrency,
         .findings = &run->findings,
+        .templates = &run->vmalert->shared.templates,
         .on_progress = on_live_progress,
         .on_done = on_live_done,
         .owner = part,

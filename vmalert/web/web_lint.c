@@ -139,6 +139,7 @@ static void start_live(struct vmalert *v, struct http_exchange *x, const struct 
                                                          .only_rule = rule,
                                                          .concurrency = 1,
                                                          .findings = &r->findings,
+                                                         .templates = &v->shared.templates,
                                                          .on_done = on_live_done,
                                                          .owner = r});
     mem_free(groups);

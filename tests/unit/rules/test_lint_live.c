@@ -11,6 +11,7 @@ struct scene {
     struct arena mem;
     struct rule_files *files;
     struct lint_findings findings;
+    struct rule_template_env templates;
     struct lint_live *run;
     double progress;
 };
@@ -57,6 +58,7 @@ static int set_up(void **state)
     struct scene *s = *state = mem_new(struct scene);
     fake_env_init(&s->source.fake);
     s->source.store = memstore_new(NULL);
+    s->templates.base = rule_template_set_new();
     add_recent(s, "up{job='node',instance='a'}", ONE);
     add_recent(s, "up{job='api',instance='b'}", ONE);
     add_recent(s, "http_requests_total{job='api',code='200'}", RISING);
@@ -76,6 +78,7 @@ static int tear_down(void **state)
     struct scene *s = *state;
     clear_run(s);
     memstore_free(s->source.store);
+    tpl_set_free(s->templates.base);
     buf_done(&s->source.log);
     fake_env_done(&s->source.fake);
     arena_done(&s->mem);
@@ -123,6 +126,7 @@ static void start(struct scene *s, str yaml, enum lint_check only)
         .group_count = s->files->group_count,
         .concurrency = 3,
         .findings = &s->findings,
+        .templates = &s->templates,
         .on_progress = on_progress,
         .on_done = on_done,
         .owner = s,
@@ -144,8 +148,10 @@ static str lint(struct scene *s, str yaml, enum lint_check only)
         const struct lint_finding *f = &s->findings.items[i];
         buf_printf(&text, "%s%.*s [%.*s] %.*s%s%.*s", i ? "\n" : "",
                    STR(diagnostic_level_name(f->severity)),
-                   STR(str_slice(f->rule->expr, f->span.begin, f->span.end)), STR(f->message),
-                   f->advice.n ? "; " : "", STR(f->advice));
+                   STR(f->span.field == LINT_IN_EXPR
+                           ? str_slice(f->rule->expr, f->span.begin, f->span.end)
+                           : S("")),
+                   STR(f->message), f->advice.n ? "; " : "", STR(f->advice));
     }
     return buf_str(&text);
 }
@@ -339,6 +345,105 @@ static void joins(void **state)
                    S("error [] an operator matches several series with several: HTTP 422")));
 }
 
+static void duplicates_below_a_threshold(void **state)
+{
+    struct scene *s = *state;
+    add_recent(s, "disk{job='api',mount='x'}", ONE);
+    add_recent(s, "disk{job='api',mount='y'}", ONE);
+    EXPECT(s, LINT_MANY_TO_MANY,
+           {"(disk > 90) * on(job) up",
+            "warning [disk > 90] the left side of * on(job) has 2 series for {job=\"api\"}, so the "
+            "query will fail when two of them pass the threshold; add group_left, or aggregate "
+            "this side: max by(job) (...)"},
+           {"(disk > 90) * on(job) group_left() up", ""}, {"(disk == 7) * on(job) up", ""},
+           {"(disk > 90) * on(job) up{job=\"node\"}", ""});
+}
+
+// ---- no-match, no-label ------------------------------------------------------------------------
+
+static void sides_without_a_match(void **state)
+{
+    struct scene *s = *state;
+    add_recent(s, "limit{job='api'}", ONE);
+    add_recent(s, "load{job='node',instance='a:9100'}", ONE);
+    EXPECT(
+        s, LINT_NO_MATCH,
+        {"rate(http_requests_total{code=\"500\"}[5m]) / limit > 9",
+         "warning [rate(http_requests_total{code=\"500\"}[5m]) / limit] both sides of \"/\" have "
+         "series, but none match: only the left side has label \"code\"; aggregate that side, or "
+         "add ignoring(code) group_left"},
+        {"load > 9 and on(instance) up{job=\"node\"} == 0",
+         "warning [load > 9 and on(instance) up{job=\"node\"} == 0] both sides of \"and\" have "
+         "series, but none match: label \"instance\" has values such as \"a:9100\" on the left "
+         "and \"a\" on the right; match on another label, or give both sides the same one with "
+         "label_replace()"},
+        {"limit > 9 and load", "warning [limit > 9 and load] both sides of \"and\" have series, "
+                               "but none match: label \"job\" has values such as \"api\" on the "
+                               "left and \"node\" on the right; name the labels to match with "
+                               "on(...) or ignoring(...)"});
+}
+
+static void sides_that_only_do_not_match_now(void **state)
+{
+    struct scene *s = *state;
+    add_recent(s, "limit{job='api'}", ONE);
+    add_recent(s, "state{job='api',state='ok'}", ONE);
+    add_recent(s, "state{job='node',state='bad'}", ONE);
+    add_recent(s, "waiting{job='node'}", ONE);
+    add(s, "waiting{job='api'}", ONE, DUR_DAYS(2), DUR_DAYS(1), DUR_HOURS(1));
+    EXPECT(s, LINT_NO_MATCH, {"limit and on(job) waiting", ""});
+    EXPECT(s, LINT_NO_MATCH, {"http_requests_total / ignoring(code) limit < 0", ""},
+           {"limit > 9 and on(job) up == 0", ""}, {"limit and on(job) state{state=\"bad\"}", ""},
+           {"limit and on(job) (up and on(job) state{state=\"bad\"})", ""},
+           {"limit / gone > 9", ""}, {"limit / sum(up) > 9", ""}, {"limit > scalar(up)", ""},
+           {"time() - limit < 0", ""}, {"(limit > 9) unless up", ""},
+           {"limit / up or limit > 9", ""},
+           {"up{job=\"api\"} / up{job=\"node\"}", ""}); // never-matches reports it
+}
+
+static void a_failing_query_of_a_warning_is_no_error(void **state)
+{
+    struct scene *s = *state;
+    s->source.affected = S(" and ");
+    s->source.status = 503;
+    check_str(lint_alert(s, "up / http_requests_total", "", LINT_NO_MATCH),
+              S("warning [] a check was skipped, because its query failed: HTTP 503: error: no; "
+                "the query was count((up) and  (http_requests_total))"));
+    s->source.listing_status = 503;
+    check_str(lint_alert(s, "up", "annotations: {a: '{{ $labels.pod }}'}", LINT_NO_LABEL), S(""));
+}
+
+static void labels_that_the_data_lacks(void **state)
+{
+    struct scene *s = *state;
+    static const char *const CASES[][3] = {
+        {"up == 0", "{{ $labels.instnace }}",
+         "label \"instnace\" is empty here: no series of up had it in the last week; did you mean "
+         "\"instance\"?"},
+        {"sum by (job, pod) (up) == 0", "{{ $labels.pod }}",
+         "label \"pod\" is empty here: no series of up had it in the last week; the result can "
+         "have "
+         "\"job\""},
+        {"up * on(job) group_left() http_requests_total", "{{ $labels.code }}",
+         "label \"code\" is empty here: no series of up had it in the last week; the result can "
+         "have \"instance\", \"job\""},
+        {"up * on(job) group_left(code) http_requests_total", "{{ $labels.code }}", ""},
+        {"up == 0", "{{ $labels.instance }} {{ $labels.team }} {{ $labels.alertname }}", ""},
+        {"up == 0", "{{ if $labels.pod }}{{ $labels.pod }}{{ end }}", ""},
+        {"up or http_requests_total", "{{ $labels.code }}", ""},
+        {"up{job=\"db\"}", "{{ $labels.pod }}", ""},
+        {"up or gone", "{{ $labels.pod }}", ""},
+        {"label_replace(up, \"pod\", \"$1\", \"job\", \"(.*)\")", "{{ $labels.pod }}", ""},
+        {"absent(up{pod=\"a\"})", "{{ $labels.pod }}", ""},
+        {"sum(up)", "{{ $labels.pod }}", ""}, // template-label reports it
+    };
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        str more = arena_printf(&s->mem, "labels: {team: x}, annotations: {a: '%s'}", CASES[i][1]);
+        check_str(lint_alert(s, CASES[i][0], more.p, LINT_NO_LABEL),
+                  *CASES[i][2] ? arena_printf(&s->mem, "warning [] %s", CASES[i][2]) : S(""));
+    }
+}
+
 // ---- rate-of-gauge, short-range ----------------------------------------------------------------
 
 static void rates_of_gauges(void **state)
@@ -431,6 +536,7 @@ static void firing_counts(void **state)
         DUR_MINUTES(1));
     add(s, "down{n='2'}", ZERO, DUR_DAYS(6) - DUR_MINUTES(39), DUR_DAYS(6) - DUR_MINUTES(45),
         DUR_MINUTES(1));
+    add(s, "down{n='0'}", ZERO, DUR_DAYS(8), 0, DUR_MINUTES(5));
     static const char *const CASES[][2] = {
         {"", "would have fired 3 times in the last week, for up to 31m"},
         {"for: 10m", "would have fired 2 times in the last week, for up to 21m"},
@@ -447,9 +553,26 @@ static void firing_counts(void **state)
     check_str(lint(s, S("groups: [{name: g, rules: [{record: r, expr: up}]}]"), ALL_CHECKS), S(""));
 }
 
+static void only_the_time_with_data_counts(void **state)
+{
+    struct scene *s = *state;
+    add(s, "young", ONE, DUR_MINUTES(30), 0, DUR_SECONDS(30));
+    EXPECT(s, LINT_FIRING_COUNT,
+           {"up == 0", "info [] the alert would not have fired in the last 2h5m with data"},
+           {"up < young", "info [] the alert would not have fired in the last 35m with data"},
+           {"young < 0 or up < 0",
+            "info [] the alert would not have fired in the last 2h5m with data"},
+           {"absent(up)", "info [] the alert would not have fired in the last 2h5m with data"},
+           {"absent(up{instance=\"c\"})",
+            "info [] the alert would have fired once in the last 2h5m with data, for up to 2h6m"},
+           {"gone > 0", "info [] the alert would not have fired in the last week: one of its "
+                        "metrics had no data"});
+}
+
 static void history_is_bounded(void **state)
 {
     struct scene *s = *state;
+    add(s, "up{job='old'}", ONE, DUR_DAYS(8), 0, DUR_MINUTES(5));
     s->source.affected = S("up > 5");
     s->source.delay = DUR_SECONDS(4);
     check_str(lint_alert(s, "up > 5", "", LINT_FIRING_COUNT),
@@ -575,10 +698,16 @@ int test_lint_live(void)
         TEST(a_datasource_without_listings),
         cmocka_unit_test(near_names),
         TEST(joins),
+        TEST(duplicates_below_a_threshold),
+        TEST(sides_without_a_match),
+        TEST(sides_that_only_do_not_match_now),
+        TEST(a_failing_query_of_a_warning_is_no_error),
+        TEST(labels_that_the_data_lacks),
         TEST(rates_of_gauges),
         TEST(short_ranges),
         TEST(slow_rules),
         TEST(firing_counts),
+        TEST(only_the_time_with_data_counts),
         TEST(history_is_bounded),
         TEST(no_query_is_sent_twice),
         TEST(a_failing_datasource_is_one_error),

@@ -321,6 +321,12 @@ static void queries_that_may_be_empty(UNUSED void **state)
     check_annotation("{{ query \"m > 1\" | first }}", "empty-query<first>");
     check_alert("absent(m)", "annotations", "{{ query \"m\" | first }}", "empty-query<first>");
     check_alert("n unless m", "annotations", "{{ query \"m\" | first }}", "empty-query<first>");
+    check_alert("count(m == 0) > 1", "annotations", "{{ query \"count(m == 0)\" | first }}", "");
+    check_alert("count(m == 0) > 1", "annotations", "{{ query \"count(m == 1)\" | first }}",
+                "empty-query<first>");
+    check_alert("(a / b or c / d) > 9", "annotations", "{{ query \"d or b\" | first }}", "");
+    check_alert("(a / b or c / d) > 9", "annotations", "{{ query \"a or b\" | first }}",
+                "empty-query<first>");
 }
 
 // ---- duplicate-record, record-order ------------------------------------------------------------

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+// Recognises and compares single nodes of an expression.
+#include "rules/lint/flow.h"
+#include "rules/metricsql/funcs.h"
+#include "rules/metricsql/node.h"
+#include "rules/metricsql/words.h"
+
+#define FILTERS_MAX 32 // selectors with more filters are not compared
+
+bool flow_is_call_of(const struct mql_expr *e, str name)
+{
+    return e->kind == MQL_CALL && str_eq(e->call.func->name, name);
+}
+
+bool flow_is_one_of(const struct mql_expr *e, const char *names)
+{
+    if (e->kind != MQL_CALL && e->kind != MQL_AGGREGATE)
+        return false;
+    for (str name, rest = str_c(names); rest.n;) {
+        str_cut(rest, ' ', &name, &rest);
+        if (str_eq(name, e->call.func->name))
+            return true;
+    }
+    return false;
+}
+
+bool flow_is_absent(const struct mql_expr *e)
+{
+    return flow_is_one_of(e, "absent absent_over_time");
+}
+
+bool flow_op_selects(enum mql_op op)
+{
+    return mql_op_is_set(op) || op == MQL_OP_IF || op == MQL_OP_IFNOT || op == MQL_OP_DEFAULT;
+}
+
+const struct mql_expr *flow_input_of(const struct mql_expr *e)
+{
+    if (e->kind == MQL_ROLLUP)
+        return e->rollup.expr;
+    if (e->kind != MQL_CALL && e->kind != MQL_AGGREGATE)
+        return NULL;
+    size_t at = mql_func_series_arg(e->call.func, e->call.count);
+    return at < e->call.count ? e->call.args[at] : NULL;
+}
+
+dur_ns flow_duration_of(const struct mql_expr *e, dur_ns interval)
+{
+    int64_t ms = 0;
+    if (!e || !dur_ms_parse_metricsql(e->duration.text, interval / DUR_MS(1), &ms, NULL))
+        return 0;
+    return mul_saturated(MAX(ms, 0), DUR_MS(1));
+}
+
+// ---- thresholds --------------------------------------------------------------------------------
+
+static enum mql_op mirrored(enum mql_op op)
+{
+    if (op == MQL_OP_LT || op == MQL_OP_GT)
+        return op == MQL_OP_LT ? MQL_OP_GT : MQL_OP_LT;
+    if (op == MQL_OP_LE || op == MQL_OP_GE)
+        return op == MQL_OP_LE ? MQL_OP_GE : MQL_OP_LE;
+    return op;
+}
+
+bool flow_threshold_of(const struct mql_expr *e, struct threshold *ret)
+{
+    const struct mql_binary *b = &e->binary;
+    if (e->kind != MQL_BINARY || !mql_op_is_comparison(b->op) || b->is_bool)
+        return false;
+    if (b->right->kind == MQL_NUMBER)
+        *ret = (struct threshold){b->left, b->op, b->right->number.value};
+    else if (b->left->kind == MQL_NUMBER)
+        *ret = (struct threshold){b->right, mirrored(b->op), b->left->number.value};
+    else
+        return false;
+    return true;
+}
+
+bool flow_is_threshold(const struct mql_expr *e)
+{
+    struct threshold t;
+    return flow_threshold_of(e, &t) && t.operand == e->binary.left;
+}
+
+// ---- comparing nodes ---------------------------------------------------------------------------
+
+bool flow_selects_within(const struct mql_expr *narrow, const struct mql_expr *wide)
+{
+    const struct mql_filters *given = narrow->selector.alternatives;
+    const struct mql_filters *wanted = wide->selector.alternatives;
+    if (narrow->selector.count != 1 || wide->selector.count == 0 || given->count > FILTERS_MAX ||
+        wanted->count > FILTERS_MAX)
+        return false;
+    for (size_t i = 0; i < wanted->count; i++) {
+        bool holds = str_find(wanted->items[i].value, '%') != STR_NONE;
+        for (size_t j = 0; j < given->count && !holds; j++)
+            holds = mql_filter_eq(&given->items[j], &wanted->items[i]);
+        if (!holds)
+            return false;
+    }
+    return true;
+}
+
+static bool is_same_duration(const struct mql_expr *a, const struct mql_expr *b)
+{
+    return a && b ? str_eq(a->duration.text, b->duration.text) : a == b;
+}
+
+static bool is_same_modifier(const struct mql_modifier *a, const struct mql_modifier *b)
+{
+    bool is_same = a->kind == b->kind && a->count == b->count && a->count <= SHAPE_FACTS_MAX;
+    for (size_t i = 0; is_same && i < a->count; i++)
+        is_same = mql_names_has(b->names, b->count, a->names[i]);
+    return is_same;
+}
+
+bool flow_is_same_step(const struct mql_expr *a, const struct mql_expr *b)
+{
+    if (a->kind != b->kind)
+        return false;
+    if (a->kind == MQL_ROLLUP)
+        return is_same_duration(a->rollup.window, b->rollup.window) &&
+               is_same_duration(a->rollup.step, b->rollup.step) &&
+               is_same_duration(a->rollup.offset, b->rollup.offset) && !a->rollup.at &&
+               !b->rollup.at;
+    return (a->kind == MQL_CALL || a->kind == MQL_AGGREGATE) && a->call.func == b->call.func &&
+           a->call.count == 1 && b->call.count == 1 &&
+           is_same_modifier(&a->call.modifier, &b->call.modifier);
+}

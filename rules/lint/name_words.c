@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/lint/name_words.h"
+
+bool name_has_word(str name, const char *stems)
+{
+    for (size_t at = 0; at < name.n; at++) {
+        bool follows_letter = at > 0 && name.p[at - 1] >= 'a' && name.p[at - 1] <= 'z';
+        if (follows_letter && name.p[at] >= 'a')
+            continue;
+        for (str stem, rest = str_c(stems); rest.n;) {
+            str_cut(rest, ' ', &stem, &rest);
+            if (str_eq_nocase(str_slice(name, at, at + stem.n), stem))
+                return true;
+        }
+    }
+    return false;
+}

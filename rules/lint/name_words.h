@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+// name_words.h: finds words in the names of metrics, labels and alerts, which is the only offline
+// evidence of what a metric measures. Private to rules/lint.
+#pragma once
+#include "base/core/str.h"
+
+// Returns whether a word of `name` begins with one of `stems`, which are separated by spaces. Case
+// is ignored. "err" is found in "http_errors" and "HttpErrors", but not in "interrupts".
+bool name_has_word(str name, const char *stems);
