@@ -3,7 +3,7 @@
 // PromQL.
 //
 // The additions of Prometheus 3 are parsed too, since a rule may be meant for a Prometheus.
-// dialect.h tells the two languages apart.
+// dialect.h distinguishes the two languages.
 //
 // A tree is valid as long as its arena and its source text. The parser does not check the number
 // and types of arguments.
