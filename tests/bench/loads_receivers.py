@@ -28,10 +28,10 @@ def start(t: Trial, receiver: Receiver, kind: str = "webhook") -> Alertmanager:
     return am.start()
 
 
-def server_tls(t: Trial) -> ssl.SSLContext:
-    """Its CA is added to the system's, in bundle.crt. It resumes no session, so each handshake is a full one."""
+def server_tls(t: Trial, tickets: int = 0) -> ssl.SSLContext:
+    """Its CA is added to the system's, in bundle.crt. Without tickets, each handshake is a full one."""
     context = make_certificate(t.world, "receiver", "IP:127.0.0.1")
-    context.num_tickets = 0
+    context.num_tickets = tickets
     with (open(ssl.get_default_verify_paths().cafile, encoding="utf-8") as system,
           open(os.path.join(t.world.folder, "receiver-ca.crt"), encoding="ascii") as own):
         t.world.write("bundle.crt", system.read() + own.read())
@@ -68,6 +68,16 @@ def new_connections(t: Trial) -> None:
         t.add("CPU per webhook over HTTPS, system CAs, new connections", "µs", cpu, ratio_most=1)
 
 
+@load("alertmanager/https-resumed")
+def resumed_sessions(t: Trial) -> None:
+    """The first notification gets the ticket, and does not count."""
+    with Receiver(server_tls(t, tickets=1), closes=True).running() as receiver:
+        am = start(t, receiver)
+        notify(am, receiver, 1)
+        cpu = us_per_notification(t, am, receiver, 1, NEW_CONNECTIONS)
+        t.add("CPU per webhook over HTTPS, new connections to a server that resumes sessions", "µs", cpu, ratio_most=0.5)
+
+
 @load("alertmanager/https-kept")
 def kept_connections(t: Trial) -> None:
     """In rounds so small that both sides keep their connections; the first round opens them, and does not count."""
@@ -77,7 +87,7 @@ def kept_connections(t: Trial) -> None:
             am = start(t, receiver, kind)
             notify(am, receiver, KEPT_PER_ROUND)
             cpu = us_per_notification(t, am, receiver, KEPT_ROUNDS, KEPT_PER_ROUND)
-            t.add(f"CPU per {name} over HTTPS, kept connections", "µs", cpu, ratio_most=1 / 3)
+            t.add(f"CPU per {name} over HTTPS, kept connections", "µs", cpu, ratio_most=0.3)
 
 
 @load("alertmanager/waiting")

@@ -144,6 +144,29 @@ class Certificates(unittest.TestCase):
             self.assertIn(ACCEPTED if name.startswith(("right", "insecure")) else "x509: ", verdict, name)
         am.kill()
 
+    def test_a_session_is_resumed_only_while_its_certificates_are_accepted(self):
+        resumed = []
+
+        def answer_once(connection):
+            connection.recv(1)
+            resumed.append(connection.session_reused)
+            connection.sendall(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
+            read_to_the_end(connection)
+
+        web = self.enterContext(TlsServer(certificates.context([GOOD]), answer_once))
+        right = certificates.tls_config(CASES["plain"])
+        client = {**right, "cert_file": pem_file(GOOD), "key_file": key_file(GOOD.key)}
+        settings = {"first": right, "again": right, "once-more": right, "client": client,
+                    "other-ca": {**right, "ca_file": pem_file(OTHER)}}
+        am = self.start({name: {"webhook_configs": [{"url": "https://" + web.address, "http_config": {"tls_config": tls}}]}
+                         for name, tls in settings.items()})
+        for name in settings:
+            am.post_alerts([alert(name)])
+            verdict = wait_for(name, lambda name=name: verdicts(am.log()).get(name), alive=[am])
+            self.assertIn(certificates.UNKNOWN if name == "other-ca" else ACCEPTED, verdict, name)
+        self.assertEqual(resumed, [False, True, True, False])
+        self.world.stop_all()
+
     def test_a_proxy_and_the_server_behind_it_are_each_checked_for_their_own_name(self):
         def connect(client):
             if target := re.match(rb"CONNECT \S+:(\d+)", client.recv(4096)):

@@ -9,6 +9,9 @@
 
 // The most calls started per loop iteration. curl sets up all new calls at once, at 25 µs each.
 #define CALLS_PER_ITERATION 32
+// An HTTPS call counts as this many, because it may begin a handshake, which takes ten times as
+// long.
+#define HTTPS_CALL_WEIGHT 4
 // The most calls started per loop iteration while responses are waiting to be read. Starting calls
 // faster than they end would open thousands of connections, and each open connection makes all
 // calls slower.
@@ -222,7 +225,7 @@ static void on_share_over(void *owner)
 static void client_pump(struct http_client *c)
 {
     while (!c->is_closing && http_queues_have_next(&c->queues)) {
-        if (c->started_count == CALLS_PER_ITERATION) {
+        if (c->started_count >= CALLS_PER_ITERATION) {
             if (!timer_is_set(&c->pump_timer))
                 timer_queue_set(&c->env->timers, &c->pump_timer, (mono_ns)uv_hrtime());
             return;
@@ -230,7 +233,7 @@ static void client_pump(struct http_client *c)
         struct http_call *call = http_queues_take_next(&c->queues);
         if (!call)
             return;
-        c->started_count++;
+        c->started_count += call->request.url.is_https ? HTTPS_CALL_WEIGHT : 1;
         call_dial_first(call);
     }
 }
@@ -523,6 +526,7 @@ void http_client_free(struct http_client *c)
     while (!list_is_empty(&c->calls))
         call_free(list_item(c->calls.next, struct http_call, in_client));
     curl_multi_cleanup(c->multi);
+    http_sessions_done(&c->sessions);
     curl_global_cleanup();
     http_auth_free(c->auth);
     timer_queue_cancel(&c->env->timers, &c->curl_timer);

@@ -12,6 +12,7 @@
 #include "base/io/http_client/http_redirect.h"
 #include "base/io/http_client/http_request.h"
 #include "base/io/http_client/http_response.h"
+#include "base/io/http_client/http_sessions.h"
 #include "base/io/http_client/http_tls.h"
 #include "base/io/http_client/http_transfer.h"
 
@@ -19,6 +20,7 @@ struct http_client {
     struct env_uv *env;
     struct http_auth *auth;
     struct http_queues queues;
+    struct http_sessions sessions;
     struct unresponsive_addrs unresponsive;
     struct list calls;    // struct http_call.in_client
     struct list finished; // calls that curl has finished, whose owners have not been called yet
@@ -28,7 +30,7 @@ struct http_client {
     // Limits on the work done in one loop iteration.
     struct iteration_hook hook;
     struct timer pump_timer; // starts more calls in the next iteration
-    uint32_t started_count;  // calls started since pump_timer fired
+    uint32_t started_count;  // the weight of the calls started since pump_timer fired
     mono_ns sockets_end;     // when this iteration's time slice for responses ends; 0: not begun
     bool is_behind;          // a ready socket was skipped for lack of time since pump_timer fired
 

@@ -3,11 +3,9 @@
 // certificate. The error texts are those of Go's crypto/tls.
 #include "base/io/http_client/http_tls.h"
 
-#include <openssl/ssl.h>
-
 #include "base/core/alloc.h"
+#include "base/core/hash.h"
 #include "base/io/http_client/http_client_internal.h"
-#include "base/io/tls/tls_policy.h"
 #include "base/io/tls/tls_trust.h"
 
 // ---- certificate files --------------------------------------------------------------------------
@@ -97,6 +95,12 @@ static str expected_name(const struct http_call *call, const SSL *ssl)
     return may_be_address(call->proxy.host) ? call->proxy.host : call->tls.host;
 }
 
+static struct tls_policy policy_of(const struct http_call *call, const SSL *ssl)
+{
+    return (struct tls_policy){
+        .trust = call->tls.trust, .name = expected_name(call, ssl), .accepts_legacy = true};
+}
+
 // Verifies the server's certificate chain. A server that renegotiates must present the same leaf
 // certificate again. That can happen after the call has ended, so the accepted leaf is kept in the
 // connection's own certificate store.
@@ -110,8 +114,7 @@ static int on_chain(X509_STORE_CTX *verification, void *context)
     if (call) {
         const SSL *ssl =
             X509_STORE_CTX_get_ex_data(verification, SSL_get_ex_data_X509_STORE_CTX_idx());
-        const struct tls_policy policy = {
-            .trust = call->tls.trust, .name = expected_name(call, ssl), .accepts_legacy = true};
+        const struct tls_policy policy = policy_of(call, ssl);
         assert(policy.name.n || does_curl_check_names(call));
         if (!tls_policy_check(&policy, X509_STORE_CTX_get0_untrusted(verification), &call->err)) {
             call->err.code = ERR_NETWORK;
@@ -126,12 +129,42 @@ static int on_chain(X509_STORE_CTX *verification, void *context)
     return true;
 }
 
+// A session is not resumed with a client certificate, which the server would then not check again.
+static void offer_session(struct http_call *call, SSL *ssl)
+{
+    if (call->proxy.is_https || SSL_get_certificate(ssl))
+        return;
+    const struct tls_policy policy = policy_of(call, ssl);
+    const struct http_url *url = &call->request.url;
+    call->tls.session_key =
+        hash_seeded(hash_seeded(url->port, url->host), policy.name) | (uint64_t)1 << 63;
+    http_sessions_offer(&call->client->sessions, call->tls.session_key, &policy, ssl,
+                        env_mono(&call->env->env));
+}
+
+void http_tls_keep_session(struct http_call *call)
+{
+    struct curl_tlssessioninfo *tls = NULL;
+    if (call->tls.session_key &&
+        curl_easy_getinfo(call->transfer.easy, CURLINFO_TLS_SSL_PTR, &tls) == CURLE_OK && tls &&
+        tls->internals)
+        http_sessions_keep(&call->client->sessions, call->tls.session_key, tls->internals,
+                           env_mono(&call->env->env));
+    call->tls.session_key = 0;
+}
+
 // Forbids renegotiation if the server lacks secure renegotiation (RFC 5746). As in Go, the
 // connection itself is accepted.
 static void on_handshake_step(const SSL *constant, int where, UNUSED int result)
 {
     SSL *ssl = (SSL *)(uintptr_t)constant;
-    if ((where & SSL_CB_HANDSHAKE_DONE) && !SSL_get_secure_renegotiation_support(ssl))
+    struct http_call *call = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
+    if ((where & SSL_CB_HANDSHAKE_START) && call)
+        offer_session(call, ssl);
+    if (!(where & SSL_CB_HANDSHAKE_DONE))
+        return;
+    SSL_CTX_set_app_data(SSL_get_SSL_CTX(ssl), NULL); // a resumed handshake skips on_chain
+    if (!SSL_get_secure_renegotiation_support(ssl))
         SSL_set_options(ssl, SSL_OP_NO_RENEGOTIATION);
 }
 
@@ -247,7 +280,7 @@ static void set_trust(struct http_call *call, const struct httpconf_tls *tls)
     curl_easy_setopt(easy, CURLOPT_PROXY_SSL_VERIFYHOST, checks_names);
     curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_tls_context);
     curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, call);
-    // No session resumption, because a resumed session skips the certificate check.
+    // curl's own session cache would skip the certificate check; see http_sessions.h.
     curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
     if (tls->insecure_skip_verify) {
         curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
@@ -283,6 +316,9 @@ void http_tls_setup(struct http_call *call)
 
 void http_tls_clear(struct http_call *call)
 {
+    if (call->tls.session_key) // there was no response, and the session may be the cause
+        http_sessions_drop(&call->client->sessions, call->tls.session_key);
+    call->tls.session_key = 0;
     tls_trust_unref(take(&call->tls.trust));
 }
 
