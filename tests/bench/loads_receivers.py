@@ -10,19 +10,23 @@ import sites
 from harness import Alertmanager, wait_for
 from loads_alertmanager import alertmanager, cpu_of, expect, wait_rest
 from mail_server import make_certificate
-from measuring import Trial, load, peak_mb
+from measuring import Trial, load, memory_mb, peak_mb
 from receiver import Receiver
 
 NEW_CONNECTIONS = 300
 KEPT_ROUNDS, KEPT_PER_ROUND = 100, 20
+MANY_RECEIVERS, MANY_GROUPS = 3_000, 5_000
 WAITING_GROUPS, WAITING_SECONDS = 15_000, 10
 
 
 def start(t: Trial, receiver: Receiver, kind: str = "webhook") -> Alertmanager:
     integration = {"webhook": {"url": receiver.url}, "slack": {"api_url": receiver.url, "channel": "#alerts"}}[kind]
-    am = alertmanager(t, json.dumps({
-        "route": {"receiver": "team", "group_by": ["..."], "group_wait": "0s"},
-        "receivers": [{"name": "team", f"{kind}_configs": [integration]}]}), kind)
+    return start_with(t, kind, {"route": {"receiver": "team", "group_by": ["..."], "group_wait": "0s"},
+                                "receivers": [{"name": "team", f"{kind}_configs": [integration]}]})
+
+
+def start_with(t: Trial, name: str, config: dict) -> Alertmanager:
+    am = alertmanager(t, json.dumps(config, indent=1), name)
     # Go ignores the machine's openssl.cnf, so OpenSSL gets its defaults too, and both use the same key exchange.
     am.argv = ["env", "OPENSSL_CONF=/dev/null", f"SSL_CERT_FILE={os.path.join(t.world.folder, 'bundle.crt')}", *am.argv]
     return am.start()
@@ -99,5 +103,26 @@ def waiting(t: Trial) -> None:
         time.sleep(WAITING_SECONDS)
         t.add("peak of memory with 15,000 groups for a receiver that takes 1 s", "MB", peak_mb(am), most=64,
               ratio_most=0.2)
+        t.add_turns(am.address)
+        am.kill()
+
+
+@load("alertmanager/receivers")
+def many_receivers(t: Trial) -> None:
+    """Each receiver has a route and a webhook over HTTPS, and all groups are due at once."""
+    with Receiver(server_tls(t), delay=0.2).running() as receiver:
+        names = [f"team-{i}" for i in range(MANY_RECEIVERS)]
+        am = start_with(t, "am", {
+            "route": {"receiver": names[0], "group_by": ["..."], "group_wait": "0s",
+                      "routes": [{"matchers": [f'team="{name}"'], "receiver": name} for name in names]},
+            "receivers": [{"name": name, "webhook_configs": [{"url": receiver.url + name}]} for name in names]})
+        t.add("memory with 3,000 receivers and routes", "MB", memory_mb(am))
+        for first in range(0, MANY_GROUPS, 500):
+            am.post_alerts([{"labels": {"alertname": "Down", "instance": str(n), "team": names[n % MANY_RECEIVERS]}}
+                            for n in range(first, first + 500)])
+        wait_for("the notifications", lambda: receiver.count >= MANY_GROUPS, seconds=120, alive=[am])
+        wait_rest(am)
+        t.add("peak of memory when 5,000 groups notify them at once", "MB", peak_mb(am))
+        t.add("memory after that", "MB", memory_mb(am))
         t.add_turns(am.address)
         am.kill()
