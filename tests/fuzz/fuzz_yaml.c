@@ -24,37 +24,35 @@ struct doc {
 };
 
 static const struct yaml_struct ITEM = {
-    "item",
-    sizeof(struct item),
-    (const struct yaml_field[]){
-        YAML_FIELD(struct item, text, "x", YAML_T_STR, .is_omitted_when_empty = true),
-        YAML_FIELD(struct item, number, "i", YAML_T_INT),
-        YAML_FIELD(struct item, flag, "b", YAML_T_BOOL),
-        YAML_FIELD(struct item, ratio, "f", YAML_T_FLOAT),
-        {0},
-    },
-    NULL,
-    NULL,
+    .type_name = "item",
+    .bytes = sizeof(struct item),
+    .fields =
+        (const struct yaml_field[]){
+            YAML_FIELD(struct item, text, "x", YAML_T_STR, .is_omitted_when_empty = true),
+            YAML_FIELD(struct item, number, "i", YAML_T_INT),
+            YAML_FIELD(struct item, flag, "b", YAML_T_BOOL),
+            YAML_FIELD(struct item, ratio, "f", YAML_T_FLOAT),
+            {0},
+        },
 };
 
 static const struct yaml_struct DOC = {
-    "doc",
-    sizeof(struct doc),
-    (const struct yaml_field[]){
-        YAML_FIELD(struct doc, text, "s", YAML_T_STR),
-        YAML_FIELD(struct doc, list, "l", YAML_T_STRS),
-        YAML_FIELD(struct doc, flow, "w", YAML_T_STRS, .is_flow = true),
-        YAML_FIELD(struct doc, map, "m", YAML_T_STR_MAP),
-        YAML_FIELD(struct doc, flow_map, "n", YAML_T_STR_MAP, .is_flow = true),
-        YAML_FIELD(struct doc, one, "o", YAML_T_STRUCT, .sub = &ITEM),
-        YAML_FIELD(struct doc, ptr, "p", YAML_T_PTR, .sub = &ITEM),
-        YAML_FIELD(struct doc, many, "q", YAML_T_LIST, .sub = &ITEM),
-        YAML_FIELD(struct doc, pointers, "r", YAML_T_PTR_LIST, .sub = &ITEM),
-        YAML_FIELD(struct doc, any, "a", YAML_T_NODE, .is_hidden = true),
-        {0},
-    },
-    NULL,
-    NULL,
+    .type_name = "doc",
+    .bytes = sizeof(struct doc),
+    .fields =
+        (const struct yaml_field[]){
+            YAML_FIELD(struct doc, text, "s", YAML_T_STR),
+            YAML_FIELD(struct doc, list, "l", YAML_T_STRS),
+            YAML_FIELD(struct doc, flow, "w", YAML_T_STRS, .is_flow = true),
+            YAML_FIELD(struct doc, map, "m", YAML_T_STR_MAP),
+            YAML_FIELD(struct doc, flow_map, "n", YAML_T_STR_MAP, .is_flow = true),
+            YAML_FIELD(struct doc, one, "o", YAML_T_STRUCT, .sub = &ITEM),
+            YAML_FIELD(struct doc, ptr, "p", YAML_T_PTR, .sub = &ITEM),
+            YAML_FIELD(struct doc, many, "q", YAML_T_LIST, .sub = &ITEM),
+            YAML_FIELD(struct doc, pointers, "r", YAML_T_PTR_LIST, .sub = &ITEM),
+            YAML_FIELD(struct doc, any, "a", YAML_T_NODE, .is_hidden = true),
+            {0},
+        },
 };
 
 static bool read_doc(str text, bool is_lenient, struct arena *mem, struct doc *ret)
