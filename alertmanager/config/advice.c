@@ -37,6 +37,7 @@ static const struct {
     {"UTF-8 octet", "save the file as UTF-8"},
     {"control characters", "remove the character, which may be invisible"},
     {"more than one document", "remove the \"---\" and join the lists, or use one file for each"},
+    {"the included file ", "restore its content, remove it, or write a comment into it"},
     {"yaml: ", QUOTE_IT},
 
     {"already set in", "remove one of the two; a new item of a list begins with \"- \""},
@@ -254,6 +255,8 @@ static str advice_for_key(const struct yaml_error *e, struct arena *mem)
     if (e->unknown_in == &CONFIG_PART_YAML && yaml_struct_field(&CONFIG_YAML, s.written))
         return arena_printf(mem, "only the main file has this key; an included file has %.*s",
                             STR(buf_str(&s.all)));
+    if (e->unknown_in == &CONFIG_YAML && str_eq(s.written, S("routes")))
+        return S("move it under \"route:\"; or, if this file is included, check the main file");
     if (s.nearest.n)
         return arena_printf(mem, "did you mean \"%.*s\"?", STR(s.nearest));
     if (s.count > KEYS_LISTED_MAX)

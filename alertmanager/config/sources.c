@@ -12,6 +12,7 @@
 struct includes {
     struct env *env;
     struct arena *mem;
+    struct str_list patterns;
     struct map seen; // the paths so far, which are `str *`
 };
 
@@ -20,10 +21,16 @@ static bool is_path(const void *item, const void *key)
     return str_eq(*(const str *)item, *(const str *)key);
 }
 
-static bool is_new(struct includes *in, str path)
+static str without_dot(str path)
 {
     while (str_starts(path, S("./")))
         path = str_skip(path, 2);
+    return path;
+}
+
+static bool is_new(struct includes *in, str path)
+{
+    path = without_dot(path);
     if (map_find(&in->seen, xxh64(path), is_path, &path))
         return false;
     str *kept = arena_new(in->mem, str);
@@ -59,7 +66,17 @@ static bool has_wildcard(str pattern)
            str_find(pattern, '[') != STR_NONE;
 }
 
-// Lists the files that a pattern adds. A plain name counts even if the file does not exist.
+static bool is_named(const struct includes *in, str path)
+{
+    for (size_t i = 0; i < in->patterns.count; i++) {
+        if (str_eq(without_dot(in->patterns.items[i]), without_dot(path)))
+            return true;
+    }
+    return false;
+}
+
+// Lists the files that a pattern adds. A plain name counts even if the file does not exist, and
+// decides the file's position even if a wildcard before it matches too.
 static bool find_included(struct includes *in, str pattern, struct str_list *ret, struct err *err)
 {
     struct str_list found = {&pattern, 1};
@@ -68,8 +85,10 @@ static bool find_included(struct includes *in, str pattern, struct str_list *ret
         return false;
     *ret = (struct str_list){arena_array(in->mem, str, found.count), 0};
     for (size_t i = 0; i < found.count; i++) {
-        if (!is_hidden(found.items[i], pattern) && is_new(in, found.items[i]))
-            ret->items[ret->count++] = found.items[i];
+        str path = found.items[i];
+        bool is_elsewhere = !str_eq(path, pattern) && is_named(in, path);
+        if (!is_elsewhere && !is_hidden(path, pattern) && is_new(in, path))
+            ret->items[ret->count++] = path;
     }
     return in->seen.count <= CONFIG_FILES_MAX ||
            err_set(err, ERR_LIMIT, "too many files: the limit is %d", CONFIG_FILES_MAX);
@@ -120,12 +139,16 @@ static void fail_parse(struct reader *r, const struct yaml_source *source,
 }
 
 // Upstream ignores all but the first document of a file. In an included file, that would drop
-// routes without a word.
+// routes without a word. So would an empty file, which is what a failed `generate > file` leaves.
 static bool parse_included(struct reader *r, struct yaml_source *source,
                            const struct yaml_options *opt, struct err *err)
 {
     struct yaml_node **documents;
     size_t count;
+    if (str_trim(source->text).n == 0) {
+        *opt->ret_error_place = (struct yaml_error_place){1, 1, 0};
+        return err_set(err, ERR_INVALID, "the included file %.*s is empty", STR(source->path));
+    }
     if (!yaml_parse_all(source->text, opt, r->includes.mem, &documents, &count, err))
         return false;
     for (size_t i = 0; i < count; i++) {
@@ -206,7 +229,7 @@ bool config_sources_read(str text, str path, const struct config_options *opt, s
                        .nodes_left = YAML_NODES_MAX};
     add_source(&r, path, text, &CONFIG_YAML);
     is_new(&r.includes, path);
-    ret->patterns = config_sources_patterns(ret, "include", mem);
+    ret->patterns = r.includes.patterns = config_sources_patterns(ret, "include", mem);
     for (size_t i = 0; i < ret->patterns.count; i++)
         read_pattern(&r, top_level_list(ret, "include")->items[i], ret->patterns.items[i]);
     map_done(&r.includes.seen);
@@ -257,7 +280,7 @@ uint64_t config_files_digest_now(struct env *env, str path, struct str_list incl
                                  struct str_list templates)
 {
     struct arena mem = {0};
-    struct includes in = {.env = env, .mem = &mem};
+    struct includes in = {.env = env, .mem = &mem, .patterns = includes};
     struct str_list paths = {&path, 1};
     uint64_t sum = digest_now(env, paths);
     is_new(&in, path);

@@ -40,6 +40,8 @@ static bool check_block(struct yaml_binder *b, const struct yaml_node *block, bo
 
 static bool bind_blocks(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
+    if (node->count == 1 && yaml_get(node, S("blocks"))) // as Slack's Block Kit Builder writes it
+        node = yaml_get(node, S("blocks"));
     if (node->kind != YAML_SEQUENCE)
         return yaml_problem(b, node, "blocks must be a list of Slack blocks");
     size_t repeated_count = 0;

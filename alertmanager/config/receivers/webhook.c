@@ -2,6 +2,7 @@
 #include "notify/integrations/webhook.h"
 
 #include "alertmanager/config/receivers/kinds.h"
+#include "base/text/web/secrets.h"
 
 // A URL that contains a template is only checked for template syntax.
 static bool bind_template_url(struct yaml_binder *b, const struct yaml_node *node, void *to)
@@ -15,8 +16,12 @@ static bool bind_template_url(struct yaml_binder *b, const struct yaml_node *nod
                       ? check_template(text, &err) || err_wrap(&err, "invalid template syntax")
                       : yaml_url_check(text, false, b->mem, &canonical, &err) ||
                             err_wrap(&err, "invalid URL");
-        if (!ok)
+        if (!ok) {
+            struct secrets secrets = {.items.mem = b->mem};
+            secrets_add(&secrets, text);
+            secrets_mask_err(&secrets, &err);
             return yaml_fail_err(b, &err);
+        }
     }
     *(struct yaml_url *)to = (struct yaml_url){text, text.n > 0};
     return true;

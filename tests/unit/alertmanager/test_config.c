@@ -506,6 +506,7 @@ static void malformed_blocks_and_labels_are_rejected(void **state)
     } cases[] = {
         {BLOCKS("'[]'"), "line 2: blocks must be a list"},
         {BLOCKS("[text]"), "needs a constant type"},
+        {BLOCKS("{\"blocks\": [{\"text\": 1}]}"), "needs a constant type"},
         {BLOCKS("[~]"), "needs a constant type"},
         {BLOCKS("[{type: '{{ 1 }}'}]"), "needs a constant type"},
         {BLOCKS("[{type: a, text: {b: 1, b: 2}}]"), "key \"b\" already set"},

@@ -189,6 +189,8 @@ static void errors_show_no_secret(void **state)
         "email_configs: [{auth_password: *hunter2}]",
         "email_configs: [{auth_password: !!int hunter2}]",
         "pagerduty_configs: [{routing_key: [hunter2]}]",
+        "webhook_configs: [{url: \"https://a/hunter2\\n\"}]",
+        "webhook_configs: [{url: 'https://a:x/hunter2'}]",
         "webhook_configs: [{url: 'http://u:hunter2@a', max_alerts: many}]",
         "webhook_configs: [{url: 'http://a', http_config: {basic_auth: hunter2}}]",
         "webhook_configs: [{url: 'http://a', http_config: {http_headers: {Host: {secrets: "
@@ -295,6 +297,9 @@ static void included_files_follow_in_order(void **state)
     check_str(merged->original, w->config->original);
     check_has(merged->original, "include", false);
     config_unref(merged);
+
+    load(w, "include: ['t/*.yml', t/a.yml]\n" TAIL); // a catch-all that the wildcard matches too
+    check_str(w->config->route->children[2]->receiver->name, S("a"));
 }
 
 static void a_duplicate_name_has_both_places(void **state)
@@ -311,6 +316,7 @@ static void nothing_that_is_included_is_dropped_silently(void **state)
 {
     static const char *const CASES[][2] = {
         {"routes: []\n---\nroutes: []\n", "a.yml:3 \n"},
+        {"\n", "a.yml:1 \n"},
         {"route: {receiver: r}\n", "a.yml:1 route\n"},
         {"include: [b.yml]\n", "a.yml:1 include\n"},
         {"routes: [null]\n", "a.yml:1 routes[0]\n"},
