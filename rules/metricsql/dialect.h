@@ -16,3 +16,7 @@ struct mql_objection {
 // `text` is an expression that mql_parse accepts.
 struct mql_objection mql_check_for_victoriametrics(const struct mql_expr *tree, struct arena *mem);
 struct mql_objection mql_check_for_prometheus(str text, struct arena *mem);
+
+// Returns the number of arguments that a function of PromQL needs, which VictoriaMetrics needs too;
+// 0 for any other name.
+size_t mql_promql_args_min(str name);

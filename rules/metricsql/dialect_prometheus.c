@@ -220,6 +220,13 @@ static const struct signature *find_signature(str name)
     return NULL;
 }
 
+size_t mql_promql_args_min(str name)
+{
+    const struct signature *s = find_signature(name);
+    size_t listed = s ? strcspn(s->args, "?*") : 0;
+    return listed - (s && s->args[listed] != '\0');
+}
+
 static enum type check_call(struct checker *c, const struct mql_expr *e)
 {
     const struct mql_call *call = &e->call;
@@ -230,7 +237,7 @@ static enum type check_call(struct checker *c, const struct mql_expr *e)
     if (call->keep_metric_names || call->limit)
         return reject(c, e, addition(c, call->limit ? S("limit") : S("keep_metric_names")));
     size_t listed = strcspn(s->args, "?*");
-    size_t least = listed - (s->args[listed] != '\0');
+    size_t least = mql_promql_args_min(call->name);
     size_t most = s->args[listed] == '*' ? SIZE_MAX : listed;
     if (call->count < least || call->count > most)
         return reject(c, e,

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds what only Prometheus has.
+// Finds what only Prometheus has, and calls that lack an argument.
 #include "rules/metricsql/dialect.h"
 #include "rules/metricsql/metricsql.h"
 #include "rules/metricsql/words.h"
@@ -9,13 +9,17 @@ struct search {
     struct mql_objection found;
 };
 
+static bool is_call(const struct mql_expr *e)
+{
+    return e->kind == MQL_CALL || e->kind == MQL_AGGREGATE;
+}
+
 // Returns the name of what VictoriaMetrics lacks in this node, or an empty text.
 static str find_addition(const struct mql_expr *e, struct arena *mem)
 {
-    bool is_call = e->kind == MQL_CALL || e->kind == MQL_AGGREGATE;
-    if (is_call && e->call.func->is_promql_only)
+    if (is_call(e) && e->call.func->is_promql_only)
         return arena_printf(mem, "the function %.*s", STR(e->call.func->name));
-    if (is_call && e->call.had_buckets_first)
+    if (is_call(e) && e->call.had_buckets_first)
         return S("histogram_quantiles with the buckets as its first argument");
     if (e->kind == MQL_DURATION && e->duration.is_computed)
         return S("arithmetic on durations");
@@ -30,15 +34,24 @@ static str find_addition(const struct mql_expr *e, struct arena *mem)
     return S("");
 }
 
+static str find_reason(const struct mql_expr *e, struct arena *mem)
+{
+    str addition = find_addition(e, mem);
+    if (addition.n)
+        return arena_printf(mem, "only Prometheus has %.*s", STR(addition));
+    if (is_call(e) && e->call.count < mql_promql_args_min(e->call.func->name))
+        return arena_printf(mem, "%.*s has too few arguments", STR(e->call.func->name));
+    return S("");
+}
+
 static void visit(void *owner, const struct mql_expr *e, UNUSED const struct mql_modifier *m)
 {
     struct search *s = owner;
-    str addition = e && s->found.text.n == 0 ? find_addition(e, s->mem) : S("");
-    if (addition.n)
+    str reason = e && s->found.text.n == 0 ? find_reason(e, s->mem) : S("");
+    if (reason.n)
         s->found = (struct mql_objection){
             e->begin, e->end,
-            arena_printf(s->mem, "VictoriaMetrics cannot run this: only Prometheus has %.*s",
-                         STR(addition))};
+            arena_printf(s->mem, "VictoriaMetrics cannot run this: %.*s", STR(reason))};
 }
 
 struct mql_objection mql_check_for_victoriametrics(const struct mql_expr *tree, struct arena *mem)

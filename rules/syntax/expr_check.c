@@ -45,9 +45,10 @@ static bool check_metricsql(enum datasource_dialect dialect, str expr, struct ar
     struct expr_remark found = {DIAGNOSTIC_WARNING, o.begin, o.end, o.text};
     if (dialect != DIALECT_UNSPECIFIED)
         return reject_for_remark(RULE_PROMETHEUS, expr, &found, err);
+    bool is_promql = mql_check_for_prometheus(expr, &scratch).text.n == 0;
     *remark = found;
-    remark->text =
-        arena_printf(mem, "%.*s; -datasource.dialect says which one you use", STR(o.text));
+    remark->text = arena_printf(mem, "%.*s%s", STR(o.text),
+                                is_promql ? "; -datasource.dialect says which one you use" : "");
     return true;
 }
 

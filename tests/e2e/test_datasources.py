@@ -205,6 +205,18 @@ class WithMocks(Case):
             self.assertRegex(output, r'(?s)typo\.yml.*(line 3|:3).*unknown datasource "ue"; ' + want)
         self.assertEqual(self.run_program("vmalert-tool", "lint", rules)[0], 0)
 
+    def test_a_variable_stays_one_value_and_must_be_set_in_a_server(self):
+        config = self.configure({"name": "eu", "url": self.eu.url, "bearer_token": "%{EU_TOKEN}"})
+        v = self.vmalert(config, rules := self.write_groups(group("B", datasource="eu")))
+        code, output = self.run_program("vmalert", *v.argv[1:])
+        self.assertNotEqual(code, 0)
+        self.assertIn("environment variable EU_TOKEN is not set", output)
+        self.assertEqual(self.run_program("vmalert", "-dryRun", config, rules)[0], 0)
+        v.argv = ["env", "EU_TOKEN=*a'b\"c", *v.argv]
+        v.start()
+        self.wait_firing({"B": "eu"})
+        self.assertEqual({query[2] for query in self.eu.queries}, {"Bearer *a'b\"c"})
+
     def test_alerts_continue_across_reloads_and_restarts(self):
         self.eu.name = "main"  # both have the same series
         v = self.vmalert(self.configure({"name": "eu", "url": self.eu.url}), self.write_groups(group("A")),

@@ -15,7 +15,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
 {
     defer(arena_done) struct arena mem = {0};
     struct err err = ERR_INIT;
-    const struct datasource_config *c = datasource_config_parse(str_from(bytes, n), &mem, &err);
+    const struct datasource_config *c =
+        datasource_config_parse(str_from(bytes, n), (struct datasource_variables){0}, &mem, &err);
     assert((c != NULL) == (err.code == ERR_NONE));
     if (!c)
         return 0;

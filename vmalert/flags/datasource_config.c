@@ -140,7 +140,26 @@ static void on_bind_error(struct yaml_binder *b, const struct yaml_error *e)
     err_wrap(first, "line %u", e->node->line);
 }
 
-static bool bind_text(str text, struct arena *mem, struct datasource_config *c, struct err *err)
+static bool expand(struct yaml_node *node, struct datasource_variables variables, struct err *err)
+{
+    // Aliases share a node, which is expanded only once.
+    if (node->kind == YAML_SCALAR && !node->is_expanded &&
+        str_find_str(node->text, S("%{")) != STR_NONE) {
+        node->is_plain = false;
+        node->is_expanded = true;
+        return variables.expand(variables.owner, &node->text, err) ||
+               err_wrap(err, "line %u", node->line);
+    }
+    yaml_each (i, node) {
+        if (!expand(node->kind == YAML_MAPPING ? node->members[i].value : node->items[i], variables,
+                    err))
+            return false;
+    }
+    return true;
+}
+
+static bool bind_text(str text, struct datasource_variables variables, struct arena *mem,
+                      struct datasource_config *c, struct err *err)
 {
     struct err first = ERR_INIT;
     struct yaml_binder binder = {.mem = mem, .user = &first, .on_error = on_bind_error};
@@ -153,17 +172,20 @@ static bool bind_text(str text, struct arena *mem, struct datasource_config *c, 
             return err_set(err, ERR_INVALID, "line %u: the file may have only one YAML document",
                            docs[i]->line);
     }
+    if (count && variables.expand && !expand(docs[0], variables, err))
+        return false;
     if (count && !yaml_bind(&binder, docs[0], &DATASOURCE_CONFIG_YAML, c, err))
         return first.code != ERR_NONE && err_set(err, first.code, "%.*s", STR(err_str(&first)));
     return c->datasources.count <= DATASOURCES_MAX ||
            err_set(err, ERR_LIMIT, "more than %d datasources", DATASOURCES_MAX);
 }
 
-const struct datasource_config *datasource_config_parse(str text, struct arena *mem,
-                                                        struct err *err)
+const struct datasource_config *datasource_config_parse(str text,
+                                                        struct datasource_variables variables,
+                                                        struct arena *mem, struct err *err)
 {
     struct datasource_config *c = arena_new(mem, struct datasource_config);
-    if (!bind_text(text, mem, c, err))
+    if (!bind_text(text, variables, mem, c, err))
         return NULL;
     c->sum = xxh64(text);
     c->choices = arena_array(mem, struct datasource_choice, c->datasources.count + 1);

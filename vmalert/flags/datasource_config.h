@@ -32,8 +32,15 @@ struct datasource_config {
     uint64_t sum;                      // a hash of the text
 };
 
+// Replaces the variables in one value of the parsed file, so that none can change its structure.
+struct datasource_variables {
+    bool (*expand)(const void *owner, str *value, struct err *err); // NULL: there are none
+    const void *owner;
+};
+
 // The result is in `mem`. Errors: those of yaml_parse, ERR_LIMIT, and "line N: …".
-const struct datasource_config *datasource_config_parse(str text, struct arena *mem,
-                                                        struct err *err);
+const struct datasource_config *datasource_config_parse(str text,
+                                                        struct datasource_variables variables,
+                                                        struct arena *mem, struct err *err);
 
 extern const struct yaml_struct DATASOURCE_CONFIG_YAML; // the file's keys

@@ -4,14 +4,27 @@
 #include "base/env/files.h"
 #include "vmalert/flags/options.h"
 
+// A check in CI may lack the variables of production, so only a server needs them all.
+static bool expand(const void *owner, str *value, struct err *err)
+{
+    const struct vmalert_options *o = owner;
+    for (str name, rest = *value; o->evaluates_rules && !o->dry_run && o->env_find;) {
+        size_t at = str_find_str(rest, S("%{"));
+        if (at == STR_NONE || !str_cut(str_skip(rest, at + 2), '}', &name, &rest))
+            break;
+        if (!o->env_find(o->env_owner, arena_c(o->mem, name)))
+            return err_set(err, ERR_NOT_FOUND, "environment variable %.*s is not set", STR(name));
+    }
+    struct buf expanded = {.mem = o->mem};
+    buf_put_expanded(&expanded, *value, o);
+    *value = buf_str(&expanded);
+    return true;
+}
+
 static bool read_text(struct env *env, const struct vmalert_options *o, struct buf *out,
                       struct err *err)
 {
-    defer(buf_done) struct buf raw = {0};
-    if (!env_file_read(env, o->datasource_config, DATASOURCE_CONFIG_BYTES_MAX, &raw, err))
-        return false;
-    buf_put_expanded(out, buf_str(&raw), o);
-    return true;
+    return env_file_read(env, o->datasource_config, DATASOURCE_CONFIG_BYTES_MAX, out, err);
 }
 
 bool vmalert_read_datasources(struct env *env, struct vmalert_options *o, struct err *err)
@@ -22,7 +35,8 @@ bool vmalert_read_datasources(struct env *env, struct vmalert_options *o, struct
     if (o->datasource_config.n == 0)
         return true;
     if (read_text(env, o, &text, err))
-        o->datasources = datasource_config_parse(buf_str(&text), o->mem, err);
+        o->datasources = datasource_config_parse(
+            buf_str(&text), (struct datasource_variables){expand, o}, o->mem, err);
     return o->datasources ||
            err_wrap(err, "cannot load -datasource.config \"%.*s\"", STR(o->datasource_config));
 }

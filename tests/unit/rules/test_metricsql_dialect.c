@@ -100,7 +100,6 @@ static void prometheus_converts_no_types(void **state)
         {"rate(a)", "a", "argument 1 of rate must be a range vector"},
         {"sum(a[5m])", "a[5m]", "must be an instant vector, but is a range"},
         {"sum(a, b)", "sum(a, b)", "too many"},
-        {"clamp_max(a)", "clamp_max(a)", "too few"},
         {"topk(n, a)", "n", "must be a scalar"},
         {"rate(sum(a)[5m])", "sum(a)[5m]", "only a selector can have a range"},
         {"sum(a) offset 1h", "sum(a) offset 1h", "must follow a selector"},
@@ -116,6 +115,16 @@ static void prometheus_converts_no_types(void **state)
     check_rows(ROWS, ARRAY_LEN(ROWS), false);
 }
 
+static void neither_runs_a_call_that_lacks_an_argument(void **state)
+{
+    (void)state;
+    defer(arena_done) struct arena mem = {0};
+    const struct row row = {"1 + histogram_quantile(a)", "histogram_quantile(a)", "too few"};
+    check_objection(&row, mql_check_for_prometheus(str_c(row.expr), &mem));
+    check_objection(&row,
+                    mql_check_for_victoriametrics(mql_parse(str_c(row.expr), &mem, NULL), &mem));
+}
+
 int test_metricsql_dialect(void)
 {
     const struct CMUnitTest tests[] = {
@@ -123,6 +132,7 @@ int test_metricsql_dialect(void)
         cmocka_unit_test(victoriametrics_lacks_the_additions_of_promql),
         cmocka_unit_test(prometheus_lacks_the_additions_of_metricsql),
         cmocka_unit_test(prometheus_converts_no_types),
+        cmocka_unit_test(neither_runs_a_call_that_lacks_an_argument),
     };
     return run_group("metricsql_dialect", tests);
 }

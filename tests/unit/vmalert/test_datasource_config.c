@@ -17,7 +17,8 @@
 static const struct datasource_config *parse(str text, const char *want_error, struct arena *mem)
 {
     struct err err = ERR_INIT;
-    const struct datasource_config *config = datasource_config_parse(text, mem, &err);
+    const struct datasource_config *config =
+        datasource_config_parse(text, (struct datasource_variables){0}, mem, &err);
     check_err(&err, want_error);
     return config;
 }
