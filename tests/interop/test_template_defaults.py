@@ -35,6 +35,11 @@ def as_newer(name, text):
     return LICENCE.sub("\n", text).replace('"http://schema.org/', '"https://schema.org/')
 
 
+def as_intended(text):
+    """Only a notification that Tocsin has shortened is firing without a firing alert. Its title has no count."""
+    return text.replace("[FIRING:0]", "[FIRING]")
+
+
 def first_difference(ours, theirs):
     if ours is None or theirs is None:
         return "ours is missing" if ours is None else "theirs is missing"
@@ -121,7 +126,7 @@ def main():
             return
         our_parts, their_parts = sections(our_out), sections(their_out)
         for name in names:
-            our_part, their_part = our_parts.get(name), as_newer(name, their_parts[name])
+            our_part, their_part = our_parts.get(name), as_intended(as_newer(name, their_parts[name]))
             if our_part != their_part:
                 failures.append("%s, %s, data %s\n  %s" % (
                     name, "html" if is_html else "text", json.dumps(sets[number])[:1000], first_difference(our_part, their_part)))
