@@ -135,7 +135,7 @@ if(BUILD_TESTING)
   need(PROGRAM PYTHON3 python3 python3)
 endif()
 if(missing)
-  message(FATAL_ERROR "Missing or too old (with Debian's packages):${missing}\nThe static programs need none of these: see docs/install.md")
+  message(FATAL_ERROR "Missing or too old (with Debian's packages):${missing}\nThe static programs need none of these: see docs/guides/install.md")
 endif()
 
 # ---- our libraries -------------------------------------------------------------------------

@@ -20,7 +20,7 @@
 //   CHANNEL_ACKS, CHANNEL_HISTORY   Tocsin peers with that feature. They work as CHANNEL_ALERTS.
 //
 // Thread: core. Callbacks come from the event loop, never from inside a channel_* call, and may
-// make such calls. Design: gossip/replication/replication.h. Wire: docs/wire/gossip.md.
+// make such calls. Design: gossip/replication/replication.h. Wire: docs/internals/wire/gossip.md.
 #pragma once
 #include "base/core/buf.h"
 #include "base/core/err.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // alert_replica.h: encodes and decodes a replica, which is the copy of an alert and its merge state
-// that one peer sends to another. Layout: docs/wire/alerts.md.
+// that one peer sends to another. Layout: docs/internals/wire/alerts.md.
 //
 // A record contains the offset between the sending peer's wall clock and its monotonic clock. The
 // receiving peer knows the offset between the two monotonic clocks. From both it computes the time

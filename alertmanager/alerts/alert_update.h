@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // alert_update.h: how a post, or a peer's copy of an alert, changes the stored alert.
 //
-// docs/delivery.md has the principles. In short, the posts of a single sender have the same effect
-// as in upstream, and no rule estimates how often a sender posts. The tables use these terms:
+// docs/internals/delivery.md has the principles. In short, the posts of a single sender have the
+// same effect as in upstream, and no rule estimates how often a sender posts. The tables use these
+// terms:
 //
 //   report      a post whose endsAt is in the future
 //   resolution  a post whose endsAt has passed

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The tables of amtool history. The members of each kind of event are listed in docs/history.md.
+// The tables of amtool history. The members of each kind of event are listed in
+// docs/reference/history.md.
 #include "alertmanager/amtool/cells.h"
 
 // The last column of an event: its subject, a colon, and clauses separated by semicolons. It is not

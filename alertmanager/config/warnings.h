@@ -2,7 +2,7 @@
 // warnings.h: finds the mistakes in a valid configuration that lose notifications.
 //
 // A check warns only about what follows from the configuration alone, so it misses a mistake rather
-// than reporting a correct route. docs/config-warnings.md describes the checks.
+// than reporting a correct route. docs/reference/config-warnings.md describes the checks.
 //
 // Time is about linear in the size of the configuration, and WARNING_STEPS_MAX bounds it where it
 // is not. A check that reaches one of the limits adds a finding of level "info" that says so.

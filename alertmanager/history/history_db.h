@@ -10,7 +10,8 @@
 //
 // Errors are sticky: after the first one every call does nothing, until history_db_end reports it.
 //
-// Thread: one worker at a time. Memory: HISTORY_DB_CACHE_KIB. Schema: docs/wire/history.md.
+// Thread: one worker at a time. Memory: HISTORY_DB_CACHE_KIB. Schema:
+// docs/internals/wire/history.md.
 #pragma once
 #include "alertmanager/history/history_event.h"
 #include "base/core/map.h"

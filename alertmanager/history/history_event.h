@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // history_event.h: one event of the history, as it is queued, stored, sent to peers and shown.
 //
-// Thread: any. Wire: protobuf, docs/wire/history.md.
+// Thread: any. Wire: protobuf, docs/internals/wire/history.md.
 #pragma once
 #include "base/core/time.h"
 #include "base/model/labels.h"

@@ -8,7 +8,7 @@
 // Rows that a peer has imported are offered too, so the cluster keeps the events of a peer that is
 // gone, and a new peer gets them all. One message per pair of peers is under way at a time.
 //
-// Thread: core. Wire: docs/wire/history.md.
+// Thread: core. Wire: docs/internals/wire/history.md.
 #pragma once
 #include "alertmanager/history/history.h"
 

@@ -11,7 +11,8 @@
 // acknowledgement's own would have been. If it is unclear whether a firing alert is the
 // acknowledged episode, it counts as a new one that is not acknowledged.
 //
-// Thread: core. Memory: about 200 bytes per alert, beside its record. Wire: docs/wire/acks.md.
+// Thread: core. Memory: about 200 bytes per alert, beside its record. Wire:
+// docs/internals/wire/acks.md.
 #pragma once
 #include "alertmanager/states/alert.h"
 #include "alertmanager/states/journal/store.h"

@@ -26,7 +26,8 @@
 // While disk writes fail, alerts are kept in memory only. No POST waits for the disk longer than
 // JOURNAL_RESPONSE_MAX.
 //
-// Files: "<storage.path>/alerts.state" and journals beside it; see journal.h, docs/wire/alerts.md.
+// Files: "<storage.path>/alerts.state" and journals beside it; see journal.h,
+// docs/internals/wire/alerts.md.
 // Thread: core. Memory: nothing per alert once they are restored.
 #pragma once
 #include "alertmanager/states/journal/journal.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // alert_wire.h: encodes an alert as a record for the alerts' journal and snapshot. Only Tocsin
-// reads this format. Layout: docs/wire/alerts.md.
+// reads this format. Layout: docs/internals/wire/alerts.md.
 //
 // Thread: core. Encoding allocates nothing; decoding borrows from the record.
 #pragma once

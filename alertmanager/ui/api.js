@@ -116,7 +116,7 @@ import { iso, setServerTime } from "./time.js";
  * }} Status */
 /** @typedef {{ kind: string, name: string, since?: string, meaning: string, error?: string }} Trouble */
 
-/** The members of each kind are in docs/history.md.
+/** The members of each kind are in docs/reference/history.md.
  * @typedef {{ kind: string, time: string }
  *     & Partial<Record<"labels" | "annotations" | "groupLabels" | "inhibitedBy", Labels>>
  *     & Partial<Record<"firing" | "resolved" | "attempts" | "lost", number>>

@@ -38,7 +38,7 @@ function viewWarnings(root, warnings) {
     const others = warnings.filter((w) => !w.route || !shown.has(w.route)), inTree = warnings.length - others.length;
     return warnings.length > 0 && panel("Configuration warnings", others.map(viewWarning),
         h("p.soft", null, inTree > 0 && `The tree shows ${counted(inTree, "warning")} about routes. `,
-            h("a", { href: "manual/config-warnings.md", target: "_blank" }, "What the warnings mean")));
+            h("a", { href: "manual/reference/config-warnings.md", target: "_blank" }, "What the warnings mean")));
 }
 
 /** @param {Route} route @param {ConfigWarning[]} warnings @returns {Child} */

@@ -3,7 +3,7 @@
 // journals. A record above FRAMES_RECORD_BYTES_MAX is not kept, with a warning; after a restart it
 // is rebuilt from the notification log.
 //
-// Thread: core. Layout: docs/wire/ledger.md.
+// Thread: core. Layout: docs/internals/wire/ledger.md.
 #pragma once
 #include "alertmanager/states/journal/journal.h"
 #include "notify/ledger/ledger.h"

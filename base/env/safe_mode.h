@@ -2,8 +2,8 @@
 // safe_mode.h: how much stored state a server trusts after repeated crashes.
 //
 // Stored state may trigger the same bug at every start, and peers pass their state on to each
-// other. A server that keeps crashing therefore loads less of its state. docs/crashes.md says what
-// each level leaves out.
+// other. A server that keeps crashing therefore loads less of its state. docs/reference/crashes.md
+// says what each level leaves out.
 #pragma once
 #include "base/core/time.h"
 

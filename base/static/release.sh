@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Makes the files of a release in build/dist, on Debian 12: see docs/install.md.
+# Makes the files of a release in build/dist, on Debian 12: see docs/guides/install.md.
 #
 #   release.sh                       the static programs for amd64 and arm64, the sources, and checksums
 #   release.sh --no-sources arm64    only that tarball, for your own use: the LGPL lets you pass it on only with the sources

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// claim_record.h: one claim (claims.h) as it is sent to the peers. Wire: docs/wire/gossip.md.
+// claim_record.h: one claim (claims.h) as it is sent to the peers. Wire:
+// docs/internals/wire/gossip.md.
 #pragma once
 #include "base/core/buf.h"
 

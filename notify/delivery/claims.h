@@ -30,8 +30,8 @@
 // Messages may be lost, late or duplicated. Peers then act as if there were no claims, or wait for
 // a lease.
 //
-// Thread: core. Wire: docs/wire/gossip.md. Memory: up to CLAIMS_MAX local claims and as many from
-// peers, about 100 bytes each.
+// Thread: core. Wire: docs/internals/wire/gossip.md. Memory: up to CLAIMS_MAX local claims and as
+// many from peers, about 100 bytes each.
 #pragma once
 #include "base/core/map.h"
 #include "base/env/waiter.h"

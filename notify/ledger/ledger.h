@@ -9,7 +9,8 @@
 // It holds hashes and times only. A resolved alert stays in its group, and so in the alert store,
 // until no record needs it.
 //
-// Thread: core. Memory: about 300 bytes per record and 32 per episode. Disk: docs/wire/ledger.md.
+// Thread: core. Memory: about 300 bytes per record and 32 per episode. Disk:
+// docs/internals/wire/ledger.md.
 #pragma once
 #include "base/core/map.h"
 #include "notify/ledger/episode.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // ledger_wire.h: the encoding of the ledger: whole records on the disk, and the summary that a log
-// entry carries to the peers. Layouts: docs/wire/ledger.md.
+// entry carries to the peers. Layouts: docs/internals/wire/ledger.md.
 #pragma once
 #include "base/text/codec/cursor.h"
 #include "notify/ledger/ledger.h"

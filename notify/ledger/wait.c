@@ -80,7 +80,8 @@ struct wait wait_advance(struct wait w, const struct wait_facts *facts, time_ns 
 // ---- in the ledger -----------------------------------------------------------------------------
 
 // A wait is stored as an episode in EPISODE_UNSENT, for which nothing is ever sent or logged. The
-// other members hold the wait (docs/wire/ledger.md), so the ledger's format needs no new kind.
+// other members hold the wait (docs/internals/wire/ledger.md), so the ledger's format needs no new
+// kind.
 
 #define WAITS_DESTINATION 0
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// datasource_choice.h: which datasource a group queries. Manual: docs/datasources.md.
+// datasource_choice.h: which datasource a group queries. Manual: docs/guides/datasources.md.
 //
 // A group uses the datasource that it names, or else the default for its type, or else that of
 // -datasource.url. Rule files call the latter DATASOURCE_DEFAULT; in a group_conf and in a

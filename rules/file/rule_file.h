@@ -6,8 +6,8 @@
 // set, unless skips_invalid is set.
 //
 // A file may also be written for Prometheus, Thanos or Mimir, or hold Kubernetes manifests
-// (rule_manifest.h, docs/rule-files.md). Error texts, IDs and defaults are upstream's. The caller
-// reads the files, so vmalert-tool and -dryRun use the same code.
+// (rule_manifest.h, docs/reference/rule-formats.md). Error texts, IDs and defaults are upstream's.
+// The caller reads the files, so vmalert-tool and -dryRun use the same code.
 #pragma once
 #include "base/core/map.h"
 #include "base/core/vec.h"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // group_state.h: the state that another vmalert needs to take a group over without a gap: the
-// alerts and the time of the next evaluation. Wire format: docs/wire/members.md.
+// alerts and the time of the next evaluation. Wire format: docs/internals/wire/members.md.
 #pragma once
 #include "rules/group/group.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // alerting_state.h: encodes and merges the alerts of a rule, for their handover from one vmalert to
-// another. Wire format: docs/wire/members.md.
+// another. Wire format: docs/internals/wire/members.md.
 #pragma once
 #include "rules/rule/alerting.h"
 
@@ -10,8 +10,8 @@ void alerting_state_put(const struct alerting_rule *r, size_t bytes_max, struct 
 // Returns whether the rule could have produced the first alert in `state`.
 bool alerting_state_fits(const struct alerting_rule *r, str state);
 
-// Encodes one alert. The state file uses this too (docs/wire/state.md), so the encoding must not
-// change.
+// Encodes one alert. The state file uses this too (docs/internals/wire/state.md), so the encoding
+// must not change.
 void alert_state_put(const struct rule_alert *a, struct buf *out);
 // Decodes and adds alerts until the quota is exceeded. Returns false if the data is malformed; some
 // alerts may have been added.

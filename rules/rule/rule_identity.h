@@ -4,7 +4,7 @@
 // The rule ID that the API shows changes with the expression, so alerts cannot be tied to it. An
 // identity instead has several parts, each a hash. To find an alert's rule, detached_adopt.c first
 // requires all parts to match, and then fewer and fewer. The hashes are stored
-// (docs/wire/state.md), so their definitions must not change.
+// (docs/internals/wire/state.md), so their definitions must not change.
 #pragma once
 #include "rules/rule/rule.h"
 

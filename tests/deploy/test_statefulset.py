@@ -25,7 +25,7 @@ OLD_RELEASE = "cdec613"
 SLOT_SECONDS, SLOTS_FIRING = 10, 12
 OUTAGE_SECONDS = 120
 PATIENCE = 300
-MANUAL = (ROOT / "docs/kubernetes.md").read_text()
+MANUAL = (ROOT / "docs/guides/kubernetes.md").read_text()
 
 # One series for each of the last slots of time.
 SLOTS = 'count_values("slot", union(%s))' % ", ".join(
@@ -254,7 +254,7 @@ class StatefulSet(unittest.TestCase):
             self.wait_slots(1)
         self.check_afterwards(first)
 
-    # ---- the commands of docs/kubernetes.md ----
+    # ---- the commands of docs/guides/kubernetes.md ----
 
     def helm_as_in_the_manual(self, given):
         command = re.findall(r"^helm upgrade .*", MANUAL, re.MULTILINE)[0]

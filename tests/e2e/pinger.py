@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A stranger who pings members of a cluster and measures how soon they acknowledge.
 
-The messages are memberlist's (docs/wire/gossip.md): a ping without a source is acknowledged to where
+The messages are memberlist's (docs/internals/wire/gossip.md): a ping without a source is acknowledged to where
 it came from, and one without a name by whoever gets it.
 """
 

@@ -12,7 +12,7 @@ from harness import alert, request, rfc3339, wait_for
 from mail_server import MailServer
 from on_call import OnCall, hosts
 
-MANUAL = pathlib.Path(__file__).parents[2] / "docs/acknowledgements.md"
+MANUAL = pathlib.Path(__file__).parents[2] / "docs/reference/acknowledgements.md"
 
 
 def recipes(sink, mail_server):

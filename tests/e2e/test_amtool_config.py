@@ -10,7 +10,7 @@ import unittest
 
 from harness import ALERTMANAGER_PACKAGED, World, alert, check_exit, free_port, wait_for
 
-PAGE = (pathlib.Path(__file__).parents[2] / "docs/config-tests.md").read_text(encoding="utf-8")
+PAGE = (pathlib.Path(__file__).parents[2] / "docs/guides/config-tests.md").read_text(encoding="utf-8")
 UNUSED = f"127.0.0.1:{free_port()}"  # No notification is due during a test.
 URL = f"http://{UNUSED}/"
 UPSTREAM_KINDS = {

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The parts of docs/delivery.md that the simulation lacks: size limits, giving up, real files and secrets."""
+"""The parts of docs/internals/delivery.md that the simulation lacks: size limits, giving up, real files and secrets."""
 
 import json
 import pathlib

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""docs/getting-started.md works as printed. Its ports are fixed, so it runs in a private network.
+"""docs/guides/getting-started.md works as printed. Its ports are fixed, so it runs in a private network.
 
 A block whose first line is "# NAME" is saved as that file. The `sh` blocks run in one shell, and a
 `text` block is the output that the block before it must print.
@@ -16,7 +16,7 @@ import unittest
 import private_network
 from harness import CRASH, VICTORIA_METRICS, World, wait_for
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/getting-started.md"
+PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/getting-started.md"
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 TIME = re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d")
 DONE = "--- block done ---\n"

@@ -2,12 +2,16 @@
 """Both programs serve the manual that their web UIs link to, and its links hold there."""
 
 import html
+import pathlib
 import re
 import shutil
 import unittest
 import urllib.parse
 
+import browser
 from harness import World, am_config, free_port, request
+
+MOVED = pathlib.Path(__file__).parents[2] / "base/manual/moved.txt"
 
 
 @unittest.skipUnless(shutil.which("cmark-gfm"), "cmark-gfm is not installed")
@@ -36,9 +40,24 @@ class Manual(unittest.TestCase):
             vmalert = world.vmalert("v", "groups: []", nowhere, [nowhere], prefix="/ops").start()
             for program, root in (am, "/am/manual/"), (vmalert, "/ops/vmalert/manual/"):
                 texts, anchors = self.crawl(program.address, root)
-                self.assertIn("<table>", texts[root + "history.md"])
+                self.assertIn("<table>", texts[root + "reference/history.md"])
                 self.assertEqual([(path, anchor) for path, anchor in anchors if f' id="{anchor}"' not in texts[path]], [])
                 self.assertEqual(request("GET", program.address, root + "absent.md").status, 404)
+
+    @unittest.skipUnless(browser.is_installed(), "chromium is not installed")
+    def test_a_former_link_leads_to_the_present_page(self):
+        moved = dict(line.split() for line in MOVED.read_text().splitlines() if not line.startswith("#"))
+        with World() as world, browser.Browser() as chromium:
+            am = world.alertmanager("a", am_config(f"http://127.0.0.1:{free_port()}"), cluster=False, prefix="/am").start()
+            for former, present in moved.items():
+                page = request("GET", am.address, "/am/manual/" + former.partition("#")[0]).text
+                self.assertIn(f'{present}"', page)
+                path, _, anchor = present.partition("#")
+                self.assertIn(f' id="{anchor}"' if anchor else "<main", request("GET", am.address, "/am/manual/" + path).text, present)
+            root = f"http://{am.address}/am/manual/"
+            for former, present in (("routing.md", "guides/routing.md"),
+                                    ("wire/gossip.md#updates", "internals/wire/gossip.md#updates")):
+                chromium.open(root + former).wait(f"location.href === '{root + present}'")
 
 
 if __name__ == "__main__":

@@ -40,7 +40,7 @@ def paragraph(program: str, lines: list, has_topics: bool) -> list:
     """A paragraph of help is an optional heading, optional prose, and optional flags."""
     parts = []
     if lines[0] == "Checks:":
-        return ["The [checks](../lint.md) are " + ", ".join(f"`{line.strip()}`" for line in lines[1:]) + "."]
+        return ["The [checks](lint.md) are " + ", ".join(f"`{line.strip()}`" for line in lines[1:]) + "."]
     if lines[0] == "Commands:":
         lines = lines[1:]
     if len(lines) > 1 and lines[1].startswith(" ") and COMMAND.fullmatch(lines[0]):

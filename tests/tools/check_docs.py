@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Checks the manual's links and index, the tests that docs/delivery.md names, and the vocabulary of docs and comments."""
+"""Checks the manual's links and index, the tests that the delivery rules name, and the vocabulary of docs and comments."""
 
 import functools
 import pathlib
@@ -129,20 +129,20 @@ def is_reported(violation: str, checker: str) -> bool:
 
 def check_guarantees() -> Iterator[str]:
     """Each guarantee has a row that names violations of the simulation's checker, and end-to-end tests."""
-    text = (DOCS / "delivery.md").read_text(encoding="utf-8")
+    text = (DOCS / "internals/delivery.md").read_text(encoding="utf-8")
     checker = "".join(path.read_text(encoding="utf-8") for path in ROOT.glob("tests/sim/alertmanager/*.c"))
     rows = {name: cells for name, *cells in re.findall(r"^\| (G\d+) \|(.*)\|(.*)\|$", text, re.MULTILINE)}
     if set(rows) != set(re.findall(r"^\| (G\d+) \w", text, re.MULTILINE)) or not rows:
-        yield "docs/delivery.md: the tables of guarantees and of tests have different rows"
+        yield "docs/internals/delivery.md: the tables of guarantees and of tests have different rows"
     for name, (violations, tests) in rows.items():
         for violation in re.findall(r"`(.*?)`", violations):
             if not is_reported(violation, checker):
-                yield f"docs/delivery.md: {name}: the simulation reports no {violation}"
+                yield f"docs/internals/delivery.md: {name}: the simulation reports no {violation}"
         for test in re.findall(r"`(.*?)`", tests):
             file, _, method = test.partition("::")
             path = ROOT / "tests/e2e" / file
             if not path.exists() or f"def {method}(" not in path.read_text(encoding="utf-8"):
-                yield f"docs/delivery.md: {name}: {test} does not exist"
+                yield f"docs/internals/delivery.md: {name}: {test} does not exist"
 
 
 def main() -> int:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """No setting only pretends to be there: each row of a table of flags or of YAML fields fills a member that
-the programs read, or docs/compatibility.md lists it. To check a value, or to give it a default, is not to read it.
+the programs read, or docs/reference/compatibility.md lists it. To check a value, or to give it a default, is not to read it.
 
     check_settings.py <build folder>
 """
@@ -47,7 +47,7 @@ def field_of(match):
 
 def listed():
     """From the page's table, in the form of IN_EFFECT: a row's first word says where the member is."""
-    section = (ROOT / "docs/compatibility.md").read_text().partition(HEADING)[2].partition("\n## ")[0]
+    section = (ROOT / "docs/reference/compatibility.md").read_text().partition(HEADING)[2].partition("\n## ")[0]
     return [(where.replace("-", "/"), name) for where, names in re.findall(r"^\| ([\w-]+)[^|]*\|([^|]*)", section, re.MULTILINE)
             for name in re.findall(r"`-*([^`]+)`", names)]
 

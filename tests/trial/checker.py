@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Judges the record of a trial by docs/delivery.md.
+"""Judges the record of a trial by docs/internals/delivery.md.
 
 Nothing here is a deadline. What must have happened is judged at checkpoints, for which the trial waits. What must not
 happen is judged against the last checkpoint, at which every peer's API showed the truth: a notification may reflect

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs random trials of three real Alertmanagers, and checks what their receivers get against docs/delivery.md.
+"""Runs random trials of three real Alertmanagers, and checks what their receivers get against docs/internals/delivery.md.
 
 A seed fixes the plan but not the timing, so a finding may take several runs to come again.
 """

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The checker reports each kind of finding in made-up records, and allows what docs/delivery.md allows."""
+"""The checker reports each kind of finding in made-up records, and allows what docs/internals/delivery.md allows."""
 
 import math
 import pathlib

@@ -2,7 +2,7 @@
 // recorded.h: runs a file of inputs with results recorded from a reference implementation.
 //
 // A case is one line of input followed by its result lines, each indented by two spaces. Empty
-// lines and lines that start with # are ignored. See docs/recorded-tests.md.
+// lines and lines that start with # are ignored. See docs/internals/recorded-tests.md.
 #pragma once
 #include <stdio.h>
 

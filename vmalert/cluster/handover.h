@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // handover.h: fetches the states of groups (rules/group/group_state.h) from other members. It
 // batches groups, and has at most one request in flight per member. Wire format:
-// docs/wire/members.md.
+// docs/internals/wire/members.md.
 //
 // A failed request is not retried here. The caller requests the group again for as long as the
 // other member reports that it evaluates the group.

@@ -4,7 +4,7 @@
 // home members. Adding or removing a member changes no other score, so only that member's groups
 // move. Healthier members replace unhealthy home members.
 //
-// Members of different releases must agree on all of this: docs/wire/members.md.
+// Members of different releases must agree on all of this: docs/internals/wire/members.md.
 #pragma once
 #include "vmalert/cluster/health.h"
 

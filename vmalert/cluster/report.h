@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // report.h: what a shard member reports about itself: its identity, the groups in its files, and
-// its progress and health for each group. Wire format: docs/wire/members.md.
+// its progress and health for each group. Wire format: docs/internals/wire/members.md.
 #pragma once
 #include "base/core/buf.h"
 #include "base/core/err.h"

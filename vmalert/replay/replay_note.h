@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // replay_note.h: the progress of a replay, saved in a file next to the remote write queues
-// (docs/wire/spool.md).
+// (docs/internals/wire/spool.md).
 #pragma once
 #include "vmalert/replay/replay.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // state_codec.h: encodes pending and firing alerts for the state file, and decodes them. The format
-// is described in docs/wire/state.md.
+// is described in docs/internals/wire/state.md.
 #pragma once
 #include "base/service/disk/file_reader.h"
 #include "rules/group/detached_alerts.h"

@@ -56,7 +56,7 @@ struct test_group { // unittest.testGroup
     bool has_start;
 };
 
-// The tool that a test file was written for. docs/rule-files.md lists the differences.
+// The tool that a test file was written for. docs/reference/rule-formats.md lists the differences.
 enum unittest_dialect { UNITTEST_VMALERT, UNITTEST_PROMTOOL };
 
 struct unittest_file { // unittest.unitTestFile

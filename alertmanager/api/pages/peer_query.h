@@ -4,8 +4,8 @@
 // A browser can seldom reach every peer, and peers do not know each other's web passwords, so they
 // query each other on their replication links. A request is repeated once, since the link to a peer
 // that has just started may not be up yet. A peer that has not responded after PEER_QUERY_TIMEOUT
-// is shown as not responding. Thread: core. Wire: docs/wire/gossip.md. Memory: bounded by the
-// limits below.
+// is shown as not responding. Thread: core. Wire: docs/internals/wire/gossip.md. Memory: bounded by
+// the limits below.
 #pragma once
 #include "base/core/list.h"
 #include "base/env/env.h"

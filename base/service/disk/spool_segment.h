@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// spool_segment.h: one file of a spool: its name and its bytes. Format: docs/wire/spool.md.
+// spool_segment.h: one file of a spool: its name and its bytes. Format:
+// docs/internals/wire/spool.md.
 #pragma once
 #include "base/core/list.h"
 #include "base/service/disk/frames.h"

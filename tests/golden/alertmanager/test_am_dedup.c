@@ -80,8 +80,8 @@ static enum notify_reason decide(const cJSON *c, const cJSON *resolved, struct a
     return plan.reason;
 }
 
-// A deliberate difference (docs/compatibility.md): a resolution is a reason exactly where the
-// destination wants it and has the alert as firing.
+// A deliberate difference (docs/reference/compatibility.md): a resolution is a reason exactly where
+// the destination wants it and has the alert as firing.
 static str expected_reason(const cJSON *c, const cJSON *resolved, struct arena *mem)
 {
     str upstream = case_get_text(c, "reason", mem);

@@ -2,7 +2,7 @@
 // waits.h: when an episode has served its wait before an escalation or a fallback.
 //
 // Each peer counts by itself, so each has its own bounds. The rules are those of
-// docs/acknowledgements.md and docs/fallback.md.
+// docs/reference/acknowledgements.md and docs/reference/fallback.md.
 #pragma once
 #include "tests/sim/alertmanager/inbox.h"
 

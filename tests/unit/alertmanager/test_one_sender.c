@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // One sender is believed: what fires is what fires in upstream, but for the exceptions that
-// docs/delivery.md lists.
+// docs/internals/delivery.md lists.
 #include "tests/unit/alertmanager/alert_peers.h"
 #include "tests/unit/alertmanager/one_sender.h"
 

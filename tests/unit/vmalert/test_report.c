@@ -37,7 +37,8 @@ static struct report_group find(const struct report *r, uint64_t key)
     return report_find_group(r, key, &at);
 }
 
-// The bytes of docs/wire/members.md: a cluster has members of two releases during a rollout.
+// The bytes of docs/internals/wire/members.md: a cluster has members of two releases during a
+// rollout.
 static void earlier_releases_get_the_first_format(void **state)
 {
     (void)state;
