@@ -465,11 +465,12 @@ class Sink:
 
     `answers` maps a path to a status code, a function from the message to one, or "never" for a receiver that
     accepts the request and then keeps silent. Only messages answered with 200 are in `messages`; all are in `attempts`.
-    `on_message` is called before the answer is sent, `on_answered` after it.
+    `body` is that of every answer. `on_message` is called before the answer is sent, `on_answered` after it.
     """
 
     def __init__(self, on_message=None, on_answered=None, host="127.0.0.1"):
         self.messages, self.attempts, self.answers = [], [], {}
+        self.body = b""
         self.lock, self.closing = threading.Lock(), threading.Event()
         sink = self
 
@@ -492,8 +493,9 @@ class Sink:
                 if answer == 200 and on_message:
                     on_message(message)
                 self.send_response(answer)
-                self.send_header("Content-Length", "0")
+                self.send_header("Content-Length", str(len(sink.body)))
                 self.end_headers()
+                self.wfile.write(sink.body)
                 if answer == 200 and on_answered:
                     on_answered(message)
 

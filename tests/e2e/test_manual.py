@@ -53,9 +53,11 @@ class Manual(unittest.TestCase):
                 page = request("GET", am.address, "/am/manual/" + former.partition("#")[0]).text
                 self.assertIn(f'{present}"', page)
                 path, _, anchor = present.partition("#")
-                self.assertIn(f' id="{anchor}"' if anchor else "<main", request("GET", am.address, "/am/manual/" + path).text, present)
+                page = request("GET", am.address, "/am/manual/" + path).text
+                self.assertIn(f' id="{anchor}"' if anchor else "<main", page, present)
             root = f"http://{am.address}/am/manual/"
             for former, present in (("routing.md", "guides/routing.md"),
+                                    ("memory.md#sizing", "guides/sizing.md#sizing"),
                                     ("wire/gossip.md#updates", "internals/wire/gossip.md#updates")):
                 chromium.open(root + former).wait(f"location.href === '{root + present}'")
 

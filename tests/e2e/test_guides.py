@@ -1,0 +1,188 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The examples of the guides do what their pages say. Only addresses, paths and timers are replaced."""
+
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import subprocess
+import unittest
+
+import yaml
+
+from harness import ALERTMANAGER_PACKAGED, Process, World, alert, am_config, free_port, holds, request, wait_for
+from mail_server import HAVE_OPENSSL, MailServer, make_certificate
+from on_call import FLAGS
+
+GUIDES = pathlib.Path(__file__).parents[2] / "docs/guides"
+
+
+def blocks(page, language):
+    return re.findall(rf"^```{language}\n(.*?)^```", (GUIDES / page).read_text(encoding="utf-8"), re.DOTALL | re.MULTILINE)
+
+
+def disk_full(ends_in=3600, **labels):
+    return alert("DiskFull", ends_in, instance="db-1", cluster="eu", **labels) | {"annotations": {"summary": "97% full"}}
+
+
+class Guides(unittest.TestCase):
+    def setUp(self):
+        self.world = self.enterContext(World())
+        self.sink = self.world.sink()
+        self.world.write("slack-url", self.sink.url("slack"))
+        self.world.write("pagerduty-key", "the-key\n")
+        self.world.write("smtp-password", "the-password\n")
+
+    def serve(self, page, *replacements, **settings):
+        """Starts Alertmanager with the page's first configuration, and these global settings."""
+        text = blocks(page, "yaml")[0].replace("/etc/alertmanager", self.world.folder)
+        for old, new in replacements:
+            self.assertIn(old, text)
+            text = text.replace(old, new)
+        config = yaml.safe_load(text)
+        config["route"] |= {"group_wait": "0s", "group_interval": "1s"}
+        config["global"] = config.get("global", {}) | {"pagerduty_url": self.sink.url("pagerduty")} | settings
+        self.world.write("alertmanager.yml", json.dumps(config))
+        return self.world.alertmanager("am", json.dumps(config), cluster=False, flags=["--web.enable-receiver-tests"]).start()
+
+    def shell(self, commands, am=None):
+        """Runs commands as a reader does who has amtool's configuration file."""
+        os.makedirs(f"{self.world.folder}/.config/amtool", exist_ok=True)
+        self.world.write(".config/amtool/config.yml", f"alertmanager.url: http://{am.address}" if am else "")
+        environment = os.environ | {"HOME": self.world.folder, "PATH": f"{self.world.programs}:{os.environ['PATH']}"}
+        done = subprocess.run(["bash", "-ec", commands], cwd=self.world.folder, env=environment, capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
+
+    def save_files(self, page):
+        for text in blocks(page, "yaml"):
+            name = re.match(r"# (\S+)", text)[1]
+            os.makedirs(os.path.dirname(f"{self.world.folder}/{name}"), exist_ok=True)
+            self.world.write(name, text)
+
+    def press_acknowledge(self, am, link):
+        self.assertTrue(link.startswith(f"http://{am.address}/?ack="), link)
+        reply = request("POST", am.address, "/api/v2/pages/acknowledge?link=" + link.partition("=")[2], {"createdBy": "ann"})
+        self.assertEqual(reply.json()["acknowledged"], 1)
+
+    def test_slack(self):
+        self.sink.body = b"ok"
+        am = self.serve("slack.md")
+        am.post_alerts([disk_full()])
+        message, = self.sink.wait(1)[0].body["attachments"]
+        self.assertEqual(message["title"], "[FIRING] DiskFull")
+        self.assertRegex(message["text"], r"^<http://\S+/#/alerts/\w+\|db-1> 97% full\n")
+        self.press_acknowledge(am, re.search(r"<(\S+)\|Acknowledge>", message["text"])[1])
+        am.post_alerts([disk_full(-0.1)])
+        self.assertEqual(self.sink.wait(2)[1].body["attachments"][0]["title"], "[RESOLVED] DiskFull")
+        self.assertIn("delivered", self.shell(blocks("slack.md", "sh")[0], am))
+
+    def test_pagerduty_closes_the_incident_of_a_silenced_alert(self):
+        am = self.serve("pagerduty.md")
+        am.post_alerts([disk_full()])
+        opened = self.sink.wait(1)[0].body
+        self.assertEqual((opened["routing_key"], opened["event_action"], opened["payload"]["summary"]),
+                         ("the-key", "trigger", "DiskFull in eu"))
+        self.assertEqual([link["text"] for link in opened["links"]], ["Acknowledge in Tocsin"])
+        self.shell("amtool silence add DiskFull --comment=maintenance --author=ann", am)
+        am.post_alerts([disk_full(-0.1)])
+        closed = self.sink.wait(2)[1].body
+        self.assertEqual((closed["event_action"], closed["dedup_key"]), ("resolve", opened["dedup_key"]))
+        self.shell(blocks("pagerduty.md", "sh")[0], am)
+        self.assertEqual([message.body["event_action"] for message in self.sink.messages[2:]], ["trigger", "resolve"])
+
+    @unittest.skipUnless(HAVE_OPENSSL, "needs openssl")
+    def test_email_with_a_link_that_acknowledges(self):
+        server = self.enterContext(MailServer(make_certificate(self.world, "mail", "IP:127.0.0.1"), password="the-password"))
+        am = self.serve("email.md", ("smtp.example.org:587", server.address),
+                        smtp_tls_config={"ca_file": f"{self.world.folder}/mail-ca.crt"})
+        am.post_alerts([disk_full()])
+        mail, = wait_for("a mail", lambda: server.mails, alive=[am])
+        self.assertEqual((mail.recipients, mail.user, mail.in_tls), (["TO:<on-call@example.org>"], "alerts@example.org", True))
+        self.press_acknowledge(am, re.search(r'href="(\S+)">Acknowledge', mail.message.get_body().get_content())[1])
+        self.assertIn("delivered", self.shell(blocks("email.md", "sh")[0], am))
+
+    def test_on_call_falls_back_and_escalates_only_what_is_not_acknowledged(self):
+        self.sink.answers["/hook/pagerduty"] = 400
+        am = self.serve("on-call.md", ("https://sms.example.org/", self.sink.url("")), ("after: 5m", "after: 1s"),
+                        ("group_wait: 15m", "group_wait: 6s"))
+        show_routes, rehearse = blocks("on-call.md", "sh")
+        self.assertRegex(self.shell(show_routes), "on-call.*team-lead")
+        am.post_alerts([disk_full(severity="page")])
+        attempt = wait_for("an attempt", lambda: self.sink.tried("/hook/pagerduty"), alive=[am])[0]
+        self.press_acknowledge(am, attempt.body["links"][0]["href"])
+        self.shell(rehearse, am)
+        self.assertIn("status code 400", self.sink.wait(1, peer="on-call", name="Rehearsal")[0].body["fallbackReason"])
+        self.sink.wait(1, peer="team-lead", name="Rehearsal")
+        self.assertEqual(self.sink.find(peer="team-lead", name="DiskFull"), [])
+
+    def test_silences_and_acknowledgements(self):
+        am = self.world.alertmanager("am", am_config(self.sink.url("team")), cluster=False).start()
+        am.post_alerts([disk_full(team="db")])
+        acknowledge, silence = blocks("silences.md", "sh")
+        self.assertIn("extending the volume", self.shell(acknowledge.partition("amtool ack undo")[0], am))
+        self.assertIn("database upgrade", self.shell(silence, am))
+
+    def test_a_split_configuration(self):
+        self.save_files("config-files.md")
+        self.assertIn("2 receivers", self.shell(blocks("config-files.md", "sh")[0]))
+
+    def test_routing_tests_in_ci(self):
+        self.save_files("config-tests.md")
+        self.assertIn("SUCCESS: 4 tests", self.shell(blocks("config-tests.md", "sh")[0]))
+
+    @unittest.skipUnless(shutil.which("prometheus"), "needs prometheus")
+    def test_two_prometheus_servers_send_one_alert(self):
+        ams = [self.world.alertmanager(name, am_config(self.sink.url(name)), cluster=False).start() for name in "ab"]
+        self.world.write("rules.yml", "groups: [{name: g, interval: 1s, rules: [{alert: Down, expr: vector(1)}]}]")
+        text, = blocks("prometheus.md", "yaml")
+        for number, am in enumerate(ams):
+            text = text.replace(f"am-{number}.example.org:9093", am.address)
+        for replica in "ab":
+            config = self.world.write(f"prometheus-{replica}.yml", text.replace("replica: a", f"replica: {replica}"))
+            address = f"127.0.0.1:{free_port()}"
+            argv = ["prometheus", f"--config.file={config}", f"--storage.tsdb.path={config}.data",
+                    f"--web.listen-address={address}", f"--web.external-url=http://{address}", "--rules.alert.resend-delay=1s"]
+            Process(self.world, "prometheus-" + replica, argv, ours=False).start()
+        senders = set()
+        wait_for("both senders", lambda: senders.update(a["generatorURL"] for a in ams[0].alerts()) or len(senders) == 2, 60)
+        for am in ams:
+            self.assertEqual([a["labels"] for a in wait_for("the alert", am.alerts)], [{"alertname": "Down", "cluster": "eu"}])
+
+    @unittest.skipUnless(os.path.exists(ALERTMANAGER_PACKAGED), "needs prometheus-alertmanager")
+    def test_one_peer_beside_upstream_and_back(self):
+        def peer(name, *flags, **options):
+            return self.world.alertmanager(name, am_config(self.sink.url(name)), flags=[*FLAGS, *flags], **options)
+
+        def join(am):
+            am.start()
+            wait_for("two peers", lambda: am.is_settled(2) and upstream.is_settled(2), alive=[am, upstream])
+            return am
+
+        upstream = peer("upstream", packaged=True).start()
+        command = next(block for block in blocks("migration.md", "sh") if "--cluster.peer-name" in block)
+        name = next(word for word in shlex.split(command) if word.startswith("--cluster.peer-name")).partition("=")[2]
+        tocsin = join(peer(name, peers=[upstream]))
+        self.assertEqual(tocsin.metric("alertmanager_peer_position"), 1)
+        firing = [disk_full()]
+        for am in upstream, tocsin:
+            am.post_alerts(firing)
+        wait_for("its decision", tocsin.knows_a_notification)
+        silence = self.shell("amtool silence add Other --comment=trial --author=ann", tocsin).strip()
+        wait_for("the silence", lambda: upstream.get("/api/v2/silence/" + silence).status == 200)
+        tocsin.stop()
+        first = join(peer("0-" + name, peers=[upstream]))
+        wait_for("the first position", lambda: first.metric("alertmanager_peer_position") == 0)
+        first.stop()
+        upstream.stop()
+        back = self.world.alertmanager(name, am_config(self.sink.url("back")), packaged=True, cluster=False).start()
+        self.assertEqual(back.get("/api/v2/silence/" + silence).status, 200)
+        back.post_alerts(firing)
+        holds("a single notification", lambda: [m.peer for m in self.sink.messages] == ["upstream"], 2,
+              seen=lambda: self.sink.messages)
+
+
+if __name__ == "__main__":
+    unittest.main()
