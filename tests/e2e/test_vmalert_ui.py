@@ -51,6 +51,11 @@ class Ui(PageTest):
         self.page.go(self.url)
         self.page.wait_text("Version vmalert-")
 
+    def test_the_root_page_leads_to_the_ui(self):
+        self.page.wait_text("api/v1/rules")
+        self.page.click("Groups", within=".panel", having="Web UI")
+        self.page.wait("location.pathname === '/ops/vmalert/groups'")
+
     def test_skipped_files(self):
         flags = ["-rule.skipInvalidFiles", "-rule=" + self.world.write("typo.yml", "groups: [{nmae: g}]")]
         vmalert = self.world.vmalert("skipping", "groups: []", self.notifier, [], flags=flags).start()
