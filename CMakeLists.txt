@@ -208,7 +208,8 @@ add_custom_command(OUTPUT ${manual}
   COMMAND ${CMAKE_COMMAND} -DCMARK=${CMARK_GFM} -DOUT=${manual} -P base/manual/embed.cmake
   DEPENDS ${pages} ${manual}.list base/text/embed_assets.cmake
   WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM)
-add_library(base_manual STATIC ${manual})
+add_library(base_manual STATIC base/manual/manual.c ${manual})
+target_link_libraries(base_manual PUBLIC base_text)
 tocsin_library(gossip gossip PROTO cluster.proto LINK base_env base_model)
 tocsin_library(rules rules LINK base_trace)
 tocsin_library(notify notify LINK base_trace)

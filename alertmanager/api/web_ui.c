@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Serves the files of ui/ and docs/, which are embedded in the program.
 #include "alertmanager/api/web.h"
+#include "base/manual/manual.h"
 #include "base/service/browser.h"
 #include "base/text/web/assets.h"
 
@@ -20,15 +21,14 @@ static size_t put_caching(struct http_header *headers, bool is_versioned)
     return 3;
 }
 
-static void serve_asset(struct web_request *r, const struct asset *assets, str path)
+static void serve_asset(struct web_request *r, const struct asset *a)
 {
-    const struct asset *a = asset_find(assets, path);
     if (!a) {
         web_reply_error(r, 404, S("404 page not found"));
         return;
     }
     struct http_header headers[7];
-    size_t count = put_caching(headers, str_starts(path, S("assets/")));
+    size_t count = put_caching(headers, str_starts(str_c(a->path), S("assets/")));
     headers[count++] = (struct http_header){S("Content-Type"), str_c(a->content_type)};
     headers[count++] = (struct http_header){S("Vary"), S("Accept-Encoding")};
     if (str_starts(str_c(a->content_type), S("text/html")))
@@ -46,11 +46,11 @@ static void serve_asset(struct web_request *r, const struct asset *assets, str p
 void web_serve_page(struct web_request *r)
 {
     str path = str_skip(r->path, 1);
-    serve_asset(r, ALERTMANAGER_UI, path.n ? path : S("index.html"));
+    serve_asset(r, asset_find(ALERTMANAGER_UI, path.n ? path : S("index.html")));
 }
 
 void web_serve_manual(struct web_request *r)
 {
     str path = str_skip(r->path, strlen("/manual/"));
-    serve_asset(r, MANUAL, path.n ? path : MANUAL_INDEX);
+    serve_asset(r, manual_find(path, r->x->mem));
 }

@@ -8,7 +8,7 @@ export NODE_PATH=build/npm/node_modules
 tool=$NODE_PATH/.bin/$1
 [ -x "$tool" ] || { echo "SKIPPED: $1 is not installed: ./check does that, from the npm registry; build/npm.log says more"; exit 77; }
 case $1 in
-eslint) "$tool" --config tests/tools/eslint.config.js base/ui alertmanager/ui vmalert/ui ;;
+eslint) "$tool" --config tests/tools/eslint.config.js base/manual base/ui alertmanager/ui vmalert/ui ;;
 tsc) "$tool" --project tests/tools/jsconfig.json ;;
 esac
 echo "$1: the pages' scripts are clean"

@@ -2,6 +2,7 @@
 // Serves the web UI. Every page is the same HTML file from ui/, into which the server writes the
 // page's name; the scripts and styles are static assets.
 #include "base/core/invariant.h"
+#include "base/manual/manual.h"
 #include "base/text/encode.h"
 #include "base/text/web/assets.h"
 #include "vmalert/web/web_api.h"
@@ -97,7 +98,7 @@ bool web_serve_ui(struct vmalert *v, struct http_exchange *x, str path)
     }
     if (str_starts(path, S("/vmalert/manual/"))) {
         str name = str_skip(path, strlen("/vmalert/manual/"));
-        serve_asset(v, x, asset_find(MANUAL, name.n ? name : MANUAL_INDEX), S("no-cache"));
+        serve_asset(v, x, manual_find(name, x->mem), S("no-cache"));
         return true;
     }
     for (size_t i = 0; i < ARRAY_LEN(PAGES); i++) {

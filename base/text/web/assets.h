@@ -14,9 +14,6 @@ struct asset {
     str gzip; // empty: not compressed
 };
 
-extern const struct asset MANUAL[]; // the pages of docs/, uncompressed; see base/manual/embed.cmake
-#define MANUAL_INDEX S("README.md")
-
 const struct asset *asset_find(const struct asset *assets, str path); // or NULL
 
 // Returns true if an Accept-Encoding header allows a coding such as "gzip". Names are compared
