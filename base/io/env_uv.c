@@ -278,6 +278,7 @@ static const struct env_ops OPS = {
 static bool process_init(struct err *err)
 {
     signal(SIGPIPE, SIG_IGN);
+    signal(SIGXFSZ, SIG_IGN); // a write beyond `ulimit -f` then fails, as on a full disk
 #ifdef M_MMAP_THRESHOLD
     // Set both thresholds to constants. Otherwise glibc raises the mmap threshold whenever a large
     // block is freed, and then no longer returns to the OS the old memory of a table that has

@@ -2,6 +2,7 @@
 """A disk that hangs: alerts are taken and told all the same, nothing is promised that is not so, and
 once the disk is back it has everything."""
 
+import resource
 import time
 import unittest
 
@@ -39,6 +40,16 @@ class Disk(unittest.TestCase):
         sink.wait(1, alive=[am])
         disk.hang()
         return am, disk
+
+    def test_a_limit_on_the_size_of_files_stops_no_notification(self):
+        with World() as world:
+            sink = world.sink()
+            am = world.alertmanager("am", am_config(sink.url("am"), group_wait="100ms"), cluster=False).start()
+            resource.prlimit(am.pid, resource.RLIMIT_FSIZE, (1 << 16, 1 << 16))
+            am.post_alerts([{**alert("Large", ends_in=600), "annotations": {"text": "x" * (1 << 17)}}])
+            sink.wait(1, alive=[am])
+            wait_for("the failed write", lambda: broken(am) > 0, alive=[am])
+            am.kill()
 
     def test_a_disk_that_hangs_for_a_while(self):
         with World() as world:
