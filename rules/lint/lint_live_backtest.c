@@ -186,7 +186,7 @@ static str describe(const struct backtest *h, struct tally t, const struct rule_
                             STR(live_duration_text(t.firing_max, mem)));
     if (t.pending_only == 0)
         return arena_printf(mem, "the alert would not have fired in the last %.*s%s", STR(period),
-                            h->with_data ? "" : ": one of its metrics had no data");
+                            h->with_data ? "" : ": one of its selectors matched nothing");
     return arena_printf(mem,
                         "the alert would not have fired in the last %.*s: it was pending %.*s, for "
                         "up to %.*s of the required %.*s",

@@ -48,7 +48,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         if (!ok)
             continue;
         check_result(&result);
-        json_parse(str_from(data, size), false, &mem, &err);
+        json_parse(str_from(data, size), true, &mem, &err); // as in Go, anything may follow
         assert(err.code != ERR_SYNTAX);
     }
     return 0;

@@ -170,8 +170,8 @@ static int run_unittest(struct program *p)
     return EXIT_FATAL;
 }
 
-// Sets vmalert's own flags to their defaults, and the callbacks of the test run.
-static bool read_defaults(struct program *p, struct err *err)
+// Sets vmalert's own flags, most of them to their defaults, and the callbacks of the test run.
+static bool prepare_options(struct program *p, struct err *err)
 {
     char *argv[] = {(char[]){"vmalert"}, NULL};
     p->vmalert = (struct vmalert_options){
@@ -219,7 +219,7 @@ static struct flags unittest_flags(struct program *p)
 static int start_unittest(struct program *p, struct err *err)
 {
     p->env = env_uv_new(&(struct env_uv_options){0}, err);
-    if (!p->env || !read_defaults(p, err))
+    if (!p->env || !prepare_options(p, err))
         return EXIT_FATAL;
     env_uv_log_sink_init(&p->sink, p->env);
     console_want_bar(&p->console, &p->sink, env_mono(p->env));

@@ -566,7 +566,7 @@ static void only_the_time_with_data_counts(void **state)
            {"absent(up{instance=\"c\"})",
             "info [] the alert would have fired once in the last 2h5m with data, for up to 2h6m"},
            {"gone > 0", "info [] the alert would not have fired in the last week: one of its "
-                        "metrics had no data"});
+                        "selectors matched nothing"});
 }
 
 static void history_is_bounded(void **state)
