@@ -39,6 +39,7 @@ static size_t compare(const struct label_list *want, const struct label_list *go
         int order = i == want->count  ? 1
                     : k == got->count ? -1
                                       : str_cmp(want->items[i].name, got->items[k].name);
+        str name = order <= 0 ? want->items[i].name : got->items[k].name;
         const struct label *w = order <= 0 ? &want->items[i++] : NULL;
         const struct label *g = order >= 0 ? &got->items[k++] : NULL;
         if (w && g && str_eq(w->value, g->value))
@@ -46,7 +47,7 @@ static size_t compare(const struct label_list *want, const struct label_list *go
         count++;
         if (!out)
             continue;
-        buf_printf(out, "\n      %s %.*s is ", kind, STR(w ? w->name : g->name));
+        buf_printf(out, "\n      %s %.*s is ", kind, STR(name));
         if (g)
             buf_put_quoted(out, g->value);
         buf_put(out, !g ? S("missing, but ") : w ? S(", but ") : S(", but it is not expected"));

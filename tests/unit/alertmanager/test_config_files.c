@@ -193,8 +193,7 @@ static void errors_show_no_secret(void **state)
         "webhook_configs: [{url: 'https://a:x/hunter2'}]",
         "webhook_configs: [{url: 'http://u:hunter2@a', max_alerts: many}]",
         "webhook_configs: [{url: 'http://a', http_config: {basic_auth: hunter2}}]",
-        "webhook_configs: [{url: 'http://a', http_config: {http_headers: {Host: {secrets: "
-        "[hunter2]}}}}]",
+        "slack_configs: [{http_config: {http_headers: {Host: {secrets: [hunter2]}}}}]",
         "telegram_configs: [{bot_token: hunter2}]",
         "telegram_configs: [{bot_token: 'hunter2${UNSET}'}]",
     };
