@@ -20,6 +20,7 @@ import time
 import harness
 import loads_alertmanager  # noqa: F401 (adds to LOADS)
 import loads_chain  # noqa: F401
+import loads_disk  # noqa: F401
 import loads_receivers  # noqa: F401
 import loads_replication  # noqa: F401
 import loads_storm  # noqa: F401

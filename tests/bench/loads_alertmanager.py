@@ -12,6 +12,7 @@ from harness import Alertmanager, wait_for
 from measuring import Stub, Trial, core_thread_seconds, cpu_seconds, load, memory_mb, peak_mb, start_seconds
 
 GROWTH_MOST = 1.5
+REST_SECONDS, REST_CPU_SECONDS = 0.2, 0.005
 FINDS_ONE = "?filter=instance%3D%2210.0.3.7:9100%22"
 
 
@@ -32,10 +33,36 @@ def cpu_of(am: Alertmanager, work: Callable[[], object]) -> float:
     return cpu_seconds(am) - before
 
 
+def settled_cpu(members: Sequence[Alertmanager]) -> float:
+    """Their CPU seconds once they have done all deferred work: flushes, snapshots, replication and the history."""
+    def rested_cpu() -> float:
+        before = sum(map(cpu_seconds, members))
+        time.sleep(REST_SECONDS)
+        after = sum(map(cpu_seconds, members))  # before the scrape, which is no part of a load
+        is_resting = after - before < REST_CPU_SECONDS * len(members)
+        return after if is_resting and not any(am.metric("tocsin_history_events_queued") for am in members) else 0
+
+    return wait_for("rest", rested_cpu, seconds=300, every=0, alive=members)
+
+
+def wait_rest(*members: Alertmanager) -> None:
+    settled_cpu(members)
+
+
+def whole_cpu_of(members: Sequence[Alertmanager], work: Callable[[], object]) -> float:
+    """The CPU seconds of the work and of all that it causes later."""
+    wait_rest(*members)
+    before = sum(map(cpu_seconds, members))
+    work()
+    cpu = settled_cpu(members) - before
+    expect("history events dropped", sum(am.metric("tocsin_history_events_dropped_total") for am in members), 0)
+    return cpu
+
+
 def post_us(am: Alertmanager, alerts: int, rounds: int = 1) -> float:
     """CPU per alert."""
     before = am.metric("alertmanager_alerts_received_total")
-    cpu = cpu_of(am, lambda: sites.post(am, alerts, rounds=rounds))
+    cpu = whole_cpu_of([am], lambda: sites.post(am, alerts, rounds=rounds))
     expect("alerts received", am.metric("alertmanager_alerts_received_total") - before, alerts * rounds)
     return cpu / (alerts * rounds) * 1e6
 
@@ -48,17 +75,12 @@ def wait_messages(am: Alertmanager, hook: Stub, count: int) -> None:
     wait_for(f"{count} messages", lambda: hook.other_requests() >= count, seconds=300, alive=[am])
 
 
-def wait_rest(am: Alertmanager) -> None:
-    """Until what the load has set off is done, a snapshot for one."""
-    wait_for("rest", lambda: cpu_of(am, lambda: time.sleep(0.2)) < 0.005, seconds=120, every=0, alive=[am])
-
-
 # ---- many alerts -------------------------------------------------------------------------------
 
 @load("alertmanager/10k")
 def few(t: Trial) -> None:
     am = alertmanager(t, sites.config()).start()
-    t.add("CPU per first arrival (ours: durable)", "µs", post_us(am, 10_000), ratio_most=0.075)
+    t.add("CPU per first arrival (ours: durable and in the history)", "µs", post_us(am, 10_000), ratio_most=0.25)
     t.add("CPU per re-posted alert", "µs", post_us(am, 10_000, rounds=5 if t.peer else 50), ratio_most=0.024)
     t.add_turns(am.address)
 
@@ -68,6 +90,7 @@ def senders(t: Trial) -> None:
     """So many connections that most are served by other loops than the core thread's."""
     am = alertmanager(t, sites.config()).start()
     sites.post(am, 10_000)
+    wait_rest(am)
     rounds, core, began = 5 if t.peer else 200, core_thread_seconds(am), time.monotonic()
     cpu = cpu_of(am, lambda: sites.post(am, 10_000, rounds=rounds, connections=64))
     t.add("alerts re-posted over 64 connections", "1/s", rounds * 10_000 / (time.monotonic() - began))
@@ -81,9 +104,9 @@ def senders(t: Trial) -> None:
 def many(t: Trial) -> None:
     am = alertmanager(t, sites.config()).start()
     rounds = 1 if t.peer else 5
-    sites.post(am, 100_000)
-    t.add("CPU per re-posted alert", "µs", post_us(am, 100_000, rounds), ratio_most=0.034)
-    t.add("memory", "MB", memory_mb(am))
+    t.add("CPU per first arrival (ours: durable and in the history)", "µs", post_us(am, 100_000), ratio_most=0.25)
+    t.add("CPU per re-posted alert", "µs", post_us(am, 100_000, rounds), ratio_most=0.02)
+    t.add("memory", "MB", memory_mb(am), ratio_most=0.15)
     t.add("listing of all", "s", statistics.median(sites.get(am, rounds=rounds)), ratio_most=0.045)
     t.add("listing with a matcher that finds one", "s", statistics.median(sites.get(am, FINDS_ONE, 5)),
           ratio_most=0.012)
@@ -96,7 +119,6 @@ def many(t: Trial) -> None:
 def million(t: Trial) -> None:
     am = alertmanager(t, sites.config()).start()
     first = post_us(am, 1_000_000)
-    wait_rest(am)
     again = post_us(am, 1_000_000)
     t.add("CPU per re-posted alert", "µs", again, most=2)
     t.add("memory", "MB", memory_mb(am), most=400)
@@ -119,7 +141,7 @@ def silences(t: Trial) -> None:
     for count, target in ((1_000, {"ratio_most": 0.015}), (10_000, {"most": 0.2})):  # the peer is cut off at 10,000
         am = alertmanager(t, sites.config(), f"am{count}").start()
         sites.post(am, 10_000)
-        making = cpu_of(am, lambda: sites.post_silences(am, count))
+        making = whole_cpu_of([am], lambda: sites.post_silences(am, count))
         listing = cpu_of(am, lambda: sites.get(am))
         t.add(f"CPU of the first listing of 10,000 alerts after {count:,} with expressions", "s", listing, **target)
         t.add_turns(am.address)
@@ -134,14 +156,14 @@ def growth(t: Trial) -> None:
     def per_alert(rules: int = 0, routes: int = 0) -> float:
         am = alertmanager(t, sites.config(rules=rules, routes=routes), f"am{rules}-{routes}").start()
         sites.post_sources(am, rules)
-        cpu = cpu_of(am, lambda: (sites.post(am, 30_000), sites.get(am)))
+        cpu = whole_cpu_of([am], lambda: (sites.post(am, 30_000), sites.get(am)))
         t.add_turns(am.address)
         return cpu / 30_000
 
     def per_group(groups: int) -> float:
         hook = Stub(t.world)
         am = alertmanager(t, sites.config(hook, "group"), f"am{groups}").start()
-        cpu = cpu_of(am, lambda: (sites.post(am, groups, groups=groups), wait_messages(am, hook, groups)))
+        cpu = whole_cpu_of([am], lambda: (sites.post(am, groups, groups=groups), wait_messages(am, hook, groups)))
         t.add_turns(am.address)
         return cpu / groups
 

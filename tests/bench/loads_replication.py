@@ -8,10 +8,11 @@ import time
 import harness
 import sites
 from harness import Alertmanager, wait_for
-from loads_alertmanager import alertmanager, cluster_of_three, expect, listed, replicates_alerts, wait_rest
-from measuring import Trial, cpu_seconds, load, run_tool
+from loads_alertmanager import alertmanager, cluster_of_three, expect, listed, replicates_alerts, wait_rest, whole_cpu_of
+from measuring import Trial, load, run_tool
 
 ALERTS = 100_000
+NEW_ALERTS = 10_000
 SILENCES = 10_000
 LATENCY_SAMPLES = 300
 RESEND_ROUNDS = 8
@@ -21,11 +22,6 @@ def wait_count(peers: list[Alertmanager], metric: str, count: int) -> None:
     for am in peers:
         wait_for(f"{metric} of {am.name} to reach {count}", lambda: am.metric(metric) >= count, seconds=300,
                  every=0.02, alive=peers)
-
-
-def wait_all_rest(peers: list[Alertmanager]) -> None:
-    for am in peers:
-        wait_rest(am)
 
 
 def replication_seconds(peers: list[Alertmanager], number: int) -> float:
@@ -46,7 +42,7 @@ def replication(t: Trial) -> None:
     peers = cluster_of_three(t, sites.config())
     sites.post(peers[0], ALERTS)
     wait_count(peers, "tocsin_alerts_stored", ALERTS)
-    wait_all_rest(peers)
+    wait_rest(*peers)
     samples = []
     for number in range(LATENCY_SAMPLES):
         time.sleep(random.uniform(0, 0.02))  # so that no sample follows a peer's timer
@@ -57,7 +53,7 @@ def replication(t: Trial) -> None:
     sites.post_silences(peers[0], 1_000)
     t.add_turns(peers[-1].address)
     peers.pop().stop()
-    wait_all_rest(peers)
+    wait_rest(*peers)
     new = alertmanager(t, sites.config(), "new", cluster=True)
     new.introduce(peers)
     began = time.monotonic()
@@ -71,13 +67,23 @@ def replication(t: Trial) -> None:
     expect("alerts listed by the new peer", listed(new), ALERTS + LATENCY_SAMPLES)
 
 
-def send_to_all(peers: list[Alertmanager], start: int) -> float:
+def send_to_all(peers: list[Alertmanager], alerts: int, start: int) -> float:
     """The CPU seconds of all peers, including what they exchange afterwards."""
-    before = sum(map(cpu_seconds, peers))
+    return whole_cpu_of(peers, lambda: [sites.post(am, alerts, start=start) for am in peers])
+
+
+@load("alertmanager/new-alerts")
+def new_alerts(t: Trial) -> None:
+    """Each peer gets each alert, as from vmalert or Prometheus."""
+    peers = cluster_of_three(t, sites.config())
+    cpu = send_to_all(peers, NEW_ALERTS, int(time.time()))
+    t.add("CPU per new alert and peer (ours: durable, replicated and in the history)", "µs",
+          cpu / (NEW_ALERTS * len(peers)) * 1e6, ratio_most=0.25)
     for am in peers:
-        sites.post(am, ALERTS, start=start)
-    wait_all_rest(peers)
-    return sum(map(cpu_seconds, peers)) - before
+        expect("alerts listed", listed(am), NEW_ALERTS)
+        if not t.peer:
+            expect("episodes in the history", sites.episodes(am), NEW_ALERTS)
+        t.add_turns(am.address)
 
 
 @load("alertmanager/resends", has_peer=False)
@@ -88,7 +94,7 @@ def resends(t: Trial) -> None:
     on = cluster_of_three(t, sites.config())
     off = cluster_of_three(t, sites.config(), "def", ["--no-cluster.replicate-alerts"])
     start = int(time.time()) - 60
-    _first_arrival, *rounds = [(send_to_all(on, start), send_to_all(off, start)) for _ in range(1 + RESEND_ROUNDS)]
+    _first_arrival, *rounds = [(send_to_all(on, ALERTS, start), send_to_all(off, ALERTS, start)) for _ in range(1 + RESEND_ROUNDS)]
     cpu_on, cpu_off = map(sum, zip(*rounds))
     t.add("CPU of three peers per alert resent to all", "µs", cpu_on / (RESEND_ROUNDS * ALERTS) * 1e6)
     t.add("the same against replication off", "×", cpu_on / cpu_off, most=1.2)
@@ -103,7 +109,7 @@ def large_silences(t: Trial) -> None:
     first, *others = peers = cluster_of_three(t, sites.config())
     for am in peers:
         sites.post(am, ALERTS)
-    wait_all_rest(peers)
+    wait_rest(*peers)
     output = run_tool(t.world, "load", "silence", first.address, "--silences", SILENCES, "--connections", 64)
     posted = time.monotonic()
     began = posted - float(output.split()[2])  # the tool builds its requests first

@@ -37,6 +37,11 @@ def get(am: harness.Alertmanager, query: str = "", rounds: int = 1) -> list[floa
     return [float(line.split()[2]) for line in lines.splitlines()]
 
 
+def episodes(am: harness.Alertmanager) -> int:
+    """How many the history has."""
+    return sum(bucket["episodes"] for bucket in am.get("/api/v2/history/summary", timeout=60).json()["buckets"])
+
+
 def post_sources(am: harness.Alertmanager, rules: int) -> None:
     """One for each rule, in another cluster than the alerts: all is looked up, and nothing is held back."""
     for first in range(0, rules, 250):

@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What alertmanager writes to its disk on an ordinary day, and how much of it the history keeps."""
+
+import itertools
+import json
+import os
+import random
+import time
+
+import harness
+import sites
+from harness import Alertmanager, rfc3339
+from loads_alertmanager import alertmanager, expect, wait_messages, wait_rest
+from measuring import Stub, Trial, load
+
+RULES, FIRING = 50, 500
+MINUTE_SECONDS = 2  # a minute of the site takes this long
+WARM_MINUTES, MINUTES = 5, 15  # the second is one --data.maintenance-interval
+# A tenth of the chart's volume of 1 GiB, without the 16 MiB of SQLite's log.
+CHART_HISTORY_BYTES = 2**30 // 10 - 16 * 2**20
+
+
+def new_alert(rule: int, number: int) -> dict:
+    instance = f"10.0.{number >> 8}.{number & 255}"
+    return {"labels": {"alertname": f"HighErrorRate{rule}", "cluster": "eu-west-1", "instance": instance + ":9100",
+                       "job": "node-exporter", "severity": "critical", "team": f"storage-{rule % 20}"},
+            "annotations": {"summary": f"error rate of {instance} is above 5%",
+                            "runbook": "https://runbooks.example.org/high-error-rate"},
+            "startsAt": rfc3339(), "endsAt": rfc3339(240), "generatorURL": f"http://vmalert.example.org/alert?id={number}"}
+
+
+# ---- bytes written -----------------------------------------------------------------------------
+
+def site_seconds(minutes: float) -> str:
+    return f"{minutes * MINUTE_SECONDS * 1000:.0f}ms"
+
+
+def written_bytes(am: Alertmanager) -> int:
+    with open(f"/proc/{am.pid}/io", encoding="ascii") as f:
+        return int(dict(line.split(": ") for line in f)["write_bytes"])
+
+
+def write_back(am: Alertmanager) -> None:
+    """As the kernel does every half minute. A page counts as written again only once it is clean."""
+    for name in "history.db", "history.db-wal":
+        with open(os.path.join(am.data, name), "rb") as f:
+            os.fdatasync(f)
+
+
+class Site:
+    """Each rule posts its alerts once a minute. In each minute two rules get a new alert, and two others resolve one."""
+
+    def __init__(self, am: Alertmanager, has_values: bool):
+        self.am, self.has_values = am, has_values
+        self.random, self.numbers = random.Random(1), itertools.count()
+        self.rules = [[new_alert(rule, next(self.numbers)) for _ in range(FIRING // RULES)] for rule in range(RULES)]
+
+    def evaluate(self, rule: int, change: str | None) -> None:
+        alerts = self.rules[rule]
+        resolved = [alerts.pop(0) | {"endsAt": rfc3339()}] if change == "resolves" else []
+        if change == "fires":
+            alerts.append(new_alert(rule, next(self.numbers)))
+        for alert in alerts:
+            alert["endsAt"] = rfc3339(240)
+            if self.has_values:
+                alert["annotations"]["description"] = f"{self.random.uniform(5, 20):.4g}% of the requests fail"
+        self.am.post_alerts(alerts + resolved)
+
+    def run(self, minutes: int) -> None:
+        began = time.monotonic()
+        for minute in range(minutes):
+            changes = dict(zip(self.random.sample(range(RULES), 4), ("fires", "resolves") * 2))
+            for rule in range(RULES):
+                time.sleep(max(0.0, began + (minute + rule / RULES) * MINUTE_SECONDS - time.monotonic()))
+                self.evaluate(rule, changes.get(rule))
+                if rule % (RULES // 2) == 0 and minute > 0:
+                    write_back(self.am)
+
+
+def megabytes_a_day(t: Trial, has_values: bool) -> float:
+    """The site's clock runs faster, and so do the default timers of the route and of the snapshots."""
+    config = json.loads(sites.config(Stub(t.world)))
+    config["route"] |= {"group_wait": site_seconds(0.5), "group_interval": site_seconds(5),
+                        "repeat_interval": site_seconds(240)}
+    am = alertmanager(t, json.dumps(config), f"am{has_values:d}")
+    am.argv.append("--data.maintenance-interval=" + site_seconds(MINUTES))
+    site = Site(am.start(), has_values)
+    site.run(WARM_MINUTES)
+    before = written_bytes(am)
+    site.run(MINUTES)
+    written = written_bytes(am) - before
+    if not written:
+        raise harness.Failure(f"the file system of {am.data} counts no writes")
+    am.kill()
+    return written * (24 * 60 / MINUTES) / 2**20
+
+
+@load("alertmanager/written", has_peer=False)
+def written(t: Trial) -> None:
+    t.add("written a day with 500 firing alerts and two new ones a minute", "MB", megabytes_a_day(t, False), most=100)
+    t.add("the same if an annotation holds a value", "MB", megabytes_a_day(t, True), most=100)
+
+
+# ---- bytes kept --------------------------------------------------------------------------------
+
+@load("alertmanager/history-size", has_peer=False)
+def history_size(t: Trial) -> None:
+    """Each alert has new labels and a group of its own, and is notified as firing and as resolved."""
+    count, step = 8_000, 100
+    hook = Stub(t.world)
+    config = json.loads(sites.config(hook, "instance"))
+    config["route"]["group_interval"] = "50ms"
+    am = alertmanager(t, json.dumps(config)).start()
+    for first in range(0, count, step):
+        alerts = [new_alert(number % RULES, number) for number in range(first, first + step)]
+        am.post_alerts(alerts)
+        wait_messages(am, hook, 2 * first + step)
+        am.get("/api/v2/history?limit=1")  # writes the starts before the ends arrive
+        am.post_alerts([alert | {"endsAt": rfc3339()} for alert in alerts])
+        wait_messages(am, hook, 2 * (first + step))
+    wait_rest(am)
+    expect("episodes in the history", sites.episodes(am), count)
+    am.stop()
+    size = os.path.getsize(os.path.join(am.data, "history.db"))
+    t.add("history of an alert with its two notifications", "bytes", size / count)
+    t.add("8,000 such alerts a day fill the chart's share in", "days", CHART_HISTORY_BYTES / size, least=30)
