@@ -186,6 +186,8 @@ static void require_room(struct history_db *db)
 
 struct history_db *history_db_new(const struct history_db_options *opt)
 {
+    // SQLite's statistics take a lock for each allocation. Only the first call has an effect.
+    sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
     struct history_db *db = mem_new(struct history_db);
     db->opt = *opt;
     db->path =
@@ -251,6 +253,9 @@ static void open_db(struct history_db *db)
         fail(db, code, sqlite3_errstr(code));
     else if (sqlite3_db_readonly(db->sqlite, "main") || is_denied(db, FILE_WAL, W_OK))
         fail(db, SQLITE_READONLY, "it can be neither written nor replaced");
+    // With partial indexes, SQLite would otherwise compile a statement anew for each `kind = ?`.
+    if (code == SQLITE_OK)
+        sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_ENABLE_QPSG, 1, NULL);
     run_all(db, SETTINGS, ARRAY_LEN(SETTINGS));
     run_pragma(db, "cache_size", -HISTORY_DB_CACHE_KIB);
     int64_t format = history_sql_number(db, history_sql(db, "PRAGMA user_version"));
