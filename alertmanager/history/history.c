@@ -16,9 +16,12 @@
 #define QUEUE_BYTES_MAX    ((uint64_t)64 << 20)
 // Memory of a queued start or end of an alert, with the referenced alert.
 #define EPISODE_BYTES  128
-#define BATCH_BYTES    ((size_t)512 << 10)
-#define BATCH_EPISODES 1024
 #define CHUNK_EPISODES 256
+#define CHUNK_BYTES    ((size_t)512 << 10)
+#define SLICE_EPISODES 1024 // how many are encoded in one event loop iteration
+// The events of a batch share the writes of index pages, so a backlog is written in large ones.
+#define BATCH_BYTES_MAX   ((uint64_t)2 << 20)
+#define BATCH_QUEUE_SHARE 8
 
 enum history_state { HISTORY_OPEN, HISTORY_DRAINING, HISTORY_CLOSING, HISTORY_CLOSED };
 
@@ -33,7 +36,7 @@ struct episode_chunk {
     struct episode_entry items[CHUNK_EPISODES];
 };
 
-struct event_chunk { // holds about BATCH_BYTES
+struct event_chunk { // holds about CHUNK_BYTES; the batch may hold more
     struct list node;
     size_t count;
     struct buf records;
@@ -192,7 +195,7 @@ void history_put(struct history *h, const struct history_event *e)
 {
     if (list_is_empty(&h->events) ||
         list_item(h->events.prev, struct event_chunk, node)->records.n >
-            BATCH_BYTES - HISTORY_EVENT_BYTES_MAX)
+            CHUNK_BYTES - HISTORY_EVENT_BYTES_MAX)
         list_append(&h->events, &mem_new(struct event_chunk)->node);
     struct event_chunk *chunk = list_item(h->events.prev, struct event_chunk, node);
     tally_subtract(h->event_bytes, chunk->records.n);
@@ -226,6 +229,8 @@ static void drop_queues(struct history *h)
 
 // ---- writing -----------------------------------------------------------------------------------
 
+// The times of an episode are exact only to a millisecond (alert_changed_at). Without the rest,
+// peers often record the same time, and need not rewrite their rows to agree on the earliest.
 static struct history_event event_of(const struct episode_entry *entry, struct arena *mem)
 {
     const struct alert *a = entry->alert;
@@ -233,14 +238,14 @@ static struct history_event event_of(const struct episode_entry *entry, struct a
     struct history_event e = {
         .kind = HISTORY_FIRING,
         .subject = a->labels->fingerprint,
-        .time = episode->began_at,
+        .time = time_truncate(episode->began_at, DUR_MS(1)),
         .labels = history_labels_of(a->labels, mem),
         .starts_at = a->starts_at.t,
         .annotations = history_labels_of(a->annotations, mem),
         .generator_url = symbol_str(a->generator_url),
     };
     if (episode->outcome != OUTCOME_FIRING) {
-        e.other_time = episode->ended_at;
+        e.other_time = time_truncate(episode->ended_at, DUR_MS(1));
         e.ends_at = a->ends_at.t;
         e.outcome = episode->outcome == OUTCOME_EXPIRED ? S("expired") : S("resolved");
     }
@@ -254,18 +259,26 @@ static struct event_chunk *take_batch(struct history *h)
         first ? list_item(first, struct event_chunk, node) : mem_new(struct event_chunk);
     tally_subtract(h->event_bytes, batch->records.n);
     h->batch_taken_at = env_mono(h->opt.env);
-    for (size_t count = 0;
-         count < BATCH_EPISODES && batch->records.n < BATCH_BYTES && !list_is_empty(&h->episodes);
-         count += CHUNK_EPISODES) {
+    return batch;
+}
+
+static bool can_add_episodes(const struct history *h)
+{
+    uint64_t bytes_max = CLAMP(queue_bytes_max(h) / BATCH_QUEUE_SHARE, CHUNK_BYTES, BATCH_BYTES_MAX);
+    return h->batch->records.n < bytes_max && !list_is_empty(&h->episodes);
+}
+
+static void add_episodes(struct history *h)
+{
+    for (size_t count = 0; count < SLICE_EPISODES && can_add_episodes(h); count += CHUNK_EPISODES) {
         struct episode_chunk *chunk = list_item(h->episodes.next, struct episode_chunk, node);
         for (size_t i = 0; i < chunk->count; i++) {
             arena_clear(&h->scratch);
             struct history_event e = event_of(&chunk->items[i], &h->scratch);
-            chunk_add(h, batch, &e);
+            chunk_add(h, h->batch, &e);
         }
         episode_chunk_free(h, chunk);
     }
-    return batch;
 }
 
 static void start_write(void *owner)
@@ -274,7 +287,11 @@ static void start_write(void *owner)
     env_timer_cancel(h->opt.env, &h->write_timer);
     if (!h->batch)
         h->batch = take_batch(h);
-    enqueue(h, &h->write);
+    add_episodes(h);
+    if (can_add_episodes(h))
+        env_timer_after(h->opt.env, &h->write_timer, 0);
+    else
+        enqueue(h, &h->write);
 }
 
 static void run_write(struct history_task *task, struct history_db *db)
@@ -285,7 +302,7 @@ static void run_write(struct history_task *task, struct history_db *db)
 // One gap event covers everything that was dropped during a storm or a disk outage.
 static void put_gap(struct history *h)
 {
-    if (h->gap.lost_count == 0 || h->stats.queued > BATCH_EPISODES)
+    if (h->gap.lost_count == 0 || h->stats.queued > SLICE_EPISODES)
         return;
     history_put(h, &h->gap);
     h->gap.lost_count = 0;
@@ -311,7 +328,7 @@ static void on_written(struct history_task *task, const struct err *err)
     else if (h->stats.queued > 0)
         env_timer_after(h->opt.env, &h->write_timer,
                         h->batch                           ? RETRY_DELAY
-                        : h->stats.queued < BATCH_EPISODES ? WRITE_DELAY
+                        : h->stats.queued < SLICE_EPISODES ? WRITE_DELAY
                                                            : 0);
 }
 

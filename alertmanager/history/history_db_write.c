@@ -6,6 +6,7 @@
 // that another has begun.
 #include "alertmanager/history/history_db_internal.h"
 #include "alertmanager/states/alert.h"
+#include "base/core/vec.h"
 #include "base/text/codec/pb.h"
 
 #define FAILURE_UPDATE_EVERY DUR_SECONDS(10)
@@ -15,11 +16,17 @@
 #define TRANSACTION_SHARE 64
 #define EXPORT_ROWS_MAX   20000
 
+struct record {
+    int64_t subject;
+    str bytes;
+};
+
 struct writer {
     struct history_db *db;
     uint64_t source;
     struct arena mem; // cleared for each event
     struct buf details;
+    VEC(struct record) records; // those of one transaction
 };
 
 struct stored {
@@ -49,17 +56,22 @@ static uint64_t source_after_merge(const struct writer *w, const struct history_
     return merged->time == given->time && merged->other_time == given->other_time ? w->source : 0;
 }
 
-static void insert(struct writer *w, const struct history_event *e, uint64_t source)
+// Stores the event under the next sequence number, in place of the row `old` if that is not NULL.
+static void store(struct writer *w, const struct history_event *e, uint64_t source,
+                  const struct stored *old)
 {
+    static const char INSERT[] = "INSERT INTO events VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?9)";
+    static const char UPDATE[] = "UPDATE events SET seq = ?1, time = ?4, other_time = ?5,"
+                                 " signature = ?6, source = ?7, details = ?9 WHERE seq = ?8";
     struct history_db *db = w->db;
     uint64_t signature =
         e->kind == HISTORY_GAP ? UINT64_MAX : e->signature | history_signature(e->labels);
-    sqlite3_stmt *s = history_sql(db, "INSERT INTO events VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+    sqlite3_stmt *s = history_sql(db, old ? UPDATE : INSERT,
                                   (int64_t)++db->status.last_seq, e->kind, (int64_t)e->subject,
-                                  e->time, e->other_time, (int64_t)signature, (int64_t)source);
-    history_sql_bind(s, 8, details_of(w, *e));
+                                  e->time, e->other_time, (int64_t)signature, (int64_t)source, old ? old->seq : 0);
+    history_sql_bind(s, 9, details_of(w, *e));
     history_sql_run(db, s);
-    if (history_kind_is_of_alert(e->kind) && e->kind != HISTORY_RESOLVED) {
+    if (!old && history_kind_is_of_alert(e->kind) && e->kind != HISTORY_RESOLVED) {
         s = history_sql(db, "INSERT OR IGNORE INTO alerts VALUES (?, ?)", (int64_t)e->subject);
         history_sql_bind(s, 2, e->labels);
         history_sql_run(db, s);
@@ -138,15 +150,13 @@ static void absorb(struct history_event *e, const struct history_event *known)
         e->other_time = e->time;
 }
 
-static void remove_episode(struct writer *w, const struct stored *episode)
+static void remove_end(struct writer *w, const struct history_event *e)
 {
-    const struct history_event *e = &episode->event;
     if (e->other_time)
         history_sql_run(
             w->db,
             history_sql(w->db, "DELETE FROM events WHERE subject = ? AND kind = ? AND time = ?",
                         (int64_t)e->subject, HISTORY_RESOLVED, e->other_time));
-    remove_row(w, episode->seq);
 }
 
 // Finds the stored HISTORY_FIRING events that `e` merges with. If `e` has no end yet, it merges
@@ -178,9 +188,11 @@ static void write_episode(struct writer *w, struct history_event *e)
         return;
     for (size_t i = 0; i < count; i++) {
         absorb(e, &same[i].event);
-        remove_episode(w, &same[i]);
+        remove_end(w, &same[i].event);
+        if (i > 0)
+            remove_row(w, same[i].seq);
     }
-    insert(w, e, source_after_merge(w, &given, e));
+    store(w, e, source_after_merge(w, &given, e), count > 0 ? &same[0] : NULL);
     if (!e->other_time)
         return;
     const struct history_event end = {.kind = HISTORY_RESOLVED,
@@ -189,7 +201,7 @@ static void write_episode(struct writer *w, struct history_event *e)
                                       .other_time = e->time,
                                       .labels = e->labels,
                                       .outcome = e->outcome};
-    insert(w, &end, source_after_merge(w, &given, &end));
+    store(w, &end, source_after_merge(w, &given, &end), NULL);
 }
 
 // ---- other events ------------------------------------------------------------------------------
@@ -242,9 +254,7 @@ static void write_event(struct writer *w, struct history_event *e)
     sqlite3_reset(s);
     if (is_known && !merge_duplicate(e, &known.event))
         return;
-    insert(w, e, source_after_merge(w, &given, e));
-    if (is_known)
-        remove_row(w, known.seq);
+    store(w, e, source_after_merge(w, &given, e), is_known ? &known : NULL);
 }
 
 // ---- batches -----------------------------------------------------------------------------------
@@ -255,17 +265,48 @@ static bool is_too_old(const struct writer *w, const struct history_event *e)
     return w->source && e->time <= history_db_complete_since(w->db);
 }
 
-static bool write_record(struct writer *w, str record)
+static bool decode(str record, struct history_event *ret)
 {
-    struct history_event e = {0};
-    if (!history_event_decode(record, &e) || e.kind == HISTORY_RESOLVED ||
-        (e.kind == HISTORY_FIRING && e.other_time && e.other_time < e.time))
-        return false;
-    if (is_too_old(w, &e))
-        return true;
+    *ret = (struct history_event){0};
+    return history_event_decode(record, ret) && ret->kind != HISTORY_RESOLVED &&
+           !(ret->kind == HISTORY_FIRING && ret->other_time && ret->other_time < ret->time);
+}
+
+static int record_cmp(const void *left, const void *right)
+{
+    const struct record *a = left, *b = right;
+    if (a->subject != b->subject)
+        return a->subject < b->subject ? -1 : 1;
+    return (a->bytes.p > b->bytes.p) - (a->bytes.p < b->bytes.p);
+}
+
+// Takes about `bytes` of the events, and sorts them by subject. A transaction then visits each page
+// of the indexes by subject once, here and at the peers that import the rows. The events of one
+// subject keep their order. Returns how many were malformed.
+static size_t take_records(struct writer *w, str *events, size_t bytes)
+{
+    size_t malformed = 0, left_after = events->n - bytes;
+    w->records.count = 0;
+    for (str record; events->n > left_after;) {
+        struct history_event e;
+        if (pb_take_record(events, HISTORY_EVENT_BYTES_MAX, &record, NULL) != PB_RECORD)
+            record = *events = S("");
+        if (decode(record, &e))
+            vec_push(&w->records, (struct record){(int64_t)e.subject, record});
+        else
+            malformed++;
+    }
+    if (w->records.count > 1)
+        qsort(w->records.items, w->records.count, sizeof(struct record), record_cmp);
+    return malformed;
+}
+
+static void write_record(struct writer *w, str record)
+{
+    struct history_event e;
     arena_clear(&w->mem);
-    (e.kind == HISTORY_FIRING ? write_episode : write_event)(w, &e);
-    return true;
+    if (decode(record, &e) && !is_too_old(w, &e))
+        (e.kind == HISTORY_FIRING ? write_episode : write_event)(w, &e);
 }
 
 size_t history_db_write(struct history_db *db, str events, uint64_t source)
@@ -274,18 +315,16 @@ size_t history_db_write(struct history_db *db, str events, uint64_t source)
     size_t malformed = 0;
     while (events.n > 0 && db->error_code == SQLITE_OK) {
         size_t bytes = MIN(events.n, db->status.bytes_max / TRANSACTION_SHARE + 1);
-        size_t left_after = events.n - bytes;
+        malformed += take_records(&w, &events, bytes);
         history_db_make_room(db, bytes);
         history_sql_run(db, history_sql(db, "BEGIN"));
-        for (str record; events.n > left_after && db->error_code == SQLITE_OK;) {
-            if (pb_take_record(&events, HISTORY_EVENT_BYTES_MAX, &record, NULL) != PB_RECORD)
-                record = events = S("");
-            malformed += !write_record(&w, record);
-        }
+        for (size_t i = 0; i < w.records.count; i++)
+            write_record(&w, w.records.items[i].bytes);
         history_sql_run(db, history_sql(db, "COMMIT"));
     }
     arena_done(&w.mem);
     buf_done(&w.details);
+    vec_done(&w.records);
     return malformed;
 }
 
