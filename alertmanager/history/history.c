@@ -20,8 +20,9 @@
 #define CHUNK_BYTES    ((size_t)512 << 10)
 #define SLICE_EPISODES 1024 // how many are encoded in one event loop iteration
 // The events of a batch share the writes of index pages, so a backlog is written in large ones.
-#define BATCH_BYTES_MAX   ((uint64_t)2 << 20)
-#define BATCH_QUEUE_SHARE 8
+#define BATCH_BYTES_MAX    ((uint64_t)2 << 20)
+#define BATCH_QUEUE_SHARE  8
+#define BACKLOG_EVENTS_MIN 10000
 
 enum history_state { HISTORY_OPEN, HISTORY_DRAINING, HISTORY_CLOSING, HISTORY_CLOSED };
 
@@ -55,6 +56,7 @@ struct history {
     struct history_event gap; // the gap event that is not queued yet, if lost_count > 0
 
     mono_ns batch_taken_at;
+    size_t backlog_count; // events written since the queues were last empty
     struct list tasks;
     struct timer write_timer, prune_timer, stop_timer;
     file_done_fn *on_closed;
@@ -66,7 +68,7 @@ struct history {
     time_ns now;
     struct history_db_status status;
     struct err error;
-    struct history_task write, prune, close;
+    struct history_task write, release, prune, close;
     struct event_chunk *batch; // kept until it has been written
     bool has_more_to_prune;
 };
@@ -264,7 +266,8 @@ static struct event_chunk *take_batch(struct history *h)
 
 static bool can_add_episodes(const struct history *h)
 {
-    uint64_t bytes_max = CLAMP(queue_bytes_max(h) / BATCH_QUEUE_SHARE, CHUNK_BYTES, BATCH_BYTES_MAX);
+    uint64_t bytes_max =
+        CLAMP(queue_bytes_max(h) / BATCH_QUEUE_SHARE, CHUNK_BYTES, BATCH_BYTES_MAX);
     return h->batch->records.n < bytes_max && !list_is_empty(&h->episodes);
 }
 
@@ -308,6 +311,26 @@ static void put_gap(struct history *h)
     h->gap.lost_count = 0;
 }
 
+static void run_release(struct history_task *task, struct history_db *db)
+{
+    history_db_drop_cache(db);
+    budget_reclaim(container_of(task, struct history, release)->opt.env->budget);
+}
+
+// Returns the memory that a backlog has used to the system, once it is written.
+static void release_after_backlog(struct history *h)
+{
+    if (h->stats.queued > 0)
+        return;
+    if (h->backlog_count > BACKLOG_EVENTS_MIN && h->state == HISTORY_OPEN)
+        enqueue(h, &h->release);
+    h->backlog_count = 0;
+}
+
+static void on_released(UNUSED struct history_task *task, UNUSED const struct err *err)
+{
+}
+
 static void on_written(struct history_task *task, const struct err *err)
 {
     struct history *h = container_of(task, struct history, write);
@@ -319,9 +342,11 @@ static void on_written(struct history_task *task, const struct err *err)
     h->stats.error = *err;
     if (err->code == ERR_NONE) {
         h->stats.written += h->batch->count;
+        h->backlog_count += h->batch->count;
         tally_subtract(h->stats.queued, h->batch->count);
         event_chunk_free(take(&h->batch));
         put_gap(h);
+        release_after_backlog(h);
     }
     if (h->state != HISTORY_OPEN)
         continue_closing(h);
@@ -424,6 +449,7 @@ struct history *history_new(const struct history_options *opt)
         .gap = {.kind = HISTORY_GAP, .subject = opt->db.seed, .peer = opt->db.peer},
         .db = history_db_new(&opt->db),
         .write = {.run = run_write, .on_done = on_written},
+        .release = {.run = run_release, .on_done = on_released},
         .prune = {.run = run_prune, .on_done = on_pruned},
         .close = {.on_done = on_db_closed},
     };

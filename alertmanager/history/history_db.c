@@ -318,6 +318,12 @@ bool history_db_end(struct history_db *db, struct history_db_status *ret, struct
     return code == SQLITE_OK;
 }
 
+void history_db_drop_cache(struct history_db *db)
+{
+    if (db->sqlite)
+        sqlite3_db_release_memory(db->sqlite);
+}
+
 // ---- pruning -----------------------------------------------------------------------------------
 
 // Drops up to PRUNE_ROWS of the oldest events before `until`. Returns false if there were none.

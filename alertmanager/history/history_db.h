@@ -55,6 +55,8 @@ bool history_db_end(struct history_db *db, struct history_db_status *ret, struct
 // Drops events that are too old or exceed the size limit. Returns true if there is more to drop.
 bool history_db_prune(struct history_db *db);
 
+void history_db_drop_cache(struct history_db *db); // frees the cached pages
+
 // ---- history_db_write.c ------------------------------------------------------------------------
 
 // Merges length-prefixed events. `source` is the ID of the database that they come from, or 0 for

@@ -66,9 +66,9 @@ static void store(struct writer *w, const struct history_event *e, uint64_t sour
     struct history_db *db = w->db;
     uint64_t signature =
         e->kind == HISTORY_GAP ? UINT64_MAX : e->signature | history_signature(e->labels);
-    sqlite3_stmt *s = history_sql(db, old ? UPDATE : INSERT,
-                                  (int64_t)++db->status.last_seq, e->kind, (int64_t)e->subject,
-                                  e->time, e->other_time, (int64_t)signature, (int64_t)source, old ? old->seq : 0);
+    sqlite3_stmt *s = history_sql(db, old ? UPDATE : INSERT, (int64_t)++db->status.last_seq,
+                                  e->kind, (int64_t)e->subject, e->time, e->other_time,
+                                  (int64_t)signature, (int64_t)source, old ? old->seq : 0);
     history_sql_bind(s, 9, details_of(w, *e));
     history_sql_run(db, s);
     if (!old && history_kind_is_of_alert(e->kind) && e->kind != HISTORY_RESOLVED) {

@@ -23,6 +23,12 @@ uint64_t budget_available(struct budget *b, enum budget_class class)
     return share - MIN(used, share);
 }
 
+void budget_reclaim(struct budget *b)
+{
+    if (b && b->reclaim)
+        b->reclaim(b->owner);
+}
+
 uint64_t budget_measure(struct budget *b)
 {
     if (!b)
@@ -47,8 +53,7 @@ bool budget_take_leaving(struct budget *b, enum budget_class class, uint64_t byt
     if (bytes >= BUDGET_STEP_BYTES || b->unmeasured >= BUDGET_STEP_BYTES - bytes)
         budget_measure(b);
     if (!fits(b, class, bytes, margin)) {
-        if (b->reclaim)
-            b->reclaim(b->owner);
+        budget_reclaim(b);
         budget_measure(b);
         if (!fits(b, class, bytes, margin))
             return false;

@@ -52,6 +52,7 @@ static inline bool budget_take(struct budget *b, enum budget_class class, uint64
 // that it was made for.
 void budget_set_reserved(struct budget *b, uint64_t *held, uint64_t bytes);
 
+void budget_reclaim(struct budget *b);     // returns freed memory to the system; NULL is fine
 uint64_t budget_measure(struct budget *b); // the bytes in use or reserved; 0 for NULL
 uint64_t budget_share(const struct budget *b, enum budget_class class); // UINT64_MAX for NULL
 uint64_t budget_available(struct budget *b, enum budget_class class);   // the share's free bytes
