@@ -221,12 +221,19 @@ static void keep_texts_without_room(struct alerts *s, struct alert *next, const 
     s->shedding.ignored_text_count++;
 }
 
+// Returns whether the texts differ by more than the current values that a resend brings.
+static bool has_new_texts(const struct alert *known, const struct alert *next)
+{
+    return !has_same_texts(known, next) &&
+           (next->ends_at.t <= alert_promised_end(known) || !alert_has_same_wording(known, next));
+}
+
 // Returns whether `next` must be written to the alert log. A resend that only moves endsAt forward
 // is not written, since a restart extends endsAt anyway. It is written if endsAt becomes earlier,
 // or much later.
 static bool is_worth_keeping(const struct alert *known, const struct alert *next, time_ns now)
 {
-    if (!known || !has_same_texts(known, next) || known->starts_at.t != next->starts_at.t ||
+    if (!known || has_new_texts(known, next) || known->starts_at.t != next->starts_at.t ||
         known->is_timeout != next->is_timeout)
         return true;
     bool was_resolved = alert_is_resolved(known, now), is_resolved = alert_is_resolved(next, now);

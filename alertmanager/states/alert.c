@@ -181,6 +181,41 @@ void alert_share_texts(struct alert *a, const struct alert *from)
     a->generator_url = symbol_ref(from->generator_url);
 }
 
+// The length of the number that `s` begins with: digits, and points that a digit follows.
+static size_t number_bytes(str s)
+{
+    size_t n = 0;
+    while (n < s.n && (char_is_digit(s.p[n]) ||
+                       (n > 0 && s.p[n] == '.' && n + 1 < s.n && char_is_digit(s.p[n + 1]))))
+        n++;
+    return n;
+}
+
+static bool is_same_wording(str a, str b)
+{
+    while (a.n > 0 && b.n > 0) {
+        size_t in_a = number_bytes(a), in_b = number_bytes(b);
+        if ((in_a == 0 || in_b == 0) && a.p[0] != b.p[0])
+            return false;
+        a = str_skip(a, MAX(in_a, (size_t)1));
+        b = str_skip(b, MAX(in_b, (size_t)1));
+    }
+    return a.n == b.n;
+}
+
+bool alert_has_same_wording(const struct alert *a, const struct alert *b)
+{
+    const struct labels *x = a->annotations, *y = b->annotations;
+    if (x->count != y->count)
+        return false;
+    for (size_t i = 0; i < x->count; i++) {
+        if (!str_eq(labels_name_at(x, i), labels_name_at(y, i)) ||
+            !is_same_wording(labels_value_at(x, i), labels_value_at(y, i)))
+            return false;
+    }
+    return is_same_wording(symbol_str(a->generator_url), symbol_str(b->generator_url));
+}
+
 struct alert_restored *alert_restored_new(const struct alert *known, struct labels *labels,
                                           const struct alert_draft *d, time_ns updated_at)
 {

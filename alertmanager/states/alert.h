@@ -170,6 +170,8 @@ struct alert *alert_new_after(const struct alert *known, struct labels *labels /
 struct alert *alert_copy(const struct alert *a);
 // Replaces the annotations and the URL by those of `from`. `a` must not be shared yet.
 void alert_share_texts(struct alert *a, const struct alert *from);
+// Returns whether the annotations and URLs are equal apart from the numbers in them.
+bool alert_has_same_wording(const struct alert *a, const struct alert *b);
 // Like alert_new_after, for an alert that is loaded from the disk. The caller sets the additional
 // members of struct alert_restored.
 struct alert_restored *alert_restored_new(const struct alert *known,

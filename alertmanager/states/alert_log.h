@@ -3,7 +3,7 @@
 //
 // The journal records that an alert began, changed, resolved or was seen to expire. A POST gets its
 // response once those records are on the disk. A plain resend writes no record: it only moves
-// endsAt, which each snapshot saves.
+// endsAt and changes numbers in the annotations and the URL, which each snapshot saves.
 //
 // After a restart, a firing alert (struct alert_restored) gets special times. Its lifetime is the
 // time from its last post to its endsAt.

@@ -174,6 +174,50 @@ static void every_change_is_written(void **state)
     world_done(&w);
 }
 
+static void a_resend_is_written_if_more_than_numbers_change(UNUSED void **state)
+{
+    const struct {
+        const char *before, *after;
+        size_t appends;
+    } cases[] = {
+        {"9% of 3 disks.", "10.25% of 12 disks.", 0},
+        {"1.5", "2", 0},
+        {"at 5.", "at 5.5.", 0},
+        {"at 5.", "at 5", 1},
+        {"at 5", "at NaN", 1},
+        {"at 5", "at ", 1},
+        {"5 disks", "5 hosts", 1},
+        {"", "5", 1},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct world w;
+        world_init(&w);
+        put_with(&w, "A", 0, 240, cases[i].before);
+        fake_env_advance(&w.fake, DUR_SECONDS(60));
+        put_with(&w, "A", -60, 240, cases[i].after);
+        assert_int_equal(appends(&w), cases[i].appends);
+        world_done(&w);
+    }
+}
+
+static void a_snapshot_has_the_numbers_and_an_edit_of_one_is_written(UNUSED void **state)
+{
+    struct world w;
+    world_init(&w);
+    put_with(&w, "A", 0, 240, "at 5");
+    fake_env_advance(&w.fake, DUR_SECONDS(60));
+    put_with(&w, "A", -60, 240, "at 6");
+    alert_log_compact(w.log);
+    fake_env_settle(&w.fake);
+    world_crash(&w, 0);
+    check_str(labels_value(find(&w, "A")->annotations, S("summary"), NULL), S("at 6"));
+    put_with(&w, "A", -60, 240, "at 7"); // the same endsAt
+    fake_env_settle(&w.fake);
+    world_crash(&w, 0);
+    check_str(labels_value(find(&w, "A")->annotations, S("summary"), NULL), S("at 7"));
+    world_done(&w);
+}
+
 static void one_waits_for_what_was_put_before(void **state)
 {
     (void)state;
@@ -615,6 +659,8 @@ int test_alert_log(void)
         cmocka_unit_test(an_alert_is_there_after_a_crash),
         cmocka_unit_test(a_mere_repetition_writes_nothing_and_waits_for_nothing),
         cmocka_unit_test(every_change_is_written),
+        cmocka_unit_test(a_resend_is_written_if_more_than_numbers_change),
+        cmocka_unit_test(a_snapshot_has_the_numbers_and_an_edit_of_one_is_written),
         cmocka_unit_test(one_waits_for_what_was_put_before),
         cmocka_unit_test(a_firing_alert_is_held_for_four_lifetimes),
         cmocka_unit_test(a_resolved_alert_comes_back_until_it_is_collected),
