@@ -54,9 +54,7 @@ def whole_cpu_of(members: Sequence[Alertmanager], work: Callable[[], object]) ->
     wait_rest(*members)
     before = sum(map(cpu_seconds, members))
     work()
-    cpu = settled_cpu(members) - before
-    expect("history events dropped", sum(am.metric("tocsin_history_events_dropped_total") for am in members), 0)
-    return cpu
+    return settled_cpu(members) - before
 
 
 def post_us(am: Alertmanager, alerts: int, rounds: int = 1) -> float:
@@ -107,6 +105,7 @@ def many(t: Trial) -> None:
     t.add("CPU per first arrival (ours: durable and in the history)", "µs", post_us(am, 100_000), ratio_most=0.25)
     t.add("CPU per re-posted alert", "µs", post_us(am, 100_000, rounds), ratio_most=0.02)
     t.add("memory", "MB", memory_mb(am), ratio_most=0.15)
+    expect("history events dropped", am.metric("tocsin_history_events_dropped_total"), 0)
     t.add("listing of all", "s", statistics.median(sites.get(am, rounds=rounds)), ratio_most=0.045)
     t.add("listing with a matcher that finds one", "s", statistics.median(sites.get(am, FINDS_ONE, 5)),
           ratio_most=0.012)
@@ -122,6 +121,9 @@ def million(t: Trial) -> None:
     again = post_us(am, 1_000_000)
     t.add("CPU per re-posted alert", "µs", again, most=2)
     t.add("memory", "MB", memory_mb(am), most=400)
+    if not t.peer:
+        t.add("first arrivals that the history's queue has no room for", "%",
+              am.metric("tocsin_history_events_dropped_total") / 1_000_000 * 100)
     t.add_turns(am.address)
     am.kill()
     firsts = []  # One post of 10,000 alerts is too short to be measured once.

@@ -105,22 +105,23 @@ def written(t: Trial) -> None:
 
 @load("alertmanager/history-size", has_peer=False)
 def history_size(t: Trial) -> None:
-    """Each alert has new labels and a group of its own, and is notified as firing and as resolved."""
-    count, step = 8_000, 100
+    """Each alert has new labels and a group of its own, and is notified as firing and as resolved.
+
+    Starts, ends and notifications alternate as on a real day, which decides how full the pages are.
+    """
+    count, overlap = 4_000, 200
     hook = Stub(t.world)
     config = json.loads(sites.config(hook, "instance"))
     config["route"]["group_interval"] = "50ms"
     am = alertmanager(t, json.dumps(config)).start()
-    for first in range(0, count, step):
-        alerts = [new_alert(number % RULES, number) for number in range(first, first + step)]
-        am.post_alerts(alerts)
-        wait_messages(am, hook, 2 * first + step)
-        am.get("/api/v2/history?limit=1")  # writes the starts before the ends arrive
-        am.post_alerts([alert | {"endsAt": rfc3339()} for alert in alerts])
-        wait_messages(am, hook, 2 * (first + step))
+    alerts = [new_alert(number % RULES, number) for number in range(count)]
+    for starts, ends in zip(alerts + [None] * overlap, [None] * overlap + alerts):
+        am.post_alerts([alert for alert in (starts, ends and ends | {"endsAt": rfc3339()}) if alert])
+        am.get("/api/v2/history?limit=1")  # makes the history write its queue
+    wait_messages(am, hook, 2 * count)
     wait_rest(am)
     expect("episodes in the history", sites.episodes(am), count)
     am.stop()
-    size = os.path.getsize(os.path.join(am.data, "history.db"))
-    t.add("history of an alert with its two notifications", "bytes", size / count)
-    t.add("8,000 such alerts a day fill the chart's share in", "days", CHART_HISTORY_BYTES / size, least=30)
+    size = os.path.getsize(os.path.join(am.data, "history.db")) / count
+    t.add("history of an alert with its two notifications", "bytes", size)
+    t.add("8,000 such alerts a day fill the chart's share in", "days", CHART_HISTORY_BYTES / (8_000 * size), least=30)
