@@ -26,6 +26,9 @@
 
 #define PRUNE_ROWS       256 // rows that one transaction deletes
 #define PRUNE_ROUNDS_MAX 32  // transactions in one call
+// Old events are dropped together once the oldest is overdue by this share of the retention, an
+// hour of 30 days. Dropping each on time would write as much as recording it did.
+#define OVERDUE_SHARE 720
 
 static const char *const SETTINGS[] = {
     "PRAGMA locking_mode = EXCLUSIVE", // needs no shared memory, so it works on any file system
@@ -389,8 +392,9 @@ bool history_db_prune(struct history_db *db)
     if (db->error_code != SQLITE_OK)
         return false;
     time_ns until = sub_saturated(db->now, db->opt.retention);
+    bool is_due = history_db_oldest(db) < sub_saturated(until, db->opt.retention / OVERDUE_SHARE);
     size_t rounds = 0;
-    while (rounds < PRUNE_ROUNDS_MAX && drop_oldest(db, until))
+    while (is_due && rounds < PRUNE_ROUNDS_MAX && drop_oldest(db, until))
         rounds++;
     history_sql_run(db, history_sql(db, "DELETE FROM cursors WHERE time < ?", until));
     bool has_more = fit_size(db, 0) || rounds == PRUNE_ROUNDS_MAX;

@@ -78,7 +78,10 @@ class Site:
 
 
 def megabytes_a_day(t: Trial, has_values: bool) -> float:
-    """The site's clock runs faster, and so do the default timers of the route and of the snapshots."""
+    """The site's clock runs faster, and so do the default timers of the route and of the snapshots.
+
+    The run is too short for a checkpoint of the history or for its pruning, which come on top.
+    """
     config = json.loads(sites.config(Stub(t.world)))
     config["route"] |= {"group_wait": site_seconds(0.5), "group_interval": site_seconds(5),
                         "repeat_interval": site_seconds(240)}

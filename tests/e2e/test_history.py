@@ -200,6 +200,12 @@ class History(OnCall):
         wait_for("dropped events", flap, alive=[am])
         self.assertEqual(am.metric("tocsin_troubles", kind="loss"), 1)
 
+    def test_a_backlog_is_recorded_whole(self):
+        am = self.single("{route: {receiver: none}, receivers: [{name: none}]}")
+        am.post_alerts([alert("Many", host=str(i)) for i in range(12000)])
+        wait_for("the writes", lambda: am.metric("tocsin_history_events_queued") == 0)
+        self.assertEqual([(a["name"], a["episodes"]) for a in self.history(am, "/summary")["alerts"]], [("Many", 12000)])
+
     def test_the_size_limit_drops_the_oldest(self):
         am = self.single("{route: {receiver: none}, receivers: [{name: none}]}", ["--history.max-size=2MiB"])
         for batch in range(8):

@@ -229,6 +229,56 @@ static void old_events_are_pruned_and_no_peer_brings_them_back(UNUSED void **sta
     peer_done(&b);
 }
 
+static void old_events_are_pruned_together(UNUSED void **state)
+{
+    const struct {
+        dur_ns later;
+        size_t count;
+    } steps[] = {{DUR_MINUTES(59), 3}, {DUR_MINUTES(61), 1}};
+    struct peer p;
+    struct collector fired;
+    peer_init(&p, 1);
+    for (int64_t i = 0; i < 3; i++)
+        put(&p, episode(NOW - DUR_DAYS(30) + DUR_MINUTES(40) * i, 0));
+    for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+        history_db_begin(p.db, NOW + steps[i].later);
+        assert_false(history_db_prune(p.db));
+        end_use(&p);
+        find(&p, HISTORY_FIRING, &fired);
+        assert_int_equal(fired.count, steps[i].count);
+    }
+    peer_done(&p);
+}
+
+// The second start would join the first episode if it were written before that one's end.
+static void a_batch_keeps_the_order_of_each_alert(UNUSED void **state)
+{
+    const struct history_event steps[] = {
+        episode(start_of(0), 0), episode(start_of(0), start_of(1)), episode(start_of(2), 0)};
+    const uint64_t subjects[] = {UINT64_MAX, 7, 1, INT64_MAX};
+    defer(buf_done) struct buf record = {0}, events = {0};
+    for (size_t i = 0; i < ARRAY_LEN(steps) * ARRAY_LEN(subjects); i++) {
+        struct history_event e = steps[i / ARRAY_LEN(subjects)];
+        e.subject = subjects[i % ARRAY_LEN(subjects)];
+        e.labels = S("\x01k\x01v");
+        buf_clear(&record);
+        history_event_encode(&e, &record);
+        pb_put_record(&events, buf_str(&record));
+    }
+    pb_put_record(&events, S("malformed"));
+    struct peer p;
+    struct collector found;
+    peer_init(&p, 1);
+    history_db_begin(p.db, NOW);
+    assert_int_equal(history_db_write(p.db, buf_str(&events), 0), 1);
+    end_use(&p);
+    find(&p, HISTORY_FIRING, &found);
+    assert_int_equal(found.count, 2 * ARRAY_LEN(subjects));
+    find(&p, HISTORY_RESOLVED, &found);
+    assert_int_equal(found.count, ARRAY_LEN(subjects));
+    peer_done(&p);
+}
+
 int test_history_db(void)
 {
     const struct CMUnitTest tests[] = {
@@ -236,6 +286,8 @@ int test_history_db(void)
         cmocka_unit_test(a_missed_resolution_does_not_join_two_outages),
         cmocka_unit_test(a_muting_counts_once_per_episode_and_cause),
         cmocka_unit_test(old_events_are_pruned_and_no_peer_brings_them_back),
+        cmocka_unit_test(old_events_are_pruned_together),
+        cmocka_unit_test(a_batch_keeps_the_order_of_each_alert),
     };
     return run_group("history_db", tests);
 }
