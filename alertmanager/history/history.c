@@ -231,8 +231,6 @@ static void drop_queues(struct history *h)
 
 // ---- writing -----------------------------------------------------------------------------------
 
-// The times of an episode are exact only to a millisecond (alert_changed_at). Without the rest,
-// peers often record the same time, and need not rewrite their rows to agree on the earliest.
 static struct history_event event_of(const struct episode_entry *entry, struct arena *mem)
 {
     const struct alert *a = entry->alert;
@@ -240,14 +238,14 @@ static struct history_event event_of(const struct episode_entry *entry, struct a
     struct history_event e = {
         .kind = HISTORY_FIRING,
         .subject = a->labels->fingerprint,
-        .time = time_truncate(episode->began_at, DUR_MS(1)),
+        .time = episode->began_at,
         .labels = history_labels_of(a->labels, mem),
         .starts_at = a->starts_at.t,
         .annotations = history_labels_of(a->annotations, mem),
         .generator_url = symbol_str(a->generator_url),
     };
     if (episode->outcome != OUTCOME_FIRING) {
-        e.other_time = time_truncate(episode->ended_at, DUR_MS(1));
+        e.other_time = episode->ended_at;
         e.ends_at = a->ends_at.t;
         e.outcome = episode->outcome == OUTCOME_EXPIRED ? S("expired") : S("resolved");
     }
