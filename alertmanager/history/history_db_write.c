@@ -13,8 +13,9 @@
 // The most earlier rows of the same subject that an event is compared with.
 #define CANDIDATES_MAX 64
 // A transaction writes at most 1/64 of the size limit, to keep the WAL small.
-#define TRANSACTION_SHARE 64
-#define EXPORT_ROWS_MAX   20000
+#define TRANSACTION_SHARE           64
+#define TRANSACTION_BYTES_WHEN_FULL ((uint64_t)384 << 10)
+#define EXPORT_ROWS_MAX             20000
 
 struct record {
     int64_t subject;
@@ -309,12 +310,20 @@ static void write_record(struct writer *w, str record)
         (e.kind == HISTORY_FIRING ? write_episode : write_event)(w, &e);
 }
 
+// Each event may add two index pages to the WAL, so transactions shrink as the size limit nears.
+static size_t transaction_bytes_max(const struct history_db_status *s)
+{
+    uint64_t room = s->bytes_max - MIN(s->bytes, s->bytes_max);
+    uint64_t when_full = MIN(s->bytes_max / TRANSACTION_SHARE, TRANSACTION_BYTES_WHEN_FULL);
+    return (size_t)MAX(room / TRANSACTION_SHARE, when_full) + 1;
+}
+
 size_t history_db_write(struct history_db *db, str events, uint64_t source)
 {
     struct writer w = {.db = db, .source = source};
     size_t malformed = 0;
     while (events.n > 0 && db->error_code == SQLITE_OK) {
-        size_t bytes = MIN(events.n, db->status.bytes_max / TRANSACTION_SHARE + 1);
+        size_t bytes = MIN(events.n, transaction_bytes_max(&db->status));
         malformed += take_records(&w, &events, bytes);
         history_db_make_room(db, bytes);
         history_sql_run(db, history_sql(db, "BEGIN"));
