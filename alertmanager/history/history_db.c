@@ -256,7 +256,7 @@ static void open_db(struct history_db *db)
         fail(db, code, sqlite3_errstr(code));
     else if (sqlite3_db_readonly(db->sqlite, "main") || is_denied(db, FILE_WAL, W_OK))
         fail(db, SQLITE_READONLY, "it can be neither written nor replaced");
-    // With partial indexes, SQLite would otherwise compile a statement anew for each `kind = ?`.
+    // With partial indexes, SQLite would otherwise compile a statement again for each `kind = ?`.
     if (code == SQLITE_OK)
         sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_ENABLE_QPSG, 1, NULL);
     run_all(db, SETTINGS, ARRAY_LEN(SETTINGS));

@@ -94,7 +94,7 @@ def resends(t: Trial) -> None:
     on = cluster_of_three(t, sites.config())
     off = cluster_of_three(t, sites.config(), "def", ["--no-cluster.replicate-alerts"])
     start = int(time.time()) - 60
-    _first_arrival, *rounds = [(send_to_all(on, ALERTS, start), send_to_all(off, ALERTS, start)) for _ in range(1 + RESEND_ROUNDS)]
+    _first_arrival, *rounds = [[send_to_all(peers, ALERTS, start) for peers in (on, off)] for _ in range(1 + RESEND_ROUNDS)]
     cpu_on, cpu_off = map(sum, zip(*rounds))
     t.add("CPU of three peers per alert resent to all", "µs", cpu_on / (RESEND_ROUNDS * ALERTS) * 1e6)
     t.add("the same against replication off", "×", cpu_on / cpu_off, most=1.2)
