@@ -16,9 +16,13 @@
 #define QUEUE_BYTES_MAX    ((uint64_t)64 << 20)
 // Memory of a queued start or end of an alert, with the referenced alert.
 #define EPISODE_BYTES  128
-#define BATCH_BYTES    ((size_t)512 << 10)
-#define BATCH_EPISODES 1024
 #define CHUNK_EPISODES 256
+#define CHUNK_BYTES    ((size_t)512 << 10)
+#define SLICE_EPISODES 1024 // how many are encoded in one event loop iteration
+// The events of a batch share the writes of index pages, so a backlog is written in large ones.
+#define BATCH_BYTES_MAX    ((uint64_t)2 << 20)
+#define BATCH_QUEUE_SHARE  8
+#define BACKLOG_EVENTS_MIN 10000
 
 enum history_state { HISTORY_OPEN, HISTORY_DRAINING, HISTORY_CLOSING, HISTORY_CLOSED };
 
@@ -33,7 +37,7 @@ struct episode_chunk {
     struct episode_entry items[CHUNK_EPISODES];
 };
 
-struct event_chunk { // holds about BATCH_BYTES
+struct event_chunk { // holds about CHUNK_BYTES; the batch may hold more
     struct list node;
     size_t count;
     struct buf records;
@@ -52,6 +56,7 @@ struct history {
     struct history_event gap; // the gap event that is not queued yet, if lost_count > 0
 
     mono_ns batch_taken_at;
+    size_t backlog_count; // events written since the queues were last empty
     struct list tasks;
     struct timer write_timer, prune_timer, stop_timer;
     file_done_fn *on_closed;
@@ -63,7 +68,7 @@ struct history {
     time_ns now;
     struct history_db_status status;
     struct err error;
-    struct history_task write, prune, close;
+    struct history_task write, release, prune, close;
     struct event_chunk *batch; // kept until it has been written
     bool has_more_to_prune;
 };
@@ -192,7 +197,7 @@ void history_put(struct history *h, const struct history_event *e)
 {
     if (list_is_empty(&h->events) ||
         list_item(h->events.prev, struct event_chunk, node)->records.n >
-            BATCH_BYTES - HISTORY_EVENT_BYTES_MAX)
+            CHUNK_BYTES - HISTORY_EVENT_BYTES_MAX)
         list_append(&h->events, &mem_new(struct event_chunk)->node);
     struct event_chunk *chunk = list_item(h->events.prev, struct event_chunk, node);
     tally_subtract(h->event_bytes, chunk->records.n);
@@ -254,18 +259,27 @@ static struct event_chunk *take_batch(struct history *h)
         first ? list_item(first, struct event_chunk, node) : mem_new(struct event_chunk);
     tally_subtract(h->event_bytes, batch->records.n);
     h->batch_taken_at = env_mono(h->opt.env);
-    for (size_t count = 0;
-         count < BATCH_EPISODES && batch->records.n < BATCH_BYTES && !list_is_empty(&h->episodes);
-         count += CHUNK_EPISODES) {
+    return batch;
+}
+
+static bool can_add_episodes(const struct history *h)
+{
+    uint64_t bytes_max =
+        CLAMP(queue_bytes_max(h) / BATCH_QUEUE_SHARE, CHUNK_BYTES, BATCH_BYTES_MAX);
+    return h->batch->records.n < bytes_max && !list_is_empty(&h->episodes);
+}
+
+static void add_episodes(struct history *h)
+{
+    for (size_t count = 0; count < SLICE_EPISODES && can_add_episodes(h); count += CHUNK_EPISODES) {
         struct episode_chunk *chunk = list_item(h->episodes.next, struct episode_chunk, node);
         for (size_t i = 0; i < chunk->count; i++) {
             arena_clear(&h->scratch);
             struct history_event e = event_of(&chunk->items[i], &h->scratch);
-            chunk_add(h, batch, &e);
+            chunk_add(h, h->batch, &e);
         }
         episode_chunk_free(h, chunk);
     }
-    return batch;
 }
 
 static void start_write(void *owner)
@@ -274,7 +288,11 @@ static void start_write(void *owner)
     env_timer_cancel(h->opt.env, &h->write_timer);
     if (!h->batch)
         h->batch = take_batch(h);
-    enqueue(h, &h->write);
+    add_episodes(h);
+    if (can_add_episodes(h))
+        env_timer_after(h->opt.env, &h->write_timer, 0);
+    else
+        enqueue(h, &h->write);
 }
 
 static void run_write(struct history_task *task, struct history_db *db)
@@ -285,10 +303,30 @@ static void run_write(struct history_task *task, struct history_db *db)
 // One gap event covers everything that was dropped during a storm or a disk outage.
 static void put_gap(struct history *h)
 {
-    if (h->gap.lost_count == 0 || h->stats.queued > BATCH_EPISODES)
+    if (h->gap.lost_count == 0 || h->stats.queued > SLICE_EPISODES)
         return;
     history_put(h, &h->gap);
     h->gap.lost_count = 0;
+}
+
+static void run_release(struct history_task *task, struct history_db *db)
+{
+    history_db_drop_cache(db);
+    budget_reclaim(container_of(task, struct history, release)->opt.env->budget);
+}
+
+// Returns the memory that a backlog has used to the system, once it is written.
+static void release_after_backlog(struct history *h)
+{
+    if (h->stats.queued > 0)
+        return;
+    if (h->backlog_count > BACKLOG_EVENTS_MIN && h->state == HISTORY_OPEN)
+        enqueue(h, &h->release);
+    h->backlog_count = 0;
+}
+
+static void on_released(UNUSED struct history_task *task, UNUSED const struct err *err)
+{
 }
 
 static void on_written(struct history_task *task, const struct err *err)
@@ -302,16 +340,18 @@ static void on_written(struct history_task *task, const struct err *err)
     h->stats.error = *err;
     if (err->code == ERR_NONE) {
         h->stats.written += h->batch->count;
+        h->backlog_count += h->batch->count;
         tally_subtract(h->stats.queued, h->batch->count);
         event_chunk_free(take(&h->batch));
         put_gap(h);
+        release_after_backlog(h);
     }
     if (h->state != HISTORY_OPEN)
         continue_closing(h);
     else if (h->stats.queued > 0)
         env_timer_after(h->opt.env, &h->write_timer,
                         h->batch                           ? RETRY_DELAY
-                        : h->stats.queued < BATCH_EPISODES ? WRITE_DELAY
+                        : h->stats.queued < SLICE_EPISODES ? WRITE_DELAY
                                                            : 0);
 }
 
@@ -407,6 +447,7 @@ struct history *history_new(const struct history_options *opt)
         .gap = {.kind = HISTORY_GAP, .subject = opt->db.seed, .peer = opt->db.peer},
         .db = history_db_new(&opt->db),
         .write = {.run = run_write, .on_done = on_written},
+        .release = {.run = run_release, .on_done = on_released},
         .prune = {.run = run_prune, .on_done = on_pruned},
         .close = {.on_done = on_db_closed},
     };

@@ -26,6 +26,9 @@
 
 #define PRUNE_ROWS       256 // rows that one transaction deletes
 #define PRUNE_ROUNDS_MAX 32  // transactions in one call
+// Old events are dropped together once the oldest is overdue by this share of the retention, an
+// hour of 30 days. Dropping each on time would write as much as recording it did.
+#define OVERDUE_SHARE 720
 
 static const char *const SETTINGS[] = {
     "PRAGMA locking_mode = EXCLUSIVE", // needs no shared memory, so it works on any file system
@@ -186,6 +189,8 @@ static void require_room(struct history_db *db)
 
 struct history_db *history_db_new(const struct history_db_options *opt)
 {
+    // SQLite's statistics take a lock for each allocation. Only the first call has an effect.
+    sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
     struct history_db *db = mem_new(struct history_db);
     db->opt = *opt;
     db->path =
@@ -251,6 +256,9 @@ static void open_db(struct history_db *db)
         fail(db, code, sqlite3_errstr(code));
     else if (sqlite3_db_readonly(db->sqlite, "main") || is_denied(db, FILE_WAL, W_OK))
         fail(db, SQLITE_READONLY, "it can be neither written nor replaced");
+    // With partial indexes, SQLite would otherwise compile a statement again for each `kind = ?`.
+    if (code == SQLITE_OK)
+        sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_ENABLE_QPSG, 1, NULL);
     run_all(db, SETTINGS, ARRAY_LEN(SETTINGS));
     run_pragma(db, "cache_size", -HISTORY_DB_CACHE_KIB);
     int64_t format = history_sql_number(db, history_sql(db, "PRAGMA user_version"));
@@ -311,6 +319,12 @@ bool history_db_end(struct history_db *db, struct history_db_status *ret, struct
     if (code != SQLITE_OK)
         *err = db->error;
     return code == SQLITE_OK;
+}
+
+void history_db_drop_cache(struct history_db *db)
+{
+    if (db->sqlite)
+        sqlite3_db_release_memory(db->sqlite);
 }
 
 // ---- pruning -----------------------------------------------------------------------------------
@@ -378,8 +392,9 @@ bool history_db_prune(struct history_db *db)
     if (db->error_code != SQLITE_OK)
         return false;
     time_ns until = sub_saturated(db->now, db->opt.retention);
+    bool is_due = history_db_oldest(db) < sub_saturated(until, db->opt.retention / OVERDUE_SHARE);
     size_t rounds = 0;
-    while (rounds < PRUNE_ROUNDS_MAX && drop_oldest(db, until))
+    while (is_due && rounds < PRUNE_ROUNDS_MAX && drop_oldest(db, until))
         rounds++;
     history_sql_run(db, history_sql(db, "DELETE FROM cursors WHERE time < ?", until));
     bool has_more = fit_size(db, 0) || rounds == PRUNE_ROUNDS_MAX;
