@@ -14,7 +14,7 @@ from loads_vmalert import rules
 from measuring import Stub, Trial, cpu_seconds, load, memory_mb
 
 RULES, SERIES_PER_RULE = 5_000, 4
-INTERVAL_SECONDS = 20  # that upstream can keep up with on two CPUs
+INTERVAL_SECONDS = 30  # that upstream can keep up with on two CPUs
 ROUNDS_PER_CHANGE = 25  # of one of a rule's four series: 1 % of all alerts in each round
 WARM_ROUNDS, MEASURED_ROUNDS = 2, 2
 PEER_SECONDS_MIN = 300
@@ -69,9 +69,9 @@ def chain(t: Trial) -> None:
         rounds = (source.queries() - queries) / per_round
         cpu = [(cpu_seconds(p) - seconds) / rounds for p, seconds in zip(everyone, before)]
         memory = [memory_mb(p) for p in everyone]
-        t.add("2 vmalerts, 3 peers, 5,000 rules, 20,000 alerts, 1 % changing: CPU per interval", "s", sum(cpu), ratio_most=0.1)
+        t.add("2 vmalerts, 3 peers, 5,000 rules, 20,000 alerts, 1 % changing: CPU per interval", "s", sum(cpu), ratio_most=0.05)
         t.add("CPU of the vmalerts", "s", sum(cpu[:len(vmalerts)]))
-        t.add("memory of all five", "MB", sum(memory), ratio_most=0.2)
+        t.add("memory of all five", "MB", sum(memory), ratio_most=0.15)
         t.add("memory of the vmalerts", "MB", sum(memory[:len(vmalerts)]))
         t.add("evaluations that were done; the ratios hold only near 100", "%", rounds / MEASURED_ROUNDS * 100)
         t.add("notifications per interval", "count", (receiver.other_requests() - notifications) / rounds)
