@@ -117,7 +117,7 @@ def print_baseline(loads: list[Load], baselines: list[Load]) -> None:
 def print_turns(loads: list[Load]) -> bool:
     """The same for the turns of our loop."""
     is_met = True
-    print(f"\n| load | 99.9 % of the turns, ms (≤ {TURN_MS_MOST}) | all, ms (≤ {TURN_MS_LONGEST}) |")
+    print(f"\n| load | event loop iteration, p99.9, ms (≤ {TURN_MS_MOST}) | maximum, ms (≤ {TURN_MS_LONGEST}) |")
     print("| --- | ---: | ---: |")
     for load in (load for load in loads if load.turns):
         cells = []

@@ -78,8 +78,8 @@ def wait_messages(am: Alertmanager, hook: Stub, count: int) -> None:
 @load("alertmanager/10k")
 def few(t: Trial) -> None:
     am = alertmanager(t, sites.config()).start()
-    t.add("CPU per first arrival (ours: durable and in the history)", "µs", post_us(am, 10_000), ratio_most=0.25)
-    t.add("CPU per re-posted alert", "µs", post_us(am, 10_000, rounds=5 if t.peer else 50), ratio_most=0.024)
+    t.add("CPU per first arrival (Tocsin: durable and in the history)", "µs", post_us(am, 10_000), ratio_most=0.25)
+    t.add("CPU per resent alert", "µs", post_us(am, 10_000, rounds=5 if t.peer else 50), ratio_most=0.024)
     t.add_turns(am.address)
 
 
@@ -91,7 +91,7 @@ def senders(t: Trial) -> None:
     wait_rest(am)
     rounds, core, began = 5 if t.peer else 200, core_thread_seconds(am), time.monotonic()
     cpu = cpu_of(am, lambda: sites.post(am, 10_000, rounds=rounds, connections=64))
-    t.add("alerts re-posted over 64 connections", "1/s", rounds * 10_000 / (time.monotonic() - began))
+    t.add("alerts resent over 64 connections", "1/s", rounds * 10_000 / (time.monotonic() - began))
     t.add("CPU per alert", "µs", cpu / (rounds * 10_000) * 1e6)
     if not t.peer:
         t.add("of that on the core thread", "%", (core_thread_seconds(am) - core) / cpu * 100)
@@ -102,8 +102,8 @@ def senders(t: Trial) -> None:
 def many(t: Trial) -> None:
     am = alertmanager(t, sites.config()).start()
     rounds = 1 if t.peer else 5
-    t.add("CPU per first arrival (ours: durable and in the history)", "µs", post_us(am, 100_000), ratio_most=0.25)
-    t.add("CPU per re-posted alert", "µs", post_us(am, 100_000, rounds), ratio_most=0.02)
+    t.add("CPU per first arrival (Tocsin: durable and in the history)", "µs", post_us(am, 100_000), ratio_most=0.25)
+    t.add("CPU per resent alert", "µs", post_us(am, 100_000, rounds), ratio_most=0.02)
     t.add("memory", "MB", memory_mb(am), ratio_most=0.15)
     expect("history events dropped", am.metric("tocsin_history_events_dropped_total"), 0)
     t.add("listing of all", "s", statistics.median(sites.get(am, rounds=rounds)), ratio_most=0.045)
@@ -119,7 +119,7 @@ def million(t: Trial) -> None:
     am = alertmanager(t, sites.config()).start()
     first = post_us(am, 1_000_000)
     again = post_us(am, 1_000_000)
-    t.add("CPU per re-posted alert", "µs", again, most=2)
+    t.add("CPU per resent alert", "µs", again, most=2)
     t.add("memory", "MB", memory_mb(am), most=400)
     if not t.peer:
         t.add("first arrivals that the history's queue has no room for", "%",
@@ -132,7 +132,7 @@ def million(t: Trial) -> None:
         firsts.append(post_us(small, 10_000))
     t.add("CPU per first arrival", "µs", first)
     t.add("CPU per first arrival, against 10,000", "×", first / statistics.median(firsts), most=GROWTH_MOST)
-    t.add("CPU per re-posted alert, against 10,000", "×", again / post_us(small, 10_000, 20), most=GROWTH_MOST)
+    t.add("CPU per resent alert, against 10,000", "×", again / post_us(small, 10_000, 20), most=GROWTH_MOST)
 
 
 # ---- many silences, rules, routes, groups ------------------------------------------------------
@@ -150,7 +150,7 @@ def silences(t: Trial) -> None:
         expect("alerts silenced", listed(am, "?active=false"), 256)
         costs.append((making + listing) / count)
         am.kill()
-    t.add("CPU per silence, made and applied, 10,000 against 1,000", "×", costs[1] / costs[0], most=GROWTH_MOST)
+    t.add("CPU per silence, created and applied, 10,000 against 1,000", "×", costs[1] / costs[0], most=GROWTH_MOST)
 
 
 @load("alertmanager/growth", has_peer=False)
@@ -169,9 +169,9 @@ def growth(t: Trial) -> None:
         t.add_turns(am.address)
         return cpu / groups
 
-    for name, cost, most in (("group made and told, 10,000", per_group, GROWTH_MOST),
-                             ("alert taken and listed, 10,000 inhibition rules", lambda n: per_alert(rules=n), GROWTH_MOST),
-                             ("alert taken and listed, 10,000 routes", lambda n: per_alert(routes=n), None)):
+    for name, cost, most in (("group created and notified, 10,000", per_group, GROWTH_MOST),
+                             ("alert accepted and listed, 10,000 inhibition rules", lambda n: per_alert(rules=n), GROWTH_MOST),
+                             ("alert accepted and listed, 10,000 routes", lambda n: per_alert(routes=n), None)):
         t.add(f"CPU per {name} against 1,000", "×", cost(10_000) / cost(1_000), most=most)
 
 
@@ -203,8 +203,8 @@ def flush(t: Trial) -> None:
             break
         am.kill()
     cpu = cpu_of(am, lambda: (wait_messages(am, hook, 200), wait_rest(am)))
-    t.add("CPU per alert of 200 messages with 500 each", "µs", cpu / 100_000 * 1e6, ratio_most=0.23)
-    t.add("memory at its peak", "MB", peak_mb(am), most=100)
+    t.add("CPU per alert of 200 notifications with 500 each", "µs", cpu / 100_000 * 1e6, ratio_most=0.23)
+    t.add("peak memory", "MB", peak_mb(am), most=100)
     t.add_turns(am.address)
 
 
@@ -242,10 +242,10 @@ def storm(t: Trial) -> None:
     while merged < 10_000 and time.monotonic() < told + 5:
         time.sleep(0.005)
         merged = entries_merged(others)
-    t.add("log entries of 10,000 groups that reach both other members", "1/s", merged / (time.monotonic() - began),
+    t.add("log entries of 10,000 groups that reach both other peers", "1/s", merged / (time.monotonic() - began),
           ratio_least=90)
     if merged >= 10_000:
-        t.add("from the last message until they have the last entry", "ms", (time.monotonic() - told) * 1e3)
+        t.add("from the last notification until they have the last entry", "ms", (time.monotonic() - told) * 1e3)
     for am in members:
         t.add_turns(am.address)
 

@@ -101,7 +101,7 @@ def waiting(t: Trial) -> None:
         sites.post(am, WAITING_GROUPS)
         wait_for("the first responses", lambda: receiver.count >= 100, alive=[am])
         time.sleep(WAITING_SECONDS)
-        t.add("peak of memory with 15,000 groups for a receiver that takes 1 s", "MB", peak_mb(am), most=64,
+        t.add("peak memory with 15,000 groups for a receiver that takes 1 s", "MB", peak_mb(am), most=64,
               ratio_most=0.2)
         t.add_turns(am.address)
         am.kill()
@@ -122,7 +122,7 @@ def many_receivers(t: Trial) -> None:
                             for n in range(first, first + 500)])
         wait_for("the notifications", lambda: receiver.count >= MANY_GROUPS, seconds=120, alive=[am])
         wait_rest(am)
-        t.add("peak of memory when 5,000 groups notify them at once", "MB", peak_mb(am))
+        t.add("peak memory when 5,000 groups notify them at once", "MB", peak_mb(am))
         t.add("memory after that", "MB", memory_mb(am))
         t.add_turns(am.address)
         am.kill()

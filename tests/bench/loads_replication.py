@@ -77,7 +77,7 @@ def new_alerts(t: Trial) -> None:
     """Each peer gets each alert, as from vmalert or Prometheus."""
     peers = cluster_of_three(t, sites.config())
     cpu = send_to_all(peers, NEW_ALERTS, int(time.time()))
-    t.add("CPU per new alert and peer (ours: durable, replicated and in the history)", "µs",
+    t.add("CPU per new alert and peer (Tocsin: durable, replicated and in the history)", "µs",
           cpu / (NEW_ALERTS * len(peers)) * 1e6, ratio_most=0.25)
     for am in peers:
         expect("alerts listed", listed(am), NEW_ALERTS)

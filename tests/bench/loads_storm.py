@@ -83,7 +83,7 @@ def storm(t: Trial, group_by: str) -> None:
             for sender in senders:
                 sender.result()
         t.add("alerts stored, of 2,000,000 offered", "", min(am.metric("tocsin_alerts_stored") for am in peers))
-        t.add("memory at its peak", "MB", max(map(peak_mb, peers)), most=LIMIT_MIB)
+        t.add("peak memory", "MB", max(map(peak_mb, peers)), most=LIMIT_MIB)
         t.add("a canary's longest delay after group_wait", "s", max(delays), most=2)
         t.add("until all are ready after kill -9", "s", restart_seconds(peers), most=5)
         wait_for("the cluster", lambda: all(am.is_settled(3) for am in peers), seconds=90, alive=peers)

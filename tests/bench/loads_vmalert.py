@@ -137,7 +137,7 @@ def explode(t: Trial, title: str, flags: list[str], wide_rules: list[str]) -> No
         lost = sum(v.metric(name, group=f"group{i}") for i in range(10)
                    for name in ("vmalert_iteration_missed_total", "vmalert_alerting_rules_errors_total"))
         t.add(f"{title}: missed or failed evaluations of the other rules", "count", lost, most=0)
-        t.add(f"{title}: peak of memory", "MB", peak_mb(v), most=EXPLOSION_LIMIT_MIB)
+        t.add(f"{title}: peak memory", "MB", peak_mb(v), most=EXPLOSION_LIMIT_MIB)
 
 
 def failing_rules(v: harness.Vmalert) -> list[str]:
@@ -186,14 +186,14 @@ def evaluate_large(t: Trial, writes: bool) -> tuple[float, float]:
 def large(t: Trial) -> None:
     cpu, peak = evaluate_large(t, writes=False)
     t.add("one rule with 100,000 series, sent: CPU per series", "µs", cpu, most=3)
-    t.add("its peak of memory", "MB", peak, most=150)
+    t.add("peak memory", "MB", peak, most=150)
 
 
 @load("vmalert/written", has_peer=False)
 def large_and_written(t: Trial) -> None:
     cpu, peak = evaluate_large(t, writes=True)
-    t.add("the same, written by way of the disk: CPU per series", "µs", cpu)
-    t.add("its peak of memory", "MB", peak)
+    t.add("the same, with a remote write queue on disk: CPU per series", "µs", cpu)
+    t.add("peak memory", "MB", peak)
 
 
 @load("vmalert/groups", has_peer=False)

@@ -155,4 +155,4 @@ class Trial:
         while len(starts) < STARTS:
             process.kill()
             starts.append(start_seconds(process))
-        self.add("from the start until it is ready", "ms", statistics.median(starts) * 1e3, ratio_most=start_ratio)
+        self.add("time until ready", "ms", statistics.median(starts) * 1e3, ratio_most=start_ratio)
