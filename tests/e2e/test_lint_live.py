@@ -38,7 +38,7 @@ CASES = [
     ("probe_ok == 7 and on (job) owner",), ("time() - probe_ok < 0",), ("probe_ok / on (job) http_requests_total > 9",),
     ("rate(temperature[5m]) > 9", "rate-of-gauge", "warning", "times in the last hour"),
     ("rate(http_requests_total[45s]) > 9", "short-range", "warning", "about every 30s"),
-    ("probe_ok + 1 > histogram_quantile(0.9)", "datasource", "error", "rejects the query: HTTP 4"),
+    ("probe_ok + 1 > abs(probe_ok, 0.9)", "datasource", "error", "rejects the query: HTTP 4"),
     ('absent(probe_ok{job="db"})',), ("probe_ok > 1 unless on () maintenance",), ('ALERTS{alertname="X"}',),
     ('rate(http_requests_total{code=~"5.."}[1m]) > 0',), ("job:recorded:sum > 1",), ("max_over_time(renamed[1d]) > 1",),
     ("owner * on (job) group_left () probe_ok > 1",), ("deriv(temperature[1m]) > 9",),
