@@ -135,7 +135,7 @@ if(BUILD_TESTING)
   need(PROGRAM PYTHON3 python3 python3)
 endif()
 if(missing)
-  message(FATAL_ERROR "Missing or too old (with Debian's packages):${missing}\nThe static programs need none of these: see docs/install.md")
+  message(FATAL_ERROR "Missing or too old (with Debian's packages):${missing}\nThe static programs need none of these: see docs/guides/install.md")
 endif()
 
 # ---- our libraries -------------------------------------------------------------------------
@@ -208,7 +208,8 @@ add_custom_command(OUTPUT ${manual}
   COMMAND ${CMAKE_COMMAND} -DCMARK=${CMARK_GFM} -DOUT=${manual} -P base/manual/embed.cmake
   DEPENDS ${pages} ${manual}.list base/text/embed_assets.cmake
   WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM)
-add_library(base_manual STATIC ${manual})
+add_library(base_manual STATIC base/manual/manual.c ${manual})
+target_link_libraries(base_manual PUBLIC base_text)
 tocsin_library(gossip gossip PROTO cluster.proto LINK base_env base_model)
 tocsin_library(rules rules LINK base_trace)
 tocsin_library(notify notify LINK base_trace)

@@ -2,9 +2,9 @@
 // amtool check-config: loads configurations as the server would, and test-renders their templated
 // fields. The server itself accepts a field whose template fails: it then sends notifications
 // without that text, or cannot send them if the field is the destination.
-#include "alertmanager/amtool/amtool.h"
-#include "alertmanager/config/config.h"
+#include "alertmanager/amtool/load.h"
 #include "alertmanager/config/field_check.h"
+#include "alertmanager/config/warnings.h"
 #include "base/env/env.h"
 #include "base/service/zones.h"
 #include "notify/templates/tplfuncs.h"
@@ -16,6 +16,8 @@ struct check {
     str path;
     size_t problems; // problems in the current file
     size_t failed;   // the number of files that failed
+    size_t warnings; // in all files
+    struct warning_options warning_options;
 };
 
 static void on_field_problem(void *owner, const struct field_problem *p)
@@ -23,12 +25,13 @@ static void on_field_problem(void *owner, const struct field_problem *p)
     struct check *c = owner;
     struct buf *out = &c->amtool->out;
     bool fails = p->verdict == TEXT_FAILS;
-    buf_printf(out, "  %s: %.*s:%u:%u: %.*s: %.*s", fails ? "FAILED" : "WARNING", STR(c->path),
+    buf_printf(out, "  %s: %.*s:%u:%u: %.*s: %.*s", fails ? "FAILED" : "WARNING", STR(p->file),
                p->line, p->column, STR(p->field), STR(p->error));
     if (p->receiver.n)
         buf_printf(out, " (receiver \"%.*s\")", STR(p->receiver));
     buf_put_c(out, '\n');
     c->problems += fails;
+    c->warnings += !fails;
 }
 
 static bool on_file_failure(void *owner, const struct err *err)
@@ -40,13 +43,14 @@ static bool on_file_failure(void *owner, const struct err *err)
 }
 
 // Prints the problems that it finds, and returns false if any of them is a failure.
-static bool check_templates(struct check *c, const struct str_list *patterns, str text)
+static bool check_templates(struct check *c, const struct str_list *patterns,
+                            const struct config_sources *sources)
 {
     struct templates sets;
     c->problems = 0;
     templates_load_most(&sets, c->builtin, c->amtool->env, patterns, on_file_failure, c);
     struct text_checker texts = {.clock = c->clock, .are_templates_missing = c->problems > 0};
-    field_check(text, &sets, &texts, on_field_problem, c);
+    field_check(sources, &sets, &texts, on_field_problem, c);
     text_checker_done(&texts);
     templates_done(&sets);
     return c->problems == 0;
@@ -55,14 +59,25 @@ static bool check_templates(struct check *c, const struct str_list *patterns, st
 static void check_rejected(struct check *c, str text, const struct err *why)
 {
     struct arena mem = {0};
-    struct str_list patterns = config_find_templates(text, c->path, &mem);
+    struct config_options options = load_options(c->amtool);
+    struct config_sources sources;
+    config_sources_read(text, c->path, &options, &mem, &sources, NULL);
+    struct str_list patterns = config_sources_patterns(&sources, "templates", &mem);
     buf_printf(&c->amtool->out, "  FAILED: %.*s\n", STR(err_str(why)));
-    check_templates(c, &patterns, text);
+    check_templates(c, &patterns, &sources);
     c->failed++;
     arena_done(&mem);
 }
 
-static void check_loaded(struct check *c, str text, const struct config *config)
+static void put_warnings(struct check *c, const struct config *config)
+{
+    defer(config_findings_done) struct config_findings found = {0};
+    config_warnings(config, &c->warning_options, &found);
+    load_put_findings(c->amtool, &found);
+    c->warnings += config_findings_count(&found, DIAGNOSTIC_WARNING);
+}
+
+static void check_loaded(struct check *c, const struct config *config)
 {
     buf_printf(&c->amtool->out,
                "  SUCCESS\n"
@@ -73,27 +88,30 @@ static void check_loaded(struct check *c, str text, const struct config *config)
                " - %zu receivers\n"
                " - %zu templates\n",
                config->rule_count, config->receiver_count, config->templates.count);
-    if (!check_templates(c, &config->templates, text))
+    if (!check_templates(c, &config->templates, &config->sources))
         c->failed++;
     else if (config->templates.count > 0)
         buf_put(&c->amtool->out, S("  SUCCESS\n"));
+    put_warnings(c, config);
 }
 
 static void check_file(struct check *c)
 {
     struct err err = ERR_INIT;
     defer(buf_done) struct buf text = {0};
-    struct config_options load = {.env = c->amtool->env,
-                                  .matchers = amtool_matcher_mode(c->amtool),
-                                  .log = &c->amtool->env->log,
-                                  .is_strict = true};
+    defer(config_findings_done) struct config_findings findings = {0};
+    struct config_options load = load_options(c->amtool);
+    load.is_strict = true;
+    load.findings = &findings;
     buf_printf(&c->amtool->out, "Checking '%.*s'", STR(c->path));
     struct config *config = config_load_file(c->path, &load, &text, &err);
     if (config)
-        check_loaded(c, buf_str(&text), config);
+        check_loaded(c, config);
     else
         check_rejected(c, buf_str(&text), &err);
     buf_put_c(&c->amtool->out, '\n');
+    load_put_findings(c->amtool, &findings);
+    amtool_flush(c->amtool);
     config_unref(config);
 }
 
@@ -122,12 +140,20 @@ bool cmd_check_config(struct amtool *t, struct err *err)
 {
     str standard_input = S("/dev/stdin");
     struct flag_strs files = t->args;
-    struct check c = {.amtool = t};
+    struct check c = {.amtool = t, .warning_options.env = t->env};
+    for (size_t i = 0; i < t->check.disabled.count; i++) {
+        enum warning_check check;
+        if (!warning_check_find(t->check.disabled.items[i], &check, err))
+            return err_wrap(err, "--disable");
+        c.warning_options.is_disabled[check] = true;
+    }
     if (files.count == 0) {
         if (t->world->is_stdin_interactive)
             return err_set(err, ERR_INVALID, "Failed to read from standard input");
         files = (struct flag_strs){&standard_input, 1};
     }
     check_files(t, &c, &files);
+    if (c.failed == 0 && c.warnings > 0 && t->check.fails_on_warnings)
+        return err_set(err, ERR_INVALID, "found %zu warning(s)", c.warnings);
     return c.failed == 0 || err_set(err, ERR_INVALID, "failed to validate %zu file(s)", c.failed);
 }

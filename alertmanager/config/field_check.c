@@ -23,7 +23,8 @@ static void check_text(struct checker *c, const struct yaml_node *node, str text
     enum text_verdict verdict =
         text_check(c->texts, is_html ? c->sets->html : c->sets->text, text, &err);
     if (verdict != TEXT_IS_GOOD)
-        c->on_problem(c->owner, &(struct field_problem){.field = buf_str(&c->field),
+        c->on_problem(c->owner, &(struct field_problem){.file = node->source->path,
+                                                        .field = buf_str(&c->field),
                                                         .receiver = c->receiver,
                                                         .line = node->line,
                                                         .column = node->column,
@@ -31,10 +32,8 @@ static void check_text(struct checker *c, const struct yaml_node *node, str text
                                                         .verdict = verdict});
 }
 
-// Returns the enum field_mark that says whether a field is a template, and of which kind. The
-// `message` of Telegram and Pushover is HTML if `parse_mode` or `html` says so.
-static unsigned mark_of(const struct yaml_struct *type, const struct yaml_node *node,
-                        const struct yaml_field *f)
+unsigned field_mark_of(const struct yaml_struct *type, const struct yaml_node *node,
+                       const struct yaml_field *f)
 {
     const struct yaml_node *mode = yaml_get(node, S("parse_mode")),
                            *html = yaml_get(node, S("html"));
@@ -81,7 +80,7 @@ static void check_defaults(struct checker *c, const struct yaml_node *node,
     for (const struct yaml_field *f = type->fields; f->name; f++) {
         if (f->mark && f->type == YAML_T_STR && !yaml_get(node, str_c(f->name)))
             check_default(c, node, f->name, *(const str *)(defaults + f->offset),
-                          mark_of(type, node, f));
+                          field_mark_of(type, node, f));
     }
     arena_clear(&c->mem);
     if (type == &EMAIL_YAML)
@@ -96,26 +95,16 @@ struct below {
     unsigned mark;
 };
 
-static const struct yaml_field *find_field(const struct yaml_struct *type, str name)
-{
-    for (const struct yaml_field *f = type->fields; f->name; f++) {
-        const struct yaml_field *inner = f->is_inline ? find_field(f->sub, name) : NULL;
-        if (inner || (!f->is_inline && str_eq(str_c(f->name), name)))
-            return inner ? inner : f;
-    }
-    return NULL;
-}
-
 // Describes the member `name` in *ret. Returns false if it contains nothing to check.
 static bool below_member(struct below in, const struct yaml_node *node, str name, struct below *ret)
 {
     *ret = in;
     if (!in.type)
         return true;
-    const struct yaml_field *f = find_field(in.type, name);
+    const struct yaml_field *f = yaml_struct_field(in.type, name);
     if (!f)
         return false;
-    *ret = (struct below){f->mark ? NULL : f->sub, mark_of(in.type, node, f)};
+    *ret = (struct below){f->mark ? NULL : f->sub, field_mark_of(in.type, node, f)};
     return ret->type || ret->mark;
 }
 
@@ -159,15 +148,14 @@ static void check_node(struct checker *c, const struct yaml_node *node, struct b
         check_members(c, node, in);
 }
 
-void field_check(str text, const struct templates *sets, struct text_checker *texts,
-                 field_problem_fn *on_problem, void *owner)
+void field_check(const struct config_sources *sources, const struct templates *sets,
+                 struct text_checker *texts, field_problem_fn *on_problem, void *owner)
 {
-    struct arena mem = {0};
     struct checker c = {.sets = sets, .texts = texts, .on_problem = on_problem, .owner = owner};
-    struct yaml_node *document;
-    if (yaml_parse(text, &(struct yaml_options){0}, &mem, &document, NULL))
-        check_node(&c, document, (struct below){&CONFIG_YAML, FIELD_IS_PLAIN});
+    for (size_t i = 0; i < sources->count; i++) {
+        const struct config_source *s = sources->items[i];
+        check_node(&c, s->yaml.root, (struct below){s->type, FIELD_IS_PLAIN});
+    }
     buf_done(&c.field);
     arena_done(&c.mem);
-    arena_done(&mem);
 }

@@ -10,7 +10,8 @@
 //
 // Errors are sticky: after the first one every call does nothing, until history_db_end reports it.
 //
-// Thread: one worker at a time. Memory: HISTORY_DB_CACHE_KIB. Schema: docs/wire/history.md.
+// Thread: one worker at a time. Memory: HISTORY_DB_CACHE_KIB. Schema:
+// docs/internals/wire/history.md.
 #pragma once
 #include "alertmanager/history/history_event.h"
 #include "base/core/map.h"
@@ -55,6 +56,8 @@ bool history_db_end(struct history_db *db, struct history_db_status *ret, struct
 // Drops events that are too old or exceed the size limit. Returns true if there is more to drop.
 bool history_db_prune(struct history_db *db);
 
+void history_db_drop_cache(struct history_db *db); // frees the cached pages
+
 // ---- history_db_write.c ------------------------------------------------------------------------
 
 // Merges length-prefixed events. `source` is the ID of the database that they come from, or 0 for
@@ -70,6 +73,8 @@ void history_db_set_cursor(struct history_db *db, uint64_t source, uint64_t seq)
 uint64_t history_db_export(struct history_db *db, uint64_t after, uint64_t reader, struct buf *out);
 
 // ---- history_db_scan.c -------------------------------------------------------------------------
+
+#define HISTORY_ALERTS_EXAMINED_MAX 5000
 
 struct history_filter {
     time_ns from, to; // `to` is excluded; a failure matches if its attempts overlap the range
@@ -106,11 +111,17 @@ struct history_scan {
 
 // Runs one slice of about 50 ms.
 void history_scan_run(struct history_scan *scan, struct history_db *db);
+// Instead of events, visits each alert that has an event in the filter's time range, once and in
+// the order of the fingerprints. `visit` gets only a subject and labels. One call examines at most
+// HISTORY_ALERTS_EXAMINED_MAX alerts, and then stops the scan.
+void history_scan_alerts(struct history_scan *scan, struct history_db *db);
 void history_scan_done(struct history_scan *scan);
 // Fills in the rest of the event that is being visited, with copies in mem.
 void history_scan_complete(struct history_scan *scan, struct history_db *db, struct arena *mem,
                            struct history_event *e);
 
+time_ns history_db_oldest(struct history_db *db); // the time of the oldest event; 0: none
+uint64_t history_db_count_gaps(struct history_db *db, time_ns from, time_ns to);
 str history_db_labels(struct history_db *db, uint64_t fingerprint, struct arena *mem); // or empty
 // Returns when the destination accepted the notification that a HISTORY_FAILED event is about, or
 // 0.

@@ -6,18 +6,31 @@
 #include "base/text/json/json_writer.h"
 
 static const char *const CHECK_NAMES[LINT_CHECK_COUNT] = {
-    [LINT_TEMPLATE_LABEL] = "template-label", [LINT_NEVER_MATCHES] = "never-matches",
-    [LINT_VALUE_IN_LABEL] = "value-in-label", [LINT_EMPTY_QUERY] = "empty-query",
-    [LINT_TEMPLATE_ERROR] = "template-error", [LINT_DUPLICATE_RECORD] = "duplicate-record",
-    [LINT_RECORD_ORDER] = "record-order",     [LINT_COMMENT] = "comment",
-    [LINT_DATASOURCE] = "datasource",         [LINT_NO_SERIES] = "no-series",
-    [LINT_MANY_TO_MANY] = "many-to-many",     [LINT_RATE_OF_GAUGE] = "rate-of-gauge",
-    [LINT_SHORT_RANGE] = "short-range",       [LINT_SLOW_RULE] = "slow-rule",
+    [LINT_TEMPLATE_LABEL] = "template-label",
+    [LINT_NEVER_MATCHES] = "never-matches",
+    [LINT_VALUE_IN_LABEL] = "value-in-label",
+    [LINT_EMPTY_QUERY] = "empty-query",
+    [LINT_TEMPLATE_ERROR] = "template-error",
+    [LINT_DUPLICATE_RECORD] = "duplicate-record",
+    [LINT_RECORD_ORDER] = "record-order",
+    [LINT_COMMENT] = "comment",
+    [LINT_DATASOURCE] = "datasource",
+    [LINT_NO_SERIES] = "no-series",
+    [LINT_MANY_TO_MANY] = "many-to-many",
+    [LINT_RATE_OF_GAUGE] = "rate-of-gauge",
+    [LINT_SHORT_RANGE] = "short-range",
+    [LINT_SLOW_RULE] = "slow-rule",
     [LINT_FIRING_COUNT] = "firing-count",
+    [LINT_SYNTAX] = "syntax",
+    [LINT_MISSING_LE] = "missing-le",
+    [LINT_NEVER_TRUE] = "never-true",
+    [LINT_RATIO_AS_PERCENT] = "ratio-as-percent",
+    [LINT_PATTERN_AS_TEXT] = "pattern-as-text",
+    [LINT_CONFLICTING_FILTERS] = "conflicting-filters",
+    [LINT_FOR_EXCEEDS_WINDOW] = "for-exceeds-window",
+    [LINT_NO_MATCH] = "no-match",
+    [LINT_NO_LABEL] = "no-label",
 };
-
-static const char *const SEVERITY_NAMES[] = {
-    [LINT_INFO] = "info", [LINT_WARNING] = "warning", [LINT_ERROR] = "error"};
 
 static const char *const FIELD_NAMES[] = {[LINT_IN_EXPR] = "expr",
                                           [LINT_IN_NAME] = "name",
@@ -51,11 +64,6 @@ bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check)
     return false;
 }
 
-str lint_severity_name(enum lint_severity severity)
-{
-    return str_c(SEVERITY_NAMES[severity]);
-}
-
 bool lint_findings_wants(const struct lint_findings *list, const struct rule_conf *rule,
                          enum lint_check check)
 {
@@ -82,7 +90,7 @@ void lint_findings_done(struct lint_findings *list)
 void lint_finding_put_json(struct json_writer *w, const struct lint_finding *finding)
 {
     json_member_str(w, "check", lint_check_name(finding->check));
-    json_member_str(w, "severity", lint_severity_name(finding->severity));
+    json_member_str(w, "severity", diagnostic_level_name(finding->severity));
     json_member_str(w, "message", finding->message);
     json_member_nonempty(w, "advice", finding->advice);
     json_member_str(w, "field", str_c(FIELD_NAMES[finding->span.field]));

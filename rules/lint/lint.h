@@ -8,12 +8,14 @@
 // Thread: any. The rules must not change while the checks run.
 #pragma once
 #include "base/core/arena.h"
+#include "base/text/diagnostic.h"
 #include "rules/file/rule_file.h"
 #include "rules/templates/template.h"
 
 struct json_writer;
 
 enum lint_check {
+    LINT_SYNTAX,         // a remark of the loader (rule_files.remarks)
     LINT_TEMPLATE_LABEL, // a template uses a label that no result can have
     LINT_NEVER_MATCHES,  // the sides of an operator can never match
     LINT_VALUE_IN_LABEL,
@@ -21,10 +23,18 @@ enum lint_check {
     LINT_TEMPLATE_ERROR, // a template fails whatever the data
     LINT_DUPLICATE_RECORD,
     LINT_RECORD_ORDER, // a rule reads a series that a later rule records
-    LINT_COMMENT,      // a comment disables a check that does not exist
+    LINT_MISSING_LE,   // histogram_quantile() gets no buckets
+    LINT_NEVER_TRUE,   // count(…) == 0
+    LINT_RATIO_AS_PERCENT,
+    LINT_PATTERN_AS_TEXT, // code="5.."
+    LINT_CONFLICTING_FILTERS,
+    LINT_FOR_EXCEEDS_WINDOW,
+    LINT_COMMENT, // a comment disables a check that does not exist
 
     LINT_DATASOURCE, // a query of a live check failed
     LINT_NO_SERIES,
+    LINT_NO_MATCH, // the series on the two sides of an operator have different labels
+    LINT_NO_LABEL, // a template uses a label that the data lacks
     LINT_MANY_TO_MANY,
     LINT_RATE_OF_GAUGE,
     LINT_SHORT_RANGE,
@@ -38,14 +48,6 @@ str lint_check_name(enum lint_check check);
 bool lint_check_find(str name, enum lint_check *ret);
 bool lint_check_is_disabled(const struct rule_conf *rule, enum lint_check check);
 
-enum lint_severity {
-    LINT_INFO,
-    LINT_WARNING, // probably a mistake
-    LINT_ERROR,   // certainly a mistake
-};
-
-str lint_severity_name(enum lint_severity severity); // "info", "warning", "error"
-
 enum lint_field { LINT_IN_EXPR, LINT_IN_NAME, LINT_IN_LABEL, LINT_IN_ANNOTATION };
 
 // The part of a rule's expression, name, label or annotation that a finding refers to.
@@ -57,12 +59,16 @@ struct lint_span {
 
 struct lint_finding {
     enum lint_check check;
-    enum lint_severity severity;
+    enum diagnostic_level severity;
     const struct group_conf *group;
     const struct rule_conf *rule;
     struct lint_span span;
     str message; // what is wrong, in one sentence
     str advice;  // what to do; may be empty
+    // For LINT_FIRING_COUNT: the alert would not even have been pending, in `quiet_period` with
+    // data.
+    bool is_quiet;
+    dur_ns quiet_period;
 };
 
 struct lint_findings { // a zeroed list is empty

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// lint_live.h: the checks of rules that query a datasource. Manual: docs/lint.md.
+// lint_live.h: the checks of rules that query a datasource. Manual: docs/reference/lint.md.
 //
 // A run has at most `concurrency` queries in flight, and sends no query twice. It uses the
 // parameters, headers and tenant of each group. A failing datasource yields one LINT_DATASOURCE
@@ -20,9 +20,12 @@ struct lint_live_options {
     // rules records may not exist yet.
     const struct group_conf *const *groups;
     size_t group_count;
-    const struct rule_conf *only_rule; // NULL: every rule of the groups
+    str datasource_name;               // only the groups of this datasource are checked
+    const struct rule_conf *only_rule; // NULL: every rule of those groups
     uint32_t concurrency;              // the maximum number of queries in flight
     struct lint_findings *findings;    // filled at the end, in the order of groups and rules
+    // The templates may be replaced during the run.
+    const struct rule_template_env *templates;
     void (*on_progress)(void *owner, double share); // may be NULL
     void (*on_done)(void *owner);                   // may free the run
     void *owner;

@@ -5,6 +5,7 @@
 // samples.
 #include "base/text/unicode.h"
 #include "rules/lint/lint_live_internal.h"
+#include "rules/lint/name_words.h"
 #include "rules/metricsql/node.h"
 
 #define INSTANT_LOOKBACK DUR_MINUTES(5)
@@ -12,9 +13,9 @@
 #define FILTERS_MAX      16 // the most filters of one selector that are tested individually
 
 // Series with these words in the metric's name, or in a filter, often exist only during an outage.
-static const char *const OUTAGE_WORDS[] = {"err",       "fail",    "timeout", "panic",  "crash",
-                                           "exception", "fatal",   "reject",  "denied", "drop",
-                                           "discard",   "corrupt", "oom",     "evict",  "throttl"};
+#define OUTAGE_WORDS                                                                               \
+    "err fail timeout panic crash exception fatal reject denied drop discard corrupt oom evict "   \
+    "throttl"
 // A value of one of these labels appears only when that outcome first occurs.
 static const char *const OUTCOME_LABELS[] = {"code",     "status",    "state",   "phase",
                                              "reason",   "result",    "outcome", "level",
@@ -22,7 +23,7 @@ static const char *const OUTCOME_LABELS[] = {"code",     "status",    "state",  
 
 // What is wrong with a selector.
 struct verdict {
-    enum lint_severity severity;
+    enum diagnostic_level severity;
     str message, advice; // an empty message means no finding
     str nearest;         // the name that the advice proposes, or empty
 };
@@ -41,20 +42,9 @@ struct suspect {
 
 // ---- series that exist only during an outage ----------------------------------------------------
 
-// Matches only at the start of a word, so "interrupts" does not count as "err".
 static bool has_outage_word(str text)
 {
-    for (size_t at = 0; at < text.n; at++) {
-        bool follows_letter = at > 0 && text.p[at - 1] >= 'a' && text.p[at - 1] <= 'z';
-        if (follows_letter && text.p[at] >= 'a')
-            continue;
-        for (size_t i = 0; i < ARRAY_LEN(OUTAGE_WORDS); i++) {
-            str word = str_c(OUTAGE_WORDS[i]);
-            if (str_eq_nocase(str_slice(text, at, at + word.n), word))
-                return true;
-        }
-    }
-    return false;
+    return name_has_word(text, OUTAGE_WORDS);
 }
 
 static bool is_outage_filter(const struct mql_filter *f)
@@ -117,7 +107,7 @@ static struct nearest nearest_among(const struct live_response *r, str wanted)
 static struct verdict propose(const struct suspect *s, str message, const struct live_response *r,
                               str wanted, const char *what)
 {
-    struct verdict v = {LINT_WARNING, message, .nearest = nearest_among(r, wanted).name};
+    struct verdict v = {DIAGNOSTIC_WARNING, message, .nearest = nearest_among(r, wanted).name};
     struct buf advice = {.mem = s->mem};
     size_t count = 0;
     if (v.nearest.n)
@@ -137,7 +127,7 @@ static struct verdict propose(const struct suspect *s, str message, const struct
 static struct verdict blame_selector(const struct suspect *s, str advice)
 {
     str message = arena_printf(s->mem, "%.*s matched no series in the last week", STR(s->text));
-    return (struct verdict){LINT_WARNING, message, .advice = advice};
+    return (struct verdict){DIAGNOSTIC_WARNING, message, .advice = advice};
 }
 
 static struct verdict blame_metric(const struct suspect *s)
@@ -151,13 +141,13 @@ static struct verdict blame_metric(const struct suspect *s)
             nearest_consider(&nearest, record->metric);
     }
     struct verdict v = {
-        LINT_WARNING,
+        DIAGNOSTIC_WARNING,
         arena_printf(s->mem, "metric \"%.*s\" had no series in the last week", STR(s->metric)),
         S("check that its exporter is scraped, and that the metric was not renamed"), nearest.name};
     if (nearest.name.n) {
         v.advice = arena_printf(s->mem, "did you mean \"%.*s\"?", STR(nearest.name));
     } else if (has_outage_word(s->metric)) {
-        v.severity = LINT_INFO;
+        v.severity = DIAGNOSTIC_INFO;
         v.advice = S("that is normal for a metric that appears with the first error");
     }
     return v;
@@ -174,7 +164,7 @@ static struct verdict blame_filter(const struct suspect *s, const struct mql_fil
                          STR(s->metric_text), STR(f->label));
         struct verdict v = propose(s, message, names, f->label, "its labels");
         if (!v.nearest.n && has_outage_word(f->label)) // error="…" is often set only on failures
-            v.severity = LINT_INFO;
+            v.severity = DIAGNOSTIC_INFO;
         return v;
     }
     const struct live_response *values =
@@ -234,11 +224,11 @@ static struct verdict judge_not_now(const struct suspect *s)
         return (struct verdict){0};
     if (metric == PRESENT)
         return (struct verdict){
-            LINT_INFO,
+            DIAGNOSTIC_INFO,
             .message = arena_printf(s->mem, "%.*s matches no series now, but did in the last week",
                                     STR(s->text))};
     return (struct verdict){
-        LINT_WARNING,
+        DIAGNOSTIC_WARNING,
         arena_printf(s->mem, "metric \"%.*s\" has no series now, but had in the last week",
                      STR(s->metric)),
         .advice = S("check whether its exporter is down, or an upgrade has renamed the metric")};
@@ -252,7 +242,7 @@ static struct verdict judge(const struct suspect *s)
     if (week->state == RESPONSE_COMPLETE)
         return week->name_count ? judge_not_now(s) : judge_never(s);
     return (struct verdict){
-        may_need_outage(s) ? LINT_INFO : LINT_WARNING,
+        may_need_outage(s) ? DIAGNOSTIC_INFO : DIAGNOSTIC_WARNING,
         arena_printf(s->mem, "%.*s matches no series now", STR(s->text)),
         .advice =
             arena_printf(s->mem, "the last week could not be looked up (%.*s)", STR(week->error))};
@@ -284,7 +274,7 @@ static bool is_typo(const struct suspect *s, const struct verdict *v)
            str_find_str(live_expr_text(s->site->fallback, s->mem), v->nearest) == STR_NONE;
 }
 
-static bool is_written_by_rules(const struct live_worker *w, str metric)
+bool live_is_written_by_rules(const struct live_worker *w, str metric)
 {
     return str_eq(metric, S("ALERTS")) || str_eq(metric, S("ALERTS_FOR_STATE")) ||
            live_is_recorded(w->run, (struct live_record){w->rule->group->tenant, metric});
@@ -295,7 +285,7 @@ void live_check_series(struct live_worker *w, const struct site *selector)
     const struct mql_selector *parsed = &selector->expr->selector;
     struct suspect s = {w, &w->mem, selector, live_selector_text(selector->expr, &w->mem),
                         .metric = live_metric_name(selector->expr)};
-    if (selector->role == SITE_OPTIONAL || is_written_by_rules(w, s.metric) ||
+    if (selector->role == SITE_OPTIONAL || live_is_written_by_rules(w, s.metric) ||
         query_now(w, s.text, selector->lookback) != ABSENT)
         return;
     if (parsed->count == 1 && s.metric.n) {

@@ -69,7 +69,7 @@ static void report_mismatch(const struct subject *s, const struct mismatch *m)
     explain_mismatch(s, m, &reason, &advice);
     struct lint_finding finding = {
         .check = LINT_NEVER_MATCHES,
-        .severity = is_error ? LINT_ERROR : LINT_WARNING,
+        .severity = is_error ? DIAGNOSTIC_ERROR : DIAGNOSTIC_WARNING,
         .group = s->group,
         .rule = s->rule,
         .span = operator_span(s->rule->expr, m->operation),
@@ -128,6 +128,12 @@ static void check_rule(struct subject *s)
     for (size_t i = 0; i < s->flow.mismatch_count; i++)
         report_mismatch(s, &s->flow.mismatches[i]);
     records_check_order(s->records, s);
+    if (s->expr) {
+        lint_filters(s);
+        lint_histograms(s);
+        lint_comparisons(s);
+        lint_event_window(s);
+    }
     if (!s->rule->is_recording) // the labels of a recording rule are not templates
         lint_templates(s);
 }

@@ -2,31 +2,75 @@
 #include "rules/syntax/expr_check.h"
 
 #include "rules/file/err_list.h"
+#include "rules/logsql/logsql.h"
+#include "rules/metricsql/dialect.h"
 #include "rules/metricsql/metricsql.h"
 #include "rules/syntax/graphiteql.h"
-#include "rules/syntax/logsql_stats.h"
 
-struct language {
-    const char *name;
-    bool (*check)(str expr, struct err *err);
-};
+static const char *const LANGUAGE_NAMES[] = {
+    [RULE_PROMETHEUS] = "MetricsQL", [RULE_GRAPHITE] = "GraphiteQL", [RULE_VLOGS] = "LogsQL"};
 
-static const struct language LANGUAGES[] = {
-    [RULE_PROMETHEUS] = {"MetricsQL", mql_check},
-    [RULE_GRAPHITE] = {"GraphiteQL", graphiteql_check},
-    [RULE_VLOGS] = {"LogsQL", logsql_check_stats},
-};
-
-bool rule_expr_check(enum rule_type type, str expr, struct err *err)
+static bool wrap(enum rule_type type, str expr, struct err *err)
 {
-    const struct language *l = &LANGUAGES[type];
-    if (l->check(expr, err))
-        return true;
+    if (!err)
+        return false;
     defer(buf_done) struct buf quoted = {0}, cause = {0};
     buf_put_quoted_excerpt(&quoted, expr);
     buf_put_excerpt(&cause, err_str(err));
-    return err_set(err, err->code, "bad %s expr: %.*s, err: %.*s", l->name, STR(buf_str(&quoted)),
-                   STR(buf_str(&cause)));
+    return err_set(err, err->code, "bad %s expr: %.*s, err: %.*s", LANGUAGE_NAMES[type],
+                   STR(buf_str(&quoted)), STR(buf_str(&cause)));
+}
+
+static bool reject_for_remark(enum rule_type type, str expr, const struct expr_remark *remark,
+                              struct err *err)
+{
+    defer(buf_done) struct buf why = {0};
+    buf_put_expr_remark(&why, expr, remark);
+    err_set(err, ERR_SYNTAX, "%.*s", STR(buf_str(&why)));
+    return wrap(type, expr, err);
+}
+
+static bool check_metricsql(enum datasource_dialect dialect, str expr, struct arena *mem,
+                            struct expr_remark *remark, struct err *err)
+{
+    defer(arena_done) struct arena scratch = {0};
+    const struct mql_expr *tree = mql_parse(expr, &scratch, err);
+    if (!tree)
+        return wrap(RULE_PROMETHEUS, expr, err);
+    struct mql_objection o = dialect == DIALECT_PROMETHEUS
+                                 ? mql_check_for_prometheus(expr, &scratch)
+                                 : mql_check_for_victoriametrics(tree, &scratch);
+    if (o.text.n == 0)
+        return true;
+    struct expr_remark found = {DIAGNOSTIC_WARNING, o.begin, o.end, o.text};
+    if (dialect != DIALECT_UNSPECIFIED)
+        return reject_for_remark(RULE_PROMETHEUS, expr, &found, err);
+    bool is_promql = mql_check_for_prometheus(expr, &scratch).text.n == 0;
+    *remark = found;
+    remark->text = arena_printf(mem, "%.*s%s", STR(o.text),
+                                is_promql ? "; -datasource.dialect says which one you use" : "");
+    return true;
+}
+
+bool rule_expr_check(const struct group_conf *g, str expr, struct arena *mem,
+                     struct expr_remark *remark, struct err *err)
+{
+    switch (g->type) {
+    case RULE_PROMETHEUS:
+        return check_metricsql(g->dialect, expr, mem, remark, err);
+    case RULE_GRAPHITE:
+        return graphiteql_check(expr, err) || wrap(g->type, expr, err);
+    case RULE_VLOGS:
+        break;
+    }
+    return logsql_check(expr, mem, remark) || reject_for_remark(g->type, expr, remark, err);
+}
+
+bool rule_expr_check_strictly(const struct group_conf *g, str expr, struct arena *mem,
+                              struct expr_remark *remark, struct err *err)
+{
+    return rule_expr_check(g, expr, mem, remark, err) &&
+           (remark->level != DIAGNOSTIC_ERROR || reject_for_remark(g->type, expr, remark, err));
 }
 
 static void note_selector(void *has_selector, const struct mql_expr *e,

@@ -10,28 +10,32 @@ import sites
 from harness import Alertmanager, wait_for
 from loads_alertmanager import alertmanager, cpu_of, expect, wait_rest
 from mail_server import make_certificate
-from measuring import Trial, load, peak_mb
+from measuring import Trial, load, memory_mb, peak_mb
 from receiver import Receiver
 
 NEW_CONNECTIONS = 300
 KEPT_ROUNDS, KEPT_PER_ROUND = 100, 20
+MANY_RECEIVERS, MANY_GROUPS = 3_000, 5_000
 WAITING_GROUPS, WAITING_SECONDS = 15_000, 10
 
 
 def start(t: Trial, receiver: Receiver, kind: str = "webhook") -> Alertmanager:
     integration = {"webhook": {"url": receiver.url}, "slack": {"api_url": receiver.url, "channel": "#alerts"}}[kind]
-    am = alertmanager(t, json.dumps({
-        "route": {"receiver": "team", "group_by": ["..."], "group_wait": "0s"},
-        "receivers": [{"name": "team", f"{kind}_configs": [integration]}]}), kind)
+    return start_with(t, kind, {"route": {"receiver": "team", "group_by": ["..."], "group_wait": "0s"},
+                                "receivers": [{"name": "team", f"{kind}_configs": [integration]}]})
+
+
+def start_with(t: Trial, name: str, config: dict) -> Alertmanager:
+    am = alertmanager(t, json.dumps(config, indent=1), name)
     # Go ignores the machine's openssl.cnf, so OpenSSL gets its defaults too, and both use the same key exchange.
     am.argv = ["env", "OPENSSL_CONF=/dev/null", f"SSL_CERT_FILE={os.path.join(t.world.folder, 'bundle.crt')}", *am.argv]
     return am.start()
 
 
-def server_tls(t: Trial) -> ssl.SSLContext:
-    """Its CA is added to the system's, in bundle.crt. It resumes no session, so each handshake is a full one."""
+def server_tls(t: Trial, tickets: int = 0) -> ssl.SSLContext:
+    """Its CA is added to the system's, in bundle.crt. Without tickets, each handshake is a full one."""
     context = make_certificate(t.world, "receiver", "IP:127.0.0.1")
-    context.num_tickets = 0
+    context.num_tickets = tickets
     with (open(ssl.get_default_verify_paths().cafile, encoding="utf-8") as system,
           open(os.path.join(t.world.folder, "receiver-ca.crt"), encoding="ascii") as own):
         t.world.write("bundle.crt", system.read() + own.read())
@@ -68,6 +72,16 @@ def new_connections(t: Trial) -> None:
         t.add("CPU per webhook over HTTPS, system CAs, new connections", "µs", cpu, ratio_most=1)
 
 
+@load("alertmanager/https-resumed")
+def resumed_sessions(t: Trial) -> None:
+    """The first notification gets the ticket, and does not count."""
+    with Receiver(server_tls(t, tickets=1), closes=True).running() as receiver:
+        am = start(t, receiver)
+        notify(am, receiver, 1)
+        cpu = us_per_notification(t, am, receiver, 1, NEW_CONNECTIONS)
+        t.add("CPU per webhook over HTTPS, new connections to a server that resumes sessions", "µs", cpu, ratio_most=0.5)
+
+
 @load("alertmanager/https-kept")
 def kept_connections(t: Trial) -> None:
     """In rounds so small that both sides keep their connections; the first round opens them, and does not count."""
@@ -77,7 +91,7 @@ def kept_connections(t: Trial) -> None:
             am = start(t, receiver, kind)
             notify(am, receiver, KEPT_PER_ROUND)
             cpu = us_per_notification(t, am, receiver, KEPT_ROUNDS, KEPT_PER_ROUND)
-            t.add(f"CPU per {name} over HTTPS, kept connections", "µs", cpu, ratio_most=1 / 3)
+            t.add(f"CPU per {name} over HTTPS, kept connections", "µs", cpu, ratio_most=0.3)
 
 
 @load("alertmanager/waiting")
@@ -87,7 +101,28 @@ def waiting(t: Trial) -> None:
         sites.post(am, WAITING_GROUPS)
         wait_for("the first responses", lambda: receiver.count >= 100, alive=[am])
         time.sleep(WAITING_SECONDS)
-        t.add("peak of memory with 15,000 groups for a receiver that takes 1 s", "MB", peak_mb(am), most=64,
+        t.add("peak memory with 15,000 groups for a receiver that takes 1 s", "MB", peak_mb(am), most=64,
               ratio_most=0.2)
+        t.add_turns(am.address)
+        am.kill()
+
+
+@load("alertmanager/receivers")
+def many_receivers(t: Trial) -> None:
+    """Each receiver has a route and a webhook over HTTPS, and all groups are due at once."""
+    with Receiver(server_tls(t), delay=0.2).running() as receiver:
+        names = [f"team-{i}" for i in range(MANY_RECEIVERS)]
+        am = start_with(t, "am", {
+            "route": {"receiver": names[0], "group_by": ["..."], "group_wait": "0s",
+                      "routes": [{"matchers": [f'team="{name}"'], "receiver": name} for name in names]},
+            "receivers": [{"name": name, "webhook_configs": [{"url": receiver.url + name}]} for name in names]})
+        t.add("memory with 3,000 receivers and routes", "MB", memory_mb(am))
+        for first in range(0, MANY_GROUPS, 500):
+            am.post_alerts([{"labels": {"alertname": "Down", "instance": str(n), "team": names[n % MANY_RECEIVERS]}}
+                            for n in range(first, first + 500)])
+        wait_for("the notifications", lambda: receiver.count >= MANY_GROUPS, seconds=120, alive=[am])
+        wait_rest(am)
+        t.add("peak memory when 5,000 groups notify them at once", "MB", peak_mb(am))
+        t.add("memory after that", "MB", memory_mb(am))
         t.add_turns(am.address)
         am.kill()

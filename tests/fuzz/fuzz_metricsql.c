@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // A tree prints as a text that is read as the same tree;
-// optimizing keeps trees printable; refusals say why. The checks of the other two languages of
-// rules get the same inputs.
+// optimizing keeps trees printable; refusals say why. The check of GraphiteQL gets the same
+// inputs.
 #include <math.h>
 #include <stdio.h>
 
+#include "rules/metricsql/dialect.h"
 #include "rules/metricsql/metricsql.h"
 #include "rules/syntax/graphiteql.h"
-#include "rules/syntax/logsql_stats.h"
 
 static void fail(str text, str first, str second)
 {
@@ -61,6 +61,12 @@ static void check_again(str text, const struct mql_expr *e, struct arena *mem)
         fail(text, buf_str(&first), again ? buf_str(&second) : err_str(&err));
 }
 
+static void check_place(str text, struct mql_objection o)
+{
+    if (o.begin > o.end || o.end > text.n)
+        fail(text, o.text, S("the objection is outside the text"));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     str text = str_from(data, size);
@@ -72,13 +78,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (e) {
         check_again(text, e, &mem);
         check_again(text, mql_optimize(e, &mem), &mem);
+        check_place(text, mql_check_for_victoriametrics(e, &mem));
+        check_place(text, mql_check_for_prometheus(text, &mem));
     }
     arena_done(&mem);
     err_clear(&err);
     if (!graphiteql_check(text, &err) && err.n == 0)
-        abort();
-    err_clear(&err);
-    if (!logsql_check_stats(text, &err) && err.n == 0)
         abort();
     return 0;
 }

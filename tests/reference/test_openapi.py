@@ -128,6 +128,7 @@ class OpenApi(unittest.TestCase):
         for name in ("alerts", "alerts/groups", "silences", "acknowledgements", "decisions", "troubles", "receivers"):
             wait_for(f"an item in {name}", lambda name=name: api.call("GET", f"/api/v2/{name}"))
         self.assertIn("next", api.call("GET", "/api/v2/history", limit=1))
+        self.assertEqual(len(api.call("GET", "/api/v2/history/alerts")["alerts"]), 4)
         self.assertEqual(len(api.call("POST", "/api/v2/receivers/test", [alert("T")], receiver="r")), 2)
         for method in ("GET", "DELETE"):
             api.call(method, "/api/v2/silence/{silenceID}", **silence)
@@ -156,6 +157,7 @@ class OpenApi(unittest.TestCase):
         self.assertTrue(api.call("GET", "/api/v1/graph", **group, rule_id=firing["rule_id"])["values"]["series"])
         finding, = api.call("GET", "/api/v1/lint")["data"]["findings"]
         self.assertTrue(api.call("POST", "/api/v1/lint/live", **group, rule_id=finding["rule_id"])["data"]["findings"])
+        self.assertIn("vmalert", api.call("GET", "/api/v1/status/buildinfo")["data"]["version"])
         api.call("GET", "/ping", status=204)
         api.call_the_rest()
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Checks who includes whom: every #include "…" must be written from the root and be allowed by the
-table below, which docs/architecture.md explains. Prints each violation and the number of files read."""
+table below, which docs/internals/architecture.md explains. Prints each violation and the number of files read."""
 import functools
 import pathlib
 import re
@@ -24,10 +24,11 @@ BELOW: dict[str, str] = {
     "base/text/web": "base/text/go",
     "base/text/gotpl": "base/text/json base/text/web",
     "base/text/yaml": "base/text/regex base/text/web",
+    "base/manual": "base/text/web",
     "base/model": "base/text/json base/text/yaml",
     "base/env/outlet": "base/env base/model",
     "base/trace": "base/env base/metrics base/model base/text/codec",
-    "base": "base/env/outlet base/flags base/text/gotpl base/trace",
+    "base": "base/env/outlet base/flags base/manual base/text/gotpl base/trace",
     "base/service": "base",
     "base/service/disk": "base",
     "base/service/discovery": "base/service",
@@ -49,7 +50,8 @@ BELOW: dict[str, str] = {
     "rules/metricsql/eval": "rules/metricsql rules/query",
     "rules/file": "rules/query",
     "rules/templates": "rules/query",
-    "rules/syntax": "rules/file rules/metricsql",
+    "rules/logsql": "rules/query",
+    "rules/syntax": "rules/file rules/logsql rules/metricsql",
     "rules/rule": "rules/syntax rules/templates",
     "rules/group": "rules/rule",
     "rules/lint": "rules/rule",
@@ -70,7 +72,8 @@ BELOW: dict[str, str] = {
     "alertmanager/dispatch": "alertmanager/alerts",
     "alertmanager/wiring": "alertmanager/dispatch alertmanager/events alertmanager/history base/service/discovery/k8s",
     "alertmanager/api": "alertmanager/wiring",
-    "alertmanager/amtool": "alertmanager/api",
+    "alertmanager/amtool/routing": "alertmanager/dispatch",
+    "alertmanager/amtool": "alertmanager/amtool/routing alertmanager/api",
     "alertmanager": "alertmanager/api",
     "vmalert/cluster": "base/service/discovery/k8s rules/group",
     "vmalert/datasource": "base/service/discovery rules/group",

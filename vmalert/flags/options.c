@@ -44,6 +44,12 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "reload at any time"),
         F("datasource.appendTypePrefix", FLAG_BOOL, datasource_append_type_prefix, "false",
           "Whether to add /prometheus or /graphite in front of the API path of -datasource.url"),
+        F("datasource.config", FLAG_STR, datasource_config, "",
+          "File with more datasources, which groups choose by name or by type; read only at the "
+          "start"),
+        F("datasource.dialect", FLAG_STR, datasource_dialect, "",
+          "victoriametrics or prometheus: rejects the expressions that such a -datasource.url "
+          "cannot run; empty: both languages load"),
         F("datasource.disableKeepAlive", FLAG_BOOL, datasource_disable_keep_alive, "false",
           "Whether to use each connection to -datasource.url for one request only"),
         F("datasource.disableStepParam", FLAG_BOOL, datasource_disable_step_param, "false",
@@ -175,7 +181,8 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "Maximum size of the queue of each -remoteWrite.url in -remoteWrite.tmpDataPath; above "
           "it, the oldest samples are dropped. From 1MiB to 64GiB; 0: 64GiB"),
         F("remoteWrite.maxQueueSize", FLAG_INT, remote_write_max_queue_size, "100000",
-          "Maximum number of series queued for -remoteWrite.url"),
+          "Maximum number of series queued for a -remoteWrite.url that fails, hangs or is a minute "
+          "behind"),
         F("remoteWrite.retryMaxTime", FLAG_DUR, remote_write_retry_max_time, "30s",
           "How long a failed request to -remoteWrite.url is retried"),
         F("remoteWrite.retryMinInterval", FLAG_DUR, remote_write_retry_min_interval, "1s",

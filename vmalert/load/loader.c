@@ -10,9 +10,11 @@
 #include "vmalert/load/file_glob.h"
 #include "vmalert/load/rule_urls.h"
 
+#define REMARKS_SHOWN_MAX 100
+
 struct checker {
     const struct tpl_set *templates;
-    bool validates_expressions;
+    bool validates_expressions, is_strict;
     const struct rule_outputs *outputs;
 };
 
@@ -42,10 +44,14 @@ static bool check_group(void *owner, const struct group_conf *g, struct err *err
 }
 
 // A LogsQL expression is always checked, because its pipes decide how it can be queried.
-static bool check_expr(void *owner, enum rule_type type, str expr, struct err *err)
+static bool check_expr(void *owner, const struct group_conf *g, str expr, struct arena *mem,
+                       struct expr_remark *remark, struct err *err)
 {
     const struct checker *c = owner;
-    return (!c->validates_expressions && type != RULE_VLOGS) || rule_expr_check(type, expr, err);
+    if (c->is_strict)
+        return rule_expr_check_strictly(g, expr, mem, remark, err);
+    return (!c->validates_expressions && g->type != RULE_VLOGS) ||
+           rule_expr_check(g, expr, mem, remark, err);
 }
 
 static bool check_template(void *owner, str text, struct err *err)
@@ -244,7 +250,8 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
     const struct vmalert_options *opt = r->opt;
     struct checker checker = {
         .templates = templates,
-        .validates_expressions = opt->rule_validate_expressions || opt->dry_run,
+        .validates_expressions = opt->rule_validate_expressions,
+        .is_strict = opt->dry_run,
         .outputs = &r->outputs,
     };
     struct rule_file_options options = {
@@ -252,6 +259,7 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
         .default_interval = opt->evaluation_interval,
         .default_limit = opt->rule_results_limit,
         .tenants = vmalert_tenant_options(opt),
+        .datasources = vmalert_datasource_choices(opt),
         .check_expr = check_expr,
         .check_template = opt->rule_validate_templates || opt->dry_run ? check_template : NULL,
         .check_group = r->skips_invalid ? check_group : NULL,
@@ -279,8 +287,40 @@ struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set
     return parsed;
 }
 
+static void put_remark(struct buf *b, const struct rule_files *parsed, const struct rule_remark *r)
+{
+    const struct group_conf *g = &parsed->groups[r->group_index];
+    const struct rule_conf *rule = &g->rules[r->rule_index];
+    buf_printf(b, "group \"%.*s\" in file \"", STR(g->name));
+    buf_put_rule_url(b, g->file);
+    buf_printf(b, "\": line %u: %s expression for rule \"%.*s\": ", rule->lines.first,
+               r->remark.level == DIAGNOSTIC_ERROR ? "loading the invalid" : "questionable",
+               STR(rule->name));
+    buf_put_expr_remark(b, rule->expr, &r->remark);
+}
+
+static void show_remarks(const struct rule_reader *r, const struct rule_files *parsed)
+{
+    size_t count = parsed->remarks.count;
+    for (size_t i = 0; i < MIN(count, REMARKS_SHOWN_MAX + 1); i++) {
+        defer(arena_done) struct arena mem = {0};
+        struct buf text = {.mem = &mem};
+        if (i < REMARKS_SHOWN_MAX)
+            put_remark(&text, parsed, &parsed->remarks.items[i]);
+        else
+            buf_printf(&text, "%zu more expressions have problems; vmalert-tool lint lists all",
+                       count - i);
+        if (r->opt->print_remark)
+            r->opt->print_remark(r->opt->print_owner,
+                                 arena_printf(&mem, "warning: %.*s\n", STR(buf_str(&text))));
+        else
+            log_printf(&r->env->log, LOG_WARN, LOG_WHERE, "%.*s", STR(buf_str(&text)));
+    }
+}
+
 void rule_reader_warn(const struct rule_reader *r, const struct rule_files *parsed)
 {
+    show_remarks(r, parsed);
     if (parsed->group_count > 0)
         return;
     struct buf names = {0};

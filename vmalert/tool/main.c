@@ -47,6 +47,11 @@ static const char UNITTEST_HELP[] =
     "OPTIONS:\n"
     "   --files string [ --files string ]                    Files to run unittest with: paths,\n"
     "                                                        patterns, http(s) URLs.\n"
+    "   --datasource.config string                           As in vmalert; only the names and\n"
+    "                                                        dialects are used.\n"
+    "   --datasource.dialect string                          victoriametrics or prometheus: a "
+    "rule\n"
+    "                                                        that it cannot run fails the test.\n"
     "   --disableAlertgroupLabel                             The label alertgroup and the field\n"
     "                                                        groupname do not count.\n"
     "   --external.label string [ --external.label string ]  name=value, added to all alerts and\n"
@@ -56,6 +61,8 @@ static const char UNITTEST_HELP[] =
     "                                                        evaluated without a server.\n"
     "   --loggerLevel string                                 INFO, WARN, ERROR, FATAL or PANIC\n"
     "                                                        (default: ERROR).\n"
+    "   --startTime string                                   When tests without start_timestamp\n"
+    "                                                        start: RFC 3339 or Unix seconds.\n"
     "   --help, -h                                           show help\n";
 
 static volatile sig_atomic_t caught_signal; // global because a signal handler sets it
@@ -67,7 +74,7 @@ struct program {
     struct console console;
     struct vmalert_options vmalert;
     struct unittest_options unittest;
-    str http_port, logger_level;
+    str http_port, logger_level, datasource_config, datasource_dialect;
     bool wants_help;
     struct arena mem;
 };
@@ -163,8 +170,8 @@ static int run_unittest(struct program *p)
     return EXIT_FATAL;
 }
 
-// Sets vmalert's own flags to their defaults, and the callbacks of the test run.
-static bool read_defaults(struct program *p, struct err *err)
+// Sets vmalert's own flags, most of them to their defaults, and the callbacks of the test run.
+static bool prepare_options(struct program *p, struct err *err)
 {
     char *argv[] = {(char[]){"vmalert"}, NULL};
     p->vmalert = (struct vmalert_options){
@@ -173,18 +180,24 @@ static bool read_defaults(struct program *p, struct err *err)
     if (!flags_parse(&flags, 1, argv, &p->mem, NULL, err))
         return false;
     p->vmalert.logger_level = p->logger_level;
+    p->vmalert.datasource_config = p->datasource_config;
+    p->vmalert.datasource_dialect = p->datasource_dialect;
+    p->vmalert.print_remark = print; // the default level of the log hides warnings
+    p->vmalert.print_owner = p;
     p->unittest.vmalert = &p->vmalert;
     p->unittest.print = print;
     p->unittest.on_progress = on_progress;
     p->unittest.is_cancelled = is_cancelled;
     p->unittest.fetch = fetch;
     p->unittest.owner = p;
-    return true;
+    return vmalert_read_datasources(p->env, &p->vmalert, err);
 }
 
 static struct flags unittest_flags(struct program *p)
 {
     const struct flag items[] = {
+        {.name = "datasource.config", .type = FLAG_STR, .to = &p->datasource_config},
+        {.name = "datasource.dialect", .type = FLAG_STR, .to = &p->datasource_dialect},
         {.name = "disableAlertgroupLabel",
          .type = FLAG_BOOL,
          .to = &p->unittest.disable_alertgroup_label},
@@ -195,6 +208,7 @@ static struct flags unittest_flags(struct program *p)
         {.name = "help", .type = FLAG_BOOL, .to = &p->wants_help},
         {.name = "httpListenPort", .type = FLAG_STR, .to = &p->http_port},
         {.name = "loggerLevel", .type = FLAG_STR, .to = &p->logger_level, .default_text = "ERROR"},
+        {.name = "startTime", .type = FLAG_STR, .to = &p->unittest.start_time},
     };
     struct flag *copy = arena_array(&p->mem, struct flag, ARRAY_LEN(items));
     memcpy(copy, items, sizeof(items));
@@ -205,7 +219,7 @@ static struct flags unittest_flags(struct program *p)
 static int start_unittest(struct program *p, struct err *err)
 {
     p->env = env_uv_new(&(struct env_uv_options){0}, err);
-    if (!p->env || !read_defaults(p, err))
+    if (!p->env || !prepare_options(p, err))
         return EXIT_FATAL;
     env_uv_log_sink_init(&p->sink, p->env);
     console_want_bar(&p->console, &p->sink, env_mono(p->env));
@@ -266,6 +280,8 @@ static int run_lint(struct program *p, struct lint_options *options, struct err 
         return EXIT_USAGE;
     env_uv_log_sink_init(&p->sink, p->env);
     p->sink.level = LOG_ERROR;
+    if (!vmalert_read_datasources(p->env, &options->vmalert, err))
+        return EXIT_USAGE;
     defer(vmalert_free_p) struct vmalert *v = vmalert_new_for_lint(p->env, &options->vmalert, err);
     if (!v)
         return EXIT_USAGE;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // web_graph.h: GET /api/v1/graph, which returns the data to plot a rule or an alert
-// (docs/web-ui.md).
+// (docs/reference/web-ui.md).
 //
 // A client only names a loaded rule and a range, so it cannot send queries of its own to the
 // datasource.
 #pragma once
 #include "vmalert/wiring/vmalert.h"
 
-#define WEB_GRAPHS_MAX 4 // the most concurrent graph requests; each runs one query at a time
+// The most concurrent graph requests for one datasource; each runs one query at a time.
+#define WEB_GRAPHS_MAX 4
 // The time limit of a graph request; a member that forwards it waits longer
 // (WEB_GATHERING_TIMEOUT).
 #define WEB_GRAPH_TIMEOUT   DUR_SECONDS(15)

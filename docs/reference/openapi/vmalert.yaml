@@ -89,6 +89,14 @@ paths:
         '200':
           description: The notifiers by kind of discovery.
           content: {application/json: {schema: {$ref: '#/components/schemas/NotifiersResponse'}}}
+  /api/v1/status/buildinfo:
+    get:
+      operationId: getBuildInfo
+      summary: Get the version, which Grafana requests before it lists rules (Tocsin only)
+      responses:
+        '200':
+          description: The version.
+          content: {application/json: {schema: {type: object, required: [status, data], properties: {status: {type: string}, data: {type: object, required: [version], properties: {version: {type: string}}}}}}}
   /api/v1/graph:
     get:
       operationId: getGraph
@@ -334,6 +342,7 @@ components:
         name: {type: string}
         file: {type: string}
         type: {type: string, enum: [prometheus, graphite, vlogs]}
+        datasource: {type: string, description: 'Its name, unless it is that of -datasource.url.'}
         tenant: {type: string}
         interval: {type: number, description: In seconds.}
         eval_offset: {type: number, description: In seconds.}
@@ -358,6 +367,7 @@ components:
         name: {type: string}
         type: {type: string, enum: [alerting, recording]}
         datasourceType: {type: string, enum: [prometheus, graphite, vlogs]}
+        datasource: {type: string, description: As in the group.}
         query: {type: string}
         duration: {type: number, description: 'The rule''s for, in seconds.'}
         keep_firing_for: {type: number, description: In seconds.}

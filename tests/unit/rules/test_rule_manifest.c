@@ -8,10 +8,11 @@
 #define GROUPS   "groups: [{name: g, " RULES "}]"
 #define GROUP(k) "groups: [{name: g, " k ", " RULES "}]"
 
-static bool check_expr(void *owner, enum rule_type type, str expr, struct err *err)
+static bool check_expr(void *owner, const struct group_conf *g, str expr, struct arena *mem,
+                       struct expr_remark *remark, struct err *err)
 {
     (void)owner;
-    return rule_expr_check(type, expr, err);
+    return rule_expr_check_strictly(g, expr, mem, remark, err);
 }
 
 static struct rule_files *parse(const char *text, struct err *err)
@@ -57,6 +58,7 @@ static void manifests_and_lists_give_their_groups(void **state)
                  "g:9-9");
     check_groups("kind: List\nitems:\n- kind: Secret\n- {kind: VMRule, spec: {" GROUPS "}}",
                  "g:4-4");
+    check_groups("$schema: rule.json\nkind: VMRule\nspec: {" GROUPS "}", "g:3-3");
     check_groups("kind: VMRuleList\nitems: [{spec: {" GROUPS "}}]", "g:2-2");
     check_groups("[{\"kind\": \"VMRule\", \"spec\": {\"groups\": [{\n\t\"name\": "
                  "\"\\ud83d\\udd25\\\\ud83d\", \"rules\": [{\"alert\": \"A\", \"expr\": 1}]}]}}]",
