@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Checks who includes whom: every #include "…" must be written from the root and be allowed by the
-table below, which docs/internals/architecture.md explains. Prints each violation and the number of files read."""
+table below, which docs/architecture.md explains. Prints each violation and the number of files read."""
 import functools
 import pathlib
 import re
