@@ -5,6 +5,7 @@
 #include <zstd.h>
 
 #include "base/core/alloc.h"
+#include "base/core/arena.h"
 
 void buf_put_zstd(struct buf *b, str data)
 {
@@ -57,4 +58,43 @@ bool zstd_decompress(str data, size_t bytes_max, struct buf *out, struct err *er
         ok = err_set(err, ERR_LIMIT, "zstd: more than %zu bytes", bytes_max);
     ZSTD_freeDCtx(context);
     return ok;
+}
+
+void zstd_context_done(struct zstd_context *z)
+{
+    ZSTD_freeCCtx(take(&z->compressor));
+    ZSTD_freeDCtx(take(&z->decompressor));
+}
+
+void zstd_pack(struct zstd_context *z, str data, struct buf *out)
+{
+    if (!z->compressor) {
+        z->compressor = ZSTD_createCCtx();
+        if (!z->compressor)
+            panic("zstd: out of memory");
+        ZSTD_CCtx_setParameter(z->compressor, ZSTD_c_compressionLevel, 1);
+        ZSTD_CCtx_setParameter(z->compressor, ZSTD_c_checksumFlag, 1);
+    }
+    size_t room = ZSTD_compressBound(data.n);
+    char *to = buf_reserve(out, room);
+    if (!to)
+        return;
+    size_t n = ZSTD_compress2(z->compressor, to, room, data.p, data.n);
+    if (ZSTD_isError(n))
+        panic("zstd: %s", ZSTD_getErrorName(n));
+    out->n += n;
+}
+
+bool zstd_unpack(struct zstd_context *z, str frame, size_t bytes_max, struct arena *mem, str *ret)
+{
+    unsigned long long bytes = ZSTD_getFrameContentSize(frame.p, frame.n);
+    if (bytes > bytes_max) // the library's error values are larger too
+        return false;
+    if (!z->decompressor && !(z->decompressor = ZSTD_createDCtx()))
+        panic("zstd: out of memory");
+    char *to = arena_alloc_raw(mem, (size_t)bytes);
+    if (ZSTD_decompressDCtx(z->decompressor, to, (size_t)bytes, frame.p, frame.n) != bytes)
+        return false;
+    *ret = str_from(to, (size_t)bytes);
+    return true;
 }
