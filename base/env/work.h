@@ -15,6 +15,9 @@ enum work_class {
     // Blocking file I/O (env_append, env_file_load and the like), one job per file. A job never
     // ends if the disk hangs.
     WORK_DISK,
+    // Queries and changes of a database. They have one thread, because the allocator keeps freed
+    // memory for each thread that has done such work.
+    WORK_DATABASE,
     WORK_CLASSES
 };
 

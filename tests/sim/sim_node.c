@@ -150,7 +150,7 @@ static const struct sim_class WORK = {"job", work_crash, work_free};
 static void work_start(struct env *e, enum work_class class, void (*run)(void *job),
                        void (*on_done)(void *job), void *job)
 {
-    assert(class == WORK_PROMPT || class == WORK_BULK || class == WORK_DISK);
+    assert(class < WORK_CLASSES);
     struct sim_proc *p = sim_proc(e);
     struct work *work = mem_new(struct work);
     *work = (struct work){.run = run, .on_done = on_done, .job = job};

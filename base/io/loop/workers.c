@@ -17,6 +17,7 @@ static const struct {
     [WORK_PROMPT] = {"work-prompt", WORK_PROMPT_THREADS_MAX},
     [WORK_BULK] = {"work-bulk", WORK_BULK_THREADS_MAX},
     [WORK_DISK] = {"work-disk", WORK_DISK_THREADS_MAX},
+    [WORK_DATABASE] = {"work-database", 1},
 };
 
 struct job {

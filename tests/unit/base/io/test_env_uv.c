@@ -274,7 +274,7 @@ static void a_class_that_hangs_holds_up_no_other(void **state)
 {
     (void)state;
     static const int threads[WORK_CLASSES] = {WORK_PROMPT_THREADS_MAX, WORK_BULK_THREADS_MAX,
-                                              WORK_DISK_THREADS_MAX};
+                                              WORK_DISK_THREADS_MAX, 1};
     struct loop l;
     loop_init(&l);
     for (enum work_class hung = 0; hung < WORK_CLASSES; hung++) {
