@@ -98,7 +98,7 @@ static void start_next_task(struct history *h)
         return;
     h->running = list_item(list_take_first(&h->tasks), struct history_task, node);
     h->now = env_now(h->opt.env);
-    env_work(h->opt.env, WORK_DISK, run_task, on_task_done, h);
+    env_work(h->opt.env, WORK_DATABASE, run_task, on_task_done, h);
 }
 
 static void on_task_done(void *job)

@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // history_db.h: the history's SQLite database.
 //
-// history_db.c manages the file and its size, history_db_write.c merges events into it, and
-// history_db_scan.c reads them. Unlike all other state, SQLite reaches the disk without base/env.
+//   history_db_write.c    merges events           history_db_scan.c     finds events
+//   history_db_export.c   gives them to peers     history_db_alerts.c   lists alerts
+//   history_db_rows.c     holds the rows in compressed blocks, for all of these
+//   history_db.c          the file                history_db_journal.c  the open transaction
+//   history_db_size.c     pruning                 history_db_migrate.c  format 1
+//
+// Unlike all other state, the database reaches the disk without base/env.
 //
 // Every peer records each period of firing (episode) itself, and also imports the other peers'
 // events, so writing an event merges it with its duplicates. A row that changes gets the next
-// sequence number, which makes the table its own replication log.
+// sequence number, and so does its block, which makes the database its own replication log.
 //
 // Errors are sticky: after the first one every call does nothing, until history_db_end reports it.
 //
-// Thread: one worker at a time. Memory: HISTORY_DB_CACHE_KIB. Schema:
-// docs/internals/wire/history.md.
+// Thread: one worker at a time. Memory: HISTORY_DB_CACHE_KIB, and a megabyte of blocks during a
+// use. Schema: docs/internals/wire/history.md.
 #pragma once
 #include "alertmanager/history/history_event.h"
 #include "base/core/map.h"
@@ -36,7 +41,7 @@ struct history_db_options {
 
 struct history_db_status {
     uint64_t id;       // identifies this database among the peers'; 0: it is not open
-    uint64_t last_seq; // the newest row's sequence number
+    uint64_t last_seq; // the sequence number of the last change
     uint64_t bytes, bytes_max;
     time_ns complete_since; // older events were dropped by the age or size limit
     uint64_t damaged_count; // files that were set aside as damaged or unreadable
@@ -68,11 +73,14 @@ size_t history_db_write(struct history_db *db, str events, uint64_t source);
 uint64_t history_db_cursor(struct history_db *db, uint64_t source);
 void history_db_set_cursor(struct history_db *db, uint64_t source, uint64_t seq);
 
+// ---- history_db_export.c -----------------------------------------------------------------------
+
 // Appends the events after sequence number `after` that did not come from the database `reader`, up
-// to HISTORY_EVENT_BYTES_MAX. Returns the last sequence number that it has covered.
+// to HISTORY_EVENT_BYTES_MAX. It may repeat earlier ones. Returns the last sequence number that it
+// has covered.
 uint64_t history_db_export(struct history_db *db, uint64_t after, uint64_t reader, struct buf *out);
 
-// ---- history_db_scan.c -------------------------------------------------------------------------
+// ---- history_db_scan.c, history_db_alerts.c ----------------------------------------------------
 
 #define HISTORY_ALERTS_EXAMINED_MAX 5000
 
@@ -84,12 +92,6 @@ struct history_filter {
     bool has_fingerprint;
     uint64_t fingerprint;
     str receiver; // if set, only this receiver's notifications match
-};
-
-struct history_position { // an event's sort key, which is the same on all peers
-    time_ns time;
-    int64_t subject;
-    enum history_kind kind;
 };
 
 // Visits the matching events, newest first, in slices between which the database may change.
@@ -104,7 +106,6 @@ struct history_scan {
 
     // The remaining members are private to the scan.
     size_t steps;
-    int64_t seq;
     struct map alerts; // caches whether each fingerprint matches
     struct arena alerts_mem, row_mem;
 };
@@ -117,8 +118,7 @@ void history_scan_run(struct history_scan *scan, struct history_db *db);
 void history_scan_alerts(struct history_scan *scan, struct history_db *db);
 void history_scan_done(struct history_scan *scan);
 // Fills in the rest of the event that is being visited, with copies in mem.
-void history_scan_complete(struct history_scan *scan, struct history_db *db, struct arena *mem,
-                           struct history_event *e);
+void history_scan_complete(struct history_db *db, struct arena *mem, struct history_event *e);
 
 time_ns history_db_oldest(struct history_db *db); // the time of the oldest event; 0: none
 uint64_t history_db_count_gaps(struct history_db *db, time_ns from, time_ns to);

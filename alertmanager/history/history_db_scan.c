@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reads events from the history. The index by time includes each event's subject and its signature
-// (a Bloom filter of its labels), so most events that do not match are skipped without reading the
-// table.
+// Reads events from the history. A block's keys include each event's signature (a Bloom filter of
+// its labels), so most events that do not match are skipped without decompressing their texts.
 #include "alertmanager/history/history_db_internal.h"
 
-#define SLICE_STEPS       100000 // a slice of this many steps takes about 50 ms
-#define LOOKUP_STEPS      8      // the cost of a table lookup; an index entry costs one step
+#define SLICE_STEPS       500000 // a slice of this many steps takes about 50 ms; a key costs one
+#define EVENT_STEPS       4      // the cost of testing an event's texts
+#define LOOKUP_STEPS      150    // the cost of reading from another block
 #define ALERTS_CACHED_MAX 30000
 // A delivery counts as the retry of a failed notification only within this time.
 #define RETRIED_WITHIN DUR_HOURS(1)
@@ -15,11 +15,19 @@ struct cached_alert {
     str name;                       // the alertname, encoded as a label set
 };
 
-static str stored_labels(struct history_db *db, uint64_t fingerprint) // valid until the next call
+static bool find_event_of(struct history_db *db, uint64_t fingerprint, struct history_position *ret)
 {
-    sqlite3_stmt *s =
-        history_sql(db, "SELECT labels FROM alerts WHERE fingerprint = ?", (int64_t)fingerprint);
-    return history_sql_next(db, s) ? history_sql_bytes(s, 0) : S("");
+    sqlite3_stmt *s = history_sql(db,
+                                  "SELECT " POSITION_COLUMNS " FROM keys WHERE subject = ?"
+                                  " AND " IS_OF_ALERT " ORDER BY kind DESC, time DESC LIMIT 1",
+                                  (int64_t)fingerprint);
+    return history_sql_first(db, s, ret);
+}
+
+static str stored_labels(struct history_db *db, uint64_t fingerprint)
+{
+    struct history_position at;
+    return find_event_of(db, fingerprint, &at) ? history_db_labels_at(db, at) : S("");
 }
 
 str history_db_labels(struct history_db *db, uint64_t fingerprint, struct arena *mem)
@@ -29,14 +37,22 @@ str history_db_labels(struct history_db *db, uint64_t fingerprint, struct arena 
 
 time_ns history_db_oldest(struct history_db *db)
 {
-    return history_sql_number(db, history_sql(db, "SELECT min(time) FROM events"));
+    const struct history_block *b = history_db_oldest_block(db);
+    return b->rows.count > 0 ? b->rows.items[0].at.time : 0;
+}
+
+time_ns history_db_newest(struct history_db *db)
+{
+    const struct history_block *b =
+        history_db_block(db, (struct history_position){.time = TIME_MAX}, COLUMN_KEYS);
+    return b->rows.count > 0 ? b->rows.items[b->rows.count - 1].at.time : 0;
 }
 
 uint64_t history_db_count_gaps(struct history_db *db, time_ns from, time_ns to)
 {
     return (uint64_t)history_sql_number(
         db, history_sql(db,
-                        "SELECT count(*) FROM events INDEXED BY gaps WHERE " IS_GAP
+                        "SELECT count(*) FROM keys INDEXED BY gap_keys WHERE " IS_GAP
                         " AND time >= ? AND other_time < ?",
                         from, to));
 }
@@ -45,7 +61,7 @@ time_ns history_db_delivered_at(struct history_db *db, const struct history_even
 {
     return history_sql_number(
         db, history_sql(db,
-                        "SELECT min(time) FROM events WHERE subject = ? AND kind = ?"
+                        "SELECT min(time) FROM keys WHERE subject = ? AND kind = ?"
                         " AND time BETWEEN ? AND ?",
                         (int64_t)failed->subject, HISTORY_DELIVERED, failed->time,
                         add_saturated(failed->other_time, RETRIED_WITHIN)));
@@ -84,22 +100,23 @@ static bool labels_match(const struct matchers *matchers, str labels)
     return true;
 }
 
-static const struct cached_alert *find_alert(struct history_scan *scan, struct history_db *db,
-                                             uint64_t fingerprint)
+static const struct cached_alert *find_cached(const struct history_scan *scan,
+                                              const struct history_db *db, uint64_t fingerprint)
 {
     static const struct cached_alert MISMATCH;
     if (scan->filter.has_fingerprint && fingerprint != scan->filter.fingerprint)
         return &MISMATCH;
-    uint64_t key = hash_mix(fingerprint, db->opt.seed);
-    const struct cached_alert *known = map_find(&scan->alerts, key, map_eq_any, NULL);
-    if (known)
-        return known;
+    return map_find(&scan->alerts, hash_mix(fingerprint, db->opt.seed), map_eq_any, NULL);
+}
+
+static const struct cached_alert *add_cached(struct history_scan *scan, const struct history_db *db,
+                                             uint64_t fingerprint, str labels)
+{
     if (scan->alerts.count == ALERTS_CACHED_MAX) {
         map_clear(&scan->alerts);
         arena_clear(&scan->alerts_mem);
     }
-    scan->steps += LOOKUP_STEPS;
-    str labels = stored_labels(db, fingerprint);
+    scan->steps += EVENT_STEPS;
     struct cached_alert *alert = arena_new(&scan->alerts_mem, struct cached_alert);
     alert->matches = labels.n > 0 && labels_match(&scan->filter.matchers, labels);
     if (alert->matches) {
@@ -108,8 +125,30 @@ static const struct cached_alert *find_alert(struct history_scan *scan, struct h
         history_labels_add(&name, S("alertname"), history_labels_value(labels, S("alertname")));
         alert->name = arena_str(&scan->alerts_mem, buf_str(&name.out));
     }
-    map_insert(&scan->alerts, key, alert);
+    map_insert(&scan->alerts, hash_mix(fingerprint, db->opt.seed), alert);
     return alert;
+}
+
+// Tests all alerts in the block that has this one, since alerts that fire together tend to be
+// notified together.
+static bool member_matches(struct history_scan *scan, struct history_db *db, uint64_t fingerprint)
+{
+    const struct cached_alert *known = find_cached(scan, db, fingerprint);
+    struct history_position at;
+    if (known)
+        return known->matches;
+    scan->steps += LOOKUP_STEPS;
+    if (!find_event_of(db, fingerprint, &at))
+        return add_cached(scan, db, fingerprint, S(""))->matches;
+    bool matches = add_cached(scan, db, fingerprint, history_db_labels_at(db, at))->matches;
+    const struct history_block *b = history_db_block(db, at, COLUMN_LABELS);
+    for (size_t i = 0; i < b->rows.count; i++) {
+        const struct history_row *row = &b->rows.items[i];
+        uint64_t subject = (uint64_t)row->at.subject;
+        if (history_kind_is_of_alert(row->at.kind) && !find_cached(scan, db, subject))
+            add_cached(scan, db, subject, row->labels);
+    }
+    return matches;
 }
 
 // Returns whether the labels that all alerts of a notification share are enough to match the
@@ -135,30 +174,24 @@ static bool notification_matches(struct history_scan *scan, struct history_db *d
         return true;
     str members = e->members;
     for (struct history_member m; history_members_next(&members, &m); scan->steps++) {
-        if (find_alert(scan, db, m.fingerprint)->matches)
+        if (member_matches(scan, db, m.fingerprint))
             return true;
     }
     return false;
 }
 
-static void read_details(struct history_scan *scan, struct history_db *db, struct arena *mem,
-                         struct history_event *e)
-{
-    sqlite3_stmt *s =
-        history_sql(db, "SELECT " EVENT_COLUMNS " FROM events WHERE seq = ?", scan->seq);
-    scan->steps += LOOKUP_STEPS;
-    if (history_sql_next(db, s))
-        *e = history_db_row(s, mem);
-}
-
 static bool event_matches(struct history_scan *scan, struct history_db *db, struct history_event *e)
 {
     if (history_kind_is_of_alert(e->kind)) {
-        const struct cached_alert *alert = find_alert(scan, db, e->subject);
+        const struct cached_alert *alert = find_cached(scan, db, e->subject);
+        if (!alert)
+            alert =
+                add_cached(scan, db, e->subject, history_db_labels_at(db, history_position_of(e)));
         e->labels = alert->name;
         return alert->matches && alert->matches_receiver;
     }
-    read_details(scan, db, &scan->row_mem, e);
+    scan->steps += EVENT_STEPS;
+    history_scan_complete(db, &scan->row_mem, e);
     if (e->kind == HISTORY_SILENCE)
         return shared_labels_match(&scan->filter, e->labels) &&
                receiver_label_matches(&scan->filter.matchers, e->labels);
@@ -183,116 +216,113 @@ static uint64_t required_signature(const struct history_filter *filter, struct h
 // its end time, so the scan of the range does not find it.
 static void visit_later_gap(struct history_scan *scan, struct history_db *db)
 {
+    struct history_position at;
     sqlite3_stmt *s = history_sql(db,
-                                  "SELECT seq FROM events INDEXED BY gaps WHERE " IS_GAP
-                                  " AND time >= ?1 AND other_time < ?1 ORDER BY time LIMIT 1",
+                                  "SELECT " POSITION_COLUMNS " FROM keys INDEXED BY gap_keys"
+                                  " WHERE " IS_GAP " AND time >= ?1 AND other_time < ?1"
+                                  " ORDER BY time LIMIT 1",
                                   scan->filter.to);
-    if (!history_sql_next(db, s))
+    if (!history_sql_first(db, s, &at))
         return;
-    struct history_event e = {.kind = HISTORY_GAP};
-    scan->seq = sqlite3_column_int64(s, 0);
-    read_details(scan, db, &scan->row_mem, &e);
+    struct history_event e = history_db_event(db, at, &scan->row_mem);
     scan->visit(scan, db, &e);
 }
 
-// Visits the rows of `s`. Returns false if the slice or the scan has ended before the last one.
-static bool visit_rows(struct history_scan *scan, struct history_db *db, sqlite3_stmt *s)
+struct wanted { // what the keys of a matching event have
+    unsigned kinds;
+    uint64_t signature;
+};
+
+static bool may_match(const struct history_row *row, struct wanted wanted)
 {
-    for (; scan->steps < SLICE_STEPS; scan->steps++) {
-        if (!history_sql_next(db, s))
-            return true;
-        struct history_position next = {sqlite3_column_int64(s, 3), sqlite3_column_int64(s, 2),
-                                        sqlite3_column_int(s, 1)};
-        struct history_event e = {.kind = next.kind,
-                                  .subject = (uint64_t)next.subject,
-                                  .time = next.time,
-                                  .other_time = sqlite3_column_int64(s, 4)};
-        scan->seq = sqlite3_column_int64(s, 0);
-        arena_clear(&scan->row_mem);
-        if (event_matches(scan, db, &e) && !scan->visit(scan, db, &e)) {
-            scan->state = SCAN_STOPPED;
-            return false;
-        }
-        scan->position = next;
-    }
-    return false;
+    return (HISTORY_KIND_BIT(row->at.kind) & wanted.kinds) &&
+           (row->signature & wanted.signature) == wanted.signature;
 }
 
-#define SELECT_ROWS(index, range)                                                                  \
-    "SELECT seq, kind, subject, time, other_time FROM events INDEXED BY " index                    \
-    " WHERE signature & ?5 = ?5 AND ?6 >> kind & 1 AND (time, subject, kind) < (?1, ?2, ?3)"       \
-    " AND " range " ORDER BY time DESC, subject DESC, kind DESC"
+// Returns false if the slice or the scan ends here.
+static bool visit_row(struct history_scan *scan, struct history_db *db,
+                      const struct history_row *row)
+{
+    const struct history_position at = row->at;
+    struct history_event e = {.kind = at.kind,
+                              .subject = (uint64_t)at.subject,
+                              .time = at.time,
+                              .other_time = row->other_time};
+    arena_clear(&scan->row_mem);
+    if (event_matches(scan, db, &e) && !scan->visit(scan, db, &e)) {
+        scan->state = SCAN_STOPPED;
+        return false;
+    }
+    scan->position = at;
+    return scan->steps < SLICE_STEPS;
+}
+
+// Visits the events in the time range. Returns false if the slice or the scan has ended before the
+// last one. A visit may read other blocks, so the scan looks its own up again after each.
+static bool visit_range(struct history_scan *scan, struct history_db *db, struct wanted wanted)
+{
+    const time_ns from = scan->filter.from;
+    while (scan->position.time >= from) {
+        struct history_position before = scan->position;
+        before.kind--;
+        const struct history_block *b = history_db_block(db, before, COLUMN_KEYS);
+        size_t count = history_block_count_before(b, scan->position);
+        for (; count > 0 && !may_match(&b->rows.items[count - 1], wanted); count--)
+            scan->steps++;
+        if (count > 0 && b->rows.items[count - 1].at.time >= from) {
+            if (!visit_row(scan, db, &b->rows.items[count - 1]))
+                return false;
+            continue;
+        }
+        if (b->first.time < from || b->first.kind == 0)
+            break;
+        scan->position = b->first;
+        if (scan->steps >= SLICE_STEPS)
+            return false;
+    }
+    return true;
+}
+
+// The same for the failures that began before the time range and last into it.
+static bool visit_earlier_failures(struct history_scan *scan, struct history_db *db,
+                                   struct wanted wanted)
+{
+    if (!(wanted.kinds & HISTORY_KIND_BIT(HISTORY_FAILED)))
+        return true;
+    const struct history_position at = scan->position;
+    sqlite3_stmt *s =
+        history_sql(db,
+                    "SELECT " POSITION_COLUMNS " FROM keys INDEXED BY failure_keys WHERE " IS_FAILED
+                    " AND other_time >= ?4 AND time < ?4 AND (" POSITION_COLUMNS ") < (?1, ?2, ?3)"
+                    " ORDER BY time DESC, subject DESC",
+                    at.time, at.subject, at.kind, scan->filter.from);
+    while (history_sql_next(db, s)) {
+        const struct history_row *row = history_db_find(db, history_sql_position(s), COLUMN_KEYS);
+        if (row && may_match(row, wanted) && !visit_row(scan, db, row))
+            return false;
+    }
+    return true;
+}
 
 void history_scan_run(struct history_scan *scan, struct history_db *db)
 {
-    // The events in the range are followed by the failures that began before it and last into it.
-    static const char *const SELECTS[] = {
-        SELECT_ROWS("events_by_time", "time >= ?4"),
-        SELECT_ROWS("failures", IS_FAILED " AND other_time >= ?4 AND time < ?4"),
-    };
     const struct history_filter *filter = &scan->filter;
     struct history_position *at = &scan->position;
-    unsigned kinds = filter->kinds & HISTORY_KINDS_ALL;
+    struct wanted wanted = {filter->kinds & HISTORY_KINDS_ALL, required_signature(filter, db)};
     if (filter->receiver.n > 0)
-        kinds &= HISTORY_KINDS_NOTIFICATION | HISTORY_KIND_BIT(HISTORY_GAP);
-    if (at->kind == 0 && (kinds & HISTORY_KIND_BIT(HISTORY_GAP)))
+        wanted.kinds &= HISTORY_KINDS_NOTIFICATION | HISTORY_KIND_BIT(HISTORY_GAP);
+    if (at->kind == 0 && (wanted.kinds & HISTORY_KIND_BIT(HISTORY_GAP)))
         visit_later_gap(scan, db);
     if (at->kind == 0 || at->time >= filter->to)
         *at = (struct history_position){filter->to, INT64_MIN, HISTORY_FIRING};
-    int64_t signature = (int64_t)required_signature(filter, db);
     scan->steps = 0;
-    for (size_t i = 0; i < ARRAY_LEN(SELECTS); i++) {
-        if (!visit_rows(scan, db,
-                        history_sql(db, SELECTS[i], at->time, at->subject, at->kind, filter->from,
-                                    signature, kinds)))
-            return;
-    }
-    scan->state = SCAN_EXHAUSTED;
+    if (visit_range(scan, db, wanted) && visit_earlier_failures(scan, db, wanted))
+        scan->state = SCAN_EXHAUSTED;
 }
 
-static bool has_event_in_range(struct history_db *db, int64_t fingerprint,
-                               const struct history_filter *filter)
+void history_scan_complete(struct history_db *db, struct arena *mem, struct history_event *e)
 {
-    return history_sql_number(
-        db, history_sql(db,
-                        "SELECT 1 FROM events INDEXED BY events_by_subject WHERE subject = ?"
-                        " AND kind IN (?, ?, ?, ?) AND time >= ? AND time < ? LIMIT 1",
-                        fingerprint, HISTORY_FIRING, HISTORY_RESOLVED, HISTORY_MUTED, HISTORY_ACK,
-                        filter->from, filter->to));
-}
-
-// The cost depends on the number of alerts, and not on how often they have fired.
-void history_scan_alerts(struct history_scan *scan, struct history_db *db)
-{
-    const struct history_position start = scan->position;
-    sqlite3_stmt *s =
-        history_sql(db, "SELECT fingerprint FROM alerts WHERE fingerprint >= ? ORDER BY 1",
-                    start.kind ? start.subject : INT64_MIN);
-    for (size_t examined = 0; history_sql_next(db, s); examined++) {
-        int64_t fingerprint = sqlite3_column_int64(s, 0);
-        if (start.kind && fingerprint == start.subject)
-            continue;
-        bool is_full = examined >= HISTORY_ALERTS_EXAMINED_MAX;
-        if (!is_full && has_event_in_range(db, fingerprint, &scan->filter)) {
-            struct history_event e = {.subject = (uint64_t)fingerprint,
-                                      .labels = stored_labels(db, (uint64_t)fingerprint)};
-            is_full = !scan->visit(scan, db, &e);
-        }
-        if (is_full) {
-            scan->state = SCAN_STOPPED;
-            return;
-        }
-        scan->position = (struct history_position){0, fingerprint, HISTORY_FIRING};
-    }
-    scan->state = SCAN_EXHAUSTED;
-}
-
-void history_scan_complete(struct history_scan *scan, struct history_db *db, struct arena *mem,
-                           struct history_event *e)
-{
-    read_details(scan, db, mem, e);
-    if (history_kind_is_of_alert(e->kind))
-        e->labels = history_db_labels(db, e->subject, mem);
+    *e = history_db_event(db, history_position_of(e), mem);
 }
 
 void history_scan_done(struct history_scan *scan)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Merging events into the history, and exporting them to peers.
+// Merges events into the history.
 //
 // A merge only ever widens a row's time span, so a row that peers pass to each other soon stops
 // changing. It then has the same time on all peers, so any of them can continue a page of results
@@ -12,92 +12,50 @@
 #define FAILURE_UPDATE_EVERY DUR_SECONDS(10)
 // The most earlier rows of the same subject that an event is compared with.
 #define CANDIDATES_MAX 64
-// A transaction writes at most 1/64 of the size limit, to keep the WAL small.
-#define TRANSACTION_SHARE           64
-#define TRANSACTION_BYTES_WHEN_FULL ((uint64_t)384 << 10)
-#define EXPORT_ROWS_MAX             20000
 
 struct record {
-    int64_t subject;
+    time_ns time;
     str bytes;
 };
 
 struct writer {
     struct history_db *db;
     uint64_t source;
-    struct arena mem; // cleared for each event
-    struct buf details;
-    VEC(struct record) records; // those of one transaction
-};
-
-struct stored {
-    int64_t seq;
-    struct history_event event;
+    struct arena mem;           // cleared for each event
+    VEC(struct record) records; // those that are written together
+    bool has_stored;            // the current event has changed a row
+    struct buf changes;         // the records that have changed rows, length-prefixed
 };
 
 // ---- rows --------------------------------------------------------------------------------------
 
-static str details_of(struct writer *w, struct history_event e)
+// Stores `merged`, which has come of the event `given`, in place of `old` if that is not NULL. A
+// row is never exported back to its source, so one whose times the merge has changed gets source 0
+// (this peer), and goes to all peers.
+static void store(struct writer *w, const struct history_event *merged,
+                  const struct history_event *given, const struct history_event *old)
 {
-    if (history_kind_is_of_alert(e.kind))
-        e.labels = S("");
-    e.subject = 0;
-    e.time = e.other_time = 0;
-    buf_clear(&w->details);
-    history_event_encode(&e, &w->details);
-    return buf_str(&w->details);
-}
-
-// Returns the source database to store with a merged row. A row is never exported back to its
-// source, so a row whose times the merge has changed gets source 0 (this peer), and goes to all
-// peers.
-static uint64_t source_after_merge(const struct writer *w, const struct history_event *given,
-                                   const struct history_event *merged)
-{
-    return merged->time == given->time && merged->other_time == given->other_time ? w->source : 0;
-}
-
-// Stores the event under the next sequence number, in place of the row `old` if that is not NULL.
-static void store(struct writer *w, const struct history_event *e, uint64_t source,
-                  const struct stored *old)
-{
-    static const char INSERT[] = "INSERT INTO events VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?9)";
-    static const char UPDATE[] = "UPDATE events SET seq = ?1, time = ?4, other_time = ?5,"
-                                 " signature = ?6, source = ?7, details = ?9 WHERE seq = ?8";
-    struct history_db *db = w->db;
-    uint64_t signature =
-        e->kind == HISTORY_GAP ? UINT64_MAX : e->signature | history_signature(e->labels);
-    sqlite3_stmt *s = history_sql(db, old ? UPDATE : INSERT, (int64_t)++db->status.last_seq,
-                                  e->kind, (int64_t)e->subject, e->time, e->other_time,
-                                  (int64_t)signature, (int64_t)source, old ? old->seq : 0);
-    history_sql_bind(s, 9, details_of(w, *e));
-    history_sql_run(db, s);
-    if (!old && history_kind_is_of_alert(e->kind) && e->kind != HISTORY_RESOLVED) {
-        s = history_sql(db, "INSERT OR IGNORE INTO alerts VALUES (?, ?)", (int64_t)e->subject);
-        history_sql_bind(s, 2, e->labels);
-        history_sql_run(db, s);
-    }
-}
-
-static void remove_row(struct writer *w, int64_t seq)
-{
-    history_sql_run(w->db, history_sql(w->db, "DELETE FROM events WHERE seq = ?", seq));
+    bool is_as_given = merged->time == given->time && merged->other_time == given->other_time;
+    if (old && old->time != merged->time)
+        history_db_remove(w->db, history_position_of(old));
+    history_db_put(w->db, merged, is_as_given ? w->source : 0);
+    w->has_stored = true;
 }
 
 // Selects the rows of the event's subject and kind up to a time, newest first.
 static sqlite3_stmt *select_earlier(struct writer *w, const struct history_event *e, time_ns until)
 {
     return history_sql(w->db,
-                       "SELECT " EVENT_COLUMNS " FROM events WHERE subject = ? AND kind = ?"
+                       "SELECT " POSITION_COLUMNS " FROM keys WHERE subject = ? AND kind = ?"
                        " AND time <= ? ORDER BY time DESC LIMIT ?",
                        (int64_t)e->subject, e->kind, until, CANDIDATES_MAX);
 }
 
-static bool next_stored(struct writer *w, sqlite3_stmt *s, struct stored *ret)
+static bool next_stored(struct writer *w, sqlite3_stmt *s, struct history_event *ret)
 {
     if (!history_sql_next(w->db, s))
         return false;
-    *ret = (struct stored){sqlite3_column_int64(s, 0), history_db_row(s, &w->mem)};
+    *ret = history_db_event(w->db, history_sql_position(s), &w->mem);
     return true;
 }
 
@@ -154,26 +112,24 @@ static void absorb(struct history_event *e, const struct history_event *known)
 static void remove_end(struct writer *w, const struct history_event *e)
 {
     if (e->other_time)
-        history_sql_run(
-            w->db,
-            history_sql(w->db, "DELETE FROM events WHERE subject = ? AND kind = ? AND time = ?",
-                        (int64_t)e->subject, HISTORY_RESOLVED, e->other_time));
+        history_db_remove(
+            w->db, (struct history_position){e->other_time, (int64_t)e->subject, HISTORY_RESOLVED});
 }
 
 // Finds the stored HISTORY_FIRING events that `e` merges with. If `e` has no end yet, it merges
 // only with the nearest later event, which supplies the end.
 static size_t find_same_episodes(struct writer *w, const struct history_event *e,
-                                 struct stored ret[CANDIDATES_MAX])
+                                 struct history_event ret[CANDIDATES_MAX])
 {
     size_t count = 0;
     sqlite3_stmt *s = select_earlier(
         w, e, e->other_time ? add_saturated(e->other_time, ALERT_EVALUATION_DELAY_MAX) : TIME_MAX);
-    for (struct stored row; next_stored(w, s, &row);) {
-        if (is_same_episode(e, &row.event)) {
+    for (struct history_event row; next_stored(w, s, &row);) {
+        if (is_same_episode(e, &row)) {
             count = e->other_time ? count : 0;
             ret[count++] = row;
         }
-        if (row.event.time <= e->time)
+        if (row.time <= e->time)
             break;
     }
     sqlite3_reset(s);
@@ -182,18 +138,21 @@ static size_t find_same_episodes(struct writer *w, const struct history_event *e
 
 static void write_episode(struct writer *w, struct history_event *e)
 {
+    const struct history_row *row = history_db_find(w->db, history_position_of(e), COLUMN_KEYS);
+    if (row && row->other_time == e->other_time) // the usual import, which needs no search
+        return;
     const struct history_event given = *e;
-    struct stored same[CANDIDATES_MAX];
+    struct history_event same[CANDIDATES_MAX];
     size_t count = find_same_episodes(w, e, same);
-    if (count == 1 && !widens(e, &same[0].event))
+    if (count == 1 && !widens(e, &same[0]))
         return;
     for (size_t i = 0; i < count; i++) {
-        absorb(e, &same[i].event);
-        remove_end(w, &same[i].event);
+        absorb(e, &same[i]);
+        remove_end(w, &same[i]);
         if (i > 0)
-            remove_row(w, same[i].seq);
+            history_db_remove(w->db, history_position_of(&same[i]));
     }
-    store(w, e, source_after_merge(w, &given, e), count > 0 ? &same[0] : NULL);
+    store(w, e, &given, count > 0 ? &same[0] : NULL);
     if (!e->other_time)
         return;
     const struct history_event end = {.kind = HISTORY_RESOLVED,
@@ -202,7 +161,7 @@ static void write_episode(struct writer *w, struct history_event *e)
                                       .other_time = e->time,
                                       .labels = e->labels,
                                       .outcome = e->outcome};
-    store(w, &end, source_after_merge(w, &given, &end), NULL);
+    store(w, &end, &given, NULL);
 }
 
 // ---- other events ------------------------------------------------------------------------------
@@ -240,22 +199,39 @@ static bool merge_duplicate(struct history_event *e, const struct history_event 
     return is_earlier || is_later;
 }
 
+// Looks for a duplicate at the event's own position. If another event is there, such as a muting by
+// another route at the same instant, this one moves to the next nanosecond.
+static bool find_at_position(struct writer *w, struct history_event *e, struct history_event *ret)
+{
+    for (; history_db_find(w->db, history_position_of(e), COLUMN_KEYS); e->time++) {
+        arena_clear(&w->mem);
+        *ret = history_db_event(w->db, history_position_of(e), &w->mem);
+        if (is_duplicate(e, ret) || e->time == TIME_MAX)
+            return true;
+    }
+    return false;
+}
+
+static bool find_at_other_time(struct writer *w, const struct history_event *e,
+                               struct history_event *ret)
+{
+    if (e->kind != HISTORY_MUTED && e->kind != HISTORY_FAILED)
+        return false;
+    sqlite3_stmt *s = select_earlier(w, e, TIME_MAX);
+    bool is_found = false;
+    while (!is_found && next_stored(w, s, ret))
+        is_found = is_duplicate(e, ret);
+    sqlite3_reset(s);
+    return is_found;
+}
+
 static void write_event(struct writer *w, struct history_event *e)
 {
     const struct history_event given = *e;
-    bool is_exact = e->kind != HISTORY_MUTED && e->kind != HISTORY_FAILED;
-    sqlite3_stmt *s = select_earlier(w, e, is_exact ? e->time : TIME_MAX);
-    struct stored known;
-    bool is_known = false;
-    while (!is_known && next_stored(w, s, &known)) {
-        is_known = is_duplicate(e, &known.event);
-        if (is_exact)
-            break;
-    }
-    sqlite3_reset(s);
-    if (is_known && !merge_duplicate(e, &known.event))
-        return;
-    store(w, e, source_after_merge(w, &given, e), is_known ? &known : NULL);
+    struct history_event known;
+    bool is_known = find_at_position(w, e, &known) || find_at_other_time(w, e, &known);
+    if (!is_known || merge_duplicate(e, &known))
+        store(w, e, &given, is_known ? &known : NULL);
 }
 
 // ---- batches -----------------------------------------------------------------------------------
@@ -276,14 +252,14 @@ static bool decode(str record, struct history_event *ret)
 static int record_cmp(const void *left, const void *right)
 {
     const struct record *a = left, *b = right;
-    if (a->subject != b->subject)
-        return a->subject < b->subject ? -1 : 1;
+    if (a->time != b->time)
+        return a->time < b->time ? -1 : 1;
     return (a->bytes.p > b->bytes.p) - (a->bytes.p < b->bytes.p);
 }
 
-// Takes about `bytes` of the events, and sorts them by subject. A transaction then visits each page
-// of the indexes by subject once, here and at the peers that import the rows. The events of one
-// subject keep their order. Returns how many were malformed.
+// Takes about `bytes` of the events, and sorts them by time, so that each block is decompressed
+// once. An episode's start and end have the same time, and keep their order. Returns how many were
+// malformed.
 static size_t take_records(struct writer *w, str *events, size_t bytes)
 {
     size_t malformed = 0, left_after = events->n - bytes;
@@ -293,7 +269,7 @@ static size_t take_records(struct writer *w, str *events, size_t bytes)
         if (pb_take_record(events, HISTORY_EVENT_BYTES_MAX, &record, NULL) != PB_RECORD)
             record = *events = S("");
         if (decode(record, &e))
-            vec_push(&w->records, (struct record){(int64_t)e.subject, record});
+            vec_push(&w->records, (struct record){e.time, record});
         else
             malformed++;
     }
@@ -306,35 +282,42 @@ static void write_record(struct writer *w, str record)
 {
     struct history_event e;
     arena_clear(&w->mem);
+    w->has_stored = false;
     if (decode(record, &e) && !is_too_old(w, &e))
         (e.kind == HISTORY_FIRING ? write_episode : write_event)(w, &e);
+    if (w->has_stored)
+        pb_put_record(&w->changes, record);
 }
 
-// Each event may add two index pages to the WAL, so transactions shrink as the size limit nears.
-static size_t transaction_bytes_max(const struct history_db_status *s)
+static void writer_done(struct writer *w)
 {
-    uint64_t room = s->bytes_max - MIN(s->bytes, s->bytes_max);
-    uint64_t when_full = MIN(s->bytes_max / TRANSACTION_SHARE, TRANSACTION_BYTES_WHEN_FULL);
-    return (size_t)MAX(room / TRANSACTION_SHARE, when_full) + 1;
+    arena_done(&w->mem);
+    vec_done(&w->records);
+    buf_done(&w->changes);
 }
 
 size_t history_db_write(struct history_db *db, str events, uint64_t source)
 {
-    struct writer w = {.db = db, .source = source};
+    defer(writer_done) struct writer w = {.db = db, .source = source};
     size_t malformed = 0;
     while (events.n > 0 && db->error_code == SQLITE_OK) {
-        size_t bytes = MIN(events.n, transaction_bytes_max(&db->status));
+        size_t bytes = MIN(events.n, history_db_write_bytes(db));
         malformed += take_records(&w, &events, bytes);
         history_db_make_room(db, bytes);
-        history_sql_run(db, history_sql(db, "BEGIN"));
+        buf_clear(&w.changes);
         for (size_t i = 0; i < w.records.count; i++)
             write_record(&w, w.records.items[i].bytes);
-        history_sql_run(db, history_sql(db, "COMMIT"));
+        history_db_flush(db);
+        history_db_save(db, buf_str(&w.changes));
     }
-    arena_done(&w.mem);
-    buf_done(&w.details);
-    vec_done(&w.records);
     return malformed;
+}
+
+void history_db_replay(struct history_db *db, str events)
+{
+    defer(writer_done) struct writer w = {.db = db};
+    for (str record; pb_take_record(&events, HISTORY_EVENT_BYTES_MAX, &record, NULL) == PB_RECORD;)
+        write_record(&w, record);
 }
 
 void history_db_write_gap(struct history_db *db, time_ns since, str cause)
@@ -363,32 +346,4 @@ void history_db_set_cursor(struct history_db *db, uint64_t source, uint64_t seq)
 {
     history_sql_run(db, history_sql(db, "REPLACE INTO cursors VALUES (?, ?, ?)", (int64_t)source,
                                     (int64_t)seq, db->now));
-}
-
-uint64_t history_db_export(struct history_db *db, uint64_t after, uint64_t reader, struct buf *out)
-{
-    defer(arena_done) struct arena mem = {0};
-    defer(buf_done) struct buf record = {0};
-    size_t end = out->n + HISTORY_EVENT_BYTES_MAX;
-    sqlite3_stmt *s =
-        history_sql(db, "SELECT " EVENT_COLUMNS ", source FROM events WHERE seq > ? ORDER BY seq",
-                    (int64_t)after);
-    for (size_t rows = 0; history_sql_next(db, s); rows++) {
-        bool is_wanted = sqlite3_column_int(s, 1) != HISTORY_RESOLVED &&
-                         (uint64_t)sqlite3_column_int64(s, 6) != reader;
-        buf_clear(&record);
-        if (is_wanted) {
-            arena_clear(&mem);
-            struct history_event e = history_db_row(s, &mem);
-            if (history_kind_is_of_alert(e.kind))
-                e.labels = history_db_labels(db, e.subject, &mem);
-            history_event_encode(&e, &record);
-        }
-        if (rows == EXPORT_ROWS_MAX || (rows > 0 && out->n + record.n > end))
-            return after;
-        if (is_wanted && record.n <= HISTORY_EVENT_BYTES_MAX)
-            pb_put_record(out, buf_str(&record));
-        after = (uint64_t)sqlite3_column_int64(s, 0);
-    }
-    return MAX(after, db->status.last_seq);
 }

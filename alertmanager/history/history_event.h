@@ -74,6 +74,26 @@ struct history_event {
     uint64_t lost_count;
 };
 
+struct history_position { // an event's sort key, which is the same on all peers
+    time_ns time;
+    int64_t subject;
+    enum history_kind kind;
+};
+
+static inline struct history_position history_position_of(const struct history_event *e)
+{
+    return (struct history_position){e->time, (int64_t)e->subject, e->kind};
+}
+
+static inline int history_position_cmp(struct history_position a, struct history_position b)
+{
+    if (a.time != b.time)
+        return a.time < b.time ? -1 : 1;
+    if (a.subject != b.subject)
+        return a.subject < b.subject ? -1 : 1;
+    return (int)a.kind - (int)b.kind;
+}
+
 void history_event_encode(const struct history_event *e, struct buf *out);
 // Sets the members that the record has; texts point into the record. Returns false if it is
 // malformed.

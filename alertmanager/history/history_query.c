@@ -17,7 +17,7 @@ static bool add_to_page(struct history_scan *scan, struct history_db *db, struct
         return false;
     size_t used_before = q->mem.used_bytes;
     struct history_item *item = &q->items[q->count++];
-    history_scan_complete(scan, db, &q->mem, e);
+    history_scan_complete(db, &q->mem, e);
     item->event = *e;
     if (e->kind == HISTORY_FAILED)
         item->delivered_at = history_db_delivered_at(db, e);

@@ -3,12 +3,19 @@
 // nothing.
 #include "alertmanager/history/history_db_internal.h"
 
+void history_db_fail(struct history_db *db, int code, const char *why)
+{
+    if (db->error_code != SQLITE_OK)
+        return;
+    db->error_code = code;
+    err_set(&db->error, ERR_IO, "%s: %s", db->path, why);
+}
+
 static bool check(struct history_db *db, int code)
 {
-    if (code == SQLITE_OK || code == SQLITE_ROW || code == SQLITE_DONE)
-        return true;
-    db->error_code = code;
-    return err_set(&db->error, ERR_IO, "%s: %s", db->path, sqlite3_errmsg(db->sqlite));
+    if (code != SQLITE_OK && code != SQLITE_ROW && code != SQLITE_DONE)
+        history_db_fail(db, code, sqlite3_errmsg(db->sqlite));
+    return db->error_code == SQLITE_OK;
 }
 
 sqlite3_stmt *history_sql_with(struct history_db *db, const char *sql, const int64_t *numbers,
@@ -50,6 +57,21 @@ void history_sql_run(struct history_db *db, sqlite3_stmt *s)
         continue;
 }
 
+void history_sql_run_all(struct history_db *db, const char *const *statements, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        history_sql_run(db, history_sql(db, statements[i]));
+}
+
+// The value is formatted into the SQL, because a pragma takes no parameters.
+void history_sql_pragma(struct history_db *db, const char *name, int64_t value)
+{
+    char sql[64];
+    snprintf(sql, sizeof(sql), "PRAGMA %s = %lld", name, (long long)value);
+    if (db->error_code == SQLITE_OK)
+        check(db, sqlite3_exec(db->sqlite, sql, NULL, NULL, NULL));
+}
+
 int64_t history_sql_number(struct history_db *db, sqlite3_stmt *s)
 {
     int64_t number = history_sql_next(db, s) ? sqlite3_column_int64(s, 0) : 0;
@@ -63,15 +85,18 @@ str history_sql_bytes(sqlite3_stmt *s, int column)
     return bytes ? str_from(bytes, (size_t)sqlite3_column_bytes(s, column)) : S("");
 }
 
-// Decodes the current row. The values are checked, because SQLite has no checksums and a damaged
-// row may have any content.
-struct history_event history_db_row(sqlite3_stmt *s, struct arena *mem)
+// The kind is clamped, because SQLite has no checksums and a damaged row may have any content.
+struct history_position history_sql_position(sqlite3_stmt *s)
 {
-    struct history_event e = {0};
-    history_event_decode(arena_str(mem, history_sql_bytes(s, 5)), &e);
-    e.kind = CLAMP(sqlite3_column_int(s, 1), HISTORY_FIRING, HISTORY_GAP);
-    e.subject = (uint64_t)sqlite3_column_int64(s, 2);
-    e.time = sqlite3_column_int64(s, 3);
-    e.other_time = sqlite3_column_int64(s, 4);
-    return e;
+    return (struct history_position){sqlite3_column_int64(s, 0), sqlite3_column_int64(s, 1),
+                                     CLAMP(sqlite3_column_int(s, 2), 0, HISTORY_GAP)};
+}
+
+bool history_sql_first(struct history_db *db, sqlite3_stmt *s, struct history_position *ret)
+{
+    bool is_found = history_sql_next(db, s);
+    if (is_found)
+        *ret = history_sql_position(s);
+    sqlite3_reset(s);
+    return is_found;
 }

@@ -4,13 +4,11 @@
 
     TOCSIN_BIN=build/release/bin tests/bench/history.py [events]
 
-The events are recorded through the API. Their times are then spread over 29 days in the database.
+The events are recorded through the API. The last 29th of the recording stands for the last day of a month.
 """
 
-import contextlib
 import json
 import os
-import sqlite3
 import statistics
 import sys
 import time
@@ -19,7 +17,7 @@ import urllib.parse
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
 from harness import World, am_config, rfc3339, wait_for  # noqa: E402
 
-ALERTS, POST_SIZE, DAY_NS = 10000, 500, 86400 * 10**9
+ALERTS, POST_SIZE = 10000, 500
 QUERIES = {
     "no filter": "",
     "one alert name": "filter=alertname=Rule7",
@@ -58,18 +56,6 @@ def record(am, count):
           f"{am.metric('tocsin_history_events_dropped_total'):.0f} dropped")
 
 
-def spread(am, days):
-    """In the order in which they were written, at equal distances up to now."""
-    am.stop()
-    path = os.path.join(am.data, "history.db")
-    with contextlib.closing(sqlite3.connect(path)) as db, db:
-        first, last, count = db.execute("SELECT min(seq), max(seq), count(*) FROM events").fetchone()
-        db.execute("UPDATE events SET time = ? - (? - seq) * ?", (time.time_ns(), last, days * DAY_NS // (last - first)))
-    print(f"\n{count} events in {days} days, {os.path.getsize(path) / 2**20:.0f} MiB; the last day, median of 9:")
-    am.start()
-    await_writes(am)
-
-
 def milliseconds(am, path):
     began = time.perf_counter()
     reply = am.get("/api/v2/history" + path)
@@ -77,9 +63,9 @@ def milliseconds(am, path):
     return (time.perf_counter() - began) * 1000
 
 
-def query(am):
-    paths = {f"page, {name}": "?from=24h&" + text for name, text in QUERIES.items()}
-    paths |= {"summary": "/summary", "summary, one alert name": "/summary?" + QUERIES["one alert name"]}
+def query(am, since):
+    paths = {f"page, {name}": f"?from={since}&{text}" for name, text in QUERIES.items()}
+    paths |= {"summary": f"/summary?from={since}", "summary, one alert name": f"/summary?from={since}&{QUERIES['one alert name']}"}
     for name, path in paths.items():
         print(f"  {name:36} {statistics.median(milliseconds(am, path) for _ in range(9)):7.1f} ms")
 
@@ -102,11 +88,14 @@ def main():
     with World() as world:
         config = am_config(world.sink().url("a"), group_interval="10s")
         am = world.alertmanager("first", config, cluster=False).start()
+        began = time.time()
         record(am, int(sys.argv[1]) if len(sys.argv) > 1 else 1000000)
-        for days in 29, 1:
-            spread(am, days)
-            query(am)
+        ended = time.time()
+        for name, since in ("the last 29th", ended - (ended - began) / 29), ("all events", began):
+            print(f"\n{name}, median of 9:")
+            query(am, since)
         am.stop()
+        print(f"\n{os.path.getsize(os.path.join(am.data, 'history.db')) / 2**20:.0f} MiB")
         with_history, without = (world.alertmanager(name, config, cluster=False, flags=[f"--history.retention={retention}"])
                                  for name, retention in (("with", "30d"), ("without", "0")))
         os.makedirs(with_history.data)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What alertmanager writes to its disk on an ordinary day, and how much of it the history keeps."""
 
+import contextlib
 import itertools
 import json
 import os
@@ -42,8 +43,8 @@ def written_bytes(am: Alertmanager) -> int:
 
 def write_back(am: Alertmanager) -> None:
     """As the kernel does every half minute. A page counts as written again only once it is clean."""
-    for name in "history.db", "history.db-wal":
-        with open(os.path.join(am.data, name), "rb") as f:
+    for name in "history.db", "history.db-wal", "history.db.journal":
+        with contextlib.suppress(FileNotFoundError), open(os.path.join(am.data, name), "rb") as f:
             os.fdatasync(f)
 
 

@@ -4,15 +4,14 @@
     TOCSIN_BIN=build/release/bin python3 tests/e2e/night.py FOLDER     # takes the pictures
 """
 
-import contextlib
 import itertools
 import os
-import sqlite3
 import sys
 import time
 import unittest
 
 import browser
+import history_journal
 from harness import World, request, rfc3339, wait_for
 
 CONFIG = """
@@ -172,7 +171,7 @@ class PageTest(unittest.TestCase):
 
 
 def add_past(night):
-    """Gives the history a past: incidents that have resolved are copied to earlier hours in the first peer's database."""
+    """Gives the history a past: incidents that have resolved are copied to earlier hours in the first peer's journal."""
     am, began = night.am, time.time_ns()
     incidents = [*firing("QueueBacklog", "critical", "web", "us-east-1", 1, hosts("worker", 2), "Order queue is backing up",
                          description="More than 10,000 orders are waiting.", runbook_url="http://wiki.example/queue"),
@@ -181,14 +180,12 @@ def add_past(night):
     night.sink.wait(1, name="QueueBacklog")
     time.sleep(1)  # the notification lies well within the episode
     am.post_alerts([{**a, "endsAt": rfc3339()} for a in incidents])
+    am.get("/api/v2/history?limit=1")  # makes the history write its queue
+    events = [e for e in history_journal.read(am)
+              if e.time > began and e.kind in (history_journal.FIRING, history_journal.DELIVERED)]
     am.stop()
-    with contextlib.closing(sqlite3.connect(os.path.join(am.data, "history.db"))) as db, db:
-        rows = db.execute("SELECT * FROM events WHERE time > ? AND kind IN (1, 2, 5)", (began,)).fetchall()
-        for hours in 2.2, 6.1, 6.5, 7.4, 8.3, 15.6, 21:
-            def earlier(at, by=int(hours * 3600e9)):
-                return at and began - by + (at - began) * 200
-            db.executemany("INSERT INTO events VALUES (NULL, ?, ?, ?, ?, ?, ?, ?)",
-                           [(kind, subject, earlier(at), earlier(other), *rest) for _, kind, subject, at, other, *rest in rows])
+    history_journal.write(am, [e.moved(lambda at, by=int(hours * 3600e9): began - by + (at - began) * 200)
+                               for hours in (2.2, 6.1, 6.5, 7.4, 8.3, 15.6, 21) for e in events])
     am.start()
     wait_for("the cluster", lambda: am.is_settled(len(night.members)))
 

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The history says what fired, what was muted, who was notified and who acted; and it harms nothing."""
 
+import base64
 import json
 import os
+import random
 import shutil
 import subprocess
 import time
@@ -17,6 +19,10 @@ SQL = "x'); DROP TABLE events; -- <b>\"é"
 
 def kinds(events):
     return [e["kind"] for e in events]
+
+
+def incompressible(seed):
+    return {"text": base64.b64encode(random.Random(seed).randbytes(900)).decode()}
 
 
 class History(OnCall):
@@ -154,6 +160,7 @@ class History(OnCall):
         self.expect_kinds([am], ["firing", "delivered"])
         am.kill()
         self.assertEqual([e["cause"] for e in self.events(am.start(), kind="gap")], ["unclean shutdown"])
+        self.assertEqual(kinds(self.events(am)), ["firing", "delivered", "gap"])
         self.assertEqual(am.metric("tocsin_troubles"), 0)
         am.stop()
         path = os.path.join(am.data, "history.db")
@@ -209,7 +216,8 @@ class History(OnCall):
     def test_the_size_limit_drops_the_oldest(self):
         am = self.single("{route: {receiver: none}, receivers: [{name: none}]}", ["--history.max-size=2MiB"])
         for batch in range(8):
-            am.post_alerts([{**alert("Many", host=f"{batch}-{i}"), "annotations": {"text": "x" * 900}} for i in range(500)])
+            am.post_alerts([{**alert("Many", host=f"{batch}-{i}"), "annotations": incompressible(f"{batch}-{i}")}
+                            for i in range(500)])
             wait_for("the writes", lambda: am.metric("tocsin_history_events_queued") == 0)
             self.assertLessEqual(sum(os.path.getsize(e) for e in os.scandir(am.data) if "history" in e.name), 2 << 20)
         kept = [e["labels"]["host"] for e in self.events(am, limit=1000)]
@@ -225,7 +233,7 @@ class History(OnCall):
         am.argv = ["unshare", "-rm", "sh", "-c", mount, am.data, *am.argv]
         am.start()
         volume = f"/proc/{am.pid}/root{am.data}"
-        am.post_alerts([{**alert("Many", host=str(i)), "annotations": {"text": "x" * 900}} for i in range(8000)])
+        am.post_alerts([{**alert("Many", host=str(i)), "annotations": incompressible(i)} for i in range(8000)])
         self.sink.wait(1, name="Many")
         wait_for("the writes", lambda: am.metric("tocsin_history_events_queued") == 0)
         self.assertLessEqual(am.metric("tocsin_history_max_size_bytes"), 12.8 * 2**20)

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Databases that exchange their rows end with each event once, in whatever order they hear of it.
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "alertmanager/history/history_db.h"
@@ -31,14 +34,19 @@ static void end_use(struct peer *p)
         fail_msg("%.*s", STR(err_str(&err)));
 }
 
-static void peer_init(struct peer *p, uint64_t seed)
+static void peer_open(struct peer *p, uint64_t seed)
 {
-    *p = (struct peer){.directory = "/tmp/tocsin-history-XXXXXX"};
-    assert_non_null(mkdtemp(p->directory));
     p->db = history_db_new(&(struct history_db_options){
         .directory = p->directory, .retention = DUR_DAYS(30), .bytes_max = 64 << 20, .seed = seed});
     history_db_begin(p->db, NOW);
     end_use(p);
+}
+
+static void peer_init(struct peer *p, uint64_t seed)
+{
+    *p = (struct peer){.directory = "/tmp/tocsin-history-XXXXXX"};
+    assert_non_null(mkdtemp(p->directory));
+    peer_open(p, seed);
 }
 
 static void peer_done(struct peer *p)
@@ -279,6 +287,215 @@ static void a_batch_keeps_the_order_of_each_alert(UNUSED void **state)
     peer_done(&p);
 }
 
+static void mutings_at_the_same_instant_are_both_kept(UNUSED void **state)
+{
+    struct peer a, b;
+    struct collector muted;
+    peer_init(&a, 1);
+    peer_init(&b, 2);
+    for (size_t i = 0; i < 4; i++)
+        put(&a, (struct history_event){.kind = HISTORY_MUTED,
+                                       .subject = 1,
+                                       .time = NOW,
+                                       .other_time = NOW,
+                                       .receiver = i % 2 ? S("x") : S("y")});
+    assert_true(pull(&b, &a));
+    assert_false(pull(&a, &b));
+    find(&b, HISTORY_MUTED, &muted);
+    assert_int_equal(muted.count, 2);
+    peer_done(&a);
+    peer_done(&b);
+}
+
+// ---- many blocks -------------------------------------------------------------------------------
+
+#define MANY 600 // alerts, which fill about 30 blocks
+
+// The annotations differ in length, and a few are so long that their block has little else.
+static struct history_event numbered(size_t number, bool has_ended)
+{
+    static char text[40000];
+    memset(text, 'a' + (int)(number % 26), sizeof(text));
+    time_ns began_at = NOW - DUR_DAYS(1) + DUR_SECONDS(1) * (int64_t)(number / 3);
+    struct history_event e = episode(began_at, has_ended ? began_at + DUR_MINUTES(1) : 0);
+    e.subject = hash_mix(number, 1);
+    e.lost_count = number; // lets a visitor find the expected event
+    e.annotations = str_from(text, number % 97 == 0 ? sizeof(text) : number * 37 % 4000);
+    return e;
+}
+
+struct checker {
+    struct history_scan scan;
+    size_t count, ended;
+};
+
+static bool check_numbered(struct history_scan *scan, struct history_db *db,
+                           struct history_event *e)
+{
+    struct checker *c = container_of(scan, struct checker, scan);
+    defer(arena_done) struct arena mem = {0};
+    assert_true(history_position_cmp(history_position_of(e), scan->position) < 0);
+    history_scan_complete(db, &mem, e);
+    struct history_event expected = numbered(e->lost_count, e->other_time != 0);
+    assert_int_equal(e->subject, expected.subject);
+    assert_int_equal(e->time, expected.time);
+    assert_int_equal(e->other_time, expected.other_time);
+    assert_true(str_eq(e->annotations, expected.annotations));
+    // Reads another block in the middle of the scan.
+    history_db_labels(db, hash_mix(e->lost_count * 7 % MANY, 1), &mem);
+    c->count++;
+    c->ended += e->other_time != 0;
+    return true;
+}
+
+static void expect_numbered(struct peer *p, size_t count, size_t ended)
+{
+    struct checker c = {
+        .scan = {.filter = {.to = TIME_MAX, .kinds = HISTORY_KIND_BIT(HISTORY_FIRING)},
+                 .visit = check_numbered}};
+    while (c.scan.state == SCAN_UNDER_WAY) {
+        history_db_begin(p->db, NOW);
+        history_scan_run(&c.scan, p->db);
+        end_use(p);
+    }
+    history_scan_done(&c.scan);
+    assert_int_equal(c.count, count);
+    assert_int_equal(c.ended, ended);
+}
+
+// Returns the size of a response that `to` does not import.
+static size_t request(struct peer *to, struct peer *from)
+{
+    defer(buf_done) struct buf events = {0};
+    history_db_begin(to->db, NOW);
+    history_db_begin(from->db, NOW);
+    uint64_t cursor = history_db_cursor(to->db, from->status.id);
+    history_db_export(from->db, cursor, to->status.id, &events);
+    end_use(to);
+    end_use(from);
+    assert_true(events.n <= HISTORY_EVENT_BYTES_MAX);
+    return events.n;
+}
+
+static void pull_all(struct peer *to, struct peer *from)
+{
+    for (uint64_t cursor = 0; cursor < from->status.last_seq;) {
+        pull(to, from);
+        history_db_begin(to->db, NOW);
+        cursor = history_db_cursor(to->db, from->status.id);
+        end_use(to);
+    }
+}
+
+// The reader falls behind while blocks change and split, and loses some responses.
+static void a_slow_reader_gets_every_event(UNUSED void **state)
+{
+    for (uint64_t seed = 1; seed <= 3; seed++) {
+        struct rand rand;
+        struct peer a, b;
+        rand_seed(&rand, seed);
+        peer_init(&a, 1);
+        peer_init(&b, 2);
+        for (size_t i = 0; i < (size_t)2 * MANY; i++) {
+            put(&a, numbered(seed == 1 ? i % MANY : i * 173 % MANY, i >= MANY));
+            if (rand_below(&rand, 20) == 0)
+                request(&b, &a);
+            if (rand_below(&rand, 3 * seed * seed) == 0)
+                pull(&b, &a);
+        }
+        pull_all(&b, &a);
+        expect_numbered(&a, MANY, MANY);
+        expect_numbered(&b, MANY, MANY);
+        peer_done(&a);
+        peer_done(&b);
+    }
+}
+
+static void a_reader_that_has_everything_gets_only_the_next_event(UNUSED void **state)
+{
+    struct peer a, b;
+    peer_init(&a, 1);
+    peer_init(&b, 2);
+    for (size_t i = 1; i < 20; i++)
+        put(&a, numbered(i, false));
+    pull_all(&b, &a);
+    put(&a, numbered(1, true));
+    assert_in_range(request(&b, &a), 1, 200);
+    peer_done(&a);
+    peer_done(&b);
+}
+
+// ---- the journal -------------------------------------------------------------------------------
+
+// Copies the files of an open database, as a crash would leave them. `cut` bytes of the journal are
+// missing.
+static void copy_files(const struct peer *from, struct peer *to, int cut)
+{
+    static const char *const NAMES[] = {"history.db", "history.db-wal", "history.db.journal"};
+    static char bytes[8 << 20];
+    defer(arena_done) struct arena mem = {0};
+    *to = (struct peer){.directory = "/tmp/tocsin-history-XXXXXX"};
+    assert_non_null(mkdtemp(to->directory));
+    for (size_t i = 0; i < ARRAY_LEN(NAMES); i++) {
+        int in = open(arena_printf(&mem, "%s/%s", from->directory, NAMES[i]).p, O_RDONLY);
+        int out = creat(arena_printf(&mem, "%s/%s", to->directory, NAMES[i]).p, 0644);
+        ssize_t n = read(in, bytes, sizeof(bytes));
+        assert_true(n > 0);
+        n -= i == 2 ? cut : 0;
+        assert_int_equal(write(out, bytes, (size_t)n), n);
+        assert_int_equal(close(in) | close(out), 0);
+    }
+}
+
+static void a_crash_loses_at_most_an_incomplete_append(UNUSED void **state)
+{
+    struct peer running, crashed;
+    peer_init(&running, 1);
+    for (size_t i = 0; i < 300; i++) // some are committed, and the last ones are in the journal
+        put(&running, numbered(i, false));
+    put(&running, numbered(1, true));
+    for (int cut = 0; cut < 2; cut++) {
+        copy_files(&running, &crashed, cut);
+        peer_open(&crashed, 1);
+        expect_numbered(&crashed, 300, 1 - cut);
+        put(&crashed, numbered(2, true));
+        struct peer again;
+        copy_files(&crashed, &again, 0);
+        peer_open(&again, 1);
+        expect_numbered(&again, 300, 2 - cut);
+        peer_done(&again);
+        peer_done(&crashed);
+    }
+    peer_done(&running);
+}
+
+// The limit on the size of files fails the journal's append and then the commit.
+static void a_failed_write_loses_no_earlier_event(UNUSED void **state)
+{
+    struct peer p;
+    peer_init(&p, 1);
+    for (size_t i = 1; i <= 20; i++)
+        put(&p, numbered(i, false));
+    defer(buf_done) struct buf record = {0}, events = {0};
+    struct history_event e = numbered(1, true);
+    history_event_encode(&e, &record);
+    pb_put_record(&events, buf_str(&record));
+    struct rlimit usual;
+    assert_int_equal(getrlimit(RLIMIT_FSIZE, &usual), 0);
+    void (*handler)(int) = signal(SIGXFSZ, SIG_IGN);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){1, usual.rlim_max}), 0);
+    history_db_begin(p.db, NOW);
+    history_db_write(p.db, buf_str(&events), 0);
+    bool is_written = history_db_end(p.db, &p.status, &(struct err)ERR_INIT);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &usual), 0);
+    signal(SIGXFSZ, handler);
+    assert_false(is_written);
+    expect_numbered(&p, 20, 0);
+    put(&p, numbered(1, true));
+    expect_numbered(&p, 20, 1);
+    peer_done(&p);
+}
+
 int test_history_db(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +505,11 @@ int test_history_db(void)
         cmocka_unit_test(old_events_are_pruned_and_no_peer_brings_them_back),
         cmocka_unit_test(old_events_are_pruned_together),
         cmocka_unit_test(a_batch_keeps_the_order_of_each_alert),
+        cmocka_unit_test(mutings_at_the_same_instant_are_both_kept),
+        cmocka_unit_test(a_slow_reader_gets_every_event),
+        cmocka_unit_test(a_reader_that_has_everything_gets_only_the_next_event),
+        cmocka_unit_test(a_crash_loses_at_most_an_incomplete_append),
+        cmocka_unit_test(a_failed_write_loses_no_earlier_event),
     };
     return run_group("history_db", tests);
 }

@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: Apache-2.0
+// The history's rows. The table `blocks` has them in the order of their positions, and the table
+// `keys` finds those of a subject. A few blocks are kept in memory during one use of the database.
+#include "alertmanager/history/history_db_internal.h"
+
+#define CACHED_BLOCKS_MAX 16
+#define COLUMN_BYTES_MAX  ((size_t)1 << 20) // only a damaged column claims to be larger
+
+struct cached_block {
+    struct list node;
+    struct history_block block;
+    enum history_column decoded_until; // the first column that is not decoded
+    bool is_changed;
+};
+
+static const struct history_block NO_BLOCK = {.first = {INT64_MIN, INT64_MIN, 0},
+                                              .limit = {INT64_MAX, INT64_MAX, HISTORY_KIND_END}};
+
+#define POSITION_IS "time = ?1 AND subject = ?2 AND kind = ?3"
+// Like history_sql, with a position as the first three parameters.
+#define sql_at(db, sql, at, ...)                                                                   \
+    history_sql((db), (sql), (at).time, (at).subject, (at).kind, ##__VA_ARGS__)
+
+static void fail_damaged(struct history_db *db)
+{
+    history_db_fail(db, SQLITE_CORRUPT, "a block of events is damaged");
+}
+
+// ---- blocks in SQLite --------------------------------------------------------------------------
+
+static void store_columns(struct history_db *db, struct history_position first,
+                          const struct buf columns[COLUMN_COUNT])
+{
+    sqlite3_stmt *s = sql_at(db, "REPLACE INTO blocks VALUES (?4, ?1, ?2, ?3, ?5, ?6, ?7)", first,
+                             (int64_t)++db->status.last_seq);
+    for (int i = 0; i < COLUMN_COUNT; i++)
+        history_sql_bind(s, 5 + i, buf_str(&columns[i]));
+    history_sql_run(db, s);
+}
+
+static void store_block(struct history_db *db, const struct history_block *b)
+{
+    if (b->rows.count == 0) {
+        history_sql_run(db, sql_at(db, "DELETE FROM blocks WHERE " POSITION_IS, b->first));
+        return;
+    }
+    defer(arena_done) struct arena mem = {0};
+    defer(buf_done) struct buf plain = {0};
+    struct buf columns[COLUMN_COUNT];
+    for (enum history_column i = 0; i < COLUMN_COUNT; i++) {
+        buf_clear(&plain);
+        history_block_encode(b, i, &plain);
+        columns[i] = (struct buf){.mem = &mem};
+        zstd_pack(&db->zstd, buf_str(&plain), &columns[i]);
+    }
+    store_columns(db, b->first, columns);
+}
+
+static void decode_columns(struct history_db *db, struct cached_block *c, enum history_column last)
+{
+    static const char *const SELECTS[COLUMN_COUNT] = {
+        "SELECT keys FROM blocks WHERE " POSITION_IS,
+        "SELECT labels FROM blocks WHERE " POSITION_IS,
+        "SELECT details FROM blocks WHERE " POSITION_IS,
+    };
+    for (; c->decoded_until <= last; c->decoded_until++) {
+        sqlite3_stmt *s = sql_at(db, SELECTS[c->decoded_until], c->block.first);
+        str plain;
+        if (!history_sql_next(db, s) ||
+            !zstd_unpack(&db->zstd, history_sql_bytes(s, 0), COLUMN_BYTES_MAX, &c->block.mem,
+                         &plain) ||
+            !history_block_decode(&c->block, c->decoded_until, plain))
+            fail_damaged(db);
+        sqlite3_reset(s);
+    }
+}
+
+// ---- blocks in memory --------------------------------------------------------------------------
+
+static void evict(struct history_db *db, struct cached_block *c)
+{
+    if (c->is_changed && db->error_code == SQLITE_OK)
+        store_block(db, &c->block);
+    list_remove(&c->node);
+    history_block_done(&c->block);
+    mem_free(c);
+}
+
+void history_db_flush(struct history_db *db)
+{
+    list_each_safe (node, &db->blocks)
+        evict(db, list_item(node, struct cached_block, node));
+}
+
+static void make_cache_room(struct history_db *db)
+{
+    if (list_length(&db->blocks) >= CACHED_BLOCKS_MAX)
+        evict(db, list_item(db->blocks.prev, struct cached_block, node));
+}
+
+static bool covers(const struct history_block *b, struct history_position at)
+{
+    return history_position_cmp(b->first, at) <= 0 && history_position_cmp(at, b->limit) < 0;
+}
+
+static struct cached_block *find_cached(struct history_db *db, struct history_position at)
+{
+    list_each (node, &db->blocks) {
+        struct cached_block *c = list_item(node, struct cached_block, node);
+        if (covers(&c->block, at))
+            return c;
+    }
+    return NULL;
+}
+
+// The positions before the first stored block belong to an empty one.
+static struct cached_block *load(struct history_db *db, struct history_position at)
+{
+    static const char AT_OR_BEFORE[] =
+        "SELECT " POSITION_COLUMNS " FROM blocks WHERE (" POSITION_COLUMNS ") <= (?, ?, ?)"
+        " ORDER BY time DESC, subject DESC, kind DESC LIMIT 1";
+    static const char AFTER[] =
+        "SELECT " POSITION_COLUMNS " FROM blocks WHERE (" POSITION_COLUMNS ") > (?, ?, ?)"
+        " ORDER BY " POSITION_COLUMNS " LIMIT 1";
+    make_cache_room(db);
+    struct history_position first = NO_BLOCK.first;
+    bool is_stored = history_sql_first(db, sql_at(db, AT_OR_BEFORE, at), &first);
+    // The block is in memory already if it has taken over the range of one that was deleted.
+    struct cached_block *c = find_cached(db, first);
+    if (!c) {
+        c = mem_new(struct cached_block);
+        c->block.first = first;
+        c->decoded_until = is_stored ? COLUMN_KEYS : COLUMN_COUNT;
+    }
+    c->block.limit = NO_BLOCK.limit;
+    history_sql_first(db, sql_at(db, AFTER, at), &c->block.limit);
+    if (!covers(&c->block, at))
+        fail_damaged(db);
+    return c;
+}
+
+// Returns NULL after an error.
+static struct cached_block *use_block(struct history_db *db, struct history_position at,
+                                      enum history_column column)
+{
+    struct cached_block *c = find_cached(db, at);
+    c = c ? c : load(db, at);
+    list_remove(&c->node);
+    list_prepend(&db->blocks, &c->node);
+    decode_columns(db, c, column);
+    return db->error_code == SQLITE_OK ? c : NULL;
+}
+
+// The table gets the new block at once, without content, because load reads each range from there.
+static struct cached_block *split(struct history_db *db, struct cached_block *c)
+{
+    struct cached_block *upper = mem_new(struct cached_block);
+    *upper = (struct cached_block){.decoded_until = COLUMN_COUNT, .is_changed = true};
+    history_block_split(&c->block, &upper->block);
+    store_columns(db, upper->block.first, (struct buf[COLUMN_COUNT]){0});
+    make_cache_room(db);
+    list_prepend(&db->blocks, &upper->node);
+    return upper;
+}
+
+// ---- rows --------------------------------------------------------------------------------------
+
+const struct history_block *history_db_block(struct history_db *db, struct history_position at,
+                                             enum history_column column)
+{
+    const struct cached_block *c = use_block(db, at, column);
+    return c ? &c->block : &NO_BLOCK;
+}
+
+const struct history_block *history_db_oldest_block(struct history_db *db)
+{
+    static const char OLDEST[] =
+        "SELECT " POSITION_COLUMNS " FROM blocks ORDER BY " POSITION_COLUMNS " LIMIT 1";
+    struct history_position first = NO_BLOCK.first;
+    history_sql_first(db, history_sql(db, OLDEST), &first);
+    return history_db_block(db, first, COLUMN_KEYS);
+}
+
+const struct history_row *history_db_find(struct history_db *db, struct history_position at,
+                                          enum history_column column)
+{
+    return history_block_find(history_db_block(db, at, column), at);
+}
+
+str history_db_labels_at(struct history_db *db, struct history_position at)
+{
+    const struct history_row *row = history_db_find(db, at, COLUMN_LABELS);
+    return row ? row->labels : S("");
+}
+
+struct history_event history_row_event(const struct history_row *row)
+{
+    struct history_event e = {0};
+    history_event_decode(row->details, &e);
+    e.kind = row->at.kind;
+    e.subject = (uint64_t)row->at.subject;
+    e.time = row->at.time;
+    e.other_time = row->other_time;
+    e.labels = row->labels;
+    e.signature = HISTORY_KIND_BIT(e.kind) & HISTORY_KINDS_NOTIFICATION ? row->signature : 0;
+    return e;
+}
+
+struct history_event history_db_event(struct history_db *db, struct history_position at,
+                                      struct arena *mem)
+{
+    const struct history_row *row = history_db_find(db, at, COLUMN_DETAILS);
+    if (!row) {
+        fail_damaged(db);
+        return (struct history_event){.kind = HISTORY_GAP};
+    }
+    struct history_row copy = *row;
+    copy.labels = arena_str(mem, row->labels);
+    copy.details = arena_str(mem, row->details);
+    return history_row_event(&copy);
+}
+
+static str details_of(struct history_event e, struct buf *out)
+{
+    e.subject = e.signature = 0;
+    e.time = e.other_time = 0;
+    e.labels = S("");
+    history_event_encode(&e, out);
+    return buf_str(out);
+}
+
+// Only failures and gaps are searched by their other time.
+static void put_key(struct history_db *db, const struct history_row *row)
+{
+    bool is_span = row->at.kind == HISTORY_FAILED || row->at.kind == HISTORY_GAP;
+    history_sql_run(db, sql_at(db,
+                               "INSERT INTO keys VALUES (?2, ?3, ?1, ?4)"
+                               " ON CONFLICT DO UPDATE SET other_time = ?4 WHERE other_time != ?4",
+                               row->at, is_span ? row->other_time : 0));
+}
+
+void history_db_put(struct history_db *db, const struct history_event *e, uint64_t source)
+{
+    buf_clear(&db->details);
+    const struct history_row row = {
+        .at = history_position_of(e),
+        .other_time = e->other_time,
+        .signature =
+            e->kind == HISTORY_GAP ? UINT64_MAX : e->signature | history_signature(e->labels),
+        .source = source,
+        .seq = db->status.last_seq + 1,
+        .labels = e->labels,
+        .details = details_of(*e, &db->details),
+    };
+    struct cached_block *c = use_block(db, row.at, COLUMN_DETAILS);
+    if (!c)
+        return;
+    put_key(db, &row);
+    history_block_put(&c->block, &row);
+    c->is_changed = true;
+    while (c->block.bytes > HISTORY_BLOCK_BYTES_MAX && c->block.rows.count > 1)
+        c = split(db, c);
+}
+
+void history_db_remove(struct history_db *db, struct history_position at)
+{
+    struct cached_block *c = use_block(db, at, COLUMN_DETAILS);
+    struct history_row *row = c ? history_block_find(&c->block, at) : NULL;
+    if (!row)
+        return;
+    history_block_remove(&c->block, row);
+    c->is_changed = true;
+    history_sql_run(db, sql_at(db, "DELETE FROM keys WHERE " POSITION_IS, at));
+}
