@@ -147,6 +147,11 @@ struct notifier_queue_stats notifier_queue_stats(const struct notifier_queue *q)
 
 // ---- scheduling --------------------------------------------------------------------------------
 
+static mono_ns due_after(const struct notifier_tenant *tenant, dur_ns gap, uint32_t plenty)
+{
+    return tenant->waiting.count >= plenty ? 0 : tenant->emptied_at + gap;
+}
+
 // Returns when the tenant's own limits allow its next request, or MONO_NEVER if it must first get
 // more alerts or finish a request.
 static mono_ns due_at(const struct notifier_tenant *tenant)
@@ -155,11 +160,13 @@ static mono_ns due_at(const struct notifier_tenant *tenant)
         return tenant->request_count < TENANT_PARTS_MAX ? 0 : MONO_NEVER;
     if (tenant->waiting.count == 0 || tenant->request_count >= TENANT_REQUESTS_MAX)
         return MONO_NEVER;
-    bool is_busy = tenant->request_count > 0;
-    if (tenant->waiting.count >= (is_busy ? NOTIFIER_PLENTY_BUSY : NOTIFIER_PLENTY) ||
-        tenant->queue->all->on_drained)
+    if (tenant->queue->all->on_drained)
         return 0;
-    return tenant->emptied_at + (is_busy ? NOTIFIER_REQUEST_GAP_BUSY : NOTIFIER_REQUEST_GAP);
+    if (tenant->request_count > 0)
+        return due_after(tenant, NOTIFIER_REQUEST_GAP_BUSY, NOTIFIER_PLENTY_BUSY);
+    if (!tenant->has_urgent)
+        return due_after(tenant, NOTIFIER_REQUEST_GAP_RESENDS, NOTIFIER_PLENTY_RESENDS);
+    return due_after(tenant, NOTIFIER_REQUEST_GAP, NOTIFIER_PLENTY);
 }
 
 static void schedule(struct notifier_tenant *tenant)

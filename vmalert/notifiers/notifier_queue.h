@@ -41,6 +41,12 @@
 // These replace NOTIFIER_REQUEST_GAP and NOTIFIER_PLENTY while the tenant has a request in flight.
 #define NOTIFIER_REQUEST_GAP_BUSY DUR_MS(100)
 #define NOTIFIER_PLENTY_BUSY      1024
+// These replace them while no waiting alert is urgent. An alert is not urgent if a fresh evaluation
+// confirms the state that the notifier has received, unless its lifetime is so short that it might
+// expire during the wait.
+#define NOTIFIER_REQUEST_GAP_RESENDS DUR_MS(100)
+#define NOTIFIER_PLENTY_RESENDS      192
+#define NOTIFIER_URGENT_LIFETIME     DUR_SECONDS(1)
 
 // An unused tenant is freed after one to two times this duration.
 #define TENANT_IDLE_TIME DUR_HOURS(1)

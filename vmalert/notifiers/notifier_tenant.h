@@ -32,7 +32,8 @@ struct notifier_tenant {
 
     struct map waiting, in_flight, blocked; // struct notice by labels; one reference each
     struct send_order order;                // the order in which `waiting` is sent
-    bool is_full;                           // the queue is full, and that has been logged
+    bool has_urgent; // `waiting` has got an urgent notice since it was last empty
+    bool is_full;    // the queue is full, and that has been logged
     // The last successful response had the header "Tocsin-Accepts: remembered".
     bool accepts_remembered;
     // Alerts without a fresh evaluation that are held back (notifier_hold.h), or NULL.

@@ -23,6 +23,7 @@ struct scene {
     struct rule_alert *alerts[4]; // a b c d
     struct notifiers *notifiers;
     struct manager managers[2];
+    dur_ns lifetime; // of the alerts that evaluate() hands over
     int drained;
 };
 
@@ -100,19 +101,25 @@ static void scene_done(struct scene *s)
     sim_world_free(s->world);
 }
 
+static void hand_over(struct scene *s, const struct alert_due *due, size_t count)
+{
+    const struct group group = {.files = &s->files, .conf = &s->conf};
+    const struct alerting_rule rule = {
+        .rule = {.conf = &(struct rule_conf){0}, .good_at = env_now(s->env)}};
+    notifiers_send(s->notifiers, &group, &rule, due, count);
+}
+
 // Of one evaluation: "a=1 b=2".
 static void tell(struct scene *s, const char *text)
 {
     struct alert_due due[ARRAY_LEN(s->alerts)];
-    struct group group = {.files = &s->files, .conf = &s->conf};
     size_t count = 0;
     for (; *text; text += text[3] ? 4 : 3) {
         struct rule_alert *a = s->alerts[text[0] - 'a'];
         a->end = DUR_SECONDS(text[2] - '0');
         due[count++] = (struct alert_due){a, ALERT_TO_ALL};
     }
-    notifiers_send(s->notifiers, &group,
-                   &(struct alerting_rule){.rule.conf = &(struct rule_conf){0}}, due, count);
+    hand_over(s, due, count);
 }
 
 static void check_told(struct scene *s, size_t manager, const char *want)
@@ -242,16 +249,24 @@ static void what_waits_at_the_end_is_sent(void **state)
     scene_done(&s);
 }
 
+// ---- collecting alerts into requests -----------------------------------------------------------
+
+static void scene_init_near(struct scene *s)
+{
+    scene_init(s);
+    s->lifetime = DUR_MINUTES(4);
+    const struct sim_link_options near = {.latency_min = DUR_US(10), .latency_max = DUR_US(20)};
+    struct sim_node *from = sim_node_find(s->world, "vmalert"),
+                    *to = sim_node_find(s->world, "10.0.0.10");
+    sim_link_set(from, to, &near);
+    sim_link_set(to, from, &near);
+}
+
 static void rules_in_a_row_share_a_request(void **state)
 {
     (void)state;
     struct scene s;
-    scene_init(&s);
-    const struct sim_link_options near = {.latency_min = DUR_US(10), .latency_max = DUR_US(20)};
-    struct sim_node *from = sim_node_find(s.world, "vmalert"),
-                    *to = sim_node_find(s.world, "10.0.0.10");
-    sim_link_set(from, to, &near);
-    sim_link_set(to, from, &near);
+    scene_init_near(&s);
     static const char *const RULES[] = {"a=1", "b=1", "c=1"};
     for (size_t i = 0; i < ARRAY_LEN(RULES); i++) {
         tell(&s, RULES[i]);
@@ -263,10 +278,85 @@ static void rules_in_a_row_share_a_request(void **state)
     scene_done(&s);
 }
 
+// Hands over one alert, and waits until an urgent one would have arrived.
+static void evaluate(struct scene *s, char name)
+{
+    struct rule_alert *a = s->alerts[name - 'a'];
+    a->end = env_now(s->env) + s->lifetime;
+    hand_over(s, &(struct alert_due){a, ALERT_TO_ALL}, 1);
+    sim_run(s->world, NOTIFIER_REQUEST_GAP + DUR_MS(1));
+}
+
+// Like check_told for the first manager, without the ends: "a|bc|".
+static void check_names(const struct scene *s, const char *want)
+{
+    defer(buf_done) struct buf names = {0};
+    str told = buf_str(&s->managers[0].told);
+    for (size_t i = 0; i < told.n; i++) {
+        if (told.p[i] >= 'a')
+            buf_put_c(&names, told.p[i]);
+    }
+    check_str(buf_str(&names), str_c(want));
+}
+
+static void resends_wait_for_each_other(void **state)
+{
+    (void)state;
+    struct scene s;
+    scene_init_near(&s);
+    s.alerts[0]->owed_to = ALERT_TO_ALL;
+    s.alerts[2]->state = ALERT_INACTIVE;
+    evaluate(&s, 'a');
+    evaluate(&s, 'b');
+    evaluate(&s, 'c');
+    check_names(&s, "a|");
+    sim_run(s.world, NOTIFIER_REQUEST_GAP_RESENDS);
+    check_names(&s, "a|bc|");
+    sim_run(s.world, NOTIFIER_REQUEST_GAP_RESENDS);
+    evaluate(&s, 'd'); // no request has started recently
+    check_names(&s, "a|bc|d|");
+    scene_done(&s);
+}
+
+static void a_start_or_resolution_does_not_wait_for_resends(void **state)
+{
+    (void)state;
+    struct scene s;
+    scene_init_near(&s);
+    s.alerts[0]->owed_to = s.alerts[2]->owed_to = ALERT_TO_ALL;
+    evaluate(&s, 'a');
+    evaluate(&s, 'b');
+    evaluate(&s, 'c');
+    check_names(&s, "a|bc|");
+    evaluate(&s, 'd');
+    check_names(&s, "a|bc|");
+    s.alerts[3]->state = ALERT_INACTIVE; // replaces its waiting resend
+    s.alerts[3]->owed_to = ALERT_TO_ALL;
+    evaluate(&s, 'd');
+    check_names(&s, "a|bc|d|");
+    scene_done(&s);
+}
+
+static void a_resend_that_expires_soon_does_not_wait(void **state)
+{
+    (void)state;
+    struct scene s;
+    scene_init_near(&s);
+    s.alerts[0]->owed_to = ALERT_TO_ALL;
+    evaluate(&s, 'a');
+    s.lifetime = NOTIFIER_URGENT_LIFETIME / 2;
+    evaluate(&s, 'b');
+    check_names(&s, "a|b|");
+    scene_done(&s);
+}
+
 int test_notifiers(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rules_in_a_row_share_a_request),
+        cmocka_unit_test(resends_wait_for_each_other),
+        cmocka_unit_test(a_start_or_resolution_does_not_wait_for_resends),
+        cmocka_unit_test(a_resend_that_expires_soon_does_not_wait),
         cmocka_unit_test(a_silent_notifier_delays_nobody_and_learns_what_is_new),
         cmocka_unit_test(what_a_notifier_missed_is_noted_for_it_alone),
         cmocka_unit_test(too_many_are_put_off_until_their_next_evaluation),
