@@ -173,10 +173,17 @@ struct history_db *history_db_new(const struct history_db_options *opt)
     return db;
 }
 
-// Rolls back the open transaction.
-static void disconnect(struct history_db *db)
+// Runs only after an error or a commit, so that the flush writes nothing.
+static void roll_back(struct history_db *db)
 {
     history_db_flush(db);
+    if (db->sqlite && !sqlite3_get_autocommit(db->sqlite))
+        sqlite3_exec(db->sqlite, "ROLLBACK", NULL, NULL, NULL);
+}
+
+static void disconnect(struct history_db *db)
+{
+    roll_back(db);
     map_each (sqlite3_stmt, s, &db->statements)
         sqlite3_finalize(s);
     map_clear(&db->statements);
@@ -294,12 +301,11 @@ static void set_aside(struct history_db *db)
 
 bool history_db_end(struct history_db *db, struct history_db_status *ret, struct err *err)
 {
-    history_db_flush(db);
     map_each (sqlite3_stmt, s, &db->statements)
         sqlite3_reset(s);
     int code = db->error_code;
-    if (code != SQLITE_OK && db->sqlite && !sqlite3_get_autocommit(db->sqlite))
-        sqlite3_exec(db->sqlite, "ROLLBACK", NULL, NULL, NULL);
+    if (code != SQLITE_OK)
+        roll_back(db);
     // The statements are constant, so SQLITE_ERROR means that the file has a foreign schema.
     if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR)
         set_aside(db);
@@ -312,6 +318,7 @@ bool history_db_end(struct history_db *db, struct history_db_status *ret, struct
 
 void history_db_drop_cache(struct history_db *db)
 {
+    history_db_flush(db);
     if (db->sqlite)
         sqlite3_db_release_memory(db->sqlite);
     zstd_context_done(&db->zstd);

@@ -15,8 +15,8 @@
 //
 // Errors are sticky: after the first one every call does nothing, until history_db_end reports it.
 //
-// Thread: one worker at a time. Memory: HISTORY_DB_CACHE_KIB, and a megabyte of blocks during a
-// use. Schema: docs/internals/wire/history.md.
+// Thread: one worker at a time. Memory: HISTORY_DB_CACHE_KIB, and about a megabyte of blocks.
+// Schema: docs/internals/wire/history.md.
 #pragma once
 #include "alertmanager/history/history_event.h"
 #include "base/core/map.h"
@@ -61,7 +61,7 @@ bool history_db_end(struct history_db *db, struct history_db_status *ret, struct
 // Drops events that are too old or exceed the size limit. Returns true if there is more to drop.
 bool history_db_prune(struct history_db *db);
 
-void history_db_drop_cache(struct history_db *db); // frees the cached pages
+void history_db_drop_cache(struct history_db *db); // frees the cached pages and blocks
 
 // ---- history_db_write.c ------------------------------------------------------------------------
 

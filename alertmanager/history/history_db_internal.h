@@ -88,8 +88,9 @@ struct history_event history_db_event(struct history_db *db, struct history_posi
 // Stores the event under the next sequence number, in place of the one at its position.
 void history_db_put(struct history_db *db, const struct history_event *e, uint64_t source);
 void history_db_remove(struct history_db *db, struct history_position at);
-// Writes the changed blocks to SQLite, and frees all. A function that changes rows calls it last.
-void history_db_flush(struct history_db *db);
+// Gives the changed blocks their sequence numbers. A function that changes rows calls this last.
+void history_db_publish(struct history_db *db);
+void history_db_flush(struct history_db *db); // writes the changed blocks to SQLite, and frees all
 
 // ---- history_db_journal.c ----------------------------------------------------------------------
 

@@ -42,7 +42,7 @@ void history_db_resume(struct history_db *db)
     history_sql_run(db, history_sql(db, "BEGIN"));
     read_journal(db, &journal);
     frames_scan(buf_str(&journal), JOURNAL_KIND, replay, db, &scan);
-    history_db_flush(db);
+    history_db_publish(db);
 }
 
 // Fails if the journal was left by an earlier process or an append to it has failed, because it may

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The history's rows. The table `blocks` has them in the order of their positions, and the table
-// `keys` finds those of a subject. A few blocks are kept in memory during one use of the database.
+// `keys` finds those of a subject. A few blocks are kept in memory, so that a block is not
+// compressed again for each event.
 #include "alertmanager/history/history_db_internal.h"
 
 #define CACHED_BLOCKS_MAX 16
@@ -10,7 +11,12 @@ struct cached_block {
     struct list node;
     struct history_block block;
     enum history_column decoded_until; // the first column that is not decoded
-    bool is_changed;
+    enum {
+        BLOCK_STORED,
+        BLOCK_CHANGED,   // it needs a new sequence number
+        BLOCK_PUBLISHED, // the table has it under `seq`, without its columns
+    } state;
+    uint64_t seq;
 };
 
 static const struct history_block NO_BLOCK = {.first = {INT64_MIN, INT64_MIN, 0},
@@ -28,20 +34,27 @@ static void fail_damaged(struct history_db *db)
 
 // ---- blocks in SQLite --------------------------------------------------------------------------
 
-static void store_columns(struct history_db *db, struct history_position first,
+static void store_columns(struct history_db *db, const struct cached_block *c,
                           const struct buf columns[COLUMN_COUNT])
 {
-    sqlite3_stmt *s = sql_at(db, "REPLACE INTO blocks VALUES (?4, ?1, ?2, ?3, ?5, ?6, ?7)", first,
-                             (int64_t)++db->status.last_seq);
+    sqlite3_stmt *s = sql_at(db, "REPLACE INTO blocks VALUES (?4, ?1, ?2, ?3, ?5, ?6, ?7)",
+                             c->block.first, (int64_t)c->seq);
     for (int i = 0; i < COLUMN_COUNT; i++)
         history_sql_bind(s, 5 + i, buf_str(&columns[i]));
     history_sql_run(db, s);
 }
 
-static void store_block(struct history_db *db, const struct history_block *b)
+static void publish(struct history_db *db, struct cached_block *c)
 {
-    if (b->rows.count == 0) {
-        history_sql_run(db, sql_at(db, "DELETE FROM blocks WHERE " POSITION_IS, b->first));
+    c->seq = ++db->status.last_seq;
+    c->state = BLOCK_PUBLISHED;
+    store_columns(db, c, (struct buf[COLUMN_COUNT]){0});
+}
+
+static void store(struct history_db *db, struct cached_block *c)
+{
+    if (c->block.rows.count == 0) {
+        history_sql_run(db, sql_at(db, "DELETE FROM blocks WHERE " POSITION_IS, c->block.first));
         return;
     }
     defer(arena_done) struct arena mem = {0};
@@ -49,11 +62,13 @@ static void store_block(struct history_db *db, const struct history_block *b)
     struct buf columns[COLUMN_COUNT];
     for (enum history_column i = 0; i < COLUMN_COUNT; i++) {
         buf_clear(&plain);
-        history_block_encode(b, i, &plain);
+        history_block_encode(&c->block, i, &plain);
         columns[i] = (struct buf){.mem = &mem};
         zstd_pack(&db->zstd, buf_str(&plain), &columns[i]);
     }
-    store_columns(db, b->first, columns);
+    if (c->state == BLOCK_CHANGED)
+        c->seq = ++db->status.last_seq;
+    store_columns(db, c, columns);
 }
 
 static void decode_columns(struct history_db *db, struct cached_block *c, enum history_column last)
@@ -79,11 +94,22 @@ static void decode_columns(struct history_db *db, struct cached_block *c, enum h
 
 static void evict(struct history_db *db, struct cached_block *c)
 {
-    if (c->is_changed && db->error_code == SQLITE_OK)
-        store_block(db, &c->block);
+    if (c->state != BLOCK_STORED && db->error_code == SQLITE_OK)
+        store(db, c);
     list_remove(&c->node);
     history_block_done(&c->block);
     mem_free(c);
+}
+
+void history_db_publish(struct history_db *db)
+{
+    list_each_safe (node, &db->blocks) {
+        struct cached_block *c = list_item(node, struct cached_block, node);
+        if (c->block.rows.count == 0)
+            evict(db, c);
+        else if (c->state == BLOCK_CHANGED)
+            publish(db, c);
+    }
 }
 
 void history_db_flush(struct history_db *db)
@@ -151,13 +177,13 @@ static struct cached_block *use_block(struct history_db *db, struct history_posi
     return db->error_code == SQLITE_OK ? c : NULL;
 }
 
-// The table gets the new block at once, without content, because load reads each range from there.
+// The new block is published at once, because load reads each range from the table.
 static struct cached_block *split(struct history_db *db, struct cached_block *c)
 {
     struct cached_block *upper = mem_new(struct cached_block);
-    *upper = (struct cached_block){.decoded_until = COLUMN_COUNT, .is_changed = true};
+    upper->decoded_until = COLUMN_COUNT;
     history_block_split(&c->block, &upper->block);
-    store_columns(db, upper->block.first, (struct buf[COLUMN_COUNT]){0});
+    publish(db, upper);
     make_cache_room(db);
     list_prepend(&db->blocks, &upper->node);
     return upper;
@@ -257,7 +283,7 @@ void history_db_put(struct history_db *db, const struct history_event *e, uint64
         return;
     put_key(db, &row);
     history_block_put(&c->block, &row);
-    c->is_changed = true;
+    c->state = BLOCK_CHANGED;
     while (c->block.bytes > HISTORY_BLOCK_BYTES_MAX && c->block.rows.count > 1)
         c = split(db, c);
 }
@@ -269,6 +295,6 @@ void history_db_remove(struct history_db *db, struct history_position at)
     if (!row)
         return;
     history_block_remove(&c->block, row);
-    c->is_changed = true;
+    c->state = BLOCK_CHANGED;
     history_sql_run(db, sql_at(db, "DELETE FROM keys WHERE " POSITION_IS, at));
 }

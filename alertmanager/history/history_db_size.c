@@ -40,7 +40,7 @@ static bool drop_oldest(struct history_db *db, time_ns until)
     // Removing a row leaves the block in memory, and its earlier rows in place.
     while (count-- > 0)
         history_db_remove(db, b->rows.items[count].at);
-    history_db_flush(db);
+    history_db_publish(db);
     if (until == TIME_MAX) {
         db->pruned_until = newest;
         history_sql_run(db, history_sql(db, "UPDATE state SET pruned_until = ?", newest));
@@ -99,14 +99,17 @@ bool history_db_prune(struct history_db *db)
 {
     if (db->error_code != SQLITE_OK)
         return false;
-    time_ns until = sub_saturated(db->now, db->opt.retention), oldest = history_db_oldest(db);
-    bool is_due = oldest < sub_saturated(until, db->opt.retention / OVERDUE_SHARE);
+    time_ns until = sub_saturated(db->now, db->opt.retention);
+    bool is_due = history_db_oldest(db) < sub_saturated(until, db->opt.retention / OVERDUE_SHARE);
     size_t blocks = 0;
     while (is_due && blocks < PRUNE_BLOCKS_MAX && drop_oldest(db, until))
         blocks++;
     history_sql_run(db, history_sql(db, "DELETE FROM cursors WHERE time < ?", until));
     bool has_more = fit_size(db, 0) || blocks == PRUNE_BLOCKS_MAX;
-    if (history_db_oldest(db) != oldest) // the journal does not record pruning
+    history_db_flush(db); // frees the blocks of a history that has become quiet
+    // Each dropped event changes a page of the keys. SQLite would write many of them repeatedly if
+    // they no longer fitted into its cache.
+    if (blocks > 0)
         history_db_commit(db);
     return has_more && db->error_code == SQLITE_OK;
 }

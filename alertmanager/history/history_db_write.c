@@ -307,7 +307,7 @@ size_t history_db_write(struct history_db *db, str events, uint64_t source)
         buf_clear(&w.changes);
         for (size_t i = 0; i < w.records.count; i++)
             write_record(&w, w.records.items[i].bytes);
-        history_db_flush(db);
+        history_db_publish(db);
         history_db_save(db, buf_str(&w.changes));
     }
     return malformed;

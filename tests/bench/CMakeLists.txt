@@ -4,6 +4,8 @@
 foreach(name load stub)
   add_executable(bench_${name} ${name}.c)
 endforeach()
+add_executable(bench_month month.c)
+target_link_libraries(bench_month PRIVATE alertmanager_core)
 
 # Rendering in µs by hand; as a test that executing a compiled template leaves the heap alone.
 if(TARGET notify AND TARGET rules)

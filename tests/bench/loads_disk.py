@@ -1,18 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """What alertmanager writes to its disk on an ordinary day, and how much of it the history keeps."""
 
-import contextlib
 import itertools
 import json
 import os
+import pathlib
 import random
+import re
 import time
 
 import harness
 import sites
 from harness import Alertmanager, rfc3339
 from loads_alertmanager import alertmanager, expect, wait_messages, wait_rest
-from measuring import Stub, Trial, load
+from measuring import Stub, Trial, load, run_tool
 
 RULES, FIRING = 50, 500
 MINUTE_SECONDS = 2  # a minute of the site takes this long
@@ -37,15 +38,9 @@ def site_seconds(minutes: float) -> str:
 
 
 def written_bytes(am: Alertmanager) -> int:
-    with open(f"/proc/{am.pid}/io", encoding="ascii") as f:
-        return int(dict(line.split(": ") for line in f)["write_bytes"])
-
-
-def write_back(am: Alertmanager) -> None:
-    """As the kernel does every half minute. A page counts as written again only once it is clean."""
-    for name in "history.db", "history.db-wal", "history.db.journal":
-        with contextlib.suppress(FileNotFoundError), open(os.path.join(am.data, name), "rb") as f:
-            os.fdatasync(f)
+    """Those of all threads but the history's."""
+    threads = [t for t in pathlib.Path(f"/proc/{am.pid}/task").iterdir() if (t / "comm").read_text() != "work-database\n"]
+    return sum(int(re.findall(r"^write_bytes: (\d+)", (t / "io").read_text(), re.M)[0]) for t in threads)
 
 
 class Site:
@@ -74,15 +69,10 @@ class Site:
             for rule in range(RULES):
                 time.sleep(max(0.0, began + (minute + rule / RULES) * MINUTE_SECONDS - time.monotonic()))
                 self.evaluate(rule, changes.get(rule))
-                if rule % (RULES // 2) == 0 and minute > 0:
-                    write_back(self.am)
 
 
 def megabytes_a_day(t: Trial, has_values: bool) -> float:
-    """The site's clock runs faster, and so do the default timers of the route and of the snapshots.
-
-    The run is too short for a checkpoint of the history or for its pruning, which come on top.
-    """
+    """Without the history. The site's clock runs faster, and so do the default timers of the route and of the snapshots."""
     config = json.loads(sites.config(Stub(t.world)))
     config["route"] |= {"group_wait": site_seconds(0.5), "group_interval": site_seconds(5),
                         "repeat_interval": site_seconds(240)}
@@ -101,8 +91,11 @@ def megabytes_a_day(t: Trial, has_values: bool) -> float:
 
 @load("alertmanager/written", has_peer=False)
 def written(t: Trial) -> None:
-    t.add("written a day with 500 firing alerts and two new ones a minute", "MB", megabytes_a_day(t, False), most=100)
-    t.add("the same if an annotation holds a value", "MB", megabytes_a_day(t, True), most=100)
+    history = int(run_tool(t.world, "month", t.world.folder)) / 2**20
+    t.add("written a day with 500 firing alerts and two new ones a minute", "MB", megabytes_a_day(t, False) + history,
+          most=100)
+    t.add("the same if an annotation holds a value", "MB", megabytes_a_day(t, True) + history, most=100)
+    t.add("of that by the history, on its 32nd day", "MB", history)
 
 
 # ---- bytes kept --------------------------------------------------------------------------------
