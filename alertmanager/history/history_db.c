@@ -38,6 +38,8 @@ static const char *const SCHEMA[] = {
     " PRIMARY KEY (subject, kind, time)) WITHOUT ROWID",
     "CREATE INDEX gap_keys ON keys (time, other_time) WHERE " IS_GAP,
     "CREATE INDEX failure_keys ON keys (other_time, time) WHERE " IS_FAILED,
+    "CREATE TABLE deliveries (day INTEGER, subject INTEGER, time INTEGER,"
+    " PRIMARY KEY (day, subject, time)) WITHOUT ROWID",
     "CREATE TABLE IF NOT EXISTS cursors (source INTEGER PRIMARY KEY, seq INTEGER, time INTEGER)",
     "CREATE TABLE IF NOT EXISTS state (id INTEGER, pruned_until INTEGER)",
     "PRAGMA user_version = 2",

@@ -9,15 +9,18 @@
 #include "base/core/list.h"
 #include "base/text/codec/compress.h"
 
-// SQL conditions on the table `keys`. A partial index needs a literal number.
-#define IS_OF_ALERT "kind <= 4"
-#define IS_FAILED   "kind = 6"
-#define IS_GAP      "kind = 8"
-static_assert(HISTORY_ACK == 4 && HISTORY_FAILED == 6 && HISTORY_GAP == 8, "the SQL conditions");
+// SQL conditions on an event. A partial index needs a literal number.
+#define IS_OF_ALERT  "kind <= 4"
+#define IS_DELIVERED "kind = 5"
+#define IS_FAILED    "kind = 6"
+#define IS_GAP       "kind = 8"
+static_assert(HISTORY_ACK == 4 && HISTORY_DELIVERED == 5 && HISTORY_FAILED == 6 && HISTORY_GAP == 8,
+              "the SQL conditions");
 
 #define POSITION_COLUMNS "time, subject, kind" // what history_sql_position reads
 
 #define PAGE_BYTES          4096
+#define DELIVERIES_DAY      DUR_DAYS(1)
 #define HISTORY_READERS_MAX 64
 
 struct history_reader { // a peer's database that has had all rows up to `seq` exported to it

@@ -13,7 +13,8 @@ static const char *const COPY_KEYS[] = {
     "BEGIN",
     "INSERT OR IGNORE INTO keys SELECT subject, kind, time,"
     " CASE WHEN " IS_FAILED " OR " IS_GAP " THEN other_time ELSE 0 END"
-    " FROM events INDEXED BY events_by_subject ORDER BY subject, kind, time",
+    " FROM events INDEXED BY events_by_subject WHERE NOT " IS_DELIVERED
+    " ORDER BY subject, kind, time",
     "DROP TRIGGER drop_alert",
     "DROP INDEX events_by_subject",
     "COMMIT",

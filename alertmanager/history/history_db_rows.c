@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// The history's rows. The table `blocks` has them in the order of their positions, and the table
-// `keys` finds those of a subject. A few blocks are kept in memory, so that a block is not
-// compressed again for each event.
+// The history's rows. The table `blocks` has them in the order of their positions, and the tables
+// `keys` and `deliveries` find those of a subject. A few blocks are kept in memory, so that a block
+// is not compressed again for each event.
 #include "alertmanager/history/history_db_internal.h"
 
 #define CACHED_BLOCKS_MAX 16
@@ -189,6 +189,33 @@ static struct cached_block *split(struct history_db *db, struct cached_block *c)
     return upper;
 }
 
+// ---- keys --------------------------------------------------------------------------------------
+// Subjects are hashes, so each key changes a page of its own. Deliveries, which are half of all
+// events, avoid that: they are searched only near a known time, and are sorted by day first.
+
+static void put_key(struct history_db *db, const struct history_row *row)
+{
+    static const char KEY[] = "INSERT INTO keys VALUES (?2, ?3, ?1, ?4)"
+                              " ON CONFLICT DO UPDATE SET other_time = ?4 WHERE other_time != ?4";
+    static const char DELIVERY[] = "INSERT OR IGNORE INTO deliveries VALUES (?4, ?2, ?1)";
+    const struct history_position at = row->at;
+    // Only failures and gaps are searched by their other time.
+    bool is_span = at.kind == HISTORY_FAILED || at.kind == HISTORY_GAP;
+    history_sql_run(db, at.kind == HISTORY_DELIVERED
+                            ? sql_at(db, DELIVERY, at, at.time / DELIVERIES_DAY)
+                            : sql_at(db, KEY, at, is_span ? row->other_time : 0));
+}
+
+static void remove_key(struct history_db *db, struct history_position at)
+{
+    static const char KEY[] = "DELETE FROM keys WHERE " POSITION_IS;
+    static const char DELIVERY[] =
+        "DELETE FROM deliveries WHERE day = ?4 AND subject = ?2 AND time = ?1";
+    history_sql_run(db, at.kind == HISTORY_DELIVERED
+                            ? sql_at(db, DELIVERY, at, at.time / DELIVERIES_DAY)
+                            : sql_at(db, KEY, at));
+}
+
 // ---- rows --------------------------------------------------------------------------------------
 
 const struct history_block *history_db_block(struct history_db *db, struct history_position at,
@@ -255,16 +282,6 @@ static str details_of(struct history_event e, struct buf *out)
     return buf_str(out);
 }
 
-// Only failures and gaps are searched by their other time.
-static void put_key(struct history_db *db, const struct history_row *row)
-{
-    bool is_span = row->at.kind == HISTORY_FAILED || row->at.kind == HISTORY_GAP;
-    history_sql_run(db, sql_at(db,
-                               "INSERT INTO keys VALUES (?2, ?3, ?1, ?4)"
-                               " ON CONFLICT DO UPDATE SET other_time = ?4 WHERE other_time != ?4",
-                               row->at, is_span ? row->other_time : 0));
-}
-
 void history_db_put(struct history_db *db, const struct history_event *e, uint64_t source)
 {
     buf_clear(&db->details);
@@ -296,5 +313,5 @@ void history_db_remove(struct history_db *db, struct history_position at)
         return;
     history_block_remove(&c->block, row);
     c->state = BLOCK_CHANGED;
-    history_sql_run(db, sql_at(db, "DELETE FROM keys WHERE " POSITION_IS, at));
+    remove_key(db, at);
 }

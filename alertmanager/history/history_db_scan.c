@@ -59,12 +59,15 @@ uint64_t history_db_count_gaps(struct history_db *db, time_ns from, time_ns to)
 
 time_ns history_db_delivered_at(struct history_db *db, const struct history_event *failed)
 {
-    return history_sql_number(
-        db, history_sql(db,
-                        "SELECT min(time) FROM keys WHERE subject = ? AND kind = ?"
-                        " AND time BETWEEN ? AND ?",
-                        (int64_t)failed->subject, HISTORY_DELIVERED, failed->time,
-                        add_saturated(failed->other_time, RETRIED_WITHIN)));
+    time_ns from = MAX(failed->time, 0), found = 0;
+    time_ns to = add_saturated(MIN(failed->other_time, db->now), RETRIED_WITHIN);
+    for (int64_t day = from / DELIVERIES_DAY; !found && day <= to / DELIVERIES_DAY; day++)
+        found = history_sql_number(
+            db, history_sql(db,
+                            "SELECT min(time) FROM deliveries WHERE day = ? AND subject = ?"
+                            " AND time BETWEEN ? AND ?",
+                            day, (int64_t)failed->subject, failed->time, to));
+    return found;
 }
 
 // ---- matching ----------------------------------------------------------------------------------

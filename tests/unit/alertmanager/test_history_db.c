@@ -307,6 +307,28 @@ static void mutings_at_the_same_instant_are_both_kept(UNUSED void **state)
     peer_done(&b);
 }
 
+static void a_failure_finds_its_delivery_days_later_until_that_is_pruned(UNUSED void **state)
+{
+    const struct history_event failed = {.kind = HISTORY_FAILED,
+                                         .subject = 7,
+                                         .time = NOW - DUR_DAYS(5),
+                                         .other_time = NOW - DUR_DAYS(2) - DUR_MINUTES(1)};
+    const time_ns delivered_at = failed.other_time + DUR_MINUTES(2);
+    struct peer p;
+    peer_init(&p, 1);
+    put(&p,
+        (struct history_event){.kind = HISTORY_DELIVERED, .subject = 7, .time = failed.time - 1});
+    put(&p, (struct history_event){.kind = HISTORY_DELIVERED, .subject = 8, .time = failed.time});
+    put(&p, (struct history_event){.kind = HISTORY_DELIVERED, .subject = 7, .time = delivered_at});
+    for (int64_t month = 0; month < 2; month++) {
+        history_db_begin(p.db, NOW + month * DUR_DAYS(30));
+        assert_false(history_db_prune(p.db));
+        assert_int_equal(history_db_delivered_at(p.db, &failed), month == 0 ? delivered_at : 0);
+        end_use(&p);
+    }
+    peer_done(&p);
+}
+
 // ---- many blocks -------------------------------------------------------------------------------
 
 #define MANY 600 // alerts, which fill about 30 blocks
@@ -506,6 +528,7 @@ int test_history_db(void)
         cmocka_unit_test(old_events_are_pruned_together),
         cmocka_unit_test(a_batch_keeps_the_order_of_each_alert),
         cmocka_unit_test(mutings_at_the_same_instant_are_both_kept),
+        cmocka_unit_test(a_failure_finds_its_delivery_days_later_until_that_is_pruned),
         cmocka_unit_test(a_slow_reader_gets_every_event),
         cmocka_unit_test(a_reader_that_has_everything_gets_only_the_next_event),
         cmocka_unit_test(a_crash_loses_at_most_an_incomplete_append),
