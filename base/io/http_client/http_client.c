@@ -2,7 +2,6 @@
 #include "base/io/http_client/http_client.h"
 
 #include "base/core/alloc.h"
-#include "base/env/slice.h"
 #include "base/io/dns/dns.h"
 #include "base/io/http_client/http_client_internal.h"
 #include "base/io/http_client/http_secrets.h"
@@ -46,6 +45,7 @@ static void socket_set_state(struct http_client *c, int fd, enum socket_state st
 void http_client_socket_closed(struct http_client *c, int fd)
 {
     socket_set_state(c, fd, SOCKET_UNKNOWN);
+    http_poll_set(&c->poll, fd, 0);
 }
 
 static void note_socket(const struct http_call *call, int fd)
@@ -241,15 +241,15 @@ static void client_pump(struct http_client *c)
 static void on_pump_timer(void *owner)
 {
     struct http_client *c = owner;
-    c->started_count = c->is_behind ? CALLS_PER_ITERATION - CALLS_PER_ITERATION_BUSY : 0;
-    c->is_behind = false;
+    c->started_count = c->poll.is_behind ? CALLS_PER_ITERATION - CALLS_PER_ITERATION_BUSY : 0;
+    c->poll.is_behind = false;
     client_pump(c);
 }
 
 static void call_enqueue(struct http_call *call)
 {
     struct http_client *c = call->client;
-    if (!http_proxy_choose(call)) {
+    if (!http_poll_open(&c->poll, &call->err) || !http_proxy_choose(call)) {
         call_end_later(call);
         return;
     }
@@ -338,44 +338,18 @@ static void client_act(struct http_client *c, int fd, int flags)
     client_drain(c);
 }
 
-static void on_iteration(void *owner)
-{
-    struct http_client *c = owner;
-    c->sockets_end = 0;
-}
-
-// Lets curl handle a ready socket. All sockets share one time slice per loop iteration, because
-// each response causes more work, usually the next request. A socket that is skipped is reported
-// again in the next iteration.
 static void on_socket(void *owner, int fd, int events)
 {
-    struct http_client *c = owner;
-    mono_ns now = (mono_ns)uv_hrtime();
-    if (c->sockets_end == 0)
-        c->sockets_end = now + SLICE_TIME;
-    if (now >= c->sockets_end) {
-        c->is_behind = true;
-        return;
-    }
     int flags = (events & POLL_READ ? CURL_CSELECT_IN : 0) |
                 (events & POLL_WRITE ? CURL_CSELECT_OUT : 0) |
                 // curl has to read in order to learn what the error is.
                 (events & POLL_ERROR ? CURL_CSELECT_ERR | CURL_CSELECT_IN : 0);
-    client_act(c, fd, flags);
+    client_act(owner, fd, flags);
 }
 
 static void on_curl_timer_fired(void *owner)
 {
     client_act(owner, CURL_SOCKET_TIMEOUT, 0);
-}
-
-// Stops watching an idle keep-alive connection that has become readable. Until then it stays
-// watched, because the next request usually comes first, and stopping and restarting a watch takes
-// seven system calls.
-static void on_kept_socket(void *owner, int fd, UNUSED int events)
-{
-    const struct http_client *c = owner;
-    poll_drop(c->env, fd);
 }
 
 // curl's socket callback. It always returns 0, because after a negative return value curl abandons
@@ -392,12 +366,10 @@ static int on_curl_socket(CURL *easy, curl_socket_t fd, int what, void *owner,
         note_socket(call, call->dial.fd);
     int events = (what == CURL_POLL_IN || what == CURL_POLL_INOUT ? POLL_READ : 0) |
                  (what == CURL_POLL_OUT || what == CURL_POLL_INOUT ? POLL_WRITE : 0);
-    if (events && !c->is_closing)
-        poll_set(c->env, fd, events, on_socket, c);
-    else if (socket_state(c, fd) != SOCKET_UNKNOWN && !c->is_closing)
-        poll_set(c->env, fd, POLL_READ, on_kept_socket, c);
+    if (!events && socket_state(c, fd) != SOCKET_UNKNOWN)
+        http_poll_set_idle(&c->poll, fd);
     else
-        poll_drop(c->env, fd);
+        http_poll_set(&c->poll, fd, events);
     return 0;
 }
 
@@ -499,8 +471,7 @@ static struct http_client *client_new(struct env_uv *e)
     list_init(&c->finished);
     timer_init(&c->curl_timer, on_curl_timer_fired, c);
     timer_init(&c->pump_timer, on_pump_timer, c);
-    c->hook = (struct iteration_hook){.fn = on_iteration, .owner = c};
-    list_append(&e->iteration_hooks, &c->hook.link);
+    http_poll_init(&c->poll, e, on_socket, c);
     c->auth = http_auth_new(e);
     c->multi = curl_multi_init();
     if (!c->multi)
@@ -531,7 +502,7 @@ void http_client_free(struct http_client *c)
     http_auth_free(c->auth);
     timer_queue_cancel(&c->env->timers, &c->curl_timer);
     timer_queue_cancel(&c->env->timers, &c->pump_timer);
-    list_remove(&c->hook.link);
+    http_poll_done(&c->poll);
     map_done(&c->queues.by_key);
     buf_done(&c->sockets);
     mem_free(c);

@@ -7,6 +7,7 @@
 #include "base/io/http_client/http_auth.h"
 #include "base/io/http_client/http_client.h"
 #include "base/io/http_client/http_dial.h"
+#include "base/io/http_client/http_poll.h"
 #include "base/io/http_client/http_proxy.h"
 #include "base/io/http_client/http_queues.h"
 #include "base/io/http_client/http_redirect.h"
@@ -28,11 +29,9 @@ struct http_client {
     bool is_closing;
 
     // Limits on the work done in one loop iteration.
-    struct iteration_hook hook;
+    struct http_poll poll;
     struct timer pump_timer; // starts more calls in the next iteration
     uint32_t started_count;  // the weight of the calls started since pump_timer fired
-    mono_ns sockets_end;     // when this iteration's time slice for responses ends; 0: not begun
-    bool is_behind;          // a ready socket was skipped for lack of time since pump_timer fired
 
     CURLM *multi;
     struct timer curl_timer;

@@ -237,7 +237,6 @@ static int on_close_socket(void *owner, curl_socket_t fd)
         e->http->saw_plain_response = true;
     if (e->http)
         http_client_socket_closed(e->http, fd);
-    poll_drop(e, fd);
     return close(fd);
 }
 
