@@ -97,3 +97,34 @@ X509 *tls_anchors_next(struct tls_anchors *all, const X509_NAME *subject, size_t
     }
     return NULL;
 }
+
+static bool digest_pair(const X509 *certificate, const X509 *issuer, uint8_t ret[SHA256_BYTES])
+{
+    uint8_t both[2][SHA256_BYTES];
+    if (!X509_digest(certificate, EVP_sha256(), both[0], NULL) ||
+        !X509_digest(issuer, EVP_sha256(), both[1], NULL))
+        return false;
+    sha256(str_from(both, sizeof(both)), ret);
+    return true;
+}
+
+bool tls_anchors_verify(struct tls_anchors *all, X509 *certificate, const X509 *issuer)
+{
+    uint8_t digest[SHA256_BYTES];
+    EVP_PKEY *key = X509_get0_pubkey(issuer);
+    if (!key || !digest_pair(certificate, issuer, digest))
+        return false;
+    uint8_t *slot = all->signatures[digest[0] % TLS_SIGNATURES_MAX];
+    uv_mutex_lock(&all->lock);
+    bool is_known = memcmp(slot, digest, sizeof(digest)) == 0;
+    uv_mutex_unlock(&all->lock);
+    if (is_known)
+        return true;
+    if (X509_verify(certificate, key) != 1)
+        return false;
+    uv_mutex_lock(&all->lock);
+    memcpy(slot, digest, sizeof(digest));
+    all->verified_count++;
+    uv_mutex_unlock(&all->lock);
+    return true;
+}

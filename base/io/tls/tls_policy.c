@@ -156,9 +156,9 @@ static bool check_certificate_policies(const struct search *s, struct err *err)
 
 static bool has_good_signatures(struct search *s)
 {
+    struct tls_anchors *anchors = tls_trust_anchors(s->policy->trust);
     for (size_t at = s->length - 1; at > 0; at--) {
-        EVP_PKEY *key = X509_get0_pubkey(s->path[at]);
-        if (s->steps_left-- <= 0 || !key || X509_verify(s->path[at - 1], key) != 1)
+        if (s->steps_left-- <= 0 || !tls_anchors_verify(anchors, s->path[at - 1], s->path[at]))
             return false;
     }
     return true;

@@ -11,7 +11,7 @@
 // OpenSSL parses, verifies signatures and checks constraints. Its own path building is not used,
 // since it follows a single path and takes key identifiers as binding.
 //
-// Thread: any. Cost: one signature check per certificate of a good chain; TLS_POLICY_STEPS_MAX
+// Thread: any. Cost: one signature check per new certificate of a good chain; TLS_POLICY_STEPS_MAX
 // bounds a hostile one, whose keys are used only if a trusted CA has signed them.
 #pragma once
 #include <openssl/x509.h>
