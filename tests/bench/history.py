@@ -65,7 +65,8 @@ def milliseconds(am, path):
 
 def query(am, since):
     paths = {f"page, {name}": f"?from={since}&{text}" for name, text in QUERIES.items()}
-    paths |= {"summary": f"/summary?from={since}", "summary, one alert name": f"/summary?from={since}&{QUERIES['one alert name']}"}
+    paths |= {"summary": f"/summary?from={since}",
+              "summary, one alert name": f"/summary?from={since}&{QUERIES['one alert name']}"}
     for name, path in paths.items():
         print(f"  {name:36} {statistics.median(milliseconds(am, path) for _ in range(9)):7.1f} ms")
 
