@@ -4,7 +4,6 @@
 import base64
 import contextlib
 import datetime
-import http.server
 import json
 import os
 import signal
@@ -13,6 +12,7 @@ import time
 import unittest
 import urllib.parse
 
+import json_server
 from harness import Process, World, free_port, request, rfc3339, wait_for
 
 VICTORIA_LOGS = os.environ.get("VICTORIA_LOGS_BIN", "")
@@ -29,33 +29,9 @@ class Mock:
         self.name, self.queries, self.alerts, self.resolved = name, [], {}, set()
         self.has_series, self.rejects, self.responds = True, False, threading.Event()
         self.responds.set()
-        mock = self
-
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_POST(self):
-                status, body = mock.respond(urllib.parse.urlsplit(self.path), self.headers,
-                                            self.rfile.read(int(self.headers.get("Content-Length", 0))))
-                self.send_response(status)
-                self.end_headers()
-                self.wfile.write(json.dumps(body).encode())
-
-            do_GET = do_POST
-
-            def log_message(self, *_):
-                pass
-
-        class Server(http.server.ThreadingHTTPServer):
-            request_queue_size = 256
-
-            def handle_error(self, *_):
-                pass  # clients are killed
-
-        server = Server(("127.0.0.1", 0), Handler)
-        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
-        self.address = f"127.0.0.1:{server.server_port}"
+        self.address = json_server.serve(test, self.respond)
         self.url = "http://" + self.address
-        for cleanup in (server.server_close, server.shutdown, self.responds.set):
-            test.addCleanup(cleanup)
+        test.addCleanup(self.responds.set)
 
     def respond(self, url, headers, body):
         if url.path == "/api/v2/alerts":

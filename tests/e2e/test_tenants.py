@@ -2,15 +2,14 @@
 """-clusterMode, against a mock. VM_CLUSTER_BIN=<directory with vmselect, vminsert and vmstorage>: also against those."""
 
 import datetime
-import http.server
 import json
 import os
 import signal
-import threading
 import time
 import unittest
 import urllib.parse
 
+import json_server
 from harness import Process, World, free_port, request, rfc3339, wait_for
 from protobuf import dig
 
@@ -53,25 +52,7 @@ class Mock:
     def __init__(self, test):
         self.queries, self.series, self.alerts = [], [], []
         self.active_at = int(time.time()) - 600
-        mock = self
-
-        class Handler(http.server.BaseHTTPRequestHandler):
-            def do_POST(self):
-                status, body = mock.respond(urllib.parse.urlsplit(self.path), self.headers,
-                                            self.rfile.read(int(self.headers.get("Content-Length", 0))))
-                self.send_response(status)
-                self.end_headers()
-                self.wfile.write(json.dumps(body).encode())
-
-            def log_message(self, *_):
-                pass
-
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        server.handle_error = lambda *_: None  # clients are killed
-        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
-        self.address = f"127.0.0.1:{server.server_port}"
-        test.addCleanup(server.server_close)
-        test.addCleanup(server.shutdown)
+        self.address = json_server.serve(test, self.respond)
 
     def respond(self, url, headers, body):
         if url.path == "/api/v2/alerts":

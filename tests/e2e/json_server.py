@@ -1,0 +1,36 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An HTTP server for mocks that respond with JSON."""
+
+import http.server
+import json
+import threading
+import urllib.parse
+
+
+class Server(http.server.ThreadingHTTPServer):
+    request_queue_size = 256
+
+    def handle_error(self, *_):
+        pass  # clients are killed
+
+
+def serve(test, respond):
+    """Serves respond(url, headers, body) -> (status, value) until the test ends. Returns the address."""
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            status, body = respond(urllib.parse.urlsplit(self.path), self.headers,
+                                   self.rfile.read(int(self.headers.get("Content-Length", 0))))
+            self.send_response(status)
+            self.end_headers()
+            self.wfile.write(json.dumps(body).encode())
+
+        do_GET = do_POST
+
+        def log_message(self, *_):
+            pass
+
+    server = Server(("127.0.0.1", 0), Handler)
+    threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
+    test.addCleanup(server.server_close)
+    test.addCleanup(server.shutdown)
+    return f"127.0.0.1:{server.server_port}"
