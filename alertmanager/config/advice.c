@@ -7,11 +7,6 @@
 
 #define KEYS_LISTED_MAX 16
 
-static bool has(str text, const char *part)
-{
-    return str_find_str(text, str_c(part)) != STR_NONE;
-}
-
 // ---- by the message ----------------------------------------------------------------------------
 
 #define QUOTE_IT                                                                                   \
@@ -104,7 +99,7 @@ static const struct {
 str advice_for_text(str message)
 {
     for (size_t i = 0; i < ARRAY_LEN(ADVICE); i++) {
-        if (has(message, ADVICE[i].part))
+        if (str_contains(message, str_c(ADVICE[i].part)))
             return str_c(ADVICE[i].advice);
     }
     return S("");
@@ -156,7 +151,7 @@ static bool names_credential(str key)
     static const char *const WORDS[] = {"auth",        "password", "secret", "token",
                                         "credentials", "key",      "header", "sigv4"};
     for (size_t i = 0; i < ARRAY_LEN(WORDS); i++) {
-        if (has(key, WORDS[i]))
+        if (str_contains(key, str_c(WORDS[i])))
             return true;
     }
     return false;
@@ -199,9 +194,10 @@ void advice_for_syntax(str file_text, const struct yaml_error_place *at, struct 
                        struct err *err, struct diagnostic *d)
 {
     str message = arena_str(mem, err_str(err));
-    if (names_credential(line_at(file_text, at->line)) && has(message, "unknown anchor"))
+    if (names_credential(line_at(file_text, at->line)) &&
+        str_contains(message, S("unknown anchor")))
         message = mask_quoted(message, '\'', mem, err);
-    if (has(message, "cannot decode"))
+    if (str_contains(message, S("cannot decode")))
         message = mask_quoted(message, '`', mem, err);
     d->message = without_line(message);
     // The parser often notices a mistake only in the next line.
@@ -211,7 +207,8 @@ void advice_for_syntax(str file_text, const struct yaml_error_place *at, struct 
     if (d->advice.n)
         return;
     d->advice = advice_for_text(message);
-    if (at->context_line && at->context_line != at->line && !has(message, "expected key"))
+    if (at->context_line && at->context_line != at->line &&
+        !str_contains(message, S("expected key")))
         d->advice = arena_printf(mem, "%.*s; see also line %u", STR(d->advice), at->context_line);
 }
 
@@ -298,7 +295,8 @@ static str advice_for_value(const struct yaml_node *node)
 {
     if (node->is_expanded)
         return S("check the value of the variable");
-    if (node->kind == YAML_SCALAR && (has(node->text, "${") || str_starts(node->text, S("$"))))
+    if (node->kind == YAML_SCALAR &&
+        (str_contains(node->text, S("${")) || str_starts(node->text, S("$"))))
         return S("variables are expanded only with --config.expand-env, and only as ${NAME}");
     return S("");
 }
@@ -318,7 +316,7 @@ static str find_advice(const struct config *c, const struct yaml_error *e, str k
                                     mem);
     if (str_ends(e->text, S("is not unique")))
         return S("rename or remove one of the two");
-    if (has(key, "matchers[") && !has(e->text, "regexp"))
+    if (str_contains(key, S("matchers[")) && !str_contains(e->text, S("regexp")))
         return S("write each matcher as one string, such as - severity=\"critical\"");
     return advice_for_text(e->text);
 }

@@ -26,7 +26,7 @@ static void add_place(const struct config_findings *findings, struct err *err)
     const struct err before = *err;
     for (size_t i = findings->count; i-- > 0;) {
         const struct config_finding *f = &findings->items[i];
-        bool is_named = str_find_str(err_str(err), f->diagnostic.message) != STR_NONE ||
+        bool is_named = str_contains(err_str(err), f->diagnostic.message) ||
                         str_starts(f->diagnostic.message, err_str(err));
         if (is_named || !chosen)
             chosen = f;

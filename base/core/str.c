@@ -75,6 +75,16 @@ size_t str_find_str(str s, str needle)
     return at ? (size_t)(at - s.p) : STR_NONE;
 }
 
+bool str_is_one_of(str s, const char *words)
+{
+    for (str word, rest = str_c(words); rest.n;) {
+        str_cut(rest, ' ', &word, &rest);
+        if (str_eq(word, s))
+            return true;
+    }
+    return false;
+}
+
 static bool cut_at(str s, size_t at, str *ret_before, str *ret_after)
 {
     if (at == STR_NONE) {

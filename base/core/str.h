@@ -52,6 +52,13 @@ size_t str_find(str s, char c);
 size_t str_find_last(str s, char c);
 size_t str_find_str(str s, str needle); // 0 for the empty needle
 
+static inline bool str_contains(str s, str part)
+{
+    return str_find_str(s, part) != STR_NONE;
+}
+
+bool str_is_one_of(str s, const char *words); // the words are separated by single spaces
+
 // Splits at the first (last) separator. If there is none, returns false with *ret_before = s and
 // *ret_after empty.
 bool str_cut(str s, char separator, str *ret_before, str *ret_after);

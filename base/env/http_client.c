@@ -15,7 +15,7 @@ bool http_was_cut_off(const struct err *why)
     static const char *const TEXTS[] = {"EOF", "broken pipe", "reset by peer",
                                         "connection timed out"};
     for (size_t i = 0; i < ARRAY_LEN(TEXTS); i++) {
-        if (str_find_str(err_str(why), str_c(TEXTS[i])) != STR_NONE)
+        if (str_contains(err_str(why), str_c(TEXTS[i])))
             return true;
     }
     return false;

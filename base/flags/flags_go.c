@@ -18,7 +18,7 @@ static void expand_args(struct go_parser *p, int argc, char *const *argv)
     p->args = arena_array(p->mem, str, (size_t)MAX(argc, 1));
     for (int i = 1; i < argc; i++) {
         str arg = str_c(argv[i]);
-        if (str_find_str(arg, S("%{")) != STR_NONE) {
+        if (str_contains(arg, S("%{"))) {
             defer(buf_done) struct buf text = {0};
             flags_expand_env(p->f, arg, &text);
             arg = arena_str(p->mem, buf_str(&text));

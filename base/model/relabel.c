@@ -178,7 +178,7 @@ static bool contains_all(const struct relabel_rule *r, const struct label_list *
 {
     str target = label_list_get(l, r->target);
     for (size_t i = 0; i < r->source_count; i++) {
-        if (str_find_str(target, label_list_get(l, r->sources[i])) == STR_NONE)
+        if (!str_contains(target, label_list_get(l, r->sources[i])))
             return false;
     }
     return true;

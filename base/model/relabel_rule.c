@@ -340,7 +340,7 @@ static bool compile(struct relabel_rule *r, const struct relabel_conf *c, struct
     };
     r->target_expands = str_find(r->target, '$') != STR_NONE;
     r->replacement_expands = str_find(r->replacement, '$') != STR_NONE;
-    r->replacement_reads = str_find_str(r->replacement, S("{{")) != STR_NONE;
+    r->replacement_reads = str_contains(r->replacement, S("{{"));
     if (!compile_regex(r, c, mem, err)) // as upstream, a regex error is reported first
         return false;
     if (!is_known)

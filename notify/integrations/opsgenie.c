@@ -225,7 +225,7 @@ static void plan_firing(struct notify_attempt *a, struct plan *p)
     plan_create(a, p, message, description);
     if (!conf->update_alerts)
         return;
-    if (str_find_str(conf->api_url.text, S(OPSGENIE_SUCCESSOR_PATH)) != STR_NONE) {
+    if (str_contains(conf->api_url.text, S(OPSGENIE_SUCCESSOR_PATH))) {
         plan_note(a, p, message, description);
         return;
     }

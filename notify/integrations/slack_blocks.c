@@ -300,7 +300,7 @@ static str render_summary(const struct texts *t, const struct slack_conf *conf)
 // A constant message_text stays in front, since it may be a mention.
 static str render_fallback(const struct texts *t, const struct slack_conf *conf)
 {
-    bool is_kept = conf->message_text.n && str_find_str(conf->message_text, S("{{")) == STR_NONE;
+    bool is_kept = conf->message_text.n && !str_contains(conf->message_text, S("{{"));
     str front = is_kept ? cut(t, conf->message_text, MESSAGE_RUNES_MAX / 2) : S("");
     const struct fit fit = {.max = MESSAGE_RUNES_MAX - utf8_count(front) - 1,
                             .size_of = utf8_count,

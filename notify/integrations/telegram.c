@@ -105,7 +105,7 @@ static bool drop_markup(struct notify_attempt *a, str description)
     const struct telegram_conf *conf = a->integration->conf;
     struct telegram_message *m = a->state;
     struct err err = ERR_INIT;
-    if (m->parse_mode.n == 0 || str_find_str(description, S("can't parse entities")) == STR_NONE)
+    if (m->parse_mode.n == 0 || !str_contains(description, S("can't parse entities")))
         return false;
     err_set(&err, ERR_INVALID, "telegram: %.*s", STR(description));
     text_failed(&a->texts, "message", conf->message, &err);
@@ -140,7 +140,7 @@ static str describe(str description)
     if (at == STR_NONE)
         return description;
     str rest = str_skip(description, at + 2);
-    return str_find_str(rest, S(": ")) == STR_NONE ? rest : description;
+    return !str_contains(rest, S(": ")) ? rest : description;
 }
 
 // Handles a response with "ok": false. The error_code in the body is used instead of the HTTP

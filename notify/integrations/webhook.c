@@ -224,7 +224,7 @@ static str render_url(struct notify_attempt *a, size_t alert_count)
     str text = attempt_secret(a, conf->url.text, conf->url_file, "read url_file");
     if (attempt_failed(a))
         return S("");
-    if (!a->data && str_find_str(text, S("{{")) != STR_NONE)
+    if (!a->data && str_contains(text, S("{{")))
         attempt_make_data(a, alert_count);
     str url = attempt_render(a, text);
     if (attempt_failed(a))
@@ -284,7 +284,7 @@ static void webhook_begin(struct notify_attempt *a)
 static size_t data_alerts_max(const struct integration *integration)
 {
     const struct webhook_conf *conf = integration->conf;
-    if (!conf->payload && str_find_str(conf->url.text, S("{{")) == STR_NONE)
+    if (!conf->payload && !str_contains(conf->url.text, S("{{")))
         return PIECE_ALERTS;
     return conf->max_alerts ? (size_t)conf->max_alerts : SIZE_MAX;
 }

@@ -169,7 +169,7 @@ bool notify_render(const struct integration *integration, const struct notify_me
 {
     const struct notify_context *c = integration->context;
     *ret = text;
-    if (str_find_str(text, S("{{")) == STR_NONE)
+    if (!str_contains(text, S("{{")))
         return true;
     return render(&(struct rendering){c, c->texts, c->templates, data, m->mem, text}, ret, err);
 }

@@ -73,18 +73,13 @@ static bool parse_text(struct finder *f, str text, uint32_t line_offset, struct 
 
 // ---- detecting rules that would be skipped by mistake -------------------------------------------
 
-static bool contains(str text, str part)
-{
-    return str_find_str(text, part) != STR_NONE;
-}
-
 static bool looks_like_rule_file(str text)
 {
     str trimmed = str_trim(text);
     bool is_json =
         str_starts(trimmed, S("{")) && str_starts(str_trim(str_skip(trimmed, 1)), S("\"groups\""));
-    return (is_json || str_starts(text, S("groups:")) || contains(text, S("\ngroups:"))) &&
-           contains(text, S("expr"));
+    return (is_json || str_starts(text, S("groups:")) || str_contains(text, S("\ngroups:"))) &&
+           str_contains(text, S("expr"));
 }
 
 static str text_of(const struct yaml_node *mapping, str key)
@@ -210,8 +205,8 @@ static bool find_in_value(struct finder *f, struct rule_document at, const struc
     if (f->value_bytes > RULE_FILE_BYTES_MAX)
         return err_set(f->err, ERR_LIMIT, "line %u: more than %zu bytes in ConfigMaps",
                        m->key->line, RULE_FILE_BYTES_MAX);
-    bool may_have_rules =
-        contains(text, S("expr")) && (contains(text, S("groups")) || contains(text, S("rules")));
+    bool may_have_rules = str_contains(text, S("expr")) &&
+                          (str_contains(text, S("groups")) || str_contains(text, S("rules")));
     if (m->is_replaced || !may_have_rules)
         return true;
     mark_read(f, m->value);
@@ -231,7 +226,8 @@ static bool find_in_value(struct finder *f, struct rule_document at, const struc
 
 static bool is_named_like_rules(str key)
 {
-    return contains(key, S(".yml")) || contains(key, S(".yaml")) || contains(key, S(".rules"));
+    return str_contains(key, S(".yml")) || str_contains(key, S(".yaml")) ||
+           str_contains(key, S(".rules"));
 }
 
 static bool find_in_config_map(struct finder *f, struct rule_document at)

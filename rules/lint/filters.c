@@ -15,11 +15,6 @@ struct search {
     size_t pair_count;
 };
 
-static bool contains(str text, const char *part)
-{
-    return str_find_str(text, str_c(part)) != STR_NONE;
-}
-
 static str filter_text(const struct subject *s, const struct mql_filter *f)
 {
     static const char *const SIGNS[2][2] = {{"=", "=~"}, {"!=", "!~"}};
@@ -32,15 +27,16 @@ static str filter_text(const struct subject *s, const struct mql_filter *f)
 // Envoy's cluster names, such as "outbound|80||shop", are no alternatives; nor is "Shop | Cart".
 static bool has_alternatives(str value)
 {
-    return contains(value, "|") && !contains(value, "||") && !contains(value, " |") &&
-           !str_starts(value, S("inbound|")) && !str_starts(value, S("outbound|"));
+    return str_contains(value, S("|")) && !str_contains(value, S("||")) &&
+           !str_contains(value, S(" |")) && !str_starts(value, S("inbound|")) &&
+           !str_starts(value, S("outbound|"));
 }
 
 static bool is_regexp(str value)
 {
     static const char *const PARTS[] = {".*", ".+", "\\d+", "[0-9]", "[a-z]", "]..", "(?i)"};
     for (size_t i = 0; i < ARRAY_LEN(PARTS); i++) {
-        if (contains(value, PARTS[i]))
+        if (str_contains(value, str_c(PARTS[i])))
             return true;
     }
     bool is_status_class = // 5.. or 50.
@@ -52,7 +48,7 @@ static bool is_regexp(str value)
 // Values such as "*", "/api/*" and "*.example.org" do occur in labels.
 static bool is_glob(str value)
 {
-    return str_ends(value, S("-*")) && !contains(value, "/");
+    return str_ends(value, S("-*")) && !str_contains(value, S("/"));
 }
 
 static void check_pattern(const struct subject *s, const struct mql_expr *selector,

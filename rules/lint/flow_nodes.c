@@ -14,14 +14,8 @@ bool flow_is_call_of(const struct mql_expr *e, str name)
 
 bool flow_is_one_of(const struct mql_expr *e, const char *names)
 {
-    if (e->kind != MQL_CALL && e->kind != MQL_AGGREGATE)
-        return false;
-    for (str name, rest = str_c(names); rest.n;) {
-        str_cut(rest, ' ', &name, &rest);
-        if (str_eq(name, e->call.func->name))
-            return true;
-    }
-    return false;
+    return (e->kind == MQL_CALL || e->kind == MQL_AGGREGATE) &&
+           str_is_one_of(e->call.func->name, names);
 }
 
 bool flow_is_absent(const struct mql_expr *e)

@@ -30,7 +30,7 @@ static void note_input(void *owner, const struct mql_expr *e, UNUSED const struc
     if (!e || e->kind != MQL_SELECTOR)
         return;
     str name = mql_selector_name(&e->selector);
-    if (str_ends(name, S("_bucket")) || str_find_str(name, S("_bucket:")) != STR_NONE)
+    if (str_ends(name, S("_bucket")) || str_contains(name, S("_bucket:")))
         in->has_buckets = true;
     else if (str_ends(name, S("_sum")) || str_ends(name, S("_count")))
         in->total = name;

@@ -23,7 +23,7 @@ struct side {
 bool live_is_join_error(str error)
 {
     for (size_t i = 0; i < ARRAY_LEN(JOIN_ERRORS); i++) {
-        if (str_find_str(error, str_c(JOIN_ERRORS[i])) != STR_NONE)
+        if (str_contains(error, str_c(JOIN_ERRORS[i])))
             return true;
     }
     return false;

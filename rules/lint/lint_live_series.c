@@ -270,8 +270,7 @@ static enum presence query_fallback(struct live_worker *w, const struct mql_expr
 // renaming of a metric.
 static bool is_typo(const struct suspect *s, const struct verdict *v)
 {
-    return v->nearest.n &&
-           str_find_str(live_expr_text(s->site->fallback, s->mem), v->nearest) == STR_NONE;
+    return v->nearest.n && !str_contains(live_expr_text(s->site->fallback, s->mem), v->nearest);
 }
 
 bool live_is_written_by_rules(const struct live_worker *w, str metric)

@@ -156,16 +156,6 @@ struct call {
     size_t count;
 };
 
-static bool is_one_of(str name, const char *words)
-{
-    for (str word, rest = str_c(words); rest.n;) {
-        str_cut(rest, ' ', &word, &rest);
-        if (str_eq(word, name))
-            return true;
-    }
-    return false;
-}
-
 static void add_arg(struct walk *w, struct call *c, struct value v)
 {
     if (c->count++ == 0)
@@ -176,9 +166,9 @@ static void add_arg(struct walk *w, struct call *c, struct value v)
         c->all.changing = v.changing;
         c->all.change = v.change;
     }
-    if (is_one_of(c->name, "and or"))
+    if (str_is_one_of(c->name, "and or"))
         w->guards |= v.tests; // in `and` and `or`, a test also protects the following arguments
-    else if (!is_one_of(c->name, "not len eq ne match"))
+    else if (!str_is_one_of(c->name, "not len eq ne match"))
         use(w, &v);
 }
 
@@ -210,15 +200,15 @@ static struct value label_of(struct walk *w, const struct call *c, struct value 
 static struct value result_of(struct walk *w, const struct call *c)
 {
     struct value result = c->all;
-    if (is_one_of(c->name, "eq ne"))
+    if (str_is_one_of(c->name, "eq ne"))
         compare(w, c);
-    if (is_one_of(c->name, "eq ne lt le gt ge not match"))
+    if (str_is_one_of(c->name, "eq ne lt le gt ge not match"))
         return (struct value){.tests = result.tests}; // the result is a boolean
     if (str_eq(c->name, S("index")) && c->first.kind == VALUE_LABELS)
         return label_of(w, c, c->first, &c->last);
     if (str_eq(c->name, S("label")) && c->last.kind == VALUE_SAMPLE)
         return label_of(w, c, field_of(w, c->last, S("Labels"), c->command), &c->first);
-    if (is_one_of(c->name, "first index"))
+    if (str_is_one_of(c->name, "first index"))
         return element_of(w, &c->first, c->command);
     if (str_eq(c->name, S("query")))
         return (struct value){VALUE_RESULT,

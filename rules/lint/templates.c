@@ -30,8 +30,7 @@ struct text {
 // value.
 static const struct mql_expr *parse_query(const struct subject *s, str query)
 {
-    bool is_unclear =
-        str_find(query, '%') != STR_NONE && str_find_str(query, S("label_")) != STR_NONE;
+    bool is_unclear = str_find(query, '%') != STR_NONE && str_contains(query, S("label_"));
     return is_unclear || s->group->type != RULE_PROMETHEUS ? NULL : mql_parse(query, s->mem, NULL);
 }
 
@@ -136,7 +135,7 @@ static bool may_be_empty(const struct subject *s, str query)
     const struct mql_expr *e = mql_parse(query, s->mem, NULL);
     // A printf format may not parse as an expression. It then counts as possibly empty unless it
     // has vector().
-    return e ? !flow_has_result(e, s->expr) : str_find_str(query, S("vector(")) == STR_NONE;
+    return e ? !flow_has_result(e, s->expr) : !str_contains(query, S("vector("));
 }
 
 // Each label, query and kind of changing value is reported only once per text.
@@ -195,7 +194,7 @@ static void check_execution(const struct subject *s, enum lint_field field,
 {
     struct err err = ERR_INIT;
     if (rule_template_try(s->templates, text->value, s->mem, &err) || err.code == ERR_LIMIT ||
-        str_find_str(err_str(&err), S(": error calling ")) != STR_NONE)
+        str_contains(err_str(&err), S(": error calling ")))
         return;
     str why = err_str(&err);
     size_t at = str_find_str(why, S("at <"));

@@ -79,8 +79,7 @@ static bool read_regexp(struct logsql_parser *p, bool needs_named_group)
     if (!is_regexp(pattern, &err) &&
         !is_regexp(arena_printf(p->mem, "(?:%.*s)", STR(pattern)), &(struct err)ERR_INIT))
         logsql_report(p, DIAGNOSTIC_ERROR, where, "%.*s", STR(err_str(&err)));
-    if (needs_named_group && str_find_str(pattern, S("(?P<")) == STR_NONE &&
-        str_find_str(pattern, S("(?<")) == STR_NONE)
+    if (needs_named_group && !str_contains(pattern, S("(?P<")) && !str_contains(pattern, S("(?<")))
         logsql_report(p, DIAGNOSTIC_ERROR, where, "expected a named group such as (?P<ip>...)");
     return true;
 }

@@ -211,20 +211,22 @@ static const struct signature {
 static const struct signature *find_signature(str name)
 {
     for (size_t i = 0; i < ARRAY_LEN(SIGNATURES); i++) {
-        for (str word, rest = str_c(SIGNATURES[i].names); rest.n;) {
-            str_cut(rest, ' ', &word, &rest);
-            if (str_eq(word, name))
-                return &SIGNATURES[i];
-        }
+        if (str_is_one_of(name, SIGNATURES[i].names))
+            return &SIGNATURES[i];
     }
     return NULL;
+}
+
+static size_t args_min(const struct signature *s)
+{
+    size_t listed = strcspn(s->args, "?*");
+    return listed - (s->args[listed] != '\0');
 }
 
 size_t mql_promql_args_min(str name)
 {
     const struct signature *s = find_signature(name);
-    size_t listed = s ? strcspn(s->args, "?*") : 0;
-    return listed - (s && s->args[listed] != '\0');
+    return s ? args_min(s) : 0;
 }
 
 static enum type check_call(struct checker *c, const struct mql_expr *e)
@@ -237,7 +239,7 @@ static enum type check_call(struct checker *c, const struct mql_expr *e)
     if (call->keep_metric_names || call->limit)
         return reject(c, e, addition(c, call->limit ? S("limit") : S("keep_metric_names")));
     size_t listed = strcspn(s->args, "?*");
-    size_t least = mql_promql_args_min(call->name);
+    size_t least = args_min(s);
     size_t most = s->args[listed] == '*' ? SIZE_MAX : listed;
     if (call->count < least || call->count > most)
         return reject(c, e,

@@ -60,14 +60,6 @@ const struct mql_expr *mql_parse(str text, struct arena *mem, struct err *err)
     return resolve(e, mem, err) ? e : NULL;
 }
 
-bool mql_check(str text, struct err *err)
-{
-    struct arena mem = {0};
-    bool ok = mql_parse(text, &mem, err) != NULL;
-    arena_done(&mem);
-    return ok;
-}
-
 // ---- walks -------------------------------------------------------------------------------------
 
 static void visit_if(const struct mql_expr *e, mql_visit_fn *fn, void *owner)

@@ -29,8 +29,6 @@
 // Errors: ERR_SYNTAX (`…; unparsed data: "…"`), ERR_INVALID ("cannot expand WITH expressions: …",
 // `unsupported function "x"`), ERR_LIMIT.
 const struct mql_expr *mql_parse(str text, struct arena *mem, struct err *err);
-// Returns whether mql_parse accepts the text, with the same errors.
-bool mql_check(str text, struct err *err);
 
 // Writes the canonical text, which mql_parse reads back as the same tree.
 void buf_put_mql(struct buf *b, const struct mql_expr *e);

@@ -43,7 +43,7 @@ static bool starts_with_failure(str text)
 bool warning_reports_missing_data(str warning)
 {
     for (size_t i = 0; i < ARRAY_LEN(ANNOTATION_MARKS); i++) {
-        if (str_find_str(warning, ANNOTATION_MARKS[i]) != STR_NONE)
+        if (str_contains(warning, ANNOTATION_MARKS[i]))
             return false;
     }
     bool is_quoted = false; // quoted text is skipped, since a metric may be called "errors"

@@ -12,7 +12,7 @@ struct tpl_set *rule_template_set_new(void)
 
 bool rule_text_is_template(str text)
 {
-    return str_find_str(text, S("{{")) != STR_NONE && str_find_str(text, S("}}")) != STR_NONE;
+    return str_contains(text, S("{{")) && str_contains(text, S("}}"));
 }
 
 // ---- compiling ---------------------------------------------------------------------------------

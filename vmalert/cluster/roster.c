@@ -269,7 +269,7 @@ bool roster_add_url(struct roster *r, str url, struct err *err)
     struct url parsed;
     if (sd_url_parse(url, &srv))
         return roster_add_search(r, (struct sd_finder_options){.srv_name = srv.srv_name}, srv, err);
-    if (str_find_str(url, S("://")) == STR_NONE)
+    if (!str_contains(url, S("://")))
         url = arena_printf(&mem, "http://%.*s", STR(url));
     if (!url_parse(url, &mem, &parsed, NULL) || parsed.host.n == 0 || parsed.raw_query.n ||
         str_starts(parsed.host, S("k8s+")))

@@ -9,7 +9,7 @@
 // Adds the scheme http if the URL has none, as the HTTP client does.
 static void put_curl_url(struct buf *b, str text, bool show)
 {
-    if (str_find_str(text, S("://")) == STR_NONE)
+    if (!str_contains(text, S("://")))
         buf_put(b, S("http://"));
     if (show)
         buf_put(b, text);

@@ -65,9 +65,8 @@ static bool check_name(str name, struct err *err)
 // The error does not repeat the URL, which may have a password.
 static bool check_url(str text, struct arena *mem, struct err *err)
 {
-    struct url url;
-    return (url_parse(text, mem, &url, NULL) && url.host.n &&
-            (str_eq(url.scheme, S("http")) || str_eq(url.scheme, S("https")))) ||
+    str canonical;
+    return yaml_url_check(text, false, mem, &canonical, NULL) ||
            err_set(err, ERR_INVALID, "url must be an http:// or https:// URL with a host");
 }
 
@@ -143,8 +142,7 @@ static void on_bind_error(struct yaml_binder *b, const struct yaml_error *e)
 static bool expand(struct yaml_node *node, struct datasource_variables variables, struct err *err)
 {
     // Aliases share a node, which is expanded only once.
-    if (node->kind == YAML_SCALAR && !node->is_expanded &&
-        str_find_str(node->text, S("%{")) != STR_NONE) {
+    if (node->kind == YAML_SCALAR && !node->is_expanded && str_contains(node->text, S("%{"))) {
         node->is_plain = false;
         node->is_expanded = true;
         return variables.expand(variables.owner, &node->text, err) ||

@@ -347,7 +347,7 @@ static bool is_secret(const struct flag *flag, const struct vmalert_options *o)
     defer(buf_done) struct buf lower = {0};
     buf_put_lower(&lower, str_c(flag->name));
     for (size_t i = 0; i < ARRAY_LEN(WORDS); i++)
-        is_secret |= str_find_str(buf_str(&lower), str_c(WORDS[i])) != STR_NONE;
+        is_secret |= str_contains(buf_str(&lower), str_c(WORDS[i]));
     for (size_t i = 0; i < ARRAY_LEN(urls); i++)
         is_secret |= strcmp(flag->name, urls[i].name) == 0 && !urls[i].is_shown;
     for (size_t i = 0; i < o->secret_flags.count; i++)
@@ -381,14 +381,14 @@ void buf_put_flag_value(struct buf *b, const struct flag *flag, const struct vma
         flag_value_text(flag, b);
 }
 
-void buf_put_expanded(struct buf *b, str text, const struct vmalert_options *opt)
+str buf_put_expanded(struct buf *b, str text, const struct vmalert_options *opt)
 {
-    for (;;) {
+    for (str unknown = {0};;) {
         size_t at = str_find_str(text, S("%{"));
         size_t end = at == STR_NONE ? STR_NONE : str_find(str_skip(text, at), '}');
         if (end == STR_NONE || !opt->env_find) {
             buf_put(b, text);
-            return;
+            return unknown;
         }
         str name = str_slice(text, at + 2, at + end);
         char c[ENV_NAME_BYTES_MAX];
@@ -398,6 +398,8 @@ void buf_put_expanded(struct buf *b, str text, const struct vmalert_options *opt
             c[name.n] = '\0';
             value = opt->env_find(opt->env_owner, c);
         }
+        if (!value && !unknown.p)
+            unknown = name;
         buf_put(b, str_slice(text, 0, at));
         buf_put(b, value ? str_c(value) : str_slice(text, at, at + end + 1));
         text = str_skip(text, at + end + 1);

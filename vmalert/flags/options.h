@@ -140,5 +140,6 @@ struct datasource_choices vmalert_datasource_choices(const struct vmalert_option
 // Writes a flag's value for logs, /flags and metrics. A secret value is written as "secret".
 void buf_put_flag_value(struct buf *b, const struct flag *flag, const struct vmalert_options *opt);
 
-// Writes `text` with each %{NAME} replaced by that environment variable. Unknown names are kept.
-void buf_put_expanded(struct buf *b, str text, const struct vmalert_options *opt);
+// Writes `text` with each %{NAME} replaced by that environment variable. Unknown names are kept,
+// and the first of them is returned; if there is none, the result's `p` is NULL.
+str buf_put_expanded(struct buf *b, str text, const struct vmalert_options *opt);

@@ -8,15 +8,10 @@
 static bool expand(const void *owner, str *value, struct err *err)
 {
     const struct vmalert_options *o = owner;
-    for (str name, rest = *value; o->evaluates_rules && !o->dry_run && o->env_find;) {
-        size_t at = str_find_str(rest, S("%{"));
-        if (at == STR_NONE || !str_cut(str_skip(rest, at + 2), '}', &name, &rest))
-            break;
-        if (!o->env_find(o->env_owner, arena_c(o->mem, name)))
-            return err_set(err, ERR_NOT_FOUND, "environment variable %.*s is not set", STR(name));
-    }
     struct buf expanded = {.mem = o->mem};
-    buf_put_expanded(&expanded, *value, o);
+    str unknown = buf_put_expanded(&expanded, *value, o);
+    if (unknown.p && o->evaluates_rules && !o->dry_run)
+        return err_set(err, ERR_NOT_FOUND, "environment variable %.*s is not set", STR(unknown));
     *value = buf_str(&expanded);
     return true;
 }

@@ -245,7 +245,7 @@ static bool is_second_name(const struct search *q, str pattern, str path,
                            const struct paths *sorted)
 {
     if (is_in_revision(path))
-        return str_find_str(pattern, S("..2")) == STR_NONE;
+        return !str_contains(pattern, S("..2"));
     if (str_eq(path, DATA_LINK) || str_ends(path, S("/..data")))
         return !str_ends(pattern, DATA_LINK); // "*" also matches this directory
     str mounted = file_glob_mounted_name(path, q->mem);

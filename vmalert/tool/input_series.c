@@ -132,7 +132,7 @@ static bool add_item(struct parser *p, str item, str whole)
         return err_set(p->err, ERR_UNSUPPORTED, "native histograms are not supported in tests");
     if (str_eq(item, S("stale")))
         return add(p, stale_nan(), false);
-    if (str_find_str(item, S("stale")) != STR_NONE)
+    if (str_contains(item, S("stale")))
         return err_set(p->err, ERR_SYNTAX, "stale metric doesn't support operations");
     struct pieces x = pieces_of(p, item);
     if (x.count == 1)

@@ -45,7 +45,7 @@ static bool has_rule_word(str text)
 {
     static const char *const WORDS[] = {"groups", "alert:", "record:"};
     for (size_t i = 0; i < ARRAY_LEN(WORDS); i++) {
-        if (str_find_str(text, str_c(WORDS[i])) != STR_NONE)
+        if (str_contains(text, str_c(WORDS[i])))
             return true;
     }
     return false;

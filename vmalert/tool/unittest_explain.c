@@ -195,11 +195,6 @@ static void put_rule_state(struct explanation *x, const struct alerting_rule *r,
 
 // ---- where promtool differs --------------------------------------------------------------------
 
-static bool has(str text, str part)
-{
-    return str_find_str(text, part) != STR_NONE;
-}
-
 // The hints concern the evaluations of `expr` from `from` to `to`.
 static void put_expr_hints(struct explanation *x, str expr, dur_ns from, dur_ns to)
 {
@@ -207,7 +202,7 @@ static void put_expr_hints(struct explanation *x, str expr, dur_ns from, dur_ns 
         return;
     for (size_t i = 0; i < x->t->lookback_ends.count; i++) {
         const struct lookback_end *end = &x->t->lookback_ends.items[i];
-        if (end->at < from || end->at > to || !has(expr, end->metric))
+        if (end->at < from || end->at > to || !str_contains(expr, end->metric))
             continue;
         buf_put(x->out, S("\n    hint: at "));
         buf_put_dur_go(x->out, end->at);
@@ -218,7 +213,8 @@ static void put_expr_hints(struct explanation *x, str expr, dur_ns from, dur_ns 
             STR(end->series));
         break;
     }
-    if (has(expr, S("rate(")) || has(expr, S("increase(")) || has(expr, S("delta(")))
+    if (str_contains(expr, S("rate(")) || str_contains(expr, S("increase(")) ||
+        str_contains(expr, S("delta(")))
         buf_put(x->out, S("\n    hint: promtool extrapolates rate, increase and delta. "
                           "VictoriaMetrics does not, "
                           "and also uses the sample before the window."));

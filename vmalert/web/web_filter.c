@@ -201,7 +201,7 @@ static bool contains_nocase(str text, str part)
     defer(buf_done) struct buf a = {0}, b = {0};
     buf_put_lower(&a, text);
     buf_put_lower(&b, part);
-    return str_find_str(buf_str(&a), buf_str(&b)) != STR_NONE;
+    return str_contains(buf_str(&a), buf_str(&b));
 }
 
 static bool has_wanted_state(const struct web_filter *f, const struct group *g,

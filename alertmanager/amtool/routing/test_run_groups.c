@@ -236,7 +236,7 @@ static void check_text(struct test_run *run, const struct expected_group *e,
         fail_text(run, e, t,
                   (struct test_failure){.key = "equals", .expected = t->equals, .actual = text});
     for (size_t i = 0; i < t->contains.count; i++) {
-        if (str_find_str(text, t->contains.items[i]) == STR_NONE)
+        if (!str_contains(text, t->contains.items[i]))
             fail_text(run, e, t,
                       (struct test_failure){
                           .key = "contains", .expected = t->contains.items[i], .actual = text});

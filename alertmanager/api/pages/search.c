@@ -34,7 +34,7 @@ void search_read(struct search *s, str text)
         return;
     str lower = to_lower(&s->lower, text);
     for (size_t i = 0; i < s->count; i++) {
-        if (str_find_str(lower, s->words[i]) != STR_NONE)
+        if (str_contains(lower, s->words[i]))
             s->found |= (uint32_t)1 << i;
     }
 }

@@ -88,7 +88,7 @@ bool value_map_is_empty(const void *from)
 
 bool has_template(str text)
 {
-    return str_find_str(text, S("{{")) != STR_NONE;
+    return str_contains(text, S("{{"));
 }
 
 bool check_template(str text, struct err *err)

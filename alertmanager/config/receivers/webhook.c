@@ -17,9 +17,7 @@ static bool bind_template_url(struct yaml_binder *b, const struct yaml_node *nod
                       : yaml_url_check(text, false, b->mem, &canonical, &err) ||
                             err_wrap(&err, "invalid URL");
         if (!ok) {
-            struct secrets secrets = {.items.mem = b->mem};
-            secrets_add(&secrets, text);
-            secrets_mask_err(&secrets, &err);
+            secret_mask_err(text, &err);
             return yaml_fail_err(b, &err);
         }
     }

@@ -61,10 +61,9 @@ static bool explain_proxy(struct http_call *call)
 static void explain_handshake(struct http_call *call)
 {
     str text = str_c(call->transfer.error_text);
-    if (str_find_str(text, S("reset by peer")) != STR_NONE)
+    if (str_contains(text, S("reset by peer")))
         explain_broken(call, "read", ECONNRESET);
-    else if (str_find_str(text, S("SSL_ERROR_SYSCALL")) != STR_NONE ||
-             str_find_str(text, S("unexpected eof")) != STR_NONE)
+    else if (str_contains(text, S("SSL_ERROR_SYSCALL")) || str_contains(text, S("unexpected eof")))
         err_set(&call->err, ERR_NETWORK, "EOF");
     else
         err_set(&call->err, ERR_NETWORK, "tls: handshake failure");

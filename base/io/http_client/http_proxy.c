@@ -10,7 +10,7 @@
 
 static str with_scheme(str url, struct arena *mem)
 {
-    bool has_scheme = str_find_str(url, S("://")) != STR_NONE;
+    bool has_scheme = str_contains(url, S("://"));
     return has_scheme ? url : arena_printf(mem, "http://%.*s", STR(url));
 }
 

@@ -361,8 +361,8 @@ bool http_tls_explain_alert(struct http_call *call)
         {"inappropriate fallback", "inappropriate fallback"},
     };
     str text = str_c(call->transfer.error_text);
-    if (str_find_str(text, S("wrong version number")) != STR_NONE ||
-        str_find_str(text, S("packet length too long")) != STR_NONE) {
+    if (str_contains(text, S("wrong version number")) ||
+        str_contains(text, S("packet length too long"))) {
         err_set(&call->err, ERR_NETWORK,
                 call->client->saw_plain_response
                     ? "http: server gave HTTP response to HTTPS client"
@@ -370,7 +370,7 @@ bool http_tls_explain_alert(struct http_call *call)
         return true;
     }
     size_t at = str_find_str(text, S(" alert "));
-    if (str_find_str(text, S("SSL routines")) == STR_NONE || at == STR_NONE)
+    if (!str_contains(text, S("SSL routines")) || at == STR_NONE)
         return false;
     str alert, rest;
     str_cut(str_skip(text, at + strlen(" alert ")), ',', &alert, &rest);

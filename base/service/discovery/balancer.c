@@ -218,7 +218,7 @@ static void request_send_to_next(struct balanced_request *r)
 
 static bool is_handshake_error(const struct err *why)
 {
-    return str_find_str(err_str(why), S("tls: ")) != STR_NONE;
+    return str_contains(err_str(why), S("tls: "));
 }
 
 static void on_failure(struct balanced_request *r, const struct err *why)

@@ -119,7 +119,7 @@ static bool prepare_proxy(struct sd_client *c, struct arena *mem, struct err *er
 static bool prepare_url(struct sd_client *c, str text, struct arena *mem, struct err *err)
 {
     struct url url;
-    if (str_find_str(text, S("://")) == STR_NONE)
+    if (!str_contains(text, S("://")))
         text = arena_printf(mem, "%s://%.*s", c->auth.tls ? "https" : "http", STR(text));
     struct buf shown = {.mem = mem};
     buf_put_shown_url(&shown, text);

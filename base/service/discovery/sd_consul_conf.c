@@ -61,7 +61,7 @@ static bool find_token(const struct consul_sd_conf *c, const struct sd_environme
 static str server_url(const struct consul_sd_conf *c, struct arena *mem)
 {
     str server = str_trim_right(c->server.n ? c->server : S("localhost:8500"), '/');
-    if (c->scheme.n == 0 || str_find_str(server, S("://")) != STR_NONE)
+    if (c->scheme.n == 0 || str_contains(server, S("://")))
         return server;
     return arena_printf(mem, "%.*s://%.*s", STR(c->scheme), STR(server));
 }

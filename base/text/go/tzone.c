@@ -43,7 +43,7 @@ bool tzone_name_is_valid(str name)
     if (name.n == 0 || name.p[0] == '/' || name.p[0] == '\\' || memchr(name.p, '\\', name.n) ||
         memchr(name.p, '\0', name.n))
         return false;
-    return str_find_str(name, S("..")) == STR_NONE;
+    return !str_contains(name, S(".."));
 }
 
 // ---- the footer: a POSIX TZ string such as CET-1CEST,M3.5.0,M10.5.0/3 --------------------------

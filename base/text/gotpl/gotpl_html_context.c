@@ -174,11 +174,6 @@ static bool is_one_of(str name, const char *const *list)
     return false;
 }
 
-static bool contains(str name, str part)
-{
-    return str_find_str(name, part) != STR_NONE;
-}
-
 enum content_type html_attr_type(str name)
 {
     static const char *const URLS[] = {"action",   "archive",  "background", "cite",    "classid",
@@ -213,8 +208,8 @@ enum content_type html_attr_type(str name)
         return CONTENT_PLAIN;
     if (str_starts(name, S("on")))
         return CONTENT_JS;
-    bool may_be_url =
-        contains(name, S("src")) || contains(name, S("uri")) || contains(name, S("url"));
+    bool may_be_url = str_contains(name, S("src")) || str_contains(name, S("uri")) ||
+                      str_contains(name, S("url"));
     return may_be_url ? CONTENT_URL : CONTENT_PLAIN;
 }
 

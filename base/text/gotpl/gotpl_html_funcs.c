@@ -433,8 +433,8 @@ static bool css_value_is_safe(str s, struct arena *mem)
         else if (is_alnum(c) || c == '_')
             buf_put_lower(&id, str_from(&s.p[i], 1));
     }
-    return is_safe && str_find_str(buf_str(&id), S("expression")) == STR_NONE &&
-           str_find_str(buf_str(&id), S("mozbinding")) == STR_NONE;
+    return is_safe && !str_contains(buf_str(&id), S("expression")) &&
+           !str_contains(buf_str(&id), S("mozbinding"));
 }
 
 static bool esc_css_value(TPL_ARGS)

@@ -8,7 +8,7 @@ static bool has_line_end(str s)
         if (s.p[i] == '\n' || s.p[i] == '\r')
             return true;
     }
-    return str_find_str(s, S("\u2028")) != STR_NONE || str_find_str(s, S("\u2029")) != STR_NONE;
+    return str_contains(s, S("\u2028")) || str_contains(s, S("\u2029"));
 }
 
 // Returns true for "<script", "</script" or "<!--" at i. Inside a script, that '<' must be escaped.

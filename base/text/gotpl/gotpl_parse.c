@@ -307,7 +307,7 @@ static const struct node *head_in_use(struct parser *p)
     for (const struct node *n = p->head->root->list.first; n; n = n->next) {
         assert(n->kind == NODE_ACTION && n->branch.pipe->pipe.decl_count == 1);
         str variable = n->branch.pipe->pipe.decls[0]->chain.names[0];
-        if (str_find_str(p->source->text, variable) == STR_NONE)
+        if (!str_contains(p->source->text, variable))
             continue;
         struct node *copy = arena_new(p->mem, struct node);
         *copy = *n;

@@ -117,7 +117,7 @@ void regex_fast_init(struct regex_fast *f, str pattern, enum regex_anchor anchor
 {
     *f = (struct regex_fast){.is_literals = true};
     // U+FFFD in a pattern also matches an invalid byte, so it cannot be compared bytewise.
-    if (!utf8_is_valid(pattern) || str_find_str(pattern, S("\uFFFD")) != STR_NONE)
+    if (!utf8_is_valid(pattern) || str_contains(pattern, S("\uFFFD")))
         return;
     str rest = without_group(pattern);
     struct regex_branch *branches = mem_array(struct regex_branch, branch_count_max(rest));
@@ -167,7 +167,7 @@ static size_t match_dotted(str literal, str text)
 static bool branch_is_in(const struct regex_branch *b, str text)
 {
     if (!b->has_dot)
-        return str_find_str(text, b->literal) != STR_NONE;
+        return str_contains(text, b->literal);
     for (size_t width; text.n; text = str_skip(text, width)) {
         if (match_dotted(b->literal, text) != STR_NONE)
             return true;
@@ -191,7 +191,7 @@ static bool branch_matches(const struct regex_branch *b, str text)
         return str_starts(middle, b->literal);
     if (!b->dots_after)
         return str_ends(middle, b->literal);
-    return str_find_str(middle, b->literal) != STR_NONE;
+    return str_contains(middle, b->literal);
 }
 
 static bool literals_have(const struct regex_fast *f, str text)

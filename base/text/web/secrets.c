@@ -226,7 +226,7 @@ static bool looks_random(str text)
 // Returns true if a part of a URL may be a key. Text that is also in the host is public.
 static bool may_be_key(str text, str host)
 {
-    return looks_random(text) && str_find_str(host, text) == STR_NONE;
+    return looks_random(text) && !str_contains(host, text);
 }
 
 static void put_params(struct buf *patterns, str query, str host, bool is_all_secret)
@@ -421,6 +421,14 @@ str secrets_mask(const struct secrets *s, str text)
     }
     buf_put(&out, str_skip(text, head.n));
     return buf_str(&out);
+}
+
+void secret_mask_err(str secret, struct err *err)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct secrets secrets = {.items.mem = &mem};
+    secrets_add(&secrets, secret);
+    secrets_mask_err(&secrets, err);
 }
 
 void secrets_mask_err(const struct secrets *s, struct err *err)

@@ -33,3 +33,4 @@ bool secrets_has(const struct secrets *s, str text); // exactly this text was ad
 
 str secrets_mask(const struct secrets *s, str text); // `text` itself if it holds no secret
 void secrets_mask_err(const struct secrets *s, struct err *err);
+void secret_mask_err(str secret, struct err *err); // the same for one secret

@@ -12,7 +12,7 @@ bool is_secret_name(str name)
     bool is_secret = false;
     buf_put_lower(&lower, name);
     for (size_t i = 0; i < ARRAY_LEN(WORDS); i++)
-        is_secret |= str_find_str(buf_str(&lower), str_c(WORDS[i])) != STR_NONE;
+        is_secret |= str_contains(buf_str(&lower), str_c(WORDS[i]));
     return is_secret;
 }
 
@@ -56,7 +56,7 @@ void buf_put_shown_url(struct buf *b, str text)
 
 str shown_target(str text, struct arena *mem)
 {
-    str scheme = str_find_str(text, S("://")) == STR_NONE ? S("http://") : S("");
+    str scheme = !str_contains(text, S("://")) ? S("http://") : S("");
     struct buf shown = {.mem = mem};
     buf_put_shown_url(&shown, arena_printf(mem, "%.*s%.*s", STR(scheme), STR(text)));
     return str_skip(buf_str(&shown), scheme.n);

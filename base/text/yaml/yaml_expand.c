@@ -77,7 +77,7 @@ static bool put_expanded(struct yaml_expander *x, str text, size_t depth, struct
 static void expand_scalar(struct yaml_expander *x, struct yaml_node *node)
 {
     // Aliases share a node, which is expanded only once.
-    if (node->written.n || str_find_str(node->text, S("${")) == STR_NONE)
+    if (node->written.n || !str_contains(node->text, S("${")))
         return;
     struct err err = ERR_INIT;
     struct buf text = {.mem = x->mem};

@@ -116,10 +116,8 @@ bool yaml_bind_secret_url(struct yaml_binder *b, const struct yaml_node *node, v
     }
     if (bind_url(b, node, false, to))
         return true;
-    struct secrets secrets = {.items.mem = b->mem};
     if (yaml_to_str(node, &text))
-        secrets_add(&secrets, text);
-    secrets_mask_err(&secrets, &b->error);
+        secret_mask_err(text, &b->error);
     return false;
 }
 

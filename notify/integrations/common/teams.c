@@ -56,7 +56,7 @@ static int true_status(const struct http_response *response)
     if (at != STR_NONE &&
         str_to_u64(str_slice(response->body, at + CODE.n, at + CODE.n + 3), &status))
         return (int)status;
-    return str_find_str(response->body, S("delivery failed")) == STR_NONE ? response->status : 500;
+    return !str_contains(response->body, S("delivery failed")) ? response->status : 500;
 }
 
 static void on_response(struct notify_attempt *a, const struct http_response *response)

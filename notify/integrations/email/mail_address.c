@@ -167,7 +167,7 @@ static bool dot_atom(struct parser *p, bool is_permissive, str *ret)
         return true;
     if (atom.p[0] == '.')
         return fail(p, "mail: leading dot in atom");
-    if (str_find_str(atom, S("..")) != STR_NONE)
+    if (str_contains(atom, S("..")))
         return fail(p, "mail: double dot in atom");
     return atom.p[n - 1] != '.' || fail(p, "mail: trailing dot in atom");
 }

@@ -20,10 +20,16 @@ static void check_print(const char *text, const char *want)
     arena_done(&mem);
 }
 
+static bool parses(str text, struct err *err)
+{
+    defer(arena_done) struct arena mem = {0};
+    return mql_parse(text, &mem, err) != NULL;
+}
+
 static void check_refused(const char *text, const char *want)
 {
     struct err err = ERR_INIT;
-    assert_false(mql_check(str_c(text), &err));
+    assert_false(parses(str_c(text), &err));
     check_err(&err, want);
 }
 
@@ -180,7 +186,7 @@ static str repeated(struct buf *b, const char *piece, size_t n, const char *end)
 static void check_limit(str text, const char *want)
 {
     struct err err = ERR_INIT;
-    assert_false(mql_check(text, &err));
+    assert_false(parses(text, &err));
     assert_int_equal(err.code, ERR_LIMIT);
     assert_true(str_find_str(err_str(&err), str_c(want)) != STR_NONE);
 }
@@ -189,13 +195,13 @@ static void sizes_are_bounded(void **state)
 {
     (void)state;
     defer(buf_done) struct buf text = {0};
-    assert_true(mql_check(repeated(&text, "a + ", MQL_HEIGHT_MAX - 1, "a"), NULL));
+    assert_true(parses(repeated(&text, "a + ", MQL_HEIGHT_MAX - 1, "a"), NULL));
     check_limit(repeated(&text, "a + ", MQL_HEIGHT_MAX, "a"), "nests more than 1000 levels");
     check_limit(repeated(&text, "(", MQL_NESTING_MAX + 1, ""), "nests more than 250 levels");
     check_limit(repeated(&text, "-", MQL_NESTING_MAX + 1, "1"), "nests more than 250 levels");
     defer(buf_done) struct buf list = {0};
     buf_printf(&list, "sum by (%.*s) (x)", STR(repeated(&text, "a,", MQL_LIST_MAX, "")));
-    assert_true(mql_check(buf_str(&list), NULL));
+    assert_true(parses(buf_str(&list), NULL));
     buf_clear(&list);
     buf_printf(&list, "sum by (%.*s) (x)", STR(repeated(&text, "a,", MQL_LIST_MAX + 1, "")));
     check_limit(buf_str(&list), "a list has more than 2000 names");

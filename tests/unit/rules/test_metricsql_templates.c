@@ -16,10 +16,16 @@ static void check_print(const char *text, const char *want)
     arena_done(&mem);
 }
 
+static bool parses(str text, struct err *err)
+{
+    defer(arena_done) struct arena mem = {0};
+    return mql_parse(text, &mem, err) != NULL;
+}
+
 static void check_refused(const char *text, const char *want)
 {
     struct err err = ERR_INIT;
-    assert_false(mql_check(str_c(text), &err));
+    assert_false(parses(str_c(text), &err));
     str before = S("cannot expand WITH expressions: ");
     assert_true(str_starts(err_str(&err), before));
     check_str(str_skip(err_str(&err), before.n), str_c(want));
@@ -91,16 +97,16 @@ static void definitions_are_checked_while_parsing(void **state)
 {
     (void)state;
     struct err err = ERR_INIT;
-    assert_false(mql_check(S("WITH (x = 1, x = 2) x"), &err));
+    assert_false(parses(S("WITH (x = 1, x = 2) x"), &err));
     check_err(&err, "duplicate `with` arg name for: x = 2; previous one: x = 1; unparsed data: "
                     "\") x\"");
-    assert_false(mql_check(S("WITH (f(a, a) = 1) x"), &err));
+    assert_false(parses(S("WITH (f(a, a) = 1) x"), &err));
     check_err(&err, "withArgExpr: duplicate func arg found in \"f\": \"a\"; unparsed data: "
                     "\"= 1) x\"");
-    assert_false(mql_check(S("WITH (f(1) = 1) x"), &err));
+    assert_false(parses(S("WITH (f(1) = 1) x"), &err));
     check_err(&err, "withArgExpr: cannot parse args for \"f\": identList: unexpected token \"1\"; "
                     "want \"ident\"; unparsed data: \"1) = 1) x\"");
-    assert_false(mql_check(S("WITH (f = ) x"), &err));
+    assert_false(parses(S("WITH (f = ) x"), &err));
     check_err(&err, "withArgExpr: cannot parse \"f\": singleExpr: unexpected token \")\"; want "
                     "\"(\", \"{\", \"-\", \"+\"; unparsed data: \") x\"");
 }
@@ -121,14 +127,14 @@ static void expansion_is_bounded(void **state)
     defer(buf_done) struct buf text = {0};
     struct err err = ERR_INIT;
     put_doubling(&text, "y", "x", 10);
-    assert_true(mql_check(buf_str(&text), NULL));
+    assert_true(parses(buf_str(&text), NULL));
     put_doubling(&text, "y", "x", 40);
-    assert_false(mql_check(buf_str(&text), &err));
+    assert_false(parses(buf_str(&text), &err));
     assert_int_equal(err.code, ERR_LIMIT);
     check_err(&err, "cannot expand WITH expressions: WITH templates expand to more than 100000 "
                     "parts");
     put_doubling(&text, "\"0123456789abcdef\"", "\"\" + x", 40);
-    assert_false(mql_check(buf_str(&text), &err));
+    assert_false(parses(buf_str(&text), &err));
     assert_int_equal(err.code, ERR_LIMIT);
 }
 
