@@ -66,11 +66,14 @@ static void check(uint8_t flags, str trusted, STACK_OF(X509) * sent, struct aren
                                       .name = str_c(NAMES[flags & NAME_BITS]),
                                       .accepts_legacy = flags & WITH_LEGACY};
     X509 *leaf = sk_X509_value(sent, 0);
+    // The check with bad signatures comes first, because the trust remembers good ones.
+    are_signatures_valid = false;
+    bool is_accepted_unsigned = tls_policy_check(&policy, sent, &err);
     are_signatures_valid = true;
+    err_clear(&err);
     bool is_accepted = tls_policy_check(&policy, sent, &err);
     assert(is_accepted || err.code == ERR_INVALID);
-    are_signatures_valid = false;
-    if (tls_policy_check(&policy, sent, &err)) {
+    if (is_accepted_unsigned) {
         X509 *anchor = parse(trusted);
         assert(is_accepted && anchor && X509_cmp(anchor, leaf) == 0);
         X509_free(anchor);
