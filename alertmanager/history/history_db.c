@@ -271,15 +271,19 @@ static void open_db(struct history_db *db)
     if (db->error_code == SQLITE_OK)
         read_state(db);
     history_db_migrate(db);
-    history_db_resume(db);
+    time_ns committed_until = history_db_newest(db);
+    bool is_journal_whole = history_db_resume(db);
     if (db->error_code != SQLITE_OK) {
         disconnect(db);
     } else if (db->has_lost_file) {
         history_db_write_gap(db, history_db_complete_since(db), S("damaged database"));
         db->has_lost_file = false;
+    } else if (!is_journal_whole) {
+        history_db_write_gap(db, MAX(committed_until, history_db_complete_since(db)),
+                             S("damaged journal"));
     } else if (has_crashed) {
         time_ns last = history_db_newest(db);
-        history_db_write_gap(db, last > 0 ? MIN(last, db->now) : db->now, S("unclean shutdown"));
+        history_db_write_gap(db, last > 0 ? last : db->now, S("unclean shutdown"));
     }
 }
 

@@ -107,7 +107,8 @@ struct history_scan {
     // The remaining members are private to the scan.
     size_t steps;
     struct map alerts; // caches whether each fingerprint matches
-    struct arena alerts_mem, row_mem;
+    struct map blocks; // caches the matching alerts of each block, by its sequence number
+    struct arena alerts_mem, blocks_mem, row_mem;
 };
 
 // Runs one slice of about 50 ms.

@@ -79,6 +79,7 @@ bool history_sql_first(struct history_db *db, sqlite3_stmt *s, struct history_po
 // block is empty, and its range has all positions.
 const struct history_block *history_db_block(struct history_db *db, struct history_position at,
                                              enum history_column column);
+uint64_t history_db_block_seq(struct history_db *db, struct history_position at);
 const struct history_block *history_db_oldest_block(struct history_db *db); // with its keys
 const struct history_row *history_db_find(struct history_db *db, struct history_position at,
                                           enum history_column column);       // NULL: there is none
@@ -97,8 +98,9 @@ void history_db_flush(struct history_db *db); // writes the changed blocks to SQ
 
 // ---- history_db_journal.c ----------------------------------------------------------------------
 
-// Begins a transaction unless one is open, and repeats the journal's events in it.
-void history_db_resume(struct history_db *db);
+// Begins a transaction unless one is open, and repeats the journal's events in it. Returns
+// false if some of them were damaged.
+bool history_db_resume(struct history_db *db);
 // Saves the length-prefixed events that have just changed rows, in the journal or by a commit.
 void history_db_save(struct history_db *db, str events);
 void history_db_commit(struct history_db *db); // history_db_resume must follow before a change

@@ -33,16 +33,17 @@ static void read_journal(const struct history_db *db, struct buf *out)
     close(fd);
 }
 
-void history_db_resume(struct history_db *db)
+bool history_db_resume(struct history_db *db)
 {
     if (db->error_code != SQLITE_OK || !sqlite3_get_autocommit(db->sqlite))
-        return;
+        return true;
     defer(buf_done) struct buf journal = {0};
     struct frames_scan scan;
     history_sql_run(db, history_sql(db, "BEGIN"));
     read_journal(db, &journal);
     frames_scan(buf_str(&journal), JOURNAL_KIND, replay, db, &scan);
     history_db_publish(db);
+    return scan.skipped_bytes == 0;
 }
 
 // Fails if the journal was left by an earlier process or an append to it has failed, because it may

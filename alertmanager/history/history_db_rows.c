@@ -23,6 +23,9 @@ static const struct history_block NO_BLOCK = {.first = {INT64_MIN, INT64_MIN, 0}
                                               .limit = {INT64_MAX, INT64_MAX, HISTORY_KIND_END}};
 
 #define POSITION_IS "time = ?1 AND subject = ?2 AND kind = ?3"
+#define FROM_BLOCK_AT                                                                              \
+    " FROM blocks WHERE (" POSITION_COLUMNS ") <= (?, ?, ?)"                                       \
+    " ORDER BY time DESC, subject DESC, kind DESC LIMIT 1"
 // Like history_sql, with a position as the first three parameters.
 #define sql_at(db, sql, at, ...)                                                                   \
     history_sql((db), (sql), (at).time, (at).subject, (at).kind, ##__VA_ARGS__)
@@ -142,15 +145,13 @@ static struct cached_block *find_cached(struct history_db *db, struct history_po
 // The positions before the first stored block belong to an empty one.
 static struct cached_block *load(struct history_db *db, struct history_position at)
 {
-    static const char AT_OR_BEFORE[] =
-        "SELECT " POSITION_COLUMNS " FROM blocks WHERE (" POSITION_COLUMNS ") <= (?, ?, ?)"
-        " ORDER BY time DESC, subject DESC, kind DESC LIMIT 1";
     static const char AFTER[] =
         "SELECT " POSITION_COLUMNS " FROM blocks WHERE (" POSITION_COLUMNS ") > (?, ?, ?)"
         " ORDER BY " POSITION_COLUMNS " LIMIT 1";
     make_cache_room(db);
     struct history_position first = NO_BLOCK.first;
-    bool is_stored = history_sql_first(db, sql_at(db, AT_OR_BEFORE, at), &first);
+    bool is_stored =
+        history_sql_first(db, sql_at(db, "SELECT " POSITION_COLUMNS FROM_BLOCK_AT, at), &first);
     // The block is in memory already if it has taken over the range of one that was deleted.
     struct cached_block *c = find_cached(db, first);
     if (!c) {
@@ -223,6 +224,11 @@ const struct history_block *history_db_block(struct history_db *db, struct histo
 {
     const struct cached_block *c = use_block(db, at, column);
     return c ? &c->block : &NO_BLOCK;
+}
+
+uint64_t history_db_block_seq(struct history_db *db, struct history_position at)
+{
+    return (uint64_t)history_sql_number(db, sql_at(db, "SELECT seq" FROM_BLOCK_AT, at));
 }
 
 const struct history_block *history_db_oldest_block(struct history_db *db)

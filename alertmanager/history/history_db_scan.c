@@ -3,16 +3,24 @@
 // its labels), so most events that do not match are skipped without decompressing their texts.
 #include "alertmanager/history/history_db_internal.h"
 
-#define SLICE_STEPS       500000 // a slice of this many steps takes about 50 ms; a key costs one
-#define EVENT_STEPS       4      // the cost of testing an event's texts
-#define LOOKUP_STEPS      150    // the cost of reading from another block
-#define ALERTS_CACHED_MAX 30000
+#define SLICE_STEPS             500000 // a slice of this many steps takes about 50 ms; a key costs one
+#define EVENT_STEPS             4      // the cost of testing an event's texts
+#define LOOKUP_STEPS            40     // the cost of finding an alert by its fingerprint
+#define BLOCK_STEPS             600    // the cost of testing the alerts of another block
+#define ALERTS_CACHED_MAX       30000
+#define BLOCKS_CACHED_BYTES_MAX ((size_t)2 << 20)
 // A delivery counts as the retry of a failed notification only within this time.
 #define RETRIED_WITHIN DUR_HOURS(1)
 
 struct cached_alert {
     bool matches, matches_receiver; // the matchers on other names, and those on "receiver"
     str name;                       // the alertname, encoded as a label set
+};
+
+static const struct cached_alert MISMATCH;
+
+struct block_matches { // the alerts in one block that match the matchers on other names
+    VEC(uint64_t) fingerprints;
 };
 
 static bool find_event_of(struct history_db *db, uint64_t fingerprint, struct history_position *ret)
@@ -106,20 +114,32 @@ static bool labels_match(const struct matchers *matchers, str labels)
 static const struct cached_alert *find_cached(const struct history_scan *scan,
                                               const struct history_db *db, uint64_t fingerprint)
 {
-    static const struct cached_alert MISMATCH;
     if (scan->filter.has_fingerprint && fingerprint != scan->filter.fingerprint)
         return &MISMATCH;
     return map_find(&scan->alerts, hash_mix(fingerprint, db->opt.seed), map_eq_any, NULL);
 }
 
-static const struct cached_alert *add_cached(struct history_scan *scan, const struct history_db *db,
-                                             uint64_t fingerprint, str labels)
+static void make_cache_room(struct history_scan *scan)
 {
     if (scan->alerts.count == ALERTS_CACHED_MAX) {
         map_clear(&scan->alerts);
         arena_clear(&scan->alerts_mem);
     }
+    if (scan->blocks_mem.used_bytes > BLOCKS_CACHED_BYTES_MAX) {
+        map_clear(&scan->blocks);
+        arena_clear(&scan->blocks_mem);
+    }
+}
+
+static const struct cached_alert *alert_of(struct history_scan *scan, struct history_db *db,
+                                           const struct history_event *e)
+{
+    const struct cached_alert *known = find_cached(scan, db, e->subject);
+    if (known)
+        return known;
+    make_cache_room(scan);
     scan->steps += EVENT_STEPS;
+    str labels = history_db_labels_at(db, history_position_of(e));
     struct cached_alert *alert = arena_new(&scan->alerts_mem, struct cached_alert);
     alert->matches = labels.n > 0 && labels_match(&scan->filter.matchers, labels);
     if (alert->matches) {
@@ -128,30 +148,49 @@ static const struct cached_alert *add_cached(struct history_scan *scan, const st
         history_labels_add(&name, S("alertname"), history_labels_value(labels, S("alertname")));
         alert->name = arena_str(&scan->alerts_mem, buf_str(&name.out));
     }
-    map_insert(&scan->alerts, hash_mix(fingerprint, db->opt.seed), alert);
+    map_insert(&scan->alerts, hash_mix(e->subject, db->opt.seed), alert);
     return alert;
 }
 
-// Tests all alerts in the block that has this one, since alerts that fire together tend to be
-// notified together.
-static bool member_matches(struct history_scan *scan, struct history_db *db, uint64_t fingerprint)
+// A notification's alerts may be spread over any number of blocks. All alerts of a block are tested
+// together, so that a scan decompresses it only once for this.
+static const struct block_matches *
+matches_in_block(struct history_scan *scan, struct history_db *db, struct history_position at)
 {
-    const struct cached_alert *known = find_cached(scan, db, fingerprint);
-    struct history_position at;
-    if (known)
-        return known->matches;
-    scan->steps += LOOKUP_STEPS;
-    if (!find_event_of(db, fingerprint, &at))
-        return add_cached(scan, db, fingerprint, S(""))->matches;
-    bool matches = add_cached(scan, db, fingerprint, history_db_labels_at(db, at))->matches;
+    uint64_t key = hash_mix(history_db_block_seq(db, at), db->opt.seed);
+    struct block_matches *found = map_find(&scan->blocks, key, map_eq_any, NULL);
+    if (found)
+        return found;
+    scan->steps += BLOCK_STEPS;
+    found = arena_new(&scan->blocks_mem, struct block_matches);
     const struct history_block *b = history_db_block(db, at, COLUMN_LABELS);
     for (size_t i = 0; i < b->rows.count; i++) {
         const struct history_row *row = &b->rows.items[i];
-        uint64_t subject = (uint64_t)row->at.subject;
-        if (history_kind_is_of_alert(row->at.kind) && !find_cached(scan, db, subject))
-            add_cached(scan, db, subject, row->labels);
+        if (history_kind_is_of_alert(row->at.kind) && row->labels.n > 0 &&
+            labels_match(&scan->filter.matchers, row->labels))
+            vec_push_in(&found->fingerprints, &scan->blocks_mem, (uint64_t)row->at.subject);
     }
-    return matches;
+    map_insert(&scan->blocks, key, found);
+    return found;
+}
+
+static bool member_matches(struct history_scan *scan, struct history_db *db, uint64_t fingerprint)
+{
+    const struct cached_alert *known = find_cached(scan, db, fingerprint);
+    if (known)
+        return known->matches;
+    make_cache_room(scan);
+    scan->steps += LOOKUP_STEPS;
+    struct history_position at;
+    if (find_event_of(db, fingerprint, &at)) {
+        const struct block_matches *block = matches_in_block(scan, db, at);
+        for (size_t i = 0; i < block->fingerprints.count; i++) {
+            if (block->fingerprints.items[i] == fingerprint)
+                return true;
+        }
+    }
+    map_insert(&scan->alerts, hash_mix(fingerprint, db->opt.seed), (void *)&MISMATCH);
+    return false;
 }
 
 // Returns whether the labels that all alerts of a notification share are enough to match the
@@ -186,10 +225,7 @@ static bool notification_matches(struct history_scan *scan, struct history_db *d
 static bool event_matches(struct history_scan *scan, struct history_db *db, struct history_event *e)
 {
     if (history_kind_is_of_alert(e->kind)) {
-        const struct cached_alert *alert = find_cached(scan, db, e->subject);
-        if (!alert)
-            alert =
-                add_cached(scan, db, e->subject, history_db_labels_at(db, history_position_of(e)));
+        const struct cached_alert *alert = alert_of(scan, db, e);
         e->labels = alert->name;
         return alert->matches && alert->matches_receiver;
     }
@@ -332,6 +368,8 @@ void history_scan_done(struct history_scan *scan)
 {
     matchers_done(&scan->filter.matchers);
     map_done(&scan->alerts);
+    map_done(&scan->blocks);
     arena_done(&scan->alerts_mem);
+    arena_done(&scan->blocks_mem);
     arena_done(&scan->row_mem);
 }

@@ -326,7 +326,7 @@ void history_db_write_gap(struct history_db *db, time_ns since, str cause)
     history_event_encode(&(struct history_event){.kind = HISTORY_GAP,
                                                  .subject = db->opt.seed,
                                                  .time = db->now,
-                                                 .other_time = since,
+                                                 .other_time = MIN(since, db->now),
                                                  .cause = cause,
                                                  .peer = db->opt.peer},
                          &record);

@@ -10,6 +10,7 @@ import json
 import pathlib
 import shutil
 import sqlite3
+import subprocess
 import unittest
 
 from harness import wait_for
@@ -39,16 +40,42 @@ class Format1(OnCall):
         *events, gap = self.events(self.peer("a", "killed").start())
         self.assertEqual((events, gap["cause"]), (EVENTS[:-1], "unclean shutdown"))
 
-    def test_a_large_history_is_kept_with_its_events_of_the_same_instant(self):
-        am, copies = self.peer("a", "stopped"), 4_000
+    def enlarge(self, am, copies):
+        """Copies the deliveries and episodes, in pairs of the same instant. Returns the number of deliveries."""
         with contextlib.closing(sqlite3.connect(pathlib.Path(am.data, "history.db"))) as db, db:
-            rows = db.execute("SELECT * FROM events WHERE kind = 5").fetchall()
+            rows = db.execute("SELECT * FROM events WHERE kind IN (1, 5)").fetchall()
             db.executemany("INSERT INTO events VALUES (NULL, ?, ?, ?, ?, ?, ?, ?)",
-                           [(kind, subject, at - i // 2 * 10**12, *rest)
+                           [(kind, subject ^ i // 2 * 0x9e3779b97f4a7c15 % 2**63, at - i // 2 * 10**12, *rest)
                             for i in range(1, copies) for _, kind, subject, at, *rest in rows])
-        delivered = sum(e["kind"] == "delivered" for e in EVENTS)
-        summary = self.history(am.start(), "/summary", **{"from": "2020-01-01T00:00:00Z"})
-        self.assertEqual(sum(r["delivered"] for r in summary["receivers"]), copies * delivered)
+        return copies * sum(e["kind"] == "delivered" for e in EVENTS)
+
+    def count_deliveries(self, am):
+        return sum(r["delivered"] for r in self.history(am, "/summary", **{"from": "2020-01-01T00:00:00Z"})["receivers"])
+
+    def test_a_large_history_is_kept_with_its_events_of_the_same_instant(self):
+        am = self.peer("a", "stopped")
+        count = self.enlarge(am, 2_000)
+        self.assertEqual(self.count_deliveries(am.start()), count)
+
+    def test_the_migration_needs_no_room_on_the_volume(self):
+        if subprocess.run(["unshare", "-rm", "true"], check=False, capture_output=True).returncode:
+            self.skipTest("no mount namespaces")
+        am = self.peer("a", "stopped")
+        count = self.enlarge(am, 4_000)
+        shutil.move(am.data, am.data + ".old")
+        # Of the 256 MiB, 9 stay free: a little more than the history must leave.
+        mount = ('mkdir "$0" && mount -t tmpfs -o size=256m tmpfs "$0" && cp "$0.old/history.db" "$0" && '
+                 'fallocate -l $(( ($(stat -f -c %a "$0") - 2304) * 4096 )) "$0/filler" && exec "$@"')
+        am.argv = ["unshare", "-rm", "sh", "-c", mount, am.data, *am.argv]
+        am.start()
+        free = []
+
+        def has_migrated():
+            free.append(shutil.disk_usage(f"/proc/{am.pid}/root{am.data}").free)
+            return am.metric("tocsin_history_size_bytes")
+        wait_for("the migration", has_migrated, every=0.01, seconds=120, alive=[am])
+        self.assertGreater(min(free), 6 << 20)
+        self.assertEqual(self.count_deliveries(am), count)
 
 
 if __name__ == "__main__":

@@ -447,6 +447,51 @@ static void a_reader_that_has_everything_gets_only_the_next_event(UNUSED void **
     peer_done(&b);
 }
 
+// Each notification has alerts from all blocks, and there are more alerts than the scan caches. The
+// number of slices measures the work.
+static void a_search_among_members_reads_each_block_once(UNUSED void **state)
+{
+    const uint64_t alerts = 36000, groups = 20, wanted = 777;
+    defer(arena_done) struct arena mem = {0};
+    struct buf events = {.mem = &mem};
+    for (uint64_t i = 0; i < alerts + groups; i++) {
+        struct history_labels_writer labels = {.mem = &mem};
+        struct buf members = {.mem = &mem}, record = {.mem = &mem};
+        struct history_event e = episode(start_of(0) + (dur_ns)i, 0);
+        e.subject = i;
+        if (i < alerts)
+            history_labels_add(&labels, S("host"), i == wanted ? S("wanted") : S("other"));
+        else
+            e = (struct history_event){
+                .kind = HISTORY_DELIVERED, .subject = i, .time = NOW, .signature = UINT64_MAX};
+        for (uint64_t k = i % groups; i >= alerts && k < alerts; k += groups)
+            history_members_add(&members, (struct history_member){.fingerprint = k});
+        e.labels = buf_str(&labels.out);
+        e.members = buf_str(&members);
+        history_event_encode(&e, &record);
+        pb_put_record(&events, buf_str(&record));
+    }
+    struct peer p;
+    peer_init(&p, 1);
+    struct matcher m = {.name = S("host"), .op = MATCH_EQ, .value = S("wanted")};
+    struct collector c = {.scan = {.filter = {.to = TIME_MAX,
+                                              .kinds = HISTORY_KIND_BIT(HISTORY_DELIVERED),
+                                              .matchers = {.items = &m, .count = 1}},
+                                   .visit = collect}};
+    history_db_begin(p.db, NOW);
+    assert_int_equal(history_db_write(p.db, buf_str(&events), 0), 0);
+    size_t slices = 0;
+    for (; c.scan.state == SCAN_UNDER_WAY; slices++)
+        history_scan_run(&c.scan, p.db);
+    end_use(&p);
+    c.scan.filter.matchers = (struct matchers){0};
+    history_scan_done(&c.scan);
+    assert_int_equal(c.count, 1);
+    assert_int_equal(c.found[0].subject % groups, wanted % groups);
+    assert_in_range(slices, 1, 4);
+    peer_done(&p);
+}
+
 // ---- the journal -------------------------------------------------------------------------------
 
 // Copies the files of an open database, as a crash would leave them. `cut` bytes of the journal are
@@ -462,7 +507,7 @@ static void copy_files(const struct peer *from, struct peer *to, int cut)
         int in = open(arena_printf(&mem, "%s/%s", from->directory, NAMES[i]).p, O_RDONLY);
         int out = creat(arena_printf(&mem, "%s/%s", to->directory, NAMES[i]).p, 0644);
         ssize_t n = read(in, bytes, sizeof(bytes));
-        assert_true(n > 0);
+        assert_true(n >= 0);
         n -= i == 2 ? cut : 0;
         assert_int_equal(write(out, bytes, (size_t)n), n);
         assert_int_equal(close(in) | close(out), 0);
@@ -488,6 +533,26 @@ static void a_crash_loses_at_most_an_incomplete_append(UNUSED void **state)
         peer_done(&again);
         peer_done(&crashed);
     }
+    peer_done(&running);
+}
+
+static void a_damaged_journal_is_a_gap_from_the_last_commit(UNUSED void **state)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct peer running, crashed;
+    struct collector gaps;
+    peer_init(&running, 1);
+    for (size_t i = 0; i < 3; i++)
+        put(&running, episode(start_of(i), start_of(i) + 1));
+    copy_files(&running, &crashed, 0);
+    int fd = open(arena_printf(&mem, "%s/history.db.journal", crashed.directory).p, O_WRONLY);
+    assert_int_equal(pwrite(fd, "damage", 6, 60), 6); // in the first event
+    assert_int_equal(close(fd), 0);
+    peer_open(&crashed, 1);
+    find(&crashed, HISTORY_GAP, &gaps);
+    assert_int_equal(gaps.count, 1);
+    assert_true(gaps.found[0].other_time < start_of(0));
+    peer_done(&crashed);
     peer_done(&running);
 }
 
@@ -532,6 +597,8 @@ int test_history_db(void)
         cmocka_unit_test(a_slow_reader_gets_every_event),
         cmocka_unit_test(a_reader_that_has_everything_gets_only_the_next_event),
         cmocka_unit_test(a_crash_loses_at_most_an_incomplete_append),
+        cmocka_unit_test(a_damaged_journal_is_a_gap_from_the_last_commit),
+        cmocka_unit_test(a_search_among_members_reads_each_block_once),
         cmocka_unit_test(a_failed_write_loses_no_earlier_event),
     };
     return run_group("history_db", tests);
