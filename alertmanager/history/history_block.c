@@ -14,7 +14,7 @@
 #define KEY_BYTES_MAX 48
 // A split leaves the older block this full: new rows mostly go to the newer one, but old rows grow
 // when their alerts resolve.
-#define SPLIT_BYTES (HISTORY_BLOCK_BYTES_MAX / 8 * 7)
+#define SPLIT_BYTES ((size_t)HISTORY_BLOCK_BYTES_MAX / 8 * 7)
 
 void history_block_done(struct history_block *b)
 {

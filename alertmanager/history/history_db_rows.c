@@ -172,8 +172,10 @@ static struct cached_block *use_block(struct history_db *db, struct history_posi
 {
     struct cached_block *c = find_cached(db, at);
     c = c ? c : load(db, at);
-    list_remove(&c->node);
-    list_prepend(&db->blocks, &c->node);
+    if (db->blocks.next != &c->node) {
+        list_remove(&c->node);
+        list_prepend(&db->blocks, &c->node);
+    }
     decode_columns(db, c, column);
     return db->error_code == SQLITE_OK ? c : NULL;
 }
