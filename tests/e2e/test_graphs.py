@@ -55,7 +55,10 @@ class EitherServer:
             (values,), (condition,) = g["values"]["series"], g["condition"]["series"]
             self.assertEqual(values["labels"]["host"], host)
             self.assertEqual(len(values["points"]), 361)
-            self.assertEqual(condition["points"], [p for p in values["points"] if p[1] > 0.9])
+            # For one second, VictoriaMetrics repeats the previous value at the last step. The two queries may differ there.
+            self.assertEqual([p for p in condition["points"] if p[0] < g["end"]],
+                             [p for p in values["points"] if p[0] < g["end"] and p[1] > 0.9])
+            self.assertEqual(condition["points"][-1][0], g["end"])
 
     def test_a_rule_has_the_most_extreme_series(self):
         high, low = self.graph("DiskStaysFull"), self.graph("DiskEmpty")
