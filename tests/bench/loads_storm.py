@@ -82,7 +82,7 @@ def storm(t: Trial, group_by: str) -> None:
                 time.sleep(max(0, CANARY_SECONDS - GROUP_WAIT - delays[-1]))
             for sender in senders:
                 sender.result()
-        t.add("alerts stored, of 2,000,000 offered", "", min(am.metric("tocsin_alerts_stored") for am in peers))
+        t.add("alerts stored of 2,000,000 offered", "count", min(am.metric("tocsin_alerts_stored") for am in peers))
         t.add("peak memory", "MB", max(map(peak_mb, peers)), most=LIMIT_MIB)
         t.add("a canary's longest delay after group_wait", "s", max(delays), most=2)
         t.add("until all are ready after kill -9", "s", restart_seconds(peers), most=5)
