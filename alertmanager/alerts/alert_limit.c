@@ -98,7 +98,7 @@ bool alert_limit_admit(struct alert_limit *l, str alertname, uint64_t fingerprin
 static bool is_over(const struct bucket *b, time_ns now)
 {
     for (uint32_t i = 0; i < b->by_end.count; i++) {
-        if (b->by_end.nodes[i]->key > now)
+        if (b->by_end.slots[i].key > now)
             return false;
     }
     return true;

@@ -3,46 +3,49 @@
 
 #include "base/core/alloc.h"
 
+#define CHILDREN 4 // per slot; together they are as large as a cache line
+
 void heap_done(struct heap *h)
 {
-    mem_free(h->nodes);
+    mem_free(h->slots);
     *h = (struct heap){0};
 }
 
-static bool is_before(const struct heap_node *a, const struct heap_node *b)
+static bool is_before(struct heap_slot a, struct heap_slot b)
 {
-    return a->key != b->key ? a->key < b->key : a->order < b->order;
+    return a.key != b.key ? a.key < b.key : a.node->order < b.node->order;
 }
 
-static void heap_put(struct heap *h, uint32_t at, struct heap_node *node)
+static size_t parent_of(size_t at)
 {
-    h->nodes[at] = node;
-    node->at = at + 1;
+    return (at - 1) / CHILDREN;
 }
 
-static void heap_up(struct heap *h, uint32_t at, struct heap_node *node)
+static void heap_put(struct heap *h, size_t at, struct heap_slot slot)
 {
-    while (at > 0 && is_before(node, h->nodes[(at - 1) / 2])) {
-        heap_put(h, at, h->nodes[(at - 1) / 2]);
-        at = (at - 1) / 2;
-    }
-    heap_put(h, at, node);
+    h->slots[at] = slot;
+    slot.node->at = (uint32_t)at + 1;
 }
 
-static void heap_down(struct heap *h, uint32_t at, struct heap_node *node)
+static void heap_up(struct heap *h, size_t at, struct heap_slot slot)
 {
-    for (;;) {
-        uint32_t child = 2 * at + 1;
-        if (child >= h->count)
+    for (; at > 0 && is_before(slot, h->slots[parent_of(at)]); at = parent_of(at))
+        heap_put(h, at, h->slots[parent_of(at)]);
+    heap_put(h, at, slot);
+}
+
+static void heap_down(struct heap *h, size_t at, struct heap_slot slot)
+{
+    for (size_t first; (first = CHILDREN * at + 1) < h->count;) {
+        size_t smallest = first;
+        for (size_t i = first + 1; i < first + CHILDREN && i < h->count; i++)
+            smallest = is_before(h->slots[i], h->slots[smallest]) ? i : smallest;
+        if (is_before(slot, h->slots[smallest]))
             break;
-        if (child + 1 < h->count && is_before(h->nodes[child + 1], h->nodes[child]))
-            child++;
-        if (is_before(node, h->nodes[child]))
-            break;
-        heap_put(h, at, h->nodes[child]);
-        at = child;
+        heap_put(h, at, h->slots[smallest]);
+        at = smallest;
     }
-    heap_put(h, at, node);
+    heap_put(h, at, slot);
 }
 
 void heap_insert(struct heap *h, struct heap_node *node, int64_t key)
@@ -50,23 +53,23 @@ void heap_insert(struct heap *h, struct heap_node *node, int64_t key)
     assert(!heap_has(node));
     if (h->count == h->cap) {
         h->cap = h->cap ? h->cap * 2 : 16;
-        h->nodes = mem_resize(h->nodes, h->cap, sizeof(*h->nodes));
+        h->slots = mem_resize(h->slots, h->cap, sizeof(*h->slots));
     }
     node->key = key;
     node->order = h->next_order++;
-    heap_up(h, h->count++, node);
+    heap_up(h, h->count++, (struct heap_slot){key, node});
 }
 
 void heap_remove(struct heap *h, struct heap_node *node)
 {
     if (!heap_has(node))
         return;
-    uint32_t at = node->at - 1;
+    size_t at = node->at - 1;
     node->at = 0;
-    struct heap_node *last = h->nodes[--h->count];
-    if (last == node)
+    struct heap_slot last = h->slots[--h->count];
+    if (last.node == node)
         return;
-    if (at > 0 && is_before(last, h->nodes[(at - 1) / 2]))
+    if (at > 0 && is_before(last, h->slots[parent_of(at)]))
         heap_up(h, at, last);
     else
         heap_down(h, at, last);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// heap.h: intrusive binary heap ordered by (key, insertion order): equal keys come out in the
+// heap.h: intrusive 4-ary heap ordered by (key, insertion order): equal keys come out in the
 // order in which they went in.
 #pragma once
 #include "base/core/defs.h"
@@ -10,8 +10,14 @@ struct heap_node {
     uint32_t at; // index in the heap + 1; 0: in no heap
 };
 
+// A slot repeats its node's key, so that a comparison does not miss the CPU's cache.
+struct heap_slot {
+    int64_t key;
+    struct heap_node *node;
+};
+
 struct heap {
-    struct heap_node **nodes;
+    struct heap_slot *slots;
     uint32_t count;
     uint32_t cap;
     uint64_t next_order;
@@ -24,7 +30,7 @@ void heap_insert(struct heap *h, struct heap_node *node, int64_t key);
 void heap_remove(struct heap *h, struct heap_node *node);
 static inline struct heap_node *heap_first(const struct heap *h) // the smallest node, or NULL
 {
-    return h->count ? h->nodes[0] : NULL;
+    return h->count ? h->slots[0].node : NULL;
 }
 
 static inline bool heap_has(const struct heap_node *node)
