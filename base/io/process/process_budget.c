@@ -11,6 +11,9 @@
 
 // How often the memory limit is reread, because Kubernetes resizes running pods.
 #define REFRESH_INTERVAL DUR_SECONDS(10)
+// How often freed memory is returned to the system. By itself, glibc returns only the end of its
+// heap, so a process would keep the size of its largest burst.
+#define RECLAIM_INTERVAL DUR_MINUTES(2)
 
 // The pause between calls of malloc_trim: at least RECLAIM_GAP_MIN, and RECLAIM_GAP_FACTOR times
 // the duration of the last call, because it walks the whole heap.
@@ -24,7 +27,7 @@ struct process_budget {
     int statm_fd;
     uint64_t page_bytes;
     _Atomic uint64_t next_reclaim_at; // on the uv_hrtime clock
-    struct timer refresh_timer;
+    struct timer refresh_timer, reclaim_timer;
     struct metric *budget_gauge, *used_gauge;
 };
 
@@ -64,6 +67,13 @@ static void refresh(void *owner)
     env_timer_after(p->env, &p->refresh_timer, REFRESH_INTERVAL);
 }
 
+static void on_reclaim_timer(void *owner)
+{
+    struct process_budget *p = owner;
+    budget_reclaim(&p->budget);
+    env_timer_after(p->env, &p->reclaim_timer, RECLAIM_INTERVAL);
+}
+
 struct process_budget *process_budget_start(struct env *env, struct memory_flags flags)
 {
     uint64_t unused;
@@ -89,14 +99,18 @@ struct process_budget *process_budget_start(struct env *env, struct memory_flags
     budget_measure(&p->budget);
     timer_init(&p->refresh_timer, refresh, p);
     env_timer_after(env, &p->refresh_timer, REFRESH_INTERVAL);
+    timer_init(&p->reclaim_timer, on_reclaim_timer, p);
+    env_timer_after(env, &p->reclaim_timer, RECLAIM_INTERVAL);
     env->budget = &p->budget;
     return p;
 }
 
 void process_budget_stop(struct process_budget *p)
 {
-    if (p)
-        env_timer_cancel(p->env, &p->refresh_timer);
+    if (!p)
+        return;
+    env_timer_cancel(p->env, &p->refresh_timer);
+    env_timer_cancel(p->env, &p->reclaim_timer);
 }
 
 void process_budget_free(struct process_budget *p)
