@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Load generator and stub server of tests/bench/run. Built with the rest so that they stay sound;
 # measuring is for the release preset and by hand: `tests/bench/run`.
-foreach(name load stub)
+foreach(name bare load stub)
   add_executable(bench_${name} ${name}.c)
 endforeach()
+target_link_libraries(bench_bare PRIVATE PkgConfig::CURL)
 add_executable(bench_month month.c)
 target_link_libraries(bench_month PRIVATE alertmanager_core)
 

@@ -70,6 +70,7 @@ def new_connections(t: Trial) -> None:
     with Receiver(server_tls(t), closes=True).running() as receiver:
         cpu = us_per_notification(t, start(t, receiver), receiver, 1, NEW_CONNECTIONS)
         t.add("CPU per webhook over HTTPS, system CAs, new connections", "µs", cpu, ratio_most=1)
+        t.add_floor(receiver.url, NEW_CONNECTIONS)
 
 
 @load("alertmanager/https-resumed")
@@ -80,6 +81,7 @@ def resumed_sessions(t: Trial) -> None:
         notify(am, receiver, 1)
         cpu = us_per_notification(t, am, receiver, 1, NEW_CONNECTIONS)
         t.add("CPU per webhook over HTTPS, new connections to a server that resumes sessions", "µs", cpu, ratio_most=0.5)
+        t.add_floor(receiver.url, NEW_CONNECTIONS)
 
 
 @load("alertmanager/https-kept")
@@ -92,6 +94,8 @@ def kept_connections(t: Trial) -> None:
             notify(am, receiver, KEPT_PER_ROUND)
             cpu = us_per_notification(t, am, receiver, KEPT_ROUNDS, KEPT_PER_ROUND)
             t.add(f"CPU per {name} over HTTPS, kept connections", "µs", cpu, ratio_most=0.3)
+    with Receiver(tls).running() as receiver:
+        t.add_floor(receiver.url, KEPT_ROUNDS * KEPT_PER_ROUND)
 
 
 @load("alertmanager/waiting")

@@ -74,6 +74,7 @@ def evaluation(t: Trial) -> None:
     cpu, memory = evaluate(t, FEW_RULES, 10, "1s")
     t.add("CPU per evaluation with 10 series, sent", "µs", cpu, ratio_most=0.04)
     t.add("memory with these 10,000 alerts", "MB", memory)
+    t.add_floor(f"http://{Stub(t.world, 10).address}/api/v1/query", 10 * FEW_RULES)
 
 
 def instances(count: int) -> bytes:

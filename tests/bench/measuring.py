@@ -137,6 +137,11 @@ class Trial:
         (row.peer if self.peer else row.ours).append(value)
         print(f"  {name}: {os.path.basename(self.peer or 'ours')} {value:.4g} {unit}", flush=True)
 
+    def add_floor(self, url: str, count: int) -> None:
+        """Adds what libcurl alone costs for a request to that URL (bare.c)."""
+        if not self.peer:
+            self.add("floor: CPU per request of a bare libcurl program", "µs", float(run_tool(self.world, "bare", url, count)))
+
     def add_turns(self, address: str, before: dict[float, float] | None = None) -> None:
         """Notes the turns of our loop since the start, or since harness.turns() gave `before`."""
         if self.peer:
