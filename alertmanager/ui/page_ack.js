@@ -101,7 +101,7 @@ export class AckPage {
             card ? this.viewFiring(card) : link.refired ? verdict("warning", "This notification is outdated")
                 : unknown === 0 && verdict("good", "Nothing to acknowledge", "All alerts of this notification have resolved."),
             unknown > 0 && verdict("warning", `This peer does not know ${counted(unknown, "alert")} of the notification`,
-                "They may have resolved a while ago, or still be firing on another peer. This page cannot acknowledge them."),
+                "Such an alert may still be firing on another peer, have resolved a while ago, or belong to a test. This page cannot acknowledge it."),
             viewEnded(link, link.resolved),
             h("p", null, allAlerts()));
     }
