@@ -112,7 +112,9 @@ static void call_free(struct http_call *call)
     http_tls_unload(call);
     timer_queue_cancel(&call->client->env->timers, &call->deadline);
     list_remove(&call->in_client);
-    call->client->call_count--;
+    if (--call->client->call_count == 0)
+        env_timer_after(&call->env->env, &call->client->idle_timer,
+                        DUR_SECONDS(HTTP_CONNECTION_AGE_S));
     if (call->pool)
         call->pool->call_count--;
     buf_done(&call->request.body);
@@ -433,6 +435,7 @@ struct http_call *http_client_start(struct env *env, const struct http_request *
     timer_init(&call->transfer.body_timer, on_body_overdue, call);
     list_append(&c->calls, &call->in_client);
     c->call_count++;
+    env_timer_cancel(env, &c->idle_timer);
     c->env->counts.http_requests++;
     call->pool = request->pool;
     if (call->pool)
@@ -460,6 +463,30 @@ void http_client_cancel(struct http_call *call)
 
 // ---- lifecycle ----------------------------------------------------------------------------------
 
+static void multi_open(struct http_client *c)
+{
+    c->multi = curl_multi_init();
+    if (!c->multi)
+        panic("out of memory: a curl multi handle");
+    curl_multi_setopt(c->multi, CURLMOPT_SOCKETFUNCTION, on_curl_socket);
+    curl_multi_setopt(c->multi, CURLMOPT_SOCKETDATA, c);
+    curl_multi_setopt(c->multi, CURLMOPT_TIMERFUNCTION, on_curl_timer);
+    curl_multi_setopt(c->multi, CURLMOPT_TIMERDATA, c);
+    // Limit the kept connections by the memory budget. curl's default limit is four times the
+    // running transfers, so it would close reusable connections after a burst.
+    uint64_t affordable = budget_share(c->env->env.budget, BUDGET_WORK) / 8 / HTTP_CONNECTION_BYTES;
+    curl_multi_setopt(c->multi, CURLMOPT_MAXCONNECTS,
+                      (long)CLAMP(affordable, HTTP_UNBUDGETED, HTTP_CONNECTIONS_KEPT));
+}
+
+// curl closes old connections only when it starts a request, or with the handle that keeps them.
+static void on_idle(void *owner)
+{
+    struct http_client *c = owner;
+    curl_multi_cleanup(c->multi);
+    multi_open(c);
+}
+
 static struct http_client *client_new(struct env_uv *e)
 {
     if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
@@ -470,21 +497,11 @@ static struct http_client *client_new(struct env_uv *e)
     list_init(&c->calls);
     list_init(&c->finished);
     timer_init(&c->curl_timer, on_curl_timer_fired, c);
+    timer_init(&c->idle_timer, on_idle, c);
     timer_init(&c->pump_timer, on_pump_timer, c);
     http_poll_init(&c->poll, e, on_socket, c);
     c->auth = http_auth_new(e);
-    c->multi = curl_multi_init();
-    if (!c->multi)
-        panic("out of memory: a curl multi handle");
-    curl_multi_setopt(c->multi, CURLMOPT_SOCKETFUNCTION, on_curl_socket);
-    curl_multi_setopt(c->multi, CURLMOPT_SOCKETDATA, c);
-    curl_multi_setopt(c->multi, CURLMOPT_TIMERFUNCTION, on_curl_timer);
-    curl_multi_setopt(c->multi, CURLMOPT_TIMERDATA, c);
-    // Limit the kept connections by the memory budget. curl's default limit is four times the
-    // running transfers, so it would close reusable connections after a burst.
-    uint64_t affordable = budget_share(e->env.budget, BUDGET_WORK) / 8 / HTTP_CONNECTION_BYTES;
-    curl_multi_setopt(c->multi, CURLMOPT_MAXCONNECTS,
-                      (long)CLAMP(affordable, HTTP_UNBUDGETED, HTTP_CONNECTIONS_KEPT));
+    multi_open(c);
     return c;
 }
 
@@ -501,6 +518,7 @@ void http_client_free(struct http_client *c)
     curl_global_cleanup();
     http_auth_free(c->auth);
     timer_queue_cancel(&c->env->timers, &c->curl_timer);
+    timer_queue_cancel(&c->env->timers, &c->idle_timer);
     timer_queue_cancel(&c->env->timers, &c->pump_timer);
     http_poll_done(&c->poll);
     map_done(&c->queues.by_key);

@@ -35,6 +35,7 @@ struct http_client {
 
     CURLM *multi;
     struct timer curl_timer;
+    struct timer idle_timer; // closes the kept connections; set only while there is no call
     struct buf sockets;      // enum socket_state, a byte for each descriptor
     bool saw_plain_response; // a server has just responded to a TLS handshake in plain HTTP
 };

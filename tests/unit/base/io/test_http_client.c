@@ -224,6 +224,42 @@ static void connections_are_kept_and_many_calls_share_them(void **state)
     loop_done(&l);
 }
 
+static void fire_timers_of_next(struct loop *l, dur_ns time)
+{
+    struct timer_queue *timers = &env_uv_of(l->env)->timers;
+    for (int round = 0; round < 10; round++) // a timer that sets another one ends its round
+        timer_queue_run(timers, env_mono(l->env) + time);
+}
+
+static void idle_connections_close_without_a_further_request(UNUSED void **state)
+{
+    struct loop l;
+    loop_init(&l);
+    struct web w;
+    web_init(&w, &l);
+    struct answer a = {0};
+    struct http_request request = {
+        .method = S("POST"), .url = web_url(&w, "/echo"), .is_metered = true};
+    for (int i = 0; i < 2; i++) {
+        call_and_wait(&w, &request, &a);
+        assert_int_equal(a.status, 200);
+        fire_timers_of_next(&l, DUR_SECONDS(1));
+        assert_int_equal(l.env->metered.connections, 1);
+        fire_timers_of_next(&l, DUR_SECONDS(HTTP_CONNECTION_AGE_S));
+        assert_int_equal(l.env->metered.connections, 0);
+    }
+
+    // A request that is under way keeps its connection.
+    call_and_wait(&w, &request, &a);
+    env_http(l.env, &request, on_answer, &a);
+    fire_timers_of_next(&l, DUR_SECONDS(HTTP_CONNECTION_AGE_S));
+    loop_wait(&l, &a.count, 4);
+    assert_int_equal(a.status, 200);
+    answer_done(&a);
+    web_done(&w);
+    loop_done(&l);
+}
+
 // The deadline counts from the moment of asking, also for a call that waits in the queue.
 static void timeouts_count_from_the_call_on(void **state)
 {
@@ -913,6 +949,7 @@ int test_http_client(void)
         cmocka_unit_test(requests_look_like_gos),
         cmocka_unit_test(every_method_works_with_and_without_body),
         cmocka_unit_test(connections_are_kept_and_many_calls_share_them),
+        cmocka_unit_test(idle_connections_close_without_a_further_request),
         cmocka_unit_test(timeouts_count_from_the_call_on),
         cmocka_unit_test(a_request_is_asked_for_once_more_before_it_leaves),
         cmocka_unit_test(slow_answers_delay_only_whoever_asked),
