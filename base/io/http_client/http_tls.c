@@ -173,7 +173,6 @@ static CURLcode on_tls_context(UNUSED CURL *easy, void *context, void *owner)
 {
     struct http_call *call = owner;
     SSL_CTX_set_options(context, SSL_OP_LEGACY_SERVER_CONNECT);
-    SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS); // 33 KiB less while a connection waits
     SSL_CTX_set_info_callback(context, on_handshake_step);
     if (!call->tls.trust)
         return CURLE_OK;
