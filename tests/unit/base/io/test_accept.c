@@ -124,6 +124,20 @@ static void accepting_goes_on_when_there_are_descriptors_again(void **state)
     loop_done(&l);
 }
 
+// A new connection counts as idle only once the thread that serves it has taken it over.
+static void run_until_idle_clients(struct loop *l, size_t wanted)
+{
+    struct env_uv *e = env_uv_of(l->env);
+    mono_ns deadline = env_mono(l->env) + LOOP_TIMEOUT;
+    for (size_t count = 0; count < wanted;) {
+        assert_true(env_mono(l->env) < deadline);
+        loop_run_for(l, DUR_MS(1));
+        uv_mutex_lock(&e->idle_slots_lock);
+        count = list_length(&e->idle_slots);
+        uv_mutex_unlock(&e->idle_slots_lock);
+    }
+}
+
 static void when_all_places_are_taken_the_longest_idle_client_leaves(void **state)
 {
     (void)state;
@@ -137,6 +151,7 @@ static void when_all_places_are_taken_the_longest_idle_client_leaves(void **stat
     env_uv_of(l.env)->slot_count = env_uv_of(l.env)->slot_max - 3;
     for (int i = 0; i < 3; i++)
         client_connect(clients[i] = client_new(), &w.addr);
+    run_until_idle_clients(&l, 3);
     client_ask(clients[0], "/hold");
     loop_wait(&l, &w.handled, 1);
     client_ask(clients[2], "/");
