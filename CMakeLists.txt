@@ -4,7 +4,7 @@
 cmake_minimum_required(VERSION 3.25)
 file(STRINGS base/core/version.h version REGEX "define TOCSIN_VERSION")
 string(REGEX REPLACE ".*\"(.*)\".*" "\\1" version "${version}")
-project(tocsin VERSION ${version} LANGUAGES C CXX)
+project(tocsin LANGUAGES C CXX)
 
 option(TOCSIN_FUZZ "Build the libFuzzer targets" OFF)
 option(TOCSIN_COVERAGE "Instrument for gcov" OFF)

@@ -78,6 +78,7 @@ install(PROGRAMS alertmanager/install/debian/alertmanager-takeover DESTINATION s
 # ---- Debian's packages ---------------------------------------------------------------------
 # Both stand beside Debian's prometheus-alertmanager and victoria-metrics.
 set(CPACK_GENERATOR DEB)
+string(REPLACE - ~ CPACK_PACKAGE_VERSION ${version}) # dpkg sorts 1.0~dev before 1.0
 set(CPACK_SET_DESTDIR ON) # for /etc
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
