@@ -9,6 +9,10 @@
 // the group once the ledger, which tracks what each destination has received, shows that no
 // notification about it is still due. An empty group is removed.
 //
+// An alert is old if its startsAt lies more than group_wait before its arrival. Upstream flushes a
+// new group at once for such an alert, before one that inhibits it can arrive. Here that flush only
+// records what is owed, and the notification follows after group_wait.
+//
 // The group of an escalation or a fallback route notifies each alert only after a wait of its own.
 //
 // A reload creates a new dispatcher, which loads the alerts from the store and continues from the
@@ -47,6 +51,7 @@ struct dispatcher_options {
     struct ledger *ledger;     // the ledger that the pipeline uses
     const struct acks *acks;   // may be NULL
     mono_ns start_at;          // no flush begins before this time (--dispatch.start-delay)
+    bool old_alerts_skip_wait; // --dispatch.old-alerts-skip-wait
     // In safe mode, notifications that were sent under earlier routes are not followed up. An
     // expired alert is not notified as resolved while there are peers, since one of them may still
     // get the resends.

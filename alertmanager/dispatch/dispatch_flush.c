@@ -8,6 +8,7 @@ struct group_flush {
     struct list node; // in group->flushes
     struct group *group;
     struct flush *flush;
+    enum group_flush_kind kind;
     time_ns began_at;
 };
 
@@ -33,17 +34,19 @@ static dur_ns time_to_keep(const struct group *g)
     return window ? add_saturated(window, mul_saturated(pipeline_flush_time(&g->notify), 3)) : 0;
 }
 
-static void drop_resolved(struct group *g, time_ns seen_at)
+static void drop_resolved(struct group *g, const struct group_flush *f)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     dur_ns kept_for = time_to_keep(g);
     struct group_entry **leaving = mem_array(struct group_entry *, g->entry_count + 1);
-    size_t finished_count = 0, leaving_count = 0;
-    seen_at = MIN(seen_at, env_now(opt->env)); // the wall clock may have been set back
+    size_t resolved_count = 0, finished_count = 0, leaving_count = 0;
+    time_ns seen_at = MIN(f->began_at, env_now(opt->env)); // the wall clock may have been set back
     for (size_t i = 0; i < g->entry_count; i++) {
         const struct alert *a = g->entries[i]->alert;
-        if (!alerts_is_over(opt->alerts, a, seen_at) || alert_changed_at(a, seen_at) > seen_at ||
-            is_needed(g, a))
+        if (!alerts_is_over(opt->alerts, a, seen_at) || alert_changed_at(a, seen_at) > seen_at)
+            continue;
+        resolved_count++;
+        if (is_needed(g, a))
             continue;
         finished_count++;
         if (sub_saturated(seen_at, alert_changed_at(a, seen_at)) >= kept_for)
@@ -51,6 +54,9 @@ static void drop_resolved(struct group *g, time_ns seen_at)
     }
     if (finished_count == g->entry_count)
         g->schedule.state = GROUP_IDLE;
+    else if (resolved_count == g->entry_count && f->kind == FLUSH_REGULAR && !g->notify.has_wait &&
+             group_is_active(g))
+        g->schedule.state = GROUP_CLOSING;
     for (size_t i = 0; i < leaving_count; i++) {
         if (opt->on_resolved)
             opt->on_resolved(opt->owner, &g->notify, leaving[i]->alert);
@@ -82,33 +88,48 @@ static void on_flushed(void *owner, const struct err *err)
         opt->on_flush_failed(opt->owner, &g->notify, g->entry_count, err);
     rerouted_group_flushed(g, f->began_at);
     if (!g->rerouted && pipeline_is_settled(opt->pipeline))
-        drop_resolved(g, f->began_at);
+        drop_resolved(g, f);
     flush_free(f);
     group_reserve_recount(g);
     if (!g->rerouted && g->entry_count == 0 && list_is_empty(&g->flushes))
         group_dissolve(g);
 }
 
-void group_flush(struct group *g)
+static void on_recorded(void *owner, UNUSED const struct err *err)
 {
-    const struct dispatcher_options *opt = &g->dispatcher->opt;
-    if (!list_is_empty(&g->flushes) &&
-        pipeline_flush_is_muting(list_item(g->flushes.prev, struct group_flush, node)->flush))
-        return; // the previous flush is still checking silences and inhibitions
-    struct group_flush *f = mem_new(struct group_flush);
-    *f = (struct group_flush){.group = g, .began_at = env_now(opt->env)};
-    list_append(&g->flushes, &f->node);
-    g->dispatcher->flushes_open++;
-    g->notify.flush_id++;
-    group_reserve(g);
-    waits_flush_begins(g);
-    f->flush = pipeline_flush_start(opt->pipeline, &g->notify, f->began_at, on_flushed, f);
+    struct group *g = ((struct group_flush *)owner)->group;
+    flush_free(owner);
+    group_reserve_recount(g);
 }
 
 static void flush_cancel(struct group_flush *f)
 {
     pipeline_flush_cancel(f->flush);
     flush_free(f);
+}
+
+void group_flush(struct group *g, enum group_flush_kind kind, time_ns tick)
+{
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    if (!list_is_empty(&g->flushes)) {
+        struct group_flush *last = list_item(g->flushes.prev, struct group_flush, node);
+        if (last->kind == FLUSH_RECORD)
+            flush_cancel(last);
+        else if (pipeline_flush_is_muting(last->flush))
+            return; // the previous flush is still checking silences and inhibitions
+    }
+    struct group_flush *f = mem_new(struct group_flush);
+    *f = (struct group_flush){.group = g, .kind = kind, .began_at = env_now(opt->env)};
+    list_append(&g->flushes, &f->node);
+    g->dispatcher->flushes_open++;
+    if (kind == FLUSH_RECORD) {
+        f->flush = pipeline_record_start(opt->pipeline, &g->notify, tick, on_recorded, f);
+        return;
+    }
+    g->notify.flush_id++;
+    group_reserve(g);
+    waits_flush_begins(g);
+    f->flush = pipeline_flush_start(opt->pipeline, &g->notify, tick, on_flushed, f);
 }
 
 void group_drain(struct group *g)

@@ -144,7 +144,9 @@ void group_join(struct group *g, struct group_entry *m, struct alert *a)
     const struct alert_restored *restored = alert_restored(a);
     if (restored && (restored->may_have_sent_firing || restored->may_have_sent_resolved))
         group_import_marks(g, restored);
-    if (g->schedule.state != GROUP_ACTIVE || g->notify.flush_id == 0)
+    if (g->schedule.state == GROUP_CLOSING)
+        schedule_reopen(g, a);
+    else if (g->schedule.state != GROUP_ACTIVE || g->notify.flush_id == 0)
         schedule_alert(g, a);
     waits_check_soon(g);
 }
@@ -162,6 +164,8 @@ void group_renew(struct group *g, struct group_entry *m, struct alert *a)
     m->alert = alert_ref(a);
     if (g->schedule.state == GROUP_IDLE)
         schedule_alert(g, a);
+    else if (g->schedule.state == GROUP_CLOSING)
+        schedule_reopen(g, a);
     if (before->is_restored)
         schedule_confirmed(g);
     if (g->notify.is_escalation && !is_resend(before, a))

@@ -44,6 +44,9 @@ enum group_state {
     GROUP_IDLE,    // has only resolved alerts, and no notification about them is due
     GROUP_WAITING, // group_wait runs, from the arrival of the first firing alert
     GROUP_ACTIVE,  // is flushed every group_interval
+    // Is flushed like an active group, but only for what it still owes: a regular flush has found
+    // no firing alert. Upstream has removed such a group, so a firing alert opens it anew.
+    GROUP_CLOSING,
 };
 
 // The reasons for a flush. Each has its own due time and the earliest one runs, so none delays
@@ -58,12 +61,14 @@ enum group_tick {
     TICK_CONFIRM,
     TICK_UNMUTE, // a silence or time interval may have ended; flushes only if one has
     TICK_WAITS,  // checks the waits of an escalation or fallback; flushes nothing itself
+    TICK_RECORD, // records what is owed while an old alert waits for group_wait
     TICK_COUNT
 };
 
 struct group_schedule {
     enum group_state state;
     bool was_time_muted;     // a time interval muted the last flush
+    time_ns old_alert_at;    // when an old alert opened the group; 0 after the next regular tick
     mono_ns due[TICK_COUNT]; // MONO_NEVER: none
     struct timer timer;      // set to the earliest due time
     struct list ready_node;  // in dispatcher->ready while a tick is due
@@ -96,6 +101,11 @@ struct group {
     struct labels *rendered;         // the route's labels for the API; NULL: none, or outdated
     char uuid[UUID_BYTES + 1];
 };
+
+static inline bool group_is_active(const struct group *g)
+{
+    return g->schedule.state >= GROUP_ACTIVE;
+}
 
 struct rerouted_incidents {
     struct map all;       // struct rerouted_incident, by group labels and destination
@@ -184,6 +194,7 @@ void schedule_cancel(struct group *g);
 // Schedules the group for a new or changed alert. Call it before the group's first flush, or while
 // the group is idle.
 void schedule_alert(struct group *g, const struct alert *a);
+void schedule_reopen(struct group *g, const struct alert *a); // the same in GROUP_CLOSING
 void schedule_confirmed(struct group *g); // a sender has resent an alert loaded from disk
 // Flushes an active group after `wait`, besides its regular flushes.
 void schedule_extra_flush(struct group *g, dur_ns wait);
@@ -203,7 +214,14 @@ void schedule_stop(struct dispatcher *d);
 
 // ---- dispatch_flush.c --------------------------------------------------------------------------
 
-void group_flush(struct group *g);
+enum group_flush_kind {
+    FLUSH_REGULAR, // on upstream's schedule
+    FLUSH_EXTRA,   // between two regular ones
+    FLUSH_RECORD,  // sends nothing; see pipeline_record_start
+};
+
+// `tick` is that of pipeline_flush_start.
+void group_flush(struct group *g, enum group_flush_kind kind, time_ns tick);
 void group_drain(struct group *g); // see dispatcher_drain
 void group_cancel_flushes(struct group *g);
 void group_import_marks(struct group *g, const struct alert_restored *restored);

@@ -213,7 +213,7 @@ bool rerouted_tick(struct rerouted_incident *o)
         cancel_sent_by_heir(o);
     drop_finished(o);
     if (o->alerts.count > 0)
-        return o->integration && (!host || host->schedule.state != GROUP_ACTIVE);
+        return o->integration && (!host || !group_is_active(host));
     if (!(host && o->heir) && list_is_empty(&o->group->flushes))
         group_dissolve(o->group);
     return false;

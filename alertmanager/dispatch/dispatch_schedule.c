@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides when a group is flushed.
 #include "alertmanager/dispatch/dispatch_internal.h"
+#include "alertmanager/dispatch/muting.h"
 
 #define PHASE_TOLERANCE DUR_SECONDS(1)
 // After an alert from disk was resent, the flush waits this long for the sender's other requests.
@@ -50,6 +51,7 @@ static void clear_ticks(struct group_schedule *s)
 {
     for (size_t i = 0; i < TICK_COUNT; i++)
         s->due[i] = MONO_NEVER;
+    s->old_alert_at = 0;
 }
 
 void schedule_init(struct group *g)
@@ -72,10 +74,10 @@ mono_ns group_next_tick(const struct group *g)
 
 // ---- the first flush, and the peers' phase -----------------------------------------------------
 
-static dur_ns time_to_phase(const struct group *g, const struct ledger_record *r)
+static dur_ns time_to_phase(const struct group *g, time_ns phase)
 {
     dur_ns interval = g->notify.group_interval;
-    dur_ns since = sub_saturated(env_now(env_of(g)), r->last.flush_phase);
+    dur_ns since = sub_saturated(env_now(env_of(g)), phase);
     return since < 0 ? interval : interval - since % interval;
 }
 
@@ -84,13 +86,39 @@ static dur_ns time_to_phase(const struct group *g, const struct ledger_record *r
 void schedule_follow_peer(struct group *g, const struct ledger_record *r)
 {
     struct group_schedule *s = &g->schedule;
-    if (s->state != GROUP_ACTIVE || r->last.flush_phase == 0)
+    if (!group_is_active(g) || r->last.flush_phase == 0)
         return;
     dur_ns interval = g->notify.group_interval;
-    mono_ns at = add_saturated(env_mono(env_of(g)), time_to_phase(g, r));
+    mono_ns at = add_saturated(env_mono(env_of(g)), time_to_phase(g, r->last.flush_phase));
     dur_ns offset = llabs(at - s->due[TICK_REGULAR]) % interval;
     s->due[TICK_PEER_PHASE] = MIN(offset, interval - offset) < PHASE_TOLERANCE ? MONO_NEVER : at;
     arm(g);
+}
+
+static dur_ns group_wait_left(const struct group *g, time_ns arrived_at)
+{
+    return g->route->group_wait - MAX(sub_saturated(env_now(env_of(g)), arrived_at), 0);
+}
+
+// group_wait counts from the alert's arrival, not from startsAt, which vmalert backdates.
+static void begin_group_wait(struct group *g, time_ns arrived_at)
+{
+    if (g->schedule.state == GROUP_IDLE) {
+        g->schedule.state = GROUP_WAITING;
+        clear_ticks(&g->schedule);
+    }
+    tick_within(g, TICK_REGULAR, group_wait_left(g, arrived_at));
+}
+
+// Schedules the flush that upstream makes at once for an old alert (dispatch.h).
+static void flush_if_old(struct group *g, const struct alert *firing)
+{
+    time_ns arrived_at = alert_changed_at(firing, TIME_MIN);
+    if (sub_saturated(arrived_at, firing->starts_at.t) <= g->route->group_wait ||
+        g->schedule.old_alert_at || g->notify.has_wait || group_wait_left(g, arrived_at) <= 0)
+        return;
+    g->schedule.old_alert_at = arrived_at;
+    tick_within(g, g->dispatcher->opt.old_alerts_skip_wait ? TICK_REGULAR : TICK_RECORD, 0);
 }
 
 void schedule_resume(struct group *g, const struct ledger_record *r, const struct ledger_episode *e)
@@ -99,8 +127,13 @@ void schedule_resume(struct group *g, const struct ledger_record *r, const struc
     bool is_owed = episode_owes_firing(e) || e->state == EPISODE_RESOLVING;
     if (!episode_is_open(e))
         return;
+    if (episode_awaits_flush(e)) {
+        begin_group_wait(g, e->at);
+        g->schedule.old_alert_at = MIN(g->schedule.old_alert_at ?: TIME_MAX, e->at);
+        return;
+    }
     g->schedule.state = GROUP_ACTIVE;
-    tick_within(g, TICK_REGULAR, is_owed ? 0 : time_to_phase(g, r));
+    tick_within(g, TICK_REGULAR, is_owed ? 0 : time_to_phase(g, r->last.flush_phase));
     if (pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline))
         schedule_follow_peer(g, r);
 }
@@ -112,38 +145,44 @@ void schedule_rerouted(struct group *g, const struct ledger_record *r)
     schedule_follow_peer(g, r);
 }
 
-// group_wait counts from the alert's arrival, not from startsAt, which vmalert backdates.
 void schedule_alert(struct group *g, const struct alert *a)
 {
-    struct group_schedule *s = &g->schedule;
     time_ns now = env_now(env_of(g));
     bool is_firing = !alert_is_resolved(a, now);
-    if (is_firing && s->state == GROUP_IDLE) {
-        s->state = GROUP_WAITING;
-        clear_ticks(s);
-    }
-    if (is_firing || s->due[TICK_REGULAR] == MONO_NEVER) {
-        dur_ns waited = MAX(sub_saturated(now, alert_changed_at(a, now)), 0);
-        tick_within(g, TICK_REGULAR, g->route->group_wait - waited);
-    }
+    if (is_firing)
+        begin_group_wait(g, alert_changed_at(a, now));
+    else if (g->schedule.due[TICK_REGULAR] == MONO_NEVER)
+        tick_within(g, TICK_REGULAR, group_wait_left(g, alert_changed_at(a, now)));
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_own_record(g, i);
         if (r)
             schedule_resume(g, r, ledger_episode(r, labels_xxh64(a->labels)));
     }
+    if (is_firing && g->schedule.state == GROUP_WAITING)
+        flush_if_old(g, a);
+}
+
+void schedule_reopen(struct group *g, const struct alert *a)
+{
+    time_ns now = env_now(env_of(g));
+    if (alert_is_resolved(a, now))
+        return;
+    g->schedule.state = GROUP_ACTIVE;
+    begin_group_wait(g, alert_changed_at(a, now));
+    flush_if_old(g, a);
 }
 
 // ---- unconfirmed alerts ------------------------------------------------------------------------
 
 void schedule_extra_flush(struct group *g, dur_ns wait)
 {
-    if (g->schedule.state == GROUP_ACTIVE)
+    if (group_is_active(g))
         tick_within(g, TICK_CONFIRM, wait);
 }
 
 void schedule_confirmed(struct group *g)
 {
-    if (g->notify.flush_id > 0 && g->schedule.state == GROUP_ACTIVE)
+    if (g->notify.flush_id > 0 && group_is_active(g))
         tick_within(g, TICK_CONFIRM, CONFIRM_DELAY);
 }
 
@@ -184,7 +223,7 @@ void schedule_wait_over(struct group *g)
 
 void group_silenced_for(struct group *g, dur_ns left)
 {
-    if (g->schedule.state == GROUP_ACTIVE)
+    if (group_is_active(g))
         tick_within(g, TICK_UNMUTE, MIN(left, g->notify.group_interval) + UNMUTE_DELAY);
 }
 
@@ -248,6 +287,30 @@ void dispatcher_muting_changed(struct dispatcher *d)
 
 // ---- running the ticks -------------------------------------------------------------------------
 
+// Returns the time by which a flush judges the route's time intervals. One that has begun while an
+// old alert waited does not hold back what upstream would have sent before it.
+static time_ns flush_tick(const struct group *g)
+{
+    time_ns now = env_now(env_of(g)), arrived_at = g->schedule.old_alert_at;
+    return arrived_at && muting_is_on(g->route, env_of(g), now) ? arrived_at : now;
+}
+
+// Schedules the next regular tick, and returns the kind of the current one's flush. After an old
+// alert, the intervals count from its arrival, as upstream's do.
+static enum group_flush_kind advance_regular_tick(struct group *g)
+{
+    struct group_schedule *s = &g->schedule;
+    time_ns now = env_now(env_of(g)), phase = s->old_alert_at ?: now;
+    dur_ns interval = g->notify.group_interval;
+    bool is_between = s->old_alert_at && sub_saturated(now, phase) < interval;
+    dur_ns wait = s->old_alert_at ? time_to_phase(g, phase) : interval;
+    s->due[TICK_REGULAR] = add_saturated(env_mono(env_of(g)), wait);
+    s->due[TICK_RECORD] = MONO_NEVER;
+    s->old_alert_at = 0;
+    g->notify.flush_phase = phase;
+    return is_between ? FLUSH_EXTRA : FLUSH_REGULAR;
+}
+
 static void run_ticks(struct group *g)
 {
     struct group_schedule *s = &g->schedule;
@@ -259,16 +322,20 @@ static void run_ticks(struct group *g)
         return;
     }
     bool is_regular = group_next_tick(g) <= now;
+    if (!is_regular && s->due[TICK_RECORD] <= now) {
+        s->due[TICK_RECORD] = add_saturated(now, g->notify.group_interval);
+        arm(g);
+        group_flush(g, FLUSH_RECORD, env_now(env_of(g)));
+        return;
+    }
     bool was_muted = s->due[TICK_UNMUTE] != MONO_NEVER;
     s->due[TICK_UNMUTE] = MONO_NEVER;
     if (!is_regular && s->due[TICK_CONFIRM] > now && !has_been_unmuted(g)) {
         arm(g);
         return;
     }
-    if (is_regular) {
-        s->due[TICK_REGULAR] = add_saturated(now, g->notify.group_interval);
-        g->notify.flush_phase = env_now(env_of(g));
-    }
+    time_ns tick = flush_tick(g);
+    enum group_flush_kind kind = is_regular ? advance_regular_tick(g) : FLUSH_EXTRA;
     if (s->due[TICK_PEER_PHASE] <= now)
         s->due[TICK_PEER_PHASE] = MONO_NEVER;
     if (s->state == GROUP_WAITING)
@@ -279,7 +346,7 @@ static void run_ticks(struct group *g)
     await_confirmation(g);
     arm(g);
     if (!g->rerouted || rerouted_tick(g->rerouted))
-        group_flush(g);
+        group_flush(g, kind, tick);
 }
 
 static void on_ready(void *owner)

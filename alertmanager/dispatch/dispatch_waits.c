@@ -84,6 +84,7 @@ static struct group *primary_of(const struct group *g)
 // A "firing" notification that the primary group owes to at least one destination.
 struct debt {
     bool exists;
+    bool is_imminent;   // it will exist after group_wait
     time_ns changed_at; // when the alert last began to fire
     time_ns not_before; // the debt is no older than this, since a notification was accepted then
 };
@@ -94,9 +95,13 @@ static struct debt debt_of(const struct group *primary, uint64_t hash)
     for (size_t i = 0; primary && i < primary->notify.integration_count; i++) {
         const struct ledger_record *r = group_record(primary, i);
         const struct ledger_episode *e = r ? ledger_episode(r, hash) : NULL;
-        if (e && episode_owes_firing(e))
-            debt = (struct debt){true, MAX(debt.changed_at, e->at),
-                                 MIN(debt.not_before, MIN(e->at, r->last.sent_at))};
+        if (e && episode_awaits_flush(e)) {
+            debt.is_imminent = true;
+        } else if (e && episode_owes_firing(e)) {
+            debt.exists = true;
+            debt.changed_at = MAX(debt.changed_at, e->at);
+            debt.not_before = MIN(debt.not_before, MIN(e->at, r->last.sent_at));
+        }
     }
     return debt;
 }
@@ -194,7 +199,8 @@ bool waits_need(const struct group *g, uint64_t hash)
 {
     enum wait_state state =
         waits_get(waits_find(g->dispatcher->opt.ledger, &g->notify), hash).state;
-    return state == WAIT_RUNNING || state == WAIT_PAUSED || debt_of(primary_of(g), hash).exists;
+    struct debt debt = debt_of(primary_of(g), hash);
+    return state == WAIT_RUNNING || state == WAIT_PAUSED || debt.exists || debt.is_imminent;
 }
 
 struct wait group_wait_of(const struct group *g, const struct labels *labels)

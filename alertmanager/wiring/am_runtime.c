@@ -150,6 +150,7 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .ledger = &am->ledger,
         .acks = am->acks,
         .start_at = add_saturated(am->started_mono, am->opt.dispatch_start_delay),
+        .old_alerts_skip_wait = am->opt.dispatch_old_alerts_skip_wait,
         .is_safe_mode = am->opt.safe_mode != SAFE_MODE_OFF,
         .stats = &am->delivery.dispatch_stats,
         .on_flush_failed = on_flush_failed,

@@ -74,6 +74,9 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
         F("dispatch.start-delay", FLAG_DUR, dispatch_start_delay, "0s",
           "Minimum time between the start and the first notification; set it to the rule "
           "evaluators' resend delay."),
+        F("dispatch.old-alerts-skip-wait", FLAG_BOOL, dispatch_old_alerts_skip_wait, NULL,
+          "Notify a new group at once if an alert's startsAt is older than group_wait, as upstream "
+          "does. An inhibiting alert may then arrive too late."),
         F("dispatch.give-up-after", FLAG_DUR, dispatch_give_up_after, "1h",
           "How long after an alert has resolved its undelivered firing notification is retried."),
         F("history.retention", FLAG_DUR, history_retention, "30d",

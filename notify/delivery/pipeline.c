@@ -18,6 +18,7 @@ struct flush {
     struct pipeline *pipeline;
     struct notify_group *group;
     time_ns tick;
+    bool only_records;
     flush_done_fn *on_done;
     void *owner;
 
@@ -190,7 +191,7 @@ static void open_records(struct flush *f)
         f->parts[i].record = ledger_open(ledger, group->group_key, group->integrations[i]);
     for (size_t i = 0; i < f->part_count; i++) {
         bool has_entry = ledger_sync(f->parts[i].record, group);
-        if (log->count && f->alerts.count > 0)
+        if (log->count && !f->only_records && f->alerts.count > 0)
             log->count(log->owner, has_entry);
     }
     for (size_t i = 0; i < f->part_count && group->choose_record; i++)
@@ -221,6 +222,13 @@ static void start_deliveries(struct flush *f)
     }
 }
 
+static void record_debts(struct flush *f)
+{
+    open_records(f);
+    for (size_t i = 0; i < f->part_count; i++)
+        plan_owe_early(take(&f->parts[i].record), &f->alerts);
+}
+
 static void on_slice(void *owner)
 {
     struct flush *f = owner;
@@ -229,18 +237,22 @@ static void on_slice(void *owner)
         f->group->collect(f->group, env_now(p->opt.env), &f->alerts);
         span_set_int(f->span, "alerting.alerts.count", f->alerts.count);
     }
-    if (!mute_alerts(p, f->group, f->tick, &f->alerts, &f->muting, p->opt.suppressed)) {
+    uint64_t *suppressed = f->only_records ? NULL : p->opt.suppressed;
+    if (!mute_alerts(p, f->group, f->tick, &f->alerts, &f->muting, suppressed)) {
         env_timer_after(p->opt.env, &f->timer, 0);
         return;
     }
-    start_deliveries(f);
+    if (f->only_records)
+        record_debts(f);
+    else
+        start_deliveries(f);
     f->group->release(f->group, &f->alerts);
     if (f->parts_open == 0)
         flush_end(f);
 }
 
-struct flush *pipeline_flush_start(struct pipeline *p, struct notify_group *group, time_ns tick,
-                                   flush_done_fn *on_done, void *owner)
+static struct flush *flush_new(struct pipeline *p, struct notify_group *group, time_ns tick,
+                               flush_done_fn *on_done, void *owner)
 {
     struct flush *f = mem_zalloc(sizeof(*f) + group->integration_count * sizeof(f->parts[0]));
     *f = (struct flush){
@@ -252,10 +264,25 @@ struct flush *pipeline_flush_start(struct pipeline *p, struct notify_group *grou
         .errors = {.max = ERR_TEXT_BYTES},
         .part_count = group->integration_count,
     };
-    if (p->opt.observer.begin_span)
-        begin_spans(f);
     timer_init(&f->timer, on_slice, f);
     env_timer_after(p->opt.env, &f->timer, 0);
+    return f;
+}
+
+struct flush *pipeline_flush_start(struct pipeline *p, struct notify_group *group, time_ns tick,
+                                   flush_done_fn *on_done, void *owner)
+{
+    struct flush *f = flush_new(p, group, tick, on_done, owner);
+    if (p->opt.observer.begin_span)
+        begin_spans(f);
+    return f;
+}
+
+struct flush *pipeline_record_start(struct pipeline *p, struct notify_group *group, time_ns tick,
+                                    flush_done_fn *on_done, void *owner)
+{
+    struct flush *f = flush_new(p, group, tick, on_done, owner);
+    f->only_records = true;
     return f;
 }
 

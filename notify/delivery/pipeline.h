@@ -79,6 +79,10 @@ typedef void flush_done_fn(void *owner, const struct err *err);
 // pipeline_flush_time.
 struct flush *pipeline_flush_start(struct pipeline *p, struct notify_group *group, time_ns tick,
                                    flush_done_fn *on_done, void *owner);
+// Starts a flush that sends nothing. "Firing" becomes owed for the alerts that fire unmuted, unless
+// the next flush finds them muted.
+struct flush *pipeline_record_start(struct pipeline *p, struct notify_group *group, time_ns tick,
+                                    flush_done_fn *on_done, void *owner);
 // Returns true while the flush has not yet recorded its alerts in the ledger.
 bool pipeline_flush_is_muting(const struct flush *f);
 // Ends a flush at once, without on_done. A request that was written may still arrive.

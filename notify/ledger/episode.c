@@ -121,6 +121,17 @@ static void observe_firing(struct ledger_episode *e, const struct notify_alert *
     }
 }
 
+void episode_owe_early(struct ledger_episode *e, const struct notify_alert *a, time_ns now)
+{
+    e->is_early |= !episode_owes_firing(e);
+    observe_firing(e, a, now);
+}
+
+bool episode_awaits_flush(const struct ledger_episode *e)
+{
+    return e->state == EPISODE_OWED && e->is_early;
+}
+
 static enum episode_state state_after_resolution(const struct ledger_episode *e,
                                                  const struct notify_alert *a,
                                                  const struct episode_policy *policy, time_ns now)
@@ -189,7 +200,9 @@ bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
                                                    resolved_for > policy->resolved_owed_max;
     e->at = MIN(e->at, now); // the wall clock may have been set back
     bool was_sent = a->is_resolved && e->origin == ORIGIN_RELISTED;
-    if (episode_owes_firing(e) && (is_too_old || was_sent || a->mute == MUTE_SILENCED))
+    bool is_cancelled = e->is_early ? a->mute != MUTE_NONE : a->mute == MUTE_SILENCED;
+    e->is_early = false;
+    if (episode_owes_firing(e) && (is_too_old || was_sent || is_cancelled))
         episode_cancel_firing(e);
     if (a->is_resolved && a->due_at && resolved_for <= policy->firing_owed_max)
         owe_late_firing(e, a, now);

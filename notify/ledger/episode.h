@@ -17,6 +17,7 @@
 // OWED_RESOLVED, and "shown" is SENT, OPEN, RESOLVING or SUPPRESSED.
 //
 //      state        a flush sees the alert                            result
+// E0   owed early   muted                                             nothing is owed; next row
 // E1   owed         silenced, or resolved too long ago or when sent   nothing is owed; next row
 // E2   resolved     firing, by a copy older than the resolution       unchanged
 // E3   SENT         firing again, after an acknowledged episode       OWED
@@ -78,7 +79,8 @@ struct ledger_episode {
     enum episode_state state : 8;
     enum episode_origin origin : 8;
     // While "firing" is owed: an earlier request may have delivered the alert already.
-    bool may_be_open;
+    bool may_be_open : 1;
+    bool is_early : 1; // see episode_owe_early
 };
 
 struct episode_policy {
@@ -99,6 +101,11 @@ bool episode_is_sent(const struct ledger_episode *e, const struct notify_alert *
 // notification was too old and is given up.
 bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
                      const struct episode_policy *policy, time_ns now);
+
+// Makes "firing" owed for a firing alert before its group's first flush. episode_awaits_flush
+// returns true from then until a flush sees the alert.
+void episode_owe_early(struct ledger_episode *e, const struct notify_alert *a, time_ns now);
+bool episode_awaits_flush(const struct ledger_episode *e);
 
 void episode_cancel_firing(struct ledger_episode *e); // requires episode_owes_firing
 

@@ -9,7 +9,13 @@
 #define EPISODE_BYTES_MIN 12
 
 enum { HAS_INTENT = 1, IS_FIRING = 2 };
-enum { STATE_BITS = 0x0f, ORIGIN_SHIFT = 4, ORIGIN_BITS = 0x03, MAY_BE_OPEN = 0x40 };
+enum {
+    STATE_BITS = 0x0f,
+    ORIGIN_SHIFT = 4,
+    ORIGIN_BITS = 0x03,
+    MAY_BE_OPEN = 0x40,
+    IS_EARLY = 0x80
+};
 
 static void put_text(struct buf *out, str text)
 {
@@ -63,7 +69,8 @@ void ledger_episode_put(struct buf *out, struct ledger_episode *previous,
 {
     put_u64(out, e->hash);
     buf_put_c(out,
-              (char)(e->state | e->origin << ORIGIN_SHIFT | (e->may_be_open ? MAY_BE_OPEN : 0)));
+              (char)(e->state | e->origin << ORIGIN_SHIFT | (e->may_be_open ? MAY_BE_OPEN : 0) |
+                     (episode_awaits_flush(e) ? IS_EARLY : 0)));
     put_difference(out, e->starts_at, previous->starts_at);
     put_difference(out, e->at, previous->at);
     put_difference(out, e->seen_s, previous->seen_s);
@@ -86,6 +93,7 @@ bool ledger_episode_read(struct cursor *c, struct ledger_episode *previous)
     e->state = (enum episode_state)state;
     e->origin = (enum episode_origin)origin;
     e->may_be_open = bits & MAY_BE_OPEN;
+    e->is_early = bits & IS_EARLY;
     return !c->failed;
 }
 

@@ -146,7 +146,7 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
             plan.remind_at = MAX(plan.remind_at, a->due_at);
         }
         plan.acknowledged_count += a->is_acknowledged;
-        if (e->state != before.state) {
+        if (e->state != before.state || episode_awaits_flush(&before)) {
             plan.has_changed = true;
             r->is_log_stale |= e->state == EPISODE_CLOSED || e->state == EPISODE_SUPPRESSED;
         }
@@ -162,6 +162,22 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
     plan.reason = find_reason(in, &plan, may_repeat);
     r->is_log_stale |= needs_renewed_entry(in, &plan);
     return plan;
+}
+
+void plan_owe_early(struct ledger_record *r, const struct notify_alerts *alerts)
+{
+    time_ns now = env_now(r->ledger->opt.env);
+    struct ledger_edit edit = {.record = r};
+    for (size_t i = 0; i < alerts->count; i++) {
+        const struct notify_alert *a = &alerts->items[i];
+        if (a->is_resolved || a->only_for)
+            continue;
+        struct ledger_episode *e = ledger_edit(&edit, a->hash);
+        episode_owe_early(e, a, now);
+        e->seen_s = ledger_seconds(now);
+    }
+    ledger_edit_end(&edit);
+    ledger_changed(r);
 }
 
 // Moves the alerts with roles up to `last` to the front of items[from…]; returns where they end.

@@ -27,6 +27,9 @@ struct plan {
 // Updates the record's episodes from the alerts, muted ones included, and sets the alerts' roles.
 struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts);
 
+void plan_owe_early(struct ledger_record *r,
+                    const struct notify_alerts *alerts); // episode_owe_early
+
 size_t plan_firing_count(const struct plan *plan);   // alerts that the notification shows as firing
 size_t plan_resolved_count(const struct plan *plan); // alerts that it shows as resolved
 bool plan_is_repeat_due(const struct plan_input *in);

@@ -65,7 +65,7 @@ static void group_wait_counts_from_the_arrival(void **state)
     run_until(&w, 2.5);
     check_told(&w, "2.0: 1 2; ");
     run_until(&w, 20);
-    check_told(&w, "14.0: 1 2; "); // the first tick more than 10 s later
+    check_told(&w, "12.0: 1 2; "); // the ticks count from the arrival
     world_done(&w);
 }
 
@@ -490,7 +490,7 @@ static void a_group_built_late_falls_in_with_the_peers(void **state)
         struct world w;
         world_init(&w);
         w.has_peers = is_clustered;
-        put(&w, "n=1", -60, 1000);
+        put(&w, "n=1", 0, 1000);
         run_until(&w, 3);
         reload(&w); // its group is flushed at once; the peers' ticks count from the last message
         run_until(&w, 3.5);

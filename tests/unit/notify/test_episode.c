@@ -19,6 +19,8 @@
 static const struct {
     const char *row, *before, *input, *after;
 } CASES[] = {
+    {"E0", "OWED s10 t20 early", "fires s10 t20 inhibited", "NONE MUTED"},
+    {"E0: unmuted", "OWED s10 t20 early", "resolved s10 t90", "OWED_RESOLVED s10 t20 LATE_FIRING"},
     {"E1", "OWED s10 t20", "fires s10 t20 silenced", "NONE MUTED"},
     {"E1: too old", "OWED s10 t20", "resolved s10 t30", "UNSENT s10 t30 RESOLVED given-up"},
     {"E1: sent before", "OWED s10 t20 relisted open", "resolved s10 t90",
@@ -138,7 +140,8 @@ static struct ledger_episode episode_of(const char *text)
                                    .seen_s = 30,
                                    .state = choice(text, STATES, ARRAY_LEN(STATES)),
                                    .origin = choice(text, ORIGINS, ARRAY_LEN(ORIGINS)),
-                                   .may_be_open = has_word(text, "open")};
+                                   .may_be_open = has_word(text, "open"),
+                                   .is_early = has_word(text, "early")};
 }
 
 static struct notify_alert alert_of(const char *text)

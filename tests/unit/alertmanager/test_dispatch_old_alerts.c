@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+// Alerts whose startsAt is older than group_wait when they open a group.
+#include "tests/unit/alertmanager/dispatch_world.h"
+
+#define ROUTE(more) "route: {receiver: r, group_wait: 3s, group_interval: 10s" more "}\n" RECEIVERS
+#define INHIBITING  ROUTE("") "inhibit_rules: [{source_matchers: [n=2], target_matchers: [n=1]}]"
+
+// An old alert that fires for one second.
+static void put_event(struct world *w, const char *pairs, double at)
+{
+    run_until(w, at);
+    put(w, pairs, at - 30, at + 100);
+    run_until(w, at + 1);
+    put(w, pairs, at - 30, at + 1);
+}
+
+static void check_until(struct world *w, double seconds, const char *notified)
+{
+    run_until(w, seconds);
+    check_told(w, notified);
+    world_done(w);
+}
+
+static void it_is_notified_although_it_ends_within_group_wait(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTE(""), 0);
+    put_event(&w, "n=1", 0);
+    check_until(&w, 30, "3.0: 1; 3.0: -1; ");
+}
+
+static void a_reload_keeps_the_debt_and_the_wait(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTE(""), 0);
+    put_event(&w, "n=1", 0);
+    reload(&w);
+    check_until(&w, 30, "3.0: 1; 3.0: -1; ");
+}
+
+static void a_recent_alert_that_ends_within_group_wait_is_not_notified(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTE(""), 0);
+    put(&w, "n=1", -2, 1);
+    check_until(&w, 30, "");
+}
+
+static void later_flushes_count_from_its_arrival(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTE(""), 0);
+    put(&w, "n=1", -30, 5);
+    put(&w, "n=2", -30, 15);
+    check_until(&w, 30, "3.0: 1 2; 10.0: -1 2; 20.0: -2; ");
+}
+
+static void an_inhibition_during_group_wait_cancels_the_debt(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, INHIBITING, 0);
+    put_event(&w, "n=1", 0);
+    put(&w, "n=2", 1, 5);
+    check_until(&w, 30, "3.0: 2; 10.0: -2; ");
+}
+
+static void nothing_is_owed_if_it_arrives_inhibited(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w,
+                    "route: {receiver: r, group_by: [n], group_wait: 3s}\n" RECEIVERS
+                    "inhibit_rules: [{source_matchers: [n=2], target_matchers: [n=1]}]",
+                    0);
+    put(&w, "n=2", 0, 2);
+    put_event(&w, "n=1", 0);
+    check_until(&w, 30, "");
+}
+
+static void an_escalation_owes_nothing(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTE(", routes: [{receiver: q, escalation: true}]"), 0);
+    put_event(&w, "n=1", 0);
+    check_until(&w, 30, "");
+}
+
+static void a_flag_skips_the_wait(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTE(""), 0);
+    w.options.old_alerts_skip_wait = true;
+    reload(&w);
+    put_event(&w, "n=1", 0);
+    check_until(&w, 30, "0.0: 1; 10.0: -1; ");
+}
+
+int test_dispatch_old_alerts(void)
+{
+    static const struct CMUnitTest tests[] = {
+        cmocka_unit_test(it_is_notified_although_it_ends_within_group_wait),
+        cmocka_unit_test(a_reload_keeps_the_debt_and_the_wait),
+        cmocka_unit_test(a_recent_alert_that_ends_within_group_wait_is_not_notified),
+        cmocka_unit_test(later_flushes_count_from_its_arrival),
+        cmocka_unit_test(an_inhibition_during_group_wait_cancels_the_debt),
+        cmocka_unit_test(nothing_is_owed_if_it_arrives_inhibited),
+        cmocka_unit_test(an_escalation_owes_nothing),
+        cmocka_unit_test(a_flag_skips_the_wait),
+    };
+    return run_group("dispatch_old_alerts", tests);
+}
