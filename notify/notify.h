@@ -295,6 +295,9 @@ struct notify_message {
 // Keeps at most alerts_max alerts (0: all), chosen by role. Their order does not change.
 void notify_message_shorten(struct notify_message *m, size_t alerts_max);
 
+// The longest that a destination can delay a retry, whatever its Retry-After says.
+#define RETRY_AFTER_MAX DUR_MINUTES(1)
+
 struct notify_result {
     bool is_delivered;
     bool may_retry;       // failed, but another attempt may succeed

@@ -159,7 +159,9 @@ static void on_failed(struct delivery *d, const struct notify_result *result)
         record_no_response(d);
     dur_ns pause =
         retry_pause(env, retries->count - retries->reductions - 1, now - d->attempt.started_at);
-    mono_ns retry_at = add_saturated(now, MAX(pause, result->retry_after));
+    if (result->retry_after > 0)
+        pause = MIN(MAX(pause, result->retry_after), RETRY_AFTER_MAX);
+    mono_ns retry_at = now + pause;
     if (should_reduce(d, result, retry_at) && reduce(d)) {
         d->opt.deadline = MAX(d->opt.deadline, now + FLUSH_TIME_MIN);
         try_again(d, now);

@@ -43,12 +43,24 @@ static str avatar_url(struct notify_attempt *a)
     return S("");
 }
 
+// Returns the wait that a 429 asks for, or 0. The URL that Discord hands out has no API version and
+// gets version 6, whose Retry-After counts milliseconds. Its body has used both units: a number
+// that is too large for seconds is taken for milliseconds.
+static double retry_seconds(struct notify_attempt *a, const struct http_response *response)
+{
+    double wait =
+        json_number(json_get(json_parse(response->body, true, a->mem, NULL), S("retry_after")));
+    if (wait > dur_to_seconds(RETRY_AFTER_MAX) && !str_contains(a->url, S("/api/v")))
+        return wait / 1000;
+    str reset =
+        http_header_find(response->headers, response->header_count, S("X-RateLimit-Reset-After"));
+    return wait > 0 || str_to_f64(reset, &wait) ? wait : 0;
+}
+
 static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
-    struct err err = ERR_INIT;
     if (response->status == 429)
-        attempt_retry_after(a, json_number(json_get(json_parse(response->body, true, a->mem, &err),
-                                                    S("retry_after"))));
+        attempt_retry_after(a, retry_seconds(a, response));
     attempt_judge_plain(a, response);
 }
 

@@ -346,7 +346,7 @@ void attempt_fail_too_large(struct notify_attempt *a)
 
 void attempt_retry_after(struct notify_attempt *a, double seconds)
 {
-    a->retry_after = MAX(a->retry_after, notify_retry_after_seconds(seconds));
+    a->retry_after = notify_retry_after_seconds(seconds) ?: a->retry_after;
 }
 
 void attempt_judge(struct notify_attempt *a, const struct retrier *r,

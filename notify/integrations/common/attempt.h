@@ -43,6 +43,7 @@ struct notify_attempt {
     struct texts texts;         // for rendering, e.g. text_main(&a->texts, "text", conf->text)
     struct err err;             // the first failure
     struct buf body;            // the request body being built; in mem
+    str url;                    // the last request's, without a password
     void *state;                // the integration's own state between its requests; in mem
 
     // Key-value pairs, such as a Slack message's ID, that are stored in the notification log for
@@ -64,7 +65,7 @@ struct notify_attempt {
     struct secrets secrets; // those read or sent so far; masked in errors and recorded responses
     // The last request's settings; their secrets join `secrets` when needed.
     const struct httpconf *http;
-    str method, url, prefix;
+    str method, prefix;
     bool is_url_shown;
     dur_ns retry_after;      // the wait that the last response asked for
     bool is_begun;           // begin() has returned
@@ -154,8 +155,7 @@ void attempt_succeed(struct notify_attempt *a);
 void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum notify_failure why);
 // Fails with a->err before any request, because the message cannot be built with so many alerts.
 void attempt_fail_too_large(struct notify_attempt *a);
-// Sets the retry delay from a value in the response's body, unless the Retry-After header asked for
-// a longer one.
+// Replaces the delay of the Retry-After header by the service's own value, if that is positive.
 void attempt_retry_after(struct notify_attempt *a, double seconds);
 // Ends the attempt according to the status (retrier.h). The error gets `prefix`, such as `channel
 // "x"`, unless that is empty.

@@ -23,7 +23,6 @@ enum notify_failure notify_failure_of_status(int status);
 
 // notify_retry_after returns a response's Retry-After, given in seconds or as a date (RFC 9110
 // §10.2.3), but at most RETRY_AFTER_MAX. It returns 0 if there is none.
-#define RETRY_AFTER_MAX DUR_HOURS(1)
 dur_ns notify_retry_after(const struct http_response *response, time_ns now);
 // Like notify_retry_after, for a number of seconds from a response's body.
 dur_ns notify_retry_after_seconds(double seconds);

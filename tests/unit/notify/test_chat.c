@@ -417,6 +417,31 @@ static void a_discord_url_is_read_at_each_attempt(void **state)
     attempt_rig_done(&r);
 }
 
+static void discords_wait_is_read_in_its_unit(UNUSED void **state)
+{
+    static const struct {
+        const char *url, *header, *value, *body;
+        dur_ns wait;
+    } CASES[] = {
+        {"http://d/api/webhooks/1", "Retry-After", "1500", "{\"retry_after\":1.5}", DUR_MS(1500)},
+        {"http://d/api/webhooks/1", "Retry-After", "1500", "{\"retry_after\":1500}", DUR_MS(1500)},
+        {"http://d/api/webhooks/1", "X-RateLimit-Reset-After", "2", "", DUR_SECONDS(2)},
+        {"http://d/api/webhooks/1", "Retry-After", "3600", "error code: 1015", DUR_MINUTES(1)},
+        {"http://d/api/v10/webhooks/1", "Retry-After", "90", "{\"retry_after\":90}",
+         DUR_MINUTES(1)},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        struct attempt_rig r;
+        struct discord_conf conf = discord();
+        conf.webhook_url.text = str_c(CASES[i].url);
+        attempt_rig_init(&r, &DISCORD_OPS, &conf);
+        attempt_rig_start(&r);
+        attempt_rig_answer_with(&r, 429, CASES[i].header, CASES[i].value, CASES[i].body);
+        assert_int_equal(r.result.retry_after, CASES[i].wait);
+        attempt_rig_done(&r);
+    }
+}
+
 int test_chat(void)
 {
     const struct CMUnitTest tests[] = {
@@ -435,6 +460,7 @@ int test_chat(void)
         cmocka_unit_test(rocketchat_tokens_are_read_at_each_attempt),
         cmocka_unit_test(a_discord_picture_without_a_good_url_is_left_out),
         cmocka_unit_test(a_discord_url_is_read_at_each_attempt),
+        cmocka_unit_test(discords_wait_is_read_in_its_unit),
     };
     return run_group("chat", tests);
 }

@@ -52,18 +52,19 @@ static void busy_services_say_how_long(void **state)
         const char *value;
         dur_ns want;
     } cases[] = {
-        {429, "120", DUR_SECONDS(120)},
+        {429, "45", DUR_SECONDS(45)},
+        {429, "61", DUR_MINUTES(1)},
         {503, "0", 0},
         {503, "86400", RETRY_AFTER_MAX},
         {503, "18446744073709551615", RETRY_AFTER_MAX},
         {429, "Wed, 21 Oct 2026 07:28:07 GMT", DUR_SECONDS(7)},
-        {503, "Wednesday, 21-Oct-26 07:30:00 GMT", DUR_SECONDS(120)},
+        {503, "Wednesday, 21-Oct-26 07:28:45 GMT", DUR_SECONDS(45)},
         {503, "Wed Oct 21 07:28:01 2026", DUR_SECONDS(1)},
         {503, "Wed, 21 Oct 2026 07:27:00 GMT", 0}, // it is over
         {503, "Thu, 22 Oct 2026 07:28:00 GMT", RETRY_AFTER_MAX},
         {503, "soon", 0},
         {503, "-1", 0},
-        {200, "120", DUR_SECONDS(120)}, // some refuse with a good status
+        {200, "45", DUR_SECONDS(45)}, // some refuse with a good status
     };
     const time_ns now = DUR_SECONDS(unix_from_civil(2026, 10, 21, 7, 28, 0));
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
