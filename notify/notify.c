@@ -69,7 +69,7 @@ void notify_message_shorten(struct notify_message *m, size_t alerts_max)
             room[a->role]--;
             kept[count++] = *a;
         } else {
-            m->has_truncated_firing |= !a->is_resolved;
+            m->is_firing |= !a->is_resolved;
         }
     }
     m->truncated_count += m->alert_count - count;

@@ -38,9 +38,8 @@ enum notify_role {
     ROLE_NEW_FIRING,
     ROLE_LATE_FIRING, // it resolved before "firing" was delivered, so it is shown as firing
     ROLE_NEW_RESOLVED,
-    ROLE_FIRING, // the destination already knows that it fires
-    // The destination never got it as firing; it is listed, but causes no notification.
-    ROLE_RESOLVED,
+    ROLE_FIRING,   // the destination already shows it as firing
+    ROLE_RESOLVED, // no flush saw it firing, so it is only mentioned as resolved
     // The remaining roles do not appear in the notification.
     ROLE_UNWANTED, // resolved, and send_resolved is off
     ROLE_MUTED,
@@ -271,9 +270,9 @@ struct notify_message {
     struct notify_group *group;
     const struct notify_alert *alerts; // without the resolved ones where send_resolved is off
     size_t alert_count;
-    size_t truncated_count;    // alerts that notify_message_shorten has left out
-    bool has_truncated_firing; // a firing alert was left out, so the status is "firing" regardless
-    bool is_plain;             // the destination has rejected the templates' texts; see texts.h
+    size_t truncated_count; // alerts that notify_message_shorten has left out
+    bool is_firing; // the group fires, so the status is "firing" even if no listed alert does
+    bool is_plain;  // the destination has rejected the templates' texts; see texts.h
     enum notify_reason reason;
     str fallback_reason; // empty unless the group is a fallback
     // The idempotency key, 32 hexadecimal digits. Every attempt to send this notification has the

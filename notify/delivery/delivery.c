@@ -10,16 +10,14 @@
 // The most waits for the disk before one attempt. A second wait is needed if the alerts changed
 // during the first.
 #define INTENT_WAITS_MAX 2
-// The most consecutive requests of a peer that a delivery waits for. A backlog takes two: "firing"
-// and then "resolved".
+// The most consecutive requests of a peer that a delivery waits for.
 #define PEER_REQUESTS_MAX 2
 // After a pause of this process, a delivery queries the peers again, but at most this many times. A
 // process that is short of CPU pauses constantly, and would otherwise never send.
 #define PAUSES_MAX 2
 
-#define NEW_FIRING_ROLES   (ROLE_BIT(ROLE_NEW_FIRING) | ROLE_BIT(ROLE_LATE_FIRING))
-#define FIRING_ROLES       (NEW_FIRING_ROLES | ROLE_BIT(ROLE_FIRING))
-#define NEW_RESOLVED_ROLES (ROLE_BIT(ROLE_NEW_RESOLVED) | ROLE_BIT(ROLE_LATE_FIRING))
+#define NEW_FIRING_ROLES (ROLE_BIT(ROLE_NEW_FIRING) | ROLE_BIT(ROLE_LATE_FIRING))
+#define FIRING_ROLES     (NEW_FIRING_ROLES | ROLE_BIT(ROLE_FIRING))
 
 struct step {
     enum delivery_state state;
@@ -401,7 +399,7 @@ static void on_timer(void *owner)
 }
 
 // Restarts the wait for a peer's claim. The peer has just completed one request, and may have
-// another to send, such as "resolved" after "firing".
+// another to send, such as a further part.
 static void await_next_request(struct delivery *d)
 {
     mono_ns now = env_mono(delivery_env(d));
@@ -525,9 +523,10 @@ struct delivery *delivery_start(const struct delivery_options *opt, struct notif
         return NULL;
     struct delivery *d = delivery_new(opt, alerts);
     if (pipeline_stale_send_window(opt->pipeline) > 0)
-        delivery_set_scope(d, alerts, FIRING_ROLES, NEW_RESOLVED_ROLES | ROLE_BIT(ROLE_OMITTED));
+        delivery_set_scope(d, alerts, FIRING_ROLES,
+                           ROLE_BIT(ROLE_NEW_RESOLVED) | ROLE_BIT(ROLE_OMITTED));
     else
-        delivery_set_scope(d, alerts, NEW_FIRING_ROLES, NEW_RESOLVED_ROLES);
+        delivery_set_scope(d, alerts, NEW_FIRING_ROLES, ROLE_BIT(ROLE_NEW_RESOLVED));
     d->scope.is_repeat = plan_is_repeat_due(&in);
     d->scope.remind_at = plan.remind_at;
     take_step(d, step_before_plan(d, env_mono(delivery_env(d))));

@@ -41,9 +41,7 @@ static void try_again(struct delivery *d, mono_ns at)
 
 // ---- success -----------------------------------------------------------------------------------
 
-// Called when a delivered notification is in the log. If more is owed, the next notification starts
-// at once. That is the case for alerts that were shown as firing although they have resolved, and
-// for changes that did not fit.
+// Called when a delivered notification is in the log. Changes that did not fit follow at once.
 static void on_logged(void *owner, const struct err *err)
 {
     struct delivery *d = owner;
@@ -80,8 +78,7 @@ static void on_delivered(struct delivery *d, const struct notify_result *result)
     claim_delivered(&d->claim);
     plan_delivered(&in, &d->attempt.plan, &d->attempt.alerts, result);
     ledger_intent_end(in.record);
-    delivery_set_scope(d, &d->attempt.alerts, 0,
-                       ROLE_BIT(ROLE_LATE_FIRING) | ROLE_BIT(ROLE_DEFERRED));
+    delivery_set_scope(d, &d->attempt.alerts, 0, ROLE_BIT(ROLE_DEFERRED));
     d->write = ledger_log_notification(in.record, in.group, on_logged, d);
     delivery_enter(d, LOGGING, MONO_NEVER);
     delivery_record_changed(in.record);
@@ -348,7 +345,7 @@ static void skip_rejected(struct delivery *d, struct notify_message *m)
     size_t count = 0;
     for (size_t i = 0; i < m->alert_count; i++) {
         if (i - count < skipped.alert_count && skipped.alerts[i - count].hash == m->alerts[i].hash)
-            m->has_truncated_firing |= !m->alerts[i].is_resolved;
+            m->is_firing |= !m->alerts[i].is_resolved;
         else
             kept[count++] = m->alerts[i];
     }
@@ -379,6 +376,7 @@ void delivery_attempt_start(struct delivery *d)
         .alerts = a->alerts.items,
         .alert_count = plan_arrange(&a->alerts),
         .is_plain = d->retries.reduction.is_plain,
+        .is_firing = a->plan.is_firing,
         .reason = a->plan.reason,
         .fallback_reason = fallback_reason(d),
         .route_labels = a->route_labels,

@@ -260,7 +260,7 @@ static bool put_for_each_alert(struct notify_attempt *a, struct json_writer *w,
         struct notify_message one = a->message;
         one.alerts = &shown.alerts[i];
         one.alert_count = 1;
-        one.has_truncated_firing = false;
+        one.is_firing = false;
         const struct texts t = {a->integration, &one, notify_data(a->integration, &one, 1)};
         yaml_each (k, blocks)
             has_content |= put_block(&t, w, blocks->items[k]);

@@ -172,6 +172,7 @@ static void observe_resolved(struct ledger_episode *e, const struct notify_alert
             (e->state == EPISODE_SENT && is_outdated_resolution(e, a)))
             return;
         e->state = state_after_resolution(e, a, policy, now);
+        e->is_unlisted &= e->state != EPISODE_CLOSED;
         break;
     }
     e->at = MIN(MAX(e->at, a->changed_at), now);
@@ -220,8 +221,8 @@ enum notify_role episode_role(const struct ledger_episode *e, const struct notif
     bool is_resolution_due = is_resolved && e->state == EPISODE_RESOLVING;
     bool must_close =
         is_resolution_due || (is_resolved && episode_owes_firing(e) && e->may_be_open);
-    if (a->mute != MUTE_NONE && !(must_close && policy->send_resolved_when_muted))
-        return ROLE_MUTED;
+    if (a->mute != MUTE_NONE)
+        return must_close && policy->send_resolved_when_muted ? ROLE_NEW_RESOLVED : ROLE_MUTED;
     if (episode_owes_firing(e))
         return a->is_resolved ? ROLE_LATE_FIRING : ROLE_NEW_FIRING;
     if (e->state == EPISODE_SENT && !a->is_resolved)
@@ -231,7 +232,8 @@ enum notify_role episode_role(const struct ledger_episode *e, const struct notif
     if (!policy->send_resolved)
         return ROLE_UNWANTED;
     if (is_resolution_due)
-        return ROLE_NEW_RESOLVED;
+        return e->at > MAX(a->changed_at, policy->late_firing_since) ? ROLE_FIRING
+                                                                     : ROLE_NEW_RESOLVED;
     bool is_unseen_episode =
         e->state == EPISODE_CLOSED && a->starts_at.t > e->starts_at && a->changed_at > e->at;
     return e->state == EPISODE_UNSENT || is_unseen_episode ? ROLE_RESOLVED : ROLE_OMITTED;
@@ -281,6 +283,7 @@ static void resolved_delivered(struct ledger_episode *e, const struct notify_ale
                                time_ns planned_at)
 {
     if (e->state != EPISODE_SENT || e->at <= planned_at) {
+        e->is_unlisted = a->role == ROLE_RESOLVED && !episode_is_shown(e);
         enter(e, EPISODE_CLOSED, a, planned_at);
         return;
     }
@@ -359,6 +362,8 @@ static bool is_later(const struct ledger_episode *logged, const struct ledger_ep
 static bool replaces(const struct ledger_episode *logged, const struct ledger_episode *e)
 {
     bool is_sent = logged->state == EPISODE_SENT, is_open = logged->state == EPISODE_OPEN;
+    if (logged->state == EPISODE_CLOSED && logged->is_unlisted && episode_is_shown(e))
+        return !episode_owes_firing(e) && logged->at >= e->at;
     switch (e->state) {
     case EPISODE_NONE:
     case EPISODE_UNSENT:
@@ -428,6 +433,7 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
         e->origin = logged.origin;
     if (!episode_owes_firing(e) || logged.starts_at != TIME_UNSET)
         e->starts_at = logged.starts_at;
+    e->is_unlisted = logged.is_unlisted && (e->is_unlisted || !episode_is_shown(e));
     e->state = is_sent && has_resolved ? EPISODE_RESOLVING : logged.state;
     e->at = logged.at;
     e->seen_s = MAX(e->seen_s, logged.seen_s);

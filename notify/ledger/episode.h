@@ -41,7 +41,7 @@
 //      state        a log entry has                                   result
 // E18  any          the alert without an episode                      the current one; next row
 // E19  any          a state that is not older                         that state
-// E20  any          an older state                                    unchanged
+// E20  any          an older state; a mention of what is owed         unchanged
 // E21  owed         (this peer writes the entry)                      OPEN if shown, else omitted
 //
 // Every function here is pure: one per input, without clock, I/O or allocation.
@@ -80,12 +80,15 @@ struct ledger_episode {
     enum episode_origin origin : 8;
     // While "firing" is owed: an earlier request may have delivered the alert already.
     bool may_be_open : 1;
-    bool is_early : 1; // see episode_owe_early
+    bool is_early : 1;    // see episode_owe_early
+    bool is_unlisted : 1; // in EPISODE_CLOSED: it was only mentioned, which settles no peer's debt
 };
 
 struct episode_policy {
     bool send_resolved, send_resolved_when_muted;
     dur_ns firing_owed_max, resolved_owed_max; // both count from the resolution
+    // A resolved alert that was delivered as firing after this time is still listed as firing.
+    time_ns late_firing_since;
 };
 
 bool episode_owes_firing(const struct ledger_episode *e);
@@ -109,7 +112,8 @@ bool episode_awaits_flush(const struct ledger_episode *e);
 
 void episode_cancel_firing(struct ledger_episode *e); // requires episode_owes_firing
 
-// Returns how the next notification lists an alert that has just been observed.
+// Returns how the next notification lists an alert that has just been observed. A muted alert is
+// never listed as firing.
 enum notify_role episode_role(const struct ledger_episode *e, const struct notify_alert *a,
                               const struct episode_policy *policy);
 

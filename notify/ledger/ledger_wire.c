@@ -14,7 +14,8 @@ enum {
     ORIGIN_SHIFT = 4,
     ORIGIN_BITS = 0x03,
     MAY_BE_OPEN = 0x40,
-    IS_EARLY = 0x80
+    IS_EARLY_OR_UNLISTED = 0x80, // the first while "firing" is owed, and otherwise the second
+
 };
 
 static void put_text(struct buf *out, str text)
@@ -67,10 +68,11 @@ struct ledger_episode ledger_episode_first(const struct ledger_notification *las
 void ledger_episode_put(struct buf *out, struct ledger_episode *previous,
                         const struct ledger_episode *e)
 {
+    bool has_last_bit = episode_owes_firing(e) ? e->is_early : e->is_unlisted;
     put_u64(out, e->hash);
     buf_put_c(out,
               (char)(e->state | e->origin << ORIGIN_SHIFT | (e->may_be_open ? MAY_BE_OPEN : 0) |
-                     (episode_awaits_flush(e) ? IS_EARLY : 0)));
+                     (has_last_bit ? IS_EARLY_OR_UNLISTED : 0)));
     put_difference(out, e->starts_at, previous->starts_at);
     put_difference(out, e->at, previous->at);
     put_difference(out, e->seen_s, previous->seen_s);
@@ -93,7 +95,8 @@ bool ledger_episode_read(struct cursor *c, struct ledger_episode *previous)
     e->state = (enum episode_state)state;
     e->origin = (enum episode_origin)origin;
     e->may_be_open = bits & MAY_BE_OPEN;
-    e->is_early = bits & IS_EARLY;
+    e->is_early = episode_owes_firing(e) && bits & IS_EARLY_OR_UNLISTED;
+    e->is_unlisted = !episode_owes_firing(e) && bits & IS_EARLY_OR_UNLISTED;
     return !c->failed;
 }
 

@@ -8,6 +8,9 @@
 #define FLUSH_TO_REQUEST_MAX DUR_SECONDS(1)
 #define TICK_JITTER_MAX      DUR_MS(50)
 #define KEY_BYTES            16
+// A "resolved" right after "firing" can cancel a page before a phone rings. A flush that follows a
+// late "firing" within this time, and within a quarter of group_interval, leaves it to the next.
+#define LATE_FIRING_SHOWN_MIN DUR_SECONDS(30)
 
 size_t plan_firing_count(const struct plan *plan)
 {
@@ -50,16 +53,35 @@ static bool has_open_episode(const struct ledger_record *r)
     return false;
 }
 
+// What decides, besides the roles, whether a notification is due.
+struct findings {
+    bool may_repeat;
+    bool has_muted_firing;     // the destination shows a muted alert, and will get its resolution
+    bool has_usual_resolution; // one that upstream sends too
+    time_ns mentioned_at;      // when the last alert in ROLE_RESOLVED resolved
+};
+
+// Many receivers close an incident when a notification lists no firing alert. Resolutions that
+// upstream does not send therefore wait while the incident is still needed.
+static bool do_resolutions_wait(const struct findings *found)
+{
+    return !found->has_usual_resolution && found->has_muted_firing;
+}
+
 // The reasons and their order are upstream's (DedupStage.needsUpdate).
 static enum notify_reason find_reason(const struct plan_input *in, const struct plan *plan,
-                                      bool may_repeat)
+                                      const struct findings *found)
 {
-    bool is_reminder_due = plan->remind_at > in->record->last.sent_at;
-    if (plan->counts[ROLE_NEW_FIRING] + plan->counts[ROLE_LATE_FIRING] > 0)
+    const uint32_t *n = plan->counts;
+    time_ns sent_at = in->record->last.sent_at;
+    if (n[ROLE_NEW_FIRING] + n[ROLE_LATE_FIRING] > 0)
         return in->record->is_firing ? NOTIFY_NEW_ALERTS : NOTIFY_FIRST;
-    if (plan->counts[ROLE_NEW_RESOLVED] > 0)
-        return plan->counts[ROLE_FIRING] > 0 ? NOTIFY_SOME_RESOLVED : NOTIFY_ALL_RESOLVED;
-    return is_reminder_due || (may_repeat && plan_is_repeat_due(in)) ? NOTIFY_REPEAT : NOTIFY_NONE;
+    if (n[ROLE_FIRING] == 0 && (n[ROLE_NEW_RESOLVED] == 0 || do_resolutions_wait(found)))
+        return NOTIFY_NONE;
+    if (n[ROLE_NEW_RESOLVED] > 0 || found->mentioned_at > sent_at)
+        return plan->is_firing ? NOTIFY_SOME_RESOLVED : NOTIFY_ALL_RESOLVED;
+    bool is_due = plan->remind_at > sent_at || (found->may_repeat && plan_is_repeat_due(in));
+    return is_due ? NOTIFY_REPEAT : NOTIFY_NONE;
 }
 
 static void report_given_up(const struct plan_input *in, size_t count)
@@ -111,22 +133,50 @@ static bool is_left_out(const struct plan_input *in, enum notify_role role)
 
 static bool is_repeated(const struct notify_alert *a)
 {
-    return a->role == ROLE_FIRING && a->evidence != EVIDENCE_UNCONFIRMED && !a->only_for &&
-           !a->is_acknowledged && !a->is_waiting;
+    return a->role == ROLE_FIRING && !a->is_resolved && a->evidence != EVIDENCE_UNCONFIRMED &&
+           !a->only_for && !a->is_acknowledged && !a->is_waiting;
+}
+
+static void count_alert(const struct plan_input *in, const struct notify_alert *a,
+                        const struct ledger_episode *e, struct plan *plan, struct findings *found)
+{
+    plan->counts[a->role]++;
+    plan->acknowledged_count += a->is_acknowledged;
+    if (is_repeated(a)) {
+        found->may_repeat = true;
+        plan->remind_at = MAX(plan->remind_at, a->due_at);
+    } else if (a->role == ROLE_RESOLVED) {
+        found->mentioned_at = MAX(found->mentioned_at, a->changed_at);
+    } else if (a->role == ROLE_NEW_RESOLVED) {
+        found->has_usual_resolution |= a->mute == MUTE_NONE;
+    } else if (a->role == ROLE_MUTED && a->mute != MUTE_NONE && !a->is_resolved &&
+               in->integration->send_resolved_when_muted) {
+        enum episode_state known = episode_logged_state(e);
+        found->has_muted_firing |= known == EPISODE_SENT || known == EPISODE_OPEN;
+    }
+}
+
+static struct episode_policy policy_of(const struct plan_input *in)
+{
+    const struct ledger_options *opt = &in->record->ledger->opt;
+    return (struct episode_policy){
+        .send_resolved = in->integration->send_resolved,
+        .send_resolved_when_muted = in->integration->send_resolved_when_muted,
+        .firing_owed_max = opt->firing_owed_max,
+        .resolved_owed_max = opt->retention,
+        .late_firing_since = in->tick - MIN(in->group->group_interval / 4, LATE_FIRING_SHOWN_MIN),
+    };
 }
 
 struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
 {
     struct ledger_record *r = in->record;
-    const struct ledger_options *opt = &r->ledger->opt;
-    const struct episode_policy policy = {in->integration->send_resolved,
-                                          in->integration->send_resolved_when_muted,
-                                          opt->firing_owed_max, opt->retention};
-    struct plan plan = {.made_at = env_now(opt->env)};
+    const struct episode_policy policy = policy_of(in);
+    struct plan plan = {.made_at = env_now(r->ledger->opt.env)};
     plan.sent_at = plan.made_at;
     struct ledger_edit edit = {.record = r};
     size_t given_up = 0;
-    bool may_repeat = false;
+    struct findings found = {0};
     for (size_t i = 0; i < alerts->total; i++) {
         struct notify_alert *a = &alerts->items[i];
         a->role = ROLE_OMITTED;
@@ -140,12 +190,7 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
         a->role = episode_role(e, seen, &policy);
         if (is_left_out(in, a->role))
             a->role = ROLE_OMITTED;
-        plan.counts[a->role]++;
-        if (is_repeated(a)) {
-            may_repeat = true;
-            plan.remind_at = MAX(plan.remind_at, a->due_at);
-        }
-        plan.acknowledged_count += a->is_acknowledged;
+        count_alert(in, a, e, &plan, &found);
         if (e->state != before.state || episode_awaits_flush(&before)) {
             plan.has_changed = true;
             r->is_log_stale |= e->state == EPISODE_CLOSED || e->state == EPISODE_SUPPRESSED;
@@ -159,7 +204,9 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
         ledger_changed(r);
     if (given_up > 0)
         report_given_up(in, given_up);
-    plan.reason = find_reason(in, &plan, may_repeat);
+    plan.is_firing = plan_firing_count(&plan) > 0 || found.has_muted_firing;
+    plan.remind_at = MAX(plan.remind_at, found.mentioned_at);
+    plan.reason = find_reason(in, &plan, &found);
     r->is_log_stale |= needs_renewed_entry(in, &plan);
     return plan;
 }
@@ -198,7 +245,7 @@ size_t plan_arrange(struct notify_alerts *alerts)
     alerts->muted_count = move_to_front(alerts, alerts->count, ROLE_MUTED) - alerts->count;
     for (size_t i = 0; i < shown; i++) {
         struct notify_alert *a = &alerts->items[i];
-        if (a->role == ROLE_LATE_FIRING) {
+        if (a->role == ROLE_LATE_FIRING || a->role == ROLE_FIRING) {
             a->is_resolved = false;
             a->ends_at = (struct zoned_time){TIME_UNSET, 0};
         }
@@ -291,7 +338,7 @@ void plan_delivered(const struct plan_input *in, const struct plan *plan,
     expire_unlisted(in, plan);
     ledger_memos_set(r, result->memos, result->memo_count);
     r->last.sent_at = MAX(r->last.sent_at, plan->sent_at);
-    r->is_firing = plan_firing_count(plan) > 0;
+    r->is_firing = plan->is_firing;
     r->last.flush_phase = in->group->flush_phase;
     r->is_last_own = true;
 }

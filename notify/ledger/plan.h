@@ -18,9 +18,10 @@ struct plan {
     enum notify_reason reason; // NOTIFY_NONE: no notification is due
     time_ns made_at;
     time_ns sent_at;   // made_at, until the caller knows when the request was written
-    time_ns remind_at; // a repeat is due unless the last notification is later than this
+    time_ns remind_at; // a notification is due unless the last one is later than this
     uint32_t counts[NOTIFY_ROLE_COUNT];
     uint32_t acknowledged_count; // alerts whose repeat or escalation is withheld
+    bool is_firing;              // the group's status
     bool has_changed;            // making this plan changed the record
 };
 

@@ -77,7 +77,7 @@ struct tpldata *notify_data(const struct integration *integration, const struct 
         .are_route_labels_rendered = true,
     };
     tpldata_summarize(d, mem);
-    if (m->has_truncated_firing)
+    if (m->is_firing)
         d->status = S("firing");
     return d;
 }

@@ -60,8 +60,8 @@ static str heading(const struct texts *t)
     str name = alert_name(t);
     if (firing > 0)
         return arena_printf(t->message->mem, "[FIRING:%zu] %.*s", firing, STR(name));
-    return arena_printf(t->message->mem, "[%s] %.*s",
-                        t->message->has_truncated_firing ? "FIRING" : "RESOLVED", STR(name));
+    return arena_printf(t->message->mem, "[%s] %.*s", t->message->is_firing ? "FIRING" : "RESOLVED",
+                        STR(name));
 }
 
 str text_plain_heading(const struct texts *t)

@@ -26,7 +26,7 @@ static void it_is_notified_although_it_ends_within_group_wait(UNUSED void **stat
     struct world w;
     world_init_with(&w, ROUTE(""), 0);
     put_event(&w, "n=1", 0);
-    check_until(&w, 30, "3.0: 1; 3.0: -1; ");
+    check_until(&w, 30, "3.0: 1; 10.0: -1; ");
 }
 
 static void a_reload_keeps_the_debt_and_the_wait(UNUSED void **state)
@@ -35,7 +35,7 @@ static void a_reload_keeps_the_debt_and_the_wait(UNUSED void **state)
     world_init_with(&w, ROUTE(""), 0);
     put_event(&w, "n=1", 0);
     reload(&w);
-    check_until(&w, 30, "3.0: 1; 3.0: -1; ");
+    check_until(&w, 30, "3.0: 1; 10.0: -1; ");
 }
 
 static void a_recent_alert_that_ends_within_group_wait_is_not_notified(UNUSED void **state)
@@ -94,6 +94,35 @@ static void a_flag_skips_the_wait(UNUSED void **state)
     check_until(&w, 30, "0.0: 1; 10.0: -1; ");
 }
 
+// Upstream has notified the first event as resolved by then, and has removed the group.
+static void a_group_that_only_owes_resolved_is_opened_anew(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, "route: {receiver: r, group_wait: 5s, group_interval: 5s}\n" RECEIVERS, 0);
+    put_event(&w, "n=1", 0);
+    put_event(&w, "n=2", 7);
+    check_until(&w, 30, "5.0: 1; 10.0: -1 2; 12.0: -2; ");
+}
+
+static void resolved_skips_a_flush_that_directly_follows_the_page(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, "route: {receiver: r, group_wait: 9s, group_interval: 10s}\n" RECEIVERS, 0);
+    put_event(&w, "n=1", 0);
+    check_until(&w, 30, "9.0: 1; 20.0: -1; ");
+}
+
+static void an_outage_between_two_flushes_is_mentioned_once(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTE(""), 0);
+    put(&w, "n=1", 0, 1000);
+    put_event(&w, "n=2", 5);
+    run_until(&w, 15);
+    put(&w, "n=2", -25, 6);
+    check_until(&w, 40, "3.0: 1; 13.0: 1 -2; ");
+}
+
 int test_dispatch_old_alerts(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -105,6 +134,9 @@ int test_dispatch_old_alerts(void)
         cmocka_unit_test(nothing_is_owed_if_it_arrives_inhibited),
         cmocka_unit_test(an_escalation_owes_nothing),
         cmocka_unit_test(a_flag_skips_the_wait),
+        cmocka_unit_test(a_group_that_only_owes_resolved_is_opened_anew),
+        cmocka_unit_test(resolved_skips_a_flush_that_directly_follows_the_page),
+        cmocka_unit_test(an_outage_between_two_flushes_is_mentioned_once),
     };
     return run_group("dispatch_old_alerts", tests);
 }

@@ -357,7 +357,7 @@ static void an_alert_that_has_resolved_since_still_falls_back_once(UNUSED void *
     run_until(&w, 500);
     reload(&w);
     run_until(&w, 1000);
-    check_told(&w, "61.0: q 1; 61.0: q -1; ");
+    check_told(&w, "61.0: q 1; 91.0: q -1; ");
     fire_at(&w, "n=1", 1000); // the receiver is known to be down
     run_until(&w, 1040);
     check_told(&w, "1000.0: q 1; ");

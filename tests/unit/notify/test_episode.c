@@ -60,6 +60,8 @@ static const struct {
     {"E12", "SENT s10 t20", "resolved s10 t90", "RESOLVING s10 t90 NEW_RESOLVED"},
     {"E12: postponed", "RESOLVING s10 t90", "resolved s10 t90 inhibited",
      "RESOLVING s10 t90 MUTED"},
+    {"E12: just delivered late", "RESOLVING s10 t98", "resolved s10 t90",
+     "RESOLVING s10 t98 FIRING"},
     {"E13", "OWED s10 t20", "delivered NEW_FIRING s10", "SENT s10 t50"},
     {"E13: resolved meanwhile", "OWED_RESOLVED s10 t20", "delivered LATE_FIRING s10",
      "RESOLVING s10 t50"},
@@ -71,6 +73,7 @@ static const struct {
     {"E15: a later one is owed", "OWED s55 t60 open", "delivered NEW_RESOLVED s10", "OWED s55 t60"},
     {"E15: a peer sent firing", "SENT s55 t60", "delivered NEW_RESOLVED s10",
      "OPEN s55 t60 relisted"},
+    {"E15: a mention", "UNSENT s10 t40", "delivered RESOLVED s10", "CLOSED s10 t50 unlisted"},
     {"E16", "SENT s10 t20", "delivered MUTED s10", "OPEN s10 t50 relisted"},
     {"E16: overdue", "SENT s10 t20", "delivered OMITTED s10 overdue", "OPEN s10 t50 relisted"},
     {"E16: for another reason", "SENT s10 t20", "delivered OMITTED s10", "SENT s10 t20"},
@@ -92,6 +95,9 @@ static const struct {
     {"E20: owed", "OWED s40 t45 new", "SENT s10 t20", "OWED s40 t45 new open"},
     {"E20: sent and left out", "OWED s10 t20", "OPEN s10 t30 relisted",
      "OWED s10 t20 relisted open"},
+    {"E20: a mention", "OWED_RESOLVED s10 t20", "CLOSED s10 t40 unlisted", "OWED_RESOLVED s10 t20"},
+    {"E20: a mention before the page", "RESOLVING s10 t45", "CLOSED s10 t40 unlisted",
+     "RESOLVING s10 t45"},
     {"E21", "OWED s10 t20 open", "logged", "OPEN s10 t20 open"},
     {"E21: not sent", "UNSENT s10 t20", "logged", "NONE"},
 };
@@ -141,7 +147,8 @@ static struct ledger_episode episode_of(const char *text)
                                    .state = choice(text, STATES, ARRAY_LEN(STATES)),
                                    .origin = choice(text, ORIGINS, ARRAY_LEN(ORIGINS)),
                                    .may_be_open = has_word(text, "open"),
-                                   .is_early = has_word(text, "early")};
+                                   .is_early = has_word(text, "early"),
+                                   .is_unlisted = has_word(text, "unlisted")};
 }
 
 static struct notify_alert alert_of(const char *text)
@@ -171,13 +178,16 @@ static void put_episode(struct buf *out, const struct ledger_episode *e)
         buf_printf(out, " s%lld", (long long)(e->starts_at / DUR_SECONDS(1)));
     buf_printf(out, " t%lld%s%s%s", (long long)((e->at + DUR_SECONDS(1) - 1) / DUR_SECONDS(1)),
                e->origin ? " " : "", ORIGINS[e->origin], e->may_be_open ? " open" : "");
+    if (e->is_unlisted && !episode_owes_firing(e))
+        buf_put(out, S(" unlisted"));
 }
 
 static void play(struct ledger_episode e, const char *input, struct buf *out)
 {
     const struct episode_policy policy = {.send_resolved = !has_word(input, "unwanted"),
                                           .firing_owed_max = DUR_SECONDS(60),
-                                          .resolved_owed_max = DUR_SECONDS(80)};
+                                          .resolved_owed_max = DUR_SECONDS(80),
+                                          .late_firing_since = DUR_SECONDS(95)};
     const struct notify_alert a = alert_of(input);
     bool is_flush = a.is_resolved || has_word(input, "fires"), is_given_up = false;
     if (is_flush)

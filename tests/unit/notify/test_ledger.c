@@ -385,7 +385,7 @@ static void a_shortened_message_keeps_its_news_and_its_status(UNUSED void **stat
     struct peer *p = &r.peers[0];
     struct notify_message m = {.alerts = p->items, .alert_count = 3, .mem = &p->mem};
     notify_message_shorten(&m, 2);
-    assert_true(m.alerts[0].hash == 'b' && m.alerts[1].hash == 'c' && m.has_truncated_firing);
+    assert_true(m.alerts[0].hash == 'b' && m.alerts[1].hash == 'c' && m.is_firing);
     notify_message_shorten(&m, 1);
     assert_int_equal(m.alerts[0].hash, 'c');
     assert_int_equal(m.truncated_count, 2);

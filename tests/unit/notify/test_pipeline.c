@@ -17,7 +17,7 @@ struct notify_attempt {
     struct rig *rig;
     notify_done_fn *on_done;
     void *owner;
-    bool is_open, is_canceled, is_plain;
+    bool is_open, is_canceled, is_plain, is_firing;
     char key[33]; // the message's
     const struct integration *integration;
     mono_ns at, deadline;
@@ -293,6 +293,7 @@ static struct notify_attempt *fake_start(const struct integration *integration,
         .at = r->fake.mono,
         .deadline = m->deadline,
         .is_plain = m->is_plain,
+        .is_firing = m->is_firing,
         .reason = m->reason,
         .alert_count = m->alert_count,
         .memo_count = m->memo_count,
@@ -814,13 +815,17 @@ static void an_alert_that_resolves_during_the_wait_is_notified_as_both(void **st
     flush_to(r, 1);
     set_alert(r, 1, true);
     fake_env_advance(&r->fake, PEER_TIMEOUT);
-    for (size_t i = 0; i < 2; i++) {
-        assert_int_equal(r->attempts[i].firing_count, i == 0);
-        assert_int_equal(r->attempts[i].resolved_count, i == 1);
-        deliver(r, i);
-        sync_log(r, i, NULL);
-    }
+    assert_int_equal(r->attempts[0].firing_count, 1);
+    deliver(r, 0);
+    sync_log(r, 0, NULL);
     assert_done(r, true);
+    fake_env_advance(&r->fake, r->group.group_interval - PEER_TIMEOUT);
+    assert_int_equal(r->attempt_count, 1);
+    flush_to(r, 1);
+    fake_env_advance(&r->fake, PEER_TIMEOUT);
+    assert_int_equal(r->attempts[1].resolved_count, 1);
+    deliver(r, 1);
+    sync_log(r, 1, NULL);
     rig_free(r);
 }
 
@@ -2010,6 +2015,41 @@ static void without_any_memory_all_alerts_are_sent_in_parts(UNUSED void **state)
     rig_free(r);
 }
 
+static void a_muted_alert_keeps_the_status_if_its_resolution_will_be_sent(UNUSED void **state)
+{
+    for (int will_be_sent = 0; will_be_sent < 2; will_be_sent++) {
+        struct rig *r = rig_with_flush_of(2);
+        r->integrations[0].send_resolved_when_muted = will_be_sent;
+        deliver(r, 0);
+        sync_log(r, 0, NULL);
+        r->silenced = 1;
+        set_alert(r, 2, true);
+        flush_to(r, 1);
+        assert_int_equal(r->attempts[1].firing_count, 0);
+        assert_int_equal(r->attempts[1].is_firing, will_be_sent);
+        pipeline_flush_cancel(r->flush);
+        rig_free(r);
+    }
+}
+
+static void muted_resolutions_wait_for_the_last_muted_alert(UNUSED void **state)
+{
+    struct rig *r = rig_with_flush_of(2);
+    r->integrations[0].send_resolved_when_muted = true;
+    deliver(r, 0);
+    sync_log(r, 0, NULL);
+    r->is_time_muted = true;
+    for (uint64_t n = 1; n <= 2; n++) {
+        set_alert(r, n, true);
+        flush_to(r, 1);
+        assert_int_equal(r->attempt_count, n);
+    }
+    assert_int_equal(r->attempts[1].resolved_count, 2);
+    assert_false(r->attempts[1].is_firing);
+    pipeline_flush_cancel(r->flush);
+    rig_free(r);
+}
+
 int test_pipeline(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -2083,6 +2123,8 @@ int test_pipeline(void)
         cmocka_unit_test(a_large_notification_waits_for_another_to_end),
         cmocka_unit_test(a_hanging_large_notification_delays_another_by_seconds),
         cmocka_unit_test(without_any_memory_all_alerts_are_sent_in_parts),
+        cmocka_unit_test(a_muted_alert_keeps_the_status_if_its_resolution_will_be_sent),
+        cmocka_unit_test(muted_resolutions_wait_for_the_last_muted_alert),
     };
     return run_group("pipeline", tests);
 }

@@ -186,7 +186,7 @@ static void a_part_without_firing_alerts_has_no_count(void **state)
     init(&r);
     assert_true(tpldefaults_parse(r.templates, NULL));
     rig_resolve(&r);
-    r.message.has_truncated_firing = true;
+    r.message.is_firing = true;
     const struct texts t = texts_of(&r);
     check_str(text_plain_heading(&t), S("[FIRING] a"));
     check_str(text_heading(&t, "title", S("{{ template `__subject` . }}")), S("[FIRING]  (a)"));
