@@ -149,6 +149,9 @@ struct notify_group {
     // incident that is still open under the former key. If this function is NULL, `own` is always
     // used.
     struct ledger_record *(*choose_record)(struct notify_group *, struct ledger_record *own);
+    // Returns whether the record's destination has a firing alert from another group with the same
+    // group labels. Only called for a fallback, and for alerts with only_for.
+    bool (*fires_elsewhere)(const struct notify_group *, const struct ledger_record *);
     // Writes why a fallback receiver is notified. NULL for other groups.
     void (*put_fallback_reason)(struct notify_group *, struct buf *out);
 };

@@ -248,6 +248,7 @@ time_ns waits_reminder_at(const struct group *g, const struct ack *ack,
 
 void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *ret);
 void group_release(struct notify_group *n, struct notify_alerts *alerts);
+bool group_fires_elsewhere(const struct notify_group *n, const struct ledger_record *r);
 struct labels *group_render(struct notify_group *n, const struct notify_alerts *alerts);
 
 // ---- dispatch_rerouted.c, dispatch_rerouted_search.c -------------------------------------------

@@ -28,45 +28,15 @@ static const struct integration *integration_for(const struct config_receiver *r
     return NULL;
 }
 
-struct logged {
-    str group_key;
-    const struct notify_log_entry *entry;
-};
-
-static bool has_destination(const void *item, const void *logged)
+// Creates the ledger record if there is none yet, without waiting for the group's first flush. By
+// then the notification log may have replaced this entry with a later one.
+struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_log_key *key,
+                                     const struct notify_log_entry *entry)
 {
-    const struct group *g = item;
-    const struct logged *l = logged;
-    return !g->rerouted && str_eq(g->notify.group_key, l->group_key) &&
-           integration_for(g->route->receiver, l->entry);
-}
-
-// Returns the local receiver that a peer's log entry is for, or NULL. It is found by name, or else
-// by its destination: while a renamed receiver is being rolled out, peers know it by different
-// names.
-static const struct config_receiver *find_receiver(const struct dispatcher *d,
-                                                   const struct notify_log_key *key,
-                                                   const struct notify_log_entry *entry)
-{
-    const struct config_receiver *named = config_find_receiver(d->opt.config, key->receiver);
-    if (named && named->integration_count > 0)
-        return named;
-    const struct group *g = map_find(&d->keys, hash_seeded(d->seed, key->group_key),
-                                     has_destination, &(struct logged){key->group_key, entry});
-    for (size_t i = 0; !g && i < d->opt.config->receiver_count; i++) {
-        const struct config_receiver *receiver = &d->opt.config->receivers[i];
-        const struct integration *in = integration_for(receiver, entry);
-        struct notify_log_key renamed = *key;
-        renamed.receiver = receiver->name;
-        if (in && ledger_find(d->opt.ledger, &renamed, in->destination))
-            return receiver;
-    }
-    return g ? g->route->receiver : NULL;
-}
-
-static struct group *merge_entry(struct dispatcher *d, const struct notify_log_key *key,
-                                 const struct notify_log_entry *entry)
-{
+    const struct config_receiver *receiver = config_find_receiver(d->opt.config, key->receiver);
+    const struct integration *in = receiver ? integration_for(receiver, entry) : NULL;
+    if (in)
+        ledger_open(d->opt.ledger, key->group_key, in);
     struct ledger_record *r = ledger_merge(d->opt.ledger, key, entry);
     struct group *g = dispatcher_find_by_key(d, key);
     if (!r || d->state == DISPATCHER_DRAINING)
@@ -79,24 +49,4 @@ static struct group *merge_entry(struct dispatcher *d, const struct notify_log_k
     if (r->last.version == entry->version)
         schedule_follow_peer(g, r);
     return g;
-}
-
-// Creates the ledger record if there is none yet, without waiting for the group's first flush. By
-// then the notification log may have replaced this entry with a later one.
-struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_log_key *key,
-                                     const struct notify_log_entry *entry)
-{
-    const struct config_receiver *receiver = find_receiver(d, key, entry);
-    const struct integration *in = receiver ? integration_for(receiver, entry) : NULL;
-    if (!in)
-        return merge_entry(d, key, entry);
-    struct notify_log_key renamed = *key;
-    renamed.receiver = in->receiver;
-    if (!str_eq(renamed.receiver, key->receiver)) {
-        const struct ledger_record *former = ledger_find(d->opt.ledger, key, in->destination);
-        if (former && ledger_is_open(former)) // still open under the peer's receiver name
-            return merge_entry(d, key, entry);
-    }
-    ledger_open(d->opt.ledger, key->group_key, in);
-    return merge_entry(d, &renamed, entry);
 }

@@ -28,16 +28,9 @@ static bool consider(const void *item, const void *inheritance)
     return false;
 }
 
-static bool has_key_of(const struct group *g, const struct rerouted_incident *o)
+bool rerouted_yields_to(const struct rerouted_incident *o, const struct ledger_record *own)
 {
-    return str_eq(g->notify.group_key, o->record->key.group_key);
-}
-
-bool group_prefers_own(const struct group *g, const struct ledger_record *own,
-                       const struct rerouted_incident *o)
-{
-    return own && !has_key_of(g, o) &&
-           (ledger_is_open(own) || own->last.version > o->record->last.version);
+    return own && (ledger_is_open(own) || own->last.version > o->record->last.version);
 }
 
 // Returns the rerouted incident whose ledger record the group flushes for a destination, or NULL.
@@ -51,7 +44,7 @@ static struct rerouted_incident *rerouted_of(const struct group *g, uint64_t des
     uint64_t hash = rerouted_hash(g->notify.group_labels, destination);
     struct rerouted_incident *inherited = NULL;
     map_find(all, hash, consider, &(struct inheritance){g, &inherited});
-    if (inherited && !group_prefers_own(g, own, inherited))
+    if (inherited && !rerouted_yields_to(inherited, own))
         return inherited;
     return own && ledger_is_open(own) ? map_find(all, hash, has_record, own) : NULL;
 }
@@ -73,7 +66,6 @@ const struct ledger_record *group_own_record_beside(const struct group *g,
                                                     const struct rerouted_incident *o)
 {
     struct notify_log_key key = notify_log_key_of(&g->notify, o->integration);
-    key.receiver = g->notify.receiver;
     return ledger_find(o->record->ledger, &key, o->record->destination);
 }
 
@@ -126,8 +118,7 @@ struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_
     group_drain(o->group);
     if (o->record == own)
         return own;
-    bool is_renamed = has_key_of(g, o);
-    if (is_renamed ? !(own->sender && o->record->sender) : ledger_is_unsent(o->record)) {
+    if (ledger_is_unsent(o->record)) {
         delivery_move_record(own, o->record);
         rerouted_search_soon(g->dispatcher);
         return own;

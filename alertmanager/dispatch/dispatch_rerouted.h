@@ -8,9 +8,13 @@
 // rerouted alerts:
 //
 //   1. the group with the record's key, where the route still exists and has other alerts;
-//   2. the heir, where the route is gone: a group with the same labels and destination that now has
-//      one of the alerts. It continues the incident under the old key, so nothing is sent again;
+//   2. the heir, where the route is gone: a group with the same labels, receiver and destination
+//   that
+//      has one of the alerts. It continues the incident under the old key, and sends nothing again;
 //   3. otherwise the incident's own group, which has no alerts and only closes it.
+//
+// A receiver with another name may reach other people at the same destination. It takes over what
+// the former one was owed, and is notified of the firing alerts anew.
 //
 // Nothing of this is stored: every dispatcher derives it from the ledger and the alerts.
 #pragma once
@@ -20,17 +24,16 @@
 
 struct rerouted_incident {
     struct ledger_record *record;          // a reference
-    const struct integration *integration; // NULL: the destination left the configuration
+    const struct integration *integration; // NULL: the destination has left the receiver
     const struct route *home; // the route of the record's group key; NULL if it was removed
     const struct route *heir; // the route whose group took over the record; NULL: none
     struct group *group;      // a group without alerts, made for this incident; it owns this struct
     struct map alerts;        // references to the alerts' struct labels
 };
 
-// Returns whether the group continues with the ledger record under its own key (`own`, which may be
+// Returns whether a group continues with the ledger record under its own key (`own`, which may be
 // NULL), instead of taking over the record of `o`.
-bool group_prefers_own(const struct group *g, const struct ledger_record *own,
-                       const struct rerouted_incident *o);
+bool rerouted_yields_to(const struct rerouted_incident *o, const struct ledger_record *own);
 // Returns the ledger record that has g's group key and o's destination, or NULL.
 const struct ledger_record *group_own_record_beside(const struct group *g,
                                                     const struct rerouted_incident *o);

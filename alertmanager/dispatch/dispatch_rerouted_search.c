@@ -28,10 +28,7 @@ static const struct integration *integration_in(const struct config_receiver *re
 static const struct integration *find_integration(const struct config *c,
                                                   const struct ledger_record *r)
 {
-    const struct integration *in = integration_in(config_find_receiver(c, r->key.receiver), r);
-    for (size_t i = 0; !in && i < c->receiver_count; i++)
-        in = integration_in(&c->receivers[i], r);
-    return in;
+    return integration_in(config_find_receiver(c, r->key.receiver), r);
 }
 
 static bool is_home(const void *item, const void *record)
@@ -82,6 +79,14 @@ static const struct integration *find_replacement(const struct config *c,
     return NULL;
 }
 
+static struct ledger_record *inherit(const struct integration *in, const struct ledger_record *from)
+{
+    struct ledger_record *to = ledger_open(from->ledger, from->key.group_key, in);
+    ledger_sync(to, NULL);
+    ledger_inherit(to, from);
+    return to;
+}
+
 static void pass_to_replacement(struct dispatcher *d, const struct rerouted_incident *o)
 {
     const struct integration *in = find_replacement(d->opt.config, o->record);
@@ -91,9 +96,7 @@ static void pass_to_replacement(struct dispatcher *d, const struct rerouted_inci
     ledger_changed(o->record);
     if (!in)
         return;
-    struct ledger_record *to = ledger_open(d->opt.ledger, o->record->key.group_key, in);
-    ledger_sync(to, &o->group->notify);
-    ledger_inherit(to, o->record);
+    inherit(in, o->record);
     rerouted_search_soon(d);
 }
 
@@ -113,16 +116,16 @@ static struct rerouted_incident *rerouted_get(struct dispatcher *d, struct ledge
     o->home = find_home(d, r);
     o->group = group_create(d, o->home ? o->home : d->opt.config->route, labels, r->key.group_key);
     o->group->rerouted = o;
-    o->group->notify.receiver = o->integration ? o->integration->receiver : r->key.receiver;
+    o->group->notify.receiver = r->key.receiver;
     o->group->notify.integrations = &o->integration;
     o->group->notify.integration_count = o->integration != NULL;
     group_reserve_recount(o->group);
     r->refs++;
     map_insert(&d->rerouted.all, hash, o);
     map_insert(&d->rerouted.by_record, hash_mix((uintptr_t)r, 0), o);
-    if (o->integration && str_eq(o->integration->receiver, r->key.receiver))
+    if (o->integration)
         ledger_open(d->opt.ledger, r->key.group_key, o->integration);
-    ledger_sync(r, &o->group->notify);
+    ledger_sync(r, NULL);
     if (!o->integration)
         pass_to_replacement(d, o);
     if (!o->home && r->group_interval > 0)
@@ -131,15 +134,41 @@ static struct rerouted_incident *rerouted_get(struct dispatcher *d, struct ledge
     return o;
 }
 
-// Returns whether the group may take over the ledger record of a removed route. It must have the
-// same group labels and destination. It must also have the same receiver, unless that was renamed,
-// because the notified service may route by the receiver's name.
+// Returns whether the group may take over the ledger record of a removed route.
 static bool may_inherit(const struct group *g, const struct rerouted_incident *o)
 {
-    const struct ledger_record *r = o->record;
-    const struct integration *in = integration_in(g->route->receiver, r);
-    return in && !o->home && g->notify.group_labels == o->group->notify.group_labels &&
-           (in == o->integration || !str_eq(o->integration->receiver, r->key.receiver));
+    return o->integration && o->integration == integration_in(g->route->receiver, o->record) &&
+           !o->home && g->notify.group_labels == o->group->notify.group_labels;
+}
+
+// Returns an integration with the record's destination, or NULL. It prefers a receiver that gets
+// the alert without the wait of an escalation or a fallback.
+static const struct integration *
+find_successor(const struct config *c, const struct ledger_record *r, struct group_entry *placement)
+{
+    const struct integration *in = NULL;
+    for (struct group_entry *m = placement; m && !in; m = entry_next(m)) {
+        if (m->alert && !m->group->notify.has_wait)
+            in = integration_in(m->group->route->receiver, r);
+    }
+    for (size_t i = 0; !in && i < c->receiver_count; i++)
+        in = integration_in(&c->receivers[i], r);
+    return in;
+}
+
+static void index_record(struct dispatcher *d, struct ledger_record *r);
+
+// Passes the record on if its destination has moved to another receiver; returns whether it has.
+static bool pass_to_successor(struct dispatcher *d, struct ledger_record *r,
+                              struct group_entry *placement)
+{
+    const struct config *c = d->opt.config;
+    const struct integration *in = find_integration(c, r) ? NULL : find_successor(c, r, placement);
+    if (!in)
+        return false;
+    index_record(d, inherit(in, r));
+    ledger_retire(r);
+    return true;
 }
 
 static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r, uint64_t hash)
@@ -150,12 +179,14 @@ static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r
             is_home(m->group->route, r))
             return;
     }
+    if (pass_to_successor(d, r, placement))
+        return;
     struct rerouted_incident *o = rerouted_get(d, r, a);
     const struct ledger_episode *e = ledger_episode(r, hash);
     rerouted_add_alert(o, a->labels);
     for (struct group_entry *m = placement; m; m = entry_next(m)) {
         if (m->alert && may_inherit(m->group, o) &&
-            !group_prefers_own(m->group, group_own_record_beside(m->group, o), o) &&
+            !rerouted_yields_to(o, group_own_record_beside(m->group, o)) &&
             (!o->heir || m->group->route->index <= o->heir->index)) {
             o->heir = m->group->route;
             schedule_resume(m->group, r, e);
@@ -207,7 +238,7 @@ static void on_alert(void *owner, struct alert *a)
 // receiver no longer has the old URL. If it has both, they are taken to be different recipients.
 static void follow_rotation(struct dispatcher *d, struct ledger_record *r)
 {
-    if (integration_in(config_find_receiver(d->opt.config, r->key.receiver), r))
+    if (find_integration(d->opt.config, r))
         return;
     const struct integration *in = find_replacement(d->opt.config, r);
     if (!in || !ledger_differ_only_in_secrets(in->destination, r->destination))
@@ -215,20 +246,6 @@ static void follow_rotation(struct dispatcher *d, struct ledger_record *r)
     const struct ledger_record *known = ledger_find(r->ledger, &r->key, in->destination);
     if (!known || ledger_is_unsent(known))
         delivery_move_record(ledger_open(r->ledger, r->key.group_key, in), r);
-}
-
-// Moves a record whose alerts have all resolved to the receiver's new name. Otherwise a late log
-// entry from a peer would make those alerts count as firing again.
-static void follow_rename(struct dispatcher *d, struct ledger_record *r)
-{
-    if (ledger_is_open(r) || ledger_is_unsent(r))
-        return;
-    const struct integration *in = find_integration(d->opt.config, r);
-    struct notify_log_key key = r->key;
-    key.receiver = in ? in->receiver : key.receiver;
-    const struct ledger_record *renamed = ledger_find(r->ledger, &key, r->destination);
-    if (in && renamed != r && !(renamed && renamed->sender && r->sender))
-        delivery_move_record(ledger_open(r->ledger, key.group_key, in), r);
 }
 
 // Adds the record to `unmatched`, once for each alert that its destination may show as firing. If
@@ -259,7 +276,6 @@ static bool index_episodes(struct dispatcher *d)
         if (!r)
             return true;
         follow_rotation(d, r);
-        follow_rename(d, r);
         index_record(d, r);
     }
     return false;

@@ -3,6 +3,7 @@
 #include "alertmanager/dispatch/dispatch_internal.h"
 
 #include "base/core/alloc.h"
+#include "notify/ledger/ledger_wire.h"
 
 // ---- the functions of notify_group --------------------------------------------------------------
 
@@ -142,6 +143,45 @@ void group_release(UNUSED struct notify_group *n, struct notify_alerts *alerts)
         alert_unref(refs->alerts[i]);
     arena_done(&alerts->mem);
     *alerts = (struct notify_alerts){0};
+}
+
+static bool has_firing_in(const struct group *g, const struct ledger_record *r)
+{
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    time_ns now = env_now(opt->env);
+    for (size_t i = 0; i < g->entry_count; i++) {
+        const struct alert *a = g->entries[i]->alert;
+        if (!alerts_is_over(opt->alerts, a, now) &&
+            episode_is_open(ledger_episode(r, labels_xxh64(a->labels))))
+            return true;
+    }
+    return false;
+}
+
+struct firing_search {
+    const struct group *group;
+    const struct ledger_record *record;
+    bool is_found;
+};
+
+static void search_route(void *owner, const struct route *route)
+{
+    struct firing_search *s = owner;
+    const struct group *g =
+        dispatcher_find(s->group->dispatcher, route, s->group->notify.group_labels);
+    for (size_t i = 0; g && !s->is_found && i < g->notify.integration_count; i++) {
+        const struct ledger_record *r = group_record(g, i);
+        s->is_found = r && r != s->record &&
+                      ledger_identity(r->destination) == ledger_identity(s->record->destination) &&
+                      has_firing_in(g, r);
+    }
+}
+
+bool group_fires_elsewhere(const struct notify_group *n, const struct ledger_record *r)
+{
+    struct firing_search s = {.group = container_of(n, const struct group, notify), .record = r};
+    route_walk(s.group->dispatcher->opt.config->route, search_route, &s);
+    return s.is_found;
 }
 
 struct labels *group_render(struct notify_group *n, const struct notify_alerts *alerts)

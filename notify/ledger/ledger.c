@@ -241,7 +241,9 @@ void ledger_inherit(struct ledger_record *to, const struct ledger_record *from)
     struct ledger_edit edit = {.record = to};
     for (size_t i = 0; i < from->count; i++) {
         struct ledger_episode *e = ledger_edit(&edit, from->episodes[i].hash);
-        if (e->state != EPISODE_NONE || !episode_is_open(&from->episodes[i]))
+        bool is_outdated =
+            e->state == EPISODE_UNSENT || (!episode_is_shown(e) && e->at < from->episodes[i].at);
+        if ((e->state != EPISODE_NONE && !is_outdated) || !episode_is_open(&from->episodes[i]))
             continue;
         *e = from->episodes[i];
         e->origin = ORIGIN_FIRST;
@@ -251,6 +253,16 @@ void ledger_inherit(struct ledger_record *to, const struct ledger_record *from)
     ledger_edit_end(&edit);
     to->group_interval = from->group_interval;
     ledger_changed(to);
+}
+
+void ledger_retire(struct ledger_record *r)
+{
+    const struct ledger_options *opt = &r->ledger->opt;
+    for (size_t i = 0; i < r->count; i++) {
+        r->episodes[i].state = EPISODE_UNSENT;
+        r->episodes[i].seen_s = ledger_seconds(add_saturated(env_now(opt->env), opt->retention));
+    }
+    ledger_changed(r);
 }
 
 // ---- durability --------------------------------------------------------------------------------

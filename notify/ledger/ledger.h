@@ -145,6 +145,10 @@ void ledger_move(struct ledger_record *to, struct ledger_record *from);
 // are treated as possibly shown by `to`.
 void ledger_inherit(struct ledger_record *to, const struct ledger_record *from);
 
+// Marks all episodes as unsent, for as long as the log may have an entry that lists them. If an
+// edit brings the record's receiver back, it is then notified anew.
+void ledger_retire(struct ledger_record *r);
+
 static inline uint32_t ledger_seconds(time_ns t)
 {
     return (uint32_t)CLAMP(t / DUR_SECONDS(1), 0, (int64_t)UINT32_MAX);

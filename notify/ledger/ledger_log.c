@@ -252,7 +252,7 @@ bool ledger_sync(struct ledger_record *r, const struct notify_group *group)
     const struct notify_log *log = &r->ledger->opt.log;
     struct notify_log_key key = r->key;
     struct notify_log_entry entry;
-    if (group->group_key_alt.n > 0 && str_eq(key.group_key, group->group_key))
+    if (group && group->group_key_alt.n > 0 && str_eq(key.group_key, group->group_key))
         key.group_key_alt = group->group_key_alt;
     if (!log->find(log->owner, &key, &entry))
         return false;

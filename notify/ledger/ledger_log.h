@@ -28,6 +28,7 @@
 struct ledger_record *ledger_merge(struct ledger *l, const struct notify_log_key *key,
                                    const struct notify_log_entry *entry);
 // Merges the entry at the record's position, if it is new. Returns false if the log has none there.
+// `group` supplies group_key_alt, and may be NULL.
 bool ledger_sync(struct ledger_record *r, const struct notify_group *group);
 
 // Returns whether the entry has the tag of this integration's destination. Upstream's entries have

@@ -58,14 +58,18 @@ struct findings {
     bool may_repeat;
     bool has_muted_firing;     // the destination shows a muted alert, and will get its resolution
     bool has_usual_resolution; // one that upstream sends too
+    bool has_side_resolution;  // one under a former group key, or to a fallback
     time_ns mentioned_at;      // when the last alert in ROLE_RESOLVED resolved
 };
 
 // Many receivers close an incident when a notification lists no firing alert. Resolutions that
 // upstream does not send therefore wait while the incident is still needed.
-static bool do_resolutions_wait(const struct findings *found)
+static bool do_resolutions_wait(const struct plan_input *in, const struct findings *found)
 {
-    return !found->has_usual_resolution && found->has_muted_firing;
+    if (found->has_usual_resolution)
+        return false;
+    return found->has_muted_firing ||
+           (found->has_side_resolution && in->group->fires_elsewhere(in->group, in->record));
 }
 
 // The reasons and their order are upstream's (DedupStage.needsUpdate).
@@ -76,7 +80,7 @@ static enum notify_reason find_reason(const struct plan_input *in, const struct 
     time_ns sent_at = in->record->last.sent_at;
     if (n[ROLE_NEW_FIRING] + n[ROLE_LATE_FIRING] > 0)
         return in->record->is_firing ? NOTIFY_NEW_ALERTS : NOTIFY_FIRST;
-    if (n[ROLE_FIRING] == 0 && (n[ROLE_NEW_RESOLVED] == 0 || do_resolutions_wait(found)))
+    if (n[ROLE_FIRING] == 0 && (n[ROLE_NEW_RESOLVED] == 0 || do_resolutions_wait(in, found)))
         return NOTIFY_NONE;
     if (n[ROLE_NEW_RESOLVED] > 0 || found->mentioned_at > sent_at)
         return plan->is_firing ? NOTIFY_SOME_RESOLVED : NOTIFY_ALL_RESOLVED;
@@ -148,7 +152,9 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
     } else if (a->role == ROLE_RESOLVED) {
         found->mentioned_at = MAX(found->mentioned_at, a->changed_at);
     } else if (a->role == ROLE_NEW_RESOLVED) {
-        found->has_usual_resolution |= a->mute == MUTE_NONE;
+        bool is_side = a->only_for || in->group->put_fallback_reason;
+        found->has_side_resolution |= is_side;
+        found->has_usual_resolution |= !is_side && a->mute == MUTE_NONE;
     } else if (a->role == ROLE_MUTED && a->mute != MUTE_NONE && !a->is_resolved &&
                in->integration->send_resolved_when_muted) {
         enum episode_state known = episode_logged_state(e);

@@ -44,13 +44,6 @@ static void an_incident_keeps_its_key_when_the_matchers_change(UNUSED void **sta
                "r " OLD_KEY "; r " OLD_KEY "; r {}/{a!=\"2\"}:{}; ");
 }
 
-static void a_renamed_receiver_is_not_notified_again(UNUSED void **state)
-{
-    check_edit(ROUTES("{receiver: r2, matchers: [a=1]}") "receivers: [{name: r2}, {name: q}]",
-               "11.0: -1 2; 19.0: -2; 32.0: 1; ",
-               "r2 " OLD_KEY "; r2 " OLD_KEY "; r2 " OLD_KEY "; ");
-}
-
 static void a_rerouted_alert_resolves_at_both_destinations(UNUSED void **state)
 {
     check_edit(ROUTES("{matchers: [n=1]}, {receiver: r, matchers: [a=1]}") RECEIVERS,
@@ -103,16 +96,62 @@ static void a_rerouted_alert_resolves_at_both_former_integrations(UNUSED void **
     world_done(&w);
 }
 
+#define RENAMED(matcher)                                                                           \
+    ROUTES("{receiver: r2, matchers: [" matcher "]}") "receivers: [{name: r2}, {name: q}]"
+
+static void a_receiver_with_another_name_is_notified_anew(UNUSED void **state)
+{
+    check_edit(RENAMED("a=1"), "3.0: 1 2; 11.0: -1 2; 19.0: -2; 32.0: 1; ",
+               "r2 " OLD_KEY "; r2 " OLD_KEY "; r2 " OLD_KEY "; r2 " OLD_KEY "; ");
+    check_edit(RENAMED("a!=2"), "3.0: 1 2; 11.0: -1 2; 19.0: -2; 32.0: 1; ",
+               "r2 " OLD_KEY "; r2 " OLD_KEY "; r2 " OLD_KEY "; r2 {}/{a!=\"2\"}:{}; ");
+}
+
+static void each_change_of_the_name_pages_and_passes_resolutions_on(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, FIRST, 0);
+    put(&w, "n=1 a=1", 0, 3);
+    put(&w, "n=2 a=1", 0, 9);
+    run_until(&w, 4);
+    edit(&w, RENAMED("a=1"));
+    run_until(&w, 7);
+    edit(&w, FIRST);
+    run_until(&w, 10);
+    edit(&w, RENAMED("a=1"));
+    run_until(&w, 30);
+    check_told(&w, "2.0: 1 2; 4.0: -1 2; 7.0: -1 2; 10.0: -1 -2; ");
+    world_done(&w);
+}
+
+// The receiver r2 has the destination of r.
+static void a_former_key_resolves_only_when_the_same_labels_no_longer_fire(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, FIRST, 0);
+    put(&w, "n=1 a=1", 0, 9);
+    run_until(&w, 3);
+    edit(
+        &w,
+        ROUTES("{receiver: r2, matchers: [a!=2]}") "receivers: [{name: r}, {name: r2}, {name: q}]");
+    put(&w, "n=2 a=1", 3, 17);
+    run_until(&w, 30);
+    check_told(&w, "2.0: 1; 3.0: 1 2; 11.0: -1 2; 18.0: -1; 19.0: -2; ");
+    world_done(&w);
+}
+
 int test_dispatch_edits(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_incident_keeps_its_key_when_the_matchers_change),
-        cmocka_unit_test(a_renamed_receiver_is_not_notified_again),
         cmocka_unit_test(a_rerouted_alert_resolves_at_both_destinations),
         cmocka_unit_test(a_rerouted_alert_does_not_keep_its_former_group_firing),
         cmocka_unit_test(a_removed_route_still_closes_its_incident),
         cmocka_unit_test(a_destination_that_returns_gets_the_next_outage),
         cmocka_unit_test(a_rerouted_alert_resolves_at_both_former_integrations),
+        cmocka_unit_test(a_receiver_with_another_name_is_notified_anew),
+        cmocka_unit_test(each_change_of_the_name_pages_and_passes_resolutions_on),
+        cmocka_unit_test(a_former_key_resolves_only_when_the_same_labels_no_longer_fire),
     };
     return run_group("dispatch_edits", tests);
 }
