@@ -53,28 +53,53 @@ void notify_witness_response(struct notify_witness *w, unsigned code, str text)
                                STR(truncate_runes(text, RESPONSE_RUNES_MAX, &is_cut, w->mem)));
 }
 
+static void replace_alerts(struct notify_message *m, const struct notify_alert *kept, size_t count)
+{
+    if (m->truncated_count == 0)
+        m->all_alerts = m->alerts;
+    for (size_t i = 0; i < m->alert_count && !m->is_firing; i++)
+        m->is_firing = !m->alerts[i].is_resolved;
+    m->truncated_count += m->alert_count - count;
+    m->alerts = kept;
+    m->alert_count = count;
+}
+
+// The resolution of an alert that no request has listed matters no more than a mention.
+static enum notify_role rank_of(const struct notify_alert *a)
+{
+    return a->role == ROLE_NEW_RESOLVED && a->is_unlisted ? ROLE_RESOLVED : a->role;
+}
+
 void notify_message_shorten(struct notify_message *m, size_t alerts_max)
 {
     if (alerts_max == 0 || m->alert_count <= alerts_max)
         return;
     size_t room[NOTIFY_ROLE_COUNT] = {0}, count = 0;
     for (size_t i = 0; i < m->alert_count; i++)
-        room[m->alerts[i].role]++;
+        room[rank_of(&m->alerts[i])]++;
+    if (alerts_max > 1 && room[ROLE_FIRING] > 0)
+        room[ROLE_NEW_RESOLVED] = MIN(room[ROLE_NEW_RESOLVED], alerts_max - 1);
     for (size_t role = 0, left = alerts_max; role < NOTIFY_ROLE_COUNT; left -= room[role++])
         room[role] = MIN(room[role], left);
     struct notify_alert *kept = arena_array(m->mem, struct notify_alert, alerts_max);
-    for (size_t i = 0; i < m->alert_count; i++) {
-        const struct notify_alert *a = &m->alerts[i];
-        if (room[a->role] > 0) {
-            room[a->role]--;
+    for (const struct notify_alert *a = m->alerts; count < alerts_max; a++) {
+        if (room[rank_of(a)] > 0) {
+            room[rank_of(a)]--;
             kept[count++] = *a;
-        } else {
-            m->is_firing |= !a->is_resolved;
         }
     }
-    m->truncated_count += m->alert_count - count;
-    m->alerts = kept;
-    m->alert_count = count;
+    replace_alerts(m, kept, count);
+}
+
+void notify_message_keep(struct notify_message *m, size_t index)
+{
+    size_t other = index;
+    for (size_t i = 0; i < m->alert_count && m->alerts[other].is_resolved; i++)
+        other = m->alerts[i].is_resolved ? other : i;
+    struct notify_alert *kept = arena_array(m->mem, struct notify_alert, 2);
+    kept[0] = m->alerts[MIN(index, other)];
+    kept[1] = m->alerts[MAX(index, other)];
+    replace_alerts(m, kept, other == index ? 1 : 2);
 }
 
 struct notify_log_key notify_log_key_of(const struct notify_group *group,

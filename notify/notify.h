@@ -73,6 +73,8 @@ struct notify_alert {
     bool is_waiting;      // it fires, and its wait (ledger/wait.h) is not over
     // The alert fires, and a person had acknowledged an earlier period of firing.
     bool follows_acknowledged;
+    bool is_unlisted; // no request has listed it as firing; set by plan_make
+    bool is_cut;      // the notification has no room for it; set by plan_leave_out
     enum notify_evidence evidence : 8;
     enum notify_mute mute : 8; // set by mute_alerts
     enum notify_role role : 8; // set by plan_make
@@ -268,12 +270,23 @@ struct notify_witness {
 
 void notify_witness_response(struct notify_witness *w, unsigned code, str text); // NULL is fine
 
+// How the texts of a shortened notification account for the alerts that it leaves out.
+enum notify_rest {
+    REST_IGNORED, // they show only the listed alerts, as upstream's do with max_alerts
+    REST_COUNTED, // a text that lists alerts ends with the number of the others
+    // Like REST_COUNTED, and a text that lists no alerts, such as a title, is rendered with all of
+    // them. That needs the memory for their template data.
+    REST_RENDERED,
+};
+
 // The notification that one attempt delivers. It is borrowed until the attempt has ended.
 struct notify_message {
     struct notify_group *group;
     const struct notify_alert *alerts; // without the resolved ones where send_resolved is off
     size_t alert_count;
-    size_t truncated_count; // alerts that notify_message_shorten has left out
+    size_t truncated_count;                // alerts that notify_message_shorten has left out
+    const struct notify_alert *all_alerts; // [alert_count + truncated_count], if any is left out
+    enum notify_rest rest;
     bool is_firing; // the group fires, so the status is "firing" even if no listed alert does
     bool is_plain;  // the destination has rejected the templates' texts; see texts.h
     enum notify_reason reason;
@@ -294,8 +307,11 @@ struct notify_message {
     void *wanted_owner;
 };
 
-// Keeps at most alerts_max alerts (0: all), chosen by role. Their order does not change.
+// Keeps at most alerts_max alerts (0: all), chosen by role. Their order does not change. If
+// there is room for two, one that fires is among them.
 void notify_message_shorten(struct notify_message *m, size_t alerts_max);
+// Keeps the alert at `index` and, if that has resolved, one that fires.
+void notify_message_keep(struct notify_message *m, size_t index);
 
 // The longest that a destination can delay a retry, whatever its Retry-After says.
 #define RETRY_AFTER_MAX DUR_MINUTES(1)
@@ -304,7 +320,7 @@ struct notify_result {
     bool is_delivered;
     bool may_retry;       // failed, but another attempt may succeed
     bool has_no_response; // failed without a response, so the notification may have arrived
-    bool is_rejected;     // failed, possibly because of the notification's content
+    bool is_rejected;     // the request with the content failed, possibly because of the content
     bool is_too_large;    // failed, certainly because of its size
     dur_ns retry_after;   // the minimum delay before a retry; 0: none
     enum notify_failure failure;
@@ -342,6 +358,11 @@ struct notify_context {
 
 struct notify_attempt; // defined by each integration
 
+struct integration_shape {
+    size_t alerts_max; // max_alerts; 0: none
+    bool takes_parts;  // a program reads its alerts as data, so they may arrive in several requests
+};
+
 struct integration_ops {
     str name; // "webhook"
     // Starts delivering; never calls back before it returns.
@@ -354,6 +375,7 @@ struct integration_ops {
     // calls attempt_make_data itself. If this is NULL, the data of all alerts is made before
     // `begin`.
     size_t (*data_alerts_max)(const struct integration *);
+    struct integration_shape (*shape)(const struct integration *); // NULL: all zero
     bool has_no_text; // it sends the alerts as data, so notify_message.is_plain changes nothing
 };
 

@@ -5,14 +5,9 @@
 #include "notify/delivery/delivery_internal.h"
 #include "notify/ledger/ledger_log.h"
 #include "notify/ledger/ledger_wire.h"
-#include "notify/templates/texts.h"
 
 // The most notifications that one delivery sends; the next flush sends the rest.
 #define PARTS_MAX 32
-// A rejection that may pass by itself, such as a 500, is taken for an outage until this attempt.
-#define REDUCE_AFTER_ATTEMPTS 5
-// The most rejected alerts that a delivery skips. Each costs a request if all are rejected.
-#define SKIPPED_MAX 2
 
 const struct backoff DELIVERY_BACKOFF = {.first = DUR_MS(500),
                                          .max = DUR_SECONDS(60),
@@ -51,12 +46,9 @@ static void on_logged(void *owner, const struct err *err)
     span_end(take(&d->report.step));
     if (d->scope.resolved_count > 0 && ++d->retries.parts < PARTS_MAX) {
         mem_free(d->retries.error);
-        d->retries =
-            (struct delivery_retries){.reduction = d->retries.reduction, .parts = d->retries.parts};
-        d->retries.reduction.omits_backlog = false;
-        // Slow parts take the place of later flushes, which would start with the whole one.
-        if (now - d->retries.reduction.began_at >= d->opt.group->group_interval)
-            d->retries.reduction = (struct delivery_reduction){0};
+        d->retries = (struct delivery_retries){.parts = d->retries.parts,
+                                               .form = d->retries.form,
+                                               .alerts_max = d->retries.alerts_max};
         // Allow more alerts, since the memory shortage may be over.
         d->memory.alerts_max += d->memory.alerts_max / 4;
         d->opt.deadline = MAX(d->opt.deadline, now + FLUSH_TIME_MIN);
@@ -78,7 +70,8 @@ static void on_delivered(struct delivery *d, const struct notify_result *result)
     claim_delivered(&d->claim);
     plan_delivered(&in, &d->attempt.plan, &d->attempt.alerts, result);
     ledger_intent_end(in.record);
-    delivery_set_scope(d, &d->attempt.alerts, 0, ROLE_BIT(ROLE_DEFERRED));
+    delivery_set_scope(d, &d->attempt.alerts, 0,
+                       delivery_form_accepted(d) ? ROLE_BIT(ROLE_DEFERRED) : 0);
     d->write = ledger_log_notification(in.record, in.group, on_logged, d);
     delivery_enter(d, LOGGING, MONO_NEVER);
     delivery_record_changed(in.record);
@@ -90,58 +83,6 @@ static void record_no_response(struct delivery *d)
 {
     const struct plan_input in = delivery_plan_input(&d->opt);
     plan_note_no_response(&in, &d->attempt.plan, &d->attempt.alerts);
-}
-
-static uint32_t change_count(const struct plan *plan)
-{
-    const uint32_t *n = plan->counts;
-    return n[ROLE_NEW_FIRING] + n[ROLE_LATE_FIRING] + n[ROLE_NEW_RESOLVED];
-}
-
-// Takes the next step towards a notification that the destination accepts, and returns false if
-// none is left. The steps: no backlog; half of the alerts, down to one; the fallback text with as
-// many alerts as it lists; the fallback text with one; the next alert. Changes that are left out
-// stay owed.
-static bool reduce(struct delivery *d)
-{
-    const struct plan_input in = delivery_plan_input(&d->opt);
-    struct delivery_reduction *r = &d->retries.reduction;
-    bool can_omit = plan_can_omit_backlog(&in, &d->attempt.plan);
-    if (!can_omit && d->state != SENDING) // the failure was local, such as an unreadable file
-        return false;
-    if (!delivery_is_reduced(d))
-        r->began_at = env_mono(delivery_env(d));
-    if (can_omit) {
-        r->omits_backlog = true;
-    } else if (d->attempt.alert_count > 1) {
-        r->alerts_max = r->is_plain ? 1 : d->attempt.alert_count / 2;
-    } else if (!r->is_plain && !d->opt.integration->ops->has_no_text) {
-        r->is_plain = true;
-        r->alerts_max = TEXT_PLAIN_ALERTS_MAX;
-    } else if (r->skipped < SKIPPED_MAX && r->skipped + 1 < change_count(&d->attempt.plan)) {
-        r->skipped++;
-        r->alerts_max = 1;
-    } else {
-        return false;
-    }
-    d->retries.reductions++;
-    return true;
-}
-
-// Returns whether a reduced notification should follow at once. If the failure may be an outage,
-// the steps are taken only once per delivery: late, but before the retry that would miss the
-// deadline. All other retries are whole, so the end of an outage almost always finds a whole one.
-static bool should_reduce(const struct delivery *d, const struct notify_result *result,
-                          mono_ns retry_at)
-{
-    if (result->is_too_large)
-        return true;
-    if (!result->is_rejected)
-        return false;
-    if (!result->may_retry || delivery_is_reduced(d))
-        return true;
-    return d->retries.reductions == 0 && !d->is_draining &&
-           (d->retries.count >= REDUCE_AFTER_ATTEMPTS || retry_at >= d->opt.deadline);
 }
 
 static void on_failed(struct delivery *d, const struct notify_result *result)
@@ -159,18 +100,16 @@ static void on_failed(struct delivery *d, const struct notify_result *result)
     if (result->retry_after > 0)
         pause = MIN(MAX(pause, result->retry_after), RETRY_AFTER_MAX);
     mono_ns retry_at = now + pause;
-    if (should_reduce(d, result, retry_at) && reduce(d)) {
-        d->opt.deadline = MAX(d->opt.deadline, now + FLUSH_TIME_MIN);
-        try_again(d, now);
+    mono_ns follows_at = delivery_form_failed(d, result, retry_at);
+    if (follows_at != MONO_NEVER) {
+        d->opt.deadline = MAX(d->opt.deadline, follows_at + FLUSH_TIME_MIN);
+        try_again(d, follows_at);
         return;
     }
     if (!result->may_retry) {
         delivery_fail(d, "due to unrecoverable error ");
         return;
     }
-    // The steps themselves may reach a rate limit, and would never get past it by starting over.
-    if (result->failure != FAILURE_RATE_LIMITED)
-        retries->reduction = (struct delivery_reduction){0};
     d->opt.record->retry_at = add_saturated(now, result->retry_after);
     if (d->is_draining || now >= d->opt.deadline) {
         delivery_fail(d, "");
@@ -333,37 +272,6 @@ static str fallback_reason(struct delivery *d)
     return buf_str(&text);
 }
 
-// Leaves out the changes that notify_message_shorten would keep first, but not the last one.
-static void skip_rejected(struct delivery *d, struct notify_message *m)
-{
-    uint32_t changes = change_count(&d->attempt.plan);
-    if (d->retries.reduction.skipped == 0 || changes < 2)
-        return;
-    struct notify_message skipped = *m;
-    notify_message_shorten(&skipped, MIN(d->retries.reduction.skipped, changes - 1));
-    struct notify_alert *kept = arena_array(m->mem, struct notify_alert, m->alert_count);
-    size_t count = 0;
-    for (size_t i = 0; i < m->alert_count; i++) {
-        if (i - count < skipped.alert_count && skipped.alerts[i - count].hash == m->alerts[i].hash)
-            m->is_firing |= !m->alerts[i].is_resolved;
-        else
-            kept[count++] = m->alerts[i];
-    }
-    m->truncated_count += skipped.alert_count;
-    m->alerts = kept;
-    m->alert_count = count;
-}
-
-static void shorten(struct delivery *d, struct notify_message *message)
-{
-    notify_message_shorten(message, d->memory.alerts_max);
-    size_t affordable = delivery_memory_alerts_max(d, message);
-    if (affordable < message->alert_count)
-        delivery_report_shortened(d, message->alert_count, affordable, S("the memory budget"));
-    notify_message_shorten(message, affordable);
-    plan_defer_truncated(&d->attempt.alerts, message);
-}
-
 void delivery_attempt_start(struct delivery *d)
 {
     struct delivery_attempt *a = &d->attempt;
@@ -375,7 +283,6 @@ void delivery_attempt_start(struct delivery *d)
         .group = group_as_known(d),
         .alerts = a->alerts.items,
         .alert_count = plan_arrange(&a->alerts),
-        .is_plain = d->retries.reduction.is_plain,
         .is_firing = a->plan.is_firing,
         .reason = a->plan.reason,
         .fallback_reason = fallback_reason(d),
@@ -389,15 +296,10 @@ void delivery_attempt_start(struct delivery *d)
         delivery_end(d, NULL); // the next flush plans again
         return;
     }
-    skip_rejected(d, &message);
-    // A part has its own key. Otherwise a destination that got the part, and whose response was
-    // lost, would drop the whole notification as a duplicate.
-    notify_message_shorten(&message, d->retries.reduction.alerts_max);
-    message.key = a->key =
-        plan_idempotency_key(d->opt.record, message.alerts, message.alert_count, &a->mem);
+    delivery_form_apply(d, &message);
+    a->key = message.key;
     if (message.reason != NOTIFY_FIRST)
         message.memo_count = ledger_memos(d->opt.record, &a->mem, &message.memos);
-    shorten(d, &message);
     a->alert_count = message.alert_count;
     delivery_report_attempt(d);
     message.span = d->report.step;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // delivery_internal.h: the state machine of a delivery. delivery.c has the waits before a request,
-// delivery_memory.c asks the memory budget, delivery_attempt.c has the request, delivery_report.c
-// metrics, spans, log lines and decisions.
+// delivery_memory.c asks the memory budget, delivery_form.c decides which alerts a request lists,
+// delivery_attempt.c has the request, and delivery_report.c metrics, spans, log lines and
+// decisions.
 //
 // The states are in the order in which a delivery passes them; it skips a wait that it does not
 // need. After every wait and every failed attempt it starts from the top, with the group's current
@@ -64,13 +65,11 @@ struct delivery_attempt { // zeroed between two attempts
     mono_ns started_at, respond_by;
 };
 
-// How a notification differs from the whole one after the destination has rejected that.
-struct delivery_reduction {
-    bool omits_backlog; // without the alerts that resolved before they were notified
-    size_t alerts_max;  // 0: no limit
-    bool is_plain;      // notify_message.is_plain
-    uint32_t skipped;   // the number of changes that are left out because they were rejected alone
-    mono_ns began_at;   // the time of the first step
+enum delivery_form { // what an attempt sends; see delivery_form.c
+    FORM_WHOLE,
+    FORM_SHORTER, // at most delivery_retries.alerts_max alerts
+    FORM_CURRENT, // without the backlog: the alerts that resolved before they were notified
+    FORM_MINIMAL, // one change, in the fallback text
 };
 
 struct delivery_retries {
@@ -78,7 +77,9 @@ struct delivery_retries {
     uint32_t intent_waits; // waits for the disk since the last attempt
     mono_ns next_at;
     uint32_t parts; // notifications that were delivered
-    struct delivery_reduction reduction;
+    enum delivery_form form;
+    size_t alerts_max;   // in FORM_SHORTER
+    uint64_t chosen;     // in FORM_MINIMAL: the hash of the alert
     uint32_t reductions; // attempts after which a reduced one followed at once
     enum notify_failure failure;
     char *error; // the last attempt's error; owned. NULL if none has failed
@@ -133,12 +134,6 @@ static inline struct plan_input delivery_plan_input(const struct delivery_option
                                .tick = opt->tick};
 }
 
-static inline bool delivery_is_reduced(const struct delivery *d)
-{
-    const struct delivery_reduction *r = &d->retries.reduction;
-    return r->omits_backlog || r->alerts_max > 0;
-}
-
 static inline struct egress *delivery_egress(const struct delivery *d)
 {
     return egress_of(d->opt.pipeline->opt.egress, d->opt.integration->destination);
@@ -167,6 +162,18 @@ mono_ns delivery_memory_wait(struct delivery *d, mono_ns now);
 size_t delivery_memory_alerts_max(struct delivery *d, const struct notify_message *message);
 void delivery_memory_reserve(struct delivery *d, size_t bytes); // replaces the earlier reservation
 void delivery_memory_release(struct delivery *d); // call it when the alerts are released
+
+// ---- delivery_form.c ---------------------------------------------------------------------------
+
+// Shortens the whole notification as max_alerts, the form and the memory budget require, and sets
+// its idempotency key.
+void delivery_form_apply(struct delivery *d, struct notify_message *m);
+// Chooses the form that follows a failed attempt, and returns when to send it. Returns MONO_NEVER
+// if the failure takes its usual course, with the next retry at `retry_at`.
+mono_ns delivery_form_failed(struct delivery *d, const struct notify_result *result,
+                             mono_ns retry_at);
+// Call it when an attempt has succeeded. Returns whether deferred changes may follow at once.
+bool delivery_form_accepted(struct delivery *d);
 
 // ---- delivery_attempt.c ------------------------------------------------------------------------
 

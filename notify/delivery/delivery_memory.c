@@ -3,7 +3,7 @@
 // texts are budgeted separately (notify_data.h).
 //
 // A delivery that finds too little free memory waits for other large deliveries to end. After
-// WAIT_MAX it uses the memory that is free, and sends its alerts in several notifications.
+// WAIT_MAX it uses the memory that is free, and lists fewer alerts (delivery_form.c).
 #include "notify/delivery/delivery_internal.h"
 #include "notify/templates/notify_data.h"
 

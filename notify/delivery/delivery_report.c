@@ -75,7 +75,7 @@ void delivery_report_wait(const struct delivery *d)
 void delivery_report_shortened(const struct delivery *d, size_t alert_count, size_t kept, str why)
 {
     const struct integration *in = d->opt.integration;
-    log_warn(&delivery_env(d)->log, "Splitting a notification that is too large",
+    log_warn(&delivery_env(d)->log, "Shortening a notification that is too large",
              LOG_STR("receiver", in->receiver), LOG_STR("integration", in->ops->name),
              LOG_STR("aggrGroup", d->opt.group->group_key), LOG_INT("numAlerts", alert_count),
              LOG_INT("kept", kept), LOG_STR("reason", why));
@@ -107,10 +107,10 @@ static void log_result(const struct delivery *d, const struct notify_result *res
     log = log_with(&log, LOG_STR("integration", buf_str(&name)));
     log = log_with(&log, LOG_STR("aggrGroup", d->opt.group->group_key));
     uint32_t attempts = d->retries.count;
-    if (result->is_delivered && d->retries.reductions > 0 && delivery_is_reduced(d))
+    if (result->is_delivered && d->retries.reductions > 0 && d->retries.form != FORM_WHOLE)
         log_warn(&log, "The receiver rejected a notification and accepted a reduced one",
                  LOG_INT("numAlerts", d->attempt.alert_count),
-                 LOG_C("text", d->retries.reduction.is_plain ? "fallback" : "template"),
+                 LOG_C("text", d->retries.form == FORM_MINIMAL ? "fallback" : "template"),
                  LOG_C("err", d->retries.error));
     if (result->is_delivered)
         log_write(&log, attempts > 1 ? LOG_INFO : LOG_DEBUG, LOG_WHERE, S("Notify success"),
@@ -157,7 +157,7 @@ static void report_outcome(const struct delivery *d, const struct notify_result 
     const struct ledger_record *r = d->opt.record;
     // The failures of its reduced forms would count one failed notification several times.
     if (!o->on_attempt ||
-        (!result->is_delivered && d->retries.reductions && delivery_is_reduced(d)))
+        (!result->is_delivered && d->retries.reductions && d->retries.form != FORM_WHOLE))
         return;
     o->on_attempt(o->owner, &(struct attempt_report){
                                 .group = d->opt.group,

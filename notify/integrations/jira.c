@@ -126,6 +126,7 @@ static void send(struct notify_attempt *a, const char *method, str url, str body
                      .headers = headers,
                      .header_count = is_get ? 2 : 1, // other methods get Content-Type by default
                      .body = body,
+                     .is_auxiliary = on_success != on_saved,
                      .needs_body = on_success && on_success != on_saved,
                      .user_agent = S("Go-http-client/1.1"),
                      .is_url_shown = true,

@@ -248,6 +248,7 @@ static void send_next(struct notify_attempt *a)
                      .headers = &p->authorization,
                      .header_count = 1,
                      .body = r->body,
+                     .is_auxiliary = attempt_is_resolved(a) || p->next > 1,
                      .is_url_shown = true,
                  },
                  on_response);

@@ -254,19 +254,20 @@ static bool put_for_each_alert(struct notify_attempt *a, struct json_writer *w,
 {
     bool has_content = false;
     struct notify_message shown = a->message;
-    if (shown.alert_count * blocks->count > room)
+    if (shown.alert_count * blocks->count + (shown.truncated_count > 0) > room)
         notify_message_shorten(&shown, (room - 1) / blocks->count);
     for (size_t i = 0; i < shown.alert_count; i++) {
         struct notify_message one = a->message;
         one.alerts = &shown.alerts[i];
         one.alert_count = 1;
+        one.truncated_count = 0;
         one.is_firing = false;
         const struct texts t = {a->integration, &one, notify_data(a->integration, &one, 1)};
         yaml_each (k, blocks)
             has_content |= put_block(&t, w, blocks->items[k]);
     }
-    if (shown.alert_count < a->message.alert_count)
-        put_left_out(a, w, a->message.alert_count - shown.alert_count);
+    if (shown.truncated_count > 0)
+        put_left_out(a, w, shown.truncated_count);
     return has_content;
 }
 

@@ -147,6 +147,7 @@ static const struct tpldata *piece_data(const struct notify_attempt *a, size_t i
     struct notify_message part = a->message;
     size_t first = index * p->alerts_each;
     part.alerts += first;
+    part.truncated_count = 0;
     part.mem = mem;
     return notify_data(a->integration, &part, MIN(p->alerts_each, part.alert_count - first));
 }
@@ -196,7 +197,7 @@ static struct http_long_body measure_pieces(struct notify_attempt *a, size_t ale
     struct tpldata *whole = notify_data(a->integration, &a->message, 0);
     whole->alerts = sums;
     whole->alert_count = count;
-    tpldata_summarize(whole, a->mem);
+    notify_data_summarize(whole, &a->message);
     put_head(whole, conf->include_links, &p->head);
     put_tail(whole, VERSION, a->message.group->group_key, a->message.truncated_count, &p->tail);
     return (struct http_long_body){p->head.n + bytes + p->tail.n, count, put_piece};
@@ -248,7 +249,6 @@ static bool has_own_header(const struct webhook_conf *conf, str name)
 static void webhook_begin(struct notify_attempt *a)
 {
     const struct webhook_conf *conf = a->integration->conf;
-    notify_message_shorten(&a->message, (size_t)conf->max_alerts);
     size_t count = a->message.alert_count, alerts_each = alerts_per_piece(&a->message);
     struct http_long_body long_body = {0};
     if (count > alerts_each && !conf->payload) {
@@ -289,9 +289,16 @@ static size_t data_alerts_max(const struct integration *integration)
     return conf->max_alerts ? (size_t)conf->max_alerts : SIZE_MAX;
 }
 
+static struct integration_shape shape(const struct integration *integration)
+{
+    const struct webhook_conf *conf = integration->conf;
+    return (struct integration_shape){(size_t)conf->max_alerts, .takes_parts = !conf->payload};
+}
+
 const struct integration_ops WEBHOOK_OPS = {.name = S_INIT("webhook"),
                                             .start = attempt_start,
                                             .cancel = attempt_cancel,
                                             .begin = webhook_begin,
                                             .data_alerts_max = data_alerts_max,
+                                            .shape = shape,
                                             .has_no_text = true};

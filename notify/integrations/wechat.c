@@ -117,7 +117,8 @@ static void request_access_token(struct notify_attempt *a)
         fail_template(a);
     else
         attempt_send(a,
-                     &(struct attempt_request){.method = S("GET"), .url = url, .needs_body = true},
+                     &(struct attempt_request){
+                         .method = S("GET"), .url = url, .is_auxiliary = true, .needs_body = true},
                      on_token);
 }
 

@@ -69,8 +69,10 @@ static void owe_firing(struct ledger_episode *e, const struct notify_alert *a, t
     bool is_news = a->mute == MUTE_NONE && a->evidence != EVIDENCE_UNCONFIRMED && !a->only_for;
     if (!is_news && !episode_owes_firing(e))
         return;
-    if (!episode_owes_firing(e))
+    if (!episode_owes_firing(e)) {
         e->may_be_open = episode_is_shown(e);
+        e->is_unlisted |= !e->may_be_open;
+    }
     e->origin = origin_after(e, a->starts_at.t);
     // A peer closed the episode, but here the alert never stopped firing.
     if (e->state == EPISODE_CLOSED && e->starts_at == a->starts_at.t && a->changed_at < e->at)
@@ -294,6 +296,8 @@ static void resolved_delivered(struct ledger_episode *e, const struct notify_ale
 
 void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, time_ns planned_at)
 {
+    if (a->role <= ROLE_FIRING && !a->is_cut)
+        e->is_unlisted = false;
     switch (a->role) {
     case ROLE_NEW_FIRING:
     case ROLE_LATE_FIRING:
@@ -328,6 +332,8 @@ void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, t
 void episode_note_no_response(struct ledger_episode *e, const struct notify_alert *a,
                               time_ns planned_at)
 {
+    if (a->role <= ROLE_FIRING && !a->is_cut)
+        e->is_unlisted = false;
     if (a->role != ROLE_NEW_FIRING && a->role != ROLE_LATE_FIRING)
         return;
     if (episode_owes_firing(e))
@@ -406,6 +412,7 @@ static void assume_current(struct ledger_episode *logged, const struct ledger_ep
 static void note_while_owed(struct ledger_episode *e, const struct ledger_episode *logged)
 {
     e->may_be_open = logged->state != EPISODE_CLOSED;
+    e->is_unlisted &= logged->is_unlisted || !e->may_be_open;
     if (logged->state == EPISODE_OPEN && logged->origin == ORIGIN_RELISTED &&
         logged->starts_at == e->starts_at && e->origin != ORIGIN_SAME_START)
         e->origin = ORIGIN_RELISTED;

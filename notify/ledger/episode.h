@@ -80,8 +80,10 @@ struct ledger_episode {
     enum episode_origin origin : 8;
     // While "firing" is owed: an earlier request may have delivered the alert already.
     bool may_be_open : 1;
-    bool is_early : 1;    // see episode_owe_early
-    bool is_unlisted : 1; // in EPISODE_CLOSED: it was only mentioned, which settles no peer's debt
+    bool is_early : 1; // see episode_owe_early
+    // No request has listed the alert as firing; a shortened one may have counted it. In
+    // EPISODE_CLOSED: it was only mentioned as resolved, which settles no peer's debt.
+    bool is_unlisted : 1;
 };
 
 struct episode_policy {

@@ -31,6 +31,14 @@ struct ledger_notification { // a record's latest notification, by any peer; all
     time_ns flush_phase;     // the time of a regular flush of the peer that sent it
 };
 
+// The destination's rejections since it last accepted a whole notification, or any from a peer.
+struct ledger_rejections {
+    time_ns since;          // the flush of the first one; 0: none
+    time_ns reduced_at;     // when a reduced notification last followed one
+    uint32_t reduced_count; // how often that has happened since one was accepted
+    bool is_whole_owed;     // the last notification was reduced, and does not stand for the whole
+};
+
 struct ledger_record {
     struct ledger *ledger;
     // The key under which the destination and the peers know the group. Its group_key_alt is empty.
@@ -65,7 +73,8 @@ struct ledger_record {
     struct list deliveries;  // the deliveries under way, of any configuration; oldest first
     struct delivery *sender; // the only delivery that may make requests; NULL: none
     mono_ns retry_at;        // the destination's Retry-After
-    char texts[];            // holds the strings of `key`
+    struct ledger_rejections rejections;
+    char texts[]; // holds the strings of `key`
 };
 
 struct ledger_store { // all NULL: nothing is kept on disk

@@ -230,6 +230,7 @@ static void merge_entry(struct ledger_record *r, struct incoming *in)
                                            sub_saturated(last.flush_phase, clock_ahead)};
     r->is_firing = in->entry->firing_count > 0;
     r->is_last_own = false;
+    r->rejections = (struct ledger_rejections){0};
 }
 
 struct ledger_record *ledger_merge(struct ledger *l, const struct notify_log_key *key,

@@ -96,7 +96,7 @@ bool ledger_episode_read(struct cursor *c, struct ledger_episode *previous)
     e->origin = (enum episode_origin)origin;
     e->may_be_open = bits & MAY_BE_OPEN;
     e->is_early = episode_owes_firing(e) && bits & IS_EARLY_OR_UNLISTED;
-    e->is_unlisted = !episode_owes_firing(e) && bits & IS_EARLY_OR_UNLISTED;
+    e->is_unlisted = episode_owes_firing(e) ? !e->may_be_open : bits & IS_EARLY_OR_UNLISTED;
     return !c->failed;
 }
 
@@ -211,7 +211,10 @@ static void read_episodes(struct cursor *c, struct ledger_record *r)
     while (r->count < count && ledger_episode_read(c, &e)) {
         if (r->count > 0 && e.hash <= r->episodes[r->count - 1].hash)
             break;
-        e.may_be_open |= r->has_intent && episode_owes_firing(&e);
+        if (r->has_intent && episode_owes_firing(&e)) {
+            e.may_be_open = true;
+            e.is_unlisted = false;
+        }
         r->episodes[r->count++] = e;
     }
     if (r->count < count || cursor_left(c) > 0)

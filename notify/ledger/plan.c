@@ -35,13 +35,6 @@ bool plan_is_repeat_due(const struct plan_input *in)
     return sub_saturated(in->tick, since) > in->group->repeat_interval - jitter;
 }
 
-bool plan_can_omit_backlog(const struct plan_input *in, const struct plan *plan)
-{
-    const uint32_t *n = plan->counts;
-    return n[ROLE_LATE_FIRING] > 0 && (n[ROLE_NEW_FIRING] + n[ROLE_NEW_RESOLVED] > 0 ||
-                                       (n[ROLE_FIRING] > 0 && plan_is_repeat_due(in)));
-}
-
 // ---- planning ----------------------------------------------------------------------------------
 
 static bool has_open_episode(const struct ledger_record *r)
@@ -194,6 +187,7 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
         given_up += !episode_observe(e, seen, &policy, plan.made_at);
         e->seen_s = ledger_seconds(plan.made_at);
         a->role = episode_role(e, seen, &policy);
+        a->is_unlisted = e->is_unlisted;
         if (is_left_out(in, a->role))
             a->role = ROLE_OMITTED;
         count_alert(in, a, e, &plan, &found);
@@ -212,7 +206,11 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
         report_given_up(in, given_up);
     plan.is_firing = plan_firing_count(&plan) > 0 || found.has_muted_firing;
     plan.remind_at = MAX(plan.remind_at, found.mentioned_at);
+    if (r->rejections.is_whole_owed && found.may_repeat)
+        plan.remind_at = MAX(plan.remind_at, r->last.sent_at + 1);
     plan.reason = find_reason(in, &plan, &found);
+    if (plan.reason == NOTIFY_NONE)
+        r->rejections = (struct ledger_rejections){0};
     r->is_log_stale |= needs_renewed_entry(in, &plan);
     return plan;
 }
@@ -259,16 +257,22 @@ size_t plan_arrange(struct notify_alerts *alerts)
     return shown;
 }
 
-void plan_defer_truncated(struct notify_alerts *alerts, const struct notify_message *sent)
+void plan_leave_out(struct notify_alerts *alerts, const struct notify_message *sent,
+                    enum plan_rest rest)
 {
     for (size_t i = 0, next = 0; i < alerts->count && sent->truncated_count > 0; i++) {
         struct notify_alert *a = &alerts->items[i];
-        if (next < sent->alert_count && sent->alerts[next].hash == a->hash)
+        if (next < sent->alert_count && sent->alerts[next].hash == a->hash) {
             next++;
-        else if (a->role < ROLE_FIRING)
-            a->role = ROLE_DEFERRED;
-        else if (a->role == ROLE_RESOLVED)
-            a->role = ROLE_OMITTED;
+        } else if (!a->is_cut) {
+            bool must_close = a->role == ROLE_NEW_RESOLVED && !a->is_unlisted;
+            if (rest == PLAN_DEFER ? a->role < ROLE_FIRING
+                                   : rest == PLAN_DEFER_RESOLVED && must_close)
+                a->role = ROLE_DEFERRED;
+            else if (rest == PLAN_DEFER && a->role == ROLE_RESOLVED)
+                a->role = ROLE_OMITTED;
+            a->is_cut = true;
+        }
     }
 }
 

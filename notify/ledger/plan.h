@@ -35,17 +35,20 @@ size_t plan_firing_count(const struct plan *plan);   // alerts that the notifica
 size_t plan_resolved_count(const struct plan *plan); // alerts that it shows as resolved
 bool plan_is_repeat_due(const struct plan_input *in);
 
-// Returns whether the notification has a backlog (alerts that resolved before "firing" was
-// delivered), and would also be due without those alerts.
-bool plan_can_omit_backlog(const struct plan_input *in, const struct plan *plan);
-
 // Moves the alerts of the notification to the front of the list, keeping their order, and returns
 // their number. alerts->count also includes those in ROLE_UNWANTED, which follow them.
 size_t plan_arrange(struct notify_alerts *alerts);
 
-// Call it after the arranged notification was shortened to `sent`. Changes that were left out stay
-// owed, and no alert that was left out is logged as resolved.
-void plan_defer_truncated(struct notify_alerts *alerts, const struct notify_message *sent);
+enum plan_rest { // what becomes of the changes that a notification has no room for
+    PLAN_SETTLE, // they count as notified
+    // They count as notified, except the resolutions of alerts that were listed as firing.
+    PLAN_DEFER_RESOLVED,
+    PLAN_DEFER, // they stay owed
+};
+
+// Call it each time that the arranged notification was shortened, to `sent`.
+void plan_leave_out(struct notify_alerts *alerts, const struct notify_message *sent,
+                    enum plan_rest rest);
 
 // Returns notify_message.key, allocated in `mem`. It is derived only from facts that all peers
 // share: the record's key, the version of its previous notification, the firing alerts with their

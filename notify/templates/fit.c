@@ -33,6 +33,7 @@ static str render_some(const struct draft *d, size_t alert_count)
     struct err err = ERR_INIT;
     struct tpldata some = d->data;
     some.alert_count = alert_count;
+    some.whole = NULL;
     bool is_rendered =
         !d->is_plain && (d->fit->is_html ? notify_render_html : notify_render)(
                             d->texts.integration, d->texts.message, &some, d->text, &ret, &err);
@@ -43,7 +44,7 @@ static str with_left_out(const struct draft *d, str text, size_t alert_count)
 {
     struct buf out = {.mem = mem_of(d)};
     buf_put(&out, str_trim_right(text, '\n'));
-    text_put_left_out(&out, d->data.alert_count - alert_count);
+    text_put_left_out(&out, d->data.alert_count - alert_count + d->data.rest_count);
     return buf_str(&out);
 }
 
@@ -70,7 +71,7 @@ static str cut_first(const struct draft *d, str whole)
 {
     bool is_cut;
     const struct fit *f = d->fit;
-    if (d->data.alert_count <= 1)
+    if (d->data.alert_count + d->data.rest_count <= 1)
         return f->cut(whole, f->max, &is_cut, mem_of(d));
     size_t taken = f->size_of(with_left_out(d, S(""), 1));
     return with_left_out(d, f->cut(render_some(d, 1), f->max - taken, &is_cut, mem_of(d)), 1);
@@ -98,7 +99,6 @@ str text_main_fit(const struct texts *t, const char *field, str text, const stru
     d.texts.data = &d.data;
     d.is_plain = t->message->is_plain || !text_render(t, field, text, fit->is_html, &whole) ||
                  (!fit->may_be_empty && fit->size_of(str_trim(whole)) == 0);
-    if (d.is_plain)
-        whole = plain(&d, text_plain(t));
+    whole = d.is_plain ? plain(&d, text_plain(t)) : text_with_rest(t, text, fit->is_html, whole);
     return fit->size_of(whole) <= fit->max ? whole : shorten(&d, field, whole);
 }

@@ -9,6 +9,8 @@
 // and the text is then parsed, escaped or encoded, and copied for sending.
 #define TEXT_EXPANSION    16
 #define SCRATCH_EXPANSION 8 // a template may use this many times its output limit as working memory
+// A text that grows by more than this with further alerts lists them.
+#define COUNTS_BYTES_MAX 24
 
 static struct gotime alert_time(struct zoned_time t)
 {
@@ -76,10 +78,44 @@ struct tpldata *notify_data(const struct integration *integration, const struct 
         .ack_link = link,
         .are_route_labels_rendered = true,
     };
-    tpldata_summarize(d, mem);
+    notify_data_summarize(d, m);
+    d->rest_count = m->rest == REST_IGNORED ? 0 : m->truncated_count;
+    if (d->rest_count > 0) { // the link covers the alerts that are only counted
+        link->alerts = m->all_alerts;
+        link->alert_count += d->rest_count;
+    }
+    if (d->rest_count > 0 && m->rest == REST_RENDERED) {
+        struct notify_message whole = *m;
+        whole.alerts = link->alerts;
+        whole.alert_count = link->alert_count;
+        whole.truncated_count = 0;
+        d->whole = notify_data(integration, &whole, whole.alert_count);
+    }
+    return d;
+}
+
+// Removes the pairs that `l` (NULL: empty) lacks.
+static void keep_shared(struct tplkv *common, const struct labels *l)
+{
+    struct label *items = (struct label *)common->items;
+    size_t kept = 0;
+    for (size_t i = 0; l && i < common->count; i++) {
+        bool is_found = false;
+        if (str_eq(labels_value(l, items[i].name, &is_found), items[i].value) && is_found)
+            items[kept++] = items[i];
+    }
+    common->count = kept;
+}
+
+void notify_data_summarize(struct tpldata *d, const struct notify_message *m)
+{
+    tpldata_summarize(d, m->mem);
     if (m->is_firing)
         d->status = S("firing");
-    return d;
+    for (size_t i = 0; m->truncated_count > 0 && i < m->alert_count + m->truncated_count; i++) {
+        keep_shared(&d->common_labels, m->all_alerts[i].labels);
+        keep_shared(&d->common_annotations, m->all_alerts[i].annotations);
+    }
 }
 
 size_t notify_data_alert_bytes(size_t label_count)
@@ -164,6 +200,25 @@ static bool render(const struct rendering *r, str *ret, struct err *err)
     return false;
 }
 
+// In a shortened notification, a text that lists no alerts is rendered with all of them, so that
+// its counts and conditions are the whole group's.
+static bool render_for_group(struct rendering r, str *ret, struct err *err)
+{
+    str whole;
+    struct err too_long = ERR_INIT;
+    if (!render(&r, ret, err))
+        return false;
+    if (!r.data->whole)
+        return true;
+    struct tpldata data = *r.data->whole;
+    data.escape = r.data->escape;
+    r.data = &data;
+    if (render_within(&r, NOTIFY_TEXT_SMALL_BYTES, &whole, &too_long) &&
+        whole.n <= ret->n + COUNTS_BYTES_MAX)
+        *ret = whole;
+    return true;
+}
+
 bool notify_render(const struct integration *integration, const struct notify_message *m,
                    const struct tpldata *data, str text, str *ret, struct err *err)
 {
@@ -171,7 +226,8 @@ bool notify_render(const struct integration *integration, const struct notify_me
     *ret = text;
     if (!str_contains(text, S("{{")))
         return true;
-    return render(&(struct rendering){c, c->texts, c->templates, data, m->mem, text}, ret, err);
+    return render_for_group((struct rendering){c, c->texts, c->templates, data, m->mem, text}, ret,
+                            err);
 }
 
 bool notify_render_html(const struct integration *integration, const struct notify_message *m,
@@ -181,6 +237,6 @@ bool notify_render_html(const struct integration *integration, const struct noti
     *ret = text;
     if (text.n == 0) // any other text goes through the HTML engine, even without actions
         return true;
-    return render(&(struct rendering){c, c->html_texts, c->html_templates, data, m->mem, text}, ret,
-                  err);
+    return render_for_group(
+        (struct rendering){c, c->html_texts, c->html_templates, data, m->mem, text}, ret, err);
 }

@@ -10,6 +10,9 @@
 struct tpldata *notify_data(const struct integration *integration, const struct notify_message *m,
                             size_t alert_count);
 
+// Like tpldata_summarize, but also by the alerts that the message leaves out.
+void notify_data_summarize(struct tpldata *d, const struct notify_message *m);
+
 // Returns what notify_data allocates for an alert with `label_count` labels and annotations.
 size_t notify_data_alert_bytes(size_t label_count);
 size_t notify_mean_label_count(const struct notify_message *m); // counts annotations too; rounds up

@@ -37,11 +37,12 @@ static str alert_name(const struct texts *t)
     return name.n ? name : t->integration->receiver;
 }
 
-static size_t count_firing(const struct tpldata *d)
+static size_t count_firing(const struct notify_message *m)
 {
+    const struct notify_alert *alerts = m->truncated_count ? m->all_alerts : m->alerts;
     size_t count = 0;
-    for (size_t i = 0; i < d->alert_count; i++)
-        count += !str_eq(d->alerts[i].status, S("resolved"));
+    for (size_t i = 0; i < m->alert_count + m->truncated_count; i++)
+        count += !alerts[i].is_resolved;
     return count;
 }
 
@@ -56,7 +57,7 @@ static str escaped(const struct texts *t, str text)
 
 static str heading(const struct texts *t)
 {
-    size_t firing = count_firing(t->data);
+    size_t firing = count_firing(t->message);
     str name = alert_name(t);
     if (firing > 0)
         return arena_printf(t->message->mem, "[FIRING:%zu] %.*s", firing, STR(name));
@@ -69,7 +70,7 @@ str text_plain_heading(const struct texts *t)
     return escaped(t, heading(t));
 }
 
-static void put_alert(struct buf *out, const struct tpldata_alert *a)
+static void put_alert(struct buf *out, const struct tpldata_alert *a, bool has_summary)
 {
     str summary = tplkv_get(&a->annotations, S("summary"));
     if (summary.n == 0)
@@ -80,7 +81,7 @@ static void put_alert(struct buf *out, const struct tpldata_alert *a)
                    STR(a->labels.items[i].value));
     bool is_cut;
     summary = truncate_runes(summary, PLAIN_SUMMARY_RUNES_MAX, &is_cut, out->mem);
-    if (summary.n)
+    if (summary.n && has_summary)
         buf_printf(out, "\n  %.*s", STR(summary));
 }
 
@@ -89,7 +90,7 @@ str text_plain_some(const struct texts *t, size_t alert_count)
     struct buf out = {.mem = t->message->mem};
     buf_put(&out, heading(t));
     for (size_t i = 0; i < alert_count; i++)
-        put_alert(&out, &t->data->alerts[i]);
+        put_alert(&out, &t->data->alerts[i], !t->message->is_plain);
     return escaped(t, buf_str(&out));
 }
 
@@ -107,7 +108,7 @@ str text_plain(const struct texts *t)
     if (shown < count)
         tpldata_put_new_first(&data, t->message->mem);
     buf_put(&out, text_plain_some(&(struct texts){t->integration, t->message, &data}, shown));
-    text_put_left_out(&out, count - shown);
+    text_put_left_out(&out, count - shown + data.rest_count);
     return buf_str(&out);
 }
 
@@ -128,6 +129,32 @@ bool text_render(const struct texts *t, const char *field, str text, bool is_htm
     return ok;
 }
 
+// Returns whether `rendered` shows only the listed alerts of a shortened notification. Without the
+// data of all alerts, that is assumed if the text changes with the number of alerts.
+static bool omits_rest(const struct texts *t, str text, bool is_html, str rendered)
+{
+    if (t->data->rest_count == 0)
+        return false;
+    str other;
+    struct err err = ERR_INIT;
+    struct tpldata data = t->data->whole ? *t->data->whole : *t->data;
+    data.alert_count -= !t->data->whole && data.alert_count > 1;
+    data.escape = t->data->escape;
+    return !(is_html ? notify_render_html : notify_render)(t->integration, t->message, &data, text,
+                                                           &other, &err) ||
+           !str_eq(other, rendered);
+}
+
+str text_with_rest(const struct texts *t, str text, bool is_html, str rendered)
+{
+    struct buf out = {.mem = t->message->mem};
+    if (!omits_rest(t, text, is_html, rendered) || str_starts(str_trim(rendered), S("{")))
+        return rendered;
+    buf_put(&out, str_trim_right(rendered, '\n'));
+    text_put_left_out(&out, t->data->rest_count);
+    return buf_str(&out);
+}
+
 str text_detail(const struct texts *t, const char *field, str text)
 {
     str ret;
@@ -142,11 +169,17 @@ str text_heading(const struct texts *t, const char *field, str text)
     if (!text_render(t, field, text, false, &ret))
         return text_plain_heading(t);
     // A constant heading stays, since it may be a mention.
-    return t->message->is_plain && ret.n > 0 && !str_eq(ret, text) ? text_plain_heading(t) : ret;
+    if (t->message->is_plain && ret.n > 0 && !str_eq(ret, text))
+        return text_plain_heading(t);
+    if (omits_rest(t, text, false, ret))
+        return arena_printf(t->message->mem, "%.*s (and %zu more)", STR(ret), t->data->rest_count);
+    return ret;
 }
 
 str text_main(const struct texts *t, const char *field, str text)
 {
     str ret;
-    return !t->message->is_plain && text_render(t, field, text, false, &ret) ? ret : text_plain(t);
+    return !t->message->is_plain && text_render(t, field, text, false, &ret)
+               ? text_with_rest(t, text, false, ret)
+               : text_plain(t);
 }

@@ -11,7 +11,7 @@
 // rendered with notify_render, and an error fails the attempt. For size limits, see fit.h.
 //
 // With notify_message.is_plain, the main text and the templated headings are their fallbacks
-// although nothing has failed, and long details are left out.
+// although nothing has failed, and annotations and long details are left out.
 #pragma once
 #include "notify/templates/notify_data.h"
 
@@ -45,6 +45,10 @@ str text_plain(const struct texts *t); // a heading and a line for each alert
 str text_plain_some(const struct texts *t, size_t alert_count);
 // Appends "… and 3 more alerts" as a separate paragraph, or nothing if the count is 0.
 void text_put_left_out(struct buf *out, size_t alert_count);
+
+// Appends that paragraph to `rendered`, the result of `text`, if it lacks alerts of a shortened
+// notification. A JSON object stays as it is.
+str text_with_rest(const struct texts *t, str text, bool is_html, str rendered);
 
 // Renders as text or HTML. A failure is logged and counted, and returns false.
 bool text_render(const struct texts *t, const char *field, str text, bool is_html, str *ret);

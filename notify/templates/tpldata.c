@@ -110,6 +110,14 @@ void tpldata_put_new_first(struct tpldata *d, struct arena *mem)
                 sorted[count++] = *a;
         }
     }
+    size_t firing = 0;
+    while (firing < count && str_eq(sorted[firing].status, S("resolved")))
+        firing++;
+    if (firing > 1 && firing < count) {
+        struct tpldata_alert moved = sorted[firing];
+        memmove(sorted + 2, sorted + 1, (firing - 1) * sizeof(*sorted));
+        sorted[1] = moved;
+    }
     d->alerts = sorted;
 }
 

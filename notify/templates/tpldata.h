@@ -38,6 +38,10 @@ struct tpldata {
     str status;   // "firing", "resolved"
     const struct tpldata_alert *alerts;
     size_t alert_count;
+    // For a shortened notification (enum notify_rest): the number of alerts that texts must count
+    // besides, and the data of all alerts, which may be NULL.
+    size_t rest_count;
+    const struct tpldata *whole;
     str group_key;
     str notification_reason;
     str fallback_reason; // empty unless a fallback receiver is notified
@@ -58,6 +62,7 @@ void tpldata_summarize(struct tpldata *d, struct arena *mem);
 
 // Replaces d->alerts by a sorted copy, for a text that has no room for all alerts. Alerts that are
 // new to the destination come first, and within each kind firing ones come before resolved ones.
+// If any alert fires, so does one of the first two.
 void tpldata_put_new_first(struct tpldata *d, struct arena *mem);
 
 // These append a link into the web UI: to an alert's page, and to the page that acknowledges the

@@ -14,12 +14,12 @@ struct aws_call {
     str url;                           // must have a path
     const struct http_header *headers; // only for unsigned calls
     size_t header_count;
-    str body;                         // form-encoded
-    const char *service;              // the service to sign a POST for; NULL: unsigned
-    const struct httpconf *http;      // the HTTP client's settings
-    dur_ns timeout;                   // for one try; 0: only the attempt's deadline
-    bool is_body_optional;            // the response's status alone decides the outcome
-    bool is_tried_once;               // no retries
+    str body;                    // form-encoded
+    const char *service;         // the service to sign a POST for; NULL: unsigned
+    const struct httpconf *http; // the HTTP client's settings
+    dur_ns timeout;              // for one try; 0: only the attempt's deadline
+    bool is_notification;        // it carries the alerts, and the status alone decides the outcome
+    bool is_tried_once;          // no retries
     attempt_response_fn *on_response; // gets the last try's response, whatever its status
 };
 

@@ -218,7 +218,7 @@ static void publish(struct notify_attempt *a)
                                    .body = buf_str(&body),
                                    .service = "sns",
                                    .http = s->http,
-                                   .is_body_optional = true,
+                                   .is_notification = true,
                                    .on_response = on_published});
 }
 

@@ -261,6 +261,7 @@ void attempt_send(struct notify_attempt *a, const struct attempt_request *r,
     if (a->timeout.after >= left) // the attempt's deadline comes first
         a->timeout.after = 0;
     a->is_url_shown = r->is_url_shown;
+    a->is_auxiliary = r->is_auxiliary;
     a->url = url_without_password(r->url, a->mem);
     a->prefix = arena_str(a->mem, r->prefix);
     a->http = r->http ? r->http : conf->http;
@@ -312,7 +313,7 @@ void attempt_succeed(struct notify_attempt *a)
 
 static bool may_be_about_content(int status)
 {
-    return status != 0 && status != 429 && (status < 502 || status > 504);
+    return status != 429 && (status < 502 || status > 504);
 }
 
 // `status` is not a->status if the body of a 2xx response has reported another one.
@@ -320,12 +321,13 @@ static void fail_as(struct notify_attempt *a, int status, enum attempt_verdict v
                     enum notify_failure why)
 {
     secrets_mask_err(all_secrets(a), &a->err);
-    bool is_rejected = a->err.code != ERR_REDIRECT && status != 401 && a->retry_after == 0 &&
+    bool had_content = status != 0 && !a->is_auxiliary;
+    bool is_rejected = had_content && status != 401 && a->retry_after == 0 &&
                        (verdict != FAIL_AND_RETRY || may_be_about_content(status));
     a->result = (struct notify_result){.may_retry = verdict == FAIL_AND_RETRY,
                                        .has_no_response = a->has_no_response,
                                        .is_rejected = is_rejected,
-                                       .is_too_large = status == 413,
+                                       .is_too_large = had_content && status == 413,
                                        .retry_after = a->retry_after,
                                        .failure = why,
                                        .err = a->err};

@@ -66,7 +66,7 @@ struct notify_attempt {
     // The last request's settings; their secrets join `secrets` when needed.
     const struct httpconf *http;
     str method, prefix;
-    bool is_url_shown;
+    bool is_url_shown, is_auxiliary;
     dur_ns retry_after;      // the wait that the last response asked for
     bool is_begun;           // begin() has returned
     bool is_request_started; // the first request has begun to be written
@@ -132,6 +132,7 @@ struct attempt_request {
     struct attempt_timeout timeout;  // as configured; it does not extend the attempt's deadline
     const struct httpconf *http;     // NULL: the integration's
     str user_agent;                  // empty: the context's
+    bool is_auxiliary; // it carries none of the alerts, so a shorter notification would not help it
     bool needs_body; // the body of a 2xx decides the outcome, so a broken one counts as no response
     bool is_url_shown;          // errors show the URL, without a password, instead of "<redacted>"
     str prefix;                 // the prefix for the error if there is no response

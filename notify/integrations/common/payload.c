@@ -67,7 +67,8 @@ static bool put_text(struct payload *p, const struct yaml_node *v, int depth)
     double number;
     bool is_quoted_number =
         parsed && str_starts(str_trim(text), S("\"")) && str_to_f64(parsed->text, &number);
-    json_put_str(&p->w, is_quoted_number ? parsed->text : text);
+    const struct texts t = {p->integration, p->message, p->data};
+    json_put_str(&p->w, is_quoted_number ? parsed->text : text_with_rest(&t, v->text, false, text));
     return true;
 }
 

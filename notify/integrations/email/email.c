@@ -206,7 +206,9 @@ static str plain_html(struct notify_attempt *a)
 static str render_html(struct notify_attempt *a)
 {
     str body;
-    return text_render(&a->texts, "html", conf_of(a)->html, true, &body) ? body : plain_html(a);
+    return text_render(&a->texts, "html", conf_of(a)->html, true, &body)
+               ? text_with_rest(&a->texts, conf_of(a)->html, true, body)
+               : plain_html(a);
 }
 
 // Writes the text part and then the HTML part, because the preferred alternative comes last (RFC

@@ -187,7 +187,8 @@ static const struct {
     {WANTED, "+a =a ok -a =A +a =a"},
     {WANTED, "+a =a ok +a ="},
     // Incidents close, at the destinations that may have them.
-    {WANTED, "+a =a ok +b -b = +c =aBc ok -c =aC"},
+    {WANTED, "+a =a ok +b -b =aB ok = +c =ac ok -c =aC"},
+    {UNWANTED, "+a =a ok +b -b ="},
     {WANTED, "+a =a timeout #a = .a -a =A"},
     {WANTED, "+a =a intent crash #a = .a -a =A"},
     {WANTED, "+a =a crash #a = .a -a ="},
@@ -196,7 +197,7 @@ static const struct {
     {WANTED, "+a =a ok #a +b =b ok .a =ab"},
     {WANTED_WHEN_MUTED, "+a =a ok #a +b =b ok -a =Ab ok ="},
     {WANTED, "+a =a ok #a +b =b ok .a =ab -a =Ab"},
-    {WANTED_WHEN_MUTED, "+a =a timeout ~a -a =a ok =A"},
+    {WANTED_WHEN_MUTED, "+a =a timeout ~a -a =A ok = .a =a ok =A"},
     {WANTED_WHEN_MUTED, "#a +a = -a ="},
     // Restored copies.
     {WANTED, "+a ?a = +b =b"},
@@ -205,6 +206,7 @@ static const struct {
     {WANTED, "+a -a ?a = +b =b"},
     {WANTED, "+a =a -a =a +a ?a =a ok *a ="},
     // Peers.
+    {WANTED, "+a =a ok +b =ab -b swap merge =aB ok swap merge =ab ok swap merge =aB"},
     {WANTED, "+a =a swap =a ok swap merge ="},
     {WANTED, "+a =a swap =a ok -a =A ok +b =b ok swap merge ="},
     {WANTED, "+a =a swap =a -a ok swap =a merge =A"},

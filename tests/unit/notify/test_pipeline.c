@@ -65,6 +65,7 @@ struct rig {
 
     struct notify_context context;
     struct integration integrations[2];
+    struct integration_shape shape;
     const struct integration *receivers[2];
 
     struct logged log[2]; // by integration
@@ -318,8 +319,13 @@ static void fake_cancel(struct notify_attempt *a)
     a->is_canceled = true;
 }
 
+static struct integration_shape fake_shape(const struct integration *integration)
+{
+    return ((const struct rig *)integration->conf)->shape;
+}
+
 static const struct integration_ops FAKE_OPS = {
-    .name = {"fake", 4}, .start = fake_start, .cancel = fake_cancel};
+    .name = {"fake", 4}, .start = fake_start, .cancel = fake_cancel, .shape = fake_shape};
 
 static struct rig *rig_new(void)
 {
@@ -331,6 +337,7 @@ static struct rig *rig_new(void)
     list_init(&r->settle_waiters);
     list_init(&r->catch_up_waiters);
     r->is_settled = true;
+    r->shape.takes_parts = true;
     r->context = (struct notify_context){.env = &r->fake.env};
     for (uint32_t i = 0; i < 2; i++) {
         r->integrations[i] = (struct integration){.ops = &FAKE_OPS,
@@ -1250,81 +1257,15 @@ static void reject(struct rig *r, size_t attempt, bool may_retry)
     finish(r, attempt, &(struct notify_result){.is_rejected = true, .may_retry = may_retry});
 }
 
-static void reject_all_steps(struct rig *r, bool may_retry)
+static void reject_size(struct rig *r, size_t attempt)
 {
-    reject(r, expect_attempt(r, 4, false), may_retry);
-    reject(r, expect_attempt(r, 2, false), may_retry);
-    reject(r, expect_attempt(r, 1, false), may_retry);
-    reject(r, expect_attempt(r, 4, true), may_retry);
-    for (uint64_t n = 1; n <= 3; n++) {
-        size_t attempt = expect_attempt(r, 1, true);
-        assert_int_equal(r->attempts[attempt].firing[0], n);
-        reject(r, attempt, may_retry);
-    }
-}
-
-static void a_rejected_notification_gets_fewer_alerts_then_the_fallback_text(UNUSED void **state)
-{
-    struct rig *r = rig_with_flush_of(4);
-    reject_all_steps(r, false);
-    assert_done(r, false);
-    assert_string_not_equal(r->attempts[0].key, r->attempts[1].key);
-    flush_to(r, 1);
-    deliver(r, expect_attempt(r, 4, false));
-    sync_log(r, 0, NULL);
-    rig_free(r);
-}
-
-static void a_possible_outage_is_reduced_once_and_ends_with_a_whole_one(UNUSED void **state)
-{
-    struct rig *r = rig_with_flush_of(4);
-    for (int i = 0; i < 4; i++)
-        reject(r, expect_attempt(r, 4, false), true);
-    reject_all_steps(r, true);
-    assert_int_equal(r->attempts[10].at, r->attempts[4].at);
-    for (int i = 0; i < 3; i++)
-        reject(r, expect_attempt(r, 4, false), true);
-    deliver(r, expect_attempt(r, 4, false));
-    sync_log(r, 0, NULL);
-    assert_done(r, true);
-    rig_free(r);
-}
-
-static void a_slow_rejection_is_reduced_before_the_deadline(UNUSED void **state)
-{
-    struct rig *r = rig_with_flush_of(2);
-    expect_attempt(r, 2, false);
-    fake_env_advance(&r->fake, r->group.group_interval - DUR_MS(100));
-    reject(r, 0, true);
-    for (size_t part = 0; part < 2; part++) {
-        deliver(r, expect_attempt(r, 1, false));
-        sync_log(r, part, NULL);
-    }
-    assert_done(r, true);
-    assert_int_equal(r->log[0].firing_count, 2);
-    rig_free(r);
-}
-
-static void a_reduction_lasts_no_longer_than_group_interval(UNUSED void **state)
-{
-    struct rig *r = rig_with_flush_of(5);
-    reject(r, expect_attempt(r, 5, false), false);
-    for (size_t part = 0; part < 2; part++) {
-        size_t attempt = expect_attempt(r, 2, false);
-        fake_env_advance(&r->fake, r->group.group_interval / 2);
-        deliver(r, attempt);
-        sync_log(r, part, NULL);
-    }
-    deliver(r, expect_attempt(r, 5, false));
-    sync_log(r, 2, NULL);
-    assert_done(r, true);
-    rig_free(r);
+    finish(r, attempt, &(struct notify_result){.is_rejected = true, .is_too_large = true});
 }
 
 static void a_rate_limit_keeps_the_reduction_and_an_outage_ends_it(UNUSED void **state)
 {
     struct rig *r = rig_with_flush_of(4);
-    reject(r, expect_attempt(r, 4, false), false);
+    reject_size(r, expect_attempt(r, 4, false));
     fail_busy(r, expect_attempt(r, 2, false), DUR_SECONDS(1));
     fail_attempt(r, expect_attempt(r, 2, false), true, "unavailable");
     deliver(r, expect_attempt(r, 4, false));
@@ -2050,6 +1991,159 @@ static void muted_resolutions_wait_for_the_last_muted_alert(UNUSED void **state)
     rig_free(r);
 }
 
+// ---- shortened notifications -------------------------------------------------------------------
+
+static void next_flush(struct rig *r)
+{
+    assert_null(r->flush);
+    fake_env_advance(&r->fake, r->group.group_interval);
+    flush_to(r, 1);
+}
+
+static const struct notify_attempt *accept_next(struct rig *r, size_t alert_count, bool is_plain)
+{
+    size_t attempt = expect_attempt(r, alert_count, is_plain);
+    deliver(r, attempt);
+    sync_log(r, r->write_count - 1, NULL);
+    return &r->attempts[attempt];
+}
+
+static void expect_nothing_owed(struct rig *r)
+{
+    next_flush(r);
+    assert_null(r->flush);
+    rig_free(r);
+}
+
+static struct rig *rig_for_people(uint64_t alert_count)
+{
+    struct rig *r = rig_with_flush_of(alert_count);
+    r->shape.takes_parts = false;
+    return r;
+}
+
+static void people_get_one_shorter_message(UNUSED void **state)
+{
+    struct rig *r = rig_for_people(5);
+    reject_size(r, expect_attempt(r, 5, false));
+    accept_next(r, 3, false);
+    expect_nothing_owed(r);
+}
+
+static void people_get_a_minimal_message_after_two_rejections(UNUSED void **state)
+{
+    struct rig *r = rig_for_people(4);
+    for (int i = 0; i < 2; i++)
+        reject(r, expect_attempt(r, 4, false), false);
+    assert_true(accept_next(r, 1, true)->at - r->attempts[0].at < DUR_SECONDS(1));
+    assert_string_not_equal(r->attempts[0].key, r->attempts[2].key);
+    expect_nothing_owed(r);
+}
+
+static void a_possible_outage_is_reduced_once_and_ends_with_a_whole_one(UNUSED void **state)
+{
+    struct rig *r = rig_for_people(4);
+    for (int i = 0; i < 9; i++)
+        reject(r, expect_attempt(r, i == 5 ? 1 : 4, i == 5), true);
+    accept_next(r, 4, false);
+    expect_nothing_owed(r);
+}
+
+static void a_slow_rejection_is_reduced_before_the_deadline(UNUSED void **state)
+{
+    struct rig *r = rig_for_people(2);
+    expect_attempt(r, 2, false);
+    fake_env_advance(&r->fake, r->group.group_interval - DUR_MS(100));
+    reject(r, 0, true);
+    accept_next(r, 1, true);
+    expect_nothing_owed(r);
+}
+
+static void
+a_webhook_gets_a_minimal_message_after_a_flush_and_is_owed_the_whole(UNUSED void **state)
+{
+    struct rig *r = rig_with_flush_of(4);
+    accept_next(r, 4, false);
+    set_alert(r, 4, true);
+    for (int i = 0; i < 2; i++) {
+        next_flush(r);
+        reject(r, expect_attempt(r, 4, false), false);
+    }
+    assert_int_equal(accept_next(r, 2, true)->firing_count, 1);
+    next_flush(r);
+    reject(r, expect_attempt(r, 3, false), false);
+    next_flush(r);
+    accept_next(r, 3, false);
+    expect_nothing_owed(r);
+}
+
+static void failed_minimal_messages_become_rare_until_an_alert_is_new(UNUSED void **state)
+{
+    static const uint64_t LISTED[] = {0, 1, 2, 0, 0, 0, 3, 0, 0, 0, 0, 0}; // by flush; 0: none
+    struct rig *r = rig_with_flush_of(4);
+    for (size_t i = 0; i < ARRAY_LEN(LISTED); i++) {
+        reject(r, expect_attempt(r, 4, false), false);
+        if (LISTED[i]) {
+            size_t attempt = expect_attempt(r, 1, true);
+            assert_int_equal(r->attempts[attempt].firing[0], LISTED[i]);
+            reject(r, attempt, false);
+        }
+        if (i + 1 == ARRAY_LEN(LISTED))
+            set_alert(r, 5, false);
+        next_flush(r);
+    }
+    reject(r, expect_attempt(r, 5, false), false);
+    assert_int_equal(accept_next(r, 1, true)->firing[0], 5);
+    rig_free(r);
+}
+
+static void a_rejected_backlog_holds_back_no_page_and_stays_owed(UNUSED void **state)
+{
+    struct rig *r = rig_with_flush_of(1);
+    reject(r, expect_attempt(r, 1, false), false);
+    for (uint64_t n = 1; n <= 3; n++)
+        set_alert(r, n, n == 1);
+    next_flush(r);
+    reject(r, expect_attempt(r, 3, false), false);
+    assert_int_equal(accept_next(r, 2, false)->firing[0], 2);
+    next_flush(r);
+    assert_int_equal(accept_next(r, 3, false)->firing_count, 3);
+    rig_free(r);
+}
+
+static void a_backlog_fires_in_parts_and_resolves_at_the_next_flush(UNUSED void **state)
+{
+    struct rig *r = rig_with_flush_of(4);
+    fail_attempt(r, 0, false, "down");
+    for (uint64_t n = 1; n <= 4; n++)
+        set_alert(r, n, true);
+    for (size_t resolved = 0; resolved <= 2; resolved += 2) {
+        next_flush(r);
+        reject_size(r, expect_attempt(r, 4, false));
+        for (int part = 0; part < 2; part++)
+            assert_int_equal(accept_next(r, 2, false)->resolved_count, resolved);
+    }
+    expect_nothing_owed(r);
+}
+
+static void max_alerts_resolves_what_it_has_listed_beside_a_firing_alert(UNUSED void **state)
+{
+    struct rig *r = rig_new();
+    r->shape.alerts_max = 2;
+    for (uint64_t n = 1; n <= 9; n++)
+        set_alert(r, n, false);
+    flush_to(r, 1);
+    accept_next(r, 2, false);
+    for (uint64_t n = 1; n <= 8; n++)
+        set_alert(r, n, true);
+    next_flush(r);
+    for (uint64_t n = 1; n <= 2; n++) {
+        const struct notify_attempt *a = accept_next(r, 2, false);
+        assert_true(a->resolved[0] == n && a->firing[0] == 9);
+    }
+    expect_nothing_owed(r);
+}
+
 int test_pipeline(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -2087,10 +2181,6 @@ int test_pipeline(void)
         cmocka_unit_test(a_busy_receiver_is_left_alone_for_as_long_as_it_wishes),
         cmocka_unit_test(its_wish_outlives_the_flush),
         cmocka_unit_test(a_notification_that_is_too_large_is_halved),
-        cmocka_unit_test(a_rejected_notification_gets_fewer_alerts_then_the_fallback_text),
-        cmocka_unit_test(a_possible_outage_is_reduced_once_and_ends_with_a_whole_one),
-        cmocka_unit_test(a_slow_rejection_is_reduced_before_the_deadline),
-        cmocka_unit_test(a_reduction_lasts_no_longer_than_group_interval),
         cmocka_unit_test(a_rate_limit_keeps_the_reduction_and_an_outage_ends_it),
         cmocka_unit_test(a_resolved_alert_that_is_left_out_is_not_logged),
         cmocka_unit_test(a_peer_that_cannot_connect_hands_over_after_a_peer_timeout),
@@ -2125,6 +2215,15 @@ int test_pipeline(void)
         cmocka_unit_test(without_any_memory_all_alerts_are_sent_in_parts),
         cmocka_unit_test(a_muted_alert_keeps_the_status_if_its_resolution_will_be_sent),
         cmocka_unit_test(muted_resolutions_wait_for_the_last_muted_alert),
+        cmocka_unit_test(people_get_one_shorter_message),
+        cmocka_unit_test(people_get_a_minimal_message_after_two_rejections),
+        cmocka_unit_test(a_possible_outage_is_reduced_once_and_ends_with_a_whole_one),
+        cmocka_unit_test(a_slow_rejection_is_reduced_before_the_deadline),
+        cmocka_unit_test(a_webhook_gets_a_minimal_message_after_a_flush_and_is_owed_the_whole),
+        cmocka_unit_test(failed_minimal_messages_become_rare_until_an_alert_is_new),
+        cmocka_unit_test(a_rejected_backlog_holds_back_no_page_and_stays_owed),
+        cmocka_unit_test(a_backlog_fires_in_parts_and_resolves_at_the_next_flush),
+        cmocka_unit_test(max_alerts_resolves_what_it_has_listed_beside_a_firing_alert),
     };
     return run_group("pipeline", tests);
 }

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a request lists if the whole notification does not get through. Every delivery begins with
+// the whole one, because a receiver takes each message for the whole group.
+//
+//                        a destination that takes parts          any other destination
+//   413, or no memory    fewer alerts; the others follow         fewer alerts; the others are
+//                                                                counted, and settled
+//   another rejection    no backlog; after a full flush, a       a minimal message, which counts
+//                        minimal message. The whole stays owed   and settles the others
+//
+// Such a rejection may also be a passing error, or come from a relay that has delivered the message
+// to all but one of its recipients. Reduced messages that fail therefore become rare.
+#include "notify/delivery/delivery_internal.h"
+
+// A rejection that may pass by itself, such as a 500, is taken for an outage until this attempt.
+#define OUTAGE_ATTEMPTS 5
+
+static struct integration_shape shape_of(const struct delivery *d)
+{
+    const struct integration *in = d->opt.integration;
+    return in->ops->shape ? in->ops->shape(in) : (struct integration_shape){0};
+}
+
+// ---- shortening --------------------------------------------------------------------------------
+
+static void keep_chosen(const struct delivery *d, struct notify_message *m)
+{
+    size_t index = 0;
+    for (size_t i = 0; i < m->alert_count; i++) {
+        if (m->alerts[i].hash == d->retries.chosen || m->alerts[i].role < m->alerts[index].role)
+            index = i;
+    }
+    notify_message_keep(m, index);
+}
+
+static size_t affordable_count(struct delivery *d, const struct notify_message *m)
+{
+    size_t count = delivery_memory_alerts_max(d, m);
+    if (count < m->alert_count)
+        delivery_report_shortened(d, m->alert_count, count, S("the memory budget"));
+    return MIN(count, d->memory.alerts_max ?: SIZE_MAX);
+}
+
+void delivery_form_apply(struct delivery *d, struct notify_message *m)
+{
+    const struct integration_shape shape = shape_of(d);
+    struct notify_alerts *alerts = &d->attempt.alerts;
+    notify_message_shorten(m, shape.alerts_max);
+    plan_leave_out(alerts, m, shape.takes_parts ? PLAN_DEFER_RESOLVED : PLAN_SETTLE);
+
+    size_t count = m->alert_count, affordable = affordable_count(d, m);
+    bool has_room_for_all = affordable == count + m->truncated_count;
+    m->is_plain = d->retries.form == FORM_MINIMAL;
+    if (d->retries.form == FORM_MINIMAL)
+        keep_chosen(d, m);
+    else if (d->retries.form == FORM_SHORTER)
+        notify_message_shorten(m, d->retries.alerts_max);
+    // A part has its own key. Otherwise a destination that got the part, and whose response was
+    // lost, would drop the whole notification as a duplicate.
+    m->key = plan_idempotency_key(d->opt.record, m->alerts, m->alert_count, m->mem);
+    notify_message_shorten(m, affordable);
+    plan_leave_out(alerts, m, shape.takes_parts ? PLAN_DEFER : PLAN_SETTLE);
+    if (m->alert_count < count && !shape.takes_parts)
+        m->rest = has_room_for_all ? REST_RENDERED : REST_COUNTED;
+}
+
+// ---- rejections --------------------------------------------------------------------------------
+
+// Returns an alert that has begun to fire since the last reduced message, or NULL.
+static const struct notify_alert *find_untried(const struct delivery *d)
+{
+    const struct notify_alerts *all = &d->attempt.alerts;
+    for (const struct notify_alert *a = all->items; a < all->items + all->count; a++) {
+        if (a->role == ROLE_NEW_FIRING && a->changed_at > d->opt.record->rejections.reduced_at)
+            return a;
+    }
+    return NULL;
+}
+
+// Returns the hash of the alert for a minimal message. The most important changes take turns, since
+// one of them may be the cause of the rejection.
+static uint64_t choose_alert(const struct delivery *d)
+{
+    const struct delivery_attempt *at = &d->attempt;
+    const struct notify_alert *chosen = find_untried(d);
+    enum notify_role role = ROLE_NEW_FIRING;
+    while (at->plan.counts[role] == 0)
+        role++;
+    uint32_t turn = d->opt.record->rejections.reduced_count % at->plan.counts[role];
+    for (size_t i = 0; i < at->alerts.count && !chosen; i++) {
+        if (at->alerts.items[i].role == role && turn-- == 0)
+            chosen = &at->alerts.items[i];
+    }
+    return chosen ? chosen->hash : 0;
+}
+
+// Returns whether this flush is at least `count` flushes after the time `since`.
+static bool is_flushes_after(const struct delivery *d, time_ns since, uint32_t count)
+{
+    dur_ns interval = d->opt.group->group_interval;
+    return sub_saturated(d->opt.tick, since) > mul_saturated(interval, count - 1);
+}
+
+static bool is_time_to_reduce(const struct delivery *d)
+{
+    static const uint32_t FLUSHES[] = {1, 1, 4,
+                                       12}; // by the number of reduced messages that failed
+    const struct ledger_rejections *r = &d->opt.record->rejections;
+    size_t step = find_untried(d) ? 0 : MIN(r->reduced_count, ARRAY_LEN(FLUSHES) - 1);
+    return is_flushes_after(d, r->reduced_at, FLUSHES[step]);
+}
+
+static bool may_be_minimal(const struct delivery *d)
+{
+    const struct plan_input in = delivery_plan_input(&d->opt);
+    const struct ledger_rejections *r = &in.record->rejections;
+    if (in.integration->ops->has_no_text && d->attempt.alert_count == 1)
+        return false; // it would be the same request
+    if (r->is_whole_owed && d->attempt.plan.reason == NOTIFY_REPEAT && !plan_is_repeat_due(&in))
+        return false; // it would have no news
+    return !shape_of(d).takes_parts || is_flushes_after(d, r->since, 1);
+}
+
+// Upstream has no backlog, so that must not hold back a page. Resolutions pass it only once a
+// minimal message has failed too, since they may close the incident.
+static bool may_omit_backlog(const struct delivery *d)
+{
+    const uint32_t *n = d->attempt.plan.counts;
+    return shape_of(d).takes_parts && n[ROLE_LATE_FIRING] > 0 &&
+           (n[ROLE_NEW_FIRING] > 0 ||
+            (n[ROLE_NEW_RESOLVED] > 0 && d->opt.record->rejections.reduced_count > 0));
+}
+
+static mono_ns follow_with(struct delivery *d, enum delivery_form form)
+{
+    d->retries.form = form;
+    d->retries.reductions++;
+    return env_mono(delivery_env(d));
+}
+
+static mono_ns on_rejected(struct delivery *d, const struct notify_result *result, mono_ns retry_at)
+{
+    struct ledger_rejections *r = &d->opt.record->rejections;
+    bool is_first = r->since == 0 && !result->is_too_large;
+    r->since = r->since ?: d->opt.tick;
+    if (d->retries.form >= FORM_CURRENT)
+        return d->retries.form == FORM_CURRENT && may_be_minimal(d) ? follow_with(d, FORM_MINIMAL)
+                                                                    : MONO_NEVER;
+    if (!is_time_to_reduce(d) || !(may_omit_backlog(d) || may_be_minimal(d)))
+        return MONO_NEVER;
+    if (result->may_retry && d->retries.count < OUTAGE_ATTEMPTS && retry_at < d->opt.deadline)
+        return MONO_NEVER;
+    if (is_first && !result->may_retry)
+        return retry_at; // a single rejection may be a passing error
+    enum delivery_form form = may_omit_backlog(d) ? FORM_CURRENT : FORM_MINIMAL;
+    d->retries.chosen = choose_alert(d);
+    r->reduced_at = env_now(delivery_env(d));
+    r->reduced_count++;
+    return follow_with(d, form);
+}
+
+mono_ns delivery_form_failed(struct delivery *d, const struct notify_result *result,
+                             mono_ns retry_at)
+{
+    if (result->is_too_large && d->attempt.alert_count > 1 && d->retries.form != FORM_MINIMAL) {
+        d->retries.alerts_max = (d->attempt.alert_count + 1) / 2;
+        return follow_with(d, FORM_SHORTER);
+    }
+    mono_ns at =
+        result->is_rejected && !d->is_draining ? on_rejected(d, result, retry_at) : MONO_NEVER;
+    // The steps themselves may reach a rate limit, and would never get past it by starting over.
+    if (at == MONO_NEVER && result->failure != FAILURE_RATE_LIMITED)
+        d->retries.form = FORM_WHOLE;
+    return at;
+}
+
+bool delivery_form_accepted(struct delivery *d)
+{
+    struct ledger_rejections *r = &d->opt.record->rejections;
+    if (d->retries.form < FORM_CURRENT) {
+        *r = (struct ledger_rejections){0};
+        return true;
+    }
+    r->reduced_count = 0;
+    r->is_whole_owed = shape_of(d).takes_parts;
+    return false;
+}
