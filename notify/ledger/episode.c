@@ -233,9 +233,10 @@ enum notify_role episode_role(const struct ledger_episode *e, const struct notif
         return ROLE_OMITTED;
     if (!policy->send_resolved)
         return ROLE_UNWANTED;
-    if (is_resolution_due)
-        return e->at > MAX(a->changed_at, policy->late_firing_since) ? ROLE_FIRING
-                                                                     : ROLE_NEW_RESOLVED;
+    if (is_resolution_due) { // a resend moves changed_at within its millisecond
+        bool was_late = e->at > MAX(a->changed_at + DUR_MS(1), policy->late_firing_since);
+        return was_late ? ROLE_FIRING : ROLE_NEW_RESOLVED;
+    }
     bool is_unseen_episode =
         e->state == EPISODE_CLOSED && a->starts_at.t > e->starts_at && a->changed_at > e->at;
     return e->state == EPISODE_UNSENT || is_unseen_episode ? ROLE_RESOLVED : ROLE_OMITTED;
@@ -384,6 +385,8 @@ static bool replaces(const struct ledger_episode *logged, const struct ledger_ep
     case EPISODE_SUPPRESSED:
         if (logged->state == EPISODE_CLOSED)
             return logged->at >= e->at || logged->starts_at >= e->starts_at;
+        if (logged->state == EPISODE_RESOLVING) // a peer has sent a later episode's "firing" late
+            return logged->at > e->at && logged->starts_at > e->starts_at;
         return is_sent && is_later(logged, e);
     case EPISODE_CLOSED:
         if (is_open || logged->state == EPISODE_SUPPRESSED)

@@ -90,6 +90,8 @@ static const struct {
     {"E19: resolved here", "OWED_RESOLVED s10 t20", "SENT s10 t25", "RESOLVING s10 t25"},
     {"E19: it fired again", "OWED_RESOLVED s10 t20", "SENT s10 t40", "SENT s10 t40"},
     {"E19: closed", "RESOLVING s10 t30", "CLOSED s10 t25", "CLOSED s10 t25"},
+    {"E19: a later one was delivered late", "RESOLVING s10 t30", "RESOLVING s40 t60",
+     "RESOLVING s40 t60"},
     {"E20", "SENT s40 t45", "CLOSED s10 t30", "SENT s40 t45"},
     {"E20: closed here", "CLOSED s10 t30", "OPEN s10 t40", "CLOSED s10 t30"},
     {"E20: owed", "OWED s40 t45 new", "SENT s10 t20", "OWED s40 t45 new open"},
