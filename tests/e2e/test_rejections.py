@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A notification that a service rejects is sent with fewer alerts, and then as fallback text."""
+"""A notification that a service rejects is followed by a shorter one, which is still true of its group."""
 
 import http.server
 import json
@@ -12,10 +12,11 @@ from mail_server import MailServer
 from on_call import OnCall
 
 TEXT = "{{ range .Alerts }}OWN {{ .Labels.instance }} {{ end }}"
-TITLE = "OWN {{ .Status }}"
+TITLE = "OWN {{ len .Alerts.Firing }} {{ .Status }}"
 HOSTS = {f"host-{i:02}" for i in range(12)}
 BLOCKS = {"api_url": "@", "blocks": [{"for_each_alert": [
     {"type": "section", "text": {"type": "mrkdwn", "text": "{{ .CommonLabels.instance }}"}}]}]}
+MINIMAL = r"(?s)\[FIRING:12\] Disk.*host-00.*and 11 more alerts"
 # By integration: its settings, and the status and body of a rejection.
 SERVICES = {
     "slack": ({"api_url": "@", "title": TITLE, "text": TEXT}, 200, "invalid_attachments"),
@@ -29,6 +30,10 @@ SERVICES = {
 
 def hosts_in(*bodies):
     return set(re.findall(r"host-\d+", " ".join(bodies)))
+
+
+def limit_size(_, body):
+    return (413, "") if len(hosts_in(body)) > 7 else None
 
 
 class Service(http.server.BaseHTTPRequestHandler):
@@ -46,7 +51,7 @@ class Service(http.server.BaseHTTPRequestHandler):
 
 
 class Rejections(unittest.TestCase):
-    def start(self, judge, settings):
+    def start(self, judge, settings, group_interval="5m"):
         """`judge` returns the status and body with which a request is rejected, or None."""
         self.server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Service))
         self.server.judge, self.server.requests = judge, []
@@ -54,37 +59,50 @@ class Rejections(unittest.TestCase):
         self.addCleanup(self.server.shutdown)
         receiver = {f"{kind}_configs": [{k: f"http://127.0.0.1:{self.server.server_port}/{kind}" if v == "@" else v
                                          for k, v in own.items()}] for kind, own in settings.items()}
-        config = {"route": {"receiver": "r", "group_wait": "1s"}, "receivers": [{"name": "r", **receiver}]}
+        config = {"route": {"receiver": "r", "group_wait": "1s", "group_interval": group_interval},
+                  "receivers": [{"name": "r", **receiver}]}
         self.am = self.enterContext(World()).alertmanager("am", json.dumps(config), cluster=False).start()
         self.am.post_alerts([alert("Disk", instance=host) for host in HOSTS])
 
-    def accepted_by_each(self, is_rejected):
-        self.start(lambda kind, body: SERVICES[kind][1:] if is_rejected(body) else None,
-                   {kind: service[0] for kind, service in SERVICES.items()})
+    def accepted(self, kind):
+        return [body for to, body, is_accepted in self.server.requests if to == kind and is_accepted]
 
-        def accepted(kind):
-            return [body for to, body, is_accepted in self.server.requests if to == kind and is_accepted]
-
-        for kind in SERVICES:
-            wait_for(f"all alerts at {kind}", lambda: hosts_in(*accepted(kind)) == HOSTS, alive=[self.am])
+    def only_message_of_each(self, judge, settings):
+        """Returns what each integration accepts about the alerts, before the notification of a further one."""
+        self.start(judge, settings, group_interval="2s")
+        wait_for("a message at each", lambda: all(map(self.accepted, settings)), alive=[self.am])
+        self.am.post_alerts([alert("Disk", instance="later")])
+        wait_for("a second one", lambda: all(self.accepted(kind)[1:] for kind in settings), alive=[self.am])
         self.am.stop()
-        return {kind: accepted(kind) for kind in SERVICES}
+        for kind in settings:
+            self.assertIn("later", self.accepted(kind)[1], kind)
+        return {kind: self.accepted(kind)[0] for kind in settings}
 
-    def test_too_many_alerts_arrive_in_parts(self):
-        for kind, bodies in self.accepted_by_each(lambda body: len(hosts_in(body)) > 7).items():
-            self.assertEqual([body.count("OWN host") for body in bodies], [6, 6], kind)
+    def test_people_get_one_shorter_message_that_counts_the_rest(self):
+        settings = {kind: SERVICES[kind][0] for kind in ("slack", "discord", "mattermost", "msteamsv2")}
+        settings["webhook"] = {"url": "@", "payload": {"topic": "on-call", "title": TITLE, "message": TEXT}}
+        for kind, body in self.only_message_of_each(limit_size, settings).items():
+            self.assertEqual((body.count("OWN host"), body.count("and 6 more alerts")), (6, 1), kind)
+            self.assertIn('"OWN 12 firing"', body)
+
+    def test_a_plain_webhook_gets_parts_with_the_common_labels_of_the_group(self):
+        self.start(lambda _, body: (413, "") if len(hosts_in(body)) > 1 else None, {"webhook": {"url": "@"}})
+        wait_for("all alerts", lambda: hosts_in(*self.accepted("webhook")) == HOSTS, alive=[self.am])
+        self.assertEqual([(part["commonLabels"], part["truncatedAlerts"]) for part in map(json.loads, self.accepted("webhook"))],
+                         [({"alertname": "Disk"}, 11)] * 12)
+        self.am.stop()
 
     def test_a_rejected_template_arrives_as_one_fallback_text(self):
-        for kind, bodies in self.accepted_by_each(lambda body: "OWN" in body).items():
-            self.assertEqual(len(bodies), 1, kind)
-            self.assertIn("[FIRING:12] Disk", bodies[0])
+        for body in self.only_message_of_each(lambda kind, body: SERVICES[kind][1:] if "OWN" in body else None,
+                                              {kind: service[0] for kind, service in SERVICES.items()}).values():
+            self.assertRegex(body, MINIMAL)
 
     def test_rejected_slack_blocks_arrive_as_fallback_text(self):
         self.start(lambda _, body: (400, "invalid_blocks") if "blocks" in body else None, {"slack": BLOCKS})
         wait_for("the fallback text", lambda: any(request[2] for request in self.server.requests), alive=[self.am])
         first, *_, last = (json.loads(body) for _, body, _ in self.server.requests)
         self.assertEqual({block["text"]["text"] for block in first["blocks"]}, HOSTS)
-        self.assertEqual(hosts_in(last["text"]), HOSTS)
+        self.assertRegex(last["text"], MINIMAL)
         self.am.stop()
 
     def test_a_rejected_mail_arrives_as_fallback_text(self):
@@ -92,14 +110,13 @@ class Rejections(unittest.TestCase):
         server.rejected_text = b"OWN"
         self.start(None, {"email": {"to": "a@example.com", "from": "b@example.com", "smarthost": server.address,
                                     "require_tls": False, "html": TEXT, "headers": {"Subject": TITLE}}})
-        self.assertEqual(hosts_in(server.wait("[FIRING:12] Disk", alive=[self.am]).message.get_body().get_content()), HOSTS)
+        self.assertRegex(server.wait("[FIRING:12] Disk", alive=[self.am]).message.get_body().get_content(), MINIMAL)
         self.am.stop()
 
     def test_a_rejected_alert_holds_back_no_other(self):
         bad = {"host-00", "host-07"}
-        self.start(lambda _, body: (400, "no") if hosts_in(body) & bad else None, {"webhook": {"url": "@"}})
-        wait_for("the flush to fail", lambda: self.am.metric("alertmanager_notifications_failed_total"), alive=[self.am])
-        self.assertEqual(hosts_in(*(body for _, body, is_accepted in self.server.requests if is_accepted)), HOSTS - bad)
+        self.start(lambda _, body: (400, "no") if hosts_in(body) & bad else None, {"webhook": {"url": "@"}}, "100ms")
+        wait_for("the others", lambda: hosts_in(*self.accepted("webhook")) == HOSTS - bad, alive=[self.am])
         self.am.stop()
 
     def test_a_receiver_that_rejects_everything_gets_few_requests(self):
@@ -108,7 +125,7 @@ class Rejections(unittest.TestCase):
         wait_for("the flush to fail", lambda: self.am.metric("alertmanager_notifications_failed_total") == 2, alive=[self.am])
         sizes = {kind: [len(hosts_in(body)) for to, body, _ in self.server.requests if to == kind]
                  for kind in ("webhook", "slack")}
-        self.assertEqual(sizes, {"webhook": [12, 6, 3, 1, 1, 1], "slack": [12]})
+        self.assertEqual(sizes, {"webhook": [12], "slack": [12]})
         self.am.stop()
 
 

@@ -230,6 +230,7 @@ static void check_transitions_answer(int status, const char *body, const char *e
     attempt_rig_answer(&r, 200, FOUND("done"));
     attempt_rig_answer(&r, 204, "");
     attempt_rig_answer(&r, status, body);
+    assert_false(r.result.is_rejected); // a shorter description would not help
     check_failed(&r, error, retried, why);
     attempt_rig_done(&r);
 }
