@@ -348,7 +348,7 @@ webhooks:
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/WebhookPayload'}}}}
       responses:
         2XX: {description: The notification counts as delivered.}
-        '429': {description: 'It is retried, no earlier than Retry-After.'}
+        '429': {description: 'It is retried, after Retry-After or one minute, whichever is less.'}
         5XX: {description: It is retried with backoff.}
         4XX: {description: It is not retried before the group's next flush.}
 components:
@@ -792,7 +792,7 @@ components:
         routeLabels: {type: object, additionalProperties: {type: string}, description: 'The route''s labels, rendered.'}
         externalURL: {type: string, description: Value of --web.external-url.}
         ackURL: {type: string, description: 'With include_links, the page that acknowledges the firing alerts. Absent if none fires.'}
-        truncatedAlerts: {type: integer, description: Number of alerts that max_alerts omitted.}
+        truncatedAlerts: {type: integer, description: Number of alerts that were left out for max_alerts or after a rejection.}
         alerts: {type: array, items: {$ref: '#/components/schemas/WebhookAlert'}}
     WebhookAlert:
       type: object
