@@ -45,7 +45,7 @@ enum group_state {
     GROUP_WAITING, // group_wait runs, from the arrival of the first firing alert
     GROUP_ACTIVE,  // is flushed every group_interval
     // Is flushed like an active group, but only for what it still owes: a regular flush has found
-    // no firing alert. Upstream has removed such a group, so a firing alert opens it anew.
+    // no firing alert. Upstream has removed such a group, so a firing alert opens it again.
     GROUP_CLOSING,
 };
 

@@ -342,7 +342,7 @@ static void mute_and_plan(struct delivery *d, mono_ns now)
         return;
     }
     struct plan_input in = delivery_plan_input(&d->opt);
-    in.omits_backlog = d->retries.form == FORM_CURRENT;
+    in.omits_backlog = d->retries.omits_backlog;
     a->plan = plan_make(&in, &a->alerts);
     if (a->plan.reason == NOTIFY_NONE) {
         delivery_report_nothing_due(&d->opt, &a->plan, &a->alerts);

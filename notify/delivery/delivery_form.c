@@ -110,30 +110,49 @@ static bool is_time_to_reduce(const struct delivery *d)
     return is_flushes_after(d, r->reduced_at, FLUSHES[step]);
 }
 
+// Returns whether an alert of the backlog has resolved since the last notification.
+static bool is_backlog_new(const struct delivery *d)
+{
+    const struct notify_alerts *all = &d->attempt.alerts;
+    for (const struct notify_alert *a = all->items; a < all->items + all->count; a++) {
+        if (a->role == ROLE_LATE_FIRING && a->changed_at > d->opt.record->last.sent_at)
+            return true;
+    }
+    return false;
+}
+
 static bool may_be_minimal(const struct delivery *d)
 {
     const struct plan_input in = delivery_plan_input(&d->opt);
     const struct ledger_rejections *r = &in.record->rejections;
+    const struct plan *plan = &d->attempt.plan;
     if (in.integration->ops->has_no_text && d->attempt.alert_count == 1)
         return false; // it would be the same request
-    if (r->is_whole_owed && d->attempt.plan.reason == NOTIFY_REPEAT && !plan_is_repeat_due(&in))
-        return false; // it would have no news
-    return !shape_of(d).takes_parts || is_flushes_after(d, r->since, 1);
+    if (!shape_of(d).takes_parts)
+        return true;
+    // Otherwise each flush would page about one more alert that is over, or about nothing.
+    bool has_change =
+        plan->counts[ROLE_LATE_FIRING] > 0
+            ? is_backlog_new(d)
+            : plan->reason != NOTIFY_REPEAT || !r->is_whole_owed || plan_is_repeat_due(&in);
+    return has_change && is_flushes_after(d, r->since, 1);
 }
 
-// Upstream has no backlog, so that must not hold back a page. Resolutions pass it only once a
-// minimal message has failed too, since they may close the incident.
+// Upstream has no backlog, so that must not hold back a page. Resolutions may close the incident,
+// and pass it only after its minimal message.
 static bool may_omit_backlog(const struct delivery *d)
 {
     const uint32_t *n = d->attempt.plan.counts;
-    return shape_of(d).takes_parts && n[ROLE_LATE_FIRING] > 0 &&
-           (n[ROLE_NEW_FIRING] > 0 ||
-            (n[ROLE_NEW_RESOLVED] > 0 && d->opt.record->rejections.reduced_count > 0));
+    if (!shape_of(d).takes_parts || n[ROLE_LATE_FIRING] == 0)
+        return false;
+    bool has_had_turn = d->opt.record->rejections.reduced_count > 0 || !is_backlog_new(d);
+    return n[ROLE_NEW_FIRING] > 0 || (n[ROLE_NEW_RESOLVED] > 0 && has_had_turn);
 }
 
 static mono_ns follow_with(struct delivery *d, enum delivery_form form)
 {
     d->retries.form = form;
+    d->retries.omits_backlog |= form == FORM_CURRENT;
     d->retries.reductions++;
     return env_mono(delivery_env(d));
 }
@@ -169,8 +188,10 @@ mono_ns delivery_form_failed(struct delivery *d, const struct notify_result *res
     mono_ns at =
         result->is_rejected && !d->is_draining ? on_rejected(d, result, retry_at) : MONO_NEVER;
     // The steps themselves may reach a rate limit, and would never get past it by starting over.
-    if (at == MONO_NEVER && result->failure != FAILURE_RATE_LIMITED)
+    if (at == MONO_NEVER && result->failure != FAILURE_RATE_LIMITED) {
         d->retries.form = FORM_WHOLE;
+        d->retries.omits_backlog = false;
+    }
     return at;
 }
 

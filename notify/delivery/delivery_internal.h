@@ -78,6 +78,7 @@ struct delivery_retries {
     mono_ns next_at;
     uint32_t parts; // notifications that were delivered
     enum delivery_form form;
+    bool omits_backlog;  // in FORM_CURRENT, and in the forms that follow its rejection
     size_t alerts_max;   // in FORM_SHORTER
     uint64_t chosen;     // in FORM_MINIMAL: the hash of the alert
     uint32_t reductions; // attempts after which a reduced one followed at once

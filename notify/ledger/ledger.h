@@ -155,7 +155,7 @@ void ledger_move(struct ledger_record *to, struct ledger_record *from);
 void ledger_inherit(struct ledger_record *to, const struct ledger_record *from);
 
 // Marks all episodes as unsent, for as long as the log may have an entry that lists them. If an
-// edit brings the record's receiver back, it is then notified anew.
+// edit brings the record's receiver back, it is then notified again.
 void ledger_retire(struct ledger_record *r);
 
 static inline uint32_t ledger_seconds(time_ns t)

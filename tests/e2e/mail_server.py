@@ -135,7 +135,7 @@ class Session:
                 return  # it was cut off: nothing is taken
             data += line[line.startswith(b".."):]
         if self.server.rejected_text and self.server.rejected_text in data:
-            self.say("554 the content is not acceptable")
+            self.say(self.server.rejection)
             return
         mail = Mail(self, data)
         with self.server.lock:
@@ -151,6 +151,7 @@ class MailServer:
         self.tls, self.implicit, self.password, self.token = tls, implicit, password, token
         self.silent_at, self.answers, self.hung = None, {}, 0
         self.rejected_text = b""  # a mail that has these bytes is rejected
+        self.rejection = "554 the content is not acceptable"
         self.mails, self.connections = [], 0
         self.lock, self.closing = threading.Lock(), threading.Event()
         self.listener = socket.create_server(("127.0.0.1", 0), backlog=64)

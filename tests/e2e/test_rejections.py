@@ -105,13 +105,20 @@ class Rejections(unittest.TestCase):
         self.assertRegex(last["text"], MINIMAL)
         self.am.stop()
 
-    def test_a_rejected_mail_arrives_as_fallback_text(self):
+    def accepted_mail(self, rejected_text, rejection, subject):
         server = self.enterContext(MailServer())
-        server.rejected_text = b"OWN"
+        server.rejected_text, server.rejection = rejected_text, rejection
         self.start(None, {"email": {"to": "a@example.com", "from": "b@example.com", "smarthost": server.address,
                                     "require_tls": False, "html": TEXT, "headers": {"Subject": TITLE}}})
-        self.assertRegex(server.wait("[FIRING:12] Disk", alive=[self.am]).message.get_body().get_content(), MINIMAL)
+        mail = server.wait(subject, alive=[self.am])
         self.am.stop()
+        return mail.message.get_body().get_content()
+
+    def test_a_rejected_mail_arrives_as_fallback_text(self):
+        self.assertRegex(self.accepted_mail(b"OWN", "554 not acceptable", "[FIRING:12] Disk"), MINIMAL)
+
+    def test_a_mail_that_is_too_large_keeps_its_template(self):
+        self.assertRegex(self.accepted_mail(b"host-11", "552 5.3.4 too large", "OWN 12 firing"), "(?s)OWN host-05.*and 6 more alerts")
 
     def test_a_rejected_alert_holds_back_no_other(self):
         bad = {"host-00", "host-07"}

@@ -319,6 +319,7 @@ static void on_sent(void *owner, const struct smtp_result *sent)
         .may_retry = sent->may_retry,
         .has_no_response = sent->has_no_response,
         .is_rejected = sent->is_message_rejected,
+        .is_too_large = sent->is_message_too_large,
         .failure = FAILURE_OTHER,
         .err = *sent->err,
         .memos = a->message.memos,

@@ -31,9 +31,14 @@ static void finish_event(struct smtp *c)
     if (c->state != SMTP_OVER)
         return;
     struct err err = c->err, rejection = c->rejection;
-    struct smtp_result result = {c->is_delivered,       c->may_retry, &err,
-                                 c->has_no_response,    &rejection,   c->is_login_rejected,
-                                 c->is_message_rejected};
+    struct smtp_result result = {c->is_delivered,
+                                 c->may_retry,
+                                 &err,
+                                 c->has_no_response,
+                                 &rejection,
+                                 c->is_login_rejected,
+                                 c->is_message_rejected,
+                                 c->is_message_too_large};
     void (*on_done)(void *, const struct smtp_result *) = c->opt.on_done;
     void *owner = c->opt.owner;
     release(c);

@@ -32,7 +32,8 @@ struct smtp_result {
     bool has_no_response;        // the mail was sent, but the server did not reply
     const struct err *rejection; // a rejected recipient while others got the mail; or ERR_NONE
     bool is_login_rejected;
-    bool is_message_rejected; // the server has read the mail, and replied with a 5xx code
+    bool is_message_rejected;  // the server has read the mail, and replied with a 5xx code
+    bool is_message_too_large; // that reply has the status 5.3.4 (RFC 3463)
 };
 
 struct smtp_options {

@@ -42,7 +42,8 @@ struct smtp {
     struct err rejection; // the latest rejection of a recipient
     struct timer timer;
 
-    bool is_delivered, may_retry, has_no_response, is_login_rejected, is_message_rejected;
+    bool is_delivered, may_retry, has_no_response, is_login_rejected;
+    bool is_message_rejected, is_message_too_large;
     struct err err;
 };
 

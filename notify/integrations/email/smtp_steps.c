@@ -10,6 +10,7 @@ static void fail_with_reply(struct smtp *c, const struct smtp_reply *reply)
 {
     smtp_reply_error(reply, &c->err);
     c->is_message_rejected = c->state == SMTP_BODY && reply->code / 100 == 5;
+    c->is_message_too_large = c->is_message_rejected && str_starts(reply->text, S("5.3.4"));
     smtp_fail(c);
     c->has_no_response = false;
 }

@@ -99,7 +99,7 @@ static void a_rerouted_alert_resolves_at_both_former_integrations(UNUSED void **
 #define RENAMED(matcher)                                                                           \
     ROUTES("{receiver: r2, matchers: [" matcher "]}") "receivers: [{name: r2}, {name: q}]"
 
-static void a_receiver_with_another_name_is_notified_anew(UNUSED void **state)
+static void a_receiver_with_another_name_is_notified_again(UNUSED void **state)
 {
     check_edit(RENAMED("a=1"), "3.0: 1 2; 11.0: -1 2; 19.0: -2; 32.0: 1; ",
                "r2 " OLD_KEY "; r2 " OLD_KEY "; r2 " OLD_KEY "; r2 " OLD_KEY "; ");
@@ -149,7 +149,7 @@ int test_dispatch_edits(void)
         cmocka_unit_test(a_removed_route_still_closes_its_incident),
         cmocka_unit_test(a_destination_that_returns_gets_the_next_outage),
         cmocka_unit_test(a_rerouted_alert_resolves_at_both_former_integrations),
-        cmocka_unit_test(a_receiver_with_another_name_is_notified_anew),
+        cmocka_unit_test(a_receiver_with_another_name_is_notified_again),
         cmocka_unit_test(each_change_of_the_name_pages_and_passes_resolutions_on),
         cmocka_unit_test(a_former_key_resolves_only_when_the_same_labels_no_longer_fire),
     };

@@ -95,7 +95,7 @@ static void a_flag_skips_the_wait(UNUSED void **state)
 }
 
 // Upstream has notified the first event as resolved by then, and has removed the group.
-static void a_group_that_only_owes_resolved_is_opened_anew(UNUSED void **state)
+static void a_group_that_only_owes_resolved_is_opened_again(UNUSED void **state)
 {
     struct world w;
     world_init_with(&w, "route: {receiver: r, group_wait: 5s, group_interval: 5s}\n" RECEIVERS, 0);
@@ -134,7 +134,7 @@ int test_dispatch_old_alerts(void)
         cmocka_unit_test(nothing_is_owed_if_it_arrives_inhibited),
         cmocka_unit_test(an_escalation_owes_nothing),
         cmocka_unit_test(a_flag_skips_the_wait),
-        cmocka_unit_test(a_group_that_only_owes_resolved_is_opened_anew),
+        cmocka_unit_test(a_group_that_only_owes_resolved_is_opened_again),
         cmocka_unit_test(resolved_skips_a_flush_that_directly_follows_the_page),
         cmocka_unit_test(an_outage_between_two_flushes_is_mentioned_once),
     };

@@ -2144,6 +2144,22 @@ static void max_alerts_resolves_what_it_has_listed_beside_a_firing_alert(UNUSED 
     expect_nothing_owed(r);
 }
 
+static void a_rejected_backlog_pages_once_and_its_incident_closes(UNUSED void **state)
+{
+    struct rig *r = rig_with_flush_of(4);
+    reject(r, expect_attempt(r, 4, false), false);
+    for (uint64_t n = 1; n <= 4; n++)
+        set_alert(r, n, true);
+    for (int i = 0; i < 4; i++) {
+        next_flush(r);
+        reject(r, expect_attempt(r, i < 2 ? 4 : 3, false), false);
+        if (i < 2)
+            assert_int_equal(accept_next(r, 1, i == 0)->is_firing, i == 0);
+    }
+    assert_null(r->flush);
+    rig_free(r);
+}
+
 int test_pipeline(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -2224,6 +2240,7 @@ int test_pipeline(void)
         cmocka_unit_test(a_rejected_backlog_holds_back_no_page_and_stays_owed),
         cmocka_unit_test(a_backlog_fires_in_parts_and_resolves_at_the_next_flush),
         cmocka_unit_test(max_alerts_resolves_what_it_has_listed_beside_a_firing_alert),
+        cmocka_unit_test(a_rejected_backlog_pages_once_and_its_incident_closes),
     };
     return run_group("pipeline", tests);
 }
