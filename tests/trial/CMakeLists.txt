@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-# Random trials of real processes. The fixed seeds together have every sender and every fault.
+# Random trials of Tocsin beside Debian's programs. The fixed seeds together have every sender, fault and
+# receiver error, except network faults and the long Retry-After, which takes a minute.
 tocsin_end_to_end(trial)
 
 set(run ${PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/run.py --bin ${CMAKE_BINARY_DIR}/bin)
-foreach(seed 19 53 1944)
+foreach(seed 2480 3283 7227)
   add_test(NAME trial_seed_${seed} COMMAND ${run} ${seed})
   set_tests_properties(trial_seed_${seed} PROPERTIES LABELS trial COST 100)
 endforeach()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Judges the record of a trial by docs/internals/delivery.md.
+"""Judges Tocsin's API responses and its notifications to routes.DESTINATIONS by docs/internals/delivery.md.
 
 Nothing here is a deadline. What must have happened is judged at checkpoints, for which the trial waits. What must not
 happen is judged against the last checkpoint, at which every peer's API showed the truth: a notification may reflect
@@ -8,41 +8,20 @@ any moment since then.
 
 from collections import defaultdict
 from collections.abc import Iterator
-from typing import NamedTuple
 
 import routes
-from record import Checkpoint, Listed, Notification, Record, Span, State
+from record import Checkpoint, Finding, Listed, Notification, Record, Span, cover, overlap
 from routes import Alert
+from timers import RECOVERY_SECONDS, TRANSIT_SECONDS
+from truth import Truth
 
-ROUNDING_SECONDS = 0.001  # A notification has times in whole milliseconds.
-TRANSIT_SECONDS = 3  # Without a stall, a request arrives and its outcome reaches the other peers within this time.
-RECOVERY_SECONDS = 20  # After a stall, peers may take each other for dead for this long.
 STALL_SECONDS_MAX = 15  # In a longer stall alerts may expire, so that only crashes can be judged.
 
 
-class Finding(NamedTuple):
-    kind: str
-    at: float
-    text: str
-    destination: str = ""
-    alerts: tuple[Alert, ...] = ()
-
-    def __str__(self) -> str:
-        return " ".join(filter(None, (f"{self.kind}:", self.destination, *map(str, self.alerts), self.text)))
-
-
-def overlap(spans: list[Span], since: float, until: float) -> bool:
-    return any(span.overlaps(since, until) for span in spans)
-
-
-def cover(spans: list[Span], since: float, until: float) -> bool:
-    return any(span.covers(since, until) for span in spans)
-
-
-class Checker:
+class Checker(Truth):
     def __init__(self, record: Record):
-        self.record = record
-        self.requests = sorted(record.notifications, key=lambda notification: notification.at)
+        super().__init__(record)
+        self.requests = sorted((n for n in record.notifications if n.destination in routes.DESTINATIONS), key=lambda n: n.at)
         self.accepted = [notification for notification in self.requests if notification.is_accepted]
         self.listings: dict[tuple[str, Alert], list[tuple[Notification, Listed]]] = defaultdict(list)
         for notification in self.requests:
@@ -59,35 +38,6 @@ class Checker:
 
     def is_conclusive(self) -> bool:
         return all(stall.end - stall.start <= STALL_SECONDS_MAX for stall in self.record.stalls)
-
-    # ---- the truth -----------------------------------------------------------------------------
-
-    def episodes(self, alert: Alert) -> list[Span]:
-        return [episode for episode in self.record.episodes if episode.subject == alert]
-
-    def episode_of(self, listed: Listed) -> Span | None:
-        return next((e for e in reversed(self.episodes(listed.alert)) if e.start <= listed.starts_at + ROUNDING_SECONDS), None)
-
-    def suppressions(self, alert: Alert) -> list[Span]:
-        return ([silence for silence in self.record.silences if alert.has(silence.subject)] +
-                [episode for episode in self.record.episodes if episode.subject.inhibits(alert)])
-
-    def acknowledgements(self, alert: Alert) -> list[Span]:
-        return [span for span in self.record.acknowledgements if span.subject == alert]
-
-    def state(self, alert: Alert, at: float) -> State:
-        return State(cover(self.suppressions(alert), at, at), cover(self.acknowledgements(alert), at, at))
-
-    def horizon(self, at: float) -> float:
-        """The earliest moment whose truth a notification that arrives at this time may reflect."""
-        at -= TRANSIT_SECONDS
-        for stall in sorted(self.record.stalls, key=lambda stall: -stall.end):
-            if stall.overlaps(at, at + TRANSIT_SECONDS):
-                at = min(at, stall.start - TRANSIT_SECONDS)
-        return max((checkpoint.at for checkpoint in self.record.checkpoints if checkpoint.at <= at), default=0)
-
-    def round_end(self, at: float, default: float) -> float:
-        return min((checkpoint.at for checkpoint in self.record.checkpoints if checkpoint.at >= at), default=default)
 
     def history(self, destination: str, alert: Alert, before: float) -> list[tuple[Notification, Listed]]:
         """Where the destination had accepted the alert until then."""
@@ -193,9 +143,9 @@ class Checker:
         """G7 and G8, for an alert that the destination does not show as firing."""
         at, destination, alert = notification.at, notification.destination, listed.alert
         shown = [other.status for _, other in self.history(destination, alert, at)][-1:] == ["firing"]
-        if listed.status != "firing" or shown or overlap(self.record.stalls, at - 2 * RECOVERY_SECONDS, at):
+        if listed.status != "firing" or shown or overlap(self.disturbances, at - 2 * RECOVERY_SECONDS, at):
             return None
-        if destination in routes.ESCALATING and self.served_at_most(alert, at) < routes.ESCALATION_SECONDS:
+        if destination in routes.ESCALATING and self.served_at_most(alert, at) < self.timers.escalation:
             return "early-escalation"
         if destination == routes.FALLBACK and not any(self.may_have_waited(other, alert, at) for other in routes.ON_CALL):
             return "needless-fallback"
@@ -203,13 +153,13 @@ class Checker:
 
     def served_at_most(self, alert: Alert, at: float) -> float:
         """The unsuppressed time of the latest episodes that count as flapping. Each change reaches the peers late."""
-        served, until = 0.0, at
+        served, until, lag = 0.0, at, self.timers.detection
         for episode in reversed([episode for episode in self.episodes(alert) if episode.start <= at]):
-            if served and until - episode.end > routes.ESCALATION_SECONDS + TRANSIT_SECONDS:
+            if served and until - episode.end > self.timers.escalation + lag:
                 break
-            start, end, until = episode.start, min(episode.end + TRANSIT_SECONDS, at), episode.start
+            start, end, until = episode.start, min(episode.end + lag, at), episode.start
             is_exact = not (overlap(self.record.interruptions, start, at) or any(start < t < at for t in self.record.starts))
-            mutings = [Span(None, span.start + TRANSIT_SECONDS if span.start > start - TRANSIT_SECONDS else start, span.end)
+            mutings = [Span(None, span.start + lag if span.start > start - lag else start, span.end)
                        for span in self.suppressions(alert) if is_exact]
             edges = sorted({start, end, *(t for span in mutings for t in (span.start, span.end) if start < t < end)})
             served += sum(b - a for a, b in zip(edges, edges[1:]) if not cover(mutings, a, a))
@@ -219,8 +169,8 @@ class Checker:
         """Whether the destination accepted no "firing" for a whole wait after the alert began or was unsuppressed."""
         accepted = [n.at for n, listed in self.history(destination, alert, at) if listed.status == "firing"]
         beginnings = [episode.start for episode in self.episodes(alert)] + [span.end for span in self.suppressions(alert)]
-        return any(self.horizon(at - 2 * RECOVERY_SECONDS) <= began <= at - routes.FALLBACK_SECONDS and
-                   not any(began < t < began + routes.FALLBACK_SECONDS - TRANSIT_SECONDS for t in accepted)
+        return any(self.horizon(at - 2 * RECOVERY_SECONDS) <= began <= at - self.timers.fallback and
+                   not any(began < t < began + self.timers.fallback - TRANSIT_SECONDS for t in accepted)
                    for began in beginnings) or overlap(self.record.interruptions, at - RECOVERY_SECONDS, at)
 
     def falsehood(self, notification: Notification, listed: Listed) -> str | None:
@@ -250,10 +200,16 @@ class Checker:
     def is_change(self, notification: Notification, listed: Listed) -> bool:
         if listed.status == "resolved":
             history = self.history(notification.destination, listed.alert, notification.at)
-            return [other.status for n, other in history if n.group_key == notification.group_key][-1:] == ["firing"]
+            is_shown = [other.status for n, other in history if n.group_key == notification.group_key][-1:] == ["firing"]
+            return is_shown or self.is_between_flushes(notification, listed)
         previous, episode = self.previous(notification), self.episode_of(listed)
         is_known = previous and any(other.status == "firing" and self.episode_of(other) is episode for other in previous.alerts)
         return not is_known or self.may_be_contested(notification, listed)
+
+    def is_between_flushes(self, notification: Notification, listed: Listed) -> bool:
+        """An episode that no flush saw firing is listed once as resolved, if its group's incident is open."""
+        previous = self.previous(notification)
+        return bool(previous and previous.status == "firing" and not self.statuses(notification, listed))
 
     def may_be_contested(self, notification: Notification, listed: Listed) -> bool:
         """Without send_resolved, the pair of a contested episode is one more "firing" after a first that may be late."""
@@ -266,14 +222,14 @@ class Checker:
     def is_repeat_due(self, notification: Notification) -> bool:
         previous = self.previous(notification)
         return bool(notification.destination in routes.REPEATING and previous and
-                    notification.at - previous.at >= routes.REPEAT_SECONDS - TRANSIT_SECONDS)
+                    notification.at - previous.at >= self.timers.repeat - TRANSIT_SECONDS)
 
     def may_duplicate(self, notification: Notification) -> bool:
-        """G6's exceptions: a stall, or a request under way when its peer died or paused.
+        """G6's exceptions: a stall, a network fault, or a request under way when its peer died or paused.
 
         Such a request is repeated with the same idempotency key, unless the group's alerts have changed since.
         """
-        if overlap(self.record.stalls, notification.at - RECOVERY_SECONDS, notification.at):
+        if overlap(self.disturbances, notification.at - RECOVERY_SECONDS, notification.at):
             return True
         previous = self.previous(notification)
         if previous and self.is_interrupted(previous) and set(previous.alerts) != set(notification.alerts):

@@ -3,120 +3,141 @@
 
 import contextlib
 import http.client
-import http.server
 import json
 import math
+import subprocess
 import threading
 import time
 import urllib.parse
 from datetime import datetime, timezone
+from typing import Any
 
-from harness import PACKAGED, Alertmanager, Process, World, free_port, metric_sum, request, wait_for
-from plan import ALERTS
-from record import Record
-from routes import Alert
+from harness import Alertmanager, Process, World, free_port, metric_sum, under_load, wait_for
+from network import Host
+from plan import EVALUATED
+from record import Record, Span
+from routes import BACK_DATED, Alert, summary
+from server import Request, Response
+from timers import Timers
 
-PROMETHEUS = PACKAGED + "/prometheus"
-LIFETIME_SECONDS = 40  # from a post to its endsAt
-SCRIPT_RESEND_SECONDS = 3
+SCRIPT_RESEND_INTERVALS = 3
+POST_SECONDS = 20
 
 
 def timestamp(at: float) -> str:
     return datetime.fromtimestamp(at, timezone.utc).isoformat()
 
 
-def run_script(record: Record, peer: Alertmanager, closing: threading.Event) -> None:
-    """Posts each change to the peer. It resends what fires, and what has resolved in this round."""
-    posted, posted_at = [], 0.0
-    while not closing.wait(0.2):
-        now, since = time.time(), min(posted_at, record.checkpoints[-1].at) if record.checkpoints else 0
-        episodes = [(episode.subject, episode.start, episode.end) for episode in record.episodes if episode.end > since]
-        if episodes != posted or now - posted_at > SCRIPT_RESEND_SECONDS:
-            with contextlib.suppress(OSError, http.client.HTTPException):
-                request("POST", peer.address, "/api/v2/alerts", [
-                    {"labels": alert._asdict(), "startsAt": timestamp(start),
-                     "endsAt": timestamp(now + LIFETIME_SECONDS if end == math.inf else end)} for alert, start, end in episodes])
-                posted, posted_at = episodes, now
+class Script:
+    """Posts each change to one peer. It resends what fires, and what has resolved in this round.
+
+    Beside evaluators it posts only the back-dated alerts, since neither Prometheus nor Debian's vmalert has -rule.evalDelay.
+    """
+
+    def __init__(self, record: Record, lock: threading.Lock, peer: Alertmanager, source_ip: str, posts_all: bool):
+        self.record, self.lock, self.peer, self.source_ip, self.posts_all = record, lock, peer, source_ip, posts_all
+
+    def run(self, closing: threading.Event) -> None:
+        record, posted, posted_at = self.record, [], 0.0
+        while not closing.wait(0.2):
+            with self.lock:
+                now, since = time.time(), min(posted_at, record.checkpoints[-1].at) if record.checkpoints else 0
+                episodes = [(e.subject, e.start, e.end if e.end <= now else math.inf) for e in record.episodes
+                            if e.end > since and (self.posts_all or e.subject.alertname == BACK_DATED)]
+            if episodes and (episodes != posted or now - posted_at > SCRIPT_RESEND_INTERVALS * record.timers.evaluation):
+                with contextlib.suppress(OSError, http.client.HTTPException):
+                    if self.post([self.postable(*episode) for episode in episodes]) == 200:
+                        self.note_accepted([alert for alert, _, end in episodes if end == math.inf], now)
+                    posted, posted_at = episodes, now
+
+    def postable(self, alert: Alert, start: float, end: float) -> dict[str, Any]:
+        timers = self.record.timers
+        shift = timers.back_dating if alert.alertname == BACK_DATED else 0
+        return {"labels": alert._asdict(), "annotations": {"summary": summary(alert.alertname, alert.node)},
+                "startsAt": timestamp(start - shift),
+                "endsAt": timestamp(time.time() + timers.lifetime if end == math.inf else end - shift)}
+
+    def post(self, alerts: list[dict[str, Any]]) -> int:
+        with contextlib.closing(http.client.HTTPConnection(
+                self.peer.address, timeout=under_load(POST_SECONDS), source_address=(self.source_ip, 0))) as connection:
+            connection.request("POST", "/api/v2/alerts", json.dumps(alerts), {"Content-Type": "application/json"})
+            return connection.getresponse().status
+
+    def note_accepted(self, firing: list[Alert], began: float) -> None:
+        with self.lock:
+            self.record.posts += [Span((self.peer.name, a), began, time.time()) for a in firing if a.alertname == BACK_DATED]
 
 
-class Datasource(http.server.ThreadingHTTPServer):
+class Datasource:
     """Each alert is a series that is 1 while it fires. vmalert queries these, and Prometheus scrapes them."""
 
-    def __init__(self, record: Record):
-        super().__init__(("127.0.0.1", 0), Query)
-        self.record = record
-        self.address = f"127.0.0.1:{self.server_port}"
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+    def __init__(self, record: Record, lock: threading.Lock):
+        self.record, self.lock = record, lock
 
-    def handle_error(self, *_: object) -> None:
-        """A sender may be killed during a request."""
-
-    def close(self) -> None:
-        self.shutdown()
-        self.socket.close()
-
-
-class Query(http.server.BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
-    server: Datasource
+    def respond(self, request: Request) -> Response:
+        url = urllib.parse.urlsplit(request.path)
+        return self.scrape() if url.path == "/metrics" else self.query(dict(urllib.parse.parse_qsl(url.query)))
 
     def firing(self, at: float) -> list[Alert]:
-        return [episode.subject for episode in self.server.record.episodes if episode.covers(at, at)]
+        with self.lock:
+            return [episode.subject for episode in self.record.episodes if episode.covers(at, at)]
 
-    def do_GET(self) -> None:
+    def scrape(self) -> Response:
         """Samples have timestamps, so that a scrape that times out does not make them stale and resolve their alerts."""
         now = time.time()
         firing = self.firing(now)
-        self.respond("".join(f'{a.alertname}{{service="{a.service}",node="{a.node}",severity="{a.severity}"}} '
-                             f'{int(a in firing)} {math.ceil(now * 1000)}\n' for a in ALERTS))
+        body = "".join(f'{a.alertname}{{service="{a.service}",node="{a.node}",severity="{a.severity}"}} '
+                       f'{int(a in firing)} {math.ceil(now * 1000)}\n' for a in EVALUATED)
+        return Response(200, {"Content-Type": "text/plain; version=0.0.4"}, body)
 
-    def do_POST(self) -> None:
-        parameters = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(self.path).query))
-        at = datetime.fromisoformat(parameters["time"]).timestamp()
-        name = parameters["query"].split()[0]
+    def query(self, parameters: dict[str, str]) -> Response:
+        when, name = parameters["time"], parameters["query"].split()[0]
+        at = int(when) if when.isdigit() else datetime.fromisoformat(when).timestamp()
         result = [{"metric": alert._asdict(), "value": [at, "1"]} for alert in self.firing(at) if alert.alertname == name]
-        self.respond(json.dumps({"status": "success", "data": {"resultType": "vector", "result": result}}))
+        return Response(200, {}, json.dumps({"status": "success", "data": {"resultType": "vector", "result": result}}))
 
-    def respond(self, body: str) -> None:
-        self.send_response(200)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body.encode())
 
-    def log_message(self, *_: object) -> None:
-        pass
+def has_flag(program: str, flag: str) -> bool:
+    usage = subprocess.run([program, "-help"], capture_output=True, text=True, check=False)
+    return flag in usage.stdout + usage.stderr
 
 
 class Evaluator(Process):
     """A vmalert or a Prometheus, with one rule for each alert name."""
 
-    def __init__(self, world: World, name: str, kind: str, datasource: Datasource, peers: list[str]):
-        self.address = f"127.0.0.1:{free_port()}"
-        rules = [{"alert": alertname, "expr": f"{alertname} == 1"} for alertname in sorted({alert.alertname for alert in ALERTS})]
-        rules_path = world.write(f"{name}.rules", json.dumps({"groups": [{"name": "trial", "interval": "1s", "rules": rules}]}))
-        resend = f"{LIFETIME_SECONDS // 4}s"
+    def __init__(self, world: World, host: Host, kind: str, program: str, ours: bool, timers: Timers, datasource: str,
+                 peers: list[str]):
+        name, interval, resend = host.name, f"{timers.evaluation}s", f"{timers.lifetime // 4}s"
+        self.address = f"{host.ip}:{free_port()}"
+        rules = [{"alert": rule, "expr": f"{rule} == 1", "annotations": {"summary": summary(rule, "{{ $labels.node }}")}}
+                 for rule in sorted({alert.alertname for alert in EVALUATED})]
+        rules_path = world.write(f"{name}.rules",
+                                 json.dumps({"groups": [{"name": "trial", "interval": interval, "rules": rules}]}))
         if kind == "vmalert":
             self.counter = "vmalert_iteration_total"
-            argv = [world.program("vmalert"), f"-httpListenAddr={self.address}", f"-storageDataPath={name}.data",
-                    f"-rule={rules_path}", f"-rule.resendDelay={resend}", "-rule.evalDelay=0s", "-disableAlertgroupLabel",
-                    f"-datasource.url=http://{datasource.address}", *(f"-notifier.url=http://{peer}" for peer in peers)]
+            flags = [f"-httpListenAddr={self.address}", f"-rule={rules_path}", f"-rule.resendDelay={resend}",
+                     "-disableAlertgroupLabel", f"-datasource.url=http://{datasource}",
+                     *(f"-notifier.url=http://{peer}" for peer in peers)]
+            flags += [f"-storageDataPath={name}.data"] if ours else []
+            flags += ["-rule.evalDelay=0s"] if ours or has_flag(program, "-rule.evalDelay") else []
         else:
             self.counter = "prometheus_rule_group_iterations_total"
             config = world.write(f"{name}.yml", json.dumps({
                 "rule_files": [rules_path],
-                "scrape_configs": [{"job_name": "truth", "scrape_interval": "1s",
-                                    "static_configs": [{"targets": [datasource.address]}]}],
+                "scrape_configs": [{"job_name": "truth", "scrape_interval": interval,
+                                    "static_configs": [{"targets": [datasource]}]}],
                 "alerting": {"alert_relabel_configs": [{"action": "labeldrop", "regex": "job|instance"}],
                              "alertmanagers": [{"timeout": "2s", "static_configs": [{"targets": peers}]}]}}))
-            argv = [PROMETHEUS, f"--web.listen-address={self.address}", f"--storage.tsdb.path={name}.data",
-                    f"--config.file={config}", f"--rules.alert.resend-delay={resend}"]
-        super().__init__(world, name, argv, ours=kind == "vmalert")
+            flags = [f"--web.listen-address={self.address}", f"--storage.tsdb.path={name}.data",
+                     f"--config.file={config}", f"--rules.alert.resend-delay={resend}"]
+        super().__init__(world, name, [*host.prefix, program, *flags], ours)
 
     def evaluations(self) -> float:
         return metric_sum(self.address, self.counter)
 
 
-def wait_evaluated(evaluators: list[Evaluator]) -> None:
+def wait_evaluated(evaluators: list[Evaluator], timers: Timers) -> None:
     """Returns when each has evaluated the present truth, which a Prometheus has to scrape first."""
     goals = [(evaluator, evaluator.evaluations() + 3) for evaluator in evaluators]
-    wait_for("three evaluations", lambda: all(e.evaluations() >= goal for e, goal in goals), every=0.5, alive=evaluators)
+    wait_for("three evaluations", lambda: all(e.evaluations() >= goal for e, goal in goals), timers.settle,
+             every=0.5, alive=evaluators)

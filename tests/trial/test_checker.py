@@ -31,9 +31,10 @@ class Findings(unittest.TestCase):
 
     def notify(self, at: float, destination: str, alert: Alert, status: str = "firing", key: str = "") -> Notification:
         start = max((e.start for e in self.record.episodes if e.subject == alert and e.start <= at), default=at)
+        group_by = dict(routes.targets(frozenset(), alert)).get(destination, ())
         self.record.notifications.append(Notification(
-            at, "am-0", destination, f"group of {alert}", dict(routes.targets(frozenset(), alert)).get(destination),
-            key or str(at), [Listed(alert, status, start)]))
+            at, "am-0", destination, f"group of {alert}", frozenset((name, getattr(alert, name)) for name in group_by),
+            key or str(at), [Listed(alert, status, start)], status))
         return self.record.notifications[-1]
 
     def close(self, at: float, alert: Alert) -> None:
@@ -107,6 +108,20 @@ class Findings(unittest.TestCase):
         self.close(6, DISK)
         self.checkpoint(10)
         self.expect("unclosed-incident", "chat")
+
+    def test_an_episode_between_two_flushes_is_listed_once_in_an_open_incident(self):
+        self.fire(DISK)
+        brief = DISK._replace(node="n1")
+        self.record.episodes.append(Span(brief, 4, 4.5))
+        self.notify(5, "chat", DISK).alerts.append(Listed(brief, "resolved", 4))
+        self.expect()
+        self.notify(7, "chat", DISK).alerts.append(Listed(brief, "resolved", 4))
+        self.expect("duplicate", "chat")
+
+    def test_a_resolution_without_an_incident(self):
+        self.record.episodes.append(Span(DISK, 4, 4.5))
+        self.notify(5, "chat", DISK, "resolved")
+        self.expect("duplicate", "chat")
 
     def test_a_false_resolution(self):
         self.fire(DISK)
@@ -229,6 +244,12 @@ class Plans(unittest.TestCase):
         plans = [plan.make_plan(int(seed)) for seed in seeds.split()]
         self.assertEqual({p.sender for p in plans}, set(plan.SENDERS))
         self.assertEqual({round_.fault for p in plans for round_ in p.rounds}, {*plan.FAULTS, "storm", "none"})
+        self.assertEqual({round_.errors for p in plans for round_ in p.rounds}, set(plan.ERRORS) - {"429-for-long"})
+
+    def test_network_faults_are_an_option(self):
+        for is_asked in (False, True):
+            faults = {round_.fault for seed in range(30) for round_ in plan.make_plan(seed, is_asked).rounds}
+            self.assertEqual(faults & set(plan.NETWORK_FAULTS), set(plan.NETWORK_FAULTS) if is_asked else set())
 
 
 if __name__ == "__main__":
