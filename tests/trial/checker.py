@@ -105,8 +105,23 @@ class Checker(Truth):
                 if listed.status == "resolved" or not (episode := self.episode_of(listed)):
                     continue
                 since, until = self.horizon(episode.end), self.round_end(max(episode.end, last.at), at)
-                if destination in routes.RESOLVED_WHEN_MUTED or not overlap(self.suppressions(alert), since, until):
+                is_excused = overlap(self.suppressions(alert), since, until)
+                if destination in routes.RESOLVED_WHEN_MUTED:
+                    is_excused = (is_excused or self.has_left(alert, last, since, until)) and self.is_kept_open(last, at)
+                if not is_excused:
                     yield Finding("unclosed-incident", at, f"is open under {last.group_key}", destination, (alert,))
+
+    def has_left(self, alert: Alert, notification: Notification, since: float, until: float) -> bool:
+        """Whether a configuration of this period has the alert in another group than the notification's."""
+        return any((notification.destination, notification.group_by) not in routes.targets(config.subject, alert)
+                   for config in self.record.configs if config.overlaps(since, until))
+
+    def is_kept_open(self, notification: Notification, at: float) -> bool:
+        """Whether a notified alert of its group fires muted. A notification without a firing alert could close that incident."""
+        shown = {listed.alert: listed.status for n in self.accepted for listed in n.alerts
+                 if n.at < at and (n.destination, n.group_key) == (notification.destination, notification.group_key)}
+        return any(status == "firing" and cover(self.episodes(alert), at, at) and self.state(alert, at).is_suppressed
+                   for alert, status in shown.items())
 
     def false_responses(self, checkpoint: Checkpoint) -> Iterator[Finding]:
         at = checkpoint.at

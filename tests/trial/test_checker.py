@@ -102,6 +102,16 @@ class Findings(unittest.TestCase):
         self.record.silences.append(Span("node=n0", 4))
         self.expect("unclosed-incident", "ticket")
 
+    def test_a_muted_resolution_waits_while_a_muted_alert_keeps_the_incident_open(self):
+        other = DISK._replace(node="n1")
+        self.record.episodes += [Span(DISK, 0, 5), Span(other, 0, 15)]
+        self.notify(1, "ticket", DISK).alerts.append(Listed(other, "firing", 0))
+        self.record.silences.append(Span("service=web", 4))
+        self.checkpoint(10)
+        self.expect()
+        self.checkpoint(20)
+        self.expect("unclosed-incident", "ticket", "ticket")
+
     def test_an_incident_closed_under_another_key(self):
         self.fire(DISK, end=5)
         self.notify(2, "chat", DISK).group_key = "former"
