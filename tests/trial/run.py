@@ -104,7 +104,9 @@ def main() -> int:
             parser.error(f"{program} is not installed")
     harness.exit_on_sigterm()
     results, seeds = [], range(options.seed, options.seed + options.count)
-    with multiprocessing.Pool(min(options.jobs, options.count), maxtasksperchild=1) as pool:  # A namespace serves one trial.
+    # A worker's network namespace serves one trial. Linux shares the CPU among sessions, so without its own a worker's receivers
+    # would be slower than the programs on a busy machine.
+    with multiprocessing.Pool(min(options.jobs, options.count), initializer=os.setsid, maxtasksperchild=1) as pool:
         for result in pool.imap_unordered(functools.partial(run, options=options), seeds):
             print(*result.lines, sep="\n", flush=True)
             results.append(result)

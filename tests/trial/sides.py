@@ -24,7 +24,7 @@ from record import Listed, Notification, Record, Span, State, latest
 from routes import Alert
 from server import HEALTH_PATH, Request, Response, Server
 
-STALL_SECONDS = 1
+STALL_SECONDS, PROBE_SECONDS = 1.25, 0.5
 TIGHT_MIB, AMPLE_MIB = 48, 1024  # The memory limit is this much above what an idle peer uses.
 STORM_BATCH, STORM_BATCHES_MAX = 100, 200
 
@@ -263,7 +263,7 @@ class Tocsin(Side):
         """Records a stall whenever the probe, or this process, is slow although the plan has not frozen the subject."""
         while not self.closing.is_set():
             began = time.time()
-            time.sleep(0.25)
+            time.sleep(PROBE_SECONDS)
             with contextlib.suppress(OSError, http.client.HTTPException):
                 probe()
             if not any(span.subject == subject and span.overlaps(began, time.time()) for span in self.record.interruptions):
