@@ -42,9 +42,13 @@ class History:
         return end_of_clear_period(page.start, until, self.obstacles(page), self.record.timers.delivery)
 
     def lost(self) -> set[Page]:
-        """No checkpoint waits for upstream, so the page of a firing alert counts only if there was time for it."""
-        return {page for moment in self.moments for page in moment.missing_pages() if page not in self.last.paged and
-                (moment.episode(page).end <= moment.now or self.due(page, self.last.episode(page).end) <= self.last.now)}
+        """No checkpoint waits for upstream, so a page counts only if there was time for it."""
+        def due(moment: Incidents, page: Page) -> float:
+            end = self.last.episode(page).end
+            return page.start + self.record.timers.delivery if end <= moment.now else self.due(page, end)
+
+        return {page for moment in self.moments for page in moment.missing_pages()
+                if page not in self.last.paged and due(moment, page) <= self.last.now}
 
     def left_open(self) -> set[tuple[str, routes.Labels, float]]:
         """The incidents that stayed open until their alerts fired again or the trial ended, although there was time."""
@@ -88,7 +92,8 @@ class History:
         """Pages and closed incidents that only the other side has, and that this one did not owe."""
         last = self.last
         pages = [page for page in other.last.paged.keys() - last.paged.keys() - self.lost()
-                 if not cover(last.suppressions(page.alert), page.start, min(last.episode(page).end, last.now))]
+                 if other.last.paged[page] + last.timers.delivery <= last.now
+                 and not cover(last.suppressions(page.alert), page.start, min(last.episode(page).end, last.now))]
         incidents = [i for destination, receiver in last.receivers.items() for i in receiver.open.values()
                      if not cover(last.members(i.subject), last.now, last.now) and not last.resolved_at(destination, i.subject)
                      and has_closed(other.last, destination, i.subject, i.start)]

@@ -42,9 +42,7 @@ class Trial:
         self.on_sides("start_all")
         for round_ in self.plan.rounds:
             self.play(round_)
-        ended = time.time()
-        sleep_until(self.record.steps[-1][0] + self.timers.delivery)  # The figures allow each side this time.
-        self.settle(escalated_before=ended)
+        self.settle(escalated_before=time.time())
         self.tocsin.world.stop_all()
 
     def on_sides(self, verb: str, *arguments: Any) -> None:
