@@ -2,6 +2,7 @@
 """The verdict on a trial, its timeline, and the table of both sides over all trials."""
 
 import math
+import re
 from collections import Counter
 from datetime import datetime, timezone
 from typing import NamedTuple
@@ -12,6 +13,7 @@ from plan import Plan
 from record import Finding, Record
 
 FINDINGS_SHOWN = 3  # of each kind
+CRASH = re.compile(r"^(\S+) (?:crashed|ended by itself|ended with code)", re.MULTILINE)  # in the failures of harness.Process
 SIDES = ("Tocsin", "upstream")
 COLUMNS = ("pages", "lost", "left open", "false resolved", "untrue", "late", "duplicate", "crashed", "lost races")
 
@@ -61,7 +63,7 @@ def judge(seed: int, plan: Plan, tocsin: Record, upstream: Record, seconds: floa
         skips.append(f"SKIPPED: seed {seed} is only partly compared, since upstream failed: {upstream.failures[0][1]}")
     figures = [Figures(Counter(), []) for _ in SIDES] if skips else [first.figures(second), second.figures(first)]
     for side, record in zip(figures, (tocsin, upstream)):
-        side.counts["crashed"] = int(bool(record.failures))
+        side.counts["crashed"] = len({name for _, text in record.failures for name in CRASH.findall(text)})
     headline = (f"seed {seed} {'FAILED' if findings else 'passed'} in {seconds:.0f} s: {plan.sender}; "
                 f"{', '.join(map(str, plan.rounds))}; {len(tocsin.episodes)} episodes, "
                 f"{sum(n.is_accepted for n in tocsin.notifications)} notifications, {len(tocsin.stalls)} stalls")
