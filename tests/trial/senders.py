@@ -22,6 +22,7 @@ from timers import Timers
 
 SCRIPT_RESEND_INTERVALS = 3
 POST_SECONDS = 20
+CONNECT_SECONDS = 2  # Retransmissions would otherwise deliver an outdated post long after a network fault.
 
 
 def timestamp(at: float) -> str:
@@ -59,7 +60,9 @@ class Script:
 
     def post(self, alerts: list[dict[str, Any]]) -> int:
         with contextlib.closing(http.client.HTTPConnection(
-                self.peer.address, timeout=under_load(POST_SECONDS), source_address=(self.source_ip, 0))) as connection:
+                self.peer.address, timeout=CONNECT_SECONDS, source_address=(self.source_ip, 0))) as connection:
+            connection.connect()
+            connection.sock.settimeout(under_load(POST_SECONDS))
             connection.request("POST", "/api/v2/alerts", json.dumps(alerts), {"Content-Type": "application/json"})
             return connection.getresponse().status
 
