@@ -59,6 +59,9 @@ struct notification { // one request to a destination
     dur_ns retry_after; // of a 429
     size_t peer, destination;
     enum response response;
+    size_t receiver; // by the name in the body; 0 in a storm
+    bool is_firing;  // its status
+    size_t firing_count, resolved_count, truncated_count;
     str group_key, idempotency_key;
     struct mention *alerts; // one for each alert of the plan, or of its storm
 };
@@ -99,6 +102,11 @@ struct history {
 static inline bool report_is_firing(const struct report *r)
 {
     return r->status == SEEN_FIRING || r->status == REMEMBERED_FIRING;
+}
+
+static inline bool notification_is_rejected(const struct notification *n)
+{
+    return n->response == GOT_400 || n->response == GOT_500;
 }
 
 static inline bool fault_is_restart(const struct fault *f)

@@ -7,7 +7,10 @@
 //   --posts        with --seed: the timeline also has the senders' posts
 //   --no-acks      leaves acknowledgements and escalations out of the worlds that have them
 //   --no-waits     leaves fallbacks and long escalation waits out of the worlds that have them
+//   --no-old       leaves the script's short, backdated alerts out of the worlds that have them
+//   --no-limits    leaves max_alerts and a long Retry-After out of the worlds that have them
 //   --small        leaves the hundreds of alerts out of the worlds that have them
+//   --expect RULE  a known defect: violations of this rule do not fail the run; may be repeated
 //   --world KIND   skips the seeds of other kinds (faults.c)
 //   --with NAME    skips the seeds without that feature (plan.c)
 //
@@ -26,6 +29,8 @@
 
 struct batch { // in memory that the processes of all jobs share
     const char *world, *feature;
+    const char *expected_rules[4];
+    size_t expected_count;
     struct run_options options;
     bool prints_timeline, prints_all_groups, prints_posts;
     atomic_ullong seeds, violating_seeds, requests, excused_duplicates;
@@ -42,6 +47,15 @@ static void print_verdict(const struct plan *plan, const struct violation *first
     fflush(stdout);
 }
 
+static bool is_expected(const struct batch *batch, const struct violation *v)
+{
+    for (size_t i = 0; i < batch->expected_count; i++) {
+        if (strcmp(v->rule, batch->expected_rules[i]) == 0)
+            return true;
+    }
+    return false;
+}
+
 static void check_seed(uint64_t seed, void *owner)
 {
     struct batch *batch = owner;
@@ -56,6 +70,12 @@ static void check_seed(uint64_t seed, void *owner)
     defer(checker_done) struct checker checker = {0};
     checker_run(&checker, &run->plan, &run->history);
     const struct violation *first = checker.violations;
+    while (first && is_expected(batch, first))
+        first = first->next;
+    if (batch->expected_count > 0)
+        printf("expected failure of seed %llu: %s\n", (unsigned long long)seed,
+               first == checker.violations ? "does not occur" : checker.violations->rule);
+    fflush(stdout);
     if (batch->prints_timeline && seeds_log_level())
         sim_dump_log(run->world, stderr);
     if (batch->prints_timeline)
@@ -85,10 +105,17 @@ static int take_options(struct batch *batch, int argc, char **argv)
             batch->options.omits_acks = true;
         else if (str_eq(name, S("--no-waits")))
             batch->options.omits_waits = true;
+        else if (str_eq(name, S("--no-old")))
+            batch->options.omits_old_alerts = true;
+        else if (str_eq(name, S("--no-limits")))
+            batch->options.omits_limits = true;
         else if (str_eq(name, S("--small")))
             batch->options.is_small = true;
         else if (str_eq(name, S("--world")) && i + 1 < argc)
             batch->world = argv[++i];
+        else if (str_eq(name, S("--expect")) && i + 1 < argc &&
+                 batch->expected_count < ARRAY_LEN(batch->expected_rules))
+            batch->expected_rules[batch->expected_count++] = argv[++i];
         else if (str_eq(name, S("--with")) && i + 1 < argc)
             batch->feature = argv[++i];
         else

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/sim/alertmanager/plan.h"
 
-#define WARM_UP DUR_SECONDS(30) // the cluster settles
+#define WARM_UP    DUR_SECONDS(30) // the cluster settles
+#define EVAL_DELAY DUR_SECONDS(30) // vmalert's default
 
 static const struct {
     const char *name;
@@ -38,6 +39,8 @@ static const struct {
     [WITH_STORM] = {"storm"},
     [WITH_LONG_WAITS] = {"long-waits"},
     [WITH_FALLBACKS] = {"fallbacks"},
+    [WITH_OLD_ALERTS] = {"old-alerts"},
+    [WITH_MAX_ALERTS] = {"max-alerts"},
 };
 
 static void draw_features(struct plan *p, struct rand *r)
@@ -73,6 +76,7 @@ static void draw_timers(struct plan *p, struct rand *r)
     p->lifetime = p->resend_interval * (draw_chance(r, 70) ? 4 : 12);
     if (plan_has(p, WITH_VMALERT))
         p->lifetime = 4 * p->resend_interval;
+    p->backdating = plan_has(p, WITH_VMALERT) ? EVAL_DELAY : 0;
     p->resolved_resend_time =
         p->kind->interrupts_peers || draw_chance(r, 60) ? DUR_MINUTES(15) : 2 * p->resend_interval;
     if (plan_has(p, WITH_SINGLE_RESOLUTION))
@@ -157,7 +161,7 @@ bool plan_has_named(const struct plan *p, const char *feature)
 {
     for (size_t i = 0; i < PLAN_FEATURES; i++) {
         if (strcmp(FEATURES[i].name, feature) == 0)
-            return mask_has(p->features, i);
+            return plan_has(p, i);
     }
     return false;
 }
@@ -168,7 +172,7 @@ void plan_put_summary(struct buf *out, const struct plan *p)
     buf_printf(out, "seed %llu %s peers=%zu [", (unsigned long long)p->seed, p->kind->name,
                p->peer_count);
     for (size_t i = 0; i < PLAN_FEATURES; i++) {
-        if (!mask_has(p->features, i))
+        if (!plan_has(p, i))
             continue;
         buf_printf(out, "%s%s", separator, FEATURES[i].name);
         separator = ",";

@@ -58,6 +58,9 @@ enum plan_feature {
 
     WITH_LONG_WAITS, // before escalations
     WITH_FALLBACKS,  // and an outage of the first receivers
+
+    WITH_OLD_ALERTS, // the scripted sender backdates like vmalert, and many episodes are short
+    WITH_MAX_ALERTS, // on further webhooks
     PLAN_FEATURES
 };
 
@@ -146,16 +149,18 @@ struct plan_version { // of the configuration
 struct plan {
     uint64_t seed;
     const struct world_kind *kind;
-    unsigned features;
+    uint64_t features;
     size_t peer_count;
     dur_ns peer_timeout, probe_interval;
     bool has_peer_names, has_peer_dns;
     bool has_changing_annotations; // of the scripted sender, with each post
     bool has_retry_after;          // destinations reject with 429 and that header, not with 503
+    bool has_long_retry_after;     // it is in milliseconds, and so seems to ask for half an hour
     bool has_invalid_file;         // a reload fails before each one that succeeds
     dur_ns response_time_max;
     dur_ns resend_interval;
     dur_ns lifetime;             // from a post to its endsAt
+    dur_ns backdating;           // of starts and resolutions; vmalert may add up to an interval
     dur_ns resolved_resend_time; // how long senders resend a resolved alert
     dur_ns pace;        // the root route's group_interval; other durations are drawn in proportion
     struct period busy; // in which episodes, silences, reloads and faults start
@@ -186,8 +191,13 @@ void plan_draw_load(struct plan *p, bool may_be_large);
 // Adds what changes no expected notification, from a third generator.
 void plan_draw_details(struct plan *p);
 
-// Adds long waits before escalations, and fallbacks: last, and each from a generator of its own.
+// Adds long waits before escalations, and fallbacks, each from a generator of its own.
 void plan_draw_waits(struct plan *p);
+
+// These come last, and also have their own generators. The limits are max_alerts and a long
+// Retry-After.
+void plan_draw_old_alerts(struct plan *p);
+void plan_draw_limits(struct plan *p);
 
 // Parts of plan_draw, in plan_versions.c and plan_senders.c.
 void plan_draw_versions(struct plan *p, struct rand *r);
@@ -203,7 +213,7 @@ static inline bool plan_seed_is_odd(uint64_t seed)
 
 static inline bool plan_has(const struct plan *p, enum plan_feature feature)
 {
-    return mask_has(p->features, feature);
+    return (p->features >> feature & 1) != 0;
 }
 
 static inline bool plan_is_slow(const struct plan *p)

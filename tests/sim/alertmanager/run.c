@@ -19,6 +19,10 @@ struct run *run_new(uint64_t seed, struct run_options options)
     plan_draw_details(&run->plan);
     if (!options.omits_waits)
         plan_draw_waits(&run->plan);
+    if (!options.omits_old_alerts)
+        plan_draw_old_alerts(&run->plan);
+    if (!options.omits_limits)
+        plan_draw_limits(&run->plan);
     const char *log_level = seeds_log_level() ? seeds_log_level() : "info";
     run->world = sim_world_new(&(struct sim_options){.seed = dice, .log_level = log_level});
     run->client = sim_node_new(run->world, "client", "10.0.1.1");

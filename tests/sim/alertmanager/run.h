@@ -56,6 +56,8 @@ struct run_options { // what to leave out of the plan
     bool omits_acks;
     bool is_small;    // no copies and no storm
     bool omits_waits; // no fallbacks and no long waits before escalations
+    bool omits_old_alerts;
+    bool omits_limits; // no max_alerts and no long Retry-After
 };
 
 struct run {

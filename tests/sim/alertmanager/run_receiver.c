@@ -3,7 +3,8 @@
 #include "base/text/json/json.h"
 #include "tests/sim/alertmanager/run.h"
 
-#define RETRY_AFTER_MAX DUR_SECONDS(30)
+#define RETRY_AFTER_MAX          DUR_SECONDS(30)
+#define LONG_RETRY_AFTER_SECONDS 2000
 
 static size_t peer_at(const struct run *run, const struct addr *from)
 {
@@ -58,6 +59,8 @@ static void read_alert(struct run *run, const json *alert, struct notification *
         .episode = episode,
         .starts_at = arena_str(&run->mem, json_str(json_get(alert, S("startsAt")))),
     };
+    n->firing_count += n->alerts[index].status == AS_FIRING;
+    n->resolved_count += n->alerts[index].status == AS_RESOLVED;
 }
 
 static struct notification *read_request(struct run *run, const struct http_exchange *x)
@@ -75,7 +78,11 @@ static struct notification *read_request(struct run *run, const struct http_exch
         .destination = read_index(x->path, S("/d"), SETUP_DESTINATIONS_MAX),
         .group_key = arena_str(&run->mem, json_str(json_get(body, S("groupKey")))),
         .idempotency_key = arena_str(&run->mem, key),
+        .is_firing = str_eq(json_str(json_get(body, S("status"))), S("firing")),
+        .truncated_count = (size_t)json_number(json_get(body, S("truncatedAlerts"))),
     };
+    if (!is_of_storm(n))
+        n->receiver = read_index(json_str(json_get(body, S("receiver"))), S("r"), SIZE_MAX);
     n->alerts = arena_array(&run->mem, struct mention,
                             is_of_storm(n) ? run->plan.storm.alert_count : run->plan.alert_count);
     json_each (alert, json_get(body, S("alerts")))
@@ -94,7 +101,7 @@ static const struct fault *find_fault(const struct history *h, const struct noti
     return NULL;
 }
 
-// Retry-After grows with the fault, as a backoff does, so the same deadlines hold.
+// A short Retry-After grows with the fault, as a backoff does, so the same deadlines hold.
 static void reject(struct run *run, const struct fault *f, struct notification *n,
                    struct sim_http_answer *answer)
 {
@@ -105,6 +112,8 @@ static void reject(struct run *run, const struct fault *f, struct notification *
     if (f->response != GOT_429)
         return;
     long long seconds = MIN(n->at - f->period.from, RETRY_AFTER_MAX) / DUR_SECONDS(1);
+    if (run->plan.has_long_retry_after)
+        seconds = LONG_RETRY_AFTER_SECONDS;
     n->retry_after = DUR_SECONDS(seconds);
     answer->header =
         (struct http_header){S("Retry-After"), arena_printf(&run->mem, "%lld", seconds)};

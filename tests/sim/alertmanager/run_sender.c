@@ -30,8 +30,9 @@ static void put_alert(struct buf *out, struct run *run, const struct plan_alert 
                       const struct report *report)
 {
     size_t first = report->has_former_start ? 0 : report->episode;
-    str from = run_timestamp(run, a->episodes[first].firing.from);
-    str until = run_timestamp(run, report->ends_at);
+    dur_ns backdating = run->plan.backdating;
+    str from = run_timestamp(run, a->episodes[first].firing.from - backdating);
+    str until = run_timestamp(run, report->ends_at - (report_is_firing(report) ? 0 : backdating));
     buf_printf(out, "%c{\"labels\":", out->n ? ',' : '[');
     setup_put_labels_json(out, &a->labels);
     buf_printf(out, ",\"annotations\":{\"episode\":\"e%zu\",\"value\":\"%.0f\"}", report->episode,

@@ -50,6 +50,7 @@ struct setup_webhook { // its index is the destination; a receiver lists the hig
     size_t receiver;
     bool send_resolved, send_resolved_when_muted;
     bool is_removed;
+    size_t max_alerts; // 0: no limit
 };
 
 struct setup {

@@ -171,10 +171,14 @@ static void put_receiver(struct buf *out, const struct setup *s, size_t receiver
     buf_put(out, S("  webhook_configs:\n"));
     for (size_t i = s->webhook_count; i-- > 0;) {
         const struct setup_webhook *w = &s->webhooks[i];
-        if (w->receiver == receiver && !w->is_removed)
-            buf_printf(out, "  - {url: 'http://%s:%d/d%zu'%s%s}\n", RECEIVER_IP, RECEIVER_PORT, i,
-                       w->send_resolved ? "" : ", send_resolved: false",
-                       w->send_resolved_when_muted ? ", send_resolved_when_muted: true" : "");
+        if (w->receiver != receiver || w->is_removed)
+            continue;
+        buf_printf(out, "  - {url: 'http://%s:%d/d%zu'%s%s", RECEIVER_IP, RECEIVER_PORT, i,
+                   w->send_resolved ? "" : ", send_resolved: false",
+                   w->send_resolved_when_muted ? ", send_resolved_when_muted: true" : "");
+        if (w->max_alerts > 0)
+            buf_printf(out, ", max_alerts: %zu", w->max_alerts);
+        buf_put(out, S("}\n"));
     }
 }
 

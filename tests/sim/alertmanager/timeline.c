@@ -205,6 +205,12 @@ static void add_request(struct timeline *t, const struct inbox *in, const struct
             buf_printf(out, " a%zu#%zu=%s", a, m->episode,
                        m->status == AS_FIRING ? "firing" : "resolved");
     }
+    if (n->truncated_count > 0)
+        buf_printf(out, " and %zu more", n->truncated_count);
+    if (n->is_firing != (n->firing_count > 0))
+        buf_printf(out, ", status %s", n->is_firing ? "firing" : "resolved");
+    if (!in->is_fallback && n->receiver != in->route->receiver)
+        buf_printf(out, ", as r%zu", n->receiver);
     buf_printf(out, ": %s", RESPONSES[n->response]);
     if (n->response != GOT_NOTHING && n->answered_at > n->at)
         buf_printf(out, " after %.3f s", dur_to_seconds(n->answered_at - n->at));
@@ -299,9 +305,9 @@ static void print_settings(const struct plan *p, const struct inbox *focus)
         if (v == 0 || p->versions[v].edit)
             printf("# version %zu\n%.*s\n", v, STR(buf_str(&yaml)));
     }
-    printf("peer timeout %.0f s, resend interval %.0f s, endsAt %.0f s ahead\n",
+    printf("peer timeout %.0f s, resend interval %.0f s, endsAt %.0f s ahead, backdating %.0f s\n",
            dur_to_seconds(p->peer_timeout), dur_to_seconds(p->resend_interval),
-           dur_to_seconds(p->lifetime));
+           dur_to_seconds(p->lifetime), dur_to_seconds(p->backdating));
     if (!focus)
         return;
     const struct setup_route *r = focus->route;
