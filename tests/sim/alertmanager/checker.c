@@ -26,8 +26,11 @@ void checker_run(struct checker *c, const struct plan *plan, const struct histor
     }
     for (const struct inbox *in = c->inboxes; in; in = in->next) {
         checker_check_content(c, in);
-        checker_check_reasons(c, in);
         checker_check_arrival(c, in);
+        checker_check_incidents(c, in);
+        if (in->is_truncated) // the other rules need to know which alerts a notification settles
+            continue;
+        checker_check_reasons(c, in);
         if (in->route->is_escalation && !in->is_fallback)
             checker_check_escalation(c, in);
         if (inbox_has_wait(in))
@@ -58,4 +61,17 @@ void checker_report(struct checker *c, const struct inbox *in, mono_ns at, const
     struct violation *v = arena_new(&c->mem, struct violation);
     *v = (struct violation){*link, rule, at, in, arena_str(&c->mem, str_c(text))};
     *link = v;
+}
+
+void checker_expect(struct checker *c, const struct inbox *in, struct expectation e)
+{
+    if (e.arrived <= e.due || e.due >= in->truth->history->end)
+        return;
+    if (e.arrived == FOREVER)
+        checker_report(c, in, e.due, arena_printf(&c->mem, "lost-%s", e.what).p,
+                       "a%zu#%zu is due and never arrives", e.alert, e.episode);
+    else
+        checker_report(c, in, e.due, arena_printf(&c->mem, "late-%s", e.what).p,
+                       "a%zu#%zu is due and arrives %.1f s later", e.alert, e.episode,
+                       dur_to_seconds(e.arrived - e.due));
 }

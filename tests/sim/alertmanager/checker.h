@@ -30,12 +30,21 @@ void checker_done(struct checker *c);
 void checker_report(struct checker *c, const struct inbox *in, mono_ns at, const char *rule,
                     const char *fmt, ...) PRINTF(5, 6);
 
+struct expectation {
+    const char *what; // the rule is "lost-" or "late-" and this
+    size_t alert, episode;
+    mono_ns due, arrived; // FOREVER: never
+};
+
+void checker_expect(struct checker *c, const struct inbox *in, struct expectation e);
+
 void checker_check_content(struct checker *c, const struct inbox *in); // is each request true?
 void checker_check_reasons(struct checker *c, const struct inbox *in); // was each one needed?
 void checker_check_arrival(struct checker *c, const struct inbox *in); // is one lost or late?
 void checker_check_escalation(struct checker *c,
                               const struct inbox *in);               // despite an acknowledgement?
 void checker_check_waits(struct checker *c, const struct inbox *in); // was the whole wait served?
+void checker_check_incidents(struct checker *c, const struct inbox *in); // do they open and close?
 void checker_check_storm(struct checker *c);
 
 // Whether n's peer surely knew an acknowledgement of every alert that n lists as firing.

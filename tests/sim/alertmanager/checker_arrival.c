@@ -10,38 +10,6 @@
 
 #define UNMUTE_TIME DUR_SECONDS(5) // from the end of what withholds an alert to its flush
 
-struct expectation {
-    const char *what; // firing, fallback, resolved, repeat or reminder
-    size_t alert, episode;
-    mono_ns due, arrived; // FOREVER: never
-};
-
-static void expect(struct checker *c, const struct inbox *in, struct expectation e)
-{
-    if (e.arrived <= e.due || e.due >= in->truth->history->end)
-        return;
-    if (e.arrived == FOREVER)
-        checker_report(c, in, e.due, arena_printf(&c->mem, "lost-%s", e.what).p,
-                       "a%zu#%zu is due and never arrives", e.alert, e.episode);
-    else
-        checker_report(c, in, e.due, arena_printf(&c->mem, "late-%s", e.what).p,
-                       "a%zu#%zu is due and arrives %.1f s later", e.alert, e.episode,
-                       dur_to_seconds(e.arrived - e.due));
-}
-
-// The deadline for a state that holds during `state`, or FOREVER if every flush may miss it.
-static mono_ns first_due(const struct inbox *in, unsigned peers, struct period state,
-                         mono_ns regular_flush)
-{
-    mono_ns due = FOREVER;
-    for (size_t peer = 0; peer < in->truth->plan->peer_count; peer++) {
-        mono_ns flushed = due_flush(in, peer, regular_flush);
-        if (mask_has(peers, peer) && flushed < state.until)
-            due = MIN(due, due_delivery(in, peer, (struct period){state.from, flushed}));
-    }
-    return due;
-}
-
 // ---- firing ------------------------------------------------------------------------------------
 
 // An alert that a flush has found withheld by a silence, a time interval or an acknowledgement, and
@@ -66,11 +34,11 @@ static void check_firing(struct checker *c, const struct inbox *in, size_t alert
     struct periods states = periods_within(&notifiable, firing);
     for (size_t i = 0; i < states.count; i++) {
         struct period state = states.items[i];
-        mono_ns due = first_due(in, UINT32_MAX, state, firing_flush(in, alert, firing, state.from));
+        mono_ns due = due_first(in, UINT32_MAX, state, firing_flush(in, alert, firing, state.from));
         if (due < FOREVER && periods_cover(&notifiable, (struct period){state.from, due})) {
-            expect(c, in,
-                   (struct expectation){"firing", alert, episode, due,
-                                        inbox_firing_arrived(in, alert, episode)});
+            checker_expect(c, in,
+                           (struct expectation){"firing", alert, episode, due,
+                                                inbox_firing_arrived(in, alert, episode)});
             return;
         }
     }
@@ -111,7 +79,7 @@ static mono_ns peer_due_after_wait(const struct inbox *in, size_t alert, size_t 
                             : firing_flush(in, alert, *periods_find(&over, state.from), state.from);
         if (in->is_fallback) // the peers before this one may have no failed attempt
             flush += plan_peer_wait(in->truth->plan);
-        mono_ns due = first_due(in, 1U << peer, state, flush);
+        mono_ns due = due_first(in, 1U << peer, state, flush);
         if (due < FOREVER && periods_cover(&notifiable, (struct period){state.from, due}))
             return due;
     }
@@ -132,19 +100,18 @@ static void check_firing_after_wait(struct checker *c, const struct inbox *in, s
                                     size_t episode)
 {
     struct period firing = in->truth->alerts[alert].episodes[episode].surely;
+    const struct notification *late = inbox_last_late_firing(in, firing.until, alert);
+    if (in->is_fallback && late && late->at < firing.from &&
+        !due_is_flushed_everywhere(in, (struct period){late->at, firing.from}))
+        return; // no flush separates the episode from the one that the fallback still shows
     struct period within = in->is_fallback ? (struct period){0, FOREVER} : firing;
-    expect(c, in,
-           (struct expectation){in->is_fallback ? "fallback" : "firing", alert, episode,
-                                due_after_wait(in, alert, episode, within),
-                                inbox_firing_arrived(in, alert, episode)});
+    checker_expect(c, in,
+                   (struct expectation){in->is_fallback ? "fallback" : "firing", alert, episode,
+                                        due_after_wait(in, alert, episode, within),
+                                        inbox_firing_arrived(in, alert, episode)});
 }
 
 // ---- what follows accepted[index], which lists the alert as firing -----------------------------
-
-static unsigned peers_that_know(const struct inbox *in, const struct notification *n)
-{
-    return excuse_is_log_in_doubt(in, n) ? 1U << n->peer : UINT32_MAX;
-}
 
 static mono_ns resolved_arrived(const struct inbox *in, size_t index, size_t alert)
 {
@@ -166,6 +133,43 @@ static mono_ns earliest_end(const struct truth_alert *a, size_t episode)
     return earliest;
 }
 
+// When another alert may fire muted.
+static struct periods others_firing_muted(const struct inbox *in, size_t alert)
+{
+    struct periods muted = {0};
+    for (size_t other = 0; other < in->truth->plan->alert_count; other++) {
+        const struct truth_alert *a = &in->truth->alerts[other];
+        for (size_t e = 0; e < a->episode_count && other != alert && inbox_may_have(in, other);
+             e++) {
+            struct periods hidden =
+                periods_within(&in->alerts[other]->muted.possibly, a->episodes[e].possibly);
+            periods_add_all(&muted, &hidden);
+        }
+    }
+    return muted;
+}
+
+// A resolution that upstream does not send waits while it would close an incident that still fires.
+static mono_ns resolution_due(const struct inbox *in, const struct notification *n, size_t alert,
+                              size_t episode)
+{
+    const struct truth_alert *a = &in->truth->alerts[alert];
+    struct period gap = truth_gap_after(a, episode),
+                  resolved = {earliest_end(a, episode), gap.from};
+    struct periods waits = inbox_firing_elsewhere(in, n), muted = others_firing_muted(in, alert);
+    if (!inbox_is_side_incident(in, n))
+        periods_remove_all(&muted, &in->alerts[alert]->notifiable.surely);
+    if (in->webhook->send_resolved_when_muted)
+        periods_add_all(&waits, &muted);
+    for (size_t i = 0;; i++) {
+        mono_ns due = due_first(in, excuse_peers_that_know(in, n), gap,
+                                due_resolution_flush(in, n, resolved));
+        if (i == waits.count || waits.items[i].from >= due)
+            return due;
+        resolved.until = MAX(resolved.until, waits.items[i].until);
+    }
+}
+
 // The resolution is due in the first gap that lasts until the deadline.
 static void check_resolved(struct checker *c, const struct inbox *in, size_t index, size_t alert)
 {
@@ -173,22 +177,18 @@ static void check_resolved(struct checker *c, const struct inbox *in, size_t ind
     const struct truth_alert *a = &in->truth->alerts[alert];
     for (size_t e = n->alerts[alert].episode; e < a->episode_count; e++) {
         struct period gap = truth_gap_after(a, e);
-        bool is_backlog = gap.from < n->at - TRANSIT_TIME;
-        mono_ns flush = due_regular_flush(in, gap.from);
-        if (is_backlog)
-            flush = in->truth->plan->peer_count == 1
-                        ? n->answered_at
-                        : MAX(flush, n->answered_at) + plan_peer_wait(in->truth->plan);
-        mono_ns due =
-            first_due(in, is_backlog ? 1U << n->peer : peers_that_know(in, n), gap, flush);
+        mono_ns due = resolution_due(in, n, alert, e);
+        const struct notification *late = inbox_last_late_firing(in, MIN(due, gap.until), alert);
+        if (late && late->at > n->at) // the deadline counts from that one
+            return;
         struct period pending = {earliest_end(a, e), MIN(due, gap.until)};
         if (!in->webhook->send_resolved_when_muted &&
             periods_overlap(&in->alerts[alert]->muted.possibly, pending))
             return;
         if (due < gap.until && periods_cover(&in->configured.surely, pending)) {
-            expect(c, in,
-                   (struct expectation){"resolved", alert, e, due,
-                                        resolved_arrived(in, index, alert)});
+            checker_expect(c, in,
+                           (struct expectation){"resolved", alert, e, due,
+                                                resolved_arrived(in, index, alert)});
             return;
         }
     }
@@ -222,10 +222,10 @@ static void check_repeat(struct checker *c, const struct inbox *in, size_t index
         states = periods_intersect(&states, &in->alerts[alert]->waited[episode][peer].surely);
     for (size_t i = 0; i < states.count; i++) {
         struct period state = states.items[i];
-        mono_ns due = first_due(in, UINT32_MAX, state, state.from + in->route->group_interval);
+        mono_ns due = due_first(in, UINT32_MAX, state, state.from + in->route->group_interval);
         if (due < state.until &&
             periods_cover(&in->alerts[alert]->notifiable.surely, (struct period){n->at, due}))
-            expect(c, in, (struct expectation){"repeat", alert, episode, due, next});
+            checker_expect(c, in, (struct expectation){"repeat", alert, episode, due, next});
     }
 }
 
@@ -248,11 +248,11 @@ static void check_reminder(struct checker *c, const struct inbox *in, size_t ind
             const struct period *state = periods_find(&states, end.until);
             if (!state || end.from < logged_at(in, n) + 2 * p->clock_error)
                 continue;
-            mono_ns due = first_due(in, 1U << peer, (struct period){end.from, state->until},
+            mono_ns due = due_first(in, 1U << peer, (struct period){end.from, state->until},
                                     end.until + waits_check_interval(plan_flush_wait_max(p)));
             if (due < state->until &&
                 periods_cover(&in->alerts[alert]->notifiable.surely, (struct period){n->at, due}))
-                expect(
+                checker_expect(
                     c, in,
                     (struct expectation){"reminder", alert, episode, due, next_arrived(in, index)});
         }
@@ -264,7 +264,7 @@ static void check_reminder(struct checker *c, const struct inbox *in, size_t ind
 static mono_ns firing_again_arrived(const struct inbox *in, size_t index, size_t alert)
 {
     for (size_t i = index + 1; i < in->accepted_count; i++) {
-        if (in->accepted[i]->alerts[alert].status == AS_FIRING)
+        if (inbox_may_notify_firing(in, in->accepted[i], alert))
             return in->accepted[i]->at;
     }
     return FOREVER;
@@ -275,13 +275,13 @@ static void expect_firing_again(struct checker *c, const struct inbox *in, size_
 {
     mono_ns due = inbox_has_wait(in)
                       ? due_after_wait(in, alert, episode, state)
-                      : first_due(in, UINT32_MAX, state, due_regular_flush(in, state.from));
+                      : due_first(in, UINT32_MAX, state, due_regular_flush(in, state.from));
     struct period pending = {in->accepted[index]->at, due};
     struct periods notifiable = inbox_notifiable(in, alert, episode);
     if (due < state.until && periods_cover(&notifiable, pending))
-        expect(c, in,
-               (struct expectation){"firing", alert, episode, due,
-                                    firing_again_arrived(in, index, alert)});
+        checker_expect(c, in,
+                       (struct expectation){"firing", alert, episode, due,
+                                            firing_again_arrived(in, index, alert)});
 }
 
 // An alert that fires when the peers have learned of its "resolved" is notified again: it had

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Every request, accepted or not, shows the current state of its group, or a backlog.
 #include "tests/sim/alertmanager/checker.h"
+#include "tests/sim/alertmanager/due.h"
 #include "tests/sim/alertmanager/excuse.h"
 
 #define EXCHANGE_WAIT DUR_SECONDS(10)
@@ -49,8 +50,7 @@ static bool completes_flush(const struct request *r)
     dur_ns flush_time = 2 * MAX(in->route->group_interval, DUR_SECONDS(10)); // queued, then trying
     struct period flush = {r->composed.from - flush_time - plan_peer_wait(in->truth->plan),
                            r->n->at};
-    for (size_t a = 0; a < in->truth->plan->alert_count && in->route->schedule != ALWAYS_ACTIVE;
-         a++) {
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
         const struct mention *m = &r->n->alerts[a];
         struct periods unmuted = periods_within(&in->alerts[a]->notifiable.possibly, flush);
         if (m->status == AS_FIRING && unmuted.count > 0 &&
@@ -63,13 +63,29 @@ static bool completes_flush(const struct request *r)
     return false;
 }
 
+// A message without the backlog, or a minimal one, belongs to the flush of the rejected request.
+static bool completes_rejected_flush(const struct request *r)
+{
+    struct request rejected = *r;
+    for (size_t i = 0; r->inbox->requests[i] != r->n; i++) {
+        if (r->inbox->requests[i]->peer == r->n->peer)
+            rejected.n = r->inbox->requests[i];
+    }
+    if (rejected.n == r->n || !notification_is_rejected(rejected.n) ||
+        rejected.n->answered_at + TRANSIT_TIME < r->composed.from)
+        return false;
+    rejected.composed = inbox_composed_within(r->inbox, rejected.n);
+    return completes_flush(&rejected) || completes_rejected_flush(&rejected);
+}
+
 // An uninformed peer may not know an inhibiting alert, and a former route has no time intervals.
 static bool is_surely_muted(const struct request *r, size_t alert)
 {
     const struct inbox_alert *a = r->inbox->alerts[alert];
     if (!r->is_informed || !periods_cover(&a->routed.surely, r->composed))
         return is_surely_silenced(r, alert);
-    if (completes_flush(r) || inbox_may_be_reduced(r->inbox, r->n))
+    if (r->inbox->route->schedule != ALWAYS_ACTIVE &&
+        (completes_flush(r) || completes_rejected_flush(r)))
         return is_surely_silenced(r, alert) ||
                periods_cover(&r->inbox->truth->alerts[alert].inhibited.surely, r->composed);
     return periods_cover(&a->muted.surely, r->composed);
@@ -85,13 +101,21 @@ static bool was_attempted(const struct request *r, size_t alert)
     return false;
 }
 
+// After a "firing" for something that is over, the alert is listed as firing until a flush begins
+// that may notify its resolution.
+static bool may_hold_resolution(const struct request *r, size_t alert)
+{
+    const struct notification *late = inbox_last_late_firing(r->inbox, r->n->at, alert);
+    return late && r->composed.from < due_resolution_flush(r->inbox, late, (struct period){0});
+}
+
 // An episode that has resolved is listed as firing only while the destination is owed it.
 static void check_backlog(const struct request *r, size_t alert, size_t episode)
 {
     const struct inbox *in = r->inbox;
     struct period fired = in->truth->alerts[alert].episodes[episode].possibly;
-    if (inbox_got_firing(in, r->n, alert, episode) && !excuse_find(in, r->n) &&
-        !(in->is_fallback && excuse_is_log_misdated(in, r->n)))
+    if (inbox_got_firing(in, r->n, alert, episode) && !may_hold_resolution(r, alert) &&
+        !excuse_find(in, r->n) && !(in->is_fallback && excuse_is_log_misdated(in, r->n)))
         report(r, "false-firing", alert, "has resolved, and was notified as firing before");
     else if (is_surely_silenced(r, alert))
         report(r, "muted", alert, "is in a backlog despite a silence");
@@ -219,7 +243,7 @@ static bool is_surely_notifiable(const struct request *r, size_t alert)
     const struct inbox *in = r->inbox;
     const struct notification *last = inbox_last_listing(in, r->n, alert);
     bool has_it =
-        !was_left_out(r, alert) && !excuse_find(in, r->n) &&
+        !was_left_out(r, alert) && last->receiver == r->n->receiver && !excuse_find(in, r->n) &&
         truth_surely_fires(&in->truth->alerts[alert].episodes[last->alerts[alert].episode],
                            r->composed) &&
         last->answered_at + TRANSIT_TIME < r->composed.from && !excuse_is_log_in_doubt(in, last) &&
@@ -252,13 +276,87 @@ static bool may_await_last_batch(const struct request *r, size_t alert)
     return periods_overlap(&exchanges, r->composed);
 }
 
+static bool is_missing(const struct request *r, size_t alert)
+{
+    return r->n->alerts[alert].status == NOT_LISTED && inbox_may_have(r->inbox, alert) &&
+           surely_fires(r, alert) && !may_await_first_flush(r, alert) &&
+           !may_await_last_batch(r, alert) && is_surely_notifiable(r, alert);
+}
+
+// ---- the status --------------------------------------------------------------------------------
+
+// With send_resolved_when_muted, an alert that the destination shows keeps the incident open also
+// while it is muted.
+static bool keeps_incident_open(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    const struct notification *last = inbox_last_listing_under_key(in, r->n, alert);
+    if (!in->webhook->send_resolved_when_muted || !last || last->alerts[alert].status != AS_FIRING)
+        return false;
+    if (inbox_has_wait(in) && !is_surely_muted(r, alert)) // a new episode may be in its wait
+        return false;
+    return surely_fires(r, alert) && !excuse_is_log_in_doubt(in, last) &&
+           last->answered_at + TRANSIT_TIME < r->composed.from &&
+           periods_cover(&in->alerts[alert]->routed.surely, (struct period){last->at, r->n->at});
+}
+
+static bool lists_only_muted(const struct request *r)
+{
+    for (size_t a = 0; a < r->inbox->truth->plan->alert_count; a++) {
+        if (r->n->alerts[a].status != NOT_LISTED && !is_surely_muted(r, a))
+            return false;
+    }
+    return true;
+}
+
+// Some receivers close an incident by the status, and others by a list without a firing alert.
+// The latter go by the group labels, so a former group key makes no difference to them.
+static void check_stays_open(const struct request *r, size_t alert)
+{
+    const struct notification *n = r->n;
+    if (is_missing(r, alert) && (!n->is_firing || r->inbox->webhook->max_alerts != 1))
+        report(r, "false-close", alert,
+               n->is_firing ? "fires, and no firing alert is listed"
+                            : "fires, and the status is resolved");
+    else if (keeps_incident_open(r, alert) &&
+             (!n->is_firing || (lists_only_muted(r) && n->truncated_count == 0)))
+        report(r, "false-close", alert, "fires muted, and its resolution will be sent");
+}
+
+static bool may_fire_unlisted(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    const struct truth_alert *a = &in->truth->alerts[alert];
+    if (!in->webhook->send_resolved_when_muted || !inbox_may_have(in, alert))
+        return false;
+    for (size_t e = 0; e < a->episode_count; e++) {
+        if (period_overlaps(a->episodes[e].possibly, r->composed))
+            return true;
+    }
+    return !r->is_informed;
+}
+
+static void check_status(const struct request *r)
+{
+    const struct notification *n = r->n;
+    bool may_fire = n->firing_count + n->truncated_count > 0;
+    for (size_t alert = 0; alert < r->inbox->truth->plan->alert_count && n->firing_count == 0;
+         alert++) {
+        check_stays_open(r, alert);
+        may_fire |= may_fire_unlisted(r, alert);
+    }
+    if (n->is_firing ? !may_fire : n->firing_count > 0)
+        checker_report(r->checker, r->inbox, n->at, "wrong-status", "the group is not %s",
+                       n->is_firing ? "firing" : "resolved");
+}
+
+// ---- each request ------------------------------------------------------------------------------
+
 static void check_alert(const struct request *r, size_t alert)
 {
     if (r->n->alerts[alert].status == NOT_LISTED) {
-        if (inbox_may_have(r->inbox, alert) && surely_fires(r, alert) &&
-            is_part_of_incident(r, alert) && !may_await_first_flush(r, alert) &&
-            !may_await_last_batch(r, alert) && is_surely_notifiable(r, alert) &&
-            !inbox_may_be_reduced(r->inbox, r->n))
+        if (is_missing(r, alert) && is_part_of_incident(r, alert) &&
+            !inbox_may_have_cut(r->inbox, r->n, alert) && !inbox_may_be_minimal(r->inbox, r->n))
             report(r, "incomplete", alert, "fires unmuted and is not listed");
     } else if (!belongs_here(r, alert)) {
         report(r, "misrouted", alert, "does not belong to this group and destination");
@@ -278,6 +376,7 @@ void checker_check_content(struct checker *c, const struct inbox *in)
                                   !periods_overlap(&in->truth->uninformed[n->peer], composed)};
         if (!periods_overlap(&in->configured.possibly, composed))
             checker_report(c, in, n->at, "misrouted", "the destination is not configured");
+        check_status(&r);
         for (size_t alert = 0; alert < in->truth->plan->alert_count; alert++)
             check_alert(&r, alert);
     }

@@ -2,18 +2,10 @@
 // Every accepted notification has news, is a repeat, or is a duplicate that a fault excuses. It
 // does not come before its flush, and its keys say which of these it is.
 #include "tests/sim/alertmanager/checker.h"
+#include "tests/sim/alertmanager/due.h"
 #include "tests/sim/alertmanager/excuse.h"
 
 #define FLUSH_TO_REQUEST DUR_SECONDS(1) // within it, repeat_interval counts from the flush
-
-static bool lists_firing(const struct inbox *in, const struct notification *n)
-{
-    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
-        if (n->alerts[a].status == AS_FIRING)
-            return true;
-    }
-    return false;
-}
 
 // Whether `whole` says everything that `part` says.
 static bool contains(const struct inbox *in, const struct notification *whole,
@@ -36,11 +28,12 @@ static size_t episode_meant(const struct inbox *in, const struct notification *n
                                (struct period){n->at, n->at});
 }
 
-// An alert is news again after a notification without it.
+// An alert is news again after a notification without it, and to a receiver with another name.
 static bool is_firing_news(const struct inbox *in, const struct notification *previous,
                            const struct notification *n, size_t alert)
 {
-    if (!previous || previous->alerts[alert].status != AS_FIRING ||
+    if (!previous || previous->receiver != n->receiver ||
+        previous->alerts[alert].status != AS_FIRING ||
         previous->alerts[alert].episode != n->alerts[alert].episode ||
         episode_meant(in, previous, alert) != episode_meant(in, n, alert))
         return true;
@@ -123,6 +116,16 @@ static bool is_resolved_news(const struct inbox *in, const struct notification *
            (last ? has_returned_during(in, last, n, alert) : may_take_removed_entry(in, n, alert));
 }
 
+// An outage between two flushes is reported beside a firing alert.
+static bool reports_outage(const struct inbox *in, const struct notification *n)
+{
+    for (size_t a = 0; a < in->truth->plan->alert_count && n->firing_count > 0; a++) {
+        if (n->alerts[a].status == AS_RESOLVED && is_first_listing(in, n, a))
+            return true;
+    }
+    return false;
+}
+
 static bool has_news(const struct inbox *in, const struct notification *previous,
                      const struct notification *n)
 {
@@ -186,7 +189,7 @@ static void report_needless(struct checker *c, const struct inbox *in, const str
 static bool is_reminder(const struct inbox *in, const struct notification *previous,
                         const struct notification *n)
 {
-    return previous && lists_firing(in, n) &&
+    return previous && n->firing_count > 0 &&
            checker_may_remind(in, (struct period){inbox_composed_within(in, previous).from, n->at});
 }
 
@@ -195,11 +198,11 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
     const struct notification *n = in->accepted[i], *previous = i ? in->accepted[i - 1] : NULL;
     dur_ns repeat_min = in->route->repeat_interval - 2 * in->truth->plan->kind->clock_error_max -
                         FLUSH_TO_REQUEST - TRANSIT_TIME;
-    bool is_repeat = previous && lists_firing(in, n) && n->at - previous->at >= repeat_min;
+    bool is_repeat = previous && n->firing_count > 0 && n->at - previous->at >= repeat_min;
     is_repeat = is_repeat || is_reminder(in, previous, n);
     bool has_same_key = previous && str_eq(n->idempotency_key, previous->idempotency_key);
     const char *excuse = excuse_is_log_misdated(in, n) ? "a wrong clock" : excuse_find(in, n);
-    bool is_news = has_news(in, previous, n);
+    bool is_news = has_news(in, previous, n) || reports_outage(in, n);
     if (is_repeat && !is_news && !excuse && checker_is_all_acknowledged(in, n))
         checker_report(c, in, n->at, "acknowledged-repeat", "am-%zu repeats acknowledged alerts",
                        n->peer);
@@ -244,6 +247,25 @@ static void check_group_key(struct checker *c, const struct inbox *in, const str
 
 // ---- too early ---------------------------------------------------------------------------------
 
+// Whether an alert whose startsAt is older than group_wait may reach the group within p.
+static bool may_get_old_alert(const struct inbox *in, struct period p)
+{
+    const struct plan *plan = in->truth->plan;
+    bool is_backdated = plan_has(plan, WITH_VMALERT) ||
+                        plan->backdating + plan->clock_error >= in->route->group_wait;
+    for (size_t a = 0; a < plan->alert_count; a++) {
+        const struct truth_alert *alert = &in->truth->alerts[a];
+        for (size_t e = 0; e < alert->episode_count && inbox_may_have(in, a); e++) {
+            if ((is_backdated || (e > 0 && plan_has(plan, WITH_REUSED_START))) &&
+                (period_has(p, alert->episodes[e].possibly.from) ||
+                 truth_may_fire_again(in->truth, a, e, p)))
+                return true;
+        }
+    }
+    return false;
+}
+
+// An edit may send at once what is owed for an old alert.
 static void check_group_wait(struct checker *c, const struct inbox *in,
                              const struct notification *first)
 {
@@ -251,6 +273,12 @@ static void check_group_wait(struct checker *c, const struct inbox *in,
     history_each_fault (f, in->truth->history) {
         if ((fault_is_restart(f) || f->kind == FAULT_CLOCK_AHEAD) &&
             mask_has(f->peers, first->peer) && period_has(waited, f->period.from))
+            return;
+    }
+    for (size_t v = 1; v < in->truth->plan->version_count; v++) {
+        struct period rollout = in->truth->rollouts[v];
+        if (in->truth->plan->versions[v].edit && rollout.from < first->at && !inbox_has_wait(in) &&
+            may_get_old_alert(in, (struct period){waited.from, rollout.until}))
             return;
     }
     if (waited.until - waited.from <
@@ -268,31 +296,45 @@ static bool has_only_regular_flushes(const struct inbox *in)
            !inbox_has_wait(in) && in->truth->history->fault_count == 0;
 }
 
+static bool lists_current_alert(const struct inbox *in, const struct notification *n)
+{
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
+        if (n->alerts[a].status == AS_FIRING &&
+            n->at < in->truth->alerts[a].episodes[n->alerts[a].episode].surely.until)
+            return true;
+    }
+    return false;
+}
+
+// After an old alert the intervals count from its arrival. A group whose alerts are all over is
+// opened anew by the next one.
 static void check_group_interval(struct checker *c, const struct inbox *in,
                                  const struct notification *previous, const struct notification *n)
 {
-    dur_ns gap = n->at - previous->at;
-    bool ends_backlog = gap < TRANSIT_TIME;
+    dur_ns gap = n->at - previous->at, least = in->route->group_interval - TRANSIT_TIME;
     struct period recently = {previous->at - in->route->group_interval, n->at};
-    if (lists_firing(in, previous) && !ends_backlog && !checker_may_remind(in, recently) &&
-        gap < in->route->group_interval - TRANSIT_TIME)
+    struct period waited = {previous->at - in->route->group_wait - TRANSIT_TIME, previous->at};
+    if (may_get_old_alert(in, waited))
+        least -= in->route->group_wait;
+    if (lists_current_alert(in, previous) && !checker_may_remind(in, recently) && gap < least)
         checker_report(c, in, n->at, "early", "group_interval ends after %.1f s",
                        dur_to_seconds(gap));
 }
 
-// A restart ends the wait, and a request under another groupKey is about another incident.
+// A restart ends the wait, and a request with another groupKey or receiver is about another
+// incident.
 static void check_retry_after(struct checker *c, const struct inbox *in, size_t index)
 {
     const struct notification *n = in->requests[index];
-    struct period wait = {n->answered_at, n->answered_at + n->retry_after};
+    struct period wait = {n->answered_at, n->answered_at + MIN(n->retry_after, RETRY_AFTER_LIMIT)};
     history_each_fault (f, in->truth->history) {
         if (fault_is_restart(f) && mask_has(f->peers, n->peer) && f->period.until > n->at)
             wait.until = MIN(wait.until, f->period.until);
     }
     for (size_t i = index + 1; i < in->request_count && in->requests[i]->at < wait.until; i++) {
         const struct notification *next = in->requests[i];
-        if (next->peer == n->peer && str_eq(next->group_key, n->group_key) &&
-            period_has(wait, next->at))
+        if (next->peer == n->peer && next->receiver == n->receiver &&
+            str_eq(next->group_key, n->group_key) && period_has(wait, next->at))
             checker_report(c, in, next->at, "early", "am-%zu ignores Retry-After", n->peer);
     }
 }

@@ -11,6 +11,7 @@ struct storm_inbox {
     struct checker *checker;
     size_t destination;
     const struct notification *last[PLAN_STORM_ALERTS_MAX]; // accepted one that lists the alert
+    const struct notification *latest;                      // accepted one
     bool is_notified[PLAN_STORM_ALERTS_MAX];
 };
 
@@ -49,10 +50,12 @@ static void read_notification(struct storm_inbox *in, const struct notification 
             !may_expire(t->history, n->at))
             report(in, n->at, "false-resolved", "listed as resolved is alert", a);
         has_change |= !in->last[a] || m->status != in->last[a]->alerts[a].status;
-        // A peer that rejected the alert may list it as resolved while another owes "firing".
-        in->is_notified[a] |= m->status == AS_FIRING || t->plan->peer_count > 1;
+        in->is_notified[a] |= m->status == AS_FIRING;
         in->last[a] = n;
     }
+    if (n->firing_count > 0 && !n->is_firing)
+        report(in, n->at, "wrong-status", "resolved, with firing alerts:", n->firing_count);
+    in->latest = n;
     if (!has_change && !may_send_twice(t))
         report(in, n->at, "duplicate", "nothing new comes from peer", n->peer);
 }
@@ -108,6 +111,8 @@ static void check_destination(struct checker *c, size_t destination)
                       !is_sender_lost(h, in.last[a]);
     if (open_count > 0)
         report(&in, h->end, "lost-resolved", "still firing:", open_count);
+    else if (in.latest && in.latest->is_firing && !is_sender_lost(h, in.latest))
+        report(&in, h->end, "left-open", "the last status is firing, from peer", in.latest->peer);
 }
 
 void checker_check_storm(struct checker *c)

@@ -76,6 +76,9 @@ static mono_ns resumes_at(const struct inbox *in, size_t peer, const struct faul
     if (fault_is_interruption(f))
         return flush_after_interruption(in, peer, f);
     dur_ns backoff = MIN(2 * (f->period.until - f->period.from) + SLACK, BACKOFF_MAX);
+    if (f->kind == FAULT_REJECTING && f->response == GOT_429 &&
+        in->truth->plan->has_long_retry_after)
+        return f->period.until + RETRY_AFTER_LIMIT + in->truth->plan->response_time_max;
     if (f->kind == FAULT_REJECTING)
         return f->period.until + (f->response == GOT_400 ? in->route->group_interval : backoff);
     if (f->kind == FAULT_NO_RESPONSE || f->kind == FAULT_NO_CONNECTION)
@@ -148,4 +151,67 @@ mono_ns due_delivery(const struct inbox *in, size_t peer, struct period flush)
             return due;
         flush.until = resumed;
     }
+}
+
+mono_ns due_first(const struct inbox *in, unsigned peers, struct period state,
+                  mono_ns regular_flush)
+{
+    mono_ns due = FOREVER;
+    for (size_t peer = 0; peer < in->truth->plan->peer_count; peer++) {
+        mono_ns flushed = due_flush(in, peer, regular_flush);
+        if (mask_has(peers, peer) && flushed < state.until)
+            due = MIN(due, due_delivery(in, peer, (struct period){state.from, flushed}));
+    }
+    return due;
+}
+
+// A group ends with a regular flush that finds no firing alert, and succeeds at all destinations.
+static bool has_group_ended(const struct inbox *in, struct period quiet)
+{
+    const struct plan *p = in->truth->plan;
+    mono_ns flush = flush_after(in, quiet.from) + plan_peer_wait(p);
+    struct inbox sibling = *in;
+    for (sibling.destination = 0; sibling.destination < SETUP_WEBHOOKS_MAX; sibling.destination++) {
+        bool is_sibling = false;
+        for (size_t v = 0; v < p->version_count; v++)
+            is_sibling |=
+                setup_delivers(&p->versions[v].setup, in->route_index, sibling.destination);
+        for (size_t peer = 0; peer < p->peer_count && is_sibling; peer++) {
+            if (due_first(&sibling, 1U << peer, quiet, flush) >= quiet.until)
+                return false;
+        }
+    }
+    return true;
+}
+
+mono_ns due_group_opened(const struct inbox *in, mono_ns at)
+{
+    const struct truth *t = in->truth;
+    mono_ns since = MIN(at, at - in->route->group_wait + t->spread.delay + 2 * t->margin);
+    struct period quiet = {0, at};
+    for (size_t a = 0; a < t->plan->alert_count; a++) {
+        for (size_t e = 0; e < t->alerts[a].episode_count && in->alerts[a]->is_of_route; e++) {
+            struct period fired = t->alerts[a].episodes[e].possibly;
+            if (fired.from < since)
+                quiet.from = MAX(quiet.from, fired.until);
+            else
+                quiet.until = MIN(quiet.until, fired.from);
+        }
+    }
+    return quiet.from == 0 || has_group_ended(in, quiet) ? quiet.until : FOREVER;
+}
+
+dur_ns due_resolution_hold(const struct inbox *in)
+{
+    return MIN(in->route->group_interval / 4, DUR_SECONDS(30));
+}
+
+mono_ns due_resolution_flush(const struct inbox *in, const struct notification *n,
+                             struct period resolved)
+{
+    mono_ns flush = due_regular_flush(in, resolved.until);
+    if (n->answered_at + 2 * in->truth->plan->clock_error < resolved.from)
+        return flush;
+    return MAX(flush, n->answered_at + due_resolution_hold(in) + in->route->group_interval +
+                          2 * in->truth->plan->clock_error);
 }

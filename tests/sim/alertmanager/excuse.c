@@ -135,6 +135,24 @@ static bool was_entry_delayed(const struct inbox *in, const struct notification 
                       n->at - earlier->answered_at);
 }
 
+// The new name takes over what the former one is owed, as far as the peer knows when it loads the
+// edit. It does not know the outcome of a request under way, nor what it lacks on its disk.
+static bool was_unknown_at_rename(const struct inbox *in, const struct notification *earlier,
+                                  size_t peer)
+{
+    struct period unknown = in_flight(in, earlier);
+    history_each_fault (f, in->truth->history) {
+        if (fault_is_restart(f) && mask_has(f->peers, peer) &&
+            (f->disk == OLD_DISK || f->period.from < unknown.until))
+            unknown.until = MAX(unknown.until, f->period.until + CATCH_UP_TIME);
+    }
+    for (size_t v = 1; v < in->truth->plan->version_count; v++) {
+        if (inbox_is_renamed_by(in, v) && period_overlaps(in->truth->rollouts[v], unknown))
+            return true;
+    }
+    return false;
+}
+
 static const char *excuse_by(const struct inbox *in, const struct notification *earlier,
                              const struct notification *n)
 {
@@ -145,6 +163,8 @@ static const char *excuse_by(const struct inbox *in, const struct notification *
     if (earlier->peer != n->peer && !str_eq(earlier->group_key, n->group_key) &&
         (is_retry_from_rollout(in, earlier) || is_retry_from_rollout(in, n)))
         return "peers with different routes opened the incident under two keys";
+    if (earlier->receiver != n->receiver && was_unknown_at_rename(in, earlier, n->peer))
+        return "the receiver was renamed before the peer knew of the notification";
     if (was_concurrent(in, earlier, n->at))
         return "two peers had requests open at once";
     if (has_stopped_waiting(in, earlier, n))
@@ -273,4 +293,9 @@ bool excuse_is_log_in_doubt(const struct inbox *in, const struct notification *n
 {
     return was_interrupted(in, n) || find_fault(in, FAULT_PARTITION, n) || was_in_rollout(in, n) ||
            was_concurrent(in, n, FOREVER);
+}
+
+unsigned excuse_peers_that_know(const struct inbox *in, const struct notification *n)
+{
+    return excuse_is_log_in_doubt(in, n) ? 1U << n->peer : UINT32_MAX;
 }

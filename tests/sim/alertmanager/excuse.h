@@ -26,3 +26,4 @@ mono_ns excuse_partitioned_until(const struct inbox *in, const struct notificati
 
 // Whether a fault may have kept the log entry of n from some peer.
 bool excuse_is_log_in_doubt(const struct inbox *in, const struct notification *n);
+unsigned excuse_peers_that_know(const struct inbox *in, const struct notification *n); // surely

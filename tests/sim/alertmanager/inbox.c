@@ -29,6 +29,7 @@ static void add_alert(struct inbox *in, size_t alert, unsigned group_by, struct 
         if (mask_has(setup_routes_of(s, &p->alerts[alert].labels), in->route_index) &&
             s->routes[in->route_index].group_by == group_by) {
             versions |= (unsigned)setup_delivers(s, in->route_index, in->destination) << v;
+            a->is_of_route = true;
             if (truth->episode_count > 0)
                 in->first_alert_at = MIN(in->first_alert_at, truth->episodes[0].possibly.from);
         }
@@ -72,6 +73,7 @@ static void add_requests(struct inbox *in, struct arena *mem)
         if (!inbox_owns(in, n))
             continue;
         in->requests[in->request_count++] = n;
+        in->is_truncated |= in->webhook->max_alerts > 0 && n->truncated_count > 0;
         if (n->response == GOT_200)
             in->accepted[in->accepted_count++] = n;
     }
@@ -139,6 +141,8 @@ struct inbox *inboxes_build(const struct truth *truth, struct arena *mem)
         for (size_t a = 0; a < p->alert_count; a++)
             route_alert(&b, &p->versions[v].setup, &p->alerts[a].labels);
     }
+    for (struct inbox *in = b.first; in; in = in->next)
+        in->all = b.first;
     return b.first;
 }
 
@@ -156,25 +160,23 @@ bool inbox_owns(const struct inbox *in, const struct notification *n)
     return false;
 }
 
-// The steps follow each other at once, and so do the notifications with the changes left out,
-// unless other peers' requests come between them.
-bool inbox_may_be_reduced(const struct inbox *in, const struct notification *n)
+// A 429 only interrupts the rejections.
+bool inbox_may_be_minimal(const struct inbox *in, const struct notification *n)
 {
-    const struct plan *p = in->truth->plan;
-    dur_ns pause =
-        DUR_SECONDS(1) + plan_peer_wait(p) + (dur_ns)(p->peer_count - 1) * 2 * p->response_time_max;
-    for (size_t i = in->request_count; i-- > 0;) {
+    size_t rejections = 0;
+    if (n->firing_count > 1 || n->resolved_count > 1 || n->truncated_count == 0)
+        return false;
+    for (size_t i = in->request_count; i-- > 0 && rejections < 2;) {
         const struct notification *before = in->requests[i];
-        if (before->at >= n->at || before->peer != n->peer ||
+        if (before->at >= n->at || before->peer != n->peer || before->response == GOT_429 ||
             !str_eq(before->group_key, n->group_key))
             continue;
-        if (before->answered_at < inbox_composed_within(in, n).from - pause)
+        if (notification_is_rejected(before))
+            rejections++;
+        else if (rejections == 0 || before->response == GOT_200)
             return false;
-        if (before->response == GOT_400 || before->response == GOT_500)
-            return true;
-        n = before;
     }
-    return false;
+    return rejections == 2;
 }
 
 struct period inbox_composed_within(const struct inbox *in, const struct notification *n)
@@ -219,23 +221,52 @@ bool inbox_got_firing(const struct inbox *in, const struct notification *n, size
         const struct mention *m = &in->accepted[i]->alerts[alert];
         struct period since = {in->accepted[i]->at, n->at};
         if (m->status == AS_FIRING && m->episode == episode &&
+            in->accepted[i]->receiver == n->receiver &&
             !truth_may_fire_again(in->truth, alert, episode, since))
             return true;
     }
     return false;
 }
 
-static bool may_have_missed(const struct inbox *in, const struct notification *n, struct period p)
+static bool may_be_late_firing(const struct inbox *in, size_t index, size_t alert)
 {
-    history_each_fault (f, in->truth->history) {
-        if (fault_is_restart(f) && mask_has(f->peers, n->peer) && in->truth->plan->peer_count > 1 &&
-            f->period.until > p.from && f->period.from < (f->disk == SAME_DISK ? p.until : n->at))
-            return true;
-    }
-    return false;
+    const struct notification *n = in->accepted[index],
+                              *previous = index ? in->accepted[index - 1] : NULL;
+    const struct mention *m = &n->alerts[alert];
+    const struct truth_episode *e = &in->truth->alerts[alert].episodes[m->episode];
+    if (m->status != AS_FIRING ||
+        n->answered_at + 2 * in->truth->plan->clock_error < e->surely.until)
+        return false;
+    return !previous || previous->alerts[alert].status != AS_FIRING ||
+           previous->alerts[alert].episode != m->episode || previous->receiver != n->receiver ||
+           inbox_composed_within(in, n).from < e->possibly.until || excuse_find(in, n);
 }
 
-// A peer that has missed the episode may list it as resolved, and so end the others' backlog.
+const struct notification *inbox_last_late_firing(const struct inbox *in, mono_ns at, size_t alert)
+{
+    for (size_t i = in->accepted_count; i-- > 0;) {
+        if (in->accepted[i]->at >= at)
+            continue;
+        if (in->accepted[i]->alerts[alert].status == AS_RESOLVED)
+            return NULL;
+        if (may_be_late_firing(in, i, alert))
+            return in->accepted[i];
+    }
+    return NULL;
+}
+
+bool inbox_may_have_cut(const struct inbox *in, const struct notification *n, size_t alert)
+{
+    return n->alerts[alert].status == NOT_LISTED && n->truncated_count > 0 &&
+           n->firing_count + n->resolved_count == in->webhook->max_alerts;
+}
+
+bool inbox_may_notify_firing(const struct inbox *in, const struct notification *n, size_t alert)
+{
+    return n->alerts[alert].status == AS_FIRING ||
+           (n->is_firing && inbox_may_have_cut(in, n, alert));
+}
+
 // A later episode stands for this one in a backlog. An earlier one does if no flush had to see the
 // gap between them and the destination did not get it as resolved. The other side of a partition
 // cannot know of that "resolved": check_firing_again has the deadline then.
@@ -251,11 +282,8 @@ mono_ns inbox_firing_arrived(const struct inbox *in, size_t alert, size_t episod
         const struct mention *m = &n->alerts[alert];
         if (m->status == AS_FIRING && m->episode >= episode)
             return MIN(arrived, n->at);
-        if (m->status == AS_RESOLVED && m->episode >= episode &&
-            may_have_missed(in, n, a->episodes[episode].possibly))
-            return MIN(arrived, n->at);
-        if (m->status == AS_FIRING &&
-            (m->episode >= oldest || n->at > a->episodes[oldest].possibly.from))
+        if ((m->status == AS_FIRING && m->episode >= oldest) ||
+            (inbox_may_notify_firing(in, n, alert) && n->at > a->episodes[oldest].possibly.from))
             arrived = MIN(arrived, n->at);
         if (m->status == AS_RESOLVED && m->episode < episode &&
             n->at < a->episodes[episode].resolved_as_former_at &&
@@ -282,4 +310,66 @@ bool inbox_is_former_incident(const struct inbox *in, const struct notification 
             return true;
     }
     return false;
+}
+
+bool inbox_is_renamed_by(const struct inbox *in, size_t version)
+{
+    const struct plan_version *v = &in->truth->plan->versions[version];
+    return setup_has_destination(&v[-1].setup, in->destination) &&
+           v[-1].setup.webhooks[in->destination].receiver !=
+               v->setup.webhooks[in->destination].receiver;
+}
+
+// From the flush that may have caused the request, until the status under its key is "resolved".
+static struct period open_after(const struct inbox *in, const struct notification *n)
+{
+    struct period open = {
+        n->at - in->route->group_wait - plan_peer_wait(in->truth->plan) - TRANSIT_TIME, FOREVER};
+    for (size_t i = 0; i < in->accepted_count; i++) {
+        const struct notification *later = in->accepted[i];
+        if (later->at > n->at && !later->is_firing && str_eq(later->group_key, n->group_key))
+            open.until = MIN(open.until, later->answered_at);
+    }
+    return open;
+}
+
+// A muted alert that the destination shows may outlast that status.
+static void add_firing_under_key(const struct inbox *in, const struct notification *n,
+                                 struct periods *set)
+{
+    struct period open = open_after(in, n);
+    for (size_t alert = 0; alert < in->truth->plan->alert_count; alert++) {
+        const struct truth_alert *a = &in->truth->alerts[alert];
+        for (size_t e = 0; e < a->episode_count && inbox_may_have(in, alert); e++) {
+            struct period fired = a->episodes[e].possibly;
+            if (period_overlaps(fired, open))
+                periods_add(set, (struct period){MAX(fired.from, open.from),
+                                                 inbox_may_notify_firing(in, n, alert)
+                                                     ? fired.until
+                                                     : MIN(fired.until, open.until)});
+        }
+    }
+}
+
+bool inbox_is_side_incident(const struct inbox *in, const struct notification *n)
+{
+    const struct notification at_end = {.at = FOREVER, .group_key = n->group_key};
+    return in->is_fallback || inbox_is_former_incident(in, &at_end);
+}
+
+struct periods inbox_firing_elsewhere(const struct inbox *in, const struct notification *n)
+{
+    struct periods set = {0};
+    if (!inbox_is_side_incident(in, n))
+        return set;
+    for (const struct inbox *other = in->all; other; other = other->next) {
+        if (other->destination != in->destination || !str_eq(other->group_labels, in->group_labels))
+            continue;
+        for (size_t i = 0; i < other->request_count; i++) {
+            const struct notification *sent = other->requests[i];
+            if (sent->is_firing && !str_eq(sent->group_key, n->group_key))
+                add_firing_under_key(other, sent, &set);
+        }
+    }
+    return set;
 }

@@ -7,14 +7,16 @@
 #include "tests/sim/alertmanager/truth.h"
 
 struct inbox_alert {
-    struct bounds routed;                     // to this inbox
-    struct bounds muted;                      // by a silence, an inhibition or a time interval
-    struct bounds notifiable;                 // routed and not muted, whether it fires or not
+    bool is_of_route;         // in this group in some version, whatever its destinations are then
+    struct bounds routed;     // to this inbox
+    struct bounds muted;      // by a silence, an inhibition or a time interval
+    struct bounds notifiable; // routed and not muted, whether it fires or not
     struct bounds *waited[PLAN_EPISODES_MAX]; // [episode][peer]: its wait (waits.h) is over
 };
 
 struct inbox {
     struct inbox *next;
+    const struct inbox *all; // the first of the list
     const struct truth *truth;
     size_t destination, route_index;
     str group_labels;
@@ -22,6 +24,7 @@ struct inbox {
     const struct setup_route *route; // for its timers and time interval
     const struct setup_webhook *webhook;
     bool is_fallback;         // the destination belongs to the fallback of the route's receiver
+    bool is_truncated;        // max_alerts has cut some notification
     struct bounds configured; // the destination is in the configuration
     struct inbox_alert *alerts[PLAN_ALERTS_MAX];
     mono_ns first_alert_at; // the group cannot exist earlier
@@ -40,8 +43,12 @@ static inline bool inbox_has_wait(const struct inbox *in)
     return in->is_fallback || in->route->is_escalation;
 }
 
-// Whether n may lack alerts because the destination has just rejected a larger notification.
-bool inbox_may_be_reduced(const struct inbox *in, const struct notification *n);
+// Whether n has the form of a minimal message, and directly follows repeated rejections.
+bool inbox_may_be_minimal(const struct inbox *in, const struct notification *n);
+// Whether the alert may be among those that max_alerts has cut from n.
+bool inbox_may_have_cut(const struct inbox *in, const struct notification *n, size_t alert);
+// Whether n lists the alert as firing, or may count it as such.
+bool inbox_may_notify_firing(const struct inbox *in, const struct notification *n, size_t alert);
 // When the peer may have looked at its alerts for this request.
 struct period inbox_composed_within(const struct inbox *in, const struct notification *n);
 // When nothing can withhold the episode's first notification: it is routed here, is not muted, and
@@ -51,10 +58,13 @@ struct periods inbox_notifiable(const struct inbox *in, size_t alert, size_t epi
 // The last accepted notification before n that lists the alert, or NULL.
 const struct notification *inbox_last_listing(const struct inbox *in, const struct notification *n,
                                               size_t alert);
-// Whether a notification with that episode as firing was accepted before n, and since it last
-// began to fire.
+// Whether a notification with that episode as firing was accepted before n, by its receiver,
+// and since it last began to fire.
 bool inbox_got_firing(const struct inbox *in, const struct notification *n, size_t alert,
                       size_t episode);
+// The last notification accepted before `at` that may be a late "firing": the alert is new in it
+// and over, or has just ended. NULL if there is none, or if the alert was listed as resolved since.
+const struct notification *inbox_last_late_firing(const struct inbox *in, mono_ns at, size_t alert);
 // When the destination accepted the episode as firing, or FOREVER.
 mono_ns inbox_firing_arrived(const struct inbox *in, size_t alert, size_t episode);
 // The same as inbox_last_listing, among the notifications with n's groupKey.
@@ -62,3 +72,9 @@ const struct notification *inbox_last_listing_under_key(const struct inbox *in,
                                                         const struct notification *n, size_t alert);
 // Whether n belongs to an incident from before an edit of the route's key.
 bool inbox_is_former_incident(const struct inbox *in, const struct notification *n);
+// Whether this version gives the destination's receiver a new name.
+bool inbox_is_renamed_by(const struct inbox *in, size_t version);
+// Whether n is a fallback's, or some edit replaces its key.
+bool inbox_is_side_incident(const struct inbox *in, const struct notification *n);
+// For such a notification: when its group labels may fire at the destination under another key.
+struct periods inbox_firing_elsewhere(const struct inbox *in, const struct notification *n);

@@ -107,8 +107,7 @@ static void add_disturbances(struct waiter *w)
     }
 }
 
-static void add_alert(const struct inbox *inboxes, struct inbox *in, size_t alert,
-                      struct arena *mem)
+static void add_alert(struct inbox *in, size_t alert, struct arena *mem)
 {
     const struct truth *t = in->truth;
     struct inbox_alert *a = in->alerts[alert];
@@ -117,7 +116,7 @@ static void add_alert(const struct inbox *inboxes, struct inbox *in, size_t aler
         a->waited[e] = arena_array(mem, struct bounds, t->plan->peer_count);
     for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
         struct waiter w = {.in = in,
-                           .inboxes = inboxes,
+
                            .alert = alert,
                            .peer = peer,
                            .length = length,
@@ -132,7 +131,7 @@ void waits_build(struct inbox *inboxes, struct arena *mem)
     for (struct inbox *in = inboxes; in; in = in->next) {
         for (size_t a = 0; a < in->truth->plan->alert_count && inbox_has_wait(in); a++) {
             if (inbox_may_have(in, a))
-                add_alert(inboxes, in, a, mem);
+                add_alert(in, a, mem);
         }
     }
 }

@@ -18,7 +18,7 @@ void waits_build(struct inbox *inboxes, struct arena *mem);
 // ---- for waits_escalation.c and waits_fallback.c -----------------------------------------------
 
 struct waiter { // one alert of one inbox, on one peer
-    const struct inbox *in, *inboxes;
+    const struct inbox *in;
     size_t alert, peer;
     dur_ns length, check_interval;
     struct periods blind; // the peer may not run, or may be wrong about an alert

@@ -35,6 +35,12 @@ static struct period settled_by(const struct waiter *w, const struct inbox *firs
         p.from = MAX(p.from, rejoined);
     if (m->episode + 1 < a->episode_count)
         p.until = MIN(p.until, a->episodes[m->episode + 1].possibly.from);
+    for (size_t v = 1; v < t->plan->version_count; v++) { // a new name is owed what still fires
+        if (inbox_is_renamed_by(first, v) &&
+            period_overlaps(t->rollouts[v],
+                            (struct period){n->at, a->episodes[m->episode].possibly.until}))
+            p.until = MIN(p.until, t->rollouts[v].from);
+    }
     if (truth_may_fire_again(t, w->alert, m->episode, (struct period){n->at, p.until}) ||
         (m->status == AS_RESOLVED && n->at < a->episodes[m->episode].surely.until))
         return (struct period){0};
@@ -95,19 +101,6 @@ static size_t episode_owed(const struct waiter *w, const struct inbox *first,
     return MIN(episode, oldest);
 }
 
-// A peer whose flushes have missed the episode lists it only as resolved.
-static mono_ns settled_at(const struct waiter *w, const struct inbox *first, size_t episode)
-{
-    mono_ns at = inbox_firing_arrived(first, w->alert, episode);
-    for (size_t i = 0; i < first->accepted_count; i++) {
-        const struct notification *n = first->accepted[i];
-        const struct mention *m = &n->alerts[w->alert];
-        if (n->peer != w->peer && m->status == AS_RESOLVED && m->episode >= episode)
-            at = MIN(at, n->at);
-    }
-    return at;
-}
-
 // When nothing cancels the notification, or makes the peer forget its wait.
 static struct periods uncancelled(const struct waiter *w, const struct inbox *first)
 {
@@ -132,7 +125,7 @@ static void add_surely(const struct waiter *w, const struct inbox *first)
         if (n->peer != w->peer || n->alerts[w->alert].status != AS_FIRING || !within)
             continue;
         size_t episode = episode_owed(w, first, n);
-        mono_ns arrived = settled_at(w, first, episode);
+        mono_ns arrived = inbox_firing_arrived(first, w->alert, episode);
         waits_serve_least(&longest, (struct period){n->at, MIN(arrived, within->until)}, 0,
                           &w->in->alerts[w->alert]->waited[episode][w->peer].surely);
     }
@@ -140,7 +133,7 @@ static void add_surely(const struct waiter *w, const struct inbox *first)
 
 void waits_add_fallback(const struct waiter *w)
 {
-    for (const struct inbox *first = w->inboxes; first; first = first->next) {
+    for (const struct inbox *first = w->in->all; first; first = first->next) {
         if (first->is_fallback || first->route_index != w->in->route_index ||
             !str_eq(first->group_labels, w->in->group_labels) || !inbox_may_have(first, w->alert))
             continue;
