@@ -29,10 +29,11 @@ class Edit(NamedTuple):
 
 
 class Fault:
-    def __init__(self, name, *edit, more=(), fails_check=None):
+    def __init__(self, name, *edit, more=(), fails_check=None, rare_seed=None):
         self.name = name
         self.edits = [Edit(*edit), *more]
         self.fails_check = fails_check  # a part of the message with which the product aborts
+        self.rare_seed = rare_seed  # a line of rare_seeds.txt, for a fault that the first seeds do not reach
 
 
 FAULTS = [
@@ -77,7 +78,7 @@ FAULTS = [
     Fault("no-flush-after-silence", "alertmanager/dispatch/dispatch_schedule.c",
           "!has_been_unmuted(g)", "(has_been_unmuted(g) || true)"),
     Fault("claims-ignored", "notify/delivery/claims.c",
-          "return o && blocks_local_claim(c, o) &&", "return false && stands_in_our_way(c, o) &&"),
+          "return o && blocks_local_claim(c, o) &&", "return false && blocks_local_claim(c, o) &&"),
     Fault("no-hand-over", "notify/delivery/delivery_attempt.c",
           "if (d->claim.state == CLAIM_RELEASED)", "if (true)"),
     Fault("starts-not-replicated", "alertmanager/alerts/alert_replication.c",
@@ -115,7 +116,7 @@ FAULTS = [
     Fault("ack-does-not-stop-repeats", "notify/ledger/plan.c",
           "!a->is_acknowledged && !a->is_waiting;", "!a->is_waiting;"),
     Fault("ack-stops-repeats-of-others", "notify/ledger/plan.c",
-          "find_reason(in, &plan, may_repeat)", "find_reason(in, &plan, may_repeat && !plan.acknowledged_count)"),
+          "(found->may_repeat &&", "(found->may_repeat && !plan->acknowledged_count &&", rare_seed="5059"),
     Fault("ack-unlists-escalated-alerts", "notify/ledger/plan.c",
           "|| episode_is_sent(e, a))", "|| (episode_is_sent(e, a) && !a->is_acknowledged))"),
     Fault("ack-not-replicated", "alertmanager/wiring/am_acks.c",
@@ -145,7 +146,7 @@ FAULTS = [
     Fault("reminder-waits-for-a-flush", "alertmanager/dispatch/dispatch_waits.c",
           "schedule_extra_flush(m->group, 0);", "(void)m;"),
     Fault("reminder-repeats", "notify/ledger/plan.c",
-          "MAX(plan.remind_at, a->due_at)", "a->due_at ? MIN(a->due_at + DUR_MINUTES(1), plan.made_at) : plan.remind_at"),
+          "MAX(plan->remind_at, a->due_at)", "a->due_at ? MIN(a->due_at + DUR_MINUTES(1), plan->made_at) : plan->remind_at"),
     Fault("fallback-comes-early", "alertmanager/config/route.c",
           "r->wait = conf->after.value;", "r->wait = conf->after.value / 4 * 3;"),
     Fault("fallback-comes-late", "alertmanager/config/route.c",
@@ -171,6 +172,41 @@ FAULTS = [
           "a->role = ROLE_DEFERRED;", "(void)a;"),
     Fault("retry-after-ignored", "notify/integrations/common/retrier.c",
           "return retry_after_parse(", "return 0 * retry_after_parse("),
+    Fault("retry-after-unlimited", "notify/delivery/delivery_attempt.c",
+          "MIN(MAX(pause, result->retry_after), RETRY_AFTER_MAX)", "MAX(pause, result->retry_after)",
+          more=[Edit("notify/integrations/common/retrier.c", "now, RETRY_AFTER_MAX)", "now, DUR_HOURS(1))")]),
+    Fault("old-alert-not-owed", "notify/ledger/plan.c",
+          "episode_owe_early(e, a, now);", ""),
+    Fault("time-interval-stops-old-alert", "alertmanager/dispatch/dispatch_schedule.c",
+          "return arrived_at && muting_is_on(", "return false && muting_is_on("),
+    Fault("closing-group-not-reopened", "alertmanager/dispatch/dispatch_flush.c",
+          "g->schedule.state = GROUP_CLOSING;", "g->schedule.state = GROUP_ACTIVE;"),
+    Fault("resolved-follows-late-firing", "notify/ledger/plan.c",
+          "MIN(in->group->group_interval / 4, LATE_FIRING_SHOWN_MIN)", "0"),
+    Fault("outage-between-flushes-unreported", "notify/ledger/plan.c",
+          "MAX(found->mentioned_at, a->changed_at)", "0"),
+    Fault("mention-settles-debt", "notify/ledger/episode.c",
+          "logged->state == EPISODE_CLOSED && logged->is_unlisted &&", "false &&"),
+    Fault("status-ignores-muted-alerts", "notify/ledger/plan.c",
+          " > 0 || found.has_muted_firing;", " > 0;"),
+    Fault("status-from-listed-alerts", "notify/templates/notify_data.c",
+          "if (m->is_firing)", "if (false)"),
+    Fault("status-stays-firing", "notify/delivery/delivery_attempt.c",
+          ".is_firing = a->plan.is_firing,", ".is_firing = true,"),
+    Fault("muted-resolution-closes-incident", "notify/ledger/plan.c",
+          "return found->has_muted_firing ||", "return"),
+    Fault("former-key-closes-incident", "notify/ledger/plan.c",
+          "found->has_side_resolution |= is_side;", "", rare_seed="80946 --no-acks"),
+    Fault("renamed-receiver-not-notified", "notify/ledger/ledger.c",
+          "e->origin = ORIGIN_FIRST;\n        if (e->state == EPISODE_SENT)", "e->origin = ORIGIN_FIRST;\n        if (false)"),
+    Fault("renamed-receiver-inherits-nothing", "alertmanager/dispatch/dispatch_rerouted_search.c",
+          "index_record(d, inherit(in, r));", ""),
+    Fault("part-without-firing-alert", "notify/notify.c",
+          "if (alerts_max > 1 && room[ROLE_FIRING] > 0)", "if (false)"),
+    Fault("minimal-without-firing-alert", "notify/notify.c",
+          "other = m->alerts[i].is_resolved ? other : i;", "other = index;"),
+    Fault("max-alerts-drops-resolutions", "notify/delivery/delivery_form.c",
+          "? PLAN_DEFER_RESOLVED :", "? PLAN_SETTLE :"),
 ]
 
 
@@ -207,6 +243,10 @@ def planted(tree, fault):
 
 def search(fault, faulty, original, jobs):
     """Returns whether a seed catches the fault, and the text to report."""
+    if fault.rare_seed:
+        statuses = [run(program, "--seed", *fault.rare_seed.split()).returncode for program in (faulty, original)]
+        if statuses == [EXIT_VIOLATION, 0]:
+            return True, f"seed {fault.rare_seed}"
     for first in range(1, SEEDS + 1, BATCH):
         result = run(faulty, "--first", first, "--seeds", BATCH, "--jobs", jobs)
         has_failed_check = fault.fails_check and fault.fails_check in result.stdout
