@@ -152,7 +152,7 @@ static bool has_firing_in(const struct group *g, const struct ledger_record *r)
     for (size_t i = 0; i < g->entry_count; i++) {
         const struct alert *a = g->entries[i]->alert;
         if (!alerts_is_over(opt->alerts, a, now) &&
-            episode_is_open(ledger_episode(r, labels_xxh64(a->labels))))
+            (r->is_firing || episode_is_open(ledger_episode(r, labels_xxh64(a->labels)))))
             return true;
     }
     return false;

@@ -235,7 +235,7 @@ enum notify_role episode_role(const struct ledger_episode *e, const struct notif
         return ROLE_UNWANTED;
     if (is_resolution_due) { // a resend moves changed_at within its millisecond
         bool was_late = e->at > MAX(a->changed_at + DUR_MS(1), policy->late_firing_since);
-        return was_late ? ROLE_FIRING : ROLE_NEW_RESOLVED;
+        return was_late && e->at <= policy->sent_at ? ROLE_FIRING : ROLE_NEW_RESOLVED;
     }
     bool is_unseen_episode =
         e->state == EPISODE_CLOSED && a->starts_at.t > e->starts_at && a->changed_at > e->at;

@@ -91,6 +91,7 @@ struct episode_policy {
     dur_ns firing_owed_max, resolved_owed_max; // both count from the resolution
     // A resolved alert that was delivered as firing after this time is still listed as firing.
     time_ns late_firing_since;
+    time_ns sent_at; // of the last accepted notification
 };
 
 bool episode_owes_firing(const struct ledger_episode *e);

@@ -302,7 +302,10 @@ static struct notify_log_entry make_entry(const struct ledger_record *r, bool is
     struct ledger_episode previous = ledger_episode_first(&r->last);
     for (size_t i = 0; i < r->count; i++) {
         struct ledger_episode e = r->episodes[i];
-        e.state = episode_logged_state(&e);
+        // While it was muted, the alert was listed as resolved. Peers must not send that again.
+        bool is_mention = e.state == EPISODE_OWED_RESOLVED && !e.may_be_open && !e.is_unlisted;
+        e.is_unlisted |= is_mention;
+        e.state = is_mention ? EPISODE_CLOSED : episode_logged_state(&e);
         if (e.state == EPISODE_NONE || (!episode_is_open(&e) && e.seen_s < since_s))
             continue;
         if (e.state == EPISODE_SENT || e.state == EPISODE_RESOLVING)

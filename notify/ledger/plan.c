@@ -163,6 +163,7 @@ static struct episode_policy policy_of(const struct plan_input *in)
         .send_resolved_when_muted = in->integration->send_resolved_when_muted,
         .firing_owed_max = opt->firing_owed_max,
         .resolved_owed_max = opt->retention,
+        .sent_at = in->record->last.sent_at ?: TIME_MAX, // a renamed receiver has none
         .late_firing_since = in->tick - MIN(in->group->group_interval / 4, LATE_FIRING_SHOWN_MIN),
     };
 }
