@@ -6,10 +6,11 @@
 //   413, or no memory    fewer alerts; the others follow         fewer alerts; the others are
 //                                                                counted, and settled
 //   another rejection    no backlog; after a full flush, a       a minimal message, which counts
-//                        minimal message. The whole stays owed   and settles the others
+//                        minimal message                         the others
 //
-// Such a rejection may also be a passing error, or come from a relay that has delivered the message
-// to all but one of its recipients. Reduced messages that fail therefore become rare.
+// Such a rejection may be a passing error, so the whole notification stays owed. It may also come
+// from a relay that has delivered the message to all but one of its recipients, so reduced messages
+// that fail become rare.
 #include "notify/delivery/delivery_internal.h"
 
 // A rejection that may pass by itself, such as a 500, is taken for an outage until this attempt.
@@ -41,6 +42,15 @@ static size_t affordable_count(struct delivery *d, const struct notify_message *
     return MIN(count, d->memory.alerts_max ?: SIZE_MAX);
 }
 
+static enum plan_rest rest_of(const struct delivery *d)
+{
+    if (shape_of(d).takes_parts)
+        return PLAN_DEFER;
+    // Only a second minimal message shows that the whole one cannot deliver the resolutions.
+    bool is_first = d->retries.form == FORM_MINIMAL && !d->opt.record->rejections.is_whole_owed;
+    return is_first ? PLAN_DEFER_RESOLVED : PLAN_SETTLE;
+}
+
 void delivery_form_apply(struct delivery *d, struct notify_message *m)
 {
     const struct integration_shape shape = shape_of(d);
@@ -59,9 +69,11 @@ void delivery_form_apply(struct delivery *d, struct notify_message *m)
     // lost, would drop the whole notification as a duplicate.
     m->key = plan_idempotency_key(d->opt.record, m->alerts, m->alert_count, m->mem);
     notify_message_shorten(m, affordable);
-    plan_leave_out(alerts, m, shape.takes_parts ? PLAN_DEFER : PLAN_SETTLE);
+    plan_leave_out(alerts, m, rest_of(d));
     if (m->alert_count < count && !shape.takes_parts)
         m->rest = has_room_for_all ? REST_RENDERED : REST_COUNTED;
+    d->attempt.hides_firing = shape.takes_parts && m->alert_count == 1 &&
+                              m->alerts[0].is_resolved && plan_firing_count(&d->attempt.plan) > 0;
 }
 
 // ---- rejections --------------------------------------------------------------------------------
@@ -103,8 +115,8 @@ static bool is_flushes_after(const struct delivery *d, time_ns since, uint32_t c
 
 static bool is_time_to_reduce(const struct delivery *d)
 {
-    static const uint32_t FLUSHES[] = {1, 1, 4,
-                                       12}; // by the number of reduced messages that failed
+    // Indexed by the number of reduced messages that failed.
+    static const uint32_t FLUSHES[] = {1, 1, 4, 12};
     const struct ledger_rejections *r = &d->opt.record->rejections;
     size_t step = find_untried(d) ? 0 : MIN(r->reduced_count, ARRAY_LEN(FLUSHES) - 1);
     return is_flushes_after(d, r->reduced_at, FLUSHES[step]);
@@ -128,13 +140,12 @@ static bool may_be_minimal(const struct delivery *d)
     const struct plan *plan = &d->attempt.plan;
     if (in.integration->ops->has_no_text && d->attempt.alert_count == 1)
         return false; // it would be the same request
+    if (plan->reason == NOTIFY_REPEAT && r->is_whole_owed && !plan_is_repeat_due(&in))
+        return false; // it has been accepted already
     if (!shape_of(d).takes_parts)
         return true;
-    // Otherwise each flush would page about one more alert that is over, or about nothing.
-    bool has_change =
-        plan->counts[ROLE_LATE_FIRING] > 0
-            ? is_backlog_new(d)
-            : plan->reason != NOTIFY_REPEAT || !r->is_whole_owed || plan_is_repeat_due(&in);
+    // Otherwise each flush would page about one more alert that is over.
+    bool has_change = plan->counts[ROLE_LATE_FIRING] == 0 || is_backlog_new(d);
     return has_change && is_flushes_after(d, r->since, 1);
 }
 
@@ -199,10 +210,11 @@ bool delivery_form_accepted(struct delivery *d)
 {
     struct ledger_rejections *r = &d->opt.record->rejections;
     if (d->retries.form < FORM_CURRENT) {
-        *r = (struct ledger_rejections){0};
+        // Some receivers close the incident if no firing alert is listed. The next flush lists one.
+        *r = (struct ledger_rejections){.is_whole_owed = d->attempt.hides_firing};
         return true;
     }
     r->reduced_count = 0;
-    r->is_whole_owed = shape_of(d).takes_parts;
+    r->is_whole_owed = true;
     return false;
 }

@@ -62,6 +62,7 @@ struct delivery_attempt { // zeroed between two attempts
     struct notify_attempt *request;
     str key;            // notify_message.key
     size_t alert_count; // the number of alerts in the request
+    bool hides_firing;  // the group fires, and a part has room only for a resolution
     mono_ns started_at, respond_by;
 };
 

@@ -189,7 +189,8 @@ static void play(struct ledger_episode e, const char *input, struct buf *out)
     const struct episode_policy policy = {.send_resolved = !has_word(input, "unwanted"),
                                           .firing_owed_max = DUR_SECONDS(60),
                                           .resolved_owed_max = DUR_SECONDS(80),
-                                          .late_firing_since = DUR_SECONDS(95)};
+                                          .late_firing_since = DUR_SECONDS(95),
+                                          .sent_at = TIME_MAX};
     const struct notify_alert a = alert_of(input);
     bool is_flush = a.is_resolved || has_word(input, "fires"), is_given_up = false;
     if (is_flush)

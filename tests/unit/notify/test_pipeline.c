@@ -2037,6 +2037,10 @@ static void people_get_a_minimal_message_after_two_rejections(UNUSED void **stat
         reject(r, expect_attempt(r, 4, false), false);
     assert_true(accept_next(r, 1, true)->at - r->attempts[0].at < DUR_SECONDS(1));
     assert_string_not_equal(r->attempts[0].key, r->attempts[2].key);
+    next_flush(r);
+    reject(r, expect_attempt(r, 4, false), false);
+    next_flush(r);
+    accept_next(r, 4, false);
     expect_nothing_owed(r);
 }
 
@@ -2056,7 +2060,7 @@ static void a_slow_rejection_is_reduced_before_the_deadline(UNUSED void **state)
     fake_env_advance(&r->fake, r->group.group_interval - DUR_MS(100));
     reject(r, 0, true);
     accept_next(r, 1, true);
-    expect_nothing_owed(r);
+    rig_free(r);
 }
 
 static void
@@ -2160,6 +2164,35 @@ static void a_rejected_backlog_pages_once_and_its_incident_closes(UNUSED void **
     rig_free(r);
 }
 
+static void only_a_second_minimal_message_settles_resolutions(UNUSED void **state)
+{
+    struct rig *r = rig_for_people(4);
+    accept_next(r, 4, false);
+    for (uint64_t n = 1; n <= 4; n++)
+        set_alert(r, n, true);
+    next_flush(r);
+    for (int i = 0; i < 2; i++)
+        reject(r, expect_attempt(r, 4, false), false);
+    accept_next(r, 1, true);
+    next_flush(r);
+    reject(r, expect_attempt(r, 3, false), false);
+    accept_next(r, 1, true);
+    expect_nothing_owed(r);
+}
+
+static void a_firing_alert_follows_a_resolution_that_left_no_room(UNUSED void **state)
+{
+    struct rig *r = rig_with_flush_of(2);
+    accept_next(r, 2, false);
+    r->shape.alerts_max = 1;
+    set_alert(r, 2, true);
+    for (size_t firing = 0; firing <= 1; firing++) {
+        next_flush(r);
+        assert_int_equal(accept_next(r, 1, false)->firing_count, firing);
+    }
+    expect_nothing_owed(r);
+}
+
 int test_pipeline(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -2241,6 +2274,8 @@ int test_pipeline(void)
         cmocka_unit_test(a_backlog_fires_in_parts_and_resolves_at_the_next_flush),
         cmocka_unit_test(max_alerts_resolves_what_it_has_listed_beside_a_firing_alert),
         cmocka_unit_test(a_rejected_backlog_pages_once_and_its_incident_closes),
+        cmocka_unit_test(only_a_second_minimal_message_settles_resolutions),
+        cmocka_unit_test(a_firing_alert_follows_a_resolution_that_left_no_room),
     };
     return run_group("pipeline", tests);
 }
