@@ -9,8 +9,8 @@
 //
 //   1. the group with the record's key, where the route still exists and has other alerts;
 //   2. the heir, where the route is gone: a group with the same labels, receiver and destination
-//   that
-//      has one of the alerts. It continues the incident under the old key, and sends nothing again;
+//      that has one of the alerts. It continues the incident under the old key, and sends nothing
+//      again;
 //   3. otherwise the incident's own group, which has no alerts and only closes it.
 //
 // A receiver with another name may reach other people at the same destination. It takes over what

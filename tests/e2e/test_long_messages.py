@@ -47,7 +47,7 @@ class LongMessages(unittest.TestCase):
                          [(a["labels"], a["annotations"]) for a in sent])
         self.assertEqual((body["status"], body["commonLabels"], body["commonAnnotations"]),
                          ("firing", {"alertname": "Disk"}, {"runbook": "<a>\n"}))
-        self.assertEqual((cut["alerts"], cut["commonLabels"]), (body["alerts"][:128], {"alertname": "Disk", "zone": "a"}))
+        self.assertEqual((cut["alerts"], cut["commonLabels"]), (body["alerts"][:128], {"alertname": "Disk"}))
         self.assertEqual(whole("detour")["alerts"], body["alerts"])
         world.stop_all()
 

@@ -38,7 +38,8 @@ class Alertmanager(OnCall):
         am = self.single()
         am.kill(signal.SIGABRT)
         self.assertEqual(am.popen.returncode, -signal.SIGABRT)
-        self.assertRegex(am.log(), r"fatal signal SIGABRT in alertmanager \d+\.\d+\.\d+(-dev)?, commit \S+\. .*\n(.*\[0x\w+\]\n){4}")
+        self.assertRegex(am.log(),
+                         r"fatal signal SIGABRT in alertmanager \d+\.\d+\.\d+(-dev)?, commit \S+\. .*\n(.*\[0x\w+\]\n){4}")
         crash(am.start())
         for _ in range(2):
             am.kill()

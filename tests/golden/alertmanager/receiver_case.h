@@ -16,6 +16,8 @@
 // Before another attempt at the latest, also where a case's server asks for a wait, and before
 // another flush.
 #define RETRY_TIME DUR_SECONDS(6)
+// The attempts that follow a rejection have ended after this time.
+#define FOLLOW_UP_TIME DUR_SECONDS(1)
 // A flush with short intervals gives up after 10 s.
 #define FLUSH_TIME DUR_SECONDS(12)
 
@@ -308,13 +310,15 @@ static inline bool receiver_case_has_error(const struct receiver_case *c, str er
                         receiver_case_without_place(c, want)) != STR_NONE;
 }
 
-// Right after the first failure: does another attempt of the same flush follow?
+// Right after the first failure: does the flush keep retrying? A rejection that is not retried is
+// still followed by a second attempt and a minimal one, and then ends the flush.
 static inline bool receiver_case_is_retried(struct receiver_case *c,
                                             const struct notify_counters *before)
 {
     const struct notify_counters *n = receiver_world_counters(&c->world);
+    receiver_world_pass(&c->world, FOLLOW_UP_TIME);
     bool is_final = receiver_failures(n) > receiver_failures(before);
-    receiver_world_pass(&c->world, RETRY_TIME);
+    receiver_world_pass(&c->world, RETRY_TIME - FOLLOW_UP_TIME);
     return !is_final && n->requests > before->requests + 1;
 }
 

@@ -41,7 +41,7 @@ static void add_alerts(struct notify_alerts *to, const cJSON *list, bool is_reso
     for (const cJSON *n = list ? list->child : NULL; n; n = n->next)
         to->items[to->total++] = (struct notify_alert){.hash = (uint64_t)n->valuedouble,
                                                        .updated_at = now,
-                                                       .changed_at = now,
+                                                       .changed_at = now + 1, // after any entry
                                                        .is_resolved = is_resolved};
 }
 
@@ -81,7 +81,7 @@ static enum notify_reason decide(const cJSON *c, const cJSON *resolved, struct a
 }
 
 // A deliberate difference (docs/reference/compatibility.md): a resolution is a reason exactly where
-// the destination wants it and has the alert as firing.
+// the destination wants it, and either has the alert as firing or has an incident that stays open.
 static str expected_reason(const cJSON *c, const cJSON *resolved, struct arena *mem)
 {
     str upstream = case_get_text(c, "reason", mem);
@@ -91,7 +91,9 @@ static str expected_reason(const cJSON *c, const cJSON *resolved, struct arena *
         return upstream;
     cJSON_ArrayForEach(n, resolved)
     {
-        is_owed |= case_get_bool(c, "send_resolved") && has(case_get(entry, "firing"), n);
+        bool is_mention = is_firing && !has(case_get(entry, "resolved"), n);
+        is_owed |=
+            case_get_bool(c, "send_resolved") && (is_mention || has(case_get(entry, "firing"), n));
     }
     if (is_owed == str_ends(upstream, S("resolved")))
         return upstream;

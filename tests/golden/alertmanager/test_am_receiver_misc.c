@@ -90,6 +90,9 @@ static const char *check_logged_details(struct receiver_case *c, const cJSON *v)
         return why;
     if (!receiver_case_await_failure(c, &before))
         return "no attempt fails";
+    // A rejection is logged when the flush ends.
+    for (dur_ns passed = 0; passed < FOLLOW_UP_TIME && c->world.errors.n == 0; passed += DUR_MS(10))
+        receiver_world_pass(&c->world, DUR_MS(10));
     str errors = buf_str(&c->world.errors), line, rest;
     str_cut(errors, '\n', &line, &rest);
     str details = case_get_text(v, "details", c->mem);
