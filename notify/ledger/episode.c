@@ -227,7 +227,10 @@ enum notify_role episode_role(const struct ledger_episode *e, const struct notif
         return must_close && policy->send_resolved_when_muted ? ROLE_NEW_RESOLVED : ROLE_MUTED;
     if (episode_owes_firing(e))
         return a->is_resolved ? ROLE_LATE_FIRING : ROLE_NEW_FIRING;
-    if (e->state == EPISODE_SENT && !a->is_resolved)
+    // A restored alert causes no notification until it is resent, but keeps its incident open.
+    bool awaits_resend =
+        e->state == EPISODE_OPEN && a->evidence == EVIDENCE_UNCONFIRMED && !a->only_for;
+    if ((e->state == EPISODE_SENT || awaits_resend) && !a->is_resolved)
         return a->is_overdue ? ROLE_OMITTED : ROLE_FIRING;
     if (!is_resolved)
         return ROLE_OMITTED;

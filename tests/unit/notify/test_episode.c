@@ -31,6 +31,7 @@ static const struct {
     {"E4: the start becomes known", "SENT s- t20", "fires s10 t15", "SENT s10 t20 FIRING"},
     {"E4: overdue", "SENT s10 t20", "fires s10 t15 unconfirmed overdue", "SENT s10 t20 OMITTED"},
     {"E5", "NONE", "fires s10 t20 silenced", "NONE MUTED"},
+    {"E5: unconfirmed, open", "OPEN s10 t20", "fires s10 t15 unconfirmed", "OPEN s10 t20 FIRING"},
     {"E5: unconfirmed", "NONE", "fires s10 t20 unconfirmed", "NONE OMITTED"},
     {"E5: the resolution is void", "RESOLVING s10 t30", "fires s40 t45 silenced",
      "OPEN s10 t30 new MUTED"},
