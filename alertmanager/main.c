@@ -12,6 +12,7 @@
 #include "base/io/files/dir_lock.h"
 #include "base/io/loop/crash.h"
 #include "base/io/loop/env_uv.h"
+#include "base/io/loop/log_queue.h"
 #include "base/io/net/interfaces.h"
 #include "base/io/outlets/outlets.h"
 #include "base/io/process/process_budget.h"
@@ -196,6 +197,7 @@ static void on_iteration(void *owner, dur_ns busy)
 {
     struct program *p = owner;
     invariants_log(&p->env->log);
+    log_queue_report(&p->env->log);
     if (p->turns)
         histogram_observe(p->turns, dur_to_seconds(busy));
 }
@@ -217,6 +219,7 @@ static void run(struct program *p, struct am_options *opt)
     p->turns = process_metrics_turns(registry);
     process_budget_expose(p->budget, registry);
     crash_expose(registry);
+    log_queue_expose(registry);
     env_uv_expose_dns(p->env, registry);
     env_uv_on_signal(p->env, SIGHUP, on_signal, p);
     env_uv_on_signal(p->env, SIGTERM, on_signal, p);
@@ -224,10 +227,11 @@ static void run(struct program *p, struct am_options *opt)
     service_ready(&p->service, p->env);
     env_uv_run(p->env);
     if (p->am->stop.is_disk_lost)
-        _exit(1); // any cleanup would wait for the disk
+        service_exit(1); // any cleanup would wait for the disk
+    service_limit_cleanup();
     crash_file_close();
     if (p->am->stop.is_history_stuck)
-        _exit(0); // cleanup would wait for the history, and all other stores are on the disk
+        service_exit(0); // cleanup would wait for the history, and all other stores are on the disk
     p->turns = NULL;
     am_free(p->am);
     process_metrics_free(process);
@@ -258,7 +262,7 @@ static void compact(struct program *p, const struct am_options *opt, struct aren
     }
     env_uv_run(p->env);
     if (p->am->stop.is_disk_lost || p->am->stop.is_snapshot_missing)
-        _exit(1); // the error has been logged
+        service_exit(1); // the error has been logged
     am_free(p->am);
     log_info(&p->env->log, "The journals are compacted", LOG_STR("path", opt->storage_path));
 }
@@ -302,6 +306,7 @@ int main(int argc, char **argv)
         return 1;
     }
     env_uv_log_sink_init(&sink, p.env);
+    log_queue_start(&sink, STDERR_FILENO);
     sink.format = str_eq(opt.log_format, S("json")) ? LOG_JSON : LOG_LOGFMT;
     log_level_parse(opt.log_level, &sink.level);
     struct am_features features; // parsed early, because upstream logs this error differently

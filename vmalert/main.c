@@ -14,6 +14,7 @@
 #include "base/io/files/dir_lock.h"
 #include "base/io/loop/crash.h"
 #include "base/io/loop/env_uv.h"
+#include "base/io/loop/log_queue.h"
 #include "base/io/process/console.h"
 #include "base/io/process/process_budget.h"
 #include "base/io/process/process_metrics.h"
@@ -107,6 +108,7 @@ static void on_iteration(void *owner, dur_ns busy)
 {
     struct program *p = owner;
     invariants_log(&p->env->log);
+    log_queue_report(&p->env->log);
     if (p->iterations)
         histogram_observe(p->iterations, dur_to_seconds(busy));
 }
@@ -123,6 +125,8 @@ static bool set_up_log(struct program *p, const struct vmalert_options *o, struc
                        "FATAL: unsupported `loggerOutput` value: \"%.*s\"; supported values are: "
                        "stderr, stdout",
                        STR(o->logger_output));
+    if (!o->dry_run && o->replay_from.n == 0)
+        log_queue_start(&p->sink, p->sink.write == write_stdout ? STDOUT_FILENO : STDERR_FILENO);
     return logging_init(&p->logging, p->env, &p->sink, o, err);
 }
 
@@ -212,7 +216,7 @@ static bool lock_storage(struct env *env, const struct vmalert_options *opt, str
 static void free_app(struct program *p)
 {
     if (vmalert_write_stats(&p->app->write).is_disk_busy || state_file_is_writing(p->app->state))
-        _exit(EXIT_PLAIN);
+        service_exit(EXIT_PLAIN);
     vmalert_free(p->app);
 }
 
@@ -292,6 +296,7 @@ static int run(struct program *p, struct vmalert_options *opt)
     p->iterations = process_metrics_turns(p->app->metrics);
     process_budget_expose(p->budget, p->app->metrics);
     crash_expose(p->app->metrics);
+    log_queue_expose(p->app->metrics);
     env_uv_expose_dns(p->env, p->app->metrics);
     env_uv_on_signal(p->env, SIGHUP, on_signal, p);
     env_uv_on_signal(p->env, SIGTERM, on_signal, p);
@@ -301,6 +306,7 @@ static int run(struct program *p, struct vmalert_options *opt)
     env_uv_run(p->env);
     p->iterations = NULL;
     free_app(p);
+    service_limit_cleanup();
     crash_file_close();
     process_metrics_free(process);
     invariants_log(&p->env->log);

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #define BANNED_ALLOW_IMPURE // the clock is read here
 #include <ares.h>
-#include <errno.h>
 #include <malloc.h>
-#include <poll.h>
 #include <signal.h>
 #include <sodium.h>
 #include <sys/resource.h>
@@ -16,6 +14,7 @@
 #include "base/io/http_client/http_client.h"
 #include "base/io/http_server/http_server.h"
 #include "base/io/loop/io.h"
+#include "base/io/loop/log_queue.h"
 #include "base/io/tls/tls.h"
 #include "base/io/tls/tls_trust.h"
 
@@ -202,20 +201,9 @@ static time_ns sink_now(void *owner)
     return uv_env_now(owner);
 }
 
-// Writes the whole line, even if stderr is a non-blocking pipe.
 static void sink_write(UNUSED void *owner, UNUSED enum log_level level, str line)
 {
-    while (line.n) {
-        ssize_t n = write(STDERR_FILENO, line.p, line.n);
-        if (n >= 0) {
-            line = str_skip(line, (size_t)n);
-            continue;
-        }
-        if (errno == EAGAIN)
-            poll(&(struct pollfd){.fd = STDERR_FILENO, .events = POLLOUT}, 1, -1);
-        else if (errno != EINTR)
-            return; // a failure to log cannot be reported
-    }
+    log_write_all(STDERR_FILENO, line);
 }
 
 void env_uv_log_sink_init(struct log_sink *sink, struct env *env)

@@ -11,6 +11,7 @@
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/core/version.h"
+#include "base/io/loop/log_queue.h"
 
 #define FRAMES_MAX         64
 #define SIGNAL_STACK_BYTES ((size_t)64 << 10)
@@ -99,6 +100,7 @@ static void on_fatal_signal(int signum, siginfo_t *info, UNUSED void *context)
     signal(SIGALRM, exit_as_crashed);
     alarm(REPORT_SECONDS_MAX);
     record_crash();
+    log_queue_drain();
     report_crash(SIGNALS[i].name);
     sigaction(signum, &process.former[i], NULL);
     if (signum == SIGSEGV && info->si_code > 0) {

@@ -11,12 +11,26 @@
 #include <unistd.h>
 
 #include "base/io/loop/io.h"
+#include "base/io/loop/log_queue.h"
 
 #define KEEP_ALIVES_PER_TIMEOUT 4
+#define CLEANUP_SECONDS_MAX     10
+
+void service_exit(int status)
+{
+    log_queue_drain();
+    _exit(status);
+}
 
 static void exit_at_once(UNUSED int signum)
 {
-    _exit(0);
+    service_exit(0);
+}
+
+void service_limit_cleanup(void)
+{
+    signal(SIGALRM, exit_at_once);
+    alarm(CLEANUP_SECONDS_MAX);
 }
 
 void service_catch_signals(void)

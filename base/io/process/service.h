@@ -27,3 +27,8 @@ void service_stopping(struct service *s); // ends the keep-alive; systemd's stop
 // the unit's ExecReload waits for one line on the named pipe TOCSIN_RELOAD_PIPE.
 void service_reloaded(str error);
 const char *service_reload_pipe(void); // that pipe's path, or NULL
+
+// Writes the queued log lines, and exits without any cleanup.
+_Noreturn void service_exit(int status);
+// Call it once all state is stored. The process exits with 0 if its cleanup waits for a disk.
+void service_limit_cleanup(void);
