@@ -212,6 +212,7 @@ static bool start(struct am *am, struct err *err)
     am_cluster_join(am);
     am_metrics_watch_alerts(am);
     am->api = api_new(am);
+    env_limit_file_waits(am->env, true);
     am_runtime_apply(am, first);
     am_watch_start(am);
     return true;
@@ -235,6 +236,7 @@ static struct am *am_new_empty(struct env *env, const struct am_options *opt, st
     }
     am_metrics_init(am);
     list_init(&am->reload.retired);
+    list_init(&am->reload.queued);
     claims_init(&am->delivery.claims, env);
     outages_init(&am->delivery.outages, env);
     decisions_init(&am->delivery.decisions, env, am->delivery.outages.seed);
@@ -390,6 +392,7 @@ void am_stop(struct am *am, void (*on_stopped)(void *owner), void *owner)
     am->stop.owner = owner;
     log_info(&am->log, "Shutting down gracefully");
     am_watch_stop(am);
+    am_reload_stop(am);
     am->stop.open_count = count;
     am->web.server_count = 0;
     for (size_t i = 0; i < count; i++)

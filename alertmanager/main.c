@@ -33,6 +33,7 @@ struct program {
     struct process_budget *budget;
     struct am *am;
     struct service service;
+    struct waiter reload;    // for the result of the last SIGHUP
     struct histogram *turns; // the duration of event loop iterations; NULL until `am` exists
 };
 
@@ -180,13 +181,18 @@ static void on_stopped(void *owner)
     env_uv_stop(p->env);
 }
 
+static void on_reloaded(void *am)
+{
+    service_reloaded(am_reload_error(am));
+}
+
 static void on_signal(void *owner, int signum)
 {
     struct program *p = owner;
-    struct err err = ERR_INIT;
     if (signum == SIGHUP) {
-        am_reload(p->am, &err);
-        service_reloaded(err_str(&err));
+        list_remove(&p->reload.node);
+        p->reload = (struct waiter){.on_done = on_reloaded, .owner = p->am};
+        am_reload(p->am, &p->reload);
     } else if (!am_is_stopping(p->am)) {
         service_stopping(&p->service);
         am_stop(p->am, on_stopped, p);

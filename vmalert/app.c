@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/version.h"
+#include "base/env/files.h"
 #include "base/text/unicode.h"
 #include "base/trace/tracer.h"
 #include "vmalert/cluster/shares.h"
@@ -123,6 +124,7 @@ static bool start(struct vmalert *v, struct err *err)
         !vmalert_cluster_init(v, err) || !init_push(v, err))
         return false;
     vmalert_state_init(v);
+    env_limit_file_waits(v->env, true);
     if (v->notifier_discovery.pending_count == 0)
         vmalert_start_groups(v);
     vmalert_check_regularly(v);

@@ -21,20 +21,32 @@ static void serve_empty(struct web_request *r)
     web_reply(r, &(struct http_reply){.status = 200});
 }
 
+static void on_reloaded(void *owner)
+{
+    struct web_request *r = owner;
+    str error = am_reload_error(r->am);
+    if (error.n == 0)
+        serve_empty(r);
+    else
+        web_reply_error(r, am_is_stopping(r->am) ? 503 : 500,
+                        arena_printf(r->x->mem, "failed to reload config: %.*s", STR(error)));
+}
+
+static void stop_waiting(void *waiter)
+{
+    list_remove(&((struct waiter *)waiter)->node);
+}
+
 static void serve_reload(struct web_request *r)
 {
-    struct err err = ERR_INIT;
     if (browser_is_cross_site(r->x, r->am->web.external_url)) {
         web_reply_error(r, 403, S(BROWSER_CROSS_SITE_TEXT));
         return;
     }
-    if (am_reload(r->am, &err)) {
-        web_reply(r, &(struct http_reply){.status = 200});
-        return;
-    }
-    int status = err.code == ERR_CANCELED ? 503 : 500;
-    web_reply_error(r, status,
-                    arena_printf(r->x->mem, "failed to reload config: %.*s", STR(err_str(&err))));
+    struct waiter *w = arena_new(r->x->mem, struct waiter);
+    *w = (struct waiter){.on_done = on_reloaded, .owner = r};
+    web_on_cancel(r, stop_waiting, w);
+    am_reload(r->am, w);
 }
 
 static void reply_metrics(struct web_request *r)

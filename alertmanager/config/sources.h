@@ -35,6 +35,6 @@ struct str_list config_sources_patterns(const struct config_sources *s, const ch
 uint64_t config_file_digest(str path, str text);
 uint64_t config_sources_digest(const struct config_sources *s);
 // Returns the digest that a configuration with these patterns, and its template files, would have
-// if they were loaded now. It blocks, and may run on a worker thread.
+// if they were loaded now. A server calls it in a file task.
 uint64_t config_files_digest_now(struct env *env, str path, struct str_list includes,
                                  struct str_list templates);

@@ -91,9 +91,12 @@ enum am_reload_state {
 
 struct am_reloading {
     enum am_reload_state state;
-    time_ns succeeded_at; // when the active configuration was applied
-    time_ns failed_since; // AM_RELOAD_FAILED: the first failure after that
-    struct err error;     // AM_RELOAD_FAILED: the latest failure
+    time_ns succeeded_at;      // when the active configuration was applied
+    time_ns failed_since;      // AM_RELOAD_FAILED: the first failure after that
+    struct err error;          // AM_RELOAD_FAILED: the latest failure
+    struct am_reload *running; // NULL: none is under way
+    bool is_queued;            // another one follows it
+    struct list queued;        // struct waiter, for that one
     // The am_runtime of earlier configurations that still await receivers' responses.
     struct list retired;
     struct am_watch *watch;             // NULL unless the files are watched
@@ -188,8 +191,12 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh /* takes */);
 void am_warn_of_template_errors(const struct log *log, const struct am_runtime *r);
 // am_warnings.c: sets the runtime's warnings, and logs the first few.
 void am_runtime_find_warnings(struct am_runtime *r);
-// Reloads the configuration file. If that fails, the active configuration stays.
-bool am_reload(struct am *am, struct err *err);
+// Reloads the configuration file, after any reload that is under way. If that fails, the active
+// configuration stays. `w` may be NULL. It is woken when am_reload_error has the result, possibly
+// inside this call.
+void am_reload(struct am *am, struct waiter *w);
+str am_reload_error(const struct am *am); // empty after a success
+void am_reload_stop(struct am *am);
 
 // am_watch.c: reloads when the configuration's files change, with --config.auto-reload-interval.
 void am_watch_start(struct am *am);

@@ -4,6 +4,8 @@
 #include "alertmanager/wiring/am.h"
 #include "alertmanager/wiring/am_events.h"
 #include "alertmanager/wiring/am_traces.h"
+#include "base/core/alloc.h"
+#include "base/env/files.h"
 
 #define ERRORS_LOGGED_MAX 20
 
@@ -126,38 +128,90 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh)
     am_metrics_reloaded(am);
 }
 
-static bool load_and_apply(struct am *am, struct err *err)
+// ---- reloading ---------------------------------------------------------------------------------
+
+struct am_reload {
+    struct am *am;
+    struct file_task *task;
+    struct list waiters;
+    struct am_runtime *fresh; // NULL after an error
+    struct err err;
+};
+
+static void load(void *job)
 {
-    if (am->cluster && !cluster_reload_keys(am->cluster, err))
-        return false;
-    struct config *config = am_config_load(am, err);
-    if (config && am->runtime && !dispatch_reload_fits(am->runtime->dispatcher, config->route, err))
+    struct am_reload *r = job;
+    struct am *am = r->am;
+    if (am->cluster && !cluster_reload_keys(am->cluster, &r->err))
+        return;
+    struct config *config = am_config_load(am, &r->err);
+    if (config && !dispatch_reload_fits(am->runtime->dispatcher, config->route, &r->err))
         config_unref(take(&config));
-    struct am_runtime *fresh = config ? am_runtime_new(am, config, err) : NULL;
-    if (fresh)
-        am_runtime_apply(am, fresh);
-    return fresh != NULL;
+    r->fresh = config ? am_runtime_new(am, config, &r->err) : NULL;
 }
 
-bool am_reload(struct am *am, struct err *err)
+static void log_step(struct am *am, const char *step)
 {
     struct log log = log_with(&am->log, LOG_STR("component", S("configuration")));
-    struct err why = ERR_INIT;
-    if (am_is_stopping(am))
-        return err_set(err, ERR_CANCELED, "shutting down");
-    log_info(&log, "Loading configuration file", LOG_STR("file", am->opt.config_file));
-    if (load_and_apply(am, &why)) {
+    log_write(&log, LOG_INFO, LOG_WHERE, str_c(step),
+              LOG_ATTRS(LOG_STR("file", am->opt.config_file)));
+}
+
+static void on_loaded(void *job)
+{
+    struct am_reload *r = job;
+    struct am *am = r->am;
+    if (r->fresh) {
+        am_runtime_apply(am, r->fresh);
         am->env->reload_count++;
-        log_info(&log, "Completed loading of configuration file",
-                 LOG_STR("file", am->opt.config_file));
-        return true;
+        log_step(am, "Completed loading of configuration file");
+    } else {
+        if (am->reload.state == AM_RELOAD_OK)
+            am->reload.failed_since = env_now(am->env);
+        am->reload.state = AM_RELOAD_FAILED;
+        am->reload.error = r->err;
+        am_log_load_failed(am, &r->err);
     }
-    if (am->reload.state == AM_RELOAD_OK)
-        am->reload.failed_since = env_now(am->env);
-    am->reload.state = AM_RELOAD_FAILED;
-    am->reload.error = why;
-    am_log_load_failed(am, &why);
-    if (err)
-        *err = why;
-    return false;
+    waiters_wake(&r->waiters);
+    mem_free(take(&am->reload.running));
+    if (am->reload.is_queued)
+        am_reload(am, NULL);
+}
+
+void am_reload(struct am *am, struct waiter *w)
+{
+    struct am_reloading *all = &am->reload;
+    if (w)
+        list_append(&all->queued, &w->node);
+    all->is_queued = all->running != NULL; // that one may have read the files before they changed
+    if (am_is_stopping(am))
+        waiters_wake(&all->queued);
+    if (am_is_stopping(am) || all->is_queued)
+        return;
+    struct am_reload *r = all->running = mem_new(struct am_reload);
+    r->am = am;
+    list_init(&r->waiters);
+    for (struct list *node; (node = list_take_first(&all->queued)) != NULL;)
+        list_append(&r->waiters, node);
+    log_step(am, "Loading configuration file");
+    env_file_task_start(am->env, (struct task){load, r}, on_loaded, &r->task);
+}
+
+str am_reload_error(const struct am *am)
+{
+    if (am_is_stopping(am))
+        return S("shutting down");
+    return am->reload.state == AM_RELOAD_FAILED ? err_str(&am->reload.error) : S("");
+}
+
+void am_reload_stop(struct am *am)
+{
+    struct am_reload *r = take(&am->reload.running);
+    if (!r)
+        return;
+    env_file_task_cancel(am->env, r->task);
+    am_runtime_free(r->fresh);
+    waiters_wake(&r->waiters);
+    waiters_wake(&am->reload.queued);
+    mem_free(r);
 }

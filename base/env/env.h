@@ -28,6 +28,7 @@ struct env {
     struct http_meter metered;
     // Configuration reloads so far; after a reload, a rejected OAuth2 token is replaced at once.
     uint32_t reload_count;
+    bool limits_file_waits; // see files.h
     bool has_slices;    // all time slices (slice.h) of one event loop iteration share SLICE_TIME
     mono_ns slices_end; // when this iteration's time slices end; 0: none has begun
 };

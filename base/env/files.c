@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/env/files.h"
 
+#include "base/core/alloc.h"
+
 bool env_is_temporary(str name, str path)
 {
     str rest = str_skip(name, MIN(path.n, name.n)), before, digits;
@@ -14,4 +16,69 @@ bool env_is_temporary(str name, str path)
         has_letter |= !char_is_digit(digits.p[i]);
     }
     return has_letter;
+}
+
+void env_file_task_start(struct env *e, struct task task, void (*on_done)(void *job),
+                         struct file_task **ret)
+{
+    *ret = e->ops->file_task_start ? e->ops->file_task_start(e, task, on_done) : NULL;
+    if (*ret)
+        return;
+    task.run(task.job);
+    on_done(task.job);
+}
+
+struct dir_job {
+    struct env *env;
+    char path[];
+};
+
+static void make_dir(void *job)
+{
+    struct dir_job *d = job;
+    env_dir_make(d->env, str_c(d->path), NULL);
+}
+
+void env_dir_make_later(struct env *e, str path)
+{
+    struct dir_job *d = mem_zalloc(sizeof(*d) + path.n + 1);
+    d->env = e;
+    memcpy(d->path, path.p, path.n);
+    env_work(e, WORK_DISK, make_dir, mem_free, d);
+}
+
+bool env_glob_all(struct env *e, str pattern, struct arena *mem, struct glob_result *ret,
+                  struct err *err)
+{
+    size_t count;
+    *ret = (struct glob_result){0};
+    if (!e->ops->glob(e, pattern, mem, &ret->paths, &count, err))
+        return false;
+    ret->unlisted = arena_array(mem, str, count + 1);
+    for (size_t i = 0; i < count; i++) {
+        str path = ret->paths[i];
+        if (str_ends(path, S(GLOB_UNLISTED)) && !str_eq(path, pattern))
+            ret->unlisted[ret->unlisted_count++] = str_trim_right(path, '/');
+        else
+            ret->paths[ret->count++] = path;
+    }
+    return true;
+}
+
+bool env_glob(struct env *e, str pattern, struct arena *mem, str **ret, size_t *ret_count,
+              struct err *err)
+{
+    struct glob_result found;
+    if (!env_glob_all(e, pattern, mem, &found, err))
+        return false;
+    *ret = found.paths;
+    *ret_count = found.count;
+    return true;
+}
+
+bool glob_is_below(str path, str unlisted)
+{
+    if (str_eq(unlisted, S(".")))
+        return !str_starts(path, S("/"));
+    return str_starts(path, unlisted) && str_starts(str_skip(path, unlisted.n), S("/"));
 }

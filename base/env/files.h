@@ -1,11 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 // files.h: reading, replacing and appending to files.
+//
+// A volume may hang, so env_file_read and env_glob wait in one of three ways:
+//
+//   at start-up, on a worker    as long as it takes
+//   while waits are limited,    briefly, and then they return the previous result. That is for what
+//   as in a running server      is read at each use, such as secrets, certificates and time zones
+//   in a file task              for half a minute, while the event loop runs on. That is for
+//   reloads
+//
+// Without a result they fail with ERR_TIMEOUT. The other functions here that have no callback are
+// only for start-up and workers.
 #pragma once
 #include "base/core/utf8.h"
-#include "base/env/env.h"
+#include "base/env/work.h"
 
-// Reads a whole file unchanged. It blocks, so it is meant for start-up and reload. Errors:
-// ERR_NOT_FOUND, ERR_LIMIT, ERR_IO.
+static inline bool env_limit_file_waits(struct env *e, bool is_limited) // returns the former value
+{
+    bool was_limited = e->limits_file_waits;
+    e->limits_file_waits = is_limited;
+    return was_limited;
+}
+
+// Runs a task as if on the core thread, except that other callbacks run whenever it waits for a
+// file. It must therefore not rely on mutable state across a read. Sets *ret, which on_done must
+// clear. Where files never block, the task and on_done run inside this call.
+void env_file_task_start(struct env *e, struct task task, void (*on_done)(void *job),
+                         struct file_task **ret);
+
+// Runs the rest of the task at once, with every read failing. on_done is not called.
+static inline void env_file_task_cancel(struct env *e, struct file_task *t)
+{
+    if (t)
+        e->ops->file_task_cancel(t);
+}
+
+// Reads a whole file unchanged. Errors: ERR_NOT_FOUND, ERR_LIMIT, ERR_IO.
 static inline bool env_file_read_bytes(struct env *e, str path, size_t bytes_max, struct buf *out,
                                        struct err *err)
 {
@@ -97,12 +127,20 @@ static inline bool env_dir_make(struct env *e, str path, struct err *err) // lik
     return e->ops->dir_make(e, path, err);
 }
 
+void env_dir_make_later(struct env *e, str path); // on a worker thread; errors are ignored
+
+struct glob_result {
+    str *paths, *unlisted; // the matches, and the directories that exist but cannot be listed
+    size_t count, unlisted_count;
+};
+
 // Go's filepath.Glob; sorted. No match is not an error.
-static inline bool env_glob(struct env *e, str pattern, struct arena *mem, str **ret,
-                            size_t *ret_count, struct err *err)
-{
-    return e->ops->glob(e, pattern, mem, ret, ret_count, err);
-}
+bool env_glob_all(struct env *e, str pattern, struct arena *mem, struct glob_result *ret,
+                  struct err *err);
+// The same, for callers that skip a directory that cannot be listed.
+bool env_glob(struct env *e, str pattern, struct arena *mem, str **ret, size_t *ret_count,
+              struct err *err);
+bool glob_is_below(str path, str unlisted);
 
 // Opens or creates a file for appending, and truncates it to bytes_kept bytes. Never returns NULL
 // and never blocks: the file is opened in the background, and the first append or the close reports

@@ -13,6 +13,7 @@ struct appender;
 struct dns_query;
 struct dns_record;
 struct env;
+struct file_task;
 struct http_call;
 struct http_request;
 struct http_response;
@@ -35,6 +36,8 @@ typedef void dns_fn(void *owner, const struct dns_record *records, size_t count,
                     const struct err *err);
 typedef void http_done_fn(void *owner, const struct http_response *response, const struct err *err);
 typedef void file_done_fn(void *owner, const struct err *err);
+
+#define GLOB_UNLISTED "//"
 
 struct env_ops {
     time_ns (*now)(struct env *);
@@ -90,12 +93,16 @@ struct env_ops {
     void (*file_remove)(struct env *, str path, file_done_fn *, void *owner);
     bool (*file_rename)(struct env *, str from, str to, struct err *);
     bool (*dir_make)(struct env *, str path, struct err *);
+    // A result that ends in GLOB_UNLISTED is no match, but a directory that cannot be listed.
     bool (*glob)(struct env *, str pattern, struct arena *mem, str **ret, size_t *ret_count,
                  struct err *);
     void (*file_tidy)(struct env *, str path);
     struct appender *(*append_open)(struct env *, str path, uint64_t bytes_kept);
     void (*append)(struct appender *, struct buf *takes, file_done_fn *, void *owner);
     void (*append_close)(struct appender *, file_done_fn *, void *owner);
+    // Both may be NULL if files never block. Returns NULL if it could not start a thread.
+    struct file_task *(*file_task_start)(struct env *, struct task, void (*on_done)(void *job));
+    void (*file_task_cancel)(struct file_task *);
 
     void (*work)(struct env *, enum work_class, void (*run)(void *job), void (*on_done)(void *job),
                  void *job);

@@ -257,6 +257,8 @@ static const struct env_ops OPS = {
     .append_open = appender_open,
     .append = appender_append,
     .append_close = appender_close,
+    .file_task_start = file_task_start,
+    .file_task_cancel = file_task_cancel,
     .work = io_work,
     .work_beside = io_work_beside,
 };
@@ -265,6 +267,7 @@ static const struct env_ops OPS = {
 // process can create several environments in sequence.
 static bool process_init(struct err *err)
 {
+    tzset(); // otherwise the first localtime_r reads the file
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN); // a write beyond `ulimit -f` then fails, as on a full disk
 #ifdef M_MMAP_THRESHOLD
@@ -340,6 +343,7 @@ struct env *env_uv_new(const struct env_uv_options *options, struct err *err)
     uint64_t seed;
     randombytes_buf(&seed, sizeof(seed));
     rand_seed(&e->rand, seed);
+    io_core_env = &e->env;
     e->workers = workers_new();
     e->dns = dns_new(e);
     return &e->env;
@@ -351,6 +355,7 @@ void env_uv_free(struct env *env)
         return;
     struct env_uv *e = env_uv_of(env);
     e->is_closing = true;
+    io_core_env = NULL;
     http_servers_drop(e);
     http_client_free(e->http);
     net_udp_close_all(e);

@@ -39,7 +39,11 @@ const struct tzone *zoneinfo_load(struct env *env, str name, struct arena *mem, 
         return unknown(name, err);
     defer(buf_done) struct buf path = {0}, file = {0};
     buf_printf(&path, ZONEINFO_DIR "/%.*s", STR(name));
-    if (!env_file_read(env, buf_str(&path), TZONE_FILE_BYTES_MAX, &file, NULL))
-        return load_built_in(name, mem, err);
-    return tzone_parse(name, buf_str(&file), mem, err);
+    struct err why = ERR_INIT;
+    if (env_file_read(env, buf_str(&path), TZONE_FILE_BYTES_MAX, &file, &why))
+        return tzone_parse(name, buf_str(&file), mem, err);
+    const struct tzone *zone = load_built_in(name, mem, err);
+    if (!zone && why.code == ERR_TIMEOUT)
+        err_set(err, ERR_TIMEOUT, "%.*s", STR(err_str(&why)));
+    return zone;
 }

@@ -29,9 +29,13 @@ const struct tzone *zones_find(void *zones, str name)
         return known->zone;
     if (!tzone_name_is_valid(name) || z->by_name.count == ZONES_MAX)
         return NULL;
+    struct err err = ERR_INIT;
+    const struct tzone *zone = zoneinfo_load(z->env, name, &z->mem, &err);
+    if (err.code == ERR_TIMEOUT)
+        return NULL;
     known = arena_new(&z->mem, struct named_zone);
     known->name = arena_str(&z->mem, name);
-    known->zone = zoneinfo_load(z->env, name, &z->mem, NULL);
+    known->zone = zone;
     map_insert(&z->by_name, hash, known);
     return known->zone;
 }

@@ -46,3 +46,12 @@ foreach(library hanging_disk intruder)
 endforeach()
 # This test measures latency, so it starts after the last build.
 set_tests_properties(e2e_responsive PROPERTIES LABELS "e2e;gossip" DEPENDS build_fuzz)
+
+if(TOCSIN_SANITIZE)
+  file(STRINGS no_blocking.c wrapped REGEX "^WRAP")
+  list(TRANSFORM wrapped REPLACE "^[^,]*, ([a-z]+),.*" "-Wl,--wrap=\\1")
+  foreach(server alertmanager vmalert)
+    target_sources(${server} PRIVATE no_blocking.c)
+    target_link_options(${server} PRIVATE ${wrapped})
+  endforeach()
+endif()

@@ -36,7 +36,7 @@ BELOW: dict[str, str] = {
     "base/io/loop": "base",
     "base/io/files": "base/io/loop",
     "base/io/process": "base/io/files",
-    "base/io/tls": "base/io/loop",
+    "base/io/tls": "base/io/files",
     "base/io/dns": "base/io/files",
     "base/io/net": "base/io/tls",
     "base/io/http_client": "base/io/dns base/io/tls",

@@ -115,45 +115,6 @@ void rule_reader_done(struct rule_reader *r)
     arena_done(&r->mem);
 }
 
-static bool begin_source(struct rule_reader *r, str text, struct err *err)
-{
-    struct rule_source source;
-    r->began = env_mono(r->env);
-    r->next = 0;
-    if (!rule_source_parse(text, &source, err))
-        return false;
-    r->is_url = source.is_url;
-    r->path_count = 1;
-    if (source.is_url) {
-        r->paths = arena_new(&r->mem, str);
-        r->paths[0] = source.text;
-    } else if (!file_glob(r->env, source.pattern, &r->mem, &r->paths, &r->path_count, err)) {
-        return err_wrap(err, "error while initializing path \"%.*s\"", STR(text));
-    }
-    if (r->by_name.count + r->path_count > LOADER_FILES_MAX)
-        return err_set(err, ERR_LIMIT, "more than %d rule files", LOADER_FILES_MAX);
-    defer(buf_done) struct buf name = {0}, quoted = {0};
-    buf_put_rule_source(&name, &source);
-    buf_put_quoted(&quoted, buf_str(&name));
-    r->source = arena_str(&r->mem, buf_str(&quoted));
-    if (!r->is_quiet)
-        log_printf(&r->env->log, LOG_INFO, LOG_WHERE, "found %zu files to read from %.*s",
-                   r->path_count, STR(r->source));
-    return true;
-}
-
-static void end_source(struct rule_reader *r)
-{
-    defer(buf_done) struct buf took = {0};
-    buf_put_dur_go(&took, env_mono(r->env) - r->began);
-    if (!r->is_quiet)
-        log_printf(&r->env->log, LOG_INFO, LOG_WHERE,
-                   "finished reading %zu files in %.*s from %.*s", r->path_count,
-                   STR(buf_str(&took)), STR(r->source));
-    r->source = S("");
-    r->source_at++;
-}
-
 static void add_file(struct rule_reader *r, uint64_t hash, str name, str raw, str error)
 {
     defer(buf_done) struct buf text = {.max = RULE_FILE_BYTES_MAX};
@@ -170,7 +131,7 @@ static void add_file(struct rule_reader *r, uint64_t hash, str name, str raw, st
 // *ret points into `raw` or into the fetched URLs.
 static bool read_text(struct rule_reader *r, str path, struct buf *raw, str *ret, struct err *err)
 {
-    if (r->is_url)
+    if (rule_url_is_one(path))
         return rule_urls_text(r->urls, path, ret, err);
     if (!env_file_read(r->env, path, RULE_FILE_BYTES_MAX, raw, err))
         return err_wrap(err, "error while reading file \"%.*s\"", STR(path));
@@ -178,7 +139,7 @@ static bool read_text(struct rule_reader *r, str path, struct buf *raw, str *ret
     return true;
 }
 
-static bool read_file(struct rule_reader *r, str path, struct err *err)
+static bool read_file(struct rule_reader *r, str path, str source, struct err *err)
 {
     uint64_t hash = hash_seeded(r->seed, path);
     defer(buf_done) struct buf raw = {0};
@@ -192,26 +153,47 @@ static bool read_file(struct rule_reader *r, str path, struct err *err)
         return true;
     }
     if (!r->skips_invalid)
-        return err_wrap(err, "error while reading files from %.*s", STR(r->source));
+        return err_wrap(err, "error while reading files from %.*s", STR(source));
     add_file(r, hash, path, S(""), err_str(err));
     err_clear(err);
     return true;
 }
 
-static bool read_next(struct rule_reader *r, struct err *err)
+static bool read_source(struct rule_reader *r, str text, struct err *err)
 {
-    if (r->source.n == 0 && !begin_source(r, r->opt->rule.items[r->source_at], err))
+    struct rule_source source;
+    mono_ns began = env_mono(r->env);
+    if (!rule_source_parse(text, &source, err))
         return false;
-    if (r->next < r->path_count)
-        return read_file(r, r->paths[r->next++], err);
-    end_source(r);
+    struct glob_result found = {.paths = &source.text, .count = 1};
+    if (!source.is_url &&
+        !file_glob(r->env, source.pattern, &r->mem, &found.paths, &found.count, err))
+        return err_wrap(err, "error while initializing path \"%.*s\"", STR(text));
+    if (r->by_name.count + found.count > LOADER_FILES_MAX)
+        return err_set(err, ERR_LIMIT, "more than %d rule files", LOADER_FILES_MAX);
+    defer(buf_done) struct buf name = {0}, quoted = {0}, took = {0};
+    buf_put_rule_source(&name, &source);
+    buf_put_quoted(&quoted, buf_str(&name));
+    str shown = buf_str(&quoted);
+    if (!r->is_quiet)
+        log_printf(&r->env->log, LOG_INFO, LOG_WHERE, "found %zu files to read from %.*s",
+                   found.count, STR(shown));
+    for (size_t i = 0; i < found.count; i++) {
+        if (!read_file(r, found.paths[i], shown, err))
+            return false;
+    }
+    buf_put_dur_go(&took, env_mono(r->env) - began);
+    if (!r->is_quiet)
+        log_printf(&r->env->log, LOG_INFO, LOG_WHERE,
+                   "finished reading %zu files in %.*s from %.*s", found.count, STR(buf_str(&took)),
+                   STR(shown));
     return true;
 }
 
-bool rule_reader_read(struct rule_reader *r, struct slice *slice, struct err *err)
+bool rule_reader_read(struct rule_reader *r, struct err *err)
 {
-    while (r->source_at < r->opt->rule.count && (!slice || slice_has_time(slice))) {
-        if (!read_next(r, err))
+    for (size_t i = 0; i < r->opt->rule.count; i++) {
+        if (!read_source(r, r->opt->rule.items[i], err))
             return err_wrap(err, "failed to read from the config");
     }
     return true;
@@ -334,7 +316,7 @@ static struct rule_files *read_and_parse(struct rule_reader *r, const struct tpl
                                          uint64_t *ret_sum, struct err *err)
 {
     struct rule_files *parsed =
-        rule_reader_read(r, NULL, err) ? rule_reader_parse(r, templates, err) : NULL;
+        rule_reader_read(r, err) ? rule_reader_parse(r, templates, err) : NULL;
     if (parsed)
         rule_reader_warn(r, parsed);
     if (ret_sum)

@@ -3,7 +3,7 @@
 #pragma once
 #include "base/core/hash.h"
 #include "base/core/map.h"
-#include "base/env/slice.h"
+#include "base/env/env.h"
 #include "base/text/gotpl/gotpl.h"
 #include "rules/file/rule_file.h"
 #include "vmalert/flags/options.h"
@@ -33,7 +33,7 @@ struct rule_files *load_rules_to_run(struct env *env, const struct vmalert_optio
                                      const struct tpl_set *templates, struct rule_outputs outputs,
                                      uint64_t *ret_sum, struct err *err);
 
-// The steps of load_rules, so that reread.h can spread them over time.
+// The steps of load_rules, so that reread.h can parse on a worker thread.
 struct rule_reader {
     struct env *env;
     const struct vmalert_options *opt;
@@ -46,23 +46,11 @@ struct rule_reader {
     struct map by_name; // struct rule_file_text, in reading order
     uint64_t seed;      // for the hashes of by_name
     struct xxh64 sum;   // checksum of the names and texts
-
-    size_t source_at; // the index of the current item of opt->rule
-    str source;       // that item as messages show it; empty before it is started
-    bool is_url;
-    str *paths;
-    size_t path_count, next;
-    mono_ns began;
 };
 
 bool rule_reader_init(struct rule_reader *r, struct env *env, const struct vmalert_options *opt,
                       bool is_quiet, const struct rule_urls *urls, struct err *err);
-// Reads files until all are read or the slice ends. `slice` may be NULL.
-bool rule_reader_read(struct rule_reader *r, struct slice *slice, struct err *err);
-static inline bool rule_reader_has_more(const struct rule_reader *r)
-{
-    return r->source_at < r->opt->rule.count;
-}
+bool rule_reader_read(struct rule_reader *r, struct err *err);
 // Uses only the reader and immutable data, so it may run on a worker thread.
 struct rule_files *rule_reader_parse(struct rule_reader *r, const struct tpl_set *templates,
                                      struct err *err);

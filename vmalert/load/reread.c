@@ -2,13 +2,12 @@
 #include "vmalert/load/reread.h"
 
 #include "base/core/alloc.h"
-#include "base/env/work.h"
-
-#define FILES_PER_SLICE 256
+#include "base/env/files.h"
 
 struct reread {
     struct reread_options opt;
-    struct timer timer; // schedules the next slice
+    struct timer timer; // starts the task
+    struct file_task *task;
     struct rule_reader reader;
     struct reread_result result;
     struct err err;
@@ -19,6 +18,7 @@ struct reread {
 static void reread_free(struct reread *r)
 {
     env_timer_cancel(r->opt.env, &r->timer);
+    env_file_task_cancel(r->opt.env, r->task);
     rule_reader_done(&r->reader);
     rule_files_unref(r->result.files);
     tpl_set_free(r->result.templates);
@@ -73,17 +73,35 @@ static bool is_known(const struct reread *r)
     return known->templates == now->templates && known->rules == now->rules;
 }
 
-static void read_slice(void *owner)
+static bool read_rules(struct reread *r)
 {
-    struct reread *r = owner;
-    struct slice slice = slice_begin(r->opt.env, FILES_PER_SLICE);
-    if (!rule_reader_read(&r->reader, &slice, &r->err)) {
-        err_wrap(&r->err, "cannot parse configuration file");
-        reread_end(r);
+    const struct reread_options *o = &r->opt;
+    if (!rule_reader_init(&r->reader, o->env, o->opt, o->is_quiet, o->urls, &r->err))
+        return false;
+    r->reader.skips_invalid = o->opt->rule_skip_invalid_files;
+    r->reader.outputs = o->outputs;
+    return rule_reader_read(&r->reader, &r->err);
+}
+
+static void read_files(void *job)
+{
+    struct reread *r = job;
+    const struct reread_options *o = &r->opt;
+    if (o->read_others && !o->read_others(o->owner, &r->err))
         return;
-    }
-    if (rule_reader_has_more(&r->reader)) {
-        env_timer_after(r->opt.env, &r->timer, 0);
+    r->result.templates = load_templates(o->env, o->opt, &r->result.sums.templates, &r->err);
+    if (!r->result.templates)
+        err_wrap(&r->err, "failed to load new templates");
+    else if (!read_rules(r))
+        err_wrap(&r->err, "cannot parse configuration file");
+}
+
+static void on_read(void *job)
+{
+    struct reread *r = job;
+    r->task = NULL;
+    if (r->err.code != ERR_NONE) {
+        reread_end(r);
         return;
     }
     r->result.sums.rules = xxh64_digest(&r->reader.sum);
@@ -99,20 +117,7 @@ static void read_slice(void *owner)
 static void on_start(void *owner)
 {
     struct reread *r = owner;
-    const struct reread_options *o = &r->opt;
-    r->result.templates = load_templates(o->env, o->opt, &r->result.sums.templates, &r->err);
-    if (!r->result.templates)
-        err_wrap(&r->err, "failed to load new templates");
-    else if (!rule_reader_init(&r->reader, o->env, o->opt, o->is_quiet, o->urls, &r->err))
-        err_wrap(&r->err, "cannot parse configuration file");
-    if (r->err.code != ERR_NONE) {
-        reread_end(r);
-        return;
-    }
-    r->reader.skips_invalid = o->opt->rule_skip_invalid_files;
-    r->reader.outputs = o->outputs;
-    timer_init(&r->timer, read_slice, r);
-    read_slice(r);
+    env_file_task_start(r->opt.env, (struct task){read_files, r}, on_read, &r->task);
 }
 
 struct reread *reread_start(const struct reread_options *options)

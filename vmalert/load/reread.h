@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // reread.h: reads the files of -rule and -rule.templates again while the program runs.
 //
-// Evaluations continue meanwhile: rule files are read in time slices, and a worker thread parses
+// Evaluations continue meanwhile: a file task reads the files, and a worker thread parses
 // and checks them. If no text has changed, which is what the periodic check usually finds, nothing
 // is parsed. Thread: core.
 #pragma once
@@ -26,6 +26,8 @@ struct reread_options {
     const struct rule_urls *urls;      // borrowed until on_done; may be NULL
     struct rule_outputs outputs;
     struct reread_sums known; // the checksums of the active files
+    // Called first, in the file task; an error ends the reread. May be NULL.
+    bool (*read_others)(void *owner, struct err *err);
     // Called once. On failure `result` is NULL, and the error is "failed to load new templates: …"
     // or "cannot parse configuration file: …".
     void (*on_done)(void *owner, const struct reread_result *result, const struct err *err);

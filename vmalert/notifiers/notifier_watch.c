@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/vec.h"
+#include "base/env/files.h"
 #include "base/text/web/shown_url.h"
 #include "vmalert/notifiers/notifier.h"
 
@@ -339,13 +340,17 @@ void notifier_watch_free(struct notifier_watch *w)
 
 bool notifier_watch_reload(struct notifier_watch *w, struct err *err)
 {
-    const struct generation *newest = w->next ? w->next : w->current;
     struct notifier_config *config = notifier_config_load(&w->opt.hub->from, w->opt.path, err);
     if (!config)
         return false;
+    const struct generation *newest = w->next ? w->next : w->current;
     if (config->sum == newest->config->sum) {
         notifier_config_unref(config);
         return true;
     }
-    return begin(w, config, err);
+    struct env *env = w->opt.hub->from.env;
+    bool was_limited = env_limit_file_waits(env, true); // a file task must not pause in `begin`
+    bool ok = begin(w, config, err);
+    env_limit_file_waits(env, was_limited);
+    return ok;
 }

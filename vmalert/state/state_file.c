@@ -126,9 +126,8 @@ static void note_outcome(struct state_file *f, const struct err *err)
     if (err->code != ERR_NONE) {
         metric_add(f->write_errors, 1);
         note_failure(f, err_str(err));
-        // Recreate the directory; the disk has just responded, so this will not hang.
         if (err->code == ERR_NOT_FOUND)
-            env_dir_make(f->env, f->opt.directory, NULL);
+            env_dir_make_later(f->env, f->opt.directory);
         return;
     }
     if (f->is_failing)

@@ -87,7 +87,7 @@ static bool load(struct lint_run *run, const struct rule_urls *urls, struct err 
         return false;
     run->reader.skips_invalid = true;
     run->reader.outputs = (struct rule_outputs){.has_remote_write = true, .has_notifiers = true};
-    if (!rule_reader_read(&run->reader, NULL, err))
+    if (!rule_reader_read(&run->reader, err))
         return false;
     map_each (const struct rule_file_text, text, &run->reader.by_name) {
         struct file *file = arena_new(&run->mem, struct file);

@@ -418,19 +418,21 @@ static void on_reread(void *owner, const struct reread_result *result, const str
         end_reload(v, &err);
 }
 
+static bool read_other_files(void *owner, struct err *err)
+{
+    struct vmalert *v = owner;
+    vmalert_datasource_note_edit(v);
+    return !v->notifier_discovery.watch ||
+           notifier_watch_reload(v->notifier_discovery.watch, err) ||
+           err_wrap(err, "failed to reload notifier config");
+}
+
 static void on_reload_urls(void *owner)
 {
     struct vmalert *v = owner;
-    struct err err = ERR_INIT;
     bool is_requested = v->reload.is_requested;
     v->reload.is_requested = false;
     vmalert_start_groups(v); // in case the groups still wait for notifier discovery
-    vmalert_datasource_note_edit(v);
-    if (v->notifier_discovery.watch && !notifier_watch_reload(v->notifier_discovery.watch, &err)) {
-        err_wrap(&err, "failed to reload notifier config");
-        end_reload(v, &err);
-        return;
-    }
     v->reload.phase = RELOAD_READING;
     v->reload.reread = reread_start(&(struct reread_options){
         .env = v->env,
@@ -439,6 +441,7 @@ static void on_reload_urls(void *owner)
         .urls = v->reload.urls,
         .outputs = outputs_of(v),
         .known = v->config.sums,
+        .read_others = read_other_files,
         .on_done = on_reread,
         .owner = v,
     });

@@ -57,8 +57,7 @@ static bool read_rest(int fd, str path, size_t bytes_max, struct buf *out, struc
     }
 }
 
-bool files_read(UNUSED struct env *env, str path, size_t bytes_max, struct buf *out,
-                struct err *err)
+static bool read_whole(str path, size_t bytes_max, struct buf *out, struct err *err)
 {
     defer(char_free_p) char *c = path_c(path);
     defer(close_p) int fd = c ? open(c, O_RDONLY | O_CLOEXEC) : -1;
@@ -69,6 +68,12 @@ bool files_read(UNUSED struct env *env, str path, size_t bytes_max, struct buf *
         return err_set(err, ERR_LIMIT, "read %.*s: file is larger than %zu bytes", STR(path),
                        bytes_max);
     return read_rest(fd, path, bytes_max, out, err);
+}
+
+bool files_read(UNUSED struct env *env, str path, size_t bytes_max, struct buf *out,
+                struct err *err)
+{
+    return io_query_file((struct file_query){read_whole, path, bytes_max}, out, err);
 }
 
 bool files_read_at(UNUSED struct env *env, str path, uint64_t offset, size_t bytes, struct buf *out,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Go's filepath.Glob. Unlike in glob(3), '*' also matches names that begin with a dot, a class is
 // negated by '^' and not '!', and a bad pattern is an error even if nothing could match. Results
-// are sorted per directory. Unreadable directories are skipped.
+// are sorted per directory.
 #include <dirent.h>
 #include <errno.h>
 #include <sys/stat.h>
@@ -194,15 +194,25 @@ static str path_clean(struct arena *mem, str path)
     return clean;
 }
 
+// Call it when an access to `dir`, or to a name in it, has failed.
+static void note_failure(struct names *found, str dir)
+{
+    if (errno != ENOENT && errno != ENOTDIR)
+        vec_push(found,
+                 arena_printf(found->mem, "%.*s" GLOB_UNLISTED, STR(path_clean(found->mem, dir))));
+}
+
 // Appends the matching entries of one directory, sorted. Returns false for a bad pattern.
 static bool glob_dir(struct names *found, str dir, str pattern)
 {
     DIR *d = opendir(dir.n ? arena_c(found->mem, dir) : ".");
-    if (!d)
+    if (!d) {
+        note_failure(found, dir);
         return true;
+    }
     size_t first = found->count;
     bool is_fine = true;
-    for (struct dirent *entry; is_fine && (entry = readdir(d)) != NULL;) {
+    for (struct dirent *entry; is_fine && (errno = 0, entry = readdir(d)) != NULL;) {
         str name = str_c(entry->d_name);
         bool matches;
         if (str_eq(name, S(".")) || str_eq(name, S("..")))
@@ -211,8 +221,13 @@ static bool glob_dir(struct names *found, str dir, str pattern)
         if (is_fine && matches && found->count < GLOB_MATCHES_MAX)
             vec_push(found, arena_str(found->mem, name));
     }
+    bool is_cut_short = errno != 0;
+    if (is_cut_short) {
+        found->count = first;
+        note_failure(found, dir);
+    }
     closedir(d);
-    if (found->count == first)
+    if (is_cut_short || found->count == first)
         return is_fine;
     qsort(found->items + first, found->count - first, sizeof(str), str_cmp_items);
     for (size_t i = first; i < found->count; i++)
@@ -227,23 +242,43 @@ static bool glob_into(struct names *found, str pattern)
     bool matches;
     if (!name_match(pattern, S(""), &matches))
         return false;
-    struct stat st;
-    if (!has_meta(pattern)) {
-        if (str_find(pattern, '\0') == STR_NONE && lstat(arena_c(found->mem, pattern), &st) == 0)
-            vec_push(found, arena_str(found->mem, pattern));
-        return true;
-    }
     size_t slash = str_find_last(pattern, '/');
     str dir = slash == STR_NONE ? S("") : str_slice(pattern, 0, MAX(slash, 1));
     str last = slash == STR_NONE ? pattern : str_skip(pattern, slash + 1);
+    if (str_find(pattern, '\0') != STR_NONE)
+        return true;
+    if (!has_meta(pattern)) {
+        struct stat st;
+        if (lstat(arena_c(found->mem, pattern), &st) == 0)
+            vec_push(found, arena_str(found->mem, pattern));
+        else
+            note_failure(found, dir);
+        return true;
+    }
     if (!has_meta(dir))
         return glob_dir(found, dir, last);
     defer(names_done) struct names dirs = {.mem = found->mem};
     if (!glob_into(&dirs, dir)) // the recursion ends because `dir` is shorter
         return false;
     for (size_t i = 0; i < dirs.count; i++) {
-        if (!glob_dir(found, dirs.items[i], last))
+        if (str_ends(dirs.items[i], S(GLOB_UNLISTED)))
+            vec_push(found, dirs.items[i]);
+        else if (!glob_dir(found, dirs.items[i], last))
             return false;
+    }
+    return true;
+}
+
+// Appends the results, each with a final NUL.
+static bool put_matches(str pattern, UNUSED size_t bytes_max, struct buf *out, struct err *err)
+{
+    defer(arena_done) struct arena mem = {0};
+    defer(names_done) struct names found = {.mem = &mem};
+    if (!glob_into(&found, pattern))
+        return err_set(err, ERR_SYNTAX, "syntax error in pattern");
+    for (size_t i = 0; i < found.count; i++) {
+        buf_put(out, found.items[i]);
+        buf_put_c(out, '\0');
     }
     return true;
 }
@@ -254,8 +289,11 @@ bool files_glob(UNUSED struct env *env, str pattern, struct arena *mem, str **re
     if (pattern.n > PATH_MAX)
         return err_set(err, ERR_LIMIT, "pattern is longer than %d bytes", PATH_MAX);
     defer(names_done) struct names found = {.mem = mem};
-    if (!glob_into(&found, pattern))
-        return err_set(err, ERR_SYNTAX, "syntax error in pattern");
+    defer(buf_done) struct buf text = {0};
+    if (!io_query_file((struct file_query){put_matches, pattern, 0}, &text, err))
+        return false;
+    for (str rest = arena_str(mem, buf_str(&text)), path; str_cut(rest, '\0', &path, &rest);)
+        vec_push(&found, path);
     *ret = arena_array(mem, str, MAX(found.count, 1));
     if (found.count)
         memcpy(*ret, found.items, found.count * sizeof(str));

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // http_file.h: a one-second cache of credential and certificate files.
 //
-// Requests must see rotated files, without reading them for every request. The files are small, and
-// are read synchronously on the core thread.
+// Requests must see rotated files, without reading them for every request.
 #pragma once
 #include "base/core/map.h"
 #include "base/io/loop/io.h"

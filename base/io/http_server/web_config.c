@@ -25,7 +25,7 @@ struct web_access {
     struct env *env;
     uint32_t refs; // one for the server, and one for a running password check
     str path;
-    struct tls_stamp stamp;
+    uint64_t stamp;
     struct arena mem; // holds `conf`
     struct webconf conf;
     bool is_good; // the file was valid when it was last read
@@ -95,13 +95,11 @@ static bool access_read(struct web_access *a, struct err *err)
 static void access_reload_if_changed(struct web_access *a)
 {
     struct err err = ERR_INIT;
-    if (a->path.n == 0)
+    if (!tls_stamp_update(a->env, a->path, WEBCONF_BYTES_MAX, &a->stamp))
         return;
-    struct tls_stamp now = tls_stamp_of(a->path);
-    if (memcmp(&now, &a->stamp, sizeof(now)) == 0)
-        return;
-    a->stamp = now;
     a->is_good = access_read(a, &err);
+    if (err.code == ERR_TIMEOUT)
+        a->stamp = 0; // the next request tries again
     if (!a->is_good)
         log_error(&a->env->log, "Unable to parse configuration", LOG_ERR(&err));
 }
@@ -112,7 +110,7 @@ struct web_access *web_access_new(struct env *env, const struct web_config *conf
     a->env = env;
     a->refs = 1;
     a->path = config->path;
-    a->stamp = tls_stamp_of(a->path);
+    tls_stamp_update(env, a->path, WEBCONF_BYTES_MAX, &a->stamp);
     list_init(&a->logins);
     randombytes_buf(a->verdict_secret, sizeof(a->verdict_secret));
     a->is_good = config->tls ? access_set_tls(a, config->tls, err) : access_read(a, err);

@@ -71,7 +71,7 @@ static void record_crash(void)
 {
     if (!process.path[0] || process.mode == SAFE_MODE_EMPTY)
         return;
-    int fd = open(process.path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
+    int fd = openat(AT_FDCWD, process.path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
     put_number(fd, (uint64_t)time(NULL), 10, '\n');
     close(fd);
 }

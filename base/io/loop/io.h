@@ -11,6 +11,7 @@
 #include "base/env/work.h"
 #include "base/io/loop/env_uv.h"
 #include "base/io/loop/loop_queue.h"
+#include "base/io/loop/readers.h"
 
 #define READ_BUFFER_BYTES ((size_t)64 << 10) // the shared read buffer: the largest datagram fits
 
@@ -114,6 +115,16 @@ void workers_free(struct workers *w); // no job may be left
 void io_work(struct env *env, enum work_class class, void (*run)(void *job),
              void (*on_done)(void *job), void *job);
 bool io_work_beside(struct task other, struct task own);
+
+// ---- file_task.c -----------------------------------------------------------------------------
+
+extern _Thread_local const struct env *io_core_env; // set on the core thread
+
+struct file_task *file_task_start(struct env *env, struct task task, void (*on_done)(void *job));
+void file_task_cancel(struct file_task *t);
+bool io_may_block(void); // whether this thread may access the file system itself
+// Runs the query in the way that this thread may wait for it (base/env/files.h).
+bool io_query_file(struct file_query q, struct buf *out, struct err *err);
 
 // ---- poll.c: descriptors that belong to other libraries --------------------------------------
 

@@ -22,14 +22,6 @@
 
 struct tls_creds; // a snapshot of the certificate, key and CAs
 
-// File metadata for detecting changes. It is all zeros if the file is missing or the path is empty.
-struct tls_stamp {
-    int64_t mtime_ns;
-    int64_t ctime_ns;
-    int64_t bytes;
-    uint64_t inode;
-};
-
 enum { TLS_CERT_FILE, TLS_KEY_FILE, TLS_CA_FILE, TLS_FILES };
 
 struct tls {
@@ -41,8 +33,8 @@ struct tls {
     // The configured cipher suites for each kind of key. They replace `priority` once a version
     // below TLS 1.3 has been negotiated. NULL: none is configured for that kind.
     gnutls_priority_t rsa_priority, ecdsa_priority;
-    struct tls_creds *creds;            // the latest valid credentials
-    struct tls_stamp stamps[TLS_FILES]; // from the last check, even if the files were invalid
+    struct tls_creds *creds;    // the latest valid credentials
+    uint64_t stamps[TLS_FILES]; // from the last check, even if the files were invalid
 };
 
 struct tls *tls_new(struct env *env, const struct tlsconf *conf, struct err *err);
@@ -114,4 +106,6 @@ bool tls_creds_is_rsa(const struct tls_creds *c); // the kind of a server's key
 struct tls_creds *tls_creds_ref(struct tls_creds *c);
 void tls_creds_unref(struct tls_creds *c);
 
-struct tls_stamp tls_stamp_of(str path);
+// Updates *stamp, a hash of the file's content, and returns whether it has changed. A file that
+// does not respond counts as unchanged.
+bool tls_stamp_update(struct env *env, str path, size_t bytes_max, uint64_t *stamp);

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Loads certificates, keys and CAs, and reloads them when their files change.
-#include <sys/stat.h>
-
 #include "base/core/alloc.h"
+#include "base/core/hash.h"
 #include "base/env/files.h"
 #include "base/io/loop/io.h"
 #include "base/io/tls/tls.h"
@@ -117,22 +116,15 @@ static int copy_key(struct tls_creds *c)
 
 // ---- reading -------------------------------------------------------------------------------
 
-struct tls_stamp tls_stamp_of(str path)
+bool tls_stamp_update(struct env *env, str path, size_t bytes_max, uint64_t *stamp)
 {
-    char name[4096];
-    struct stat st;
-    if (path.n == 0 || path.n >= sizeof(name))
-        return (struct tls_stamp){0};
-    memcpy(name, path.p, path.n);
-    name[path.n] = '\0';
-    if (stat(name, &st) != 0)
-        return (struct tls_stamp){0};
-    return (struct tls_stamp){
-        .mtime_ns = (int64_t)st.st_mtim.tv_sec * 1000000000 + st.st_mtim.tv_nsec,
-        .ctime_ns = (int64_t)st.st_ctim.tv_sec * 1000000000 + st.st_ctim.tv_nsec,
-        .bytes = st.st_size,
-        .inode = st.st_ino,
-    };
+    defer(buf_wipe) struct buf text = {0};
+    struct err err = ERR_INIT;
+    uint64_t before = *stamp;
+    if (path.n &&
+        (env_file_read_bytes(env, path, bytes_max, &text, &err) || err.code != ERR_TIMEOUT))
+        *stamp = hash_seeded(err.code, buf_str(&text));
+    return *stamp != before;
 }
 
 // Updates the stamps, and returns true if any file has changed since the last call.
@@ -144,11 +136,8 @@ static bool files_changed(struct tls *t)
         [TLS_CA_FILE] = t->conf.ca.file,
     };
     bool is_changed = false;
-    for (size_t i = 0; i < TLS_FILES; i++) {
-        struct tls_stamp now = tls_stamp_of(files[i]);
-        is_changed |= memcmp(&now, &t->stamps[i], sizeof(now)) != 0;
-        t->stamps[i] = now;
-    }
+    for (size_t i = 0; i < TLS_FILES; i++)
+        is_changed |= tls_stamp_update(t->env, files[i], TLS_FILE_BYTES_MAX, &t->stamps[i]);
     return is_changed;
 }
 
@@ -243,8 +232,7 @@ static struct tls_creds *creds_new(void)
 
 bool tls_creds_load(struct tls *t, struct err *err)
 {
-    // Record the files' metadata before reading them, so that a change during the read is seen next
-    // time.
+    // The stamps come first, so that a change during the load is seen next time.
     files_changed(t);
     struct tls_creds *c = creds_new();
     if (!load_pair(t, c, err) || !load_authorities(t, c, err)) {

@@ -336,7 +336,7 @@ static void fail_as(struct notify_attempt *a, int status, enum attempt_verdict v
 
 void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum notify_failure why)
 {
-    fail_as(a, a->status, verdict, why);
+    fail_as(a, a->status, a->err.code == ERR_TIMEOUT ? FAIL_AND_RETRY : verdict, why);
 }
 
 void attempt_fail_too_large(struct notify_attempt *a)

@@ -80,19 +80,23 @@ static bool is_running(const struct run_peer *p)
     return p->am && !p->is_stopping && !p->is_paused;
 }
 
+static bool does_reload(struct run_peer *p)
+{
+    am_reload(p->am, NULL); // simulated reads never wait
+    return am_reload_error(p->am).n == 0;
+}
+
 static void reload(struct run_peer *p)
 {
-    struct err err = ERR_INIT;
     p->is_reload_pending = p->is_paused;
-    if (is_running(p) && !am_reload(p->am, &err))
-        panic("%.*s does not reload: %.*s", STR(p->name), STR(err_str(&err)));
+    if (is_running(p) && !does_reload(p))
+        panic("%.*s does not reload: %.*s", STR(p->name), STR(am_reload_error(p->am)));
 }
 
 static void reload_invalid_file(struct run_peer *p)
 {
-    struct err err = ERR_INIT;
     sim_disk_put(p->machine, CONFIG_PATH, S("route: {receiver: unknown}"));
-    if (is_running(p) && am_reload(p->am, &err))
+    if (is_running(p) && does_reload(p))
         panic("%.*s loads an invalid file", STR(p->name));
 }
 

@@ -581,7 +581,8 @@ static void a_list_of_groups_is_of_one_configuration(void **state)
         fake_file_set(&w.fake, "alertmanager.yml",
                       S("route: {receiver: e, group_wait: 1h}\nreceivers:\n- name: e\n"));
         const struct dispatcher *replaced = w.am->runtime->dispatcher;
-        assert_true(am_reload(w.am, NULL));
+        am_reload(w.am, NULL);
+        check_str(am_reload_error(w.am), S(""));
         assert_true(dispatcher_group_count(replaced) > 0);
         fake_env_settle(&w.fake);
         assert_true(list_is_empty(&w.am->reload.retired));

@@ -158,11 +158,11 @@ static void a_reload_and_the_end_are_not_held_up(void **state)
 {
     (void)state;
     struct receiver_world w;
-    struct err err = ERR_INIT;
     start(&w, true);
     w.delay = DUR_MINUTES(5);
     ask(&w, "receiver=team&integration=slack", ALERT);
-    assert_true(am_reload(w.api.am, &err));
+    am_reload(w.api.am, NULL);
+    check_str(am_reload_error(w.api.am), S(""));
     receiver_world_pass(&w, DUR_SECONDS(1));
     assert_true(w.api.is_answered);
     assert_true(has(buf_str(&w.api.body), "the configuration was reloaded before"));
