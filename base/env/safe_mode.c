@@ -1,8 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/env/safe_mode.h"
 
+void crash_series_expire(struct crash_series *t, time_ns now)
+{
+    if (sub_saturated(now, t->latest[0]) / SAFE_MODE_ENDS_AFTER != 0)
+        *t = (struct crash_series){0};
+}
+
 void crash_series_add(struct crash_series *t, time_ns crashed_at)
 {
+    crash_series_expire(t, crashed_at);
     memmove(t->latest + 1, t->latest, sizeof(t->latest) - sizeof(*t->latest));
     t->latest[0] = crashed_at;
     time_ns oldest = t->latest[SAFE_MODE_CRASHES - 1];

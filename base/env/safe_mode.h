@@ -7,8 +7,9 @@
 #pragma once
 #include "base/core/time.h"
 
-#define SAFE_MODE_CRASHES 3
-#define SAFE_MODE_WINDOW  DUR_MINUTES(10)
+#define SAFE_MODE_CRASHES    3
+#define SAFE_MODE_ENDS_AFTER DUR_HOURS(1)
+#define SAFE_MODE_WINDOW     DUR_MINUTES(10)
 
 enum safe_mode { // the numbers are those of the metric tocsin_safe_mode
     SAFE_MODE_OFF,
@@ -21,5 +22,7 @@ struct crash_series {
     time_ns latest[SAFE_MODE_CRASHES]; // newest first; 0: none
 };
 
-// Records a crash. Crashes must be added oldest first. The mode never decreases.
+// Ends the series if its latest crash is SAFE_MODE_ENDS_AFTER or more from `now`.
+void crash_series_expire(struct crash_series *t, time_ns now);
+// Records a crash. Crashes must be added oldest first.
 void crash_series_add(struct crash_series *t, time_ns crashed_at);

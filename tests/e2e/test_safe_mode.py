@@ -49,6 +49,15 @@ class Alertmanager(OnCall):
         am.kill(signal.SIGSEGV)
         self.assertEqual(am.start().metric("tocsin_safe_mode"), 1)
 
+    def test_a_start_after_an_hour_without_a_crash_is_normal(self):
+        am = self.single()
+        for age, mode in ((3000, 2), (3700, 0)):
+            am.kill()
+            pathlib.Path(am.data, "crashes").write_text(f"{int(time.time()) - age}\n" * 4)
+            self.assertEqual(am.start().metric("tocsin_safe_mode"), mode)
+        crash(am)
+        self.assertEqual(am.metric("tocsin_safe_mode"), 0)
+
     def test_both_levels_and_the_way_back(self):
         am = self.single()
         self.fire(am, "a", "b", "c")

@@ -29,7 +29,8 @@ static struct {
     struct sigaction former[ARRAY_LEN(SIGNALS)]; // the default, or a sanitizer's handler
     char path[PATH_MAX];                         // empty: crashes are not recorded
     enum safe_mode mode;
-    atomic_int signal; // the first fatal signal; 0: none yet
+    atomic_int signal;  // the first fatal signal; 0: none yet
+    time_ns crashed_at; // the latest time in the file
 } process;
 
 // ---- the handler: only async-signal-safe calls -------------------------------------------------
@@ -65,11 +66,12 @@ static void put_frames(void *const *frames, int count, int fd)
 #define put_frames backtrace_symbols_fd
 #endif
 
-// Appends the current time to the crash file. Nothing is appended at the highest safe mode level,
-// so a crash loop cannot fill the disk.
+// Appends the current time to the crash file. At the highest safe mode level that happens at most
+// once a minute, so a crash loop cannot fill the disk.
 static void record_crash(void)
 {
-    if (!process.path[0] || process.mode == SAFE_MODE_EMPTY)
+    bool is_recent = (DUR_SECONDS(time(NULL)) - process.crashed_at) / DUR_MINUTES(1) == 0;
+    if (!process.path[0] || (process.mode == SAFE_MODE_EMPTY && is_recent))
         return;
     int fd = openat(AT_FDCWD, process.path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
     put_number(fd, (uint64_t)time(NULL), 10, '\n');
@@ -157,6 +159,8 @@ enum safe_mode crash_file_open(str directory)
             crash_series_add(&series, mul_saturated(seconds, DUR_SECONDS(1)));
     }
     fclose(file);
+    crash_series_expire(&series, DUR_SECONDS(time(NULL)));
+    process.crashed_at = series.latest[0];
     return process.mode = series.mode;
 }
 

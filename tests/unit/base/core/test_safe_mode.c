@@ -16,8 +16,8 @@ static void three_crashes_within_ten_minutes_lead_to_safe_mode(UNUSED void **sta
         {{1, 2, 601}, SAFE_MODE_OFF},
         {{1, 400, 800, 1200, 1600}, SAFE_MODE_OFF},
         {{1, 400, 800, 900}, SAFE_MODE_ON},
-        {{1, 2, 3, 90000}, SAFE_MODE_EMPTY},
-        {{1, 2, 3, 4, 90000}, SAFE_MODE_EMPTY},
+        {{1, 2, 3, 3602}, SAFE_MODE_EMPTY},
+        {{1, 2, 3, 4, 3604}, SAFE_MODE_OFF},
         {{90000, 90001, 5}, SAFE_MODE_OFF}, // the clock was set back
     };
     for (size_t i = 0; i < ARRAY_LEN(ROWS); i++) {
