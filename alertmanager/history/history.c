@@ -109,7 +109,7 @@ static void on_task_done(void *job)
     h->stats.db = h->status;
     h->stats.errors += error.code != ERR_NONE;
     if (h->status.damaged_count > before.damaged_count)
-        log_error(&h->log, "The history is damaged or unreadable; it was set aside and replaced",
+        log_error(&h->log, "The history is damaged, unreadable or removed; it was replaced",
                   LOG_ERR(&error));
     struct history_task *task = take(&h->running);
     task->on_done(task, &error);

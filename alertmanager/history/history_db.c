@@ -139,13 +139,18 @@ void history_db_measure(struct history_db *db)
     struct history_db_status *s = &db->status;
     struct statvfs v;
     s->bytes = bytes_of(db, FILE_MAIN) + bytes_of(db, FILE_WAL) + db->journal_bytes;
+    // Inside the reserve the limit keeps what is stored, and does not rise.
+    uint64_t steady = MIN(s->bytes_max ?: UINT64_MAX, history_db_limit_for(s->bytes));
     s->bytes_max = db->spare_bytes = db->opt.bytes_max;
     if (db->opt.directory && statvfs(db->opt.directory, &v) == 0 && v.f_blocks > 0) {
         uint64_t volume = (uint64_t)v.f_blocks * v.f_frsize;
         uint64_t free = (uint64_t)v.f_bavail * v.f_frsize;
         uint64_t reserve = MIN(volume / RESERVE_SHARE, RESERVE_BYTES_MAX);
         uint64_t kept_free = CLAMP(free, reserve / SHRINK_SHARE, reserve);
-        uint64_t affordable = s->bytes + free - MIN(s->bytes + free, kept_free);
+        uint64_t total = s->bytes + free;
+        uint64_t least = total - MIN(total, reserve),
+                 most = total - MIN(total, reserve / SHRINK_SHARE);
+        uint64_t affordable = CLAMP(steady, least, most);
         db->spare_bytes = free - MIN(free, kept_free);
         s->bytes_max = MIN(s->bytes_max, MIN(volume / VOLUME_SHARE, affordable));
     }
@@ -175,7 +180,7 @@ struct history_db *history_db_new(const struct history_db_options *opt)
     return db;
 }
 
-// Runs only after an error or a commit, so that the flush writes nothing.
+// The flush writes nothing after an error or a commit.
 static void roll_back(struct history_db *db)
 {
     history_db_flush(db);
@@ -268,6 +273,8 @@ static void open_db(struct history_db *db)
         history_db_require_room(db);
     if (db->error_code == SQLITE_OK)
         connect_to_file(db);
+    if (db->damage.is_found)
+        history_db_drop_damaged(db);
     if (db->error_code == SQLITE_OK)
         read_state(db);
     history_db_migrate(db);
@@ -285,12 +292,27 @@ static void open_db(struct history_db *db)
         time_ns last = history_db_newest(db);
         history_db_write_gap(db, last > 0 ? last : db->now, S("unclean shutdown"));
     }
+    if (db->error_code == SQLITE_OK && db->damage.lost_until)
+        history_db_write_past_gap(db, MAX(db->damage.lost_since, history_db_complete_since(db)),
+                                  db->damage.lost_until, S("damaged events"));
+    if (db->error_code == SQLITE_OK)
+        db->damage = (struct history_damage){0};
+}
+
+static bool is_removed(const struct history_db *db)
+{
+    return db->sqlite && db->opt.directory && access(db->path, F_OK) != 0 && errno == ENOENT;
 }
 
 void history_db_begin(struct history_db *db, time_ns now)
 {
     db->now = now;
     db->error_code = SQLITE_OK;
+    if (is_removed(db)) {
+        disconnect(db);
+        remove_file(db, FILE_WAL);
+        note_lost_file(db);
+    }
     if (!db->sqlite)
         open_db(db);
     history_db_resume(db);
@@ -313,7 +335,10 @@ bool history_db_end(struct history_db *db, struct history_db_status *ret, struct
     if (code != SQLITE_OK)
         roll_back(db);
     // The statements are constant, so SQLITE_ERROR means that the file has a foreign schema.
-    if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR)
+    bool is_damaged = code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR;
+    if (is_damaged && db->damage.is_found)
+        disconnect(db); // open_db drops the block
+    else if (is_damaged)
         set_aside(db);
     db->status.complete_since = history_db_complete_since(db);
     *ret = db->status;

@@ -27,6 +27,12 @@ struct history_reader { // a peer's database that has had all rows up to `seq` e
     uint64_t id, seq;
 };
 
+struct history_damage {
+    bool is_found; // the block at `first` cannot be decoded
+    struct history_position first;
+    time_ns lost_since, lost_until; // of the dropped blocks that no gap records yet; 0: none
+};
+
 struct history_db {
     struct history_db_options opt;
     struct arena mem;
@@ -38,6 +44,7 @@ struct history_db {
     uint64_t spare_bytes; // what the volume can spare for a copy of a file
     time_ns pruned_until; // the time of the newest event that the size limit has dropped
     bool has_lost_file;   // a damaged file was replaced, and no HISTORY_GAP event records that yet
+    struct history_damage damage;
     size_t journal_bytes; // 0: there is no journal that can be appended to
 
     struct list blocks; // those in memory, the most recently used first
@@ -95,6 +102,7 @@ void history_db_remove(struct history_db *db, struct history_position at);
 // Gives the changed blocks their sequence numbers. A function that changes rows calls this last.
 void history_db_publish(struct history_db *db);
 void history_db_flush(struct history_db *db); // writes the changed blocks to SQLite, and frees all
+void history_db_drop_damaged(struct history_db *db); // db->damage.first; outside a transaction
 
 // ---- history_db_journal.c ----------------------------------------------------------------------
 
@@ -107,6 +115,7 @@ void history_db_commit(struct history_db *db); // history_db_resume must follow 
 
 // ---- history_db_size.c -------------------------------------------------------------------------
 
+uint64_t history_db_limit_for(uint64_t bytes); // the size limit that keeps a file of this size
 // Prunes before a write that adds about that many bytes. Fails if the volume has no room.
 void history_db_make_room(struct history_db *db, size_t bytes);
 // Returns how many bytes of events the open transaction may have before it must commit.
@@ -123,5 +132,6 @@ void history_db_require_room(struct history_db *db);
 
 time_ns history_db_newest(struct history_db *db);          // the time of the newest event; 0: none
 void history_db_replay(struct history_db *db, str events); // merges them without saving them
-void history_db_write_gap(struct history_db *db, time_ns since, str cause);
+void history_db_write_gap(struct history_db *db, time_ns since, str cause); // until now
+void history_db_write_past_gap(struct history_db *db, time_ns since, time_ns until, str cause);
 void history_db_migrate(struct history_db *db); // moves the rows of format 1, if any, into blocks

@@ -30,6 +30,10 @@ static const struct history_block NO_BLOCK = {.first = {INT64_MIN, INT64_MIN, 0}
 #define sql_at(db, sql, at, ...)                                                                   \
     history_sql((db), (sql), (at).time, (at).subject, (at).kind, ##__VA_ARGS__)
 
+static const char AFTER[] =
+    "SELECT " POSITION_COLUMNS " FROM blocks WHERE (" POSITION_COLUMNS ") > (?, ?, ?)"
+    " ORDER BY " POSITION_COLUMNS " LIMIT 1";
+
 static void fail_damaged(struct history_db *db)
 {
     history_db_fail(db, SQLITE_CORRUPT, "a block of events is damaged");
@@ -74,6 +78,41 @@ static void store(struct history_db *db, struct cached_block *c)
     store_columns(db, c, columns);
 }
 
+static void fail_block(struct history_db *db, const struct cached_block *c)
+{
+    if (db->error_code != SQLITE_OK)
+        return;
+    db->damage.is_found = true;
+    db->damage.first = c->block.first;
+    fail_damaged(db);
+}
+
+void history_db_drop_damaged(struct history_db *db)
+{
+#define IN_RANGE(columns) " WHERE (" columns ") >= (?1, ?2, ?3) AND (" columns ") < (?4, ?5, ?6)"
+    static const char *const DELETES[] = {
+        "DELETE FROM keys" IN_RANGE(POSITION_COLUMNS),
+        "DELETE FROM deliveries" IN_RANGE("time, subject, 5"), // see IS_DELIVERED
+        "DELETE FROM blocks" IN_RANGE(POSITION_COLUMNS),
+    };
+    // With another ID and no cursors, this database gets the lost events from its peers.
+    static const char *const END[] = {"UPDATE state SET id = random()", "DELETE FROM cursors",
+                                      "COMMIT"};
+    struct history_damage *d = &db->damage;
+    struct history_position limit = NO_BLOCK.limit;
+    d->is_found = false;
+    history_sql_first(db, sql_at(db, AFTER, d->first), &limit);
+    history_sql_run(db, history_sql(db, "BEGIN"));
+    for (size_t i = 0; i < ARRAY_LEN(DELETES); i++)
+        history_sql_run(db,
+                        sql_at(db, DELETES[i], d->first, limit.time, limit.subject, limit.kind));
+    if (db->error_code == SQLITE_OK && sqlite3_changes(db->sqlite) != 1)
+        fail_damaged(db); // the table itself is damaged
+    history_sql_run_all(db, END, ARRAY_LEN(END));
+    d->lost_since = MIN(d->lost_until ? d->lost_since : TIME_MAX, d->first.time);
+    d->lost_until = MAX(d->lost_until, MIN(limit.time, db->now));
+}
+
 static void decode_columns(struct history_db *db, struct cached_block *c, enum history_column last)
 {
     static const char *const SELECTS[COLUMN_COUNT] = {
@@ -88,7 +127,7 @@ static void decode_columns(struct history_db *db, struct cached_block *c, enum h
             !zstd_unpack(&db->zstd, history_sql_bytes(s, 0), COLUMN_BYTES_MAX, &c->block.mem,
                          &plain) ||
             !history_block_decode(&c->block, c->decoded_until, plain))
-            fail_damaged(db);
+            fail_block(db, c);
         sqlite3_reset(s);
     }
 }
@@ -145,9 +184,6 @@ static struct cached_block *find_cached(struct history_db *db, struct history_po
 // The positions before the first stored block belong to an empty one.
 static struct cached_block *load(struct history_db *db, struct history_position at)
 {
-    static const char AFTER[] =
-        "SELECT " POSITION_COLUMNS " FROM blocks WHERE (" POSITION_COLUMNS ") > (?, ?, ?)"
-        " ORDER BY " POSITION_COLUMNS " LIMIT 1";
     make_cache_room(db);
     struct history_position first = NO_BLOCK.first;
     bool is_stored =

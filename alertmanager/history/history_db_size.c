@@ -18,6 +18,11 @@ time_ns history_db_complete_since(const struct history_db *db)
     return MAX(MIN(db->pruned_until, db->now), sub_saturated(db->now, db->opt.retention));
 }
 
+uint64_t history_db_limit_for(uint64_t bytes)
+{
+    return bytes + MIN(bytes / (WAL_SHARE - 1), WAL_BYTES_MAX);
+}
+
 size_t history_db_transaction_bytes(const struct history_db *db)
 {
     return (size_t)MIN(db->status.bytes_max / TRANSACTION_SHARE, TRANSACTION_BYTES_MAX) + 1;

@@ -322,11 +322,16 @@ void history_db_replay(struct history_db *db, str events)
 
 void history_db_write_gap(struct history_db *db, time_ns since, str cause)
 {
+    history_db_write_past_gap(db, since, db->now, cause);
+}
+
+void history_db_write_past_gap(struct history_db *db, time_ns since, time_ns until, str cause)
+{
     defer(buf_done) struct buf record = {0}, events = {0};
     history_event_encode(&(struct history_event){.kind = HISTORY_GAP,
                                                  .subject = db->opt.seed,
-                                                 .time = db->now,
-                                                 .other_time = MIN(since, db->now),
+                                                 .time = until,
+                                                 .other_time = MIN(since, until),
                                                  .cause = cause,
                                                  .peer = db->opt.peer},
                          &record);

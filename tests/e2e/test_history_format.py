@@ -76,6 +76,34 @@ class Format1(OnCall):
         wait_for("the migration", has_migrated, every=0.01, seconds=120, alive=[am])
         self.assertGreater(min(free), 6 << 20)
         self.assertEqual(self.count_deliveries(am), count)
+        for host in "abc":  # Each write checks the size limit.
+            self.fire(am, host)
+            wait_for("the event", lambda: self.events(am, filter=f"host={host}"))
+        self.assertGreater(self.count_deliveries(am), count * 0.98)
+
+    def test_a_damaged_block_loses_only_its_own_events_and_a_peer_restores_them(self):
+        am = self.peer("a", "stopped")
+        count = self.enlarge(am, 500)
+        other = self.peer("b", peers=[am.start()]).start()
+        wait_for("the copy", lambda: self.count_deliveries(other) == count, seconds=120)
+        self.world.stop_all()
+        with contextlib.closing(sqlite3.connect(pathlib.Path(am.data, "history.db"))) as db, db:
+            db.execute("UPDATE blocks SET keys = x'00' WHERE seq = (SELECT seq FROM blocks ORDER BY time LIMIT 1 OFFSET 3)")
+        am.start()
+        wait_for("the repair", lambda: am.get("/api/v2/history/summary?from=2020-01-01T00:00:00Z").status == 200)
+        self.assertTrue(count * 0.8 < self.count_deliveries(am) < count)
+        self.assertIn("damaged events", [e["cause"] for e in self.events(am, kind="gap")])
+        other.start()
+        wait_for("the lost events", lambda: self.count_deliveries(am) == count, seconds=120)
+
+    def test_a_removed_file_is_replaced_and_leaves_a_gap(self):
+        am = self.peer("a", "stopped").start()
+        self.assertEqual(self.events(am), EVENTS)
+        pathlib.Path(am.data, "history.db").unlink()
+        self.fire(am, "new")
+        wait_for("the event", lambda: self.events(am, filter="host=new", kind="firing"))
+        am.stop()
+        self.assertLessEqual({"gap", "firing"}, {e["kind"] for e in self.events(am.start())})
 
 
 if __name__ == "__main__":
