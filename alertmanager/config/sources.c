@@ -77,18 +77,20 @@ static bool is_named(const struct includes *in, str path)
 
 // Lists the files that a pattern adds. A plain name counts even if the file does not exist, and
 // decides the file's position even if a wildcard before it matches too.
-static bool find_included(struct includes *in, str pattern, struct str_list *ret, struct err *err)
+static bool find_included(struct includes *in, str pattern, struct glob_result *ret,
+                          struct err *err)
 {
-    struct str_list found = {&pattern, 1};
-    if (has_wildcard(pattern) &&
-        !env_glob(in->env, pattern, in->mem, &found.items, &found.count, err))
+    struct glob_result found = {.paths = &pattern, .count = 1};
+    if (has_wildcard(pattern) && !env_glob_all(in->env, pattern, in->mem, &found, err))
         return false;
-    *ret = (struct str_list){arena_array(in->mem, str, found.count), 0};
+    *ret = found;
+    ret->paths = arena_array(in->mem, str, found.count);
+    ret->count = 0;
     for (size_t i = 0; i < found.count; i++) {
-        str path = found.items[i];
+        str path = found.paths[i];
         bool is_elsewhere = !str_eq(path, pattern) && is_named(in, path);
         if (!is_elsewhere && !is_hidden(path, pattern) && is_new(in, path))
-            ret->items[ret->count++] = path;
+            ret->paths[ret->count++] = path;
     }
     return in->seen.count <= CONFIG_FILES_MAX ||
            err_set(err, ERR_LIMIT, "too many files: the limit is %d", CONFIG_FILES_MAX);
@@ -197,14 +199,16 @@ static bool read_included(struct reader *r, str path, struct err *err)
 static void read_pattern(struct reader *r, const struct yaml_node *node, str pattern)
 {
     struct err err = ERR_INIT;
-    struct str_list paths = {0};
-    bool ok = find_included(&r->includes, pattern, &paths, &err);
-    for (size_t i = 0; ok && i < paths.count; i++)
-        ok = read_included(r, paths.items[i], &err);
+    struct glob_result found = {0};
+    bool ok = find_included(&r->includes, pattern, &found, &err);
+    for (size_t i = 0; ok && i < found.count; i++)
+        ok = read_included(r, found.paths[i], &err);
+    for (size_t i = 0; ok && i < found.unlisted_count; i++)
+        vec_push_in(&r->sources->unlisted, r->includes.mem, found.unlisted[i]);
     if (!ok) {
         r->sources->is_complete = false;
         fail_at(r, node, &err, S(CONFIG_PATTERN_ADVICE));
-    } else if (paths.count == 0) {
+    } else if (found.count == 0) {
         vec_push_in(&r->sources->empty_patterns, r->includes.mem, node);
     }
 }
@@ -284,8 +288,11 @@ uint64_t config_files_digest_now(struct env *env, str path, struct str_list incl
     struct str_list paths = {&path, 1};
     uint64_t sum = digest_now(env, paths);
     is_new(&in, path);
-    for (size_t i = 0; i < includes.count; i++)
-        sum += find_included(&in, includes.items[i], &paths, NULL) ? digest_now(env, paths) : 1;
+    for (size_t i = 0; i < includes.count; i++) {
+        struct glob_result found;
+        bool ok = find_included(&in, includes.items[i], &found, NULL);
+        sum += ok ? digest_now(env, (struct str_list){found.paths, found.count}) : 1;
+    }
     for (size_t i = 0; i < templates.count; i++) {
         if (env_glob(env, templates.items[i], &mem, &paths.items, &paths.count, NULL))
             sum += digest_now(env, paths);

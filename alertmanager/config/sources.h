@@ -18,6 +18,7 @@ struct config_sources {
     VEC_MEMBERS(struct config_source *); // the files that parsed; the main one is first
     struct str_list patterns;            // of `include`, resolved against the main file's directory
     VEC(const struct yaml_node *) empty_patterns; // those that added no file
+    VEC(str) unlisted;                            // directories that a pattern could not list
     bool is_complete;                             // every file was read and parsed
 };
 

@@ -41,6 +41,21 @@ static void add_place(const struct config_findings *findings, struct err *err)
             chosen->key.n ? ": " : "", STR(chosen->key));
 }
 
+// Fails if a directory that has supplied included files can no longer be listed.
+static bool check_unlisted(struct am *am, const struct config_sources *fresh, struct err *err)
+{
+    const struct config_sources *active = am->runtime ? &am->runtime->config->sources : NULL;
+    for (size_t i = 0; i < fresh->unlisted.count; i++) {
+        str directory = fresh->unlisted.items[i];
+        for (size_t j = 1; active && j < active->count; j++) {
+            if (glob_is_below(active->items[j]->yaml.path, directory))
+                return err_set(err, ERR_IO, "include: " GLOB_UNLISTED_TEXT, STR(directory));
+        }
+        log_printf(&am->log, LOG_WARN, LOG_WHERE, "include: " GLOB_UNLISTED_TEXT, STR(directory));
+    }
+    return true;
+}
+
 struct config *am_config_load(struct am *am, struct err *err)
 {
     defer(config_findings_done) struct config_findings findings = {0};
@@ -55,6 +70,8 @@ struct config *am_config_load(struct am *am, struct err *err)
     log_errors(am, &findings);
     if (!config && err)
         add_place(&findings, err);
+    if (config && !check_unlisted(am, &config->sources, err))
+        config_unref(take(&config));
     return config;
 }
 

@@ -129,6 +129,9 @@ static inline bool env_dir_make(struct env *e, str path, struct err *err) // lik
 
 void env_dir_make_later(struct env *e, str path); // on a worker thread; errors are ignored
 
+#define GLOB_UNLISTED_TEXT                                                                         \
+    "cannot list the directory \"%.*s\"; check its permissions and its volume"
+
 struct glob_result {
     str *paths, *unlisted; // the matches, and the directories that exist but cannot be listed
     size_t count, unlisted_count;

@@ -3,7 +3,6 @@
 
 #include "base/core/alloc.h"
 #include "base/core/vec.h"
-#include "base/env/files.h"
 
 struct paths {
     str *items; // heap
@@ -14,6 +13,7 @@ struct search {
     struct env *env;
     struct arena *mem;
     struct paths patterns, found;
+    VEC(str) unlisted; // in mem
     size_t lookups;
 };
 
@@ -157,7 +157,14 @@ static bool look_up(struct search *q, str pattern, str **ret, size_t *ret_count,
 {
     if (q->lookups++ == FILE_GLOB_LOOKUPS_MAX)
         return err_set(err, ERR_LIMIT, "the pattern matches too many directories");
-    return env_glob(q->env, pattern, q->mem, ret, ret_count, err);
+    struct glob_result found;
+    if (!env_glob_all(q->env, pattern, q->mem, &found, err))
+        return false;
+    for (size_t i = 0; i < found.unlisted_count; i++)
+        vec_push_in(&q->unlisted, q->mem, found.unlisted[i]);
+    *ret = found.paths;
+    *ret_count = found.count;
+    return true;
 }
 
 // Returns the index of the first path component that is "**", or STR_NONE.
@@ -267,8 +274,8 @@ static size_t sort_unique(str *items, size_t count)
     return kept;
 }
 
-bool file_glob(struct env *env, str pattern, struct arena *mem, str **ret, size_t *ret_count,
-               struct err *err)
+bool file_glob_all(struct env *env, str pattern, struct arena *mem, struct glob_result *ret,
+                   struct err *err)
 {
     struct search q = {.env = env, .mem = mem};
     if (pattern.n > FILE_GLOB_BYTES_MAX)
@@ -280,14 +287,26 @@ bool file_glob(struct env *env, str pattern, struct arena *mem, str **ret, size_
         ok = find_files(&q, clean(mem, respell(mem, q.patterns.items[i])), err);
     if (ok) {
         q.found.count = q.found.items ? sort_unique(q.found.items, q.found.count) : 0;
-        *ret = arena_array(mem, str, q.found.count + 1);
-        *ret_count = 0;
+        *ret =
+            (struct glob_result){.paths = arena_array(mem, str, q.found.count + 1),
+                                 .unlisted = q.unlisted.items,
+                                 .unlisted_count = sort_unique(q.unlisted.items, q.unlisted.count)};
         for (size_t i = 0; q.found.items && i < q.found.count; i++) {
             if (!is_second_name(&q, pattern, q.found.items[i], &q.found))
-                (*ret)[(*ret_count)++] = q.found.items[i];
+                ret->paths[ret->count++] = q.found.items[i];
         }
     }
     mem_free(q.patterns.items);
     mem_free(q.found.items);
+    return ok;
+}
+
+bool file_glob(struct env *env, str pattern, struct arena *mem, str **ret, size_t *ret_count,
+               struct err *err)
+{
+    struct glob_result found = {0};
+    bool ok = file_glob_all(env, pattern, mem, &found, err);
+    *ret = found.paths;
+    *ret_count = found.count;
     return ok;
 }

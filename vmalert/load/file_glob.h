@@ -12,9 +12,7 @@
 // pattern that names it.
 #pragma once
 #include "base/core/arena.h"
-#include "base/core/err.h"
-
-struct env;
+#include "base/env/files.h"
 
 #define FILE_GLOB_BYTES_MAX    4096  // the longest pattern
 #define FILE_GLOB_PATTERNS_MAX 1000  // the most patterns after brace expansion
@@ -25,6 +23,9 @@ struct env;
 // Errors: ERR_SYNTAX, ERR_LIMIT.
 bool file_glob(struct env *env, str pattern, struct arena *mem, str **ret, size_t *ret_count,
                struct err *err);
+// The same, and also returns the directories that cannot be listed.
+bool file_glob_all(struct env *env, str pattern, struct arena *mem, struct glob_result *ret,
+                   struct err *err);
 
 // For a path through "..data", returns the path without that component, in `mem`. Otherwise returns
 // an empty string.

@@ -166,8 +166,7 @@ static bool read_source(struct rule_reader *r, str text, struct err *err)
     if (!rule_source_parse(text, &source, err))
         return false;
     struct glob_result found = {.paths = &source.text, .count = 1};
-    if (!source.is_url &&
-        !file_glob(r->env, source.pattern, &r->mem, &found.paths, &found.count, err))
+    if (!source.is_url && !file_glob_all(r->env, source.pattern, &r->mem, &found, err))
         return err_wrap(err, "error while initializing path \"%.*s\"", STR(text));
     if (r->by_name.count + found.count > LOADER_FILES_MAX)
         return err_set(err, ERR_LIMIT, "more than %d rule files", LOADER_FILES_MAX);
@@ -182,6 +181,8 @@ static bool read_source(struct rule_reader *r, str text, struct err *err)
         if (!read_file(r, found.paths[i], shown, err))
             return false;
     }
+    for (size_t i = 0; i < found.unlisted_count; i++)
+        vec_push_in(&r->unlisted, &r->mem, found.unlisted[i]);
     buf_put_dur_go(&took, env_mono(r->env) - began);
     if (!r->is_quiet)
         log_printf(&r->env->log, LOG_INFO, LOG_WHERE,
@@ -190,11 +191,33 @@ static bool read_source(struct rule_reader *r, str text, struct err *err)
     return true;
 }
 
+// The files of running groups in a directory that cannot be listed are unreadable, not removed.
+static bool add_unlisted(struct rule_reader *r, str directory, struct err *err)
+{
+    str why = arena_printf(&r->mem, GLOB_UNLISTED_TEXT, STR(directory));
+    for (size_t i = 0; i < r->running_files.count; i++) {
+        str path = r->running_files.items[i];
+        uint64_t hash = hash_seeded(r->seed, path);
+        if (!glob_is_below(path, directory) || map_find(&r->by_name, hash, is_named, &path))
+            continue;
+        if (!r->skips_invalid)
+            return err_set(err, ERR_IO, "%.*s", STR(why));
+        add_file(r, hash, arena_str(&r->mem, path), S(""), why);
+    }
+    if (!r->is_quiet)
+        log_printf(&r->env->log, LOG_WARN, LOG_WHERE, "%.*s", STR(why));
+    return true;
+}
+
 bool rule_reader_read(struct rule_reader *r, struct err *err)
 {
     for (size_t i = 0; i < r->opt->rule.count; i++) {
         if (!read_source(r, r->opt->rule.items[i], err))
             return err_wrap(err, "failed to read from the config");
+    }
+    for (size_t i = 0; i < r->unlisted.count; i++) {
+        if (!add_unlisted(r, r->unlisted.items[i], err))
+            return false;
     }
     return true;
 }

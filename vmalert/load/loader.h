@@ -46,6 +46,9 @@ struct rule_reader {
     struct map by_name; // struct rule_file_text, in reading order
     uint64_t seed;      // for the hashes of by_name
     struct xxh64 sum;   // checksum of the names and texts
+
+    struct str_list running_files; // set by the caller: the file of each running group
+    VEC(str) unlisted;             // directories that a pattern could not list
 };
 
 bool rule_reader_init(struct rule_reader *r, struct env *env, const struct vmalert_options *opt,

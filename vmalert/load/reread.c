@@ -7,6 +7,7 @@
 struct reread {
     struct reread_options opt;
     struct timer timer; // starts the task
+    struct arena mem;
     struct file_task *task;
     struct rule_reader reader;
     struct reread_result result;
@@ -20,6 +21,7 @@ static void reread_free(struct reread *r)
     env_timer_cancel(r->opt.env, &r->timer);
     env_file_task_cancel(r->opt.env, r->task);
     rule_reader_done(&r->reader);
+    arena_done(&r->mem);
     rule_files_unref(r->result.files);
     tpl_set_free(r->result.templates);
     mem_free(r);
@@ -80,6 +82,7 @@ static bool read_rules(struct reread *r)
         return false;
     r->reader.skips_invalid = o->opt->rule_skip_invalid_files;
     r->reader.outputs = o->outputs;
+    r->reader.running_files = o->running_files;
     return rule_reader_read(&r->reader, &r->err);
 }
 
@@ -124,6 +127,10 @@ struct reread *reread_start(const struct reread_options *options)
 {
     struct reread *r = mem_alloc(sizeof(*r));
     *r = (struct reread){.opt = *options, .err = ERR_INIT};
+    str *files = r->opt.running_files.items =
+        arena_array(&r->mem, str, options->running_files.count);
+    for (size_t i = 0; i < options->running_files.count; i++)
+        files[i] = arena_str(&r->mem, options->running_files.items[i]);
     timer_init(&r->timer, on_start, r);
     env_timer_after(options->env, &r->timer, 0);
     return r;

@@ -25,7 +25,8 @@ struct reread_options {
     bool is_quiet;                     // suppresses info lines
     const struct rule_urls *urls;      // borrowed until on_done; may be NULL
     struct rule_outputs outputs;
-    struct reread_sums known; // the checksums of the active files
+    struct reread_sums known;      // the checksums of the active files
+    struct str_list running_files; // copied; the file of each running group
     // Called first, in the file task; an error ends the reread. May be NULL.
     bool (*read_others)(void *owner, struct err *err);
     // Called once. On failure `result` is NULL, and the error is "failed to load new templates: …"

@@ -433,6 +433,10 @@ static void on_reload_urls(void *owner)
     bool is_requested = v->reload.is_requested;
     v->reload.is_requested = false;
     vmalert_start_groups(v); // in case the groups still wait for notifier discovery
+    defer(arena_done) struct arena mem = {0};
+    str *files = arena_array(&mem, str, v->group_count);
+    for (size_t i = 0; i < v->group_count; i++)
+        files[i] = v->groups[i]->conf->file;
     v->reload.phase = RELOAD_READING;
     v->reload.reread = reread_start(&(struct reread_options){
         .env = v->env,
@@ -441,6 +445,7 @@ static void on_reload_urls(void *owner)
         .urls = v->reload.urls,
         .outputs = outputs_of(v),
         .known = v->config.sums,
+        .running_files = {files, v->group_count},
         .read_others = read_other_files,
         .on_done = on_reread,
         .owner = v,
