@@ -17,6 +17,7 @@ that stands beside them (otherwise the packaged one of Debian), which makes ever
 with that version: UPSTREAM_ALERTMANAGER=~/alertmanager-0.34/alertmanager ctest --preset dev -L interop
 """
 
+import contextlib
 import http.client
 import http.server
 import json
@@ -237,7 +238,18 @@ class Process:
     def pid(self):
         return self.popen.pid
 
+    def _is_logging(self):
+        """Whether the thread that writes a server's queued log lines is at work."""
+        with contextlib.suppress(OSError):
+            for thread in sorted(os.listdir(f"/proc/{self.pid}/task"), key=int):
+                with open(f"/proc/{self.pid}/task/{thread}/stat", encoding="utf-8") as f:
+                    _, name, state, *_ = f.read().split()
+                if name == "(log)":
+                    return state in "RD"
+        return False
+
     def log(self, offset=0):
+        wait_for("the log", lambda: not self.popen or not self._is_logging(), every=0.002)
         with open(self.log_path, encoding="utf-8", errors="replace") as f:
             f.seek(offset)
             return f.read()
