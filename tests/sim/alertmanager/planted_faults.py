@@ -206,7 +206,7 @@ FAULTS = [
     Fault("minimal-without-firing-alert", "notify/notify.c",
           "other = m->alerts[i].is_resolved ? other : i;", "other = index;"),
     Fault("max-alerts-drops-resolutions", "notify/delivery/delivery_form.c",
-          "? PLAN_DEFER_RESOLVED :", "? PLAN_SETTLE :"),
+          "parts ? PLAN_DEFER_RESOLVED :", "parts ? PLAN_SETTLE :"),
 ]
 
 

@@ -116,7 +116,6 @@ static void add_alert(struct inbox *in, size_t alert, struct arena *mem)
         a->waited[e] = arena_array(mem, struct bounds, t->plan->peer_count);
     for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
         struct waiter w = {.in = in,
-
                            .alert = alert,
                            .peer = peer,
                            .length = length,
