@@ -272,9 +272,10 @@ uint64_t config_sources_digest(const struct config_sources *s)
 static uint64_t digest_now(struct env *env, struct str_list paths)
 {
     uint64_t sum = 0;
-    for (size_t i = 0; i < paths.count; i++) {
+    struct err err = ERR_INIT;
+    for (size_t i = 0; i < paths.count && err.code != ERR_TIMEOUT; i++) {
         defer(buf_done) struct buf text = {0};
-        bool is_read = env_file_read(env, paths.items[i], CONFIG_BYTES_MAX, &text, NULL);
+        bool is_read = env_file_read(env, paths.items[i], CONFIG_BYTES_MAX, &text, &err);
         sum += config_file_digest(paths.items[i], buf_str(&text)) + !is_read;
     }
     return sum;

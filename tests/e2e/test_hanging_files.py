@@ -151,6 +151,16 @@ class Vmalert(Files):
                 v.stop()
                 os.unlink(path)
 
+    def test_a_reload_continues_when_its_file_responds(self):
+        v = self.server()
+        self.expect_alerts(v.start())
+        self.hang(v.rules_path)
+        os.kill(v.pid, signal.SIGHUP)
+        self.await_reader(v.rules_path)
+        os.replace(self.world.write("next", RULES % "renamed"), v.rules_path)
+        wait_for("the new group", lambda: "renamed" in v.get("/api/v1/rules").text, alive=[v])
+        v.stop()
+
     def test_a_stalled_log(self):
         v = self.server()
         self.stall_log(v)

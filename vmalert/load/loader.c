@@ -152,7 +152,8 @@ static bool read_file(struct rule_reader *r, str path, str source, struct err *e
         add_file(r, hash, path, text, S(""));
         return true;
     }
-    if (!r->skips_invalid)
+    // On a volume that hangs, each further file would take as long.
+    if (!r->skips_invalid || (err->code == ERR_TIMEOUT && !rule_url_is_one(path)))
         return err_wrap(err, "error while reading files from %.*s", STR(source));
     add_file(r, hash, path, S(""), err_str(err));
     err_clear(err);

@@ -2,9 +2,10 @@
 // File tasks (base/env/files.h), and the choice of how a caller waits for a file.
 //
 // A task has its own thread only for the sake of its own stack. Either it or the core thread runs,
-// never both, except while the task waits for a file.
+// never both, except while the task waits for a file beyond its time slice.
 #include "base/core/alloc.h"
 #include "base/env/files.h"
+#include "base/env/slice.h"
 #include "base/io/loop/crash.h"
 #include "base/io/loop/io.h"
 
@@ -15,7 +16,7 @@ struct file_task {
     uv_thread_t thread;
     uv_sem_t may_run, has_paused;
     struct loop_message has_file;
-    atomic_bool is_canceled;
+    struct read_wait wait; // slow_at is the end of its time slice; MONO_NEVER: it has paused
     bool has_ended;
 };
 
@@ -47,7 +48,7 @@ static void on_file(void *owner)
     if (!t->has_ended)
         return;
     uv_thread_join(&t->thread);
-    if (!t->is_canceled)
+    if (!t->wait.is_canceled)
         t->on_done(t->task.job);
     task_free(t);
 }
@@ -70,7 +71,7 @@ struct file_task *file_task_start(struct env *env, struct task task, void (*on_d
 // on_file still follows, and frees the task.
 void file_task_cancel(struct file_task *t)
 {
-    t->is_canceled = true;
+    t->wait.is_canceled = true;
     readers_wake();
     let_run(t);
 }
@@ -81,6 +82,7 @@ static void await_turn(struct file_task *t)
 {
     loop_queue_send(&t->env->queue, &t->has_file, on_file, t);
     uv_sem_wait(&t->may_run);
+    t->wait.slow_at = (mono_ns)uv_hrtime() + SLICE_TIME;
 }
 
 static void run_thread(void *owner)
@@ -92,13 +94,21 @@ static void run_thread(void *owner)
     uv_sem_post(&t->has_paused);
 }
 
-static bool pause_for(struct file_task *t, struct file_query q, struct buf *out, struct err *err)
+static void pause_task(void)
 {
-    if (t->is_canceled)
+    running->wait.slow_at = MONO_NEVER;
+    uv_sem_post(&running->has_paused);
+}
+
+static bool query_in_task(struct file_task *t, struct file_query q, struct buf *out,
+                          struct err *err)
+{
+    if (t->wait.is_canceled)
         return err_set(err, ERR_CANCELED, "shutting down");
-    uv_sem_post(&t->has_paused);
-    bool ok = readers_get_patiently(q, &t->is_canceled, out, err);
-    await_turn(t);
+    t->wait.on_slow = pause_task;
+    bool ok = readers_get_patiently(q, &t->wait, out, err);
+    if (t->wait.slow_at == MONO_NEVER)
+        await_turn(t);
     return ok;
 }
 
@@ -116,6 +126,6 @@ bool io_query_file(struct file_query q, struct buf *out, struct err *err)
     if (io_may_block())
         return q.run(q.path, q.bytes_max, out, err);
     if (running && !running->env->env.limits_file_waits)
-        return pause_for(running, q, out, err);
+        return query_in_task(running, q, out, err);
     return readers_get_briefly(q, out, err);
 }

@@ -46,6 +46,7 @@ static void write_lines(str lines)
 
 static void *run_writer(UNUSED void *argument)
 {
+    pthread_setname_np(pthread_self(), "log");
     for (;;) {
         pthread_mutex_lock(&queue.lock);
         while (queue.lines.n == 0)
@@ -78,7 +79,6 @@ void log_queue_start(struct log_sink *sink, int fd)
     queue.fd = fd;
     if (pthread_create(&thread, NULL, run_writer, NULL) != 0)
         return; // the sink goes on writing by itself
-    pthread_setname_np(thread, "log");
     pthread_detach(thread);
     atexit(log_queue_drain);
     sink->write = put_line;

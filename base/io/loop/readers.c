@@ -142,12 +142,17 @@ static bool begin_read(struct reading *r)
     if (list_is_linked(&r->in_queue) ||
         (hanging > 0 && (now() - r->begun_at) >> hanging < DUR_SECONDS(1)))
         return false;
-    if (!all.has_idle_thread && !add_thread())
+    bool has_thread = all.has_idle_thread || add_thread();
+    if (!has_thread && hanging > 0)
         return false;
     all.has_idle_thread = false;
     r->refs++;
     r->begun++;
     r->begun_at = now();
+    if (!has_thread) { // at the limit of threads, a read that may block is better than none
+        run_read(r);
+        return true;
+    }
     list_append(&all.queue, &r->in_queue);
     pthread_cond_signal(&all.has_work);
     return true;
@@ -185,7 +190,7 @@ bool readers_get_briefly(struct file_query q, struct buf *out, struct err *err)
     r->kept_until = began + RESULT_KEPT;
     if (begin_read(r) && r->begun == r->ended + 1) {
         dur_ns spent = MAX(all.rested_at - began, 0) / WAITS_ONE_IN;
-        dur_ns wait = MAX((r->ended ? READ_WAIT_KNOWN : READ_WAIT_UNKNOWN) - spent, READ_WAIT_MIN);
+        dur_ns wait = MAX(READ_WAIT_BRIEF - spent, READ_WAIT_MIN);
         while (r->ended < r->begun && now() < began + wait)
             await_any_result(began + wait);
         all.rested_at = MAX(all.rested_at, began) +
@@ -194,16 +199,19 @@ bool readers_get_briefly(struct file_query q, struct buf *out, struct err *err)
     return conclude(r, 1, out, err);
 }
 
-bool readers_get_patiently(struct file_query q, const atomic_bool *is_canceled, struct buf *out,
+bool readers_get_patiently(struct file_query q, const struct read_wait *w, struct buf *out,
                            struct err *err)
 {
     pthread_mutex_lock(&all.lock);
     struct reading *r = reading_ref(q);
     uint64_t number = r->begun + 1;
     for (mono_ns until = now() + READ_WAIT_PATIENT;
-         r->ended < number && !*is_canceled && now() < until;) {
+         r->ended < number && !w->is_canceled && now() < until;) {
         begin_read(r);
-        await_any_result(now() + DUR_SECONDS(1));
+        if (now() >= w->slow_at)
+            w->on_slow();
+        if (r->ended < number)
+            await_any_result(MIN(now() + DUR_SECONDS(1), w->slow_at));
     }
     return conclude(r, number, out, err);
 }

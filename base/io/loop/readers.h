@@ -12,11 +12,10 @@
 #include "base/core/err.h"
 #include "base/core/time.h"
 
-// How long readers_get_briefly waits for a file that it has read before, and for another one. Such
-// waits together take at most a tenth of the time; beyond that, each lasts READ_WAIT_MIN.
-#define READ_WAIT_KNOWN   DUR_MS(100)
-#define READ_WAIT_UNKNOWN DUR_SECONDS(1)
-#define READ_WAIT_MIN     DUR_MS(2)
+// How long readers_get_briefly waits. Such waits together take at most a tenth of the time; beyond
+// that, each lasts READ_WAIT_MIN.
+#define READ_WAIT_BRIEF   DUR_SECONDS(1)
+#define READ_WAIT_MIN     DUR_MS(10)
 #define READ_WAIT_PATIENT DUR_SECONDS(30) // readers_get_patiently
 
 struct file_query {
@@ -30,8 +29,13 @@ struct file_query {
 // Errors: the query's; ERR_TIMEOUT if there is no previous result.
 bool readers_get_briefly(struct file_query q, struct buf *out, struct err *err);
 
-// Appends the query's result, and never a previous one. To end the wait early, set *is_canceled and
-// call readers_wake. Errors: the query's; ERR_TIMEOUT.
-bool readers_get_patiently(struct file_query q, const atomic_bool *is_canceled, struct buf *out,
+struct read_wait {
+    atomic_bool is_canceled; // set it, and call readers_wake, to end the wait early
+    mono_ns slow_at;
+    void (*on_slow)(void); // called if the wait lasts until slow_at, which it must then move
+};
+
+// Appends the query's result, and never a previous one. Errors: the query's; ERR_TIMEOUT.
+bool readers_get_patiently(struct file_query q, const struct read_wait *w, struct buf *out,
                            struct err *err);
 void readers_wake(void);
