@@ -18,7 +18,7 @@
 
 void service_exit(int status)
 {
-    log_queue_drain();
+    log_queue_drain(); // NOLINT(bugprone-signal-handler): it only reads an atomic, and polls
     _exit(status);
 }
 
