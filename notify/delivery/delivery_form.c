@@ -42,13 +42,14 @@ static size_t affordable_count(struct delivery *d, const struct notify_message *
     return MIN(count, d->memory.alerts_max ?: SIZE_MAX);
 }
 
+// Only a second minimal message shows that the whole one cannot deliver the resolutions.
 static enum plan_rest rest_of(const struct delivery *d)
 {
-    if (shape_of(d).takes_parts)
-        return PLAN_DEFER;
-    // Only a second minimal message shows that the whole one cannot deliver the resolutions.
     bool is_first = d->retries.form == FORM_MINIMAL && !d->opt.record->rejections.is_whole_owed;
-    return is_first ? PLAN_DEFER_RESOLVED : PLAN_SETTLE;
+    if (!shape_of(d).takes_parts)
+        return is_first ? PLAN_DEFER_RESOLVED : PLAN_SETTLE;
+    // Some receivers close an incident only if the same alerts are listed that opened it.
+    return is_first && !d->attempt.plan.is_firing ? PLAN_DEFER_ALL : PLAN_DEFER;
 }
 
 void delivery_form_apply(struct delivery *d, struct notify_message *m)

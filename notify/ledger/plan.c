@@ -265,12 +265,14 @@ void plan_leave_out(struct notify_alerts *alerts, const struct notify_message *s
         struct notify_alert *a = &alerts->items[i];
         if (next < sent->alert_count && sent->alerts[next].hash == a->hash) {
             next++;
+            if (rest == PLAN_DEFER_ALL && a->role == ROLE_NEW_RESOLVED)
+                a->role = ROLE_DEFERRED;
         } else if (!a->is_cut) {
             bool must_close = a->role == ROLE_NEW_RESOLVED && !a->is_unlisted;
-            if (rest == PLAN_DEFER ? a->role < ROLE_FIRING
+            if (rest >= PLAN_DEFER ? a->role < ROLE_FIRING
                                    : rest == PLAN_DEFER_RESOLVED && must_close)
                 a->role = ROLE_DEFERRED;
-            else if (rest == PLAN_DEFER && a->role == ROLE_RESOLVED)
+            else if (rest >= PLAN_DEFER && a->role == ROLE_RESOLVED)
                 a->role = ROLE_OMITTED;
             a->is_cut = true;
         }

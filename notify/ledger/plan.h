@@ -43,7 +43,8 @@ enum plan_rest { // what becomes of the changes that a notification has no room 
     PLAN_SETTLE, // they count as notified
     // They count as notified, except the resolutions of alerts that were listed as firing.
     PLAN_DEFER_RESOLVED,
-    PLAN_DEFER, // they stay owed
+    PLAN_DEFER,     // they stay owed
+    PLAN_DEFER_ALL, // as PLAN_DEFER, and the listed resolutions stay owed too
 };
 
 // Call it each time that the arranged notification was shortened, to `sent`.

@@ -2193,6 +2193,22 @@ static void a_firing_alert_follows_a_resolution_that_left_no_room(UNUSED void **
     expect_nothing_owed(r);
 }
 
+static void the_whole_resolution_follows_a_minimal_one(UNUSED void **state)
+{
+    struct rig *r = rig_with_flush_of(4);
+    accept_next(r, 4, false);
+    for (uint64_t n = 1; n <= 4; n++)
+        set_alert(r, n, true);
+    for (int i = 0; i < 2; i++) {
+        next_flush(r);
+        reject(r, expect_attempt(r, 4, false), false);
+    }
+    accept_next(r, 1, true);
+    next_flush(r);
+    accept_next(r, 4, false);
+    expect_nothing_owed(r);
+}
+
 int test_pipeline(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -2276,6 +2292,7 @@ int test_pipeline(void)
         cmocka_unit_test(a_rejected_backlog_pages_once_and_its_incident_closes),
         cmocka_unit_test(only_a_second_minimal_message_settles_resolutions),
         cmocka_unit_test(a_firing_alert_follows_a_resolution_that_left_no_room),
+        cmocka_unit_test(the_whole_resolution_follows_a_minimal_one),
     };
     return run_group("pipeline", tests);
 }
