@@ -216,6 +216,12 @@ bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
     return !is_too_old || a->mute != MUTE_NONE;
 }
 
+// A restored alert causes no notification until it is resent, but keeps its incident open.
+static bool awaits_resend(const struct ledger_episode *e, const struct notify_alert *a)
+{
+    return e->state == EPISODE_OPEN && a->evidence == EVIDENCE_UNCONFIRMED && !a->only_for;
+}
+
 enum notify_role episode_role(const struct ledger_episode *e, const struct notify_alert *a,
                               const struct episode_policy *policy)
 {
@@ -227,10 +233,7 @@ enum notify_role episode_role(const struct ledger_episode *e, const struct notif
         return must_close && policy->send_resolved_when_muted ? ROLE_NEW_RESOLVED : ROLE_MUTED;
     if (episode_owes_firing(e))
         return a->is_resolved ? ROLE_LATE_FIRING : ROLE_NEW_FIRING;
-    // A restored alert causes no notification until it is resent, but keeps its incident open.
-    bool awaits_resend =
-        e->state == EPISODE_OPEN && a->evidence == EVIDENCE_UNCONFIRMED && !a->only_for;
-    if ((e->state == EPISODE_SENT || awaits_resend) && !a->is_resolved)
+    if ((e->state == EPISODE_SENT || awaits_resend(e, a)) && !a->is_resolved)
         return a->is_overdue ? ROLE_OMITTED : ROLE_FIRING;
     if (!is_resolved)
         return ROLE_OMITTED;
@@ -309,7 +312,8 @@ void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, t
         return;
     case ROLE_FIRING:
         // A peer may have logged the resolution of an earlier episode during the request.
-        if (e->state == EPISODE_SENT || (a->starts_at.t > e->starts_at && e->at <= planned_at))
+        if (e->state == EPISODE_SENT ||
+            ((a->starts_at.t > e->starts_at || awaits_resend(e, a)) && e->at <= planned_at))
             enter(e, EPISODE_SENT, a, planned_at);
         return;
     case ROLE_NEW_RESOLVED:

@@ -69,6 +69,7 @@ static const struct {
     {"E13: a later episode", "OWED s55 t60", "delivered NEW_FIRING s10", "OWED s55 t60 open"},
     {"E13: closed by a peer", "CLOSED s10 t40", "delivered NEW_FIRING s10", "RESOLVING s10 t50"},
     {"E14", "SENT s10 t20", "delivered FIRING s40", "SENT s40 t50"},
+    {"E14: unconfirmed", "OPEN s10 t20", "delivered FIRING s10 unconfirmed", "SENT s10 t50"},
     {"E14: an earlier one was closed", "CLOSED s10 t30", "delivered FIRING s40", "SENT s40 t50"},
     {"E15", "RESOLVING s10 t40", "delivered NEW_RESOLVED s10", "CLOSED s10 t50"},
     {"E15: a later one is owed", "OWED s55 t60 open", "delivered NEW_RESOLVED s10", "OWED s55 t60"},
