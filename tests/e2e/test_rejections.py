@@ -118,7 +118,8 @@ class Rejections(unittest.TestCase):
         self.assertRegex(self.accepted_mail(b"OWN", "554 not acceptable", "[FIRING:12] Disk"), MINIMAL)
 
     def test_a_mail_that_is_too_large_keeps_its_template(self):
-        self.assertRegex(self.accepted_mail(b"host-11", "552 5.3.4 too large", "OWN 12 firing"), "(?s)OWN host-05.*and 6 more alerts")
+        self.assertRegex(
+            self.accepted_mail(b"host-11", "552 5.3.4 too large", "OWN 12 firing"), "(?s)OWN host-05.*and 6 more alerts")
 
     def test_a_rejected_alert_holds_back_no_other(self):
         bad = {"host-00", "host-07"}

@@ -15,7 +15,7 @@ from incidents import Incidents, Page, end_of_clear_period
 from record import Finding, Record, Span, cover, overlap
 from timers import TRANSIT_SECONDS
 
-# An expected failure: a receiver's errors end between a whole notification and the minimal one, which then opens its own incident.
+# An expected failure: a receiver's errors end between a whole notification and the minimal one, which opens its own incident.
 KNOWN_DEFECT = "left-open-by-minimal"
 
 

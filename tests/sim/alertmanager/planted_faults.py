@@ -169,7 +169,7 @@ FAULTS = [
     Fault("reservation-not-released", "alertmanager/dispatch/dispatch_memory.c",
           "set_reservation(g, 0);", "(void)g;", fails_check="never releases"),
     Fault("split-drops-the-rest", "notify/ledger/plan.c",
-          "a->role = ROLE_DEFERRED;", "(void)a;"),
+          "a->role = ROLE_DEFERRED;\n            else", "(void)a;\n            else"),
     Fault("retry-after-ignored", "notify/integrations/common/retrier.c",
           "return retry_after_parse(", "return 0 * retry_after_parse("),
     Fault("retry-after-unlimited", "notify/delivery/delivery_attempt.c",
