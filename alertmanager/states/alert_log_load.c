@@ -215,13 +215,11 @@ static bool extend_after_restart(const struct alert_log *log, struct alert_resto
     return true;
 }
 
-// Turns a restored alert into one that was just posted, for safe mode. Returns NULL if it is not
-// firing. The extended endsAt stays, since the stored one lacks the latest resends.
+// Turns a restored alert into one that was just posted, for safe mode. The extended endsAt stays,
+// since the stored one lacks the latest resends.
 static struct alert *as_plain_post(struct alert_restored *takes, time_ns now)
 {
     defer(alert_unref_p) struct alert *stored = &takes->alert;
-    if (takes->promised_end <= MAX(now, stored->updated_at))
-        return NULL;
     struct alert *a = alert_copy(stored);
     a->updated_at = now;
     a->is_remembered = false;
@@ -236,9 +234,8 @@ static bool restore(struct alert_log *log, struct alert_restored *takes, time_ns
         version_free(takes);
         return true;
     }
-    struct alert *a = log->opt.safe_mode ? as_plain_post(takes, now) : &takes->alert;
-    if (!a)
-        return true;
+    bool is_firing = takes->promised_end > MAX(now, takes->alert.updated_at);
+    struct alert *a = log->opt.safe_mode && is_firing ? as_plain_post(takes, now) : &takes->alert;
     bool is_taken = log->holder.restore(log->holder.owner, a, NULL);
     log->stats.restored += is_taken;
     return is_taken;

@@ -102,6 +102,32 @@ class Alertmanager(OnCall):
         self.settle([am])[0].post_alerts([alert("Down", 2, host="a")])
         self.sink.wait(1, status="resolved")
 
+    def test_an_alert_that_expired_between_two_crashes_closes_its_incident(self):
+        am = self.single()
+        for count, (age, mode) in enumerate(((0, 1), (200 * 86400, 0)), 1):
+            am.post_alerts([alert("Down", 3, host=str(age))])
+            expiry = time.time() + 3
+            self.sink.wait(count, status="firing")
+            am.stop()
+            wait_for("the expiry", lambda at=expiry: time.time() > at)
+            pathlib.Path(am.data, "crashes").write_text(f"{int(time.time()) - age}\n" * 3)
+            self.assertEqual(am.start().metric("tocsin_safe_mode"), mode)
+            self.sink.wait(count, status="resolved")
+
+    def test_a_normal_start_notifies_what_expired_in_safe_mode(self):
+        a, b = self.cluster("ab", super().config(repeat="1h", escalate_after="1h", **{"global": {"resolve_timeout": "3s"}}))
+        crash(a, 3)
+        self.settle([a, b])
+        a.post_alerts([alert("Down", 2, host="a")])
+        self.sink.wait(1)
+        wait_for("the expiry", lambda: not a.alerts())
+        holds("no resolved notification", lambda: not self.sink.find(status="resolved"), 2)
+        a.kill()
+        self.assertEqual(a.start().metric("tocsin_safe_mode"), 1)
+        a.stop()
+        a.start()
+        self.sink.wait(1, status="resolved")
+
     def test_a_loaded_alert_gets_one_lifetime(self):
         am = self.single()
         am.post_alerts([alert("Down", 600, host="a")])
