@@ -127,6 +127,18 @@ static void forget_rendered(struct group *g)
     g->rendered = NULL;
 }
 
+// Returns whether the newest entry is the only one that is not from the disk. Upstream keeps no
+// alerts over a restart, so that alert would open the group there.
+static bool is_first_since_start(const struct group *g)
+{
+    size_t i = g->entry_count - 1;
+    if (i == 0 || g->entries[i]->alert->is_restored || g->entries[i]->alert->is_replica)
+        return false;
+    while (i > 0 && g->entries[i - 1]->alert->is_restored)
+        i--;
+    return i == 0;
+}
+
 void group_join(struct group *g, struct group_entry *m, struct alert *a)
 {
     forget_rendered(g);
@@ -149,6 +161,8 @@ void group_join(struct group *g, struct group_entry *m, struct alert *a)
         schedule_reopen(g, a);
     else if (g->schedule.state != GROUP_ACTIVE || g->notify.flush_id == 0)
         schedule_alert(g, a);
+    if (g->schedule.state == GROUP_ACTIVE && !g->notify.has_wait && is_first_since_start(g))
+        schedule_reopen(g, a);
     waits_check_soon(g);
 }
 

@@ -7,6 +7,7 @@ import time
 import unittest
 
 from harness import ALERTMANAGER_PACKAGED, World, alert, am_config, holds, wait_for
+from on_call import OnCall, hosts
 
 GROUP_INTERVAL = 1
 
@@ -196,6 +197,16 @@ class AlertsKept(unittest.TestCase):
             sink.wait(1, status="resolved", alive=[am])
             holds("one message of each kind", lambda: statuses(sink) == ["firing", "resolved"], GROUP_INTERVAL * 2)
             am.stop()
+
+
+class OldAlert(OnCall):
+    def test_a_short_one_that_is_the_first_of_its_group_after_a_restart_is_notified(self):
+        am = self.single(self.config("1h", "1h").replace('"1s"', '"1h"').replace('"0s"', '"2s"'))
+        self.fire(am, "a")
+        self.sink.wait(1)
+        am.stop()
+        am.start().post_alerts([alert("Down", 1, starts_in=-30, host="b")])
+        self.assertEqual(hosts(self.sink.wait(2)[1]), {"a": "firing", "b": "firing"})
 
 
 if __name__ == "__main__":
