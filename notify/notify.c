@@ -91,11 +91,8 @@ void notify_message_shorten(struct notify_message *m, size_t alerts_max)
     replace_alerts(m, kept, count);
 }
 
-void notify_message_keep(struct notify_message *m, size_t index)
+void notify_message_keep(struct notify_message *m, size_t index, size_t other)
 {
-    size_t other = index;
-    for (size_t i = 0; i < m->alert_count && m->alerts[other].is_resolved; i++)
-        other = m->alerts[i].is_resolved ? other : i;
     struct notify_alert *kept = arena_array(m->mem, struct notify_alert, 2);
     kept[0] = m->alerts[MIN(index, other)];
     kept[1] = m->alerts[MAX(index, other)];

@@ -27,7 +27,7 @@ enum notify_evidence {
     // The alert may be outdated, as after a restore. It causes no notification until senders or
     // peers have had time to update it.
     EVIDENCE_UNCONFIRMED,
-    EVIDENCE_LOCAL, // expired here, and the peers cannot be queried; "resolved" is not sent
+    EVIDENCE_LOCAL, // expired here, and the peers cannot be queried; "resolved" waits
 };
 
 enum notify_mute { MUTE_NONE, MUTE_BY_CONFIG /* inhibition, time interval */, MUTE_SILENCED };
@@ -40,6 +40,7 @@ enum notify_role {
     ROLE_NEW_RESOLVED,
     ROLE_FIRING,   // the destination already shows it as firing
     ROLE_RESOLVED, // no flush saw it firing, so it is only mentioned as resolved
+    ROLE_RESENT,   // the destination has its resolution, which a sender has posted again since
     // The remaining roles do not appear in the notification.
     ROLE_UNWANTED, // resolved, and send_resolved is off
     ROLE_MUTED,
@@ -310,8 +311,8 @@ struct notify_message {
 // Keeps at most alerts_max alerts (0: all), chosen by role. Their order does not change. If
 // there is room for two, one that fires is among them.
 void notify_message_shorten(struct notify_message *m, size_t alerts_max);
-// Keeps the alert at `index` and, if that has resolved, one that fires.
-void notify_message_keep(struct notify_message *m, size_t index);
+// Keeps the alerts at these two indexes, which may be equal.
+void notify_message_keep(struct notify_message *m, size_t index, size_t other);
 
 // The longest that a destination can delay a retry, whatever its Retry-After says.
 #define RETRY_AFTER_MAX DUR_MINUTES(1)
@@ -393,6 +394,11 @@ struct integration {
     dur_ns timeout;   // the configured limit for one request; 0: only the attempt's deadline
     const void *conf; // the kind's own struct, e.g. struct webhook_conf
 };
+
+static inline struct integration_shape integration_shape(const struct integration *in)
+{
+    return in->ops->shape ? in->ops->shape(in) : (struct integration_shape){0};
+}
 
 // Returns the notification log's key for a group and integration. It borrows their strings.
 struct notify_log_key notify_log_key_of(const struct notify_group *group,

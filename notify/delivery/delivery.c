@@ -524,7 +524,8 @@ struct delivery *delivery_start(const struct delivery_options *opt, struct notif
     struct delivery *d = delivery_new(opt, alerts);
     if (pipeline_stale_send_window(opt->pipeline) > 0)
         delivery_set_scope(d, alerts, FIRING_ROLES,
-                           ROLE_BIT(ROLE_NEW_RESOLVED) | ROLE_BIT(ROLE_OMITTED));
+                           ROLE_BIT(ROLE_NEW_RESOLVED) | ROLE_BIT(ROLE_RESENT) |
+                               ROLE_BIT(ROLE_OMITTED));
     else
         delivery_set_scope(d, alerts, NEW_FIRING_ROLES, ROLE_BIT(ROLE_NEW_RESOLVED));
     d->scope.is_repeat = plan_is_repeat_due(&in);

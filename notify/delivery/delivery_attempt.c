@@ -296,10 +296,10 @@ void delivery_attempt_start(struct delivery *d)
         delivery_end(d, NULL); // the next flush plans again
         return;
     }
-    delivery_form_apply(d, &message);
-    a->key = message.key;
     if (message.reason != NOTIFY_FIRST)
         message.memo_count = ledger_memos(d->opt.record, &a->mem, &message.memos);
+    delivery_form_apply(d, &message);
+    a->key = message.key;
     a->alert_count = message.alert_count;
     delivery_report_attempt(d);
     message.span = d->report.step;

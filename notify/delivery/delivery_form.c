@@ -18,12 +18,12 @@
 
 static struct integration_shape shape_of(const struct delivery *d)
 {
-    const struct integration *in = d->opt.integration;
-    return in->ops->shape ? in->ops->shape(in) : (struct integration_shape){0};
+    return integration_shape(d->opt.integration);
 }
 
 // ---- shortening --------------------------------------------------------------------------------
 
+// Keeps the chosen alert and, if that has resolved, one that fires.
 static void keep_chosen(const struct delivery *d, struct notify_message *m)
 {
     size_t index = 0;
@@ -31,7 +31,12 @@ static void keep_chosen(const struct delivery *d, struct notify_message *m)
         if (m->alerts[i].hash == d->retries.chosen || m->alerts[i].role < m->alerts[index].role)
             index = i;
     }
-    notify_message_keep(m, index);
+    size_t other = index;
+    for (size_t i = 0; i < m->alert_count && m->alerts[other].is_resolved; i++)
+        other = m->alerts[i].is_resolved ? other : i;
+    notify_message_keep(m, index, other);
+    if (m->is_firing && shape_of(d).takes_parts)
+        delivery_minimal_remember(m);
 }
 
 static size_t affordable_count(struct delivery *d, const struct notify_message *m)
@@ -56,6 +61,9 @@ void delivery_form_apply(struct delivery *d, struct notify_message *m)
 {
     const struct integration_shape shape = shape_of(d);
     struct notify_alerts *alerts = &d->attempt.alerts;
+    if (shape.takes_parts && !m->is_firing && d->retries.form == FORM_WHOLE &&
+        delivery_minimal_resolve(m))
+        plan_leave_out(alerts, m, PLAN_DEFER_ALL);
     notify_message_shorten(m, shape.alerts_max);
     plan_leave_out(alerts, m, shape.takes_parts ? PLAN_DEFER_RESOLVED : PLAN_SETTLE);
 

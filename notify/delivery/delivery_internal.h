@@ -177,6 +177,13 @@ mono_ns delivery_form_failed(struct delivery *d, const struct notify_result *res
 // Call it when an attempt has succeeded. Returns whether deferred changes may follow at once.
 bool delivery_form_accepted(struct delivery *d);
 
+// ---- delivery_minimal.c ------------------------------------------------------------------------
+
+// Both change m->memos, which takes effect if the notification is accepted.
+void delivery_minimal_remember(struct notify_message *m); // `m` is minimal, and its group fires
+// Shortens a resolved group to the alerts of a remembered notification; false if none is left.
+bool delivery_minimal_resolve(struct notify_message *m);
+
 // ---- delivery_attempt.c ------------------------------------------------------------------------
 
 void delivery_attempt_start(struct delivery *d); // the plan must have been made

@@ -140,9 +140,10 @@ static enum episode_state state_after_resolution(const struct ledger_episode *e,
 {
     if (!policy->send_resolved)
         return EPISODE_CLOSED;
-    if (a->evidence == EVIDENCE_LOCAL ||
-        sub_saturated(now, a->changed_at) > policy->resolved_owed_max)
+    if (sub_saturated(now, a->changed_at) > policy->resolved_owed_max)
         return EPISODE_SUPPRESSED;
+    if (a->evidence == EVIDENCE_LOCAL)
+        return EPISODE_OPEN;
     if (a->mute == MUTE_NONE || policy->send_resolved_when_muted)
         return EPISODE_RESOLVING;
     bool is_postponed = e->state == EPISODE_RESOLVING && a->mute != MUTE_SILENCED;
@@ -245,7 +246,11 @@ enum notify_role episode_role(const struct ledger_episode *e, const struct notif
     }
     bool is_unseen_episode =
         e->state == EPISODE_CLOSED && a->starts_at.t > e->starts_at && a->changed_at > e->at;
-    return e->state == EPISODE_UNSENT || is_unseen_episode ? ROLE_RESOLVED : ROLE_OMITTED;
+    if (e->state == EPISODE_UNSENT || is_unseen_episode)
+        return ROLE_RESOLVED;
+    bool is_resent = e->state == EPISODE_CLOSED && a->updated_at > e->at && !a->has_expired &&
+                     a->evidence == EVIDENCE_OBSERVED && !a->only_for;
+    return is_resent && policy->lists_resent ? ROLE_RESENT : ROLE_OMITTED;
 }
 
 // ---- this peer's requests -----------------------------------------------------------------------
@@ -321,6 +326,10 @@ void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, t
         if (episode_owes_firing(e))
             e->may_be_open = false;
         else
+            resolved_delivered(e, a, planned_at);
+        return;
+    case ROLE_RESENT:
+        if (e->state == EPISODE_SENT && e->at > planned_at && !a->is_cut)
             resolved_delivered(e, a, planned_at);
         return;
     case ROLE_MUTED:

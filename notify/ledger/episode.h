@@ -29,6 +29,7 @@
 // E9   NONE         resolved                                          UNSENT
 // E10  shown        resolved, and send_resolved is off                CLOSED
 // E11  shown        resolved while muted, or too long ago             SUPPRESSED
+//                   expired in safe mode, beside peers                OPEN
 // E12  shown        resolved; only a silence cancels RESOLVING        RESOLVING
 //
 //      state        a request lists the alert                         result
@@ -88,6 +89,9 @@ struct ledger_episode {
 
 struct episode_policy {
     bool send_resolved, send_resolved_when_muted;
+    // A resent resolution is listed again, as upstream does. A receiver that names an incident by
+    // the listed alerts would otherwise open a new one, and never close the first.
+    bool lists_resent;
     dur_ns firing_owed_max, resolved_owed_max; // both count from the resolution
     // A resolved alert that was delivered as firing after this time is still listed as firing.
     time_ns late_firing_since;

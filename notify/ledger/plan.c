@@ -20,7 +20,8 @@ size_t plan_firing_count(const struct plan *plan)
 
 size_t plan_resolved_count(const struct plan *plan)
 {
-    return plan->counts[ROLE_NEW_RESOLVED] + plan->counts[ROLE_RESOLVED];
+    return plan->counts[ROLE_NEW_RESOLVED] + plan->counts[ROLE_RESOLVED] +
+           plan->counts[ROLE_RESENT];
 }
 
 // repeat_interval normally counts from the last request. If that request directly followed its
@@ -161,6 +162,7 @@ static struct episode_policy policy_of(const struct plan_input *in)
     return (struct episode_policy){
         .send_resolved = in->integration->send_resolved,
         .send_resolved_when_muted = in->integration->send_resolved_when_muted,
+        .lists_resent = integration_shape(in->integration).takes_parts,
         .firing_owed_max = opt->firing_owed_max,
         .resolved_owed_max = opt->retention,
         .sent_at = in->record->last.sent_at ?: TIME_MAX, // a renamed receiver has none
@@ -244,7 +246,7 @@ static size_t move_to_front(struct notify_alerts *alerts, size_t from, enum noti
 
 size_t plan_arrange(struct notify_alerts *alerts)
 {
-    size_t shown = move_to_front(alerts, 0, ROLE_RESOLVED);
+    size_t shown = move_to_front(alerts, 0, ROLE_RESENT);
     alerts->count = move_to_front(alerts, shown, ROLE_UNWANTED);
     alerts->muted = alerts->items + alerts->count;
     alerts->muted_count = move_to_front(alerts, alerts->count, ROLE_MUTED) - alerts->count;
@@ -295,7 +297,7 @@ str plan_idempotency_key(const struct ledger_record *r, const struct notify_aler
     size_t n = 0;
     for (size_t i = 0; i < count; i++) {
         const struct notify_alert *a = &alerts[i];
-        if (a->role != ROLE_RESOLVED)
+        if (a->role < ROLE_RESOLVED)
             facts[n++] = (struct fact){a->hash, a->starts_at.t, a->is_resolved};
     }
     sort_by_hash(facts, n, sizeof(*facts));

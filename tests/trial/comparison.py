@@ -15,9 +15,6 @@ from incidents import Incidents, Page, end_of_clear_period
 from record import Finding, Record, Span, cover, overlap
 from timers import TRANSIT_SECONDS
 
-# An expected failure: a receiver's errors end between a whole notification and the minimal one, which opens its own incident.
-KNOWN_DEFECT = "left-open-by-minimal"
-
 
 class Figures(NamedTuple):
     counts: Counter[str]
@@ -131,8 +128,7 @@ def breaches_at(tocsin: Incidents, upstream: Incidents) -> Iterator[Finding]:
     for destination, incident, resolved_at in tocsin.left_open():
         if has_closed(upstream, destination, incident.subject, resolved_at):
             alerts = tuple(sorted({episode.subject for episode in tocsin.members(incident.subject)}))
-            kind = KNOWN_DEFECT if incident in tocsin.receivers[destination].unclosable else "left-open"
-            yield Finding(kind, now, "has resolved, and only upstream closed the incident", destination, alerts)
+            yield Finding("left-open", now, "has resolved, and only upstream closed the incident", destination, alerts)
 
 
 def breaches(tocsin: History, upstream: History) -> Iterator[Finding]:

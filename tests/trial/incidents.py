@@ -51,8 +51,7 @@ class Incidents(Truth):
     def mistakes(self) -> set[tuple]:
         """What a later notification can still correct, as values that are the same at a later moment."""
         return {*self.missing_pages(), *self.without_incident(),
-                *((destination, incident.subject, incident.start) for destination, incident, _ in self.left_open()
-                  if incident not in self.receivers[destination].unclosable)}
+                *((destination, incident.subject, incident.start) for destination, incident, _ in self.left_open())}
 
     # ---- the truth -----------------------------------------------------------------------------
 

@@ -58,7 +58,6 @@ class Receiver:
     def __init__(self) -> None:
         self.incidents: list[Span] = []
         self.open: dict[Hashable, Span] = {}
-        self.unclosable: list[Span] = []  # incidents that no whole notification of their group matches
 
     def recipient(self, receiver_name: str) -> str:
         return ""
@@ -105,10 +104,7 @@ class BySummary(Tracker):
     def accept(self, notification: Notification) -> None:
         title = notification.common_summary or ",".join(listed.alert.node for listed in notification.alerts)
         labels = notification.group_labels
-        count = len(self.incidents)
         self.update((labels, title), labels, notification.status == "firing", notification.at)
-        if notification.is_minimal and not notification.common_summary:
-            self.unclosable += self.incidents[count:]
 
 
 class ByAlert(Tracker):

@@ -52,10 +52,6 @@ class Notification:
         return frozenset(name for name, _ in self.group_labels)
 
     @property
-    def is_minimal(self) -> bool:
-        return self.truncated > 0 and len(self.alerts) <= 2
-
-    @property
     def firing(self) -> list[Alert]:
         return [listed.alert for listed in self.alerts if listed.status == "firing"]
 

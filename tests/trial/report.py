@@ -8,7 +8,7 @@ from datetime import datetime, timezone
 from typing import NamedTuple
 
 from checker import Checker
-from comparison import KNOWN_DEFECT, Figures, History, breaches
+from comparison import Figures, History, breaches
 from plan import Plan
 from record import Finding, Record
 
@@ -61,8 +61,6 @@ def judge(seed: int, plan: Plan, tocsin: Record, upstream: Record, seconds: floa
         skips.append(f"SKIPPED: seed {seed} is only checked for crashes, since the machine stalled for too long")
     if upstream.failures:
         skips.append(f"SKIPPED: seed {seed} is only partly compared, since upstream failed: {upstream.failures[0][1]}")
-    expected = [f"EXPECTED FAILURE: {finding}" for finding in findings if finding.kind == KNOWN_DEFECT]
-    findings = [finding for finding in findings if finding.kind != KNOWN_DEFECT]
     figures = [Figures(Counter(), []) for _ in SIDES] if skips else [first.figures(second), second.figures(first)]
     for side, record in zip(figures, (tocsin, upstream)):
         side.counts["crashed"] = len({name for _, text in record.failures for name in CRASH.findall(text)})
@@ -70,7 +68,7 @@ def judge(seed: int, plan: Plan, tocsin: Record, upstream: Record, seconds: floa
                 f"{', '.join(map(str, plan.rounds))}; {len(tocsin.episodes)} episodes, "
                 f"{sum(n.is_accepted for n in tocsin.notifications)} notifications, {len(tocsin.stalls)} stalls")
     details = describe(findings, tocsin, upstream) if findings else []
-    return Result({finding.kind for finding in findings}, figures, [headline, *skips, *expected, *details])
+    return Result({finding.kind for finding in findings}, figures, [headline, *skips, *details])
 
 
 def summary(results: list[Result]) -> str:

@@ -45,12 +45,14 @@ class Comparison(unittest.TestCase):
         destinations = len(routes.TRACKING) + len(("chat", "mail"))
         self.expect_counts("lost", destinations, destinations - 1)
 
-    def test_the_incident_of_a_minimal_notification_is_a_finding_of_its_own(self):
+    def test_the_incident_of_a_minimal_notification_must_close_too(self):
         self.fire(A, B, end=21)
         self.by_tocsin(2, "by-summary", [A], truncated=1)
         self.by_both(4, "by-summary", [A, B])
         self.by_both(22, "by-summary", [], [A, B])
-        self.expect("left-open-by-minimal")
+        self.expect("left-open")
+        self.by_tocsin(22, "by-summary", [], [A], truncated=1)
+        self.expect()
 
     def test_a_late_page_is_only_counted(self):
         self.fire(A)

@@ -57,12 +57,15 @@ static const struct {
     {"E10", "SENT s10 t20", "resolved s10 t90 unwanted", "CLOSED s10 t90 UNWANTED"},
     {"E11", "SENT s10 t20", "resolved s10 t90 silenced", "SUPPRESSED s10 t90 MUTED"},
     {"E11: too old", "RESOLVING s5 t10", "resolved s5 t10", "SUPPRESSED s5 t10 OMITTED given-up"},
-    {"E11: safe mode", "SENT s10 t20", "resolved s10 t90 local", "SUPPRESSED s10 t90 OMITTED"},
+    {"E11: safe mode", "SENT s10 t20", "resolved s10 t90 local", "OPEN s10 t90 OMITTED"},
     {"E12", "SENT s10 t20", "resolved s10 t90", "RESOLVING s10 t90 NEW_RESOLVED"},
     {"E12: postponed", "RESOLVING s10 t90", "resolved s10 t90 inhibited",
      "RESOLVING s10 t90 MUTED"},
     {"E12: just delivered late", "RESOLVING s10 t98", "resolved s10 t90",
      "RESOLVING s10 t98 FIRING"},
+    {"E12: resent", "CLOSED s10 t30", "resolved s10 t20 u90 webhook", "CLOSED s10 t30 RESENT"},
+    {"E12: resent, to people", "CLOSED s10 t30", "resolved s10 t20 u90", "CLOSED s10 t30 OMITTED"},
+    {"E12: not resent", "CLOSED s10 t30", "resolved s10 t20 u20 webhook", "CLOSED s10 t30 OMITTED"},
     {"E13", "OWED s10 t20", "delivered NEW_FIRING s10", "SENT s10 t50"},
     {"E13: resolved meanwhile", "OWED_RESOLVED s10 t20", "delivered LATE_FIRING s10",
      "RESOLVING s10 t50"},
@@ -76,6 +79,9 @@ static const struct {
     {"E15: a peer sent firing", "SENT s55 t60", "delivered NEW_RESOLVED s10",
      "OPEN s55 t60 relisted"},
     {"E15: a mention", "UNSENT s10 t40", "delivered RESOLVED s10", "CLOSED s10 t50 unlisted"},
+    {"E15: resent", "CLOSED s10 t30", "delivered RESENT s10", "CLOSED s10 t30"},
+    {"E15: resent, and a peer sent firing", "SENT s55 t60", "delivered RESENT s10",
+     "OPEN s55 t60 relisted"},
     {"E16", "SENT s10 t20", "delivered MUTED s10", "OPEN s10 t50 relisted"},
     {"E16: overdue", "SENT s10 t20", "delivered OMITTED s10 overdue", "OPEN s10 t50 relisted"},
     {"E16: for another reason", "SENT s10 t20", "delivered OMITTED s10", "SENT s10 t20"},
@@ -110,9 +116,9 @@ static const struct {
 static const char *const STATES[] = {"NONE",      "OWED",       "OWED_RESOLVED", "SENT",  "OPEN",
                                      "RESOLVING", "SUPPRESSED", "CLOSED",        "UNSENT"};
 static const char *const ORIGINS[] = {"", "new", "same", "relisted"};
-static const char *const ROLES[] = {"NEW_FIRING", "LATE_FIRING", "NEW_RESOLVED",
-                                    "FIRING",     "RESOLVED",    "UNWANTED",
-                                    "MUTED",      "DEFERRED",    "OMITTED"};
+static const char *const ROLES[] = {"NEW_FIRING", "LATE_FIRING", "NEW_RESOLVED", "FIRING",
+                                    "RESOLVED",   "RESENT",      "UNWANTED",     "MUTED",
+                                    "DEFERRED",   "OMITTED"};
 
 static bool has_word(const char *text, const char *wanted)
 {
@@ -189,6 +195,7 @@ static void put_episode(struct buf *out, const struct ledger_episode *e)
 static void play(struct ledger_episode e, const char *input, struct buf *out)
 {
     const struct episode_policy policy = {.send_resolved = !has_word(input, "unwanted"),
+                                          .lists_resent = has_word(input, "webhook"),
                                           .firing_owed_max = DUR_SECONDS(60),
                                           .resolved_owed_max = DUR_SECONDS(80),
                                           .late_firing_since = DUR_SECONDS(95),

@@ -1,0 +1,48 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A receiver that names an incident by the listed alerts, as GoAlert does, is left with none open."""
+
+import unittest
+
+from harness import holds, rfc3339, wait_for
+from on_call import FLAGS, OnCall, hosts
+
+
+class Titles(OnCall):
+    def config(self):
+        return super().config(repeat="1h", escalate_after="1h")
+
+    def incidents(self):
+        return {m.body["commonAnnotations"].get("summary", ",".join(hosts(m))): m.status for m in self.sink.find()}
+
+    def expect(self, incidents):
+        wait_for(f"the incidents {incidents}", lambda: self.incidents() == incidents)
+
+    def test_another_peer_closes_the_incident_of_a_minimal_notification(self):
+        self.sink.answers["/hook/team"] = lambda m: 200 if self.sink.messages or len(hosts(m)) == 1 else 400
+        first = self.cluster("a")[0]
+        self.fire(first, "a", "b", "c")
+        self.expect({"a": "firing", "a,b,c": "firing"})
+        second = self.world.alertmanager("b", self.config(), [first], flags=FLAGS).start()
+        self.settle([first, second])
+        wait_for("the replicas", lambda: len(second.alerts()) == 3)
+        first.stop()
+        self.resolve(second, "a", "b", "c")
+        self.expect({"a": "resolved", "a,b,c": "resolved"})
+        self.assertEqual(len(self.sink.find()), 4)
+
+    def test_a_resent_resolution_is_listed_again_and_causes_no_notification(self):
+        am = self.single()
+        self.fire(am, "a", "b")
+        self.sink.wait(1)
+        resolution = {**self.firing["a"], "endsAt": rfc3339()}
+        am.post_alerts([resolution])
+        self.sink.wait(2)
+        am.post_alerts([resolution])
+        holds("no notification for the resend", lambda: len(self.sink.find()) == 2, 1.5)
+        am.post_alerts([resolution, {**self.firing["b"], "endsAt": rfc3339()}])
+        self.expect({"a,b": "resolved"})
+        self.assertEqual(len(self.sink.find()), 3)
+
+
+if __name__ == "__main__":
+    unittest.main()
