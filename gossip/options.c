@@ -108,7 +108,7 @@ bool options_bind(struct cluster *c, str *ret_host, struct addr *ret, struct err
 {
     uint16_t port;
     if (!hostport_split(c->options.bind_addr, ret_host, &port, err)) {
-        if (!str_contains(err_str(err), S(": invalid port")))
+        if (err->detail != ERR_DETAIL_PORT)
             err_wrap(err, "invalid listen address");
         return false;
     }
@@ -132,7 +132,7 @@ bool options_advertise(const struct cluster *c, struct addr *ret, struct err *er
     if (c->options.advertise_addr.n == 0)
         return true;
     if (!hostport_split(c->options.advertise_addr, &host, &port, err)) {
-        if (!str_contains(err_str(err), S(": invalid port")))
+        if (err->detail != ERR_DETAIL_PORT)
             err_wrap(err, "invalid advertise address");
         return false;
     }

@@ -235,7 +235,7 @@ static bool parse_duration(str text, dur_ns *ret, struct err *err)
     struct err why = ERR_INIT;
     if (dur_parse_prometheus(text, ret, &why))
         return *ret != 0 || err_set(err, ERR_INVALID, "silence duration must be greater than 0");
-    if (str_starts(err_str(&why), S("unknown unit ")))
+    if (why.detail == ERR_DETAIL_UNIT)
         return err_set(err, ERR_SYNTAX, "not a valid duration string: \"%.*s\"", STR(text));
     return err_set(err, why.code, "%.*s", STR(err_str(&why)));
 }

@@ -279,7 +279,7 @@ void model_word_error(struct err *err)
 {
     struct err why = *err;
     size_t offset = str_find_str(err_str(&why), S(" at byte "));
-    if (str_eq(err_str(&why), S("unexpected end of JSON input")))
+    if (why.detail == ERR_DETAIL_TRUNCATED)
         err_set(err, ERR_SYNTAX, "unexpected EOF");
     else if (offset != STR_NONE)
         err_set(err, ERR_SYNTAX, "%.*s", STR(str_slice(err_str(&why), 0, offset)));

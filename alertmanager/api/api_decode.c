@@ -70,7 +70,7 @@ static const json *parse_body(str body, const struct decoder *d)
     if (v)
         return v;
     str why = err_str(&err), before, after;
-    if (str_starts(why, S("unexpected end")))
+    if (err.detail == ERR_DETAIL_TRUNCATED)
         why = S("unexpected EOF");
     if (str_cut_last(why, ' ', &before, &after) && str_ends(before, S(" at byte")))
         why = str_slice(before, 0, before.n - S(" at byte").n);

@@ -25,7 +25,7 @@ void text_checker_done(struct text_checker *c)
 
 static enum text_verdict judge(const struct err *why)
 {
-    bool is_refused = str_contains(err_str(why), S(": error calling "));
+    bool is_refused = why->detail == ERR_DETAIL_FUNCTION;
     return why->code == ERR_LIMIT || is_refused ? TEXT_MAY_FAIL : TEXT_FAILS;
 }
 

@@ -23,6 +23,7 @@ bool err_set(struct err *err, enum err_code code, const char *fmt, ...)
     va_list args;
     va_start(args, fmt);
     err->code = code;
+    err->detail = ERR_DETAIL_NONE;
     err_finish(err, message_vprint(err->text, sizeof(err->text), fmt, args));
     va_end(args);
     return false;

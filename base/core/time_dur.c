@@ -208,9 +208,11 @@ bool dur_parse_prometheus(str s, dur_ns *ret, struct err *err)
             return err_set(err, ERR_SYNTAX, "not a valid duration string: \"%.*s\"", STR(whole));
         str name = str_slice(s, digits, end);
         const struct unit *unit = unit_find(name, PROMETHEUS_UNITS, ARRAY_LEN(PROMETHEUS_UNITS));
-        if (!unit)
-            return err_set(err, ERR_SYNTAX, "unknown unit \"%.*s\" in duration \"%.*s\"", STR(name),
-                           STR(whole));
+        if (!unit) {
+            err_set(err, ERR_SYNTAX, "unknown unit \"%.*s\" in duration \"%.*s\"", STR(name),
+                    STR(whole));
+            return err_refine(err, ERR_DETAIL_UNIT);
+        }
         if (previous && unit <= previous)
             return err_set(err, ERR_SYNTAX, "not a valid duration string: \"%.*s\"", STR(whole));
         uint64_t number;

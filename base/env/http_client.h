@@ -107,10 +107,6 @@ struct http_response {
 // not send in pieces.
 str http_request_body(const struct http_request *r, void *owner, struct arena *mem);
 
-// Returns true if the connection ended during the request, because the server closed it or its host
-// stopped responding. An immediate retry is then worthwhile.
-bool http_was_cut_off(const struct err *why);
-
 // Starts a request. At most 64 requests of one requester to one origin (scheme, host, port) are in
 // flight at once, and 4,096 in total, of which a quarter is reserved for requesters with none in
 // flight. The limits shrink when the memory budget is short. Paced requests obey only the total.

@@ -48,12 +48,16 @@ bool hostport_split(str text, str *ret_host, uint16_t *ret_port, struct err *err
     uint64_t port;
     if (!hostport_cut(text, &host, &port_text, err))
         return false;
-    if (!str_to_u64(port_text, &port))
-        return err_set(err, ERR_INVALID,
-                       "address %.*s: invalid port: strconv.Atoi: parsing \"%.*s\": invalid syntax",
-                       STR(text), STR(port_text));
-    if (port > UINT16_MAX)
-        return split_failed(text, "invalid port: out of range", err);
+    if (!str_to_u64(port_text, &port)) {
+        err_set(err, ERR_INVALID,
+                "address %.*s: invalid port: strconv.Atoi: parsing \"%.*s\": invalid syntax",
+                STR(text), STR(port_text));
+        return err_refine(err, ERR_DETAIL_PORT);
+    }
+    if (port > UINT16_MAX) {
+        split_failed(text, "invalid port: out of range", err);
+        return err_refine(err, ERR_DETAIL_PORT);
+    }
     *ret_host = host;
     *ret_port = (uint16_t)port;
     return true;

@@ -5,7 +5,7 @@
 
 // Splits "host:port" as Go's net.SplitHostPort does, removes the brackets around an IPv6 address,
 // and parses the port. Errors (ERR_INVALID): "address x: missing port in address", "address x: too
-// many colons in address", "address x: invalid port: …".
+// many colons in address", "address x: invalid port: …" (with ERR_DETAIL_PORT).
 bool hostport_split(str text, str *ret_host, uint16_t *ret_port, struct err *err);
 
 // Finds the first private address, or with `is_public` the first public one, among the interfaces

@@ -47,7 +47,7 @@ static bool host_parse(struct peer_host *h, struct err *err)
     struct addr literal;
     if (!hostport_split(h->text, &h->host, &h->port, err)) {
         h->is_literal = h->is_looked_up = true;
-        if (!str_contains(err_str(err), S(": invalid port")))
+        if (err->detail != ERR_DETAIL_PORT)
             return err_wrap(err, "split host/port for peer %.*s", STR(h->text));
         // An invalid port is treated like a name that does not resolve.
         join_failed(h->cluster, "resolve", h->text, err);

@@ -72,7 +72,7 @@ static void on_response(void *owner, const struct query_outcome *outcome, const 
     struct group *g = r->group;
     const struct log *log = &g->shared->env->log;
     r->query = NULL;
-    if (!outcome->result && query_was_rejected(err) && !r->has_changed_dialect) {
+    if (!outcome->result && err->detail == ERR_DETAIL_QUERY && !r->has_changed_dialect) {
         g->restore_dialect =
             g->restore_dialect == RESTORE_PROMQL ? RESTORE_METRICSQL : RESTORE_PROMQL;
         r->has_changed_dialect = true;

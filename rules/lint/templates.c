@@ -194,7 +194,7 @@ static void check_execution(const struct subject *s, enum lint_field field,
 {
     struct err err = ERR_INIT;
     if (rule_template_try(s->templates, text->value, s->mem, &err) || err.code == ERR_LIMIT ||
-        str_contains(err_str(&err), S(": error calling ")))
+        err.detail == ERR_DETAIL_FUNCTION)
         return;
     str why = err_str(&err);
     size_t at = str_find_str(why, S("at <"));

@@ -67,15 +67,8 @@ struct query_outcome {
 struct query;
 // The outcome is borrowed until the callback returns. The text of `err` does not include the
 // expression. ERR_BUDGET means that the datasource responded, but there is no memory for the
-// result.
+// result. A rejected expression has ERR_DETAIL_QUERY.
 typedef void query_done_fn(void *owner, const struct query_outcome *outcome, const struct err *err);
-
-// Returns whether the server rejected the expression, so that a retry would be useless.
-static inline bool query_was_rejected(const struct err *err)
-{
-    return str_starts(err_str(err), S("unexpected response code 422 ")) ||
-           str_starts(err_str(err), S("unexpected response code 400 "));
-}
 
 struct datasource {
     void *owner;

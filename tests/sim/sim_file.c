@@ -88,6 +88,7 @@ static size_t bytes_writable(struct sim_node *n, str path, size_t bytes, struct 
     }
     if (d->opt.bytes_max && d->bytes + bytes > d->opt.bytes_max) {
         err_set(err, ERR_IO, "write %.*s: no space left on device", STR(path));
+        err_refine(err, ERR_DETAIL_DISK_FULL);
         return d->opt.bytes_max > d->bytes ? d->opt.bytes_max - d->bytes : 0;
     }
     return bytes;

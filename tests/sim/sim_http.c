@@ -137,13 +137,14 @@ static void on_data(void *owner, str data)
 
 static void on_close(void *owner, const struct err *why)
 {
+    static const struct err END = {ERR_NETWORK, ERR_DETAIL_CUT_OFF, 3, "EOF"};
     struct http_call *call = owner;
     call->stream = NULL;
     bool was_open = call->request == NULL;
     if (!was_open && ++call->address_index < call->address_count)
         call_connect(call);
     else if (why->code == ERR_NONE)
-        call_fail(call, ERR_NETWORK, "EOF");
+        call_finish(call, NULL, &END);
     else
         call_finish(call, NULL, why);
 }

@@ -40,6 +40,10 @@ static void explain(const struct stream *s, struct err *err)
     err_set(err, s->why == ETIMEDOUT ? ERR_TIMEOUT : ERR_NETWORK, "%s tcp %.*s: %s: %s",
             s->was_open ? "read" : "dial", STR(buf_str(&ends)), s->was_open ? "read" : "connect",
             error_text(s->why));
+    if (s->why == ECONNRESET || s->why == ETIMEDOUT)
+        err_refine(err, ERR_DETAIL_CUT_OFF);
+    if (s->why == EPROTO)
+        err_refine(err, ERR_DETAIL_TLS);
 }
 
 // The stream is gone: the handle ends with this callback.

@@ -287,6 +287,7 @@ static void op_to_disk(struct fake_env *f, struct op *op, struct err *err)
             buf_put(b, str_slice(buf_str(&op->bytes), 0, op->bytes.n / 2));
         }
         err_set(err, ERR_IO, "no space left on device");
+        err_refine(err, ERR_DETAIL_DISK_FULL);
         return;
     }
     if (op->kind == OP_APPEND) {

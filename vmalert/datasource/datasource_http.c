@@ -264,7 +264,7 @@ static void on_response(void *owner, const struct http_response *response, const
         take_response(q);
         return;
     }
-    if (!response && !q->is_second_try && http_was_cut_off(why)) {
+    if (!response && !q->is_second_try && why->detail == ERR_DETAIL_CUT_OFF) {
         q->is_second_try = true;
         query_send(q);
         return;
@@ -276,6 +276,8 @@ static void on_response(void *owner, const struct http_response *response, const
         q->error_status = response->status;
         err_set(&err, ERR_INVALID, "unexpected response code %d for %.*s. Response body %.*s",
                 response->status, STR(buf_str(&url)), STR(response->body));
+        if (response->status == 400 || response->status == 422)
+            err_refine(&err, ERR_DETAIL_QUERY);
     } else {
         err = *why;
         err_wrap(&err, "error getting response from %.*s: %s%s \"%.*s\"", STR(buf_str(&url)),

@@ -205,13 +205,13 @@ static void query_failed(struct piece *p, const struct err *why)
     struct replay *r = p->run->replay;
     struct env *env = r->shared->env;
     struct err err = *why;
-    if (query_was_rejected(why) && r->opt->continues_with_errors) {
+    if (why->detail == ERR_DETAIL_QUERY && r->opt->continues_with_errors) {
         log_printf(&env->log, LOG_ERROR, LOG_WHERE, "rule \"%.*s\": %.*s", STR(rule_name(p->run)),
                    STR(err_str(why)));
         piece_done(p);
         return;
     }
-    if (query_was_rejected(why)) {
+    if (why->detail == ERR_DETAIL_QUERY) {
         fail(p->run, &err);
         return;
     }

@@ -103,10 +103,11 @@ static bool fail_like_server(str expr, time_ns ts, struct arena *mem, struct err
                (long long)(ts / DUR_SECONDS(1)));
     struct buf quoted = {.mem = mem};
     buf_put_json_str(&quoted, JSON_ESCAPE_VM, buf_str(&message));
-    return err_set(err, ERR_INVALID,
-                   "unexpected response code 422 for %.*s. Response body "
-                   "{\"status\":\"error\",\"errorType\":\"422\",\"error\":%.*s}",
-                   STR(buf_str(&url)), STR(buf_str(&quoted)));
+    err_set(err, ERR_INVALID,
+            "unexpected response code 422 for %.*s. Response body "
+            "{\"status\":\"error\",\"errorType\":\"422\",\"error\":%.*s}",
+            STR(buf_str(&url)), STR(buf_str(&quoted)));
+    return err_refine(err, ERR_DETAIL_QUERY);
 }
 
 static void take_result(const struct mql_result *r, int64_t ts_ms, struct arena *mem,

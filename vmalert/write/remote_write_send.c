@@ -303,7 +303,7 @@ static void on_response(void *owner, const struct http_response *response, const
         on_accepted(s);
     } else if (response) {
         on_error_status(s, response);
-    } else if (!s->part.is_resent && http_was_cut_off(why)) {
+    } else if (!s->part.is_resent && why->detail == ERR_DETAIL_CUT_OFF) {
         s->part.is_resent = true;
         send_request(s);
     } else {

@@ -25,6 +25,12 @@ static void put_ends(struct buf *b, const struct http_call *call)
     buf_put_c(b, '\0');
 }
 
+static void explain_as(struct http_call *call, enum err_detail detail, const char *text)
+{
+    err_set(&call->err, ERR_NETWORK, "%s", text);
+    err_refine(&call->err, detail);
+}
+
 static void explain_broken(struct http_call *call, const char *operation, int fallback)
 {
     long errnum = 0;
@@ -64,9 +70,9 @@ static void explain_handshake(struct http_call *call)
     if (str_contains(text, S("reset by peer")))
         explain_broken(call, "read", ECONNRESET);
     else if (str_contains(text, S("SSL_ERROR_SYSCALL")) || str_contains(text, S("unexpected eof")))
-        err_set(&call->err, ERR_NETWORK, "EOF");
+        explain_as(call, ERR_DETAIL_CUT_OFF, "EOF");
     else
-        err_set(&call->err, ERR_NETWORK, "tls: handshake failure");
+        explain_as(call, ERR_DETAIL_TLS, "tls: handshake failure");
 }
 
 static void explain_result(struct http_call *call)
@@ -85,11 +91,11 @@ static void explain_result(struct http_call *call)
                 addr_text(call->dial.addrs, peer));
         return;
     case CURLE_GOT_NOTHING:
-        err_set(&call->err, ERR_NETWORK, "EOF");
+        explain_as(call, ERR_DETAIL_CUT_OFF, "EOF");
         return;
     case CURLE_OK: // the connection ended within the headers
     case CURLE_PARTIAL_FILE:
-        err_set(&call->err, ERR_NETWORK, "unexpected EOF");
+        explain_as(call, ERR_DETAIL_CUT_OFF, "unexpected EOF");
         return;
     case CURLE_SEND_ERROR:
         explain_broken(call, "write", EPIPE);
@@ -101,6 +107,7 @@ static void explain_result(struct http_call *call)
     case CURLE_SSL_CACERT_BADFILE:
     case CURLE_SSL_CERTPROBLEM:
         http_tls_explain(call);
+        err_refine(&call->err, ERR_DETAIL_TLS);
         return;
     case CURLE_SSL_CONNECT_ERROR:
         explain_handshake(call);
@@ -123,8 +130,12 @@ void http_transfer_explain(struct http_call *call)
 {
     if (call->err.code != ERR_NONE)
         return; // a callback has set the error
-    if (explain_proxy(call) || http_tls_explain_alert(call))
+    if (explain_proxy(call))
         return;
+    if (http_tls_explain_alert(call)) {
+        err_refine(&call->err, ERR_DETAIL_TLS);
+        return;
+    }
     explain_result(call);
     bool is_dial = call->transfer.result == CURLE_COULDNT_CONNECT ||
                    call->transfer.result == CURLE_OPERATION_TIMEDOUT;

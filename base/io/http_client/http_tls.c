@@ -118,7 +118,7 @@ static int on_chain(X509_STORE_CTX *verification, void *context)
         assert(policy.name.n || does_curl_check_names(call));
         if (!tls_policy_check(&policy, X509_STORE_CTX_get0_untrusted(verification), &call->err)) {
             call->err.code = ERR_NETWORK;
-            return false;
+            return err_refine(&call->err, ERR_DETAIL_TLS);
         }
         X509_STORE_add_cert(accepted, leaf);
     }

@@ -28,7 +28,12 @@ bool err_os(struct err *err, enum err_code code, int errnum, const char *fmt, ..
     va_start(args, fmt);
     vsnprintf(operation, sizeof(operation), fmt, args);
     va_end(args);
-    return err_set(err, code, "%s: %s", operation, os_text(errnum, words));
+    err_set(err, code, "%s: %s", operation, os_text(errnum, words));
+    if (errnum == ENOSPC || errnum == EDQUOT)
+        err_refine(err, ERR_DETAIL_DISK_FULL);
+    if (errnum == EPIPE || errnum == ECONNRESET || errnum == ETIMEDOUT)
+        err_refine(err, ERR_DETAIL_CUT_OFF);
+    return false;
 }
 
 socklen_t addr_to_os(const struct addr *a, struct sockaddr_storage *ret)

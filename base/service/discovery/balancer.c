@@ -216,17 +216,12 @@ static void request_send_to_next(struct balanced_request *r)
     request_send(r);
 }
 
-static bool is_handshake_error(const struct err *why)
-{
-    return str_contains(err_str(why), S("tls: "));
-}
-
 static void on_failure(struct balanced_request *r, const struct err *why)
 {
     const struct balancer *b = r->balancer;
     mono_ns now = env_mono(b->env);
     bool may_retry = !r->has_given_piece && now < r->deadline;
-    if (may_retry && b->conf_by_name && !r->has_tried_both_names && is_handshake_error(why)) {
+    if (may_retry && b->conf_by_name && !r->has_tried_both_names && why->detail == ERR_DETAIL_TLS) {
         r->has_tried_both_names = true;
         r->is_verified_by_name = !r->is_verified_by_name;
         request_send(r);

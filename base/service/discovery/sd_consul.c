@@ -266,7 +266,7 @@ static void on_response(void *owner, const struct http_response *response, const
         return;
     }
     p->has_responded = true;
-    poll_again(p, !response && http_was_cut_off(why));
+    poll_again(p, !response && why->detail == ERR_DETAIL_CUT_OFF);
     if (is_ready(&sd->base) && (changed || !was_ready))
         sd->base.on_round(sd->base.owner);
 }

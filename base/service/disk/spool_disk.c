@@ -123,12 +123,6 @@ static void load_file(struct spool *s, struct segment *g)
 
 // ---- writing -----------------------------------------------------------------------------------
 
-static bool is_disk_full(const struct err *err)
-{
-    return str_ends(err_str(err), S("no space left on device")) ||
-           str_ends(err_str(err), S("quota exceeded"));
-}
-
 static bool can_make_room(const struct spool *s)
 {
     const struct segment *g = spool_first(s);
@@ -148,7 +142,7 @@ static void on_written(void *owner, const struct err *err)
         s->written_row = s->writing_row;
         spool_unload_if_idle(s, g);
         end_failing(s);
-    } else if (is_disk_full(err) && can_make_room(s)) {
+    } else if (err->detail == ERR_DETAIL_DISK_FULL && can_make_room(s)) {
         close_file(s);
         spool_drop_first(s, "the disk is full; the oldest go");
     } else {

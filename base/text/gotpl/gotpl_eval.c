@@ -255,15 +255,18 @@ static bool eval_call(struct tpl_exec *e, const struct node *at, const struct ex
             callee = tpl_unwrapped(v);
     }
     e->node = at;
-    if (!callee.type)
-        return exec_fail(e, ERR_INVALID, "error calling call: call of nil");
+    if (!callee.type) {
+        exec_fail(e, ERR_INVALID, "error calling call: call of nil");
+        return err_refine(e->err, ERR_DETAIL_FUNCTION);
+    }
     str type = static_type_name(e, &callee);
     str name = args->count ? node_text(e, args->nodes[0])
                            : arena_printf(e->mem, "<%.*s Value>", STR(type));
     if (!args->count && callee.type->kind == TPL_KIND_STRING)
         name = callee.s;
-    return exec_fail(e, ERR_INVALID, "error calling call: non-function %.*s of type %.*s",
-                     STR(name), STR(type));
+    exec_fail(e, ERR_INVALID, "error calling call: non-function %.*s of type %.*s", STR(name),
+              STR(type));
+    return err_refine(e->err, ERR_DETAIL_FUNCTION);
 }
 
 static bool check_arity(struct tpl_exec *e, const struct tpl_func *func, size_t fixed,
@@ -311,14 +314,14 @@ static __attribute__((noinline)) bool invoke(struct tpl_exec *e, const struct tp
                             .exec = e,
                             .result_bytes_max = e->budget->output_bytes_max};
     UNZEROED struct err why; // not zeroed, because its text buffer is large
-    why.code = ERR_NONE;
-    why.n = 0;
+    err_clear(&why);
     *ret = tpl_nothing();
     if (func->call(&call, argv, count, ret, &why))
         return true;
     e->node = at;
-    return exec_fail(e, why.code == ERR_LIMIT ? ERR_LIMIT : ERR_INVALID, "error calling %.*s: %.*s",
-                     STR(func->name), STR(err_str(&why)));
+    exec_fail(e, why.code == ERR_LIMIT ? ERR_LIMIT : ERR_INVALID, "error calling %.*s: %.*s",
+              STR(func->name), STR(err_str(&why)));
+    return err_refine(e->err, ERR_DETAIL_FUNCTION);
 }
 
 #define ARGS_ON_STACK 6

@@ -16,8 +16,10 @@ struct walk {
 // Fails with Go's text ("invalid character 'x' looking for beginning of value") plus a byte offset.
 static bool walk_fail(const struct walk *w, const char *where)
 {
-    if (w->p == w->end)
-        return err_set(w->err, ERR_SYNTAX, "unexpected end of JSON input");
+    if (w->p == w->end) {
+        err_set(w->err, ERR_SYNTAX, "unexpected end of JSON input");
+        return err_refine(w->err, ERR_DETAIL_TRUNCATED);
+    }
     defer(buf_done) struct buf shown = {0};
     uint8_t c = (uint8_t)*w->p;
     if (c == '\'')

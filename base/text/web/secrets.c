@@ -434,6 +434,8 @@ void secret_mask_err(str secret, struct err *err)
 void secrets_mask_err(const struct secrets *s, struct err *err)
 {
     str masked = secrets_mask(s, err_str(err));
+    enum err_detail detail = err->detail;
     if (masked.p != err->text)
         err_set(err, err->code, "%.*s", STR(masked));
+    err_refine(err, detail);
 }

@@ -75,6 +75,7 @@ static void a_query_has_a_deadline_for_both_tries(void **state)
 
         w.fake.mono = DUR_SECONDS(15);
         err_set(&err, ERR_NETWORK, "read: connection timed out");
+        err_refine(&err, ERR_DETAIL_CUT_OFF);
         w.on_done(w.owner, NULL, &err);
         assert_int_equal(w.timeout, CASES[i].want - DUR_SECONDS(15));
         assert_int_equal(w.error.n, 0);
