@@ -126,6 +126,22 @@ static bool reports_outage(const struct inbox *in, const struct notification *n)
     return false;
 }
 
+// A minimal notification may open an incident of its own, which the same list of alerts closes
+// once.
+static bool closes_minimal(const struct inbox *in, const struct notification *n)
+{
+    bool is_open = false;
+    for (size_t i = 0; n && !n->is_firing && n->truncated_count > 0 && in->accepted[i] != n; i++) {
+        const struct notification *other = in->accepted[i];
+        bool is_same = other->truncated_count > 0;
+        for (size_t a = 0; a < in->truth->plan->alert_count; a++)
+            is_same &=
+                (other->alerts[a].status == NOT_LISTED) == (n->alerts[a].status == NOT_LISTED);
+        is_open = is_same ? other->is_firing : is_open;
+    }
+    return is_open;
+}
+
 static bool has_news(const struct inbox *in, const struct notification *previous,
                      const struct notification *n)
 {
@@ -202,7 +218,8 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
     is_repeat = is_repeat || is_reminder(in, previous, n);
     bool has_same_key = previous && str_eq(n->idempotency_key, previous->idempotency_key);
     const char *excuse = excuse_is_log_misdated(in, n) ? "a wrong clock" : excuse_find(in, n);
-    bool is_news = has_news(in, previous, n) || reports_outage(in, n);
+    bool is_news = has_news(in, previous, n) || reports_outage(in, n) || closes_minimal(in, n) ||
+                   (n->truncated_count == 0 && closes_minimal(in, previous));
     if (is_repeat && !is_news && !excuse && checker_is_all_acknowledged(in, n))
         checker_report(c, in, n->at, "acknowledged-repeat", "am-%zu repeats acknowledged alerts",
                        n->peer);
