@@ -13,7 +13,7 @@ import unittest
 
 import certificates
 from certificates import CLIENT, GOOD, HOST, OTHER, ROOT, SERVER, Case, TlsServer, key_file, leaf, pem_file, purposes
-from harness import World, alert, wait_for
+from harness import World, alert, under_load, wait_for
 from kafka_mock import Broker
 from mail_server import MailServer
 
@@ -142,6 +142,20 @@ class Certificates(unittest.TestCase):
             am.post_alerts([alert(name)])
             verdict = wait_for(name, lambda name=name: verdicts(am.log()).get(name), alive=[am])
             self.assertIn(ACCEPTED if name.startswith(("right", "insecure")) else "x509: ", verdict, name)
+        am.kill()
+
+    def test_an_untrusted_server_gets_no_client_certificate_and_no_request(self):
+        server = certificates.context([GOOD])
+        server.verify_mode = ssl.CERT_REQUIRED
+        server.load_verify_locations(pem_file(certificates.ROOT))
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        listener.settimeout(under_load(30))
+        tls = {"server_name": HOST, "ca_file": pem_file(OTHER), "cert_file": pem_file(GOOD), "key_file": key_file(GOOD.key)}
+        url = "https://127.0.0.1:%d" % listener.getsockname()[1]
+        am = self.start({"r": {"webhook_configs": [{"url": url, "http_config": {"tls_config": tls}}]}})
+        am.post_alerts([alert("r")])
+        with self.assertRaisesRegex(ssl.SSLError, "ALERT"), server.wrap_socket(listener.accept()[0], server_side=True) as peer:
+            self.fail(f"the server got {peer.getpeercert()['subject']} and {peer.recv(100)}")
         am.kill()
 
     def test_a_session_is_resumed_only_while_its_certificates_are_accepted(self):

@@ -87,7 +87,8 @@ set_tests_properties(fuzz_coverage PROPERTIES DEPENDS "${fuzz_tests}")
 tocsin_preset_test(tsan tsan COMMAND ${tools}/check_threads.sh)
 set_tests_properties(tsan PROPERTIES COST 500)
 
-# Both make builds of their own.
+# These make builds of their own.
+tocsin_preset_test(newest_libraries dev NIGHTLY COMMAND ${tools}/check_newest.sh)
 tocsin_preset_test(needed_conditions opt NIGHTLY
   COMMAND ${CMAKE_SOURCE_DIR}/tests/tools/needed_conditions.py)
 tocsin_preset_test(planted_faults opt NIGHTLY

@@ -79,6 +79,10 @@ static void explain_result(struct http_call *call)
 {
     char peer[ADDR_TEXT_BYTES];
     long errnum = 0;
+    // Newer versions of curl report an unusable client key as a bad argument.
+    if (call->transfer.result == CURLE_BAD_FUNCTION_ARGUMENT && call->conf &&
+        httpconf_is_given(&call->conf->tls.key))
+        call->transfer.result = CURLE_SSL_CERTPROBLEM;
     // Switching on an int: curl has a hundred codes, and the default is right for the rest.
     switch ((int)call->transfer.result) {
     case CURLE_COULDNT_CONNECT:

@@ -180,6 +180,9 @@ static CURLcode on_tls_context(UNUSED CURL *easy, void *context, void *owner)
         httpconf_is_given(&call->conf->tls.ca))
         return CURLE_SSL_CACERT_BADFILE;
     SSL_CTX_set_app_data(context, call);
+    // Newer versions of curl finish the handshake before they look at the verdict. That would show
+    // the client certificate to an untrusted server, and accept any certificate in a renegotiation.
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_cert_verify_callback(context, on_chain, context);
     X509_STORE *accepted = X509_STORE_new();
     return accepted && SSL_CTX_set0_verify_cert_store(context, accepted) ? CURLE_OK

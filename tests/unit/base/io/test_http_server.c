@@ -347,14 +347,13 @@ static void a_body_that_is_announced_too_long_is_refused_unread(void **state)
 static void ambiguous_requests_are_refused(void **state)
 {
     (void)state;
-    static const struct {
-        const char *headers, *answer;
-    } CASES[] = {
-        {"Host: x\r\nContent-Length: 3\r\nContent-Length: 4\r\n",
-         "multiple Content-Length headers"},
-        {"Host: x\r\nContent-Length: 3\r\nTransfer-Encoding: chunked\r\n", "400 Bad Request"},
-        {"Host: x\r\nHost: y\r\nContent-Length: 3\r\n", "too many Host headers"},
-        {"Host: x\r\nContent-Length: 3\r\nContent-Length: 3\r\n", "HTTP/1.1 200 OK\r\n"},
+    // Newer versions of libmicrohttpd refuse these themselves, in their own words. They also refuse
+    // the last, which RFC 9110 §8.6 leaves to the server.
+    static const char *const CASES[] = {
+        "Host: x\r\nContent-Length: 3\r\nContent-Length: 4\r\n",
+        "Host: x\r\nContent-Length: 3\r\nTransfer-Encoding: chunked\r\n",
+        "Host: x\r\nHost: y\r\nContent-Length: 3\r\n",
+        "Host: x\r\nContent-Length: 3\r\nContent-Length: 3\r\nConnection: close\r\n",
     };
     struct loop l;
     loop_init(&l);
@@ -363,17 +362,15 @@ static void ambiguous_requests_are_refused(void **state)
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
         defer(buf_done) struct buf request = {0};
         struct raw r;
-        buf_printf(&request, "POST /echo HTTP/1.1\r\n%s\r\none", CASES[i].headers);
+        buf_printf(&request, "POST /echo HTTP/1.1\r\n%s\r\none", CASES[i]);
         raw_open(&r, &w);
         raw_send(&r, buf_str(&request));
-        if (i + 1 < ARRAY_LEN(CASES))
-            loop_wait(&l, &r.closed, 1);
-        else
-            raw_wait(&r, 20);
-        assert_true(raw_has(&r, CASES[i].answer));
+        loop_wait(&l, &r.closed, 1);
+        bool is_accepted = i + 1 == ARRAY_LEN(CASES) && !raw_has(&r, "<html>");
+        assert_true(raw_has(&r, is_accepted ? "HTTP/1.1 200 OK" : "HTTP/1.1 400 Bad Request"));
+        assert_int_equal(w.handled, is_accepted);
         raw_done(&r);
     }
-    assert_int_equal(w.handled, 1);
     web_done(&w);
     loop_done(&l);
 }
