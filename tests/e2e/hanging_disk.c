@@ -2,6 +2,8 @@
 // A disk that hangs, for end-to-end tests: preloaded into a program (LD_PRELOAD), it lets no call
 // return that changes files below $HANGING_FOLDER while the file $HANGING_WHILE exists. A real one
 // does no less: once its journal waits for the disk, a file system lets writers wait as well.
+//
+// While the named pipe $HANGING_WHILE exists, it is opened in place of the file $HANGING_FILE.
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -37,6 +39,9 @@ int open(const char *path, int flags, ...)
     va_end(args);
     if ((flags & O_ACCMODE) != O_RDONLY)
         wait_for_disk(path);
+    const char *file = getenv("HANGING_FILE"), *pipe_path = getenv("HANGING_WHILE");
+    if (file && pipe_path && strcmp(path, file) == 0 && access(pipe_path, F_OK) == 0)
+        path = pipe_path;
     return REAL(open)(path, flags, mode);
 }
 

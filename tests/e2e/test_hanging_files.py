@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """A file or a log reader that hangs delays only what needs it. A named pipe stands for a file on a volume that hangs."""
 
+import http.client
 import json
 import os
 import pathlib
 import signal
+import time
 import unittest
 
 import certificates
@@ -12,6 +14,8 @@ from harness import World, alert, request, wait_for
 from state_files import OBEYING_PERMISSIONS
 from test_remote_write import Server
 
+ON_TIME_SECONDS = 10  # far less than the 30 s after which a reload gives up
+ZONE = "Asia/Tokyo"
 RULES = "groups: [{name: %s, interval: 200ms, rules: [{alert: A, expr: y}]}]"
 
 
@@ -27,6 +31,17 @@ class Files(unittest.TestCase):
     def await_reader(self, path):
         """Opening fails until the server reads. The pipe then stays open and empty, so that the read never ends."""
         self.addCleanup(os.close, wait_for("a reader", lambda: os.open(path, os.O_WRONLY | os.O_NONBLOCK)))
+
+    def divert_zone(self, server):
+        """Returns a path that, once it hangs, stands for the system's file of ZONE."""
+        path = os.path.join(self.world.folder, "zone")
+        server.argv = ["env", f"LD_PRELOAD={self.world.program('hanging_disk.so')}", "ASAN_OPTIONS=verify_asan_link_order=0",
+                       f"HANGING_FILE=/usr/share/zoneinfo/{ZONE}", f"HANGING_WHILE={path}", *server.argv]
+        return path
+
+    def tls_files(self):
+        key = pathlib.Path(certificates.key_file("leaf")).read_text()
+        return map(self.world.write, ("ca", "cert", "key"), (certificates.ROOT.pem, certificates.GOOD.pem, key))
 
     def directory(self, name):
         path = pathlib.Path(self.world.folder, name)
@@ -54,16 +69,16 @@ class Alertmanager(Files):
 
     def expect_page(self, am, name="New", **labels):
         am.post_alerts([alert(name, **labels)])
-        self.sink.wait(1, name=name, alive=[am])
+        wait_for("the page", lambda: self.sink.find(name=name), ON_TIME_SECONDS, alive=[am])
 
     def test_secrets_and_certificates_of_another_receiver(self):
         write, https = self.world.write, f"https://{self.sink.address}"
-        tls = {"cert_file": write("cert", certificates.GOOD.pem), "key_file": certificates.key_file("leaf")}
-        ca, token = write("ca", certificates.ROOT.pem), write("token", "t")
+        ca, cert, key = self.tls_files()
+        tls, token = {"cert_file": cert, "key_file": key}, write("token", "t")
         urls = [write(f"url{i}", self.sink.url("other")) for i in range(20)]
         clients = {"tls_config": tls}, {"tls_config": {"ca_file": ca}}, {"authorization": {"credentials_file": token}}
         am = self.server([*({"url_file": url} for url in urls), *({"url": https, "http_config": c} for c in clients)]).start()
-        paths = ca, token, tls["cert_file"], *urls
+        paths = ca, token, cert, *urls
         for path in paths:
             self.hang(path)
         am.post_alerts([alert("Stuck", team="other")])
@@ -101,6 +116,39 @@ class Alertmanager(Files):
                 am.stop()
                 os.unlink(path)
 
+    def test_many_requests_wait_for_few_reads_of_the_web_configuration(self):
+        text = "{}" + " " * 50000
+        began = time.monotonic()
+        am = self.server(flags=["--web.config.file=" + self.world.write("web.yml", text)]).start()
+        connection = http.client.HTTPConnection(am.address)
+        self.addCleanup(connection.close)
+        for _ in range(2000):
+            connection.request("GET", "/api/v2/alerts")
+            connection.getresponse().read()
+        reads = int(pathlib.Path(f"/proc/{am.pid}/io").read_text().split()[1]) / len(text)
+        self.assertLess(reads, 200 + 100 * (time.monotonic() - began))
+
+    def test_the_time_zone_of_a_template(self):
+        payload = {"at": '{{ (index .Alerts 0).StartsAt | tz (or .CommonLabels.zone "UTC") }}'}
+        am = self.server([{"url": self.sink.url("other"), "payload": payload}])
+        zone = self.divert_zone(am)
+        am.start()
+        self.hang(zone)
+        am.post_alerts([alert("Stuck", team="other", zone=ZONE)])
+        self.await_reader(zone)
+        self.expect_page(am)
+        am.stop()
+
+    def test_the_time_zone_of_a_reload(self):
+        am = self.server(time_intervals=[{"name": "local", "time_intervals": [{"location": ZONE}]}])
+        zone = self.divert_zone(am)
+        am.start()
+        self.hang(zone)
+        os.kill(am.pid, signal.SIGHUP)
+        self.await_reader(zone)
+        self.expect_page(am)
+        am.stop()
+
     def test_a_stalled_log_drops_and_counts_lines(self):
         unused = [{"name": "x" * 500 + str(i)} for i in range(500)]  # Each reload logs them.
         am = self.server(include=[self.world.write("unused.yml", json.dumps({"receivers": unused}))])
@@ -136,7 +184,7 @@ class Vmalert(Files):
 
     def expect_alerts(self, v):
         wanted = self.source.notifications + 3
-        wait_for("alerts", lambda: self.source.notifications > wanted, alive=[v])
+        wait_for("alerts", lambda: self.source.notifications > wanted, ON_TIME_SECONDS, alive=[v])
 
     def test_rules_templates_and_secrets(self):
         for name in ("v.rules.yml", "own.tmpl", "token"):
@@ -150,6 +198,32 @@ class Vmalert(Files):
                 self.expect_alerts(v)
                 v.stop()
                 os.unlink(path)
+
+    def test_the_certificates_of_another_notifier(self):
+        for index in range(3):
+            ca, cert, key = paths = list(self.tls_files())
+            with self.subTest(paths[index]):
+                v = self.server(f"-notifier.url=https://{self.sink.address}", f"-notifier.tlsCAFile=,{ca}",
+                                f"-notifier.tlsCertFile=,{cert}", f"-notifier.tlsKeyFile=,{key}")
+                self.expect_alerts(v.start())
+                self.hang(paths[index])
+                self.await_reader(paths[index])
+                self.expect_alerts(v)
+                v.stop()
+            os.unlink(paths[index])
+
+    def test_time_zones_are_read_only_at_the_start(self):
+        v = self.server(f"-loggerTimezone={ZONE}")
+        v.argv = [f"TZ={ZONE}", *v.argv]
+        zone = self.divert_zone(v)
+        self.expect_alerts(v.start())
+        self.hang(zone)
+        self.world.write("v.rules.yml", RULES % "renamed")
+        os.kill(v.pid, signal.SIGHUP)
+        wait_for("the new group", lambda: "renamed" in v.get("/api/v1/rules").text, alive=[v])
+        self.expect_alerts(v)
+        self.assertRaises(OSError, os.open, zone, os.O_WRONLY | os.O_NONBLOCK)  # it has no reader
+        v.stop()
 
     def test_a_reload_continues_when_its_file_responds(self):
         v = self.server()

@@ -12,6 +12,11 @@
 
 #define VERDICT_BYTES 32
 
+// Reading the file on another thread costs as much as a small request. So it is read for each
+// request only up to this rate.
+#define READ_INTERVAL DUR_MS(10)
+#define READ_BURST    100
+
 // A bcrypt hash with the usual cost. The password of an unknown user is checked against it, so that
 // the response time does not reveal which users exist.
 static const char DUMMY_HASH[] = "$2b$10$8iH9r6x363h/H96dklUOOOzjK28VUlWluPAy3OrjjFhLnW9qZVCvS";
@@ -26,6 +31,7 @@ struct web_access {
     uint32_t refs; // one for the server, and one for a running password check
     str path;
     uint64_t stamp;
+    mono_ns next_read_at;
     struct arena mem; // holds `conf`
     struct webconf conf;
     bool is_good; // the file was valid when it was last read
@@ -94,6 +100,10 @@ static bool access_read(struct web_access *a, struct err *err)
 
 static void access_reload_if_changed(struct web_access *a)
 {
+    mono_ns now = (mono_ns)uv_hrtime();
+    if (now < a->next_read_at && a->is_good)
+        return;
+    a->next_read_at = CLAMP(a->next_read_at, now - READ_BURST * READ_INTERVAL, now) + READ_INTERVAL;
     struct err err = ERR_INIT;
     if (!tls_stamp_update(a->env, a->path, WEBCONF_BYTES_MAX, &a->stamp))
         return;
