@@ -144,41 +144,6 @@ static str advice_for_blanks(str file_text, uint32_t line, struct arena *mem)
     return S("");
 }
 
-// ---- credentials in messages -------------------------------------------------------------------
-
-static bool names_credential(str key)
-{
-    static const char *const WORDS[] = {"auth",        "password", "secret", "token",
-                                        "credentials", "key",      "header", "sigv4"};
-    for (size_t i = 0; i < ARRAY_LEN(WORDS); i++) {
-        if (str_contains(key, str_c(WORDS[i])))
-            return true;
-    }
-    return false;
-}
-
-// `part` begins and ends with a quote, which stay.
-static str mask_all(str text, str part, struct arena *mem)
-{
-    struct buf out = {.mem = mem};
-    for (size_t at; (at = str_find_str(text, part)) != STR_NONE; text = str_skip(text, at + part.n))
-        buf_printf(&out, "%.*s" YAML_SECRET_TEXT "%c", STR(str_slice(text, 0, at + 1)), part.p[0]);
-    buf_put(&out, text);
-    return buf_str(&out);
-}
-
-// Masks what the message has between its first and last `quote`.
-static str mask_quoted(str message, char quote, struct arena *mem, struct err *err)
-{
-    size_t first = str_find(message, quote), last = str_find_last(message, quote);
-    if (first == last)
-        return message;
-    str value = arena_str(mem, str_slice(message, first, last + 1));
-    str masked = mask_all(message, value, mem);
-    err_set(err, err->code, "%.*s", STR(mask_all(err_str(err), value, mem)));
-    return masked;
-}
-
 // ---- syntax errors -----------------------------------------------------------------------------
 
 // Removes "yaml: " and "line N: ". Upstream's number is often that of the line before.
@@ -191,14 +156,9 @@ static str without_line(str message)
 }
 
 void advice_for_syntax(str file_text, const struct yaml_error_place *at, struct arena *mem,
-                       struct err *err, struct diagnostic *d)
+                       const struct err *err, struct diagnostic *d)
 {
     str message = arena_str(mem, err_str(err));
-    if (names_credential(line_at(file_text, at->line)) &&
-        str_contains(message, S("unknown anchor")))
-        message = mask_quoted(message, '\'', mem, err);
-    if (str_contains(message, S("cannot decode")))
-        message = mask_quoted(message, '`', mem, err);
     d->message = without_line(message);
     // The parser often notices a mistake only in the next line.
     const uint32_t lines[] = {at->line, at->line - (at->line > 1), at->context_line};
@@ -254,6 +214,8 @@ static str advice_for_key(const struct yaml_error *e, struct arena *mem)
                             STR(buf_str(&s.all)));
     if (e->unknown_in == &CONFIG_YAML && str_eq(s.written, S("routes")))
         return S("move it under \"route:\"; or, if this file is included, check the main file");
+    if (str_find(s.written, ':') != STR_NONE)
+        return S("put a space after the colon");
     if (s.nearest.n)
         return arena_printf(mem, "did you mean \"%.*s\"?", STR(s.nearest));
     if (s.count > KEYS_LISTED_MAX)
@@ -322,12 +284,10 @@ static str find_advice(const struct config *c, const struct yaml_error *e, str k
 }
 
 void advice_for_error(const struct config *c, const struct yaml_error *e, str key,
-                      struct arena *mem, struct err *err, struct diagnostic *d)
+                      struct arena *mem, struct diagnostic *d)
 {
     d->message = e->text;
     d->advice = find_advice(c, e, key, mem);
-    if (str_starts(e->text, S("cannot unmarshal")) && names_credential(key))
-        d->message = mask_quoted(e->text, '`', mem, err);
     const struct yaml_node *first =
         str_ends(e->text, S("is not unique")) ? find_first(c, e->text, e->node->text) : NULL;
     if (first)

@@ -46,7 +46,7 @@ static void on_error(struct yaml_binder *b, const struct yaml_error *e)
     str key = config_locate(error.node, l->mem).key;
     l->is_global_invalid = l->is_global_invalid || str_starts(key, S("global"));
     struct diagnostic d = {0};
-    advice_for_error(l->config, &error, key, l->mem, l->first_error, &d);
+    advice_for_error(l->config, &error, key, l->mem, &d);
     config_findings_add_error(l->findings, error.node, d);
 }
 
@@ -61,7 +61,6 @@ void config_errors_explain(const struct config_loader *failed, const struct conf
     quiet.log = NULL;
     config_loader_init(&l, c, &quiet);
     l.findings = opt->findings;
-    l.first_error = err;
     if (c->sources.count && !failed->failed_route)
         config_bind(&l, on_error, NULL);
     interval_loader_done(&l.intervals);

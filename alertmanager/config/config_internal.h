@@ -27,7 +27,6 @@ struct config_loader {
     // For config_errors.c.
     const struct yaml_node *failed_route; // the route that did not compile
     struct config_findings *findings;
-    struct err *first_error; // what config_load returns
     bool is_global_invalid;
 };
 

@@ -2,12 +2,14 @@
 #include "alertmanager/config/field_check.h"
 
 #include "alertmanager/config/receivers/kinds.h"
+#include "base/text/web/secrets.h"
 
 struct checker {
     const struct templates *sets;
     struct text_checker *texts;
     struct buf field; // the path of the current node
     str receiver;     // the current receiver's name
+    bool is_secret;   // true of the current field
     struct arena mem; // holds one integration's defaults
     field_problem_fn *on_problem;
     void *owner;
@@ -22,6 +24,8 @@ static void check_text(struct checker *c, const struct yaml_node *node, str text
         return;
     enum text_verdict verdict =
         text_check(c->texts, is_html ? c->sets->html : c->sets->text, text, &err);
+    if (verdict != TEXT_IS_GOOD && c->is_secret)
+        secret_mask_err(text, &err);
     if (verdict != TEXT_IS_GOOD)
         c->on_problem(c->owner, &(struct field_problem){.file = node->source->path,
                                                         .field = buf_str(&c->field),
@@ -125,7 +129,10 @@ static void check_members(struct checker *c, const struct yaml_node *node, struc
         buf_put(&c->field, m->key->text);
         if (in.mark)
             check_text(c, m->key, m->key->text, in.mark);
+        const struct yaml_field *f = in.type ? yaml_struct_field(in.type, m->key->text) : NULL;
+        c->is_secret = f && (f->type == YAML_T_SECRET || f->print == yaml_print_secret_url);
         check_node(c, m->value, below);
+        c->is_secret = false;
         c->field.n = n;
     }
     if (in.type && in.type->set_defaults)

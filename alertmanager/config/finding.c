@@ -56,7 +56,7 @@ static void enter_member(struct descent *d, const struct yaml_member *m)
 {
     d->is_in_routing = d->is_in_routing || (d->key.n == 0 && is_routing_section(m->key->text));
     buf_put(&d->key, d->key.n ? S(".") : S(""));
-    buf_put(&d->key, m->key->text);
+    buf_put(&d->key, yaml_shown_key(m->key, d->key.mem));
     d->member = m;
     if (!d->type)
         return;
@@ -103,8 +103,9 @@ static void put_value(struct buf *out, const struct descent *d, const struct yam
     str first_line, rest;
     bool has_quotes = !value->is_plain && !value->is_expanded && value->style == YAML_STYLE_FLOW;
     const char *quote = has_quotes ? "'" : "";
-    bool is_cut =
-        str_cut(value->written.n ? value->written : value->text, '\n', &first_line, &rest);
+    str text = value->written.n ? value->written : value->text;
+    bool is_cut = str_cut(d->is_in_routing ? text : yaml_shown_value(value, out->mem), '\n',
+                          &first_line, &rest);
     if (d->is_secret)
         buf_put(out, S(YAML_SECRET_TEXT));
     else
@@ -126,8 +127,9 @@ static struct diagnostic_place excerpt(struct descent *d, const struct yaml_node
     const struct yaml_node *value = d->member ? d->member->value : node;
     if (d->member && d->member->key->line == node->line) {
         at.begin = text.n;
-        at.end = at.begin + d->member->key->text.n;
-        buf_printf(&text, "%.*s: ", STR(d->member->key->text));
+        str key = yaml_shown_key(d->member->key, mem);
+        at.end = at.begin + key.n;
+        buf_printf(&text, "%.*s: ", STR(key));
     }
     size_t begin = text.n;
     if (value->kind == YAML_SCALAR && value->line == node->line && (value == node || !d->is_secret))

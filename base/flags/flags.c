@@ -158,3 +158,12 @@ void flags_expand_env(const struct flags *f, str text, struct buf *out)
     else
         buf_put(out, text);
 }
+
+str flag_shown_name(str text, struct arena *mem)
+{
+    for (size_t i = 2; i + 1 < text.n; i++) {
+        if (strchr(" \t\n:=", text.p[i]))
+            return arena_printf(mem, "%.*s<secret>", STR(str_slice(text, 0, i + 1)));
+    }
+    return text;
+}

@@ -80,7 +80,8 @@ static bool parse_one(struct go_parser *p, str arg, bool *ret_stop)
 {
     str body = str_skip(arg, 1 + (arg.n > 1 && arg.p[1] == '-')), name, value;
     if (body.n == 0 || body.p[0] == '-' || body.p[0] == '=')
-        return err_set(p->err, ERR_SYNTAX, "bad flag syntax: %.*s", STR(arg));
+        return err_set(p->err, ERR_SYNTAX, "bad flag syntax: %.*s",
+                       STR(flag_shown_name(arg, p->mem)));
     bool has_value = str_cut(body, '=', &name, &value);
     const struct flag *flag = find_flag(p, name);
     if (!flag && is_help(name))
@@ -88,7 +89,8 @@ static bool parse_one(struct go_parser *p, str arg, bool *ret_stop)
     if (!flag && is_help(name))
         return err_set(p->err, ERR_SYNTAX, "flag: help requested");
     if (!flag)
-        return err_set(p->err, ERR_SYNTAX, "flag provided but not defined: -%.*s", STR(name));
+        return err_set(p->err, ERR_SYNTAX, "flag provided but not defined: -%.*s",
+                       STR(flag_shown_name(name, p->mem)));
     if (!has_value && flag_is_switch(flag)) {
         value = S("true");
     } else if (!has_value) {

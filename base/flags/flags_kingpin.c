@@ -167,7 +167,8 @@ static bool unknown_flag(struct parser *p, struct token t)
 {
     if (t.kind == TOKEN_SHORT)
         return err_set(p->err, ERR_SYNTAX, "unknown short flag '-%.*s'", STR(t.text));
-    return err_set(p->err, ERR_SYNTAX, "unknown long flag '--%.*s'", STR(t.text));
+    return err_set(p->err, ERR_SYNTAX, "unknown long flag '--%.*s'",
+                   STR(flag_shown_name(t.text, p->mem)));
 }
 
 static bool has_switch(const struct parser *p, str name)

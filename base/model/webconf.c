@@ -123,9 +123,11 @@ static bool check_file(const struct web_file *file, struct err *err)
     }
     for (size_t i = 0; i < file->users.count; i++) {
         const struct yaml_str_pair *user = &file->users.items[i];
+        str name, rest; // {name:password} is read as a name
+        bool has_colon = str_cut(user->key, ':', &name, &rest);
         if (!webconf_is_bcrypt(user->value))
-            return err_set(err, ERR_INVALID, "the password of user \"%.*s\" is not a bcrypt hash",
-                           STR(user->key));
+            return err_set(err, ERR_INVALID, "the password of user \"%.*s%s\" is not a bcrypt hash",
+                           STR(name), has_colon ? ":<secret>" : "");
     }
     return true;
 }

@@ -155,7 +155,7 @@ static void on_unknown(struct yaml_binder *b, const struct yaml_struct *type,
     if (unknown->text.n > ERR_TEXT_BYTES)
         return;
     unknown->text = arena_printf(b->mem, "%.*s%s%.*s", STR(unknown->text),
-                                 unknown->text.n ? ", " : "", STR(key->text));
+                                 unknown->text.n ? ", " : "", STR(yaml_shown_key(key, b->mem)));
 }
 
 bool doc_raw_bind(const struct rule_document *doc, struct arena *mem, struct doc_raw *ret,

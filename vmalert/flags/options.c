@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/flags/options.h"
 
+#include "base/text/web/shown_url.h"
 #include "vmalert/flags/rule_flag.h"
 
 #define ENV_NAME_BYTES_MAX 256
@@ -377,6 +378,8 @@ void buf_put_flag_value(struct buf *b, const struct flag *flag, const struct vma
         buf_put(b, S("secret"));
     else if (flag->to == &opt->rule)
         put_rule_flag(b, flag, &opt->rule);
+    else if (flag->to == &opt->external_url)
+        buf_put_shown_url(b, opt->external_url);
     else
         flag_value_text(flag, b);
 }

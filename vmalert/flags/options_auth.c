@@ -124,8 +124,7 @@ static bool parse_params(str text, const char *prefix, struct arena *mem, struct
         }
     }
     if (!object)
-        return err_wrap(err, "cannot parse JSON for -%s.oauth2.endpointParams=%.*s", prefix,
-                        STR(text));
+        return err_wrap(err, "cannot parse JSON for -%s.oauth2.endpointParams=<secret>", prefix);
     yaml_str_map_sort(ret);
     return true;
 }

@@ -10,7 +10,7 @@ bool rule_url_is_one(str source)
 
 void buf_put_rule_url(struct buf *b, str source)
 {
-    if (rule_url_is_one(source))
+    if (str_contains(source, S("://"))) // also with a mistake in the scheme
         buf_put_shown_url(b, source);
     else
         buf_put(b, source);

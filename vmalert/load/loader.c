@@ -69,11 +69,13 @@ bool rule_source_parse(str source, struct rule_source *ret, struct err *err)
     if (path.n == 0)
         return err_set(err, ERR_INVALID, "error while parsing path \"%.*s\": path cannot be empty",
                        STR(source));
-    if (!ret->is_url && !str_eq(scheme, S("fs")))
-        return err_set(err, ERR_UNSUPPORTED,
-                       "error while parsing path \"%.*s\": unsupported scheme \"%.*s\"",
-                       STR(source), STR(scheme));
-    return true;
+    if (ret->is_url || str_eq(scheme, S("fs")))
+        return true;
+    defer(buf_done) struct buf shown = {0};
+    buf_put_rule_url(&shown, source);
+    return err_set(err, ERR_UNSUPPORTED,
+                   "error while parsing path \"%.*s\": unsupported scheme \"%.*s\"",
+                   STR(buf_str(&shown)), STR(scheme));
 }
 
 void buf_put_rule_source(struct buf *b, const struct rule_source *source)

@@ -67,7 +67,7 @@ static void note_unknown(struct yaml_binder *b, const struct yaml_struct *type,
         return; // as upstream, only top-level keys are checked
     if (names->n)
         buf_put(names, S(", "));
-    buf_put(names, key->text);
+    buf_put(names, yaml_shown_key(key, b->mem));
 }
 
 static bool bind(struct notifier_config *c, str text, struct buf *unknown, struct err *err)

@@ -423,19 +423,75 @@ str secrets_mask(const struct secrets *s, str text)
     return buf_str(&out);
 }
 
-void secret_mask_err(str secret, struct err *err)
+static void replace_text(struct err *err, str text)
 {
-    defer(arena_done) struct arena mem = {0};
-    struct secrets secrets = {.items.mem = &mem};
-    secrets_add(&secrets, secret);
-    secrets_mask_err(&secrets, err);
+    enum err_detail detail = err->detail;
+    err_set(err, err->code, "%.*s", STR(text));
+    err_refine(err, detail);
 }
 
 void secrets_mask_err(const struct secrets *s, struct err *err)
 {
     str masked = secrets_mask(s, err_str(err));
-    enum err_detail detail = err->detail;
     if (masked.p != err->text)
-        err_set(err, err->code, "%.*s", STR(masked));
-    err_refine(err, detail);
+        replace_text(err, masked);
+}
+
+// ---- errors about the secret itself ------------------------------------------------------------
+
+// Returns what is inside the "…" or <…> that the text begins with.
+static str quotation_at(str text)
+{
+    if (text.p[0] == '<')
+        return str_slice(text, 1, str_find_last(text, '>'));
+    size_t end = 1;
+    while (end < text.n && text.p[end] != '"')
+        end += text.p[end] == '\\' ? 2 : 1;
+    return str_slice(text, 1, end);
+}
+
+// A generated key may contain "{{", but has no space. The fields of a real template are not secret.
+static bool is_meant_as_template(str secret)
+{
+    return str_contains(secret, S("{{ "));
+}
+
+// Template errors name fields and variables without quotes. Other words in lower case are taken for
+// the error's own.
+static bool is_word_of(str secret, str word, struct arena *mem)
+{
+    if (is_meant_as_template(secret) &&
+        str_contains(secret, arena_printf(mem, " .%.*s", STR(word))))
+        return false;
+    bool is_lower = true;
+    for (size_t i = 0; i < word.n; i++)
+        is_lower &= word.p[i] >= 'a' && word.p[i] <= 'z';
+    return word.n >= SECRET_BYTES_MIN && str_contains(secret, word) &&
+           (!is_lower || str_contains(secret, arena_printf(mem, ".%.*s", STR(word))) ||
+            str_contains(secret, arena_printf(mem, "$%.*s", STR(word))));
+}
+
+void secret_mask_err(str secret, struct err *err)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct buf out = {.mem = &mem};
+    for (str rest = err_str(err); rest.n;) {
+        size_t n = 0;
+        if (rest.p[0] == '"' || (rest.p[0] == '<' && !is_meant_as_template(secret))) {
+            str inner = quotation_at(rest);
+            bool is_scheme = str_starts(secret, arena_printf(&mem, "%.*s://", STR(inner)));
+            str mask = rest.p[0] == '<' ? S(SECRETS_MASK) : S("\"" SECRETS_MASK "\"");
+            n = MIN(inner.n + 2, rest.n);
+            buf_put(&out, inner.n <= 2 || is_scheme ? str_slice(rest, 0, n) : mask);
+        } else {
+            while (is_alphanumeric_at(rest, n) ||
+                   (n < rest.n && (rest.p[n] == '_' || (uint8_t)rest.p[n] >= 0x80)))
+                n++;
+            n = MAX(n, (size_t)1);
+            str word = str_slice(rest, 0, n);
+            buf_put(&out, is_word_of(secret, word, &mem) ? S(SECRETS_MASK) : word);
+        }
+        rest = str_skip(rest, n);
+    }
+    replace_text(err, buf_str(&out));
 }

@@ -33,4 +33,7 @@ bool secrets_has(const struct secrets *s, str text); // exactly this text was ad
 
 str secrets_mask(const struct secrets *s, str text); // `text` itself if it holds no secret
 void secrets_mask_err(const struct secrets *s, struct err *err);
-void secret_mask_err(str secret, struct err *err); // the same for one secret
+
+// For an error from parsing or rendering the secret itself, as a URL or a template. Such an error
+// can quote any part of it, so everything that it quotes is masked.
+void secret_mask_err(str secret, struct err *err);

@@ -41,7 +41,9 @@ void buf_put_shown_url(struct buf *b, str text)
     defer(arena_done) struct arena mem = {0};
     defer(buf_done) struct buf query = {0};
     struct url url;
-    bool is_url = url_parse(text, &mem, &url, NULL);
+    bool is_url = url_parse(text, &mem, &url, NULL) && url.opaque.n == 0;
+    if (!is_url)
+        text = url_mask_malformed(text, &mem);
     bool has_secret = is_url && hide_params(url.raw_query, &query);
     if (has_secret)
         url.raw_query = buf_str(&query);

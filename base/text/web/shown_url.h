@@ -9,7 +9,7 @@
 bool is_secret_name(str name);
 
 // Writes the URL with its password as xxxxx and secret parameters as "secret". A URL without
-// secrets is unchanged. A malformed URL loses everything between "://" and its last '@'.
+// secrets is unchanged. A malformed URL loses its query, and all between "://" and its last '@'.
 void buf_put_shown_url(struct buf *b, str text);
 // Like buf_put_shown_url, but also for a partial URL such as "user:password@host" or
 // "/path?token=a". The result is in `mem`.

@@ -183,19 +183,30 @@ static bool parse_without_fragment(str s, struct arena *mem, struct url *u, stru
     return parse_hierarchy(before, mem, u, err);
 }
 
+str url_mask_malformed(str text, struct arena *mem)
+{
+    size_t scheme = str_find_str(text, S("://"));
+    size_t start = scheme < str_find(text, '@') ? scheme + 3 : 0;
+    str info, rest, user, password, before, query;
+    if (str_cut_last(str_skip(text, start), '@', &info, &rest) &&
+        str_cut(info, ':', &user, &password) && password.n && str_find(user, '/') == STR_NONE) {
+        bool is_in_query = str_cut(info, '?', &before, &query) && str_find(query, '=') != STR_NONE;
+        text = arena_printf(mem, "%.*s:xxxxx@%.*s", STR(str_slice(text, 0, start + user.n)),
+                            STR(is_in_query ? S("") : rest));
+    }
+    if (str_cut(text, '?', &before, &query) && query.n)
+        return arena_printf(mem, "%.*s?<secret>", STR(before));
+    return text;
+}
+
 // Wraps the error in Go's form, `parse "text": cause`. Parsing often fails because a password has
-// an unescaped '/', '#' or '%', and the cause would then quote part of the password. So the text
-// between the user name and the last '@' is hidden, and the redacted URL is parsed again to get the
-// cause.
+// an unescaped '/', '#' or '%', and the cause would then quote part of the password. So the masked
+// URL is parsed again to get the cause.
 static bool parse_fail(str whole, str shown, struct arena *mem, struct err *err)
 {
-    size_t scheme = str_find_str(whole, S("://"));
-    size_t start = scheme == STR_NONE ? 0 : scheme + 3;
-    str info, rest, user, password;
-    if (str_cut_last(str_skip(whole, start), '@', &info, &rest) &&
-        str_cut(info, ':', &user, &password) && password.n && str_find(user, '/') == STR_NONE) {
-        shown = arena_printf(mem, "%.*s:xxxxx@%.*s", STR(str_slice(whole, 0, start + user.n)),
-                             STR(rest));
+    str masked = url_mask_malformed(whole, mem);
+    shown = masked.p == whole.p ? shown : masked;
+    if (str_contains(masked, S(":xxxxx@"))) {
         struct url unused;
         if (parse_without_fragment(shown, mem, &unused, err))
             err_set(err, ERR_SYNTAX, "net/url: invalid userinfo");

@@ -25,6 +25,8 @@ struct url {
 // Slices point into `text` or mem. Errors: ERR_SYNTAX with Go's text (`parse "x": missing protocol
 // scheme`).
 bool url_parse(str text, struct arena *mem, struct url *ret, struct err *err);
+// For a text that is no valid URL: masks its query, and all between the user name and the last '@'.
+str url_mask_malformed(str text, struct arena *mem);
 void buf_put_url(struct buf *b, const struct url *u);          // Go's URL.String
 void buf_put_url_redacted(struct buf *b, const struct url *u); // the password as xxxxx
 str url_hostname(const struct url *u);                         // without port and brackets

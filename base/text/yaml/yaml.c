@@ -29,6 +29,7 @@ struct frame {
     struct anchor *anchor;
     size_t first_pending; // its children start at this index of builder.pending
     size_t weight, height;
+    bool is_flow_mapping;
 };
 
 struct builder {
@@ -194,23 +195,41 @@ static void node_end(const struct builder *b, struct yaml_node *node)
     node->end_column = (uint32_t)b->end.column + 1;
 }
 
+// Returns the key that the next node is written under.
+static const struct yaml_node *current_key(const struct builder *b)
+{
+    if (b->depth == 0)
+        return NULL;
+    const struct frame *f = &b->frames[b->depth - 1];
+    bool is_value = f->node->kind == YAML_MAPPING && (b->pending.count - f->first_pending) % 2;
+    return is_value ? b->pending.items[b->pending.count - 1] : f->node->under;
+}
+
 static struct yaml_node *node_new(struct builder *b, enum yaml_kind kind, const yaml_event_t *event)
 {
     struct yaml_node *node = arena_new(b->mem, struct yaml_node);
     node->kind = kind;
+    node->under = current_key(b);
     node->source = b->opt->source;
     node->line = line_of(b, event->start_mark);
     node->column = (uint32_t)event->start_mark.column + 1;
     return node;
 }
 
+// Upstream's error has no line, which is needed to find a node that the error cannot quote.
+static const char *line_if_masked(struct builder *b, const struct yaml_node *node, str shown)
+{
+    return str_eq(shown, node->text) ? "" : arena_printf(b->mem, "line %u: ", node->line).p;
+}
+
 static void tag_error(struct builder *b, str found, const struct yaml_node *node)
 {
     if (b->tag_error.code != ERR_NONE)
         return;
+    str shown = yaml_shown_value(node, b->mem);
     if (found.n)
-        err_set(&b->tag_error, ERR_SYNTAX, "yaml: cannot decode %.*s `%.*s` as a %.*s", STR(found),
-                STR(node->text), STR(node->tag));
+        err_set(&b->tag_error, ERR_SYNTAX, "yaml: %scannot decode %.*s `%.*s` as a %.*s",
+                line_if_masked(b, node, shown), STR(found), STR(shown), STR(node->tag));
     else
         err_set(&b->tag_error, ERR_SYNTAX, "yaml: !!binary value contains invalid base64 data");
 }
@@ -271,8 +290,13 @@ static bool add_alias(struct builder *b, const yaml_event_t *event)
 {
     str name = str_c((const char *)event->data.alias.anchor);
     const struct anchor *a = anchor_find(b, name);
-    if (!a)
-        return err_set(b->err, ERR_SYNTAX, "yaml: unknown anchor '%.*s' referenced", STR(name));
+    if (!a) { // it may be a password that begins with '*'
+        struct yaml_node *node = node_new(b, YAML_SCALAR, event);
+        node->text = name;
+        str shown = yaml_shown_value(node, b->mem);
+        return err_set(b->err, ERR_SYNTAX, "yaml: %sunknown anchor '%.*s' referenced",
+                       line_if_masked(b, node, shown), STR(shown));
+    }
     if (!a->node)
         return err_set(b->err, ERR_SYNTAX, "yaml: anchor '%.*s' value contains itself", STR(name));
     size_t line = line_of(b, event->start_mark);
@@ -295,6 +319,8 @@ static bool open_container(struct builder *b, enum yaml_kind kind, const yaml_ev
         .first_pending = b->pending.count,
         .weight = 1,
         .height = 1,
+        .is_flow_mapping =
+            kind == YAML_MAPPING && event->data.mapping_start.style == YAML_FLOW_MAPPING_STYLE,
     };
     return spend(b, 1, node->line);
 }
@@ -460,6 +486,10 @@ static bool close_mapping(struct builder *b)
     };
     for (size_t i = 0; i + 1 < child_count; i += 2) {
         struct yaml_node *value = children[i + 1];
+        if (f->is_flow_mapping && value->kind == YAML_NULL && value->text.n == 0) {
+            children[i]->is_bare_key = true;
+            children[i]->under = i ? children[i - 2] : f->node->under;
+        }
         if (!is_merge_key(children[i]))
             draft_add(b, &d, (struct yaml_member){.key = children[i], .value = value}, false);
         else if (value->kind == YAML_MAPPING)

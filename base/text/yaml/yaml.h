@@ -29,6 +29,7 @@ struct yaml_node {
     str tag;               // explicit tag ("!!str", "!!binary", …) or empty
     bool is_plain;         // an unquoted scalar, which may resolve to a number, bool or null
     bool is_expanded;      // it had variables (yaml_expand.h)
+    bool is_bare_key;      // a key without a value in a flow mapping, as in {a, b:c}
     enum yaml_style style; // scalars only
     uint32_t line, column; // from 1
     uint32_t end_line, end_column; // the position after the node's last character
@@ -36,6 +37,8 @@ struct yaml_node {
     struct yaml_member *members;   // mapping: count members, in order; merge keys applied
     size_t count;
     const struct yaml_source *source; // from yaml_options; may be NULL
+    // The key that it is written under, or NULL. For a bare key, the key before it, if any.
+    const struct yaml_node *under;
 };
 
 // Where a tree came from, for a program that combines the nodes of several files.
@@ -74,6 +77,11 @@ bool yaml_parse_all(str text, const struct yaml_options *opt, struct arena *mem,
 // The first document; an empty text gives a YAML_NULL node.
 bool yaml_parse(str text, const struct yaml_options *opt, struct arena *mem, struct yaml_node **ret,
                 struct err *err);
+
+// What an error may quote of a value or a key. A possible credential becomes <secret>. That is
+// decided by the names of the keys around it, since a mistake often leaves it without a field.
+str yaml_shown_value(const struct yaml_node *value, struct arena *mem);
+str yaml_shown_key(const struct yaml_node *key, struct arena *mem);
 
 // The value of a key, or NULL.
 struct yaml_node *yaml_get(const struct yaml_node *mapping, str key);

@@ -43,7 +43,7 @@ bool yaml_problem_type(struct yaml_binder *b, const struct yaml_node *node, cons
     str tag = yaml_short_tag(node);
     if (node->kind == YAML_SEQUENCE || node->kind == YAML_MAPPING)
         return yaml_problem(b, node, "cannot unmarshal %.*s into %s", STR(tag), go_type);
-    str shown = node->written.n ? node->written : node->text;
+    str shown = yaml_shown_value(node, b->mem);
     bool is_long = shown.n > VALUE_SHOWN_BYTES;
     shown = is_long ? str_slice(shown, 0, VALUE_CUT_BYTES) : shown;
     return yaml_problem(b, node, "cannot unmarshal %.*s `%.*s%s` into %s", STR(tag), STR(shown),
@@ -128,7 +128,7 @@ static bool bind_strs(struct yaml_binder *b, const struct yaml_node *node, const
 static void report_repeated(struct yaml_binder *b, const struct yaml_member *m)
 {
     defer(buf_done) struct buf quoted = {.max = ERR_TEXT_BYTES};
-    buf_put_quoted(&quoted, m->key->text);
+    buf_put_quoted(&quoted, yaml_shown_key(m->key, b->mem));
     yaml_problem(b, m->value, "key %.*s already set in map", STR(buf_str(&quoted)));
 }
 
@@ -339,8 +339,9 @@ const struct yaml_field *yaml_struct_field(const struct yaml_struct *type, str k
 }
 
 static void bind_unknown(struct yaml_binder *b, const struct yaml_struct *type,
-                         const struct yaml_node *key, str name, void *to)
+                         const struct yaml_node *key, void *to)
 {
+    str name = yaml_shown_key(key, b->mem);
     if (b->on_unknown)
         b->on_unknown(b, type, key, to);
     else if (!b->unknown_keys_are_fine)
@@ -361,7 +362,7 @@ static void bind_member(struct yaml_binder *b, const struct yaml_struct *type,
     char *owner = to;
     const struct yaml_field *f = find_field(type, name, &owner);
     if (!f) {
-        bind_unknown(b, type, m->key, name, to);
+        bind_unknown(b, type, m->key, to);
         return;
     }
     if (m->is_repeated) {

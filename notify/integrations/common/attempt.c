@@ -77,9 +77,13 @@ void attempt_make_data(struct notify_attempt *a, size_t alert_count)
 str attempt_render(struct notify_attempt *a, str text)
 {
     str ret;
-    if (attempt_failed(a) ||
-        !notify_render(a->integration, &a->message, a->data, text, &ret, &a->err))
+    if (attempt_failed(a))
         return S("");
+    if (!notify_render(a->integration, &a->message, a->data, text, &ret, &a->err)) {
+        if (secrets_has(&a->secrets, text))
+            secret_mask_err(text, &a->err);
+        return S("");
+    }
     if (!str_eq(ret, text) && secrets_has(&a->secrets, text))
         secrets_add(&a->secrets, ret);
     return ret;

@@ -163,7 +163,7 @@ static void conflicts_are_told(void **state)
          "cannot be set simultaneously"},
         {{"-datasource.oauth2.endpointParams={\"a\":1}"},
          "failed to configure auth: cannot parse JSON for "
-         "-datasource.oauth2.endpointParams={\"a\":1}: json: the value of \"a\" is not a string"},
+         "-datasource.oauth2.endpointParams=<secret>: json: the value of \"a\" is not a string"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct parsed p;
