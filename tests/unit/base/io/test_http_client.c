@@ -546,9 +546,11 @@ static void failures_have_gos_words(void **state)
     s.closes = true;
     script_call(&s, (struct http_request){.method = S("POST")}, &a);
     check_err(&a.err, "EOF");
+    assert_int_equal(a.err.detail, ERR_DETAIL_CUT_OFF);
     s.answer = "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\nshort";
     script_call(&s, (struct http_request){0}, &a);
     check_err(&a.err, "unexpected EOF");
+    assert_int_equal(a.err.detail, ERR_DETAIL_CUT_OFF);
     s.answer = "this is not HTTP\r\n\r\n";
     script_call(&s, (struct http_request){0}, &a);
     check_err(&a.err, "net/http: HTTP/1.x transport connection broken: malformed HTTP response");

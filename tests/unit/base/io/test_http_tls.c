@@ -56,6 +56,8 @@ static void check_refused(const struct rig *r, const char *text)
 {
     check_str(err_str(&r->a.err), str_c(text));
     assert_int_equal(r->a.status, 0);
+    if (strstr(text, "tls: "))
+        assert_int_equal(r->a.err.detail, ERR_DETAIL_TLS);
 }
 
 static void check_line(const struct rig *r, const char *line)
