@@ -53,12 +53,22 @@ static void put_secrets(struct yaml_printer *p, const struct str_list *list)
     yaml_put_seq_end(p);
 }
 
+// In {X-Token:abc}, which lacks a space, the value is a part of the name.
+static void put_name(struct yaml_printer *p, str name)
+{
+    defer(buf_done) struct buf shown = {0};
+    str value;
+    bool has_value = str_cut(name, ':', &name, &value);
+    buf_printf(&shown, "%.*s%s", STR(name), has_value ? ":" YAML_SECRET_TEXT : "");
+    yaml_put_str(p, buf_str(&shown));
+}
+
 void print_proxy_headers(struct yaml_printer *p, const void *from)
 {
     const struct proxy_headers *headers = from;
     yaml_put_map_begin(p, headers->count);
     for (size_t i = 0; i < headers->count; i++) {
-        yaml_put_str(p, headers->items[i].name);
+        put_name(p, headers->items[i].name);
         put_secrets(p, &headers->items[i].values);
     }
     yaml_put_map_end(p);
@@ -168,7 +178,7 @@ void print_headers(struct yaml_printer *p, const void *from)
     const struct headers_conf *headers = from;
     yaml_put_map_begin(p, headers->count);
     for (size_t i = 0; i < headers->count; i++) {
-        yaml_put_str(p, headers->items[i].name);
+        put_name(p, headers->items[i].name);
         yaml_put_struct(p, &HEADER_YAML, &headers->items[i]);
     }
     yaml_put_map_end(p);

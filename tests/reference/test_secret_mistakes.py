@@ -93,6 +93,11 @@ class Mistakes(unittest.TestCase):
         am.stop()
         self.outputs.append(am.log())
 
+    def test_a_header_that_is_read_as_a_name(self):
+        client = "{proxy_url: 'http://127.0.0.1:1', proxy_connect_header: {A:S}, http_headers: {B:S}}".replace("S", SECRET)
+        config = "{global: {http_config: %s}, route: {receiver: r}, receivers: [{name: r}]}" % client
+        self.outputs.append(self.world.alertmanager("am", config, cluster=False).start().get("/api/v2/status").text)
+
     def test_web_config(self):
         config = self.world.write("checked.yml", "{route: {receiver: r}, receivers: [{name: r}]}")
         for text in self.files("web-config"):
@@ -120,7 +125,8 @@ class Mistakes(unittest.TestCase):
                      "-datasource.bearerToken S", "-datasource.bearerToken:S", "---datasource.bearerToken=S",
                      '-datasource.oauth2.endpointParams={"a":"S"']:
             self.run_program("vmalert", *base, flag.replace("S", SECRET))
-        for flag in (f"--alertmanager.url{separator}{url}" for separator in "= " for url in URLS):
+        # With a URL that has no host, amtool would connect to its default address.
+        for flag in (f"--alertmanager.url{separator}{url}" for separator in "= " for url in URLS if "://" in url):
             self.run_program("amtool", "alert", flag.replace("S", SECRET))
 
 
