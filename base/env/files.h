@@ -52,6 +52,21 @@ static inline bool env_file_read(struct env *e, str path, size_t bytes_max, stru
     return true;
 }
 
+// Reads a file as it is now, at start-up or in a file task. Errors: those of env_file_read_bytes;
+// ERR_TIMEOUT after `wait`; ERR_CANCELED.
+static inline bool env_file_try(struct env *e, str path, dur_ns wait, struct buf *out,
+                                struct err *err)
+{
+    return e->ops->file_try(e, path, wait, out, err);
+}
+
+// Gets a number that changes when another file or directory takes the path.
+// Errors: ERR_NOT_FOUND, ERR_IO.
+static inline bool env_file_id(struct env *e, str path, uint64_t *ret, struct err *err)
+{
+    return e->ops->file_id(e, path, ret, err);
+}
+
 // Appends `bytes` bytes from `offset` to `out`, or fewer at the end of the file. It blocks, so it
 // is meant for start-up. Errors: ERR_NOT_FOUND, ERR_IO.
 static inline bool env_file_read_at(struct env *e, str path, uint64_t offset, size_t bytes,

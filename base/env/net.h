@@ -65,6 +65,12 @@ static inline void env_tls_free(struct env *e, struct tls *tls)
         e->ops->tls_free(tls);
 }
 
+// Whether PEM `certificates` are usable as CAs or, with a `key`, as a client's certificate.
+static inline bool env_tls_is_usable(struct env *e, str certificates, const str *key)
+{
+    return e->ops->tls_is_usable(e, certificates, key);
+}
+
 // TLS streams differ from plain ones as follows:
 // - on_accept and on_open are called after the handshake, which has a deadline. Nothing may be
 //   written earlier.

@@ -60,6 +60,7 @@ struct env_ops {
                            void *owner);
     struct tls *(*tls_new)(struct env *, const struct tlsconf *, struct err *);
     void (*tls_free)(struct tls *);
+    bool (*tls_is_usable)(struct env *, str certificates, const str *key); // with file_try
     struct listener *(*listen_tls)(struct env *, const struct addr *bind, struct tls *, accept_fn *,
                                    void *owner, struct addr *ret_bound, struct err *);
     struct stream *(*dial_tls)(struct env *, const struct addr *to, struct tls *, str head,
@@ -103,6 +104,9 @@ struct env_ops {
     // Both may be NULL if files never block. Returns NULL if it could not start a thread.
     struct file_task *(*file_task_start)(struct env *, struct task, void (*on_done)(void *job));
     void (*file_task_cancel)(struct file_task *);
+    // Both may be NULL, and files are then not checked.
+    bool (*file_try)(struct env *, str path, dur_ns wait, struct buf *out, struct err *);
+    bool (*file_id)(struct env *, str path, uint64_t *ret, struct err *);
 
     void (*work)(struct env *, enum work_class, void (*run)(void *job), void (*on_done)(void *job),
                  void *job);

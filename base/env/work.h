@@ -32,7 +32,7 @@ struct task {
 
 // Calls run(job) on a worker thread, then on_done(job) on the core thread. run may touch only the
 // job, which holds immutable input and its own memory. A job cannot be cancelled, and the caller
-// must limit how many are queued. A job of WORK_DISK may also call env_dir_make.
+// must limit how many are queued. A job of WORK_DISK may also call env_dir_make and env_file_id.
 static inline void env_work(struct env *e, enum work_class class, void (*run)(void *job),
                             void (*on_done)(void *job), void *job)
 {

@@ -230,6 +230,7 @@ static const struct env_ops OPS = {
     .dial = net_dial,
     .tls_new = tls_new,
     .tls_free = tls_free,
+    .tls_is_usable = tls_is_usable,
     .listen_tls = net_listen_tls,
     .dial_tls = net_dial_tls,
     .stream_starttls = net_stream_starttls,
@@ -259,6 +260,8 @@ static const struct env_ops OPS = {
     .append_close = appender_close,
     .file_task_start = file_task_start,
     .file_task_cancel = file_task_cancel,
+    .file_try = files_try,
+    .file_id = files_id,
     .work = io_work,
     .work_beside = io_work_beside,
 };

@@ -10,6 +10,10 @@
 #include "base/core/alloc.h"
 #include "base/env/files.h"
 
+// Above the limits for secrets and certificates. A request therefore never shares a read with
+// files_try (readers.h), which would give it the previous result.
+#define TRIED_BYTES_MAX ((size_t)5 << 20)
+
 enum err_code file_error_code(int errnum)
 {
     return errnum == ENOENT ? ERR_NOT_FOUND : errnum == EEXIST ? ERR_EXISTS : ERR_IO;
@@ -76,6 +80,11 @@ bool files_read(UNUSED struct env *env, str path, size_t bytes_max, struct buf *
     return io_query_file((struct file_query){read_whole, path, bytes_max}, out, err);
 }
 
+bool files_try(UNUSED struct env *env, str path, dur_ns wait, struct buf *out, struct err *err)
+{
+    return io_try_file((struct file_query){read_whole, path, TRIED_BYTES_MAX}, wait, out, err);
+}
+
 bool files_read_at(UNUSED struct env *env, str path, uint64_t offset, size_t bytes, struct buf *out,
                    struct err *err)
 {
@@ -100,6 +109,16 @@ bool files_read_at(UNUSED struct env *env, str path, uint64_t offset, size_t byt
 }
 
 // ---- names ---------------------------------------------------------------------------------
+
+bool files_id(UNUSED struct env *env, str path, uint64_t *ret, struct err *err)
+{
+    defer(char_free_p) char *c = path_c(path);
+    struct stat st;
+    if (!c || stat(c, &st) != 0)
+        return err_os(err, file_error_code(errno), errno, "stat %.*s", STR(path));
+    *ret = (uint64_t)st.st_dev << 32 ^ st.st_ino;
+    return true;
+}
 
 bool files_rename(UNUSED struct env *env, str from, str to, struct err *err)
 {

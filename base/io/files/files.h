@@ -15,6 +15,8 @@
 bool files_read(struct env *env, str path, size_t bytes_max, struct buf *out, struct err *err);
 bool files_read_at(struct env *env, str path, uint64_t offset, size_t bytes, struct buf *out,
                    struct err *err);
+bool files_try(struct env *env, str path, dur_ns wait, struct buf *out, struct err *err);
+bool files_id(struct env *env, str path, uint64_t *ret, struct err *err);
 void files_copy(struct env *env, str from, str to, file_done_fn *fn, void *owner);
 void files_load(struct env *env, str path, struct buf *out, file_done_fn *fn, void *owner);
 void files_remove(struct env *env, str path, file_done_fn *fn, void *owner);

@@ -100,12 +100,13 @@ static void pause_task(void)
     uv_sem_post(&running->has_paused);
 }
 
-static bool query_in_task(struct file_task *t, struct file_query q, struct buf *out,
+static bool query_in_task(struct file_task *t, struct file_query q, dur_ns wait, struct buf *out,
                           struct err *err)
 {
     if (t->wait.is_canceled)
         return err_set(err, ERR_CANCELED, "shutting down");
     t->wait.on_slow = pause_task;
+    t->wait.limit = wait;
     bool ok = readers_get_patiently(q, &t->wait, out, err);
     if (t->wait.slow_at == MONO_NEVER)
         await_turn(t);
@@ -126,6 +127,14 @@ bool io_query_file(struct file_query q, struct buf *out, struct err *err)
     if (io_may_block())
         return q.run(q.path, q.bytes_max, out, err);
     if (running && !running->env->env.limits_file_waits)
-        return query_in_task(running, q, out, err);
+        return query_in_task(running, q, READ_WAIT_PATIENT, out, err);
     return readers_get_briefly(q, out, err);
+}
+
+bool io_try_file(struct file_query q, dur_ns wait, struct buf *out, struct err *err)
+{
+    if (running)
+        return query_in_task(running, q, wait, out, err);
+    const struct read_wait w = {.limit = wait, .slow_at = MONO_NEVER};
+    return readers_get_patiently(q, &w, out, err);
 }

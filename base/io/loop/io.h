@@ -125,6 +125,7 @@ void file_task_cancel(struct file_task *t);
 bool io_may_block(void); // whether this thread may access the file system itself
 // Runs the query in the way that this thread may wait for it (base/env/files.h).
 bool io_query_file(struct file_query q, struct buf *out, struct err *err);
+bool io_try_file(struct file_query q, dur_ns wait, struct buf *out, struct err *err);
 
 // ---- poll.c: descriptors that belong to other libraries --------------------------------------
 

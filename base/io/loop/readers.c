@@ -205,13 +205,13 @@ bool readers_get_patiently(struct file_query q, const struct read_wait *w, struc
     pthread_mutex_lock(&all.lock);
     struct reading *r = reading_ref(q);
     uint64_t number = r->begun + 1;
-    for (mono_ns until = now() + READ_WAIT_PATIENT;
-         r->ended < number && !w->is_canceled && now() < until;) {
+    dur_ns pause_max = MIN(w->limit, DUR_SECONDS(1));
+    for (mono_ns until = now() + w->limit; r->ended < number && !w->is_canceled && now() < until;) {
         begin_read(r);
         if (now() >= w->slow_at)
             w->on_slow();
         if (r->ended < number)
-            await_any_result(MIN(now() + DUR_SECONDS(1), w->slow_at));
+            await_any_result(MIN(now() + pause_max, w->slow_at));
     }
     return conclude(r, number, out, err);
 }

@@ -16,7 +16,7 @@
 // that, each lasts READ_WAIT_MIN.
 #define READ_WAIT_BRIEF   DUR_SECONDS(1)
 #define READ_WAIT_MIN     DUR_MS(10)
-#define READ_WAIT_PATIENT DUR_SECONDS(30) // readers_get_patiently
+#define READ_WAIT_PATIENT DUR_SECONDS(30) // for a file task
 
 struct file_query {
     // Appends what it finds at `path`. It may block, and must use nothing but its arguments.
@@ -31,6 +31,7 @@ bool readers_get_briefly(struct file_query q, struct buf *out, struct err *err);
 
 struct read_wait {
     atomic_bool is_canceled; // set it, and call readers_wake, to end the wait early
+    dur_ns limit;
     mono_ns slow_at;
     void (*on_slow)(void); // called if the wait lasts until slow_at, which it must then move
 };

@@ -39,6 +39,7 @@ struct tls {
 
 struct tls *tls_new(struct env *env, const struct tlsconf *conf, struct err *err);
 void tls_free(struct tls *t); // releases one reference
+bool tls_is_usable(struct env *env, str certificates, const str *key);
 
 // ---- handshakes ----------------------------------------------------------------------------
 

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tries certificates and keys without a connection. It uses OpenSSL, as the HTTP client does.
+#include <openssl/err.h>
+#include <openssl/pem.h>
+
+#include "base/io/tls/tls.h"
+#include "base/io/tls/tls_trust.h"
+
+static bool is_key_pair(str certificates, str key_pem)
+{
+    char no_password[] = "";
+    BIO *certificate_in = BIO_new_mem_buf(certificates.p, (int)certificates.n);
+    BIO *key_in = BIO_new_mem_buf(key_pem.p, (int)key_pem.n);
+    X509 *leaf =
+        certificate_in ? PEM_read_bio_X509_AUX(certificate_in, NULL, NULL, no_password) : NULL;
+    EVP_PKEY *key = key_in ? PEM_read_bio_PrivateKey(key_in, NULL, NULL, no_password) : NULL;
+    bool ok = leaf && key && X509_check_private_key(leaf, key) == 1;
+    EVP_PKEY_free(key);
+    X509_free(leaf);
+    BIO_free(key_in);
+    BIO_free(certificate_in);
+    ERR_clear_error();
+    return ok;
+}
+
+bool tls_is_usable(struct env *env, str certificates, const str *key)
+{
+    if (key) // without a key, libcurl looks for it among the certificates
+        return is_key_pair(certificates, key->n ? *key : certificates);
+    struct tls_trust *trust = tls_trust_of_pem(env_uv_of(env), certificates);
+    bool ok = tls_trust_anchors(trust)->count > 0;
+    tls_trust_unref(trust);
+    return ok;
+}
