@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/env/files.h"
+#include "base/service/disk/removal_watch.h"
 
 #define ALERTS_PER_SLICE 1024
 #define CHANGE_DELAY     DUR_MS(50) // batches the many changes of one evaluation
@@ -25,7 +26,8 @@ struct state_file {
     // changed_at: the oldest change that no write has collected yet. unsaved_since: the oldest
     // change that is not on disk yet. Each is MONO_NEVER if there is no such change.
     mono_ns changed_at, unsaved_since;
-    bool is_failing; // Writes are failing, and this has been logged.
+    bool is_failing;                // Writes are failing, and this has been logged.
+    struct removal_watch *removals; // may be NULL
 
     bool is_closing;
     struct state_encoder last; // the alerts at close time, held until an earlier write ends
@@ -33,7 +35,7 @@ struct state_file {
     void (*on_closed)(void *owner);
     void *close_owner;
 
-    struct metric *writes, *write_errors, *unsaved, *bytes, *stored, *dropped, *lost_at;
+    struct metric *writes, *write_errors, *unsaved, *bytes, *stored, *dropped, *lost_at, *replaced;
 };
 
 // ---- reading -----------------------------------------------------------------------------------
@@ -243,6 +245,23 @@ static void on_timer(void *owner)
     }
 }
 
+static void list_file(void *owner, str ret_paths[REMOVAL_WATCH_PATHS])
+{
+    const struct state_file *f = owner;
+    if (f->unsaved_since == MONO_NEVER) // otherwise a write follows anyway
+        ret_paths[0] = f->path;
+}
+
+static void on_removed(void *owner, bool is_replaced, const struct err *why)
+{
+    struct state_file *f = owner;
+    log_printf(&f->env->log, is_replaced ? LOG_ERROR : LOG_WARN, LOG_WHERE, "%.*s; %s",
+               STR(err_str(why)),
+               is_replaced ? "move it back, or restart vmalert" : "writing the state file anew");
+    metric_set(f->replaced, is_replaced);
+    state_file_note_change(f);
+}
+
 // ---- lifecycle ----------------------------------------------------------------------------------
 
 static void collect(void *owner)
@@ -267,6 +286,8 @@ static void init_metrics(struct state_file *f, struct metrics *m)
     f->lost_at = metrics_gauge(m, "tocsin_state_loss_timestamp_seconds",
                                "When the start found the state file damaged, unreadable or too "
                                "large for the memory budget, in Unix seconds; otherwise 0");
+    f->replaced = metrics_gauge(m, "tocsin_state_directory_replaced",
+                                "1 if -storageDataPath was removed or replaced since the start");
     metrics_on_collect(m, collect, f);
 }
 
@@ -281,6 +302,8 @@ struct state_file *state_file_open(const struct state_file_options *opt,
     timer_init(&f->timer, on_timer, f);
     init_metrics(f, opt->metrics);
     load(f, into);
+    f->removals =
+        removal_watch_new(f->env, opt->directory, (struct removal_hooks){list_file, on_removed, f});
     state_file_note_change(f); // An early write reveals an unwritable directory right away.
     return f;
 }
@@ -296,6 +319,7 @@ static void end_closing(void *owner)
 void state_file_close(struct state_file *f, void (*on_closed)(void *owner), void *owner)
 {
     f->is_closing = true;
+    removal_watch_free(take(&f->removals));
     f->on_closed = on_closed;
     f->close_owner = owner;
     timer_init(&f->closed, end_closing, f);
@@ -316,6 +340,7 @@ void state_file_free(struct state_file *f)
         return;
     env_timer_cancel(f->env, &f->timer);
     env_timer_cancel(f->env, &f->closed);
+    removal_watch_free(f->removals);
     state_encoder_done(&f->encoder);
     state_encoder_done(&f->last);
     arena_done(&f->mem);

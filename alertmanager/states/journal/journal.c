@@ -255,6 +255,32 @@ void journal_commit(struct journal *j, file_done_fn *on_done, void *owner)
     journal_schedule_compaction(j);
 }
 
+// ---- removed files ------------------------------------------------------------------------------
+
+static void list_files(void *owner, str ret_paths[REMOVAL_WATCH_PATHS])
+{
+    const struct journal *j = owner;
+    if (j->step != COMPACTION_NONE || j->stats.is_broken)
+        return; // the files may not have been created yet
+    for (unsigned i = 0; i < JOURNAL_FILES; i++) {
+        if (j->files[i].appender || j->files[i].is_live)
+            ret_paths[i] = str_c(j->files[i].path);
+    }
+    if (j->stats.compactions > 0 || j->stats.snapshot_bytes > 0)
+        ret_paths[JOURNAL_FILES] = str_c(j->path);
+}
+
+// The open file is not closed here, since commits would fail until the compaction begins.
+static void on_files_removed(void *owner, bool is_replaced, const struct err *why)
+{
+    struct journal *j = owner;
+    if (is_replaced != (j->stats.replaced_at != 0))
+        j->stats.replaced_at = is_replaced ? env_now(j->env) : 0;
+    if (j->files[j->current].appender)
+        j->files[j->current].is_live = true; // makes the compaction leave it
+    journal_note_gap(j, why);
+}
+
 // ---- lifecycle ----------------------------------------------------------------------------------
 
 static char *path_with(str path, const char *suffix)
@@ -291,10 +317,15 @@ struct journal *journal_open(struct env *env, const struct journal_options *opt,
     j->asides.merged_for = opt->set_aside_merged_for;
     for (unsigned i = 0; i < JOURNAL_FILES; i++)
         j->files[i].path = path_with(opt->path, JOURNAL_SUFFIXES[1 + i]);
-    if (journal_load(j, opt, report, err))
-        return j;
-    journal_free(j);
-    return NULL;
+    if (!journal_load(j, opt, report, err)) {
+        journal_free(j);
+        return NULL;
+    }
+    str directory, name;
+    if (str_cut_last(opt->path, '/', &directory, &name))
+        j->removals = removal_watch_new(env, directory,
+                                        (struct removal_hooks){list_files, on_files_removed, j});
+    return j;
 }
 
 static void waits_free(struct list *waits)
@@ -309,6 +340,7 @@ void journal_free(struct journal *j)
         return;
     env_timer_cancel(j->env, &j->look);
     env_timer_cancel(j->env, &j->reject_timer);
+    removal_watch_free(j->removals);
     journal_compaction_done(j);
     waits_free(&j->appending);
     waits_free(&j->rejected);

@@ -25,6 +25,8 @@
 // failed commit may still have reached the disk, and come back if the process dies before that
 // compaction.
 //
+// Files that are removed while the journal is open are written anew, by a compaction.
+//
 // If records arrive faster than the disk writes them, commits fail once a sixteenth of the memory
 // budget is waiting, and a compaction follows. They get their error when that compaction has ended.
 //
@@ -125,6 +127,7 @@ struct journal_stats {
     bool is_broken;          // some accepted records are in memory only
     time_ns broken_since;    // valid while is_broken
     bool is_silent;          // the disk has not responded for JOURNAL_RESPONSE_MAX
+    time_ns replaced_at;     // when the directory was removed or replaced; otherwise 0
 };
 
 // Loads the snapshot and both journals through hooks.load, then opens a journal for writing. Damage

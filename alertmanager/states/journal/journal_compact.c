@@ -263,6 +263,7 @@ void journal_close(struct journal *j, file_done_fn *on_done, void *owner)
 {
     j->on_closed = on_done;
     j->close_owner = owner;
+    removal_watch_free(take(&j->removals));
     // An empty append, to detect a hanging disk.
     if (j->files[j->current].appender)
         journal_append(j, &(struct buf){0}, NULL, NULL);

@@ -5,6 +5,7 @@
 #include "alertmanager/states/journal/journal.h"
 #include "base/core/arena.h"
 #include "base/core/list.h"
+#include "base/service/disk/removal_watch.h"
 
 #define JOURNAL_FILES 2
 // The most sets of copies (*.set-aside.N). The first set is never overwritten; the second is the
@@ -98,6 +99,7 @@ struct journal {
     struct list next_compaction; // journal_wait: callers that wait for the next one
 
     struct journal_asides asides;
+    struct removal_watch *removals; // may be NULL
 
     file_done_fn *on_closed;
     void *close_owner;
