@@ -67,6 +67,7 @@ static void init_shared(struct vmalert *v)
     const struct vmalert_options *o = v->opt;
     label_store_init(&v->labels, env_random(v->env));
     v->shared.env = v->env;
+    v->files = file_checks_new(v->env);
     v->shared.labels = &v->labels;
     v->shared.templates.env = v->env;
     v->config.zones.env = v->env;
@@ -111,6 +112,12 @@ static bool init_push(struct vmalert *v, struct err *err)
     return v->push || v->opt->push.urls.count == 0;
 }
 
+static bool check_files(struct vmalert *v, struct err *err)
+{
+    file_checks_run(v->files);
+    return file_checks_allow_start(v->files, v->opt->strict_files, err);
+}
+
 static bool start(struct vmalert *v, struct err *err)
 {
     init_shared(v);
@@ -121,8 +128,10 @@ static bool start(struct vmalert *v, struct err *err)
         !vmalert_write_init(v, err))
         return err_wrap(err, "failed to create manager");
     if (!vmalert_load_groups(v, err) || !vmalert_servers_start(v, err) ||
-        !vmalert_cluster_init(v, err) || !init_push(v, err))
+        !vmalert_cluster_init(v, err) || !check_files(v, err) || !init_push(v, err))
         return false;
+    file_checks_watch(v->files, NULL);
+    metrics_on_collect(v->metrics, vmalert_metrics_files, v);
     vmalert_state_init(v);
     env_limit_file_waits(v->env, true);
     if (v->notifier_discovery.pending_count == 0)
@@ -281,6 +290,7 @@ void vmalert_free(struct vmalert *v)
     if (!v)
         return;
     vmalert_replay_free(v);
+    file_checks_free(take(&v->files));
     vmalert_state_free(v);
     env_timer_cancel(v->env, &v->stop.delay_timer);
     vmalert_servers_free(v);

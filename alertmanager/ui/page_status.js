@@ -21,6 +21,7 @@ const PROBLEMS = {
     loss: { title: (name) => `Stored data was lost: ${name}`, summary: () => "Stored data lost" },
     peer: { title: (name) => `Peer ${name} is unreachable`, summary: (n) => counted(n, "peer") + " unreachable" },
     configuration: { title: (name) => `Reloading ${name} failed`, summary: () => "Reload failed" },
+    file: { title: (name) => `Cannot use ${name}`, summary: (n) => counted(n, "file") + " unusable" },
     memory: { title: (name) => `Too many alerts named ${name}`, summary: () => "Rejecting alerts" },
     internal: { title: (name) => `Internal error at ${name}`, summary: (n) => counted(n, "internal error") },
     safe_mode: { title: () => "This peer runs in safe mode", summary: () => "Safe mode" },

@@ -21,6 +21,7 @@
 #include "alertmanager/wiring/options.h"
 #include "base/env/http_server.h"
 #include "base/metrics/metrics.h"
+#include "base/service/file_checks.h"
 #include "base/service/zones.h"
 #include "notify/delivery/pipeline.h"
 
@@ -42,7 +43,9 @@ struct am_runtime {
     struct pipeline *pipeline;
     struct dispatcher *dispatcher;
     struct receiver_hosts *hosts;
-    struct list tests; // the running test notifications (receiver_test.h)
+    struct file_checks *files; // NULL once another runtime is active
+    uint64_t bytes;            // how much the process grew while this was loaded
+    struct list tests;         // the running test notifications (receiver_test.h)
 };
 
 // The cluster's channels and callbacks (am_cluster.c). The pointers are NULL without a cluster.
@@ -95,6 +98,7 @@ struct am_reloading {
     time_ns failed_since;      // AM_RELOAD_FAILED: the first failure after that
     struct err error;          // AM_RELOAD_FAILED: the latest failure
     struct am_reload *running; // NULL: none is under way
+    uint64_t bytes_before;     // the memory in use when the latest load began
     bool is_queued;            // another one follows it
     struct list queued;        // struct waiter, for that one
     // The am_runtime of earlier configurations that still await receivers' responses.
@@ -181,6 +185,9 @@ void am_runtime_start(struct am *am, struct am_runtime *r); // starts its dispat
 void am_runtime_free(struct am_runtime *r);                 // NULL is fine
 // Frees a runtime that was replaced, once its requests to receivers have ended.
 void am_runtime_retire(struct am_runtime *r);
+
+// am_files.c: sets r->files, and fails if they forbid the start or the reload.
+bool am_runtime_check_files(struct am_runtime *r, struct err *err);
 
 // am_reload.c
 struct config *am_config_load(struct am *am, struct err *err);

@@ -65,6 +65,7 @@ struct config *am_config_load(struct am *am, struct err *err)
                                      .env_find =
                                          am->opt.config_expand_env ? am->opt.env_find : NULL,
                                      .findings = &findings};
+    am->reload.bytes_before = budget_measure(am->env->budget);
     struct config *config = config_load_file(am->opt.config_file, &options, NULL, err);
     config_findings_sort(&findings);
     log_errors(am, &findings);
@@ -129,6 +130,7 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh)
     route_walk(fresh->config->route, warn_of_intervals, am);
     am_warn_of_template_errors(&am->log, fresh);
     am_runtime_find_warnings(fresh);
+    file_checks_watch(fresh->files, old ? old->files : NULL);
     am_events_configure(am, fresh->config);
     am_traces_configure(am, fresh->config);
     am->runtime = fresh;
@@ -136,6 +138,7 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh)
     if (am->replication)
         alert_replication_set_config(am->replication, fresh->config);
     if (old) {
+        file_checks_free(take(&old->files));
         dispatcher_move_waiters(old->dispatcher, fresh->dispatcher);
         am_runtime_retire(old);
     }

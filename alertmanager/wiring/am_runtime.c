@@ -65,6 +65,28 @@ static struct labels *render_labels(void *owner, const struct route *route,
 
 // ---- lifecycle ----------------------------------------------------------------------------------
 
+// A reload that needs little more memory than the active configuration succeeds even in a storm.
+#define GROWTH_BYTES_FREE ((uint64_t)2 << 20)
+
+// Fails if the configuration leaves no room for alerts. A start fails only if not even an essential
+// alert (alert_quota.h) fits, because it has no other configuration to keep.
+static bool check_memory(struct am_runtime *r, struct err *err)
+{
+    const struct am_runtime *active = r->am->runtime;
+    struct budget *budget = r->am->env->budget;
+    uint64_t share = budget_share(budget, active ? BUDGET_WORK : BUDGET_ESSENTIAL);
+    budget_reclaim(budget);
+    uint64_t used = budget_measure(budget), freed = active ? active->bytes : 0;
+    r->bytes = used - MIN(used, r->am->reload.bytes_before);
+    if (r->bytes <= freed + freed / 8 + GROWTH_BYTES_FREE || used - freed < share)
+        return true;
+    return err_set(err, ERR_BUDGET,
+                   "the configuration needs %llu MiB, and leaves no room for alerts in the memory "
+                   "budget of %llu MiB",
+                   (unsigned long long)(r->bytes >> 20),
+                   (unsigned long long)(budget_share(budget, BUDGET_ESSENTIAL) >> 20));
+}
+
 struct am_runtime *am_runtime_new(struct am *am, struct config *config, struct err *err)
 {
     struct am_runtime *r = mem_new(struct am_runtime);
@@ -78,7 +100,8 @@ struct am_runtime *am_runtime_new(struct am *am, struct config *config, struct e
         am_runtime_free(r);
         return NULL;
     }
-    if (!config_open(config, am->env, err)) {
+    if (!config_open(config, am->env, err) || !am_runtime_check_files(r, err) ||
+        !check_memory(r, err)) {
         am_runtime_free(r);
         return NULL;
     }
@@ -168,6 +191,7 @@ void am_runtime_free(struct am_runtime *r)
     list_remove(&r->node);
     receiver_tests_end(&r->tests);
     receiver_hosts_free(r->hosts);
+    file_checks_free(r->files);
     dispatcher_free(r->dispatcher);
     pipeline_free(r->pipeline);
     inhibitor_free(r->inhibitor);

@@ -18,6 +18,8 @@ str health_problem_kind_str(enum health_problem_kind kind)
         return S("loss");
     case PROBLEM_PEER:
         return S("peer");
+    case PROBLEM_FILE:
+        return S("file");
     case PROBLEM_MEMORY:
         return S("memory");
     case PROBLEM_INTERNAL:
@@ -96,10 +98,24 @@ static void add_unwritten_history(const struct history *h, struct health_problem
                    "succeeds; --history.retention=0 disables the history.");
 }
 
+static void add_replaced_directory(const struct am *am, struct health_problems *ret)
+{
+    const struct journal_stats *stats = am->stores.journals[AM_STORE_SILENCES];
+    struct health_problem *t = stats && stats->replaced_at ? add(ret, PROBLEM_STATE) : NULL;
+    if (!t)
+        return;
+    t->name = am->opt.storage_path;
+    t->since = stats->replaced_at;
+    t->meaning = S("The data directory was removed or replaced. The lock and the sandbox apply "
+                   "only to the original one: move it back, or restart. A restart loses the state "
+                   "that is neither on disk nor on a peer.");
+}
+
 static void add_states(const struct am *am, struct health_problems *ret)
 {
     if (am_stores_are_closed(am))
         return;
+    add_replaced_directory(am, ret);
     for (enum am_store_id id = 0; id < AM_STORE_COUNT; id++)
         add_unwritable_store(am, id, ret);
     if (am->history)
@@ -200,6 +216,23 @@ static void add_configuration(const struct am *am, struct health_problems *ret)
                    "it.");
 }
 
+static void add_files(const struct am *am, struct arena *mem, struct health_problems *ret)
+{
+    struct file_problem p;
+    for (size_t i = 0; am->runtime && file_checks_next(am->runtime->files, &i, &p);) {
+        struct health_problem *t = add(ret, PROBLEM_FILE);
+        if (!t)
+            continue;
+        str others =
+            p.client_count > 1 ? arena_printf(mem, " and %zu more", p.client_count - 1) : S("");
+        str meaning = arena_printf(mem,
+                                   "Sending to %.*s%.*s needs this file. This problem ends when "
+                                   "the file is usable; no reload is needed.",
+                                   STR(p.client), STR(others));
+        *t = (struct health_problem){PROBLEM_FILE, p.path, p.since, p.error, meaning};
+    }
+}
+
 static void add_shed_names(const struct am *am, struct arena *mem, struct health_problems *ret)
 {
     const struct shed_name *name;
@@ -264,6 +297,7 @@ struct health_problems health_problems_now(struct am *am, struct arena *mem)
     add_losses(am, mem, &ret);
     add_peers(am, mem, &ret);
     add_configuration(am, &ret);
+    add_files(am, mem, &ret);
     add_shed_names(am, mem, &ret);
     add_internal_errors(&ret);
     add_safe_mode(am, &ret);

@@ -12,6 +12,7 @@ enum health_problem_kind {
     PROBLEM_LOSS,          // stored data was damaged, unreadable, left out or dropped
     PROBLEM_PEER,          // a peer is unreachable
     PROBLEM_CONFIGURATION, // the last reload failed
+    PROBLEM_FILE,          // a secret or certificate is unusable
     PROBLEM_MEMORY,        // new alerts of a name are rejected
     PROBLEM_INTERNAL,      // an invariant has failed
     PROBLEM_SAFE_MODE,     // the process has started after repeated crashes

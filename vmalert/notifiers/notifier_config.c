@@ -227,6 +227,54 @@ struct notifier_config *notifier_config_load(const struct sd_environment *from, 
     return take(&c);
 }
 
+// ---- secrets and certificates ------------------------------------------------------------------
+
+static void add_static_files(struct file_checks *all, const struct notifier_config *c, size_t item)
+{
+    defer(arena_done) struct arena mem = {0};
+    const struct str_list *targets =
+        &YAML_LIST_AT(&c->sd[SD_STATIC], struct static_sd_conf, item)->targets;
+    for (size_t i = 0; i < targets->count; i++) {
+        str url = targets->items[i];
+        if (c->relabel_confs.count > 0) // these may change the scheme
+            url = S("");
+        else if (!str_contains(url, S("://")))
+            url = arena_printf(&mem, "%.*s://", STR(c->scheme));
+        file_checks_add_client(all, CLIENT_NOTIFIER, "static_config #%zu", item + 1);
+        file_checks_add_http(all, &c->static_clients[item].conf, url, FILE_REPORTED);
+    }
+}
+
+static void add_discovery_files(struct file_checks *all, const struct notifier_config *c, int kind,
+                                size_t item)
+{
+    const struct sd_kind *k = SD_KIND_TABLE[kind];
+    file_checks_add_client(all, CLIENT_NOTIFIER, "%s #%zu", k->item, item + 1);
+    file_checks_add_http(all, &c->client.conf, S(""), FILE_REPORTED);
+    for (const struct yaml_field *f = k->yaml->fields; f->name; f++) {
+        if (f->sub != &SD_CLIENT_YAML)
+            continue;
+        const struct sd_client *client =
+            (const struct sd_client *)((const char *)item_at(c, kind, item) + f->offset);
+        file_checks_add_http(all, &client->conf, client->url, FILE_REFUSED);
+    }
+}
+
+struct file_checks *notifier_config_try_files(const struct notifier_config *c, struct env *env)
+{
+    struct file_checks *all = file_checks_new(env);
+    for (int kind = 0; kind < SD_KIND_COUNT; kind++) {
+        for (size_t i = 0; i < c->sd[kind].count; i++) {
+            if (kind == SD_STATIC)
+                add_static_files(all, c, i);
+            else
+                add_discovery_files(all, c, kind, i);
+        }
+    }
+    file_checks_run(all);
+    return all;
+}
+
 struct notifier_target_rules notifier_config_rules(const struct notifier_config *c)
 {
     return (struct notifier_target_rules){c->scheme, c->path_prefix, c->relabel};

@@ -3,6 +3,7 @@
 // and how to relabel their alerts.
 #pragma once
 #include "base/service/discovery/sd.h"
+#include "base/service/file_checks.h"
 #include "vmalert/notifiers/notifier_target.h"
 
 #define NOTIFIER_CONFIG_BYTES_MAX ((size_t)4 << 20)
@@ -46,6 +47,9 @@ struct notifier_config *notifier_config_load(const struct sd_environment *from, 
 // directory.
 bool notifier_config_prepare(struct notifier_config *c, const struct sd_environment *from, str dir,
                              struct err *err);
+
+// Tries the secrets and certificates of a prepared configuration. The caller frees the result.
+struct file_checks *notifier_config_try_files(const struct notifier_config *c, struct env *env);
 
 struct notifier_target_rules notifier_config_rules(const struct notifier_config *c);
 

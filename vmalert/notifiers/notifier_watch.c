@@ -24,6 +24,7 @@ struct notifier_watch {
     struct notifiers *notifiers;
     struct generation *current;    // the active version of the file; NULL until the first is ready
     struct generation *next;       // a newly loaded version that waits for discovery, or NULL
+    struct file_checks *files;     // of the newest version
     void (*on_ready)(void *owner); // NULL once it has been called
     void *owner;
 };
@@ -310,6 +311,25 @@ static bool begin(struct notifier_watch *w, struct notifier_config *takes, struc
     return true;
 }
 
+// Begins with a version, unless its secrets and certificates forbid that.
+static bool admit(struct notifier_watch *w, struct notifier_config *takes, struct err *err)
+{
+    struct file_checks *files = notifier_config_try_files(takes, w->env), *former = w->files;
+    bool ok = former ? file_checks_allow_reload(files, former, err)
+                     : file_checks_allow_start(files, w->opt.has_strict_files, err);
+    // The file task of a reload must not pause in `begin`.
+    bool was_limited = env_limit_file_waits(w->env, former != NULL);
+    ok = ok && begin(w, take(&takes), err);
+    env_limit_file_waits(w->env, was_limited);
+    notifier_config_unref(takes);
+    if (ok) {
+        w->files = files;
+        file_checks_watch(files, former);
+    }
+    file_checks_free(ok ? former : files);
+    return ok;
+}
+
 struct notifier_watch *notifier_watch_new(const struct notifier_watch_options *opt,
                                           struct notifiers *notifiers,
                                           void (*on_ready)(void *owner), void *owner,
@@ -322,7 +342,7 @@ struct notifier_watch *notifier_watch_new(const struct notifier_watch_options *o
                                  .on_ready = on_ready,
                                  .owner = owner};
     struct notifier_config *config = notifier_config_load(&w->opt.hub->from, w->opt.path, err);
-    if (config && begin(w, config, err))
+    if (config && admit(w, config, err))
         return w;
     notifier_watch_free(w);
     return NULL;
@@ -335,6 +355,7 @@ void notifier_watch_free(struct notifier_watch *w)
     notifiers_set_relabel(w->notifiers, NULL);
     generation_free(w->current);
     generation_free(w->next);
+    file_checks_free(w->files);
     mem_free(w);
 }
 
@@ -348,9 +369,10 @@ bool notifier_watch_reload(struct notifier_watch *w, struct err *err)
         notifier_config_unref(config);
         return true;
     }
-    struct env *env = w->opt.hub->from.env;
-    bool was_limited = env_limit_file_waits(env, true); // a file task must not pause in `begin`
-    bool ok = begin(w, config, err);
-    env_limit_file_waits(env, was_limited);
-    return ok;
+    return admit(w, config, err);
+}
+
+const struct file_checks *notifier_watch_files(const struct notifier_watch *w)
+{
+    return w ? w->files : NULL;
 }

@@ -21,6 +21,7 @@ struct notifier_watch_options {
     dur_ns consul_wait;        // the wait time of Consul's blocking queries
     bool show_url;             // show passwords in logs and the web UI
     bool keeps_quiet_of_twins; // do not log targets with a duplicate address
+    bool has_strict_files;     // -strictFiles
 };
 
 // Reads the file and starts discovery. on_ready is called once, later, when the first set of
@@ -33,3 +34,5 @@ void notifier_watch_free(struct notifier_watch *w); // NULL is fine
 
 // Reads the file again. Does nothing if its text is unchanged.
 bool notifier_watch_reload(struct notifier_watch *w, struct err *err);
+// The files of the newest version. NULL for NULL.
+const struct file_checks *notifier_watch_files(const struct notifier_watch *w);

@@ -234,3 +234,20 @@ void vmalert_metrics_put(struct vmalert *v, struct buf *out)
 {
     metrics_expose_vm(v->metrics, v->opt->metrics_expose_metadata, out);
 }
+
+void vmalert_metrics_files(void *owner)
+{
+    struct vmalert *v = owner;
+    const struct file_checks *sets[] = {v->files,
+                                        notifier_watch_files(v->notifier_discovery.watch)};
+    struct file_problem problem;
+    size_t count = 0;
+    for (size_t i = 0; i < ARRAY_LEN(sets); i++) {
+        for (size_t cursor = 0; file_checks_next(sets[i], &cursor, &problem);)
+            count++;
+    }
+    metric_set(metrics_gauge(
+                   v->metrics, "tocsin_unusable_files",
+                   "Secrets and certificates of clients that cannot be used; the log names them"),
+               (double)count);
+}

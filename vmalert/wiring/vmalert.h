@@ -4,6 +4,7 @@
 #pragma once
 #include "base/env/http_server.h"
 #include "base/metrics/metrics.h"
+#include "base/service/file_checks.h"
 #include "base/service/zones.h"
 #include "vmalert/datasource/datasources.h"
 #include "vmalert/flags/options.h"
@@ -167,6 +168,7 @@ struct vmalert {
     struct write_targets write;
     struct notifiers *notifiers; // NULL if none is configured
     struct notifier_discovery notifier_discovery;
+    struct file_checks *files; // of all clients, except those of -notifier.config
 
     // Sharding. Without it both are NULL, and this process evaluates all groups.
     struct shares *shares;
@@ -273,6 +275,7 @@ void vmalert_metrics_iteration(void *owner, const struct group *g, dur_ns durati
 void vmalert_metrics_group_gone(void *owner, const struct group *g);
 void vmalert_metrics_notifier(struct vmalert *v, struct notifier *n);
 void vmalert_metrics_notifier_gone(struct vmalert *v, struct notifier *n);
+void vmalert_metrics_files(void *owner);       // the collector for unusable files
 void vmalert_metrics_datasources(void *owner); // the collector, with -datasource.config
 void vmalert_metrics_write(void *owner);       // the collector for remote write
 void vmalert_metrics_write_histograms(struct metrics *m, struct remote_write_options *to);

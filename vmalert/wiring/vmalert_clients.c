@@ -54,9 +54,12 @@ static bool add_named(struct vmalert *v, const struct datasource_conf *d, struct
         .header_count = d->header_count,
         .conf = client,
     };
-    return (client_auth_read_ca(v->env, client, &v->mem, err) &&
-            datasources_add(&v->datasources.query, v->env, d->name, &options, err)) ||
-           err_wrap(err, "failed to init datasource \"%.*s\"", STR(d->name));
+    if (!client_auth_read_ca(v->env, client, &v->mem, err) ||
+        !datasources_add(&v->datasources.query, v->env, d->name, &options, err))
+        return err_wrap(err, "failed to init datasource \"%.*s\"", STR(d->name));
+    file_checks_add_client(v->files, CLIENT_DATASOURCE, "datasource %.*s", STR(d->name));
+    file_checks_add_http(v->files, client, d->url, FILE_FATAL);
+    return true;
 }
 
 static bool add_all_named(struct vmalert *v, const struct datasource_config *config,
@@ -105,6 +108,8 @@ bool vmalert_datasource_init(struct vmalert *v, struct err *err)
     if (!vmalert_read_client(v, o->datasource_headers, &o->datasource_auth, "datasource",
                              &options.headers, &options.header_count, &options.conf, err))
         return err_wrap(err, "failed to init datasource");
+    file_checks_add_client(v->files, CLIENT_DATASOURCE, "-datasource.url");
+    file_checks_add_http(v->files, options.conf, options.url, FILE_FATAL);
     if (o->datasource_disable_keep_alive)
         disable_keep_alive(v, &options);
     if (!datasources_add(&v->datasources.query, v->env, S(""), &options, err))
@@ -121,6 +126,8 @@ bool vmalert_datasource_init(struct vmalert *v, struct err *err)
     if (!vmalert_read_client(v, o->remote_read_headers, &o->remote_read_auth, "remoteRead",
                              &options.headers, &options.header_count, &options.conf, err))
         return err_wrap(err, "failed to init remoteRead");
+    file_checks_add_client(v->files, CLIENT_AUXILIARY, "-remoteRead.url");
+    file_checks_add_http(v->files, options.conf, options.url, FILE_REPORTED);
     v->datasources.remote_read = http_datasource_new(v->env, &options, err);
     if (!v->datasources.remote_read)
         return err_wrap(err, "failed to init remoteRead: invalid -remoteRead.url");

@@ -180,6 +180,8 @@ bool vmalert_cluster_init(struct vmalert *v, struct err *err)
         return true;
     if (!client_flags_build(v->env, &o->cluster_auth, "cluster", &v->mem, &options.conf, err))
         return false;
+    file_checks_add_client(v->files, CLIENT_AUXILIARY, "-cluster.peer");
+    file_checks_add_http(v->files, options.conf, S(""), FILE_REPORTED);
     v->shares = shares_new(&options);
     v->hooks.is_member = true;
     list_init(&v->web.gatherings);

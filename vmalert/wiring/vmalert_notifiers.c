@@ -46,6 +46,8 @@ static bool add_url(struct vmalert *v, size_t i, struct err *err)
     struct sd_url url;
     if (!read_options(v, i, &options, err))
         return false;
+    file_checks_add_client(v->files, CLIENT_NOTIFIER, "-notifier.url #%zu", i + 1);
+    file_checks_add_http(v->files, options.conf, options.url, FILE_REPORTED);
     if (sd_url_parse(options.url, &url)) {
         struct notifier_search_options search = {
             .finder = {.srv_name = url.srv_name, .interval = o->dns_sd_check_interval},
@@ -85,6 +87,8 @@ static bool add_selector(struct vmalert *v, struct err *err)
     if (!read_options(v, 0, &search.each, err))
         return false;
     search.url.before = speaks_of_tls(search.each.conf) ? S("https://") : S("http://");
+    file_checks_add_client(v->files, CLIENT_NOTIFIER, "-notifier.selector");
+    file_checks_add_http(v->files, search.each.conf, search.url.before, FILE_REPORTED);
     return add_search(v, &search, err);
 }
 
@@ -130,6 +134,7 @@ static bool watch_notifiers(struct vmalert *v, struct err *err)
         .intervals[SD_HTTP] = o->http_sd_check_interval,
         .consul_wait = o->consul_wait_time,
         .show_url = o->notifier_show_url,
+        .has_strict_files = o->strict_files,
         .keeps_quiet_of_twins = o->notifier_suppress_duplicate_target_errors,
     };
     v->notifier_discovery.pending_count++;

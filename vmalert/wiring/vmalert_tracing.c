@@ -40,6 +40,8 @@ bool vmalert_tracing_init(struct vmalert *v, struct err *err)
         return true;
     if (!check(o, err) || !read_client(v, &http, err))
         return false;
+    file_checks_add_client(v->files, CLIENT_AUXILIARY, "-tracing.endpoint");
+    file_checks_add_http(v->files, &http, S(""), FILE_REPORTED);
     const struct tracer_options options = {
         .endpoint = o->tracing_endpoint,
         .is_grpc = str_eq(o->tracing_client_type, S("grpc")),

@@ -114,6 +114,8 @@ static bool add_target(struct vmalert *v, const struct vmalert_options *o, size_
         return false;
     t->name = arena_printf(&v->mem, "%zu:%.*s", number,
                            STR(o->remote_write_show_url ? t->opt.url : S("secret-url")));
+    file_checks_add_client(v->files, CLIENT_AUXILIARY, "-remoteWrite.url #%zu", number);
+    file_checks_add_http(v->files, t->opt.conf, t->opt.url, FILE_REPORTED);
     vmalert_metrics_write_histograms(v->metrics, &t->opt);
     t->opt.balancer =
         balancer_new(v->env, &(struct balancer_options){&url, t->opt.conf, o->server.enable_tcp6});

@@ -1,0 +1,58 @@
+# SPDX-License-Identifier: Apache-2.0
+"""State files that are removed while a server runs are written anew, and a replaced directory is reported."""
+
+import os
+import pathlib
+import shutil
+import unittest
+
+from harness import World, alert, am_config, wait_for
+from test_remote_write import Server
+from test_storage import problems, silence, silenced
+
+
+class Removed(unittest.TestCase):
+    def setUp(self):
+        self.world = self.enterContext(World())
+        sink, party = self.world.sink(), Server(self)
+        self.am = self.world.alertmanager("am", am_config(sink.url("am"), group_wait="0s"), cluster=False,
+                                          flags=["--history.retention=0"]).start()
+        self.am.post_alerts([alert("A")])
+        silence(self.am, "before")
+        self.directories = pathlib.Path(self.am.data), pathlib.Path(self.world.folder, "state")
+        self.vmalert = self.world.vmalert("vmalert", "groups: [{name: g, interval: 200ms, rules: [{alert: A, expr: y}]}]",
+                                          party.address, [party.address], flags=["-storageDataPath=state"]).start()
+        wait_for("the state file", lambda: self.vmalert.metric("tocsin_state_alerts") == 1)
+        sink.wait(1)
+
+    def expect_state_after_a_kill(self):
+        wait_for("the end of the problems", lambda: problems(self.am) == [])
+        self.assertEqual(silence(self.am, "later").status, 200)
+        for server in (self.am, self.vmalert):
+            server.kill()
+            server.start()
+        self.assertEqual((silenced(self.am), len(self.am.alerts())), (["before", "later"], 1))
+        self.assertIn("restored 1 alerts", self.vmalert.log())
+        self.world.stop_all()
+
+    def test_removed_files(self):
+        for path in [path for directory in self.directories for path in directory.iterdir()]:
+            path.unlink(missing_ok=True)
+        expected = {"silences", "nflog", "alerts.state", "acks.state", "ledger.state", "vmalert.state"}
+        wait_for("new files", lambda: expected <= {name for directory in self.directories for name in os.listdir(directory)})
+        self.expect_state_after_a_kill()
+
+    def test_a_replaced_directory(self):
+        for directory in self.directories:
+            shutil.copytree(directory.rename(f"{directory}.moved"), directory)
+        wait_for("the problem", lambda: ("state", self.am.data) in problems(self.am))
+        wait_for("the metric", lambda: self.vmalert.metric("tocsin_state_directory_replaced") == 1)
+        for directory in self.directories:
+            directory.rename(f"{directory}.copy")
+            os.rename(f"{directory}.moved", directory)
+        wait_for("the metric", lambda: self.vmalert.metric("tocsin_state_directory_replaced") == 0)
+        self.expect_state_after_a_kill()
+
+
+if __name__ == "__main__":
+    unittest.main()
