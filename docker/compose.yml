@@ -32,6 +32,7 @@ x-vmalert: &vmalert
   command:
   - -rule=/rules/*.yml
   - -rule.skipInvalidFiles
+  - -strictFiles
   - -configCheckInterval=10s
   - -storageDataPath=/vmalert-data
   - -evaluationInterval=10s
@@ -47,6 +48,7 @@ x-alertmanager: &alertmanager
   build: {context: .., dockerfile: docker/alertmanager.Dockerfile}
   command:
   - --config.file=/etc/alertmanager/alertmanager.yml
+  - --config.strict-files
   - --storage.path=/alertmanager
   - --cluster.peer=alertmanager-0:9094
   - --cluster.peer=alertmanager-1:9094

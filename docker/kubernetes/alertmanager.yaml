@@ -180,6 +180,7 @@ spec:
         - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
         args:
         - --config.file=/etc/alertmanager/alertmanager.yml
+        - --config.strict-files
         - --storage.path=/alertmanager
         - "--web.external-url=http://alertmanager.$(NAMESPACE).svc:9093"
         - --web.route-prefix=/

@@ -161,6 +161,7 @@ spec:
         - -rule=/rule-files/*/*.yml
         - -rule=/rule-files/*/*.yaml
         - -rule.skipInvalidFiles
+        - -strictFiles
         - -configCheckInterval=30s
         - -storageDataPath=/vmalert-data
         - -datasource.url=$(DATASOURCE)

@@ -46,6 +46,9 @@ tests:
   - {series: 'vmalert_alerts_send_errors_total{job="va", instance="a", addr="x"}', values: "0+1x60"}
   - {series: 'vmalert_remotewrite_dropped_rows_total{job="va", instance="a"}', values: "0+1x60"}
   - {series: 'vmalert_config_last_reload_successful{job="va", instance="a"}', values: "0x60"}
+  - {series: 'tocsin_troubles{job="am", instance="a", kind="file"}', values: "1x60"}
+  - {series: 'tocsin_unusable_files{job="va", instance="a"}', values: "1x60"}
+  - {series: 'tocsin_state_directory_replaced{job="va", instance="b"}', values: "1x60"}
   - {series: 'tocsin_state_unsaved_seconds{job="va", instance="a"}', values: "0+60x60"}
   metricsql_expr_test:
   - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -70,7 +73,8 @@ tests:
     - {labels: '{alertname="VmalertNotifierFails"}', value: 1}
     - {labels: '{alertname="VmalertSamplesDropped"}', value: 1}
     - {labels: '{alertname="VmalertConfigurationRefused"}', value: 1}
-    - {labels: '{alertname="VmalertStateNotSaved"}', value: 1}
+    - {labels: '{alertname="VmalertStateNotSaved"}', value: 2}
+    - {labels: '{alertname="TocsinFileUnusable"}', value: 2}
   alert_rule_test:
   - eval_time: 45m
     groupname: alertmanager

@@ -146,7 +146,7 @@ groups:
       summary: "{{ $labels.instance }} failed to reload its rules"
       description: "The previous ones stay active. `vmalert -dryRun -rule=…` shows the error."
   - alert: VmalertStateNotSaved
-    expr: tocsin_state_unsaved_seconds > 300
+    expr: tocsin_state_unsaved_seconds > 300 or tocsin_state_directory_replaced > 0
     labels: {severity: warning}
     annotations:
       summary: "{{ $labels.instance }} cannot write to -storageDataPath"
@@ -179,6 +179,13 @@ groups:
 
 - name: tocsin
   rules:
+  - alert: TocsinFileUnusable
+    expr: tocsin_troubles{kind="file"} > 0 or tocsin_unusable_files > 0
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.instance }} cannot use {{ $value }} of its secrets and certificates"
+      description: "Requests that need them will fail. The log names each file and its client."
   - alert: TocsinSafeMode
     expr: tocsin_safe_mode > 0
     labels: {severity: critical}

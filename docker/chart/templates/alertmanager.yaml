@@ -3,6 +3,9 @@
 {{- $name := include "tocsin.name" . -}}
 {{- $values := .root.Values.alertmanager -}}
 - --config.file=/etc/alertmanager/alertmanager.yml
+{{- if $values.strictFiles }}
+- --config.strict-files
+{{- end }}
 - --storage.path=/alertmanager
 - {{ printf "--web.external-url=%s" (include "tocsin.externalURL" .) | quote }}
 - --web.route-prefix=/

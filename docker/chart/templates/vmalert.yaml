@@ -79,6 +79,9 @@ spec:
         {{- if $values.skipInvalidFiles }}
         - -rule.skipInvalidFiles
         {{- end }}
+        {{- if $values.strictFiles }}
+        - -strictFiles
+        {{- end }}
         - -configCheckInterval=30s
         {{- if $values.keepState }}
         - -storageDataPath=/vmalert-data
