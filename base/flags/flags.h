@@ -60,6 +60,9 @@ struct flag {
     enum flag_type type;
     char short_name; // kingpin only, such as 'h' for -h; 0: none
     bool is_hidden, is_required, is_secret;
+    // kingpin only: the switch also accepts --name=true, the only form that some operators can
+    // pass.
+    bool may_have_value;
     void *to;
     const char *default_text; // parsed like a value; NULL leaves `to` unchanged
     const char *help;

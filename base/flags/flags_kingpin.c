@@ -205,7 +205,7 @@ static bool parse_flag(struct parser *p, struct token t)
         return unknown_flag(p, t);
     advance(p);
     str value = is_inverted ? S("false") : S("true");
-    if (!flag_is_switch(flag)) {
+    if (!flag_is_switch(flag) || (flag->may_have_value && !is_inverted && p->pushed.count)) {
         struct token next = peek(p);
         if (next.kind == TOKEN_END && has_switch(p, COMPLETION))
             return true; // the missing value is the word to complete

@@ -202,6 +202,9 @@ void file_checks_add_http(struct file_checks *all, const struct httpconf *conf, 
     const struct httpconf_oauth2 *o = conf->oauth2;
     if (!o)
         return;
+    if (conf->dialect ==
+        HTTPCONF_VM) // older versions of upstream's vmalert read these at the start
+        of_credentials = MAX(of_credentials, FILE_REFUSED);
     add_credential(all, o->is_jwt ? o->key.file : o->client_secret.file, of_credentials,
                    o->is_jwt ? FILE_REPORTED : FILE_IGNORED);
     const struct httpconf token = {.dialect = conf->dialect, .tls = o->tls, .proxy = o->proxy};

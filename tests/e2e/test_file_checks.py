@@ -58,7 +58,7 @@ class Alertmanager(Files):
 
     def test_partial_damage_stops_only_a_strict_start(self):
         broken = self.hook(ca_file=self.missing)
-        self.expect_exit(self.server(self.working, broken, flags=["--config.strict-files"]), self.missing)
+        self.expect_exit(self.server(self.working, broken, flags=["--config.strict-files=true"]), self.missing)
         am = self.server(self.working, broken).start()
         self.assertEqual(problems(am), [("file", self.missing)])
         self.assertEqual(self.reload(am, self.working, broken).status, 200)
