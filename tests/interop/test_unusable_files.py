@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Where upstream refuses a file that is missing, empty, unreadable or wrong, so do we, with the strict flags.
+
+A row is one setting (file_settings.py) with one fault. It is tried at a start and, for the keys of alertmanager.yml, at a reload.
+A setting that this upstream rejects even with a good file has no rows.
+
+Environment: TOCSIN_NIGHTLY=1 runs all settings, and FILE_SETTINGS those that match a regular expression. UPSTREAM_ALERTMANAGER and
+UPSTREAM_VMALERT replace Debian's programs.
+"""
+
+import collections
+import http.server
+import json
+import os
+import re
+import ssl
+import threading
+import unittest
+
+import certificates
+from file_settings import CA, FILE, LEAF, Settings
+from harness import ALERTMANAGER_PACKAGED, VMALERT_PACKAGED, Process, World, free_port, request, wait_for
+from state_files import OBEYING_PERMISSIONS
+
+UPSTREAM = {"alertmanager": ALERTMANAGER_PACKAGED, "vmalert": os.environ.get("UPSTREAM_VMALERT") or VMALERT_PACKAGED}
+STRICT = {"alertmanager": "--config.strict-files", "vmalert": "-strictFiles"}
+SAMPLE = (r"^(receivers.webhook_configs.http_config.tls_config.key_file|global.http_config.tls_config.ca_file"
+          r"|receivers.pagerduty_configs.routing_key_file|-remoteWrite.tlsCertFile|-notifier.config:tls_config.ca_file)$")
+
+# Rows that only upstream refuses, and why the set-up works with Tocsin.
+WORKING = {r"-notifier.config:consul_sd_configs.proxy_.*": "Without proxy_url the file is not used. With it, the key is rejected."}
+
+
+class Party(http.server.BaseHTTPRequestHandler):
+    """Responds well enough for a token endpoint and for Consul."""
+
+    def do_GET(self):
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        body = b"{}" if "catalog" in self.path else b'{"access_token": "t", "Config": {"Datacenter": "d"}}'
+        self.send_response_only(200)
+        for name, value in {"Content-Type": "application/json", "Content-Length": len(body), "X-Consul-Index": 1}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body)
+
+    do_POST = do_GET
+
+
+class Side(Process):
+    def __init__(self, world, setting, is_ours, addresses):
+        super().__init__(world, "ours" if is_ours else "upstream", [], is_ours)
+        self.setting, (self.address, gossip) = setting, addresses
+        self.command = [world.program(setting.program), STRICT[setting.program]] if is_ours else [UPSTREAM[setting.program]]
+        self.command += [f"-httpListenAddr={self.address}"] if setting.program == "vmalert" else [
+            f"--web.listen-address={self.address}", f"--storage.path={self.name}",
+            "--cluster.listen-address=" + (gossip if setting.name.startswith("--cluster") else "")]
+
+    def configure(self, path):
+        self.argv = [*OBEYING_PERMISSIONS, "env", "SSL_CERT_FILE=" + CA, *self.command]
+        for flag, value in self.setting.flags.items():
+            if isinstance(value, dict):
+                value = self.world.write(flag.strip("-") + ".yml", json.dumps(value).replace(FILE, path))
+            self.argv.append(f"{flag}={value.replace(FILE, path)}")
+
+    def responds(self):
+        """Any response counts: Alertmanager with TLS responds with 400."""
+        if self.setting.flags.get("-tls") != "true":
+            return request("GET", self.address, "/-/healthy")
+        host, port = self.address.split(":")
+        return ssl.get_server_certificate((host, int(port)))
+
+    def starts(self, path):
+        self.kill()
+        self.configure(path)
+        self.start()
+        wait_for("a response or the exit", lambda: self.popen.poll() is not None or self.responds(), every=0.01)
+        if self.popen.returncode is None:
+            return True
+        self.wait_exit()
+        return False
+
+    def reloads(self, path):
+        self.configure(path)
+        return request("POST", self.address, "/-/reload").status == 200
+
+
+@unittest.skipUnless(all(os.path.exists(path) for path in UPSTREAM.values()), "upstream's programs are not installed")
+class Comparison(unittest.TestCase):
+    def setUp(self):
+        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Party))
+        server.socket = certificates.context([LEAF]).wrap_socket(server.socket, True, do_handshake_on_connect=False)
+        server.handle_error = lambda *_: None
+        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
+        self.addCleanup(server.shutdown)
+        self.settings = Settings(f"127.0.0.1:{server.server_port}")
+        self.addresses = [[f"127.0.0.1:{free_port()}" for _ in range(2)] for _ in range(2)]
+        self.counts, self.differences = collections.Counter(), []
+
+    def compare(self, world, setting):
+        upstream, ours = (Side(world, setting, is_ours, self.addresses[is_ours]) for is_ours in (False, True))
+        content = self.settings.good_content(setting.name)
+        good = world.write("good", content)
+        faults = {"missing": good + ".missing", "empty": world.write("empty", ""), "unreadable": world.write("closed", content),
+                  "wrong": world.write("wrong", self.settings.wrong_content(setting.name))}
+        os.chmod(faults["unreadable"], 0)
+        if not upstream.starts(good):
+            self.counts["settings that upstream lacks"] += 1
+            print("no rows:", setting.name)
+            return
+        self.assertTrue(ours.starts(good), ours.log_tail())
+        self.counts["rows"] += len(faults)
+        for fault, path in faults.items():
+            if not setting.name.startswith("-") and upstream.reloads(path) != ours.reloads(path):
+                self.note(f"{setting.name} {fault}", "the reloads differ")
+        for fault, path in faults.items():
+            if not upstream.starts(path):
+                self.counts["rows that stop upstream"] += 1
+                if ours.starts(path):
+                    self.note(f"{setting.name} {fault}", "only ours starts")
+
+    def note(self, row, difference):
+        if any(re.fullmatch(pattern, row) for pattern in WORKING):
+            self.counts["differences where ours works"] += 1
+        else:
+            self.differences.append(f"{row}: {difference}")
+
+    def test_rows(self):
+        chosen = os.environ.get("FILE_SETTINGS", "" if os.environ.get("TOCSIN_NIGHTLY") == "1" else SAMPLE)
+        for setting in self.settings.all():
+            if re.search(chosen, setting.name):
+                with self.subTest(setting.name), World() as world:
+                    self.counts["settings"] += 1
+                    self.compare(world, setting)
+        print(dict(self.counts))
+        self.assertFalse(self.differences, "\n" + "\n".join(self.differences))
+        self.assertGreater(self.counts["rows"], 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
