@@ -136,7 +136,8 @@ class Vmalert(Files):
         for flag in ("bearerTokenFile", "basicAuth.passwordFile"):
             self.expect_exit(self.server(self.working, f"-datasource.{flag}={self.missing}"), "no datasource is usable")
         self.expect_exit(self.server(f"-notifier.url={self.https}", f"-notifier.tlsCAFile={self.empty}"), "no notifier is usable")
-        self.expect_exit(self.server(self.notifiers({"targets": [self.https], "tls_config": FOREIGN_KEY})), "no notifier is usable")
+        self.expect_exit(self.server(self.notifiers({"targets": [self.https], "tls_config": FOREIGN_KEY})),
+                         "no notifier is usable")
 
     def test_partial_damage_stops_only_a_strict_start(self):
         named = self.world.write("sources.yml", json.dumps(

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""State files that are removed while a server runs are written anew, and a replaced directory is reported."""
+"""State files that are removed while a server runs are written again, and a replaced directory is reported."""
 
 import os
 import pathlib

@@ -57,7 +57,8 @@ class Settings:
             "basic_auth": {"username": "u", "password": "p"}, "oauth2": oauth2, "auth_oauth2": oauth2, "smtp_auth_oauth2": oauth2,
             "tls_config": {**PAIR, "ca_file": CA}, "smtp_tls_config": PAIR, "tls_client_config": PAIR,
             "tls_server_config": {**PAIR, "client_ca_file": CA, "client_auth_type": "VerifyClientCertIfGiven"},
-            "tracing": {"endpoint": address}, "webhook_outputs": {"url": url}, "kafka_outputs": {"brokers": [address], "topic": "t"},
+            "tracing": {"endpoint": address}, "webhook_outputs": {"url": url},
+            "kafka_outputs": {"brokers": [address], "topic": "t"},
             "static_configs": {"targets": [address]}, "http_sd_configs": {"url": url},
             "kubernetes_sd_configs": {"role": "pod", "api_server": url},
             "consul_sd_configs": {"server": url.rstrip("/"), "tls_config": {"ca_file": CA}}}
@@ -108,7 +109,8 @@ class Settings:
         cluster = {"tls_server_config": self.required["tls_server_config"], "tls_client_config": self.required["tls_config"]}
         for side, keys in cluster.items():
             for key in (k for k in keys if k.endswith("_file")):
-                yield setting(f"--cluster.tls-config:{side}.{key}", {"--cluster.tls-config": merged(cluster, {side: {key: FILE}})})
+                yield setting(f"--cluster.tls-config:{side}.{key}",
+                              {"--cluster.tls-config": merged(cluster, {side: {key: FILE}})})
 
     def of_vmalert(self):
         base = {"-rule": certificates.write(RULES), "-datasource.url": self.url}

@@ -4,8 +4,8 @@
 A row is one setting (file_settings.py) with one fault. It is tried at a start and, for the keys of alertmanager.yml, at a reload.
 A setting that this upstream rejects even with a good file has no rows.
 
-Environment: TOCSIN_NIGHTLY=1 runs all settings, and FILE_SETTINGS those that match a regular expression. UPSTREAM_ALERTMANAGER and
-UPSTREAM_VMALERT replace Debian's programs.
+Environment: TOCSIN_NIGHTLY=1 runs all settings, and FILE_SETTINGS those that match a regular expression. UPSTREAM_ALERTMANAGER
+and UPSTREAM_VMALERT replace Debian's programs.
 """
 
 import collections
@@ -28,7 +28,7 @@ SAMPLE = (r"^(receivers.webhook_configs.http_config.tls_config.key_file|global.h
           r"|receivers.pagerduty_configs.routing_key_file|-remoteWrite.tlsCertFile|-notifier.config:tls_config.ca_file)$")
 
 # Rows that only upstream refuses, and why the set-up works with Tocsin.
-WORKING = {r"-notifier.config:consul_sd_configs.proxy_.*": "Without proxy_url the file is not used. With it, the key is rejected."}
+WORKING = {r"-notifier.config:consul_sd_configs.proxy_.*": "Without proxy_url the file is unused; with it, it is rejected."}
 
 
 class Party(http.server.BaseHTTPRequestHandler):
@@ -44,6 +44,9 @@ class Party(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     do_POST = do_GET
+
+    def log_message(self, *_):
+        pass
 
 
 class Side(Process):

@@ -257,7 +257,7 @@ static void on_removed(void *owner, bool is_replaced, const struct err *why)
     struct state_file *f = owner;
     log_printf(&f->env->log, is_replaced ? LOG_ERROR : LOG_WARN, LOG_WHERE, "%.*s; %s",
                STR(err_str(why)),
-               is_replaced ? "move it back, or restart vmalert" : "writing the state file anew");
+               is_replaced ? "move it back, or restart vmalert" : "writing the state file again");
     metric_set(f->replaced, is_replaced);
     state_file_note_change(f);
 }

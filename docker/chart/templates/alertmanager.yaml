@@ -3,7 +3,7 @@
 {{- $name := include "tocsin.name" . -}}
 {{- $values := .root.Values.alertmanager -}}
 - --config.file=/etc/alertmanager/alertmanager.yml
-{{- if $values.strictFiles }}
+{{- if dig "strictFiles" true $values }}
 - --config.strict-files
 {{- end }}
 - --storage.path=/alertmanager

@@ -79,7 +79,7 @@ spec:
         {{- if $values.skipInvalidFiles }}
         - -rule.skipInvalidFiles
         {{- end }}
-        {{- if $values.strictFiles }}
+        {{- if dig "strictFiles" true $values }}
         - -strictFiles
         {{- end }}
         - -configCheckInterval=30s
