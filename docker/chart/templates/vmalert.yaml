@@ -79,6 +79,9 @@ spec:
         {{- if $values.skipInvalidFiles }}
         - -rule.skipInvalidFiles
         {{- end }}
+        {{- if dig "strictFiles" true $values }}
+        - -strictFiles
+        {{- end }}
         - -configCheckInterval=30s
         {{- if $values.keepState }}
         - -storageDataPath=/vmalert-data
