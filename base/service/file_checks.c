@@ -202,8 +202,8 @@ void file_checks_add_http(struct file_checks *all, const struct httpconf *conf, 
     const struct httpconf_oauth2 *o = conf->oauth2;
     if (!o)
         return;
-    if (conf->dialect ==
-        HTTPCONF_VM) // older versions of upstream's vmalert read these at the start
+    // Older versions of upstream's vmalert read these at the start.
+    if (conf->dialect == HTTPCONF_VM)
         of_credentials = MAX(of_credentials, FILE_REFUSED);
     add_credential(all, o->is_jwt ? o->key.file : o->client_secret.file, of_credentials,
                    o->is_jwt ? FILE_REPORTED : FILE_IGNORED);

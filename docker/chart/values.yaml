@@ -34,7 +34,7 @@ alertmanager:
   # Instead of both: an existing Secret with alertmanager.yml.
   configSecret: ""
   # A new pod exits if it cannot use a TLS file of one of its clients, which stops the rollout.
-  strictFiles: true
+  strictFiles: false
   # An existing Secret whose entry "keys" encrypts gossip: one key in base64 per line.
   gossipKeySecret: ""
   # For links in notifications. Empty: the first host and the path of the ingress, or else the Service's address inside the cluster.
@@ -96,7 +96,7 @@ vmalert:
   # A pod with an invalid rule file evaluates the other files, and does not become ready.
   skipInvalidFiles: true
   # A new pod exits if it cannot use a TLS file of one of its clients, which stops the rollout.
-  strictFiles: true
+  strictFiles: false
   # Above 0, the replicas share the rule groups, and this many evaluate each group.
   shardReplicationFactor: 0
   # Alertmanagers outside this release, one URL for each peer. Those of this release are then found by name, not by label.

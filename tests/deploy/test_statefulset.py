@@ -242,8 +242,7 @@ class StatefulSet(unittest.TestCase):
         self.start_cluster(is_ipv6)
         self.add_images(builds)
         self.start_surroundings()
-        self.helm(f"image.tag={OLD_RELEASE}", "vmalert.keepState=false", "vmalert.skipInvalidFiles=false",
-                  "vmalert.strictFiles=false", "alertmanager.strictFiles=false")
+        self.helm(f"image.tag={OLD_RELEASE}", "vmalert.keepState=false", "vmalert.skipInvalidFiles=false")
         self.wait_settled()
         wait_for("the first alerts", self.last_slot, PATIENCE, every=1)
         self.wait_slots(2)

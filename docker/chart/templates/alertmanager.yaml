@@ -3,7 +3,7 @@
 {{- $name := include "tocsin.name" . -}}
 {{- $values := .root.Values.alertmanager -}}
 - --config.file=/etc/alertmanager/alertmanager.yml
-{{- if dig "strictFiles" true $values }}
+{{- if $values.strictFiles }}
 - --config.strict-files
 {{- end }}
 - --storage.path=/alertmanager

@@ -79,7 +79,7 @@ spec:
         {{- if $values.skipInvalidFiles }}
         - -rule.skipInvalidFiles
         {{- end }}
-        {{- if dig "strictFiles" true $values }}
+        {{- if $values.strictFiles }}
         - -strictFiles
         {{- end }}
         - -configCheckInterval=30s
