@@ -132,8 +132,8 @@ static uint64_t hash_recipient(struct alert_replication *r, const struct config_
     return to->hash;
 }
 
-// An alert that goes to nobody may still inhibit, and nothing shows which site it belongs to. It
-// gets the hash of the whole configuration.
+// An alert that reaches no integration may still inhibit, and nothing shows which site it belongs
+// to. It gets the hash of the whole configuration.
 static uint64_t hash_alert(struct alert_replication *r, const struct alert *a)
 {
     struct routing *x = &r->routing;

@@ -220,7 +220,7 @@ static bool may_have_waited(const struct alert_update *u)
 
 // Returns whether the resolution belongs to an earlier period of firing, and is only being resent
 // by one of several redundant senders (an HA pair). That is so if it has been applied before, and
-// the alert has since started anew or got a later endsAt. A remembered resolution need only end
+// the alert has since started again or got a later endsAt. A remembered resolution need only end
 // before the start. Such senders always give startsAt and endsAt, so the result is false if a time
 // was left out.
 static bool is_resent_by_replica(const struct alert_update *u)

@@ -20,6 +20,15 @@ static uint64_t creditor_id(const struct group *g, const struct integration *in)
 
 // ---- to the peers ------------------------------------------------------------------------------
 
+// A new peer would pay under the current group key, before it has found the incident that is open
+// under a former one. It finds the debt of a firing alert by itself.
+static bool is_shareable(const struct group *g, const struct ledger_record *r,
+                         const struct ledger_episode *e)
+{
+    return episode_is_debt(e) &&
+           (e->state == EPISODE_OWED_RESOLVED || str_eq(r->key.group_key, g->notify.group_key));
+}
+
 static void put_debt(const struct group *g, size_t i, const struct ledger_episode *e,
                      struct buf *out)
 {
@@ -36,7 +45,7 @@ void dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, str
             continue;
         for (size_t i = 0; i < m->group->notify.integration_count; i++) {
             const struct ledger_record *r = group_record(m->group, i);
-            if (r && episode_is_debt(ledger_episode(r, hash)))
+            if (r && is_shareable(m->group, r, ledger_episode(r, hash)))
                 put_debt(m->group, i, ledger_episode(r, hash), out);
         }
     }
@@ -68,7 +77,7 @@ static void share_with(struct group *g, size_t i, struct slice *slice)
         if (!shares_firing && !alert_is_resolved(a, now))
             continue;
         struct ledger_episode *e = ledger_edit(&edit, labels_xxh64(a->labels));
-        if (!episode_is_debt(e) || e->is_shared)
+        if (!is_shareable(g, edit.record, e) || e->is_shared)
             continue;
         e->is_shared = true;
         buf_clear(&debt);

@@ -106,7 +106,7 @@ static inline bool alert_outlasts(const struct alert *a, const struct alert *kno
 
 #define ALERT_HOLD_MAX DUR_HOURS(1)
 
-// Returns how long a firing alert is kept without news, after a restart or in a partition: four
+// Returns how long a firing alert is kept without a post, after a restart or in a partition: four
 // lifetimes, from its last post to its endsAt. A Prometheus that has restarted may keep the alert
 // pending for ten minutes, and its default lifetime is four.
 static inline dur_ns alert_hold(const struct alert *a)

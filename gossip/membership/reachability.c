@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tells a peer that cannot be reached from one that does not run. The first may be working behind a
-// partition. The second has left, or its host refuses connections.
+// Distinguishes a peer that cannot be reached from one that does not run. The first may be working
+// behind a partition. The second has left, or its host refuses connections.
 #include "gossip/cluster_internal.h"
 
 struct peer_counts {

@@ -328,7 +328,7 @@ void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, t
         if (e->state == EPISODE_SENT ||
             ((a->starts_at.t > e->starts_at || awaits_resend(e, a)) && e->at <= planned_at))
             enter(e, EPISODE_SENT, a, planned_at);
-        else if (e->state == EPISODE_CLOSED && e->at > planned_at)
+        else if (e->state == EPISODE_CLOSED)
             firing_delivered(e, a, planned_at);
         return;
     case ROLE_NEW_RESOLVED:
