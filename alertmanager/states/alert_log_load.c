@@ -191,6 +191,14 @@ static dur_ns confirm_within(dur_ns lifetime)
     return MIN(lifetime / 3, ALERT_CONFIRM_MAX);
 }
 
+// Safe mode has no ledger, and so takes an alert that has not expired for a new post. That gets one
+// lifetime, since it inhibits and is notified like any other.
+static bool becomes_plain_post(const struct alert_log *log, const struct alert_restored *v,
+                               time_ns now)
+{
+    return log->opt.safe_mode && v->promised_end > MAX(now, v->alert.updated_at);
+}
+
 // Sets the deadlines of a restored alert. Returns false if it ended more than `retention` ago.
 static bool extend_after_restart(const struct alert_log *log, struct alert_restored *v, time_ns now)
 {
@@ -208,7 +216,8 @@ static bool extend_after_restart(const struct alert_log *log, struct alert_resto
     dur_ns lifetime = MIN(sub_saturated(a->ends_at.t, a->updated_at), ALERT_HOLD_MAX);
     if (a->is_timeout && a->updated_at > now) // endsAt came from a local clock that was ahead
         a->ends_at.t = v->promised_end = add_saturated(now, lifetime);
-    dur_ns hold = a->is_timeout || log->opt.safe_mode ? lifetime : HOLD_LIFETIMES * lifetime;
+    dur_ns hold =
+        a->is_timeout || becomes_plain_post(log, v, now) ? lifetime : HOLD_LIFETIMES * lifetime;
     a->ends_at.t = MAX(a->ends_at.t, add_saturated(now, MIN(hold, ALERT_HOLD_MAX)));
     v->confirm_by = add_saturated(now, confirm_within(lifetime));
     v->inhibits_until = MAX(v->promised_end, add_saturated(now, lifetime / 3));
@@ -234,8 +243,8 @@ static bool restore(struct alert_log *log, struct alert_restored *takes, time_ns
         version_free(takes);
         return true;
     }
-    bool is_firing = takes->promised_end > MAX(now, takes->alert.updated_at);
-    struct alert *a = log->opt.safe_mode && is_firing ? as_plain_post(takes, now) : &takes->alert;
+    struct alert *a =
+        becomes_plain_post(log, takes, now) ? as_plain_post(takes, now) : &takes->alert;
     bool is_taken = log->holder.restore(log->holder.owner, a, NULL);
     log->stats.restored += is_taken;
     return is_taken;

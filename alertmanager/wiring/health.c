@@ -274,8 +274,8 @@ str safe_mode_meaning(enum safe_mode mode)
     return mode == SAFE_MODE_EMPTY
                ? S("Safe mode, after repeated crashes. All stored alerts were set "
                    "aside. " SAFE_MODE_EFFECT)
-               : S("Safe mode, after repeated crashes. Of the stored alerts, only the firing ones "
-                   "were loaded. " SAFE_MODE_EFFECT);
+               : S("Safe mode, after repeated crashes. Notifications that were owed before the "
+                   "start were set aside. " SAFE_MODE_EFFECT);
 }
 
 static void add_safe_mode(const struct am *am, struct health_problems *ret)

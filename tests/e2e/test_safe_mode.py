@@ -9,7 +9,7 @@ import time
 import unittest
 
 import test_vmalert_state
-from harness import World, alert, holds, wait_for
+from harness import World, alert, holds, rfc3339, wait_for
 from on_call import FLAGS, OnCall, hosts
 
 
@@ -113,6 +113,19 @@ class Alertmanager(OnCall):
             pathlib.Path(am.data, "crashes").write_text(f"{int(time.time()) - age}\n" * 3)
             self.assertEqual(am.start().metric("tocsin_safe_mode"), mode)
             self.sink.wait(count, status="resolved")
+
+    def test_an_alert_whose_stored_end_has_passed_waits_for_its_sender(self):
+        am = self.single()
+        report, expiry = alert("Down", 3, host="a"), time.time() + 3
+        am.post_alerts([report])
+        self.sink.wait(1)
+        am.stop()
+        wait_for("the stored endsAt", lambda: time.time() > expiry)
+        pathlib.Path(am.data, "crashes").write_text(f"{int(time.time())}\n" * 3)
+        am.start()
+        holds("no resolved notification", lambda: len(self.sink.find()) == 1, 6)
+        am.post_alerts([{**report, "endsAt": rfc3339(600)}])
+        holds("no second page", lambda: len(self.sink.find()) == 1, 2)
 
     def test_a_normal_start_notifies_what_expired_in_safe_mode(self):
         a, b = self.cluster("ab", super().config(repeat="1h", escalate_after="1h", **{"global": {"resolve_timeout": "3s"}}))
