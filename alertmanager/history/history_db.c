@@ -21,9 +21,12 @@
 
 #define COPY_PIECE_BYTES ((size_t)4 << 20) // bytes that are copied between two syncs
 
+// These write, so they would keep an existing file from opening on a full volume.
+static const char *const NEW_FILE_SETTINGS[] = {"PRAGMA page_size = 4096",
+                                                "PRAGMA auto_vacuum = INCREMENTAL"};
+
 static const char *const SETTINGS[] = {
     "PRAGMA locking_mode = EXCLUSIVE", // needs no shared memory, so it works on any file system
-    "PRAGMA page_size = 4096",         "PRAGMA auto_vacuum = INCREMENTAL",
     "PRAGMA journal_mode = WAL",
     "PRAGMA synchronous = FULL", // a commit is rare, and deletes the journal
     "PRAGMA temp_store = MEMORY",      "PRAGMA secure_delete = OFF",
@@ -198,10 +201,18 @@ static void disconnect(struct history_db *db)
     db->status.id = 0;
 }
 
+// A WAL at the start means that events may be missing, and leaving one needs no free space.
+static void keep_wal(struct history_db *db, int is_kept)
+{
+    if (db->sqlite)
+        sqlite3_file_control(db->sqlite, "main", SQLITE_FCNTL_PERSIST_WAL, &is_kept);
+}
+
 void history_db_close(struct history_db *db)
 {
     if (db->sqlite && !sqlite3_get_autocommit(db->sqlite))
         history_db_commit(db);
+    keep_wal(db, db->has_unwritten || db->gaps.n > 0);
     disconnect(db);
 }
 
@@ -211,6 +222,7 @@ void history_db_free(struct history_db *db)
     map_done(&db->statements);
     zstd_context_done(&db->zstd);
     buf_done(&db->details);
+    buf_done(&db->gaps);
     arena_done(&db->mem);
     mem_free(db);
 }
@@ -249,10 +261,14 @@ static void connect_to_file(struct history_db *db)
     if (code != SQLITE_OK)
         history_db_fail(db, code, sqlite3_errstr(code));
     else if (sqlite3_db_readonly(db->sqlite, "main") || is_denied(db, FILE_WAL, W_OK))
-        history_db_fail(db, SQLITE_READONLY, "it can be neither written nor replaced");
+        history_db_fail(db, SQLITE_PERM, "it can be neither written nor replaced");
     // With partial indexes, SQLite would otherwise compile a statement again for each `kind = ?`.
-    if (code == SQLITE_OK)
+    if (code == SQLITE_OK) {
         sqlite3_db_config(db->sqlite, SQLITE_DBCONFIG_ENABLE_QPSG, 1, NULL);
+        keep_wal(db, true);
+    }
+    if (bytes_of(db, FILE_MAIN) == 0)
+        history_sql_run_all(db, NEW_FILE_SETTINGS, ARRAY_LEN(NEW_FILE_SETTINGS));
     history_sql_run_all(db, SETTINGS, ARRAY_LEN(SETTINGS));
     history_sql_pragma(db, "cache_size", -HISTORY_DB_CACHE_KIB);
     int64_t format = history_sql_number(db, history_sql(db, "PRAGMA user_version"));
@@ -262,10 +278,39 @@ static void connect_to_file(struct history_db *db)
         create_schema(db);
 }
 
+// Records what the file lacks. Gaps that cannot be committed now are tried again with each write.
+static void write_gaps(struct history_db *db, time_ns committed_until, bool is_journal_whole)
+{
+    time_ns newest = history_db_newest(db);
+    if (db->error_code != SQLITE_OK)
+        return;
+    if (db->has_lost_file)
+        history_db_note_gap(db, 0, db->now, S("damaged database"));
+    else if (!is_journal_whole)
+        history_db_note_gap(db, committed_until, db->now, S("damaged journal"));
+    else if (db->tail_loss.n > 0)
+        history_db_note_gap(db, newest ?: db->now, db->now, db->tail_loss);
+    db->has_lost_file = false;
+    db->tail_loss = S("");
+    history_db_replay(db, buf_str(&db->gaps));
+    history_db_save(db, buf_str(&db->gaps));
+}
+
+// Returns the descriptor of a damaged file that no database has succeeded yet, or -1. It stays
+// readable if history_db_measure removes the file.
+static int open_damaged(struct history_db *db)
+{
+    defer(arena_done) struct arena mem = {0};
+    if (exists(db, FILE_MAIN) || !exists(db, FILE_DAMAGED))
+        return -1;
+    db->has_lost_file = true;
+    return open(path_of(db, FILE_DAMAGED, &mem), O_RDONLY | O_CLOEXEC);
+}
+
 static void open_db(struct history_db *db)
 {
     rename_unreadable(db);
-    bool has_crashed = exists(db, FILE_WAL);
+    int damaged = open_damaged(db);
     history_db_measure(db);
     replace_if_read_only(db, FILE_MAIN);
     replace_if_read_only(db, FILE_WAL);
@@ -280,23 +325,14 @@ static void open_db(struct history_db *db)
     history_db_migrate(db);
     time_ns committed_until = history_db_newest(db);
     bool is_journal_whole = history_db_resume(db);
-    if (db->error_code != SQLITE_OK) {
-        disconnect(db);
-    } else if (db->has_lost_file) {
-        history_db_write_gap(db, history_db_complete_since(db), S("damaged database"));
-        db->has_lost_file = false;
-    } else if (!is_journal_whole) {
-        history_db_write_gap(db, MAX(committed_until, history_db_complete_since(db)),
-                             S("damaged journal"));
-    } else if (has_crashed) {
-        time_ns last = history_db_newest(db);
-        history_db_write_gap(db, last > 0 ? last : db->now, S("unclean shutdown"));
-    }
-    if (db->error_code == SQLITE_OK && db->damage.lost_until)
-        history_db_write_past_gap(db, MAX(db->damage.lost_since, history_db_complete_since(db)),
-                                  db->damage.lost_until, S("damaged events"));
     if (db->error_code == SQLITE_OK)
-        db->damage = (struct history_damage){0};
+        write_gaps(db, committed_until, is_journal_whole);
+    else
+        disconnect(db);
+    if (damaged >= 0) {
+        history_db_salvage(db, damaged);
+        close(damaged);
+    }
 }
 
 static bool is_removed(const struct history_db *db)
@@ -304,14 +340,28 @@ static bool is_removed(const struct history_db *db)
     return db->sqlite && db->opt.directory && access(db->path, F_OK) != 0 && errno == ENOENT;
 }
 
+static bool is_replaced(const struct history_db *db)
+{
+    int has_moved = 0;
+    if (db->sqlite)
+        sqlite3_file_control(db->sqlite, "main", SQLITE_FCNTL_HAS_MOVED, &has_moved);
+    return has_moved;
+}
+
 void history_db_begin(struct history_db *db, time_ns now)
 {
+    bool is_first_use = db->now == 0;
+    if (is_first_use && exists(db, FILE_WAL))
+        db->tail_loss = S("unclean shutdown");
     db->now = now;
     db->error_code = SQLITE_OK;
     if (is_removed(db)) {
         disconnect(db);
         remove_file(db, FILE_WAL);
         note_lost_file(db);
+    } else if (is_replaced(db)) {
+        disconnect(db);
+        db->tail_loss = S("replaced database");
     }
     if (!db->sqlite)
         open_db(db);
@@ -334,8 +384,10 @@ bool history_db_end(struct history_db *db, struct history_db_status *ret, struct
     int code = db->error_code;
     if (code != SQLITE_OK)
         roll_back(db);
-    // The statements are constant, so SQLITE_ERROR means that the file has a foreign schema.
-    bool is_damaged = code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR;
+    // The statements are constant, so SQLITE_ERROR means that the file has a foreign schema. The
+    // file was writable when it was opened, so SQLITE_READONLY comes from its header.
+    bool is_damaged = code == SQLITE_CORRUPT || code == SQLITE_NOTADB || code == SQLITE_ERROR ||
+                      code == SQLITE_READONLY;
     if (is_damaged && db->damage.is_found)
         disconnect(db); // open_db drops the block
     else if (is_damaged)

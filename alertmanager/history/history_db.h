@@ -6,6 +6,7 @@
 //   history_db_rows.c     holds the rows in compressed blocks, for all of these
 //   history_db.c          the file                history_db_journal.c  the open transaction
 //   history_db_size.c     pruning                 history_db_migrate.c  format 1
+//   history_db_salvage.c  reads a damaged file
 //
 // Unlike all other state, the database reaches the disk without base/env.
 //
@@ -54,7 +55,7 @@ void history_db_free(struct history_db *db); // after history_db_close
 
 // These two enclose every use. history_db_begin opens the database if necessary, after replacing
 // files that it may not write or read. history_db_end sets a damaged database aside, so that the
-// next use starts a new one.
+// next use starts a new one with the events that are intact.
 void history_db_begin(struct history_db *db, time_ns now);
 bool history_db_end(struct history_db *db, struct history_db_status *ret, struct err *err);
 

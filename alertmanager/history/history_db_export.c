@@ -26,7 +26,8 @@ static struct history_reader *use_reader(struct history_db *db, uint64_t id)
 
 static bool is_wanted(const struct history_row *row, const struct history_reader *reader)
 {
-    return row->seq > reader->seq && row->source != reader->id && row->at.kind != HISTORY_RESOLVED;
+    return row->at.kind != HISTORY_RESOLVED &&
+           (!reader || (row->seq > reader->seq && row->source != reader->id));
 }
 
 static size_t wanted_bytes(const struct history_block *b, const struct history_reader *reader)
@@ -37,8 +38,8 @@ static size_t wanted_bytes(const struct history_block *b, const struct history_r
     return bytes;
 }
 
-static void put_wanted(const struct history_block *b, const struct history_reader *reader,
-                       struct buf *out)
+void history_db_put_events(const struct history_block *b, const struct history_reader *reader,
+                           struct buf *out)
 {
     defer(buf_done) struct buf record = {0};
     for (size_t i = 0; i < b->rows.count; i++) {
@@ -68,7 +69,7 @@ uint64_t history_db_export(struct history_db *db, uint64_t after, uint64_t reade
         if (blocks == EXPORT_BLOCKS_MAX || (blocks > 0 && total > HISTORY_EVENT_BYTES_MAX))
             return after;
         if (bytes > 0)
-            put_wanted(history_db_block(db, first, COLUMN_DETAILS), reader, out);
+            history_db_put_events(history_db_block(db, first, COLUMN_DETAILS), reader, out);
         after = (uint64_t)sqlite3_column_int64(s, 3);
     }
     reader->seq = db->error_code == SQLITE_OK ? db->status.last_seq : 0;

@@ -22,6 +22,12 @@ static_assert(HISTORY_ACK == 4 && HISTORY_DELIVERED == 5 && HISTORY_FAILED == 6 
 #define PAGE_BYTES          4096
 #define DELIVERIES_DAY      DUR_DAYS(1)
 #define HISTORY_READERS_MAX 64
+#define COLUMN_BYTES_MAX    ((size_t)1 << 20) // only a damaged column claims to be larger
+
+#define HISTORY_BLOCK_OF_ALL                                                                       \
+    {                                                                                              \
+        .first = {INT64_MIN, INT64_MIN, 0}, .limit = { INT64_MAX, INT64_MAX, HISTORY_KIND_END }    \
+    }
 
 struct history_reader { // a peer's database that has had all rows up to `seq` exported to it
     uint64_t id, seq;
@@ -30,7 +36,6 @@ struct history_reader { // a peer's database that has had all rows up to `seq` e
 struct history_damage {
     bool is_found; // the block at `first` cannot be decoded
     struct history_position first;
-    time_ns lost_since, lost_until; // of the dropped blocks that no gap records yet; 0: none
 };
 
 struct history_db {
@@ -44,6 +49,10 @@ struct history_db {
     uint64_t spare_bytes; // what the volume can spare for a copy of a file
     time_ns pruned_until; // the time of the newest event that the size limit has dropped
     bool has_lost_file;   // a damaged file was replaced, and no HISTORY_GAP event records that yet
+    str tail_loss; // why events after the newest stored one may be missing, until a gap says so
+    bool has_unwritten; // the last write of local events has failed
+    struct buf gaps;    // the length-prefixed HISTORY_GAP events that no commit has yet
+    size_t gap_count;   // since the start
     struct history_damage damage;
     size_t journal_bytes; // 0: there is no journal that can be appended to
 
@@ -106,8 +115,8 @@ void history_db_drop_damaged(struct history_db *db); // db->damage.first; outsid
 
 // ---- history_db_journal.c ----------------------------------------------------------------------
 
-// Begins a transaction unless one is open, and repeats the journal's events in it. Returns
-// false if some of them were damaged.
+// Begins a transaction unless one is open, and repeats the journal's events and db->gaps in it.
+// Returns false if some of them were damaged.
 bool history_db_resume(struct history_db *db);
 // Saves the length-prefixed events that have just changed rows, in the journal or by a commit.
 void history_db_save(struct history_db *db, str events);
@@ -132,6 +141,11 @@ void history_db_require_room(struct history_db *db);
 
 time_ns history_db_newest(struct history_db *db);          // the time of the newest event; 0: none
 void history_db_replay(struct history_db *db, str events); // merges them without saving them
-void history_db_write_gap(struct history_db *db, time_ns since, str cause); // until now
-void history_db_write_past_gap(struct history_db *db, time_ns since, time_ns until, str cause);
+// Adds to db->gaps, so that a full volume only delays the gap's commit.
+void history_db_note_gap(struct history_db *db, time_ns since, time_ns until, str cause);
+// Appends the block's events that the reader lacks, or all if it is NULL.
+void history_db_put_events(const struct history_block *b, const struct history_reader *reader,
+                           struct buf *out);
+void history_db_salvage(struct history_db *db,
+                        int fd);                // merges the intact blocks of a damaged file
 void history_db_migrate(struct history_db *db); // moves the rows of format 1, if any, into blocks

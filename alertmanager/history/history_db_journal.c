@@ -42,6 +42,7 @@ bool history_db_resume(struct history_db *db)
     history_sql_run(db, history_sql(db, "BEGIN"));
     read_journal(db, &journal);
     frames_scan(buf_str(&journal), JOURNAL_KIND, replay, db, &scan);
+    history_db_replay(db, buf_str(&db->gaps));
     history_db_publish(db);
     return scan.skipped_bytes == 0;
 }
@@ -68,8 +69,8 @@ void history_db_save(struct history_db *db, str events)
 {
     if (events.n == 0 || db->error_code != SQLITE_OK)
         return;
-    bool fits =
-        db->journal_path && db->journal_bytes + events.n <= history_db_transaction_bytes(db);
+    bool fits = db->journal_path && db->gaps.n == 0 &&
+                db->journal_bytes + events.n <= history_db_transaction_bytes(db);
     if (fits && append(db, events))
         return;
     history_db_commit(db);
@@ -80,8 +81,10 @@ void history_db_commit(struct history_db *db)
 {
     history_db_flush(db);
     history_sql_run(db, history_sql(db, "COMMIT"));
-    if (db->error_code != SQLITE_OK || !db->journal_path)
+    if (db->error_code != SQLITE_OK)
         return;
-    unlink(db->journal_path);
+    if (db->journal_path)
+        unlink(db->journal_path);
+    buf_clear(&db->gaps);
     db->journal_bytes = 0;
 }

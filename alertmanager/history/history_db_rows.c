@@ -5,7 +5,6 @@
 #include "alertmanager/history/history_db_internal.h"
 
 #define CACHED_BLOCKS_MAX 16
-#define COLUMN_BYTES_MAX  ((size_t)1 << 20) // only a damaged column claims to be larger
 
 struct cached_block {
     struct list node;
@@ -19,8 +18,7 @@ struct cached_block {
     uint64_t seq;
 };
 
-static const struct history_block NO_BLOCK = {.first = {INT64_MIN, INT64_MIN, 0},
-                                              .limit = {INT64_MAX, INT64_MAX, HISTORY_KIND_END}};
+static const struct history_block NO_BLOCK = HISTORY_BLOCK_OF_ALL;
 
 #define POSITION_IS "time = ?1 AND subject = ?2 AND kind = ?3"
 #define FROM_BLOCK_AT                                                                              \
@@ -109,24 +107,28 @@ void history_db_drop_damaged(struct history_db *db)
     if (db->error_code == SQLITE_OK && sqlite3_changes(db->sqlite) != 1)
         fail_damaged(db); // the table itself is damaged
     history_sql_run_all(db, END, ARRAY_LEN(END));
-    d->lost_since = MIN(d->lost_until ? d->lost_since : TIME_MAX, d->first.time);
-    d->lost_until = MAX(d->lost_until, MIN(limit.time, db->now));
+    if (db->error_code == SQLITE_OK)
+        history_db_note_gap(db, d->first.time, MIN(limit.time, db->now), S("damaged events"));
 }
 
 static void decode_columns(struct history_db *db, struct cached_block *c, enum history_column last)
 {
+    // The first also compares the position in the index with that in the table. A damaged index
+    // would otherwise hide other blocks without an error.
     static const char *const SELECTS[COLUMN_COUNT] = {
-        "SELECT keys FROM blocks WHERE " POSITION_IS,
+        "SELECT keys FROM blocks NOT INDEXED WHERE " POSITION_IS
+        " AND seq = (SELECT seq FROM blocks WHERE " POSITION_IS ")",
         "SELECT labels FROM blocks WHERE " POSITION_IS,
         "SELECT details FROM blocks WHERE " POSITION_IS,
     };
     for (; c->decoded_until <= last; c->decoded_until++) {
         sqlite3_stmt *s = sql_at(db, SELECTS[c->decoded_until], c->block.first);
         str plain;
-        if (!history_sql_next(db, s) ||
-            !zstd_unpack(&db->zstd, history_sql_bytes(s, 0), COLUMN_BYTES_MAX, &c->block.mem,
-                         &plain) ||
-            !history_block_decode(&c->block, c->decoded_until, plain))
+        if (!history_sql_next(db, s))
+            fail_damaged(db);
+        else if (!zstd_unpack(&db->zstd, history_sql_bytes(s, 0), COLUMN_BYTES_MAX, &c->block.mem,
+                              &plain) ||
+                 !history_block_decode(&c->block, c->decoded_until, plain))
             fail_block(db, c);
         sqlite3_reset(s);
     }

@@ -310,6 +310,8 @@ size_t history_db_write(struct history_db *db, str events, uint64_t source)
         history_db_publish(db);
         history_db_save(db, buf_str(&w.changes));
     }
+    if (source == 0)
+        db->has_unwritten = db->error_code != SQLITE_OK;
     return malformed;
 }
 
@@ -320,23 +322,19 @@ void history_db_replay(struct history_db *db, str events)
         write_record(&w, record);
 }
 
-void history_db_write_gap(struct history_db *db, time_ns since, str cause)
+// Each gap has its own subject, since two that end at the same time would be duplicates.
+void history_db_note_gap(struct history_db *db, time_ns since, time_ns until, str cause)
 {
-    history_db_write_past_gap(db, since, db->now, cause);
-}
-
-void history_db_write_past_gap(struct history_db *db, time_ns since, time_ns until, str cause)
-{
-    defer(buf_done) struct buf record = {0}, events = {0};
+    defer(buf_done) struct buf record = {0};
+    since = MAX(since, history_db_complete_since(db));
     history_event_encode(&(struct history_event){.kind = HISTORY_GAP,
-                                                 .subject = db->opt.seed,
+                                                 .subject = db->opt.seed + ++db->gap_count,
                                                  .time = until,
                                                  .other_time = MIN(since, until),
                                                  .cause = cause,
                                                  .peer = db->opt.peer},
                          &record);
-    pb_put_record(&events, buf_str(&record));
-    history_db_write(db, buf_str(&events), 0);
+    pb_put_record(&db->gaps, buf_str(&record));
 }
 
 // ---- peers -------------------------------------------------------------------------------------

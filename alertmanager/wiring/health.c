@@ -162,10 +162,11 @@ static void add_history_losses(const struct am *am, struct arena *mem, struct he
 {
     const struct history_stats *stats = history_stats(am->history->store);
     if (is_recent_loss(am, stats->db.damaged_at))
-        add_loss(ret, S("history"), stats->db.damaged_at,
-                 S("The history was damaged or unreadable, and a new one has begun. It lacks the "
-                   "earlier events that no peer has. Notifications are not affected." LOSS_ENDS),
-                 S(""));
+        add_loss(
+            ret, S("history"), stats->db.damaged_at,
+            S("The history was damaged or unreadable, and was replaced. It lacks the unreadable "
+              "events that no peer has. Notifications are not affected." LOSS_ENDS),
+            S(""));
     if (is_recent_loss(am, stats->dropped_at))
         add_loss(ret, S("history"), stats->dropped_at,
                  arena_printf(mem,

@@ -176,6 +176,20 @@ class History(OnCall):
         self.assertEqual([e["cause"] for e in self.events(am, to="1h", limit=1)], ["damaged database"])
         self.assertEqual(self.history(am, "/summary", to="1h")["gaps"], 1)
 
+    def test_a_database_that_is_replaced_by_a_copy(self):
+        am = self.single(self.quiet_config())
+        self.fire(am, "h1")
+        self.expect_kinds([am], ["firing", "delivered"])
+        am.stop()
+        self.history(am.start())
+        for name in "history.db", "history.db-wal":
+            path = os.path.join(am.data, name)
+            os.replace(shutil.copy(path, self.world.folder), path)
+        am.post_alerts([{**alert("Many", host=str(i)), "annotations": incompressible(i)} for i in range(500)])  # a commit
+        wait_for("the writes", lambda: am.metric("tocsin_history_events_queued") == 0)
+        am.stop()
+        self.assertEqual(len(self.events(am.start(), kind="firing", limit=1000)), 501)
+
     def test_a_hanging_history_delays_neither_notifications_nor_the_shutdown(self):
         am = self.world.alertmanager("a", self.quiet_config(), cluster=False)
         disk = HangingDisk(self.world, am, below="history.db")
@@ -246,6 +260,29 @@ class History(OnCall):
         self.fire(am, "h1")
         self.acknowledge(am, "h1")
         self.expect_kinds([am], ["acknowledgement"], kind="acknowledgement")
+
+    def test_a_kill_on_a_full_volume_is_a_gap(self):
+        if subprocess.run(["unshare", "-rm", "true"], check=False, capture_output=True).returncode:
+            self.skipTest("no mount namespaces")
+        am = self.world.alertmanager("a", self.quiet_config(), cluster=False)
+        mount = 'mkdir -p "$0" && mount -t tmpfs -o size=32m tmpfs "$0" && echo && read _'
+        holder = self.enterContext(subprocess.Popen(["unshare", "-rm", "sh", "-c", mount, am.data],
+                                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+        holder.stdout.readline()
+        am.argv = ["nsenter", "-t", str(holder.pid), "-U", "-m", "--preserve-credentials", "--wd=" + self.world.folder, *am.argv]
+        self.fire(am.start(), "h1")
+        self.expect_kinds([am], ["firing", "delivered"])
+        filler = f"/proc/{holder.pid}/root{am.data}/filler"
+        with self.assertRaises(OSError), open(filler, "wb") as file:
+            file.write(bytes(32 << 20))
+        self.fire(am, "h2")
+        wait_for("the failure", lambda: "History write failed" in am.log(), alive=[am])
+        am.kill()
+        self.expect_kinds([am.start()], ["gap"], kind="gap")
+        os.unlink(filler)
+        am.stop()
+        self.assertIn("unclean shutdown", [e["cause"] for e in self.events(am.start(), kind="gap")])
+        am.stop()
 
     def test_it_can_be_disabled(self):
         am = self.single(flags=["--history.retention=0"])

@@ -583,6 +583,202 @@ static void a_failed_write_loses_no_earlier_event(UNUSED void **state)
     peer_done(&p);
 }
 
+// A size limit below the minimum is what a full volume leaves.
+static void open_without_room(struct peer *p)
+{
+    p->db = history_db_new(&(struct history_db_options){
+        .directory = p->directory, .retention = DUR_DAYS(30), .bytes_max = 1, .seed = 1});
+    history_db_begin(p->db, NOW);
+    history_db_end(p->db, &p->status, &(struct err)ERR_INIT);
+}
+
+static void restart(struct peer *p)
+{
+    history_db_close(p->db);
+    history_db_free(p->db);
+    peer_open(p, 1);
+}
+
+static size_t count_gaps(struct peer *p)
+{
+    struct collector gaps;
+    find(p, HISTORY_GAP, &gaps);
+    return gaps.count;
+}
+
+static void the_gap_of_a_crash_outlasts_a_run_without_room(UNUSED void **state)
+{
+    struct peer running, crashed;
+    peer_init(&running, 1);
+    put(&running, numbered(1, false));
+    copy_files(&running, &crashed, 0);
+    open_without_room(&crashed);
+    expect_numbered(&crashed, 1, 0);
+    restart(&crashed);
+    assert_int_equal(count_gaps(&crashed), 1);
+    peer_done(&crashed);
+    peer_done(&running);
+}
+
+static void a_stop_with_unwritten_events_is_a_gap(UNUSED void **state)
+{
+    struct peer p;
+    peer_init(&p, 1);
+    put(&p, numbered(1, false));
+    restart(&p);
+    assert_int_equal(count_gaps(&p), 0);
+    history_db_close(p.db);
+    history_db_free(p.db);
+    open_without_room(&p);
+    history_db_begin(p.db, NOW);
+    history_db_write(p.db, S("any event"), 0);
+    assert_false(history_db_end(p.db, &p.status, &(struct err)ERR_INIT));
+    restart(&p);
+    assert_int_equal(count_gaps(&p), 1);
+    peer_done(&p);
+}
+
+// ---- flipped bits ------------------------------------------------------------------------------
+
+#define SWEEP_FLIPS    80
+#define SWEEP_EVENTS   3000
+#define SWEEP_USES_MAX 4  // a use that finds damage fails
+#define VERSION_OFFSET 60 // of PRAGMA user_version; a higher one is a later release's
+
+static struct history_event swept(size_t number, char text[static 256])
+{
+    for (size_t i = 0; i < 256; i++)
+        text[i] = (char)('a' + hash_mix(number, i) % 16);
+    struct history_event e = episode(start_of(0) + DUR_SECONDS(1) * (int64_t)number, 0);
+    e.subject = hash_mix(number, 1);
+    e.lost_count = number;
+    e.annotations = str_from(text, 256);
+    return e;
+}
+
+struct census {
+    struct history_scan scan;
+    size_t events, gaps, wrong;
+};
+
+static bool count_event(struct history_scan *scan, struct history_db *db, struct history_event *e)
+{
+    struct census *c = container_of(scan, struct census, scan);
+    defer(arena_done) struct arena mem = {0};
+    char text[256];
+    history_scan_complete(db, &mem, e);
+    if (e->kind == HISTORY_GAP) {
+        c->gaps++;
+        return true;
+    }
+    struct history_event expected = swept(e->lost_count, text);
+    c->wrong += e->time != expected.time || !str_eq(e->annotations, expected.annotations);
+    c->events += e->lost_count < SWEEP_EVENTS;
+    return true;
+}
+
+// Writes an event, prunes and reads everything. No events are found if that keeps failing.
+static struct census take_census(struct peer *p)
+{
+    defer(buf_done) struct buf record = {0}, events = {0};
+    char text[256];
+    struct history_event e = swept(SWEEP_EVENTS, text);
+    history_event_encode(&e, &record);
+    pb_put_record(&events, buf_str(&record));
+    for (size_t use = 0; use < SWEEP_USES_MAX; use++) {
+        struct census c = {
+            .scan = {.filter = {.to = TIME_MAX, .kinds = HISTORY_KINDS_ALL}, .visit = count_event}};
+        history_db_begin(p->db, NOW);
+        history_db_write(p->db, buf_str(&events), 0);
+        history_db_prune(p->db);
+        history_scan_run(&c.scan, p->db);
+        history_scan_done(&c.scan);
+        if (history_db_end(p->db, &p->status, &(struct err)ERR_INIT))
+            return c;
+    }
+    return (struct census){0};
+}
+
+static struct census census_after_flip(struct peer *p, str file, size_t bit)
+{
+    static const char *const SUFFIXES[] = {"-wal", ".journal", ".corrupt"};
+    defer(arena_done) struct arena mem = {0};
+    const char *path = arena_printf(&mem, "%s/history.db", p->directory).p;
+    char flipped = (char)(file.p[bit / 8] ^ 1 << bit % 8);
+    int fd = creat(path, 0644);
+    assert_int_equal(write(fd, file.p, file.n), file.n);
+    assert_int_equal(pwrite(fd, &flipped, 1, (off_t)(bit / 8)), 1);
+    assert_int_equal(close(fd), 0);
+    p->db = history_db_new(&(struct history_db_options){
+        .directory = p->directory, .retention = DUR_DAYS(30), .bytes_max = 64 << 20, .seed = 1});
+    struct census c = take_census(p);
+    history_db_close(p->db);
+    history_db_free(p->db);
+    for (size_t i = 0; i < ARRAY_LEN(SUFFIXES); i++)
+        unlink(arena_printf(&mem, "%s%s", path, SUFFIXES[i]).p);
+    return c;
+}
+
+// Few bits of the file belong to SQLite's structures, so three of four flips are aimed at those.
+static size_t choose_bit(struct rand *rand, size_t flip, size_t pages)
+{
+    // The header's write version, and a time in the index of the blocks.
+    static const size_t RARE[] = {18 * 8 + 6, 16062 * 8 + 3};
+    const size_t page = (size_t)4096 * 8;
+    if (flip >= SWEEP_FLIPS - ARRAY_LEN(RARE))
+        return RARE[SWEEP_FLIPS - 1 - flip];
+    switch (flip % 4) {
+    case 0:
+        return rand_below(rand, pages * page);
+    case 1: // the file's header, or the schema
+        return flip % 8 == 1 ? rand_below(rand, 960) : page - 1 - rand_below(rand, page / 4);
+    case 2: // the cells of the root pages
+        return (3 + rand_below(rand, 8)) * page - 1 - rand_below(rand, page / 8);
+    default: // the header of any page
+        return rand_below(rand, pages) * page + rand_below(rand, 128);
+    }
+}
+
+static void a_flipped_bit_loses_few_events_and_leaves_a_gap(UNUSED void **state)
+{
+    static char bytes[4 << 20];
+    defer(arena_done) struct arena mem = {0};
+    struct peer p;
+    peer_init(&p, 1);
+    for (size_t i = 0; i < SWEEP_EVENTS; i++)
+        put(&p, swept(i, (char[256]){0}));
+    history_db_close(p.db);
+    history_db_free(p.db);
+    const char *path = arena_printf(&mem, "%s/history.db", p.directory).p;
+    int fd = open(path, O_RDONLY);
+    str file = str_from(bytes, (size_t)read(fd, bytes, sizeof(bytes)));
+    assert_int_equal(close(fd), 0);
+
+    struct rand rand;
+    rand_seed(&rand, 1);
+    size_t flips = SWEEP_FLIPS, all = 0, many = 0, few = 0, unnoted = 0;
+    for (size_t flip = 0; flip < flips; flip++) {
+        size_t bit = choose_bit(&rand, flip, file.n / 4096);
+        if (bit / 32 == VERSION_OFFSET / 4)
+            continue;
+        struct census c = census_after_flip(&p, file, bit);
+        size_t lost = SWEEP_EVENTS - c.events;
+        assert_int_equal(c.wrong, 0);
+        all += lost == SWEEP_EVENTS;
+        many += lost > SWEEP_EVENTS / 5 && lost < SWEEP_EVENTS;
+        few += lost > 0 && lost <= SWEEP_EVENTS / 5;
+        unnoted += lost > 0 && c.gaps == 0;
+        if (lost > SWEEP_EVENTS / 5 || (lost > 0 && c.gaps == 0))
+            print_message("flip %zu, byte %zu, bit %zu: %zu lost, %zu gaps\n", flip, bit / 8,
+                          bit % 8, lost, c.gaps);
+    }
+    print_message("%zu flips in %zu bytes: %zu lose all events, %zu more than a fifth, %zu fewer; "
+                  "%zu losses have no gap\n",
+                  flips, file.n, all, many, few, unnoted);
+    assert_int_equal(unlink(path) | rmdir(p.directory), 0);
+    assert_int_equal(all + many + unnoted, 0);
+}
+
 int test_history_db(void)
 {
     const struct CMUnitTest tests[] = {
@@ -600,6 +796,9 @@ int test_history_db(void)
         cmocka_unit_test(a_damaged_journal_is_a_gap_from_the_last_commit),
         cmocka_unit_test(a_search_among_members_reads_each_block_once),
         cmocka_unit_test(a_failed_write_loses_no_earlier_event),
+        cmocka_unit_test(the_gap_of_a_crash_outlasts_a_run_without_room),
+        cmocka_unit_test(a_stop_with_unwritten_events_is_a_gap),
+        cmocka_unit_test(a_flipped_bit_loses_few_events_and_leaves_a_gap),
     };
     return run_group("history_db", tests);
 }
