@@ -182,6 +182,12 @@ static inline void env_append(struct env *e, struct appender *a, struct buf *tak
     e->ops->append(a, takes, on_done, owner);
 }
 
+// Returns the env_file_id of the file that is appended to, or 0 while that is not open.
+static inline uint64_t env_append_file_id(struct env *e, const struct appender *a)
+{
+    return a ? e->ops->append_file_id(a) : 0;
+}
+
 // Closes the file after all queued appends. on_done may be NULL.
 static inline void env_append_close(struct env *e, struct appender *a, file_done_fn *on_done,
                                     void *owner)

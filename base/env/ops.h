@@ -104,9 +104,10 @@ struct env_ops {
     // Both may be NULL if files never block. Returns NULL if it could not start a thread.
     struct file_task *(*file_task_start)(struct env *, struct task, void (*on_done)(void *job));
     void (*file_task_cancel)(struct file_task *);
-    // Both may be NULL, and files are then not checked.
+    // All three may be NULL, and files are then not checked.
     bool (*file_try)(struct env *, str path, dur_ns wait, struct buf *out, struct err *);
     bool (*file_id)(struct env *, str path, uint64_t *ret, struct err *);
+    uint64_t (*append_file_id)(const struct appender *);
 
     void (*work)(struct env *, enum work_class, void (*run)(void *job), void (*on_done)(void *job),
                  void *job);

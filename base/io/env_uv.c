@@ -262,6 +262,7 @@ static const struct env_ops OPS = {
     .file_task_cancel = file_task_cancel,
     .file_try = files_try,
     .file_id = files_id,
+    .append_file_id = appender_file_id,
     .work = io_work,
     .work_beside = io_work_beside,
 };

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""State files that are removed while a server runs are written again, and a replaced directory is reported."""
+"""State files that are removed or replaced while a server runs are written again, and a replaced directory is reported."""
 
 import os
 import pathlib
+import re
 import shutil
 import unittest
 
@@ -41,6 +42,24 @@ class Removed(unittest.TestCase):
         expected = {"silences", "nflog", "alerts.state", "acks.state", "ledger.state", "vmalert.state"}
         wait_for("new files", lambda: expected <= {name for directory in self.directories for name in os.listdir(directory)})
         self.expect_state_after_a_kill()
+
+    def test_files_that_are_replaced_by_copies(self):
+        wait_for("the first snapshot", (self.directories[0] / "silences").exists)  # no later one is due
+        for path in [path for pattern in ("silences", "*.journal*") for path in self.directories[0].glob(pattern)]:
+            os.replace(shutil.copy(path, self.world.folder), path)
+        wait_for("the new snapshot", lambda: re.search("has everything again.*silences", self.am.log()))
+        self.expect_state_after_a_kill()
+
+    def test_the_state_follows_a_replaced_directory_if_its_parent_is_writable(self):
+        self.am.stop()
+        self.am.argv.append("--sandbox.writable-dir=" + self.world.folder)
+        self.am.start()
+        self.directories[0].rename(self.am.data + ".moved")
+        self.directories[0].mkdir()
+        self.am.stop()
+        self.assertEqual((silenced(self.am.start()), len(self.am.alerts())), (["before"], 1))
+        self.assertTrue((self.directories[0] / "nflog").stat().st_size)
+        self.world.stop_all()
 
     def test_a_replaced_directory(self):
         for directory in self.directories:

@@ -245,11 +245,11 @@ static void on_timer(void *owner)
     }
 }
 
-static void list_file(void *owner, str ret_paths[REMOVAL_WATCH_PATHS])
+static void list_file(void *owner, struct watched_file ret[REMOVAL_WATCH_PATHS])
 {
     const struct state_file *f = owner;
     if (f->unsaved_since == MONO_NEVER) // otherwise a write follows anyway
-        ret_paths[0] = f->path;
+        ret[0].path = f->path;
 }
 
 static void on_removed(void *owner, bool is_replaced, const struct err *why)

@@ -257,17 +257,18 @@ void journal_commit(struct journal *j, file_done_fn *on_done, void *owner)
 
 // ---- removed files ------------------------------------------------------------------------------
 
-static void list_files(void *owner, str ret_paths[REMOVAL_WATCH_PATHS])
+static void list_files(void *owner, struct watched_file ret[REMOVAL_WATCH_PATHS])
 {
     const struct journal *j = owner;
     if (j->step != COMPACTION_NONE || j->stats.is_broken)
         return; // the files may not have been created yet
     for (unsigned i = 0; i < JOURNAL_FILES; i++) {
-        if (j->files[i].appender || j->files[i].is_live)
-            ret_paths[i] = str_c(j->files[i].path);
+        const struct journal_file *f = &j->files[i];
+        if (f->appender || f->is_live)
+            ret[i] = (struct watched_file){str_c(f->path), env_append_file_id(j->env, f->appender)};
     }
     if (j->stats.compactions > 0 || j->stats.snapshot_bytes > 0)
-        ret_paths[JOURNAL_FILES] = str_c(j->path);
+        ret[JOURNAL_FILES].path = str_c(j->path);
 }
 
 // The open file is not closed here, since commits would fail until the compaction begins.

@@ -25,7 +25,7 @@
 // failed commit may still have reached the disk, and come back if the process dies before that
 // compaction.
 //
-// Files that are removed while the journal is open are written again, by a compaction.
+// If a file is removed, or the open journal is replaced, a compaction writes everything again.
 //
 // If records arrive faster than the disk writes them, commits fail once a sixteenth of the memory
 // budget is waiting, and a compaction follows. They get their error when that compaction has ended.

@@ -34,6 +34,7 @@ struct appender {
     bool is_closing;
     file_done_fn *on_closed;
     void *owner;
+    _Atomic uint64_t file_id; // set by the worker that opens the file
 
     bool is_busy; // while true, a worker thread owns the members below
     int fd;       // -1: not open yet
@@ -80,6 +81,7 @@ static bool file_open(struct appender *a)
     struct stat st;
     if (fstat(a->fd, &st) != 0)
         return err_os(&a->err, ERR_IO, errno, "stat %s", a->path);
+    a->file_id = file_id_of(&st);
     if ((uint64_t)st.st_size < a->bytes_kept)
         return err_set(&a->err, ERR_INVALID, "%s has only %lld of the %llu bytes to be kept",
                        a->path, (long long)st.st_size, (unsigned long long)a->bytes_kept);
@@ -189,6 +191,11 @@ void appender_append(struct appender *a, struct buf *takes, file_done_fn *fn, vo
     list_append(&a->waiting, &p->link);
     if (!a->is_busy)
         group_start(a);
+}
+
+uint64_t appender_file_id(const struct appender *a)
+{
+    return a->file_id;
 }
 
 void appender_close(struct appender *a, file_done_fn *fn, void *owner)

@@ -110,13 +110,18 @@ bool files_read_at(UNUSED struct env *env, str path, uint64_t offset, size_t byt
 
 // ---- names ---------------------------------------------------------------------------------
 
+uint64_t file_id_of(const struct stat *st)
+{
+    return (uint64_t)st->st_dev << 32 ^ st->st_ino;
+}
+
 bool files_id(UNUSED struct env *env, str path, uint64_t *ret, struct err *err)
 {
     defer(char_free_p) char *c = path_c(path);
     struct stat st;
     if (!c || stat(c, &st) != 0)
         return err_os(err, file_error_code(errno), errno, "stat %.*s", STR(path));
-    *ret = (uint64_t)st.st_dev << 32 ^ st.st_ino;
+    *ret = file_id_of(&st);
     return true;
 }
 

@@ -32,10 +32,14 @@ void replacement_write(struct replacement *r, struct buf *takes, bool is_last, f
 
 struct appender *appender_open(struct env *env, str path, uint64_t bytes_kept);
 void appender_append(struct appender *a, struct buf *takes, file_done_fn *fn, void *owner);
+uint64_t appender_file_id(const struct appender *a);
 void appender_close(struct appender *a, file_done_fn *fn, void *owner);
 
 // ---- shared with appender.c and replacement.c ----------------------------------------------
 
+struct stat;
+
+uint64_t file_id_of(const struct stat *st);
 enum err_code file_error_code(int errnum);
 // Returns a name for a temporary file next to `path`, on the heap. files_tidy removes files with
 // such names.

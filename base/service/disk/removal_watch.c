@@ -11,8 +11,8 @@ struct removal_watch {
     bool is_abandoned;
     uint64_t first_id;
 
-    struct arena mem; // holds `paths`
-    str paths[REMOVAL_WATCH_PATHS];
+    struct arena mem; // holds the paths
+    struct watched_file files[REMOVAL_WATCH_PATHS];
     uint64_t id; // of the directory; 0: it is missing
     struct err why;
     char directory[];
@@ -29,9 +29,12 @@ static void look(void *job)
         err_set(&w->why, ERR_NOT_FOUND, "the directory %s was removed or replaced", w->directory);
     w->id = id;
     for (size_t i = 0; i < REMOVAL_WATCH_PATHS && w->why.code == ERR_NONE; i++) {
-        if (w->paths[i].n && !env_file_id(w->env, w->paths[i], &id, &err) &&
-            err.code == ERR_NOT_FOUND)
-            err_set(&w->why, ERR_NOT_FOUND, "%.*s was removed", STR(w->paths[i]));
+        const struct watched_file *f = &w->files[i];
+        if (f->path.n == 0)
+            continue;
+        if (env_file_id(w->env, f->path, &id, &err) ? f->id && id != f->id
+                                                    : err.code == ERR_NOT_FOUND)
+            err_set(&w->why, ERR_NOT_FOUND, "%.*s was removed or replaced", STR(f->path));
     }
 }
 
@@ -51,10 +54,10 @@ static void on_looked(void *job)
 static void on_timer(void *owner)
 {
     struct removal_watch *w = owner;
-    str paths[REMOVAL_WATCH_PATHS] = {0};
-    w->hooks.list(w->hooks.owner, paths);
+    memset(w->files, 0, sizeof(w->files));
+    w->hooks.list(w->hooks.owner, w->files);
     for (size_t i = 0; i < REMOVAL_WATCH_PATHS; i++)
-        w->paths[i] = arena_str(&w->mem, paths[i]);
+        w->files[i].path = arena_str(&w->mem, w->files[i].path);
     w->why = (struct err)ERR_INIT;
     env_work(w->env, WORK_DISK, look, on_looked, w);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// removal_watch.h: notices that state files were removed, or their directory replaced.
+// removal_watch.h: notices that state files or their directory were removed or replaced.
 //
 // Writes to a removed file succeed, so nothing else would notice before the next snapshot.
 // Thread: core. A worker looks at the paths; a disk that hangs or fails is not reported here.
@@ -11,10 +11,15 @@
 
 struct removal_watch;
 
+struct watched_file {
+    str path;
+    uint64_t id; // the env_file_id that it must have; 0: any
+};
+
 struct removal_hooks {
-    // Sets the paths that must exist by now, and leaves the others empty.
-    void (*list)(void *owner, str ret_paths[REMOVAL_WATCH_PATHS]);
-    // A listed file is missing, or another directory has the path than at the last look.
+    // Sets the files that must exist by now, and leaves the others empty.
+    void (*list)(void *owner, struct watched_file ret[REMOVAL_WATCH_PATHS]);
+    // A listed file is missing or replaced, or the directory has been since the last look.
     // is_replaced: that is not the directory of the start, which the lock and the sandbox refer to.
     void (*on_removed)(void *owner, bool is_replaced, const struct err *why);
     void *owner;
