@@ -267,7 +267,8 @@ bool config_bind(struct config_loader *l,
                  void (*on_error)(struct yaml_binder *, const struct yaml_error *), struct err *err)
 {
     struct config *c = l->config;
-    struct yaml_binder binder = {.mem = &c->mem, .user = l, .on_error = on_error};
+    struct yaml_binder binder = {
+        .mem = &c->mem, .user = l, .files_are_local = true, .on_error = on_error};
     const struct yaml_node *main = c->sources.items[0]->yaml.root;
     if (main->kind == YAML_NULL)
         return err_set(err, ERR_INVALID, "no route provided in config");

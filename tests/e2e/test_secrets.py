@@ -186,6 +186,43 @@ class Secrets(unittest.TestCase):
                       "sigv4": {"region": "r", "access_key": "id", "secret_key": secret("aws")}}
         yield from (("webhook", {"url": address, "http_config": how}) for how in self.http_configs(mode))
 
+    @staticmethod
+    def responses(am):
+        paths = routes("alertmanager/api/*.c", r'\{"GET", "([^"*:]+)"')
+        paths += ["/api/v2/pages/" + name for name in routes("alertmanager/api/api.c", r'"GET", PAGES_PATH "(\w+)"')]
+        paths.append("/api/v2/pages/why?fingerprint=" + am.alerts()[0]["fingerprint"])
+        return {path: am.get(path).text for path in [*paths, "/metrics"]}
+
+    def test_a_secret_in_place_of_a_path(self):
+        address = "http://" + self.echoes["ok"].address
+        url = f"{address}/hooks/{word('path')}"
+        tls = {"cert_file": certificates.pem_file(certificates.GOOD), "key_file": self.key}
+        pairs = [("webhook", {"url_file": url}), ("slack", {}), ("discord", {"webhook_url_file": url}),
+                 ("pagerduty", {"url": address, "routing_key_file": url, "details": {"log_file": "http://logs.test/kept"}}),
+                 ("webhook", {"url": address, "http_config": {"bearer_token_file": url}}),
+                 ("webhook", {"url": address, "http_config": {"tls_config": tls}})]
+        receivers = [{"name": f"r{i}", kind + "_configs": [settings]} for i, (kind, settings) in enumerate(pairs)]
+        config = {"global": {"slack_api_url_file": url}, "receivers": receivers, "route": {
+            "receiver": "r0", "group_wait": "0s", "routes": [{"receiver": r["name"], "continue": True} for r in receivers]}}
+        am = self.world.alertmanager("am", json.dumps(config), cluster=False, flags=["--log.level=debug"]).start()
+        am.post_alerts([alert("A")])
+        wait_for("an attempt at every receiver", lambda: len(set(re.findall(r"receiver=(r\d+)", am.log()))) == len(receivers),
+                 alive=[am])
+        outputs = self.responses(am)
+        self.assertIn("http://logs.test/kept", outputs["/api/v2/status"])
+        self.assertTrue(am.metric("tocsin_troubles", kind="file"))
+        am.stop()
+
+        base = [self.world.program("vmalert"), "-datasource.url=" + address, "-httpListenAddr=127.0.0.1:0", "-strictFiles",
+                "-rule=" + self.world.write("empty.yml", "groups: []")]
+        notifiers = self.world.write("n.yml", json.dumps({"static_configs": [{"targets": [address], "tls_config": tls}]}))
+        for i, wrong in enumerate([["-notifier.config=" + notifiers],
+                                   ["-datasource.tlsCertFile=" + tls["cert_file"], "-datasource.tlsKeyFile=" + self.key],
+                                   ["-tls", "-tlsCertFile=" + tls["cert_file"], "-tlsKeyFile=" + self.key]]):
+            code, outputs[f"vmalert {i}"] = self.world.run(f"mistake-{i}", base + wrong)
+            self.assertNotEqual(code, 0)
+        self.check({**outputs, "log": am.log()})
+
     def test_alertmanager(self):
         fields = secret_fields("alertmanager/config/**/*.c")
         self.assertGreater(len(fields), 35)
@@ -218,10 +255,7 @@ class Secrets(unittest.TestCase):
         am.post_alerts([alert("A")])
         wait_for("an attempt at every receiver", lambda: len(set(re.findall(r"receiver=(r\d+)", am.log()))) == len(receivers),
                  alive=[am])
-        paths = routes("alertmanager/api/*.c", r'\{"GET", "([^"*:]+)"')
-        paths += ["/api/v2/pages/" + name for name in routes("alertmanager/api/api.c", r'"GET", PAGES_PATH "(\w+)"')]
-        paths.append("/api/v2/pages/why?fingerprint=" + am.alerts()[0]["fingerprint"])
-        outputs = {path: am.get(path).text for path in paths}
+        outputs = self.responses(am)
         self.assertIn("<secret>", outputs["/api/v2/troubles"].replace("\\u003c", "<").replace("\\u003e", ">"))
         for receiver, (_, settings) in zip(receivers, pairs):
             if self.echoes["ok"].address in json.dumps(settings):

@@ -2,6 +2,7 @@
 #include "vmalert/flags/options_auth.h"
 
 #include "base/text/json/json.h"
+#include "base/text/web/shown_url.h"
 
 // ---- the table ---------------------------------------------------------------------------------
 
@@ -153,7 +154,7 @@ bool client_flags_build(struct env *env, const struct client_flags *f, const cha
                                    .scopes = split_scopes(f->oauth2_scopes, mem)};
     struct client_tls tls = {.ca_file = f->tls_ca_file,
                              .cert_file = f->tls_cert_file,
-                             .key_file = f->tls_key_file,
+                             .key_file = path_without_secret(f->tls_key_file, false),
                              .server_name = f->tls_server_name,
                              .insecure_skip_verify = f->tls_insecure_skip_verify};
     struct client_auth auth = {

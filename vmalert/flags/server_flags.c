@@ -3,6 +3,7 @@
 
 #include "base/service/browser.h"
 #include "base/text/unicode.h"
+#include "base/text/web/shown_url.h"
 #include "vmalert/flags/net_flags.h"
 
 // ---- the table ---------------------------------------------------------------------------------
@@ -177,13 +178,18 @@ static bool need_file(str path, struct err *err)
     return path.n > 0 || err_set(err, ERR_NOT_FOUND, "open : no such file or directory");
 }
 
+static str key_file_at(const struct server_flags *f, size_t index)
+{
+    return path_without_secret(flag_strs_at(&f->tls_key_file, index), false);
+}
+
 bool server_flags_tls(const struct server_flags *f, size_t index, struct arena *mem,
                       struct tlsconf *ret, struct err *err)
 {
     struct tlsconf conf = {
         .is_server = true,
         .cert.file = flag_strs_at(&f->tls_cert_file, index),
-        .key.file = flag_strs_at(&f->tls_key_file, index),
+        .key.file = key_file_at(f, index),
     };
     if (flag_bools_at(&f->mtls, index)) {
         conf.client_auth = TLS_REQUIRE_AND_VERIFY;
@@ -203,7 +209,7 @@ bool server_flags_wrap_tls(const struct server_flags *f, size_t index, struct er
     buf_put(&text, S("cannot load TLS cert from -tlsCertFile="));
     buf_put_quoted(&text, flag_strs_at(&f->tls_cert_file, index));
     buf_put(&text, S(", -tlsKeyFile="));
-    buf_put_quoted(&text, flag_strs_at(&f->tls_key_file, index));
+    buf_put_quoted(&text, key_file_at(f, index));
     buf_put(&text, S(", -tlsMinVersion="));
     buf_put_quoted(&text, flag_strs_at(&f->tls_min_version, index));
     buf_put(&text, S(", -tlsCipherSuites=["));

@@ -71,6 +71,13 @@ static bool is_name_byte(char c)
 
 // In a header line without a colon, a secret value may begin anywhere after the first word. So the
 // error shows only that word, and only if it looks like a header name and not like a token.
+str path_without_secret(str path, bool may_be_url)
+{
+    bool is_secret =
+        str_contains(path, S("PRIVATE KEY-----")) || (!may_be_url && str_contains(path, S("://")));
+    return is_secret ? S("<secret instead of a path>") : path;
+}
+
 bool err_malformed_header(struct err *err, str line)
 {
     size_t n = 0;

@@ -15,5 +15,10 @@ void buf_put_shown_url(struct buf *b, str text);
 // "/path?token=a". The result is in `mem`.
 str shown_target(str text, struct arena *mem);
 
+// For the value of a setting that names a file. A private key, or a URL unless `may_be_url`, is a
+// secret that was given by mistake, and paths are shown in errors, metrics and the API. The result
+// is then a placeholder, which names no file either. Any other path is returned as it is.
+str path_without_secret(str path, bool may_be_url);
+
 // Sets the error for a header line without a colon, hiding what may be its value. Returns false.
 bool err_malformed_header(struct err *err, str line);

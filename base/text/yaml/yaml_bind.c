@@ -3,6 +3,7 @@
 
 #include "base/core/quote.h"
 #include "base/text/unicode.h"
+#include "base/text/web/shown_url.h"
 
 #define VALUE_SHOWN_BYTES 10 // longer values are cut to VALUE_CUT_BYTES and "..."
 #define VALUE_CUT_BYTES   7
@@ -278,7 +279,11 @@ static bool bind_value(struct yaml_binder *b, const struct yaml_node *node,
     switch (f->type) {
     case YAML_T_STR:
     case YAML_T_SECRET:
-        return bind_str(b, node, go_type_of(f), to);
+        if (!bind_str(b, node, go_type_of(f), to))
+            return false;
+        if (f->name && str_ends(str_c(f->name), S("_file")))
+            *(str *)to = path_without_secret(*(str *)to, !b->files_are_local);
+        return true;
     case YAML_T_BOOL:
         return yaml_to_bool(node, to) || yaml_problem_type(b, node, go_type_of(f));
     case YAML_T_INT:

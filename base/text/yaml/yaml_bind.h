@@ -121,6 +121,7 @@ struct yaml_binder {
     struct arena *mem;
     void *user;                 // for custom readers and checks
     bool unknown_keys_are_fine; // otherwise "field x not found in type y"
+    bool files_are_local;       // a URL under a key "…_file" is a mistake (path_without_secret)
     // If set, it handles unknown keys. Rule files use it to report them in their own wording.
     void (*on_unknown)(struct yaml_binder *, const struct yaml_struct *,
                        const struct yaml_node *key, void *to);
