@@ -41,16 +41,18 @@ static void add_place(const struct config_findings *findings, struct err *err)
             chosen->key.n ? ": " : "", STR(chosen->key));
 }
 
-// Fails if a directory that has supplied included files can no longer be listed.
+// Fails for a directory that cannot be listed if it has supplied included files, or with
+// --config.strict-files.
 static bool check_unlisted(struct am *am, const struct config_sources *fresh, struct err *err)
 {
     const struct config_sources *active = am->runtime ? &am->runtime->config->sources : NULL;
     for (size_t i = 0; i < fresh->unlisted.count; i++) {
         str directory = fresh->unlisted.items[i];
-        for (size_t j = 1; active && j < active->count; j++) {
-            if (glob_is_below(active->items[j]->yaml.path, directory))
-                return err_set(err, ERR_IO, "include: " GLOB_UNLISTED_TEXT, STR(directory));
-        }
+        bool is_needed = am->opt.config_strict_files;
+        for (size_t j = 1; active && j < active->count; j++)
+            is_needed |= glob_is_below(active->items[j]->yaml.path, directory);
+        if (is_needed)
+            return err_set(err, ERR_IO, "include: " GLOB_UNLISTED_TEXT, STR(directory));
         log_printf(&am->log, LOG_WARN, LOG_WHERE, "include: " GLOB_UNLISTED_TEXT, STR(directory));
     }
     return true;

@@ -326,7 +326,7 @@ static bool check_client(const struct client *client, enum file_effect effect,
     return true;
 }
 
-bool file_checks_allow_start(const struct file_checks *all, bool is_strict, struct err *err)
+static bool check_roles(const struct file_checks *all, struct err *err)
 {
     static const char *const ROLES[CLIENT_ROLES] = {
         [CLIENT_INTEGRATION] = "integration", "datasource", "notifier"};
@@ -343,7 +343,12 @@ bool file_checks_allow_start(const struct file_checks *all, bool is_strict, stru
         if (broken[role] && !has_usable[role] && !check_client(broken[role], FILE_FATAL, NULL, err))
             return err_wrap(err, "no %s is usable", ROLES[role]);
     }
-    return !is_strict || file_checks_allow_reload(all, NULL, err);
+    return true;
+}
+
+bool file_checks_allow_start(const struct file_checks *all, bool is_strict, struct err *err)
+{
+    return check_roles(all, err) && (!is_strict || file_checks_allow_reload(all, NULL, err));
 }
 
 bool file_checks_allow_reload(const struct file_checks *all, const struct file_checks *active,
@@ -353,7 +358,7 @@ bool file_checks_allow_reload(const struct file_checks *all, const struct file_c
         if (!check_client(&all->clients.items[i], FILE_REFUSED, active, err))
             return false;
     }
-    return true;
+    return check_roles(all, err);
 }
 
 // ---- watching ----------------------------------------------------------------------------------

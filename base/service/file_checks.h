@@ -27,7 +27,7 @@ enum file_effect {
 enum client_role {
     CLIENT_OPTIONAL, // its files are only ever reported
     CLIENT_AUXILIARY,
-    // A start fails if one of these roles has clients, and none of them can work.
+    // A start or reload fails if one of these roles has clients, and none of them can work.
     CLIENT_INTEGRATION,
     CLIENT_DATASOURCE,
     CLIENT_NOTIFIER,

@@ -7,6 +7,7 @@ import unittest
 
 import certificates
 from harness import World, alert, free_port, request, wait_for
+from state_files import OBEYING_PERMISSIONS
 from test_remote_write import Server
 from test_storage import problems
 
@@ -24,6 +25,19 @@ class Files(unittest.TestCase):
         code, log = self.world.run(f"refused{free_port()}", server.argv)
         self.assertNotEqual(code, 0)
         self.assertIn(text, log)
+
+    def closed_pattern(self):
+        directory = os.path.join(self.world.folder, "closed")
+        os.mkdir(directory, 0)
+        self.addCleanup(os.rmdir, directory)
+        return directory + "/*.yml"
+
+    def expect_only_a_strict_exit(self, server, flag):
+        server.argv[:0] = OBEYING_PERMISSIONS
+        self.assertIn("cannot list the directory", server.start().log())
+        server.stop()
+        server.argv.append(flag)
+        self.expect_exit(server, "cannot list the directory")
 
 
 class Alertmanager(Files):
@@ -65,6 +79,12 @@ class Alertmanager(Files):
         self.assertIn("team/webhook[0]", self.reload(am, broken, broken).text)
         self.expect_page(am)
 
+    def test_a_reload_needs_one_usable_integration(self):
+        broken = self.hook(ca_file=self.missing)
+        am = self.server(broken, self.working).start()
+        self.assertIn("no integration is usable", self.reload(am, broken).text)
+        self.expect_page(am)
+
     def test_a_reload_fails_for_a_file_that_was_usable(self):
         hooks = self.working, self.hook(ca_file=self.world.write("ca", certificates.ROOT.pem))
         am = self.server(*hooks).start()
@@ -99,6 +119,10 @@ class Alertmanager(Files):
         am = self.server(*hooks, flags=["--config.strict-files"]).start()
         self.assertEqual((self.reload(am, *hooks).status, problems(am)), (200, []))
         self.expect_page(am)
+
+    def test_an_include_directory_that_cannot_be_listed(self):
+        config = {**json.loads(self.config(self.working)), "include": [self.closed_pattern()]}
+        self.expect_only_a_strict_exit(self.world.alertmanager("am", json.dumps(config), cluster=False), "--config.strict-files")
 
     def test_a_configuration_must_leave_memory_for_alerts(self):
         am = self.server(self.working).start()
@@ -161,6 +185,20 @@ class Vmalert(Files):
         vmalert.get("/-/reload")
         wait_for("the failure", lambda: vmalert.metric("vmalert_config_last_reload_successful") == 0, alive=[vmalert])
         self.expect_alerts(vmalert)
+
+    def test_a_reload_needs_one_usable_notifier(self):
+        broken = {"targets": [self.https], "tls_config": {"ca_file": self.empty}}
+        vmalert = self.server(self.notifiers(broken, {"targets": [self.party.address]})).start()
+        self.notifiers(broken)
+        vmalert.get("/-/reload")
+        wait_for("the failure", lambda: "no notifier is usable" in vmalert.log(), alive=[vmalert])
+        self.expect_alerts(vmalert)
+
+    def test_a_rule_directory_that_cannot_be_listed(self):
+        vmalert = self.server(self.working, "-rule=" + self.closed_pattern())
+        self.expect_only_a_strict_exit(vmalert, "-strictFiles")
+        vmalert.argv.append("-rule.skipInvalidFiles")
+        self.expect_alerts(vmalert.start())
 
     def test_a_reload_and_a_stop_while_a_check_hangs(self):
         token = self.world.write("token", "t")

@@ -238,8 +238,8 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "Maximum number of results of a rule, for groups that set no limit; 0: unlimited"),
         F("strictFiles", FLAG_BOOL, strict_files, "false",
           "Whether to exit at the start if any TLS file, or a credentials file of a datasource or "
-          "of discovery, is unusable, as upstream; by default one usable datasource and notifier "
-          "are enough"),
+          "of discovery, is unusable, as upstream, or if a directory of -rule cannot be listed; by "
+          "default one usable datasource and notifier are enough"),
         F("rule.skipInvalidFiles", FLAG_BOOL, rule_skip_invalid_files, "false",
           "Whether to start and reload with the valid files of -rule when others are invalid or "
           "unreadable; these keep their last loaded version. -dryRun and replay ignore it"),

@@ -198,6 +198,8 @@ static bool read_source(struct rule_reader *r, str text, struct err *err)
 static bool add_unlisted(struct rule_reader *r, str directory, struct err *err)
 {
     str why = arena_printf(&r->mem, GLOB_UNLISTED_TEXT, STR(directory));
+    if (r->opt->strict_files && !r->skips_invalid)
+        return err_set(err, ERR_IO, "%.*s", STR(why));
     for (size_t i = 0; i < r->running_files.count; i++) {
         str path = r->running_files.items[i];
         uint64_t hash = hash_seeded(r->seed, path);
