@@ -254,6 +254,16 @@ static void read_state(struct history_db *db)
     memset(db->readers, 0, sizeof(db->readers));
 }
 
+// Entries that the index has lost would hide their blocks without an error.
+static void check_index(struct history_db *db)
+{
+    if (history_sql_number(
+            db,
+            history_sql(db, "SELECT (SELECT count(*) FROM blocks NOT INDEXED) -"
+                            " (SELECT count(*) FROM blocks INDEXED BY sqlite_autoindex_blocks_1)")))
+        history_db_fail(db, SQLITE_CORRUPT, "the index of the blocks is damaged");
+}
+
 static void connect_to_file(struct history_db *db)
 {
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
@@ -276,6 +286,7 @@ static void connect_to_file(struct history_db *db)
         history_db_fail(db, SQLITE_CANTOPEN, "a later release has written it");
     if (format < FORMAT)
         create_schema(db);
+    check_index(db);
 }
 
 // Records what the file lacks. Gaps that cannot be committed now are tried again with each write.

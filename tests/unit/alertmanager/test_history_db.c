@@ -722,8 +722,8 @@ static struct census census_after_flip(struct peer *p, str file, size_t bit)
 // Few bits of the file belong to SQLite's structures, so three of four flips are aimed at those.
 static size_t choose_bit(struct rand *rand, size_t flip, size_t pages)
 {
-    // The header's write version, and a time in the index of the blocks.
-    static const size_t RARE[] = {18 * 8 + 6, 16062 * 8 + 3};
+    // The header's write version; a time in the index of the blocks, and its number of entries.
+    static const size_t RARE[] = {18 * 8 + 6, 16062 * 8 + 3, 12292 * 8 + 5};
     const size_t page = (size_t)4096 * 8;
     if (flip >= SWEEP_FLIPS - ARRAY_LEN(RARE))
         return RARE[SWEEP_FLIPS - 1 - flip];
