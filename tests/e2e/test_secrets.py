@@ -221,7 +221,12 @@ class Secrets(unittest.TestCase):
                                    ["-tls", "-tlsCertFile=" + tls["cert_file"], "-tlsKeyFile=" + self.key]]):
             code, outputs[f"vmalert {i}"] = self.world.run(f"mistake-{i}", base + wrong)
             self.assertNotEqual(code, 0)
-        self.check({**outputs, "log": am.log()})
+        rules = self.world.write("r.yml", "groups: [{name: g, interval: 1s, rules: [{alert: A, expr: y}]}]")
+        fetching = self.start_vmalert([("datasource.url", address), ("notifier.url", address), ("rule", rules),
+                                       ("datasource.bearerTokenFile", self.url("plain", "/?token=" + word("query")))])
+        wait_for("the failed fetch", lambda: "fetching the secret" in fetching.log(), alive=[fetching])
+        fetching.kill()
+        self.check({**outputs, "log": am.log(), "log of vmalert": fetching.log()})
 
     def test_alertmanager(self):
         fields = secret_fields("alertmanager/config/**/*.c")

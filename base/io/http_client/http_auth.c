@@ -5,6 +5,7 @@
 #include "base/core/hash.h"
 #include "base/io/http_client/http_client_internal.h"
 #include "base/text/unicode.h"
+#include "base/text/web/shown_url.h"
 
 // ---- the cache of fetched values ----------------------------------------------------------------
 
@@ -171,6 +172,11 @@ static enum auth_status fetch_secret(struct http_call *call, str url, const char
     return auth_fetch_wait(f, call);
 }
 
+static bool is_url(str file)
+{
+    return str_starts(file, S("http://")) || str_starts(file, S("https://"));
+}
+
 enum auth_status auth_secret(struct http_call *call, const struct httpconf_secret *secret,
                              const char *what, str *ret)
 {
@@ -178,8 +184,7 @@ enum auth_status auth_secret(struct http_call *call, const struct httpconf_secre
     *ret = secret->text;
     if (secret->file.n == 0)
         return AUTH_READY;
-    if (is_vm &&
-        (str_starts(secret->file, S("http://")) || str_starts(secret->file, S("https://")))) {
+    if (is_vm && is_url(secret->file)) {
         enum auth_status status = fetch_secret(call, secret->file, what, ret);
         *ret = str_trim_right_unicode(*ret);
         return status;
@@ -207,7 +212,8 @@ static const char *reading(struct http_call *call, const char *prometheus, const
 {
     if (call->conf->dialect == HTTPCONF_PROMETHEUS)
         return prometheus;
-    return arena_printf(&call->mem, "cannot read %s=\"%.*s\"", vm, STR(secret->file)).p;
+    str source = is_url(secret->file) ? shown_target(secret->file, &call->mem) : secret->file;
+    return arena_printf(&call->mem, "cannot read %s=\"%.*s\"", vm, STR(source)).p;
 }
 
 static enum auth_status basic_header(struct http_call *call, str *ret)

@@ -69,8 +69,6 @@ static bool is_name_byte(char c)
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-';
 }
 
-// In a header line without a colon, a secret value may begin anywhere after the first word. So the
-// error shows only that word, and only if it looks like a header name and not like a token.
 str path_without_secret(str path, bool may_be_url)
 {
     bool is_secret =
@@ -78,6 +76,8 @@ str path_without_secret(str path, bool may_be_url)
     return is_secret ? S("<secret instead of a path>") : path;
 }
 
+// In a header line without a colon, a secret value may begin anywhere after the first word. So the
+// error shows only that word, and only if it looks like a header name and not like a token.
 bool err_malformed_header(struct err *err, str line)
 {
     size_t n = 0;
