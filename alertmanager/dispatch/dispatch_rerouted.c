@@ -62,8 +62,8 @@ const struct ledger_record *group_record(const struct group *g, size_t i)
     return o ? o->record : group_own_record(g, i);
 }
 
-const struct ledger_record *group_own_record_beside(const struct group *g,
-                                                    const struct rerouted_incident *o)
+struct ledger_record *group_own_record_beside(const struct group *g,
+                                              const struct rerouted_incident *o)
 {
     struct notify_log_key key = notify_log_key_of(&g->notify, o->integration);
     return ledger_find(o->record->ledger, &key, o->record->destination);
@@ -179,22 +179,25 @@ static void drop_finished(struct rerouted_incident *o)
     ledger_edit_end(&edit);
 }
 
-// Cancels pending "firing" notifications under the old group key for alerts that were already sent
-// under the new key. A peer that does not know the old key's record sends them that way.
+void rerouted_cancel_sent(struct ledger_record *r, const struct ledger_record *other)
+{
+    struct ledger_edit edit = {.record = r};
+    for (size_t i = 0; other && i < r->count; i++) {
+        struct ledger_episode *e = &r->episodes[i];
+        if (e->state == EPISODE_OWED && ledger_episode(other, e->hash)->state == EPISODE_SENT) {
+            episode_cancel_firing(e);
+            ledger_changed(r);
+        }
+    }
+    ledger_edit_end(&edit);
+}
+
+// A peer that does not know the old key's record sends its alerts under the new key.
 static void cancel_sent_by_heir(struct rerouted_incident *o)
 {
     const struct group *g =
         dispatcher_find(o->group->dispatcher, o->heir, o->group->notify.group_labels);
-    const struct ledger_record *own = g ? group_own_record_beside(g, o) : NULL;
-    struct ledger_edit edit = {.record = o->record};
-    for (size_t i = 0; own && i < o->record->count; i++) {
-        struct ledger_episode *e = &o->record->episodes[i];
-        if (e->state == EPISODE_OWED && ledger_episode(own, e->hash)->state == EPISODE_SENT) {
-            episode_cancel_firing(e);
-            ledger_changed(o->record);
-        }
-    }
-    ledger_edit_end(&edit);
+    rerouted_cancel_sent(o->record, g ? group_own_record_beside(g, o) : NULL);
 }
 
 bool rerouted_tick(struct rerouted_incident *o)

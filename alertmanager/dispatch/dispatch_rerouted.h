@@ -35,11 +35,14 @@ struct rerouted_incident {
 // NULL), instead of taking over the record of `o`.
 bool rerouted_yields_to(const struct rerouted_incident *o, const struct ledger_record *own);
 // Returns the ledger record that has g's group key and o's destination, or NULL.
-const struct ledger_record *group_own_record_beside(const struct group *g,
-                                                    const struct rerouted_incident *o);
+struct ledger_record *group_own_record_beside(const struct group *g,
+                                              const struct rerouted_incident *o);
 // Returns the regular group that flushes o's ledger record: the one with the record's key, or the
 // one that took the record over. Returns NULL if there is none.
 struct group *rerouted_find_host(const struct rerouted_incident *o);
+// Cancels each "firing" that `r` owes and `other` has sent. The two records are one incident's,
+// under different group keys. `other` may be NULL.
+void rerouted_cancel_sent(struct ledger_record *r, const struct ledger_record *other);
 void rerouted_add_alert(struct rerouted_incident *o, struct labels *labels);
 void rerouted_search_soon(struct dispatcher *d);
 

@@ -185,9 +185,13 @@ static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r
     const struct ledger_episode *e = ledger_episode(r, hash);
     rerouted_add_alert(o, a->labels);
     for (struct group_entry *m = placement; m; m = entry_next(m)) {
-        if (m->alert && may_inherit(m->group, o) &&
-            !rerouted_yields_to(o, group_own_record_beside(m->group, o)) &&
-            (!o->heir || m->group->route->index <= o->heir->index)) {
+        if (!m->alert || !may_inherit(m->group, o))
+            continue;
+        // A new peer may have flushed the group before it found this incident.
+        struct ledger_record *own = group_own_record_beside(m->group, o);
+        if (own && e->state == EPISODE_SENT && ledger_episode(own, hash)->state == EPISODE_OWED)
+            rerouted_cancel_sent(own, r);
+        if (!rerouted_yields_to(o, own) && (!o->heir || m->group->route->index <= o->heir->index)) {
             o->heir = m->group->route;
             schedule_resume(m->group, r, e);
         }

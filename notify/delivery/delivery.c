@@ -156,7 +156,7 @@ static bool is_due(const struct delivery *d)
             return true;
     }
     return is_firing_due(d) || d->scope.remind_at > in.record->last.sent_at ||
-           (d->scope.is_repeat && plan_is_repeat_due(&in));
+           (d->scope.is_repeat && plan_is_repeat_due(&in) && ledger_is_open(in.record));
 }
 
 // Returns whether the delivery still has something to send. Log entries are normally merged into

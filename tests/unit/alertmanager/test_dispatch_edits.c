@@ -44,6 +44,28 @@ static void an_incident_keeps_its_key_when_the_matchers_change(UNUSED void **sta
                "r " OLD_KEY "; r " OLD_KEY "; r {}/{a!=\"2\"}:{}; ");
 }
 
+// A peer with an empty disk may flush before it has found the incident in the notification log.
+static void a_page_under_a_former_key_pays_the_debt_under_the_new_one(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTES("{receiver: r, matchers: [a!=2]}") RECEIVERS, 0);
+    w.fails_until = w.epoch + DUR_SECONDS(8);
+    put(&w, "n=1 a=1", 0, 17);
+    run_until(&w, 3);
+
+    const struct integration *in = config_find_receiver(w.config, S("r"))->integrations[0];
+    const struct ledger_record *former = ledger_open(&w.rig.ledger, S(OLD_KEY), in);
+    uint64_t hash = labels_xxh64(alerts_next(w.alerts, &(size_t){0})->labels);
+    const struct notify_log_entry entry = {
+        .timestamp = w.epoch, .version = w.epoch, .firing = &hash, .firing_count = 1};
+    dispatcher_merge_entry(w.dispatcher, &former->key, &entry);
+    run_until(&w, 7);
+    buf_clear(&w.keys);
+    run_until(&w, 30);
+    check_str(buf_str(&w.keys), S("r " OLD_KEY "; "));
+    world_done(&w);
+}
+
 static void a_rerouted_alert_resolves_at_both_destinations(UNUSED void **state)
 {
     check_edit(ROUTES("{matchers: [n=1]}, {receiver: r, matchers: [a=1]}") RECEIVERS,
@@ -144,6 +166,7 @@ int test_dispatch_edits(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_incident_keeps_its_key_when_the_matchers_change),
+        cmocka_unit_test(a_page_under_a_former_key_pays_the_debt_under_the_new_one),
         cmocka_unit_test(a_rerouted_alert_resolves_at_both_destinations),
         cmocka_unit_test(a_rerouted_alert_does_not_keep_its_former_group_firing),
         cmocka_unit_test(a_removed_route_still_closes_its_incident),
