@@ -129,19 +129,6 @@ static bool start_servers(struct am *am, struct err *err)
 
 // ---- start -------------------------------------------------------------------------------------
 
-static void start_replication(struct am *am)
-{
-    if (!am->cluster || !am->opt.cluster_replicate_alerts || am->opt.safe_mode)
-        return;
-    if (!am_may_gossip_alerts(&am->opt, am->web.is_protected)) {
-        log_warn(&am->log, "Alerts are not replicated, because the API is protected and gossip is "
-                           "in clear text; encrypt gossip, or pass --cluster.replicate-alerts");
-        return;
-    }
-    am->replication = alert_replication_new(
-        &(struct alert_replication_options){am->env, &am->labels, am->alerts, am->cluster});
-}
-
 static void log_start(struct am *am)
 {
     const struct am_features *f = &am->opt.features;
@@ -208,7 +195,6 @@ static bool start(struct am *am, struct err *err)
         am_history_start(am);
     }
     am_stores_open_alerts_and_ledger(am, first->config);
-    start_replication(am);
     am_cluster_join(am);
     am_metrics_watch_alerts(am);
     am->api = api_new(am);
@@ -336,6 +322,8 @@ static void drain(struct am *am)
 static void close_stores(struct am *am)
 {
     api_abandon_all(am->api); // requests that the servers have stopped waiting for
+    if (am->runtime)
+        dispatcher_share_debts(am->runtime->dispatcher);
     am_runtime_free(am->runtime);
     am->runtime = NULL;
     am->stop.state = AM_CLOSING_STORES;

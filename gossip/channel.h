@@ -17,7 +17,7 @@
 //   CHANNEL_ALERTS    Tocsin peers that replicate alerts. Updates arrive in order and are never
 //                     forwarded. Two peers exchange full states when one joins, restarts, is alive
 //                     again after being declared dead or lags too far, and on channel_resync.
-//   CHANNEL_ACKS, CHANNEL_HISTORY   Tocsin peers with that feature. They work as CHANNEL_ALERTS.
+//   the others        Tocsin peers with that feature. They work as CHANNEL_ALERTS.
 //
 // Thread: core. Callbacks come from the event loop, never from inside a channel_* call, and may
 // make such calls. Design: gossip/replication/replication.h. Wire: docs/internals/wire/gossip.md.
@@ -49,6 +49,7 @@ enum channel_capability {
     CHANNEL_ALERTS = 2,
     CHANNEL_ACKS = 8,
     CHANNEL_HISTORY = 16,
+    CHANNEL_DEBTS = 32,
 };
 
 struct channel_record {
@@ -61,7 +62,7 @@ struct channel_source {
     str peer;          // the peer's name; empty: unknown
     uint64_t instance; // differs after each restart of that peer; 0: unknown
     // Add this to a time of the sending peer's monotonic clock to get the local one. Records that
-    // waited in a queue or a socket thereby keep their true age. Set for CHANNEL_ALERTS only.
+    // waited in a queue or a socket thereby keep their true age. Set only on a link.
     dur_ns clock_offset;
 };
 

@@ -34,8 +34,8 @@ static void on_leave(void *owner, struct member *m)
 {
     struct cluster *c = owner;
     c->stats.peers_left++;
-    peer_free(m->peer);
     discovery_on_leave(c, m);
+    peer_free(m->peer);
     cluster_members_changed(c);
     log_debug(&c->log, "peer left", LOG_STR("peer", m->name));
 }
@@ -239,13 +239,14 @@ void cluster_join(struct cluster *c)
 
 static void become_ready(struct cluster *c)
 {
-    c->is_ready = true;
+    c->settle_state = SETTLE_DONE;
     env_timer_cancel(c->env, &c->settle_timer);
     env_timer_after(c->env, &c->notify_timer, 0);
 }
 
-void cluster_settle(struct cluster *c)
+void cluster_settle(struct cluster *c, bool has_state)
 {
+    c->needs_state = !has_state;
     dur_ns interval = mul_saturated(c->options.gossip_interval, 10);
     if (c->options.settle_timeout <= 0) {
         become_ready(c);
@@ -254,6 +255,14 @@ void cluster_settle(struct cluster *c)
     log_info(&c->log, "Waiting for gossip to settle...", LOG_DUR("interval", interval));
     c->settle_start = env_mono(c->env);
     env_timer_after(c->env, &c->settle_timer, MIN(interval, c->options.settle_timeout));
+}
+
+static bool lacks_state(const struct cluster *c)
+{
+    defer(arena_done) struct arena mem = {0};
+    size_t absent_count;
+    cluster_absent_peers(c, &mem, &absent_count);
+    return c->needs_state && absent_count > 0 && cluster_member_count(c) == 1;
 }
 
 static void settle_poll(void *owner)
@@ -269,9 +278,15 @@ static void settle_poll(void *owner)
     size_t count = cluster_member_count(c);
     if (c->settle_ok >= SETTLE_OK_POLLS && c->discovery.joins_pending == 0 &&
         merge_queue_await_states(c, NULL) && !anti_entropy_is_awaited(c)) {
-        log_info(&c->log, "gossip settled; proceeding", LOG_DUR("elapsed", elapsed));
-        become_ready(c);
-        return;
+        if (!lacks_state(c)) {
+            log_info(&c->log, "gossip settled; proceeding", LOG_DUR("elapsed", elapsed));
+            become_ready(c);
+            return;
+        }
+        if (c->settle_state == SETTLE_COUNTING)
+            log_info(&c->log, "Notifications wait for a peer's silences and notification log",
+                     LOG_DUR("at_most", c->options.settle_timeout - elapsed));
+        c->settle_state = SETTLE_AWAITING_STATE;
     }
     if (count == c->settle_members) {
         c->settle_ok++;
@@ -343,7 +358,12 @@ void cluster_leave(struct cluster *c, dur_ns timeout,
 
 bool cluster_is_ready(const struct cluster *c)
 {
-    return c->is_ready;
+    return c->settle_state == SETTLE_DONE;
+}
+
+bool cluster_awaits_state(const struct cluster *c)
+{
+    return c->settle_state == SETTLE_AWAITING_STATE;
 }
 
 str cluster_self_name(const struct cluster *c)
@@ -483,7 +503,7 @@ void cluster_watch(struct cluster *c, struct cluster_watch *w)
     w->seen_change = c->change;
     w->has_seen_ready = false;
     list_append(&c->watches, &w->link);
-    if (c->is_ready)
+    if (cluster_is_ready(c))
         env_timer_after(c->env, &c->notify_timer, 0);
 }
 
@@ -498,7 +518,7 @@ static struct cluster_watch *next_outdated_watch(struct cluster *c)
 {
     list_each (node, &c->watches) {
         struct cluster_watch *w = list_item(node, struct cluster_watch, link);
-        if (w->seen_change != c->change || w->has_seen_ready != c->is_ready)
+        if (w->seen_change != c->change || w->has_seen_ready != cluster_is_ready(c))
             return w;
     }
     return NULL;
@@ -507,8 +527,9 @@ static struct cluster_watch *next_outdated_watch(struct cluster *c)
 static void notify(void *owner)
 {
     struct cluster *c = owner;
+    reachability_update(c);
     for (struct cluster_watch *w; (w = next_outdated_watch(c)) != NULL;) {
-        if (w->has_seen_ready != c->is_ready) {
+        if (w->has_seen_ready != cluster_is_ready(c)) {
             w->has_seen_ready = true;
             if (w->on_ready)
                 w->on_ready(w->owner);

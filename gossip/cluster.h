@@ -26,7 +26,7 @@ struct cluster;
 #define CLUSTER_PEERS_MAX       1024 // limits both the resolved and the failed addresses
 #define CLUSTER_NAME_BYTES_MAX  255
 #define CLUSTER_LABEL_BYTES_MAX 255
-#define CLUSTER_CHANNELS_MAX    8
+#define CLUSTER_CHANNELS_MAX    9
 
 // ---- options -------------------------------------------------------------------------------
 
@@ -115,8 +115,9 @@ void cluster_found_peers(struct cluster *c, size_t index, const str *peers, size
 
 // Starts waiting for the cluster to settle. It has settled when every address from the first lookup
 // has exchanged states or failed, and the number of members has not changed for three polls, which
-// are ten gossip intervals apart. The wait ends after settle_timeout in any case.
-void cluster_settle(struct cluster *c);
+// are ten gossip intervals apart. Without a stored state, this peer also waits for one of the peers
+// that it names. The wait ends after settle_timeout in any case.
+void cluster_settle(struct cluster *c, bool has_state);
 
 // Waits up to a second for updates to be acknowledged, then gossips a leave message and stops all
 // other tasks. on_done is called once, from the event loop, with ERR_NONE or with ERR_TIMEOUT
@@ -127,7 +128,8 @@ void cluster_leave(struct cluster *c, dur_ns timeout,
 // ---- queries ------------------------------------------------------------------------------------
 
 bool cluster_is_ready(const struct cluster *c);
-str cluster_self_name(const struct cluster *c);         // valid for the cluster's life
+bool cluster_awaits_state(const struct cluster *c); // it would be ready if it had a stored state
+str cluster_self_name(const struct cluster *c);     // valid for the cluster's life
 struct addr cluster_self_addr(const struct cluster *c); // the advertised address
 dur_ns cluster_peer_timeout(const struct cluster *c);
 
@@ -177,9 +179,17 @@ const struct cluster_absent *cluster_absent_peers(const struct cluster *c, struc
 bool cluster_is_caught_up(struct cluster *c, struct waiter *w);
 
 // Returns when this process last resumed after a pause, such as SIGSTOP or a migration of its
-// machine, or 0 if it never has. Its state may then be outdated, and its sockets may hold unread
-// updates.
+// machine, or after isolation; 0 if it never has. Its state may then be outdated, and its sockets
+// may hold unread updates.
 mono_ns cluster_woke_at(struct cluster *c);
+
+// A peer is unreachable if it does not respond, but has not left and does not refuse connections.
+bool cluster_has_unreachable_peer(const struct cluster *c);
+// Returns since when more peers are unreachable than not, or 0.
+mono_ns cluster_isolated_since(struct cluster *c);
+// Makes cluster_is_caught_up query the unreachable peers too, for a few seconds. Call it on a sign
+// that the network is back.
+void cluster_seek_peers(struct cluster *c);
 
 // Returns how much longer this peer should wait before it notifies: one second for each point of
 // cluster_stats.health_score. A peer whose own probes fail may be missing the others' updates.

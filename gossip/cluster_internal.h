@@ -67,6 +67,8 @@ struct failed_peer {
     struct list link;
     struct addr addr;
     mono_ns since;
+    bool is_unreachable; // the last attempt failed, and the connection was not refused
+    bool is_dial_due;    // the previous dial was still running when the next one was due
 };
 
 enum dial_purpose { DIAL_JOIN, DIAL_REFRESH, DIAL_RECONNECT, DIAL_LAST_CALL };
@@ -116,7 +118,17 @@ bool discovery_names(const struct cluster *c, const struct addr *a);
 bool discovery_alias(const struct cluster *c, size_t index, struct addr *ret);
 void discovery_refresh_soon(struct cluster *c); // resolves the names within PEERS_SEEK_INTERVAL
 
+// ---- membership/reachability.c -------------------------------------------------------------
+
+void reachability_update(struct cluster *c);
+
 // ---- cluster.c -----------------------------------------------------------------------------
+
+enum settle_state {
+    SETTLE_COUNTING,       // the members may still change
+    SETTLE_AWAITING_STATE, // see cluster_awaits_state
+    SETTLE_DONE,
+};
 
 enum leave_state {
     LEAVE_NONE,
@@ -146,7 +158,10 @@ struct cluster {
     size_t settle_polls;
     size_t settle_members; // the member count at the last poll
     size_t settle_ok;
-    bool is_ready;
+    enum settle_state settle_state;
+    bool needs_state; // see cluster_settle
+
+    mono_ns isolated_since, rejoined_at; // 0: not isolated; never
 
     struct timer leave_timer;
     enum leave_state leave_state;

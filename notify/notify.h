@@ -57,7 +57,7 @@ struct notify_alert {
     struct zoned_time ends_at; // TIME_UNSET while it fires
     str generator_url;
     uint64_t hash;      // labels_xxh64
-    time_ns updated_at; // when this version arrived
+    time_ns updated_at; // when this version arrived, or all peers last agreed that it fires
     time_ns changed_at; // when the alert began to fire, or resolved, by this peer's clock
     // The destination needs a notification about the alert that is later than this; 0: none. For a
     // firing alert that is a repeat. A resolved alert is notified as if it had been seen firing.
@@ -68,8 +68,10 @@ struct notify_alert {
     // that destination's record in the ledger.
     const struct ledger_record *only_for;
     bool is_resolved;
-    bool has_expired;     // its endsAt passed without a resolution from a sender
-    bool is_overdue;      // restored, past its endsAt, and no sender has resent it in time
+    bool has_expired;    // its endsAt passed without a resolution from a sender
+    bool is_held : 1;    // it has expired here, but a peer that cannot be asked may get its resends
+    bool is_replica : 1; // this version came from a peer
+    bool is_overdue;     // restored, past its endsAt, and no sender has resent it in time
     bool is_acknowledged; // it fires, and a person has acknowledged this period of firing
     bool is_waiting;      // it fires, and its wait (ledger/wait.h) is not over
     // The alert fires, and a person had acknowledged an earlier period of firing.
@@ -189,8 +191,11 @@ struct notify_cluster { // without a cluster: all functions NULL, position 0, se
     // Requests the notification log from the peers with lower positions. Returns true if there are
     // none. Otherwise `w` is woken when their responses are merged or have timed out.
     bool (*is_caught_up)(void *owner, struct waiter *w);
-    // When this process last continued after a pause; 0: never.
+    // When this process last continued after a pause or isolation; 0: never.
     mono_ns (*woke_at)(void *owner);
+    // Returns whether this peer became isolated after that time. If so, is_caught_up then tries the
+    // unreachable peers.
+    bool (*seeks_peers)(void *owner, mono_ns network_worked_at);
 };
 
 // ---- the notification log (implemented by alertmanager/nflog) ----------------------------------

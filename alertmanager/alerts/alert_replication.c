@@ -4,6 +4,7 @@
 #include "alertmanager/alerts/alert_replication_internal.h"
 #include "base/core/alloc.h"
 #include "base/text/codec/pb.h"
+#include "base/text/codec/pb_wire.h"
 
 // Annotations that contain a metric's value change with every resend, so only TEXTS_PER_SECOND_MAX
 // such changes are forwarded per second. The others reach the peers when they query the alert
@@ -45,14 +46,13 @@ static str encode_as(struct alert_replication *r, const struct alert *a, enum re
         a->is_restored ? *alert_restored(a) : (struct alert_restored){.alert = *a};
     if (form == WITHOUT_ANNOTATIONS)
         copy.alert.annotations = &none;
-    const struct alert_replica replica = {
+    struct alert_replica replica = {
         .alert = &copy.alert,
         .merge_state = alerts_merge_state_of(r->opt.alerts, a),
-        .routes = r->routing.routes,
-        .recipients = r->routing.recipients,
         .is_only_compared = a->is_restored || form != WHOLE,
         .is_rollout = is_rollout(r),
     };
+    routing_describe(r, &replica);
     buf_clear(&r->record);
     alert_replica_encode(&replica, env_epoch(r->opt.env), &r->record);
     return r->record.is_full ? S("") : buf_str(&r->record);
@@ -151,11 +151,44 @@ static bool next_record(void *owner, struct map_walk *walk, struct channel_recor
     return a != NULL;
 }
 
+// Encodes the debts and their alert into r->debts. Returns an empty text if there is nothing to
+// send.
+static str encode_debts(struct alert_replication *r, const struct alert *a, str debts)
+{
+    str replica = debts.n > 0 ? encode(r, a, WHOLE) : S("");
+    if (replica.n == 0)
+        return replica;
+    buf_clear(&r->debts);
+    pb_put_record(&r->debts, debts);
+    buf_put(&r->debts, replica);
+    return buf_str(&r->debts);
+}
+
+void alert_replication_send_debts(struct alert_replication *r, const struct alert *a, str debts)
+{
+    buf_clear(&r->framed);
+    if (put_record(encode_debts(r, a, debts), &r->framed))
+        channel_broadcast(r->debts_channel, buf_str(&r->framed));
+}
+
+static bool next_debts(void *owner, struct map_walk *walk, struct channel_record *ret)
+{
+    struct alert_replication *r = owner;
+    const struct alert *a = alerts_next(r->opt.alerts, &walk->at);
+    if (!a)
+        return false;
+    buf_clear(&r->framed);
+    r->opt.put_debts(r->opt.owner, a, &r->framed);
+    *ret = (struct channel_record){encode_debts(r, a, buf_str(&r->framed)), a->updated_at};
+    return true;
+}
+
 // ---- from the peers ----------------------------------------------------------------------------
 
 struct incoming {
     const struct channel_source *from;
     struct buf *response; // the response to a peer's query; NULL if the records are not a query
+    bool has_debts;       // each record begins with them
     size_t changed;
 };
 
@@ -163,11 +196,10 @@ struct incoming {
 // recipients on both peers. While a new configuration is being rolled out they differ for a short
 // time, so an alert that both peers already have is still merged. Peers that differ for longer are
 // assumed to serve different senders, and must not keep each other's alerts from expiring.
-static bool is_routed_alike(const struct alert_replication *r, const struct alert_replica *replica,
+static bool is_routed_alike(struct alert_replication *r, const struct alert_replica *replica,
                             const struct alert *known)
 {
-    if (replica->routes == r->routing.routes && (replica->recipients == r->routing.recipients ||
-                                                 replica->recipients == RECIPIENTS_NOT_SENT))
+    if (routing_is_alike(r, replica))
         return true;
     return (replica->is_rollout || is_rollout(r)) && known &&
            (known->is_replica || known->starts_at.t == replica->alert->starts_at.t);
@@ -182,7 +214,7 @@ static bool may_take(const struct alert_replica *replica, const struct alert *kn
 }
 
 static void merge_replica(struct alert_replication *r, struct incoming *in,
-                          const struct alert_replica *replica)
+                          const struct alert_replica *replica, str debts)
 {
     defer(labels_unref_p) struct labels *labels = labels_ref(replica->alert->labels);
     const struct alert *known = alerts_find(r->opt.alerts, labels);
@@ -197,7 +229,9 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
         r->stats.over_limit++;
         return;
     }
-    const struct alert *a = alerts_find(r->opt.alerts, labels);
+    struct alert *a = alerts_find(r->opt.alerts, labels);
+    if (a && is_alike && debts.n > 0 && !r->opt.merge_debts(r->opt.owner, a, debts))
+        r->stats.malformed++;
     bool is_taken = effect == REPLICA_TAKEN || effect == REPLICA_AMENDED;
     ++*(is_taken ? &r->stats.taken : is_alike ? &r->stats.known : &r->stats.other_routes);
     if (is_taken) {
@@ -232,8 +266,10 @@ static bool merge_records(struct alert_replication *r, struct incoming *in, str 
     while ((framing = pb_take_record(&records, records.n, &record, err)) == PB_RECORD) {
         struct alert_replica replica;
         arena_clear(&r->scratch);
-        if (alert_replica_decode(&reader, record, &replica, err))
-            merge_replica(r, in, &replica);
+        struct cursor c = cursor_from(record);
+        str debts = in->has_debts ? pb_read_bytes(&c) : S("");
+        if (alert_replica_decode(&reader, cursor_rest(&c), &replica, err))
+            merge_replica(r, in, &replica, debts);
         else
             r->stats.malformed++;
     }
@@ -248,6 +284,15 @@ static bool on_records(void *owner, const struct channel_source *from, str recor
     bool is_valid = merge_records(owner, &in, records, err);
     *ret_changed = in.changed;
     return is_valid;
+}
+
+static bool on_debts(void *owner, const struct channel_source *from, str records,
+                     size_t *ret_changed, struct err *err)
+{
+    *ret_changed = 0;
+    return merge_records(owner, &(struct incoming){.from = from, .has_debts = true}, records,
+                         NULL) ||
+           err_set(err, ERR_SYNTAX, "malformed debts");
 }
 
 static void on_query(void *owner, const struct channel_source *from, str records,
@@ -265,11 +310,13 @@ static void on_members(void *owner)
         expiry_start(r);
     else
         expiry_stop(r);
+    expiry_watch_reach(r);
 }
 
 struct alert_replication *alert_replication_new(const struct alert_replication_options *opt)
 {
     static const struct channel_ops OPS = {next_record, on_records, on_query};
+    static const struct channel_ops DEBTS_OPS = {.next = next_debts, .merge = on_debts};
     struct alert_replication *r = mem_new(struct alert_replication);
     r->opt = *opt;
     routing_init(r);
@@ -282,6 +329,16 @@ struct alert_replication *alert_replication_new(const struct alert_replication_o
                                                    .owner = r,
                                                    .is_private = true,
                                                });
+    r->debts_channel = cluster_channel(opt->cluster, &(struct channel_options){
+                                                         .key = S("dbt"),
+                                                         .priority = CHANNEL_LOW,
+                                                         .capability = CHANNEL_DEBTS,
+                                                         .ops = &DEBTS_OPS,
+                                                         .owner = r,
+                                                         .is_private = true,
+                                                     });
+    timer_init(&r->reach_timer, expiry_watch_reach, r);
+    env_timer_after(opt->env, &r->reach_timer, 0);
     r->watch = (struct cluster_watch){.on_members = on_members, .owner = r};
     cluster_watch(opt->cluster, &r->watch);
     alerts_on_post(opt->alerts, on_post, r);
@@ -295,7 +352,9 @@ void alert_replication_free(struct alert_replication *r)
     cluster_unwatch(&r->watch);
     alerts_on_post(r->opt.alerts, NULL, NULL);
     expiry_stop(r);
+    env_timer_cancel(r->opt.env, &r->reach_timer);
     routing_done(r);
+    buf_done(&r->debts);
     buf_done(&r->record);
     buf_done(&r->framed);
     arena_done(&r->scratch);

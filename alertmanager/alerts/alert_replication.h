@@ -9,7 +9,7 @@
 // half of the time from the last post to endsAt has passed, and again just before endsAt. The alert
 // does not count as expired until the peers have responded.
 //
-// A peer accepts alerts only from peers with the same routes and recipients, because some clusters
+// A peer accepts an alert only if both peers send it to the same recipients, because some clusters
 // share only silences.
 //
 // Thread: core. Memory: 4 bytes per alert, while there are peers.
@@ -25,6 +25,10 @@ struct alert_replication_options {
     struct label_store *labels;
     struct alerts *alerts; // must outlive the alert_replication
     struct cluster *cluster;
+    // Encode and merge what is owed for a stored alert. merge_debts returns false for bad input.
+    void (*put_debts)(void *owner, const struct alert *a, struct buf *out);
+    bool (*merge_debts)(void *owner, struct alert *a, str debts);
+    void *owner;
 };
 
 struct alert_replication_stats {
@@ -45,5 +49,8 @@ void alert_replication_free(struct alert_replication *r); // before the cluster;
 // contents of a receiver's *_file, slow_hash runs once and all alerts are exchanged with the peers
 // again.
 void alert_replication_set_config(struct alert_replication *r, struct config *config);
+
+// Sends the debts with their alert, which a peer may lack or have dropped.
+void alert_replication_send_debts(struct alert_replication *r, const struct alert *a, str debts);
 
 const struct alert_replication_stats *alert_replication_stats(const struct alert_replication *r);

@@ -73,6 +73,33 @@ void expiry_check_again(struct alert_replication *r, const struct alert *a)
         x->check_at_s[labels_number(a->labels)] = 0;
 }
 
+// ---- peers that cannot be asked ----------------------------------------------------------------
+
+static void check_all_again(struct expiry *x)
+{
+    if (x->count > 0)
+        memset(x->check_at_s, 0, x->count * sizeof(*x->check_at_s));
+}
+
+static void set_reach(struct alert_replication *r, enum peers_reach reach)
+{
+    if (reach < r->reach) // the alerts that are held can be queried now
+        check_all_again(&r->expiry);
+    r->reach = reach;
+    alerts_set_reach(r->opt.alerts, reach);
+}
+
+void expiry_watch_reach(void *replication)
+{
+    struct alert_replication *r = replication;
+    bool do_all_replicate =
+        channel_peer_count(r->channel) + 1 == cluster_member_count(r->opt.cluster);
+    set_reach(r, cluster_has_unreachable_peer(r->opt.cluster) ? REACH_SOME
+                 : do_all_replicate                           ? REACH_ALL
+                                                              : REACH_REPLICATING);
+    env_timer_after(r->opt.env, &r->reach_timer, EXPIRY_ROUND_INTERVAL);
+}
+
 // ---- rounds ------------------------------------------------------------------------------------
 
 static void begin_round(struct alert_replication *r)
@@ -86,8 +113,8 @@ static void begin_round(struct alert_replication *r)
     }
     alerts_follow_clock(r->opt.alerts);
     uint64_t clock_jumps = alerts_stats(r->opt.alerts).clock_jumps;
-    if (clock_jumps != x->clock_jumps && x->count > 0)
-        memset(x->check_at_s, 0, x->count * sizeof(*x->check_at_s));
+    if (clock_jumps != x->clock_jumps)
+        check_all_again(x);
     x->clock_jumps = clock_jumps;
     x->cursor = 0;
     x->began_at = env_now(r->opt.env);
@@ -136,6 +163,7 @@ static void on_timer(void *owner)
     }
     if (now - MAX(x->began_mono, cluster_woke_at(r->opt.cluster)) > ROUND_TIME_MAX)
         alerts_believe_expiries(r->opt.alerts, env_now(r->opt.env));
+    x->queried_at = now;
     bool is_alone = channel_query(r->channel, buf_str(&x->query), &x->waiter);
     buf_clear(&x->query);
     enter(r, is_alone ? EXPIRY_SCANNING : EXPIRY_QUERYING, is_alone ? now : MONO_NEVER);
@@ -144,6 +172,8 @@ static void on_timer(void *owner)
 static void on_responses(void *owner)
 {
     struct alert_replication *r = owner;
+    if (env_mono(r->opt.env) - r->expiry.queried_at >= CHANNEL_QUERY_TIME_MAX)
+        set_reach(r, REACH_SOME); // sooner than probes find that out
     enter(r, EXPIRY_SCANNING, env_mono(r->opt.env));
 }
 

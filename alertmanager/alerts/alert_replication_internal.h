@@ -3,6 +3,7 @@
 // alerts), alert_replication_expiry.c (queries the peers before an alert expires) and
 // alert_replication_routing.c (hashes the routes and recipients).
 #pragma once
+#include "alertmanager/alerts/alert_replica.h"
 #include "alertmanager/alerts/alert_replication.h"
 #include "base/text/codec/digest.h"
 
@@ -29,11 +30,16 @@ struct expiry {
     size_t count;
     size_t cursor;    // the next index in check_at_s that the current round examines
     time_ns began_at; // the start of this round
-    mono_ns began_mono;
+    mono_ns began_mono, queried_at;
     uint64_t clock_jumps; // alerts_stats.clock_jumps at the start of this round
     struct buf query;
     struct timer timer;
     struct waiter waiter;
+};
+
+struct recipient { // of one receiver
+    uint8_t digest[SHA256_BYTES];
+    uint64_t hash; // the digest's slow hash; 0: not needed yet
 };
 
 struct routing {
@@ -42,19 +48,28 @@ struct routing {
     uint8_t digest[SHA256_BYTES]; // the SHA-256 from which `recipients` is computed; never sent
     mono_ns rollout_until;
     struct timer timer; // rereads the receivers' files
+
+    VEC(struct recipient) receivers; // in the order of config->receivers
+    struct route_list matched;
+    struct channel *channel; // announces `whole`
+    uint64_t whole;          // routes ^ recipients
+    mono_ns differs_at;      // when a peer last announced another one; 0: none differs
+    struct timer announce_timer;
 };
 
 struct alert_replication {
     struct alert_replication_options opt;
-    struct channel *channel;
+    struct channel *channel, *debts_channel;
     struct cluster_watch watch;
+    enum peers_reach reach;
+    struct timer reach_timer;
     struct routing routing;
     mono_ns other_routes_logged_at, too_large_logged_at; // 0: never
     struct expiry expiry;
     // The monotonic second for which texts_sent counts forwarded annotation changes.
     mono_ns texts_second;
     uint32_t texts_sent;
-    struct buf record, framed;
+    struct buf record, framed, debts;
     struct arena scratch;
     struct alert_replication_stats stats;
 };
@@ -68,8 +83,12 @@ bool replication_put_query_record(struct alert_replication *r, const struct aler
 
 void routing_init(struct alert_replication *r);
 void routing_done(struct alert_replication *r);
+void routing_describe(struct alert_replication *r, struct alert_replica *replica);
+// Returns whether the peer that has described the replica sends it where this one does.
+bool routing_is_alike(struct alert_replication *r, const struct alert_replica *replica);
 
 void expiry_start(struct alert_replication *r); // does nothing if it is running
+void expiry_watch_reach(void *replication);     // calls alerts_set_reach, now and every second
 void expiry_stop(struct alert_replication *r);
 // Makes the next round recompute when `a` is due for a query. Call it when `a` has changed.
 void expiry_check_again(struct alert_replication *r, const struct alert *a);

@@ -1,17 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // Computes a hash of the routes and a hash of the recipients. Peers compare these hashes to find
-// out whether they would send an alert to the same place.
-#include "alertmanager/alerts/alert_replica.h"
+// out whether they would send an alert to the same place. While they differ, each replica carries a
+// hash of only its own routes and recipients.
 #include "alertmanager/alerts/alert_replication_internal.h"
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/env/files.h"
 #include "base/text/codec/digest.h"
+#include "base/text/codec/pb.h"
 #include "base/text/codec/slow_hash.h"
 #include "base/text/web/url.h"
 #include "notify/ledger/ledger_wire.h"
 
-#define ROLLOUT_TIME_MAX DUR_MINUTES(10)
-#define FILE_BYTES_MAX   ((size_t)64 << 10)
+#define ROLLOUT_TIME_MAX  DUR_MINUTES(10)
+#define ANNOUNCE_INTERVAL DUR_MINUTES(1)
+#define FILE_BYTES_MAX    ((size_t)64 << 10)
 
 // The receivers' *_file settings are reread at this interval, since the files can change without a
 // reload. The interval grows with the number of files.
@@ -28,10 +30,9 @@ static void hash_text(struct xxh64 *hash, str text)
 
 // Hashes everything that decides which destination gets an alert, and in which group. A destination
 // (a webhook URL, for example) may contain a secret, so only 16 bits of its hash are used.
-static void hash_route(void *hash, const struct route *route)
+static void hash_destinations(struct xxh64 *hash, const struct route *route)
 {
-    const uint64_t shape[] = {route->child_count, route->is_continue, route->is_grouped_by_all,
-                              route->group_by.count};
+    const uint64_t shape[] = {route->is_grouped_by_all, route->group_by.count};
     xxh64_update(hash, str_from(shape, sizeof(shape)));
     hash_text(hash, route->key);
     hash_text(hash, route->receiver->name);
@@ -41,6 +42,13 @@ static void hash_route(void *hash, const struct route *route)
         uint16_t tag = ledger_tag(route->receiver->integrations[i]->destination);
         xxh64_update(hash, str_from(&tag, sizeof(tag)));
     }
+}
+
+static void hash_route(void *hash, const struct route *route)
+{
+    const uint64_t shape[] = {route->child_count, route->is_continue};
+    xxh64_update(hash, str_from(shape, sizeof(shape)));
+    hash_destinations(hash, route);
 }
 
 static uint64_t hash_routes(const struct route *root)
@@ -56,7 +64,7 @@ static uint64_t hash_routes(const struct route *root)
 struct reading {
     struct env *env;
     struct buf text; // the settings of the current receiver
-    size_t file_count;
+    size_t file_count, unread_count;
     struct err error; // the last error in reading a file
     uint8_t digest[SHA256_BYTES];
 };
@@ -69,6 +77,7 @@ static void put_setting(void *reading, str value, bool is_path)
     if (is_path && value.n > 0) {
         in->file_count++;
         bool is_read = env_file_read(in->env, value, FILE_BYTES_MAX, &file, &in->error);
+        in->unread_count += !is_read;
         buf_put_c(&in->text, (char)is_read);
         value = is_read ? url_without_password(str_trim(buf_str(&file)), &mem) : S("");
     }
@@ -78,9 +87,11 @@ static void put_setting(void *reading, str value, bool is_path)
 
 // Adds a receiver's settings to in->digest. XOR makes the result independent of the receivers'
 // order.
-static void read_receiver(struct reading *in, const struct config_receiver *receiver)
+static void read_receiver(struct reading *in, const struct config_receiver *receiver,
+                          struct recipient *recipient)
 {
     uint8_t digest[SHA256_BYTES];
+    size_t unread_count = in->unread_count;
     put_setting(in, receiver->name, false);
     for (enum receiver_kind_id kind = 0; kind < RECEIVER_KIND_COUNT; kind++) {
         struct integration_conf *const *confs = receiver->lists[kind].items;
@@ -91,6 +102,10 @@ static void read_receiver(struct reading *in, const struct config_receiver *rece
     buf_done(&in->text);
     for (size_t i = 0; i < SHA256_BYTES; i++)
         in->digest[i] ^= digest[i];
+    if (memcmp(recipient->digest, digest, SHA256_BYTES) == 0)
+        return;
+    memcpy(recipient->digest, digest, SHA256_BYTES);
+    recipient->hash = in->unread_count > unread_count ? env_random(in->env) | 1 : 0;
 }
 
 // Returns the hash of the recipients. If a receiver's file cannot be read, the recipients are
@@ -106,13 +121,113 @@ static uint64_t hash_recipients(const struct reading *in, uint64_t salt)
     return MAX(hash, RECIPIENTS_NOT_SENT + 1);
 }
 
+// ---- one alert ---------------------------------------------------------------------------------
+
+static uint64_t hash_recipient(struct alert_replication *r, const struct config_receiver *receiver)
+{
+    struct recipient *to = &r->routing.receivers.items[receiver - r->routing.config->receivers];
+    if (to->hash == 0 &&
+        !slow_hash(str_from(to->digest, SHA256_BYTES), xxh64(receiver->name), &to->hash))
+        return env_random(r->opt.env);
+    return to->hash;
+}
+
+// An alert that reaches no integration may still inhibit, and nothing shows which site it belongs
+// to. It gets the hash of the whole configuration.
+static uint64_t hash_alert(struct alert_replication *r, const struct alert *a)
+{
+    struct routing *x = &r->routing;
+    uint64_t sum = 0;
+    x->matched.count = 0;
+    route_match_with_fallbacks(x->config->route, a->labels, &x->matched);
+    for (size_t i = 0; i < x->matched.count; i++) {
+        const struct route *route = x->matched.items[i];
+        if (route->receiver->integration_count == 0)
+            continue;
+        uint64_t recipient = hash_recipient(r, route->receiver);
+        struct xxh64 hash;
+        xxh64_init(&hash);
+        hash_destinations(&hash, route);
+        xxh64_update(&hash, str_from(&recipient, sizeof(recipient)));
+        sum += xxh64_digest(&hash);
+    }
+    return sum ?: x->whole;
+}
+
+// Peers before 0.3.0 announce nothing, and only understand the hashes of the whole configuration.
+void routing_describe(struct alert_replication *r, struct alert_replica *replica)
+{
+    struct routing *x = &r->routing;
+    bool is_by_alert =
+        x->differs_at && channel_peer_count(x->channel) == channel_peer_count(r->channel);
+    replica->routes = is_by_alert ? x->whole : x->routes;
+    replica->recipients = is_by_alert ? hash_alert(r, replica->alert) : x->recipients;
+}
+
+bool routing_is_alike(struct alert_replication *r, const struct alert_replica *replica)
+{
+    const struct routing *x = &r->routing;
+    if (replica->routes == x->routes)
+        return replica->recipients == x->recipients || replica->recipients == RECIPIENTS_NOT_SENT;
+    return replica->routes == x->whole || replica->recipients == hash_alert(r, replica->alert);
+}
+
+// ---- peers that differ -------------------------------------------------------------------------
+
+static void exchange_alerts(struct alert_replication *r)
+{
+    channel_resync(r->channel);
+    channel_resync(r->debts_channel);
+}
+
+static bool next_announcement(void *owner, struct map_walk *walk, struct channel_record *ret)
+{
+    const struct routing *x = &((struct alert_replication *)owner)->routing;
+    *ret = (struct channel_record){.bytes = str_from(&x->whole, sizeof(x->whole))};
+    return walk->at++ == 0;
+}
+
+static bool on_announcement(void *owner, UNUSED const struct channel_source *from, str records,
+                            size_t *ret_changed, struct err *err)
+{
+    struct alert_replication *r = owner;
+    struct routing *x = &r->routing;
+    str whole;
+    *ret_changed = 0;
+    enum pb_record framing = pb_take_record(&records, records.n, &whole, err);
+    if (framing != PB_RECORD || str_eq(whole, str_from(&x->whole, sizeof(x->whole))))
+        return framing != PB_MALFORMED;
+    if (x->differs_at == 0) {
+        exchange_alerts(r);
+        env_timer_after(r->opt.env, &x->announce_timer, ANNOUNCE_INTERVAL);
+    }
+    x->differs_at = env_mono(r->opt.env);
+    return true;
+}
+
+// Asks the peers whether they still differ, until none has for two intervals.
+static void on_announce_timer(void *owner)
+{
+    struct alert_replication *r = owner;
+    struct routing *x = &r->routing;
+    if (env_mono(r->opt.env) - x->differs_at > 2 * ANNOUNCE_INTERVAL)
+        x->differs_at = 0;
+    else
+        env_timer_after(r->opt.env, &x->announce_timer, ANNOUNCE_INTERVAL);
+    channel_resync(x->channel);
+}
+
+// ---- lifecycle ----------------------------------------------------------------------------------
+
 static void update(struct alert_replication *r, uint64_t routes)
 {
     struct routing *x = &r->routing;
     struct reading in = {.env = r->opt.env, .error = ERR_INIT};
     for (size_t i = 0; i < x->config->receiver_count; i++) {
+        if (i == x->receivers.count)
+            vec_push(&x->receivers, (struct recipient){0});
         if (x->config->receivers[i].is_routed)
-            read_receiver(&in, &x->config->receivers[i]);
+            read_receiver(&in, &x->config->receivers[i], &x->receivers.items[i]);
     }
     if (in.file_count > 0)
         env_timer_after(in.env, &x->timer,
@@ -124,11 +239,12 @@ static void update(struct alert_replication *r, uint64_t routes)
     x->routes = routes;
     x->recipients = hash_recipients(&in, routes);
     x->rollout_until = env_mono(in.env) + ROLLOUT_TIME_MAX;
-    if (!is_first)
-        channel_resync(r->channel);
+    x->whole = x->routes ^ x->recipients;
+    if (is_first)
+        return;
+    channel_resync(x->channel);
+    exchange_alerts(r);
 }
-
-// ---- lifecycle ----------------------------------------------------------------------------------
 
 static void on_timer(void *owner)
 {
@@ -138,18 +254,31 @@ static void on_timer(void *owner)
 
 void routing_init(struct alert_replication *r)
 {
+    static const struct channel_ops OPS = {.next = next_announcement, .merge = on_announcement};
     timer_init(&r->routing.timer, on_timer, r);
+    timer_init(&r->routing.announce_timer, on_announce_timer, r);
+    r->routing.channel = cluster_channel(r->opt.cluster, &(struct channel_options){
+                                                             .key = S("rts"),
+                                                             .priority = CHANNEL_LOW,
+                                                             .capability = CHANNEL_DEBTS,
+                                                             .ops = &OPS,
+                                                             .owner = r,
+                                                             .is_private = true,
+                                                         });
 }
 
 void routing_done(struct alert_replication *r)
 {
     env_timer_cancel(r->opt.env, &r->routing.timer);
-    config_unref(take(&r->routing.config));
+    env_timer_cancel(r->opt.env, &r->routing.announce_timer);
+    config_unref(r->routing.config);
+    vec_done(&r->routing.receivers);
+    route_list_done(&r->routing.matched);
 }
 
 void alert_replication_set_config(struct alert_replication *r, struct config *config)
 {
-    routing_done(r);
+    config_unref(r->routing.config);
     r->routing.config = config_ref(config);
     update(r, hash_routes(config->route));
 }

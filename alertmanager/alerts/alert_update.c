@@ -68,13 +68,15 @@ void alert_update_recall_resolution(struct alert_update *u)
 // forwarded. A sender posts to each peer on a separate connection, so its resolution can get here
 // through a peer sooner than its last firing report gets here directly.
 //
-// Such a report arrives shortly after the resolution, and its endsAt is no later than the alert's
-// was while firing. The endsAt is not compared if the local clock is behind, because a peer with
-// such a clock takes the resolution for a firing report and merges the two.
+// Such a report is only recognised after a pause, since it may otherwise be the sender's next
+// outage. Its endsAt is no later than the alert's was while firing. The endsAt is not compared if
+// the local clock is behind, because a peer with such a clock takes the resolution for a firing
+// report and merges the two.
 static bool is_overtaken_report(const struct alert_update *u)
 {
     const struct alert_merge_state *h = &u->merge_state;
-    time_ns until = MAX(add_saturated(h->resolution_seen_at, LATE_POST_MAX), u->resuming_until);
+    dur_ns late_max = h->clock_lag >= CLOCK_TOLERANCE ? LATE_POST_MAX : 0;
+    time_ns until = MAX(add_saturated(h->resolution_seen_at, late_max), u->resuming_until);
     return u->next->updated_at < until && !u->next->is_timeout &&
            (u->next->ends_at.t <= add_saturated(h->promised_until, SAME_POST_WITHIN) ||
             h->clock_lag >= CLOCK_TOLERANCE);
@@ -217,17 +219,20 @@ static bool may_have_waited(const struct alert_update *u)
 }
 
 // Returns whether the resolution belongs to an earlier period of firing, and is only being resent
-// by one of several redundant senders (an HA pair). That is so if it ends before the firing alert
-// starts, or if it has been applied before and a report with a later endsAt has followed. Such
-// senders always give startsAt and endsAt, so the result is false if a time was left out.
+// by one of several redundant senders (an HA pair). That is so if it has been applied before, and
+// the alert has since started again or got a later endsAt. A remembered resolution need only end
+// before the start. Such senders always give startsAt and endsAt, so the result is false if a time
+// was left out.
 static bool is_resent_by_replica(const struct alert_update *u)
 {
     const struct alert_merge_state *h = &u->merge_state;
     const struct alert *known = u->known;
     time_ns end = u->next->ends_at.t;
     bool is_before_start = end <= known->starts_at.t && known->starts_at.t <= u->now;
-    bool has_counted = end <= h->resolved_at && alert_posted_end(known, h) > h->promised_until;
-    return u->next->starts_at.t < end && !known->is_timeout && (is_before_start || has_counted);
+    bool is_resent = end <= h->resolved_at
+                         ? is_before_start || alert_posted_end(known, h) > h->promised_until
+                         : is_before_start && (u->next->is_remembered || known->is_restored);
+    return u->next->starts_at.t < end && !known->is_timeout && is_resent;
 }
 
 // Returns whether a sender has evaluated the alert as firing after `end`, the endsAt of a

@@ -19,8 +19,8 @@
 //                   or the reverse; at this peer or another
 //
 // F1  resolved      the resolution, which looks like a report because the     ignored
-//                   local clock is behind; or a report that may have been
-//                   sent before the resolution that a peer has forwarded
+//                   local clock is behind; or, after a pause, a report that
+//                   may be older than the resolution that a peer forwarded
 // F2  any           a remembered report of an episode that has ended          ignored
 // F3  firing        a report                                                  merged as upstream
 // F4  not firing    a report                                                  fires
@@ -29,9 +29,10 @@
 //                   it was unread because the process was paused
 // R2  restored      a resolution that ends no earlier than the stored alert   as R8
 // R3  firing        a resolution that ends no earlier than the stored alert   ignored
-// R4  firing        a resolution that ends before the stored startsAt, or     ignored
-//                   was already applied before a report with a later endsAt
-//                   came; only if the posts give both startsAt and endsAt
+// R4  firing        a resolution that was applied before a later start or     ignored
+//                   endsAt came; one that ends before startsAt, if it is
+//                   remembered or the alert restored. Only if the posts give
+//                   both startsAt and endsAt
 // R5  firing        a remembered resolution that ends before an observed      ignored
 //                   report arrived
 // R6  firing        any other resolution                                      resolves

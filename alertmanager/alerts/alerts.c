@@ -21,6 +21,8 @@
 #define EXPIRY_RECHECK   DUR_SECONDS(1)
 // If expired_until is further in the past, the process was paused.
 #define PAUSE_LAG_MIN DUR_SECONDS(2)
+// The time in which peers exchange their alerts, once they can ask each other.
+#define EXCHANGE_TIME DUR_SECONDS(10)
 
 struct alerts {
     struct alerts_options opt;
@@ -40,7 +42,11 @@ struct alerts {
     void *episode_owner;
     // Copied into each struct alert_update, which describes them.
     time_ns expired_until, resuming_until;
-    time_ns epoch; // env_epoch at the last alerts_follow_clock
+    // Until when a peer was unreachable, and until when one was that or did not replicate.
+    // MONO_NEVER: it still is; 0: never.
+    mono_ns unreachable_until, unasked_until;
+    time_ns agreed_since; // see alerts_confirmed_at; TIME_MAX: the peers may not agree
+    time_ns epoch;        // env_epoch at the last alerts_follow_clock
     time_ns last_put_at;
     mono_ns backlog_began_at, backlog_until;
 
@@ -61,7 +67,7 @@ struct alerts *alerts_new(const struct alerts_options *opt)
         s->opt.alerts_max = ALERTS_MAX;
     s->log = log_with(&opt->env->log, LOG_C("component", "provider"));
     list_init(&s->subscribers);
-    s->expired_until = TIME_MAX;
+    s->expired_until = s->agreed_since = TIME_MAX;
     s->epoch = env_epoch(opt->env);
     s->backlog_began_at = s->backlog_until = env_mono(opt->env);
     s->merge_states.seed = opt->labels->symbols.seed;
@@ -294,6 +300,10 @@ static void begin_update(struct alerts *s, struct alert_update *u, struct alert 
     u->waited = 0;
     u->now = now;
     u->expired_until = s->expired_until;
+    // A report continues a held alert's episode, unless it starts after the expiry.
+    if (known && alert_is_resolved(known, now) && !alert_is_resolution(next) &&
+        next->starts_at.t <= known->ends_at.t && alerts_is_held(s, known, now))
+        u->expired_until = MIN(u->expired_until, known->ends_at.t - 1);
     if (now - PAUSE_LAG_MIN > s->expired_until)
         s->resuming_until = now + 1;
     u->resuming_until = s->resuming_until;
@@ -523,15 +533,41 @@ bool alerts_are_replicated(const struct alerts *s)
     return s->expired_until != TIME_MAX;
 }
 
+void alerts_set_reach(struct alerts *s, enum peers_reach reach)
+{
+    mono_ns now = env_mono(s->opt.env);
+    s->unreachable_until = reach == REACH_SOME ? MONO_NEVER : MIN(s->unreachable_until, now);
+    s->unasked_until = reach != REACH_ALL ? MONO_NEVER : MIN(s->unasked_until, now);
+    bool may_agree = reach == REACH_ALL && alerts_are_replicated(s);
+    s->agreed_since = may_agree ? MIN(s->agreed_since, env_now(s->opt.env)) : TIME_MAX;
+}
+
+bool alerts_is_held(const struct alerts *s, const struct alert *expired, time_ns now)
+{
+    mono_ns until = expired->is_replica ? s->unasked_until : s->unreachable_until;
+    dur_ns lifetime = sub_saturated(expired->ends_at.t, expired->updated_at);
+    if (until == 0 || lifetime <= 0 || expired->is_restored)
+        return false;
+    return sub_saturated(now, expired->ends_at.t) < alert_hold(expired) &&
+           env_mono(s->opt.env) - EXCHANGE_TIME < until;
+}
+
+time_ns alerts_confirmed_at(const struct alerts *s, const struct alert *a, time_ns now)
+{
+    time_ns at = MIN(now, s->expired_until) - EXCHANGE_TIME;
+    bool is_agreed = s->agreed_since < at && !a->is_restored && !alert_is_resolved(a, now);
+    return is_agreed ? MAX(at, a->updated_at) : a->updated_at;
+}
+
 bool alerts_is_over(const struct alerts *s, const struct alert *a, time_ns now)
 {
-    return alert_is_over(a, now, s->expired_until);
+    return alert_is_over(a, now, s->expired_until) && !alerts_is_held(s, a, now);
 }
 
 bool alerts_inhibits(const struct alerts *s, const struct alert *a, time_ns now)
 {
     return a->is_restored ? !alert_is_resolved(a, now) && now < alert_restored(a)->inhibits_until
-                          : !alerts_is_over(s, a, now);
+                          : !alert_is_over(a, now, s->expired_until);
 }
 
 // Returns whether a resolution that was just posted may really be the alert's first firing report.
@@ -549,7 +585,9 @@ static bool may_be_misread(const struct alerts *s, const struct alert *a, time_n
 dur_ns alerts_awaits_peers(const struct alerts *s, const struct alert *a, time_ns now)
 {
     if (alert_is_resolved(a, now))
-        return alerts_is_over(s, a, now) && !may_be_misread(s, a, now) ? 0 : EXPIRY_RECHECK;
+        return alert_is_over(a, now, s->expired_until) && !may_be_misread(s, a, now)
+                   ? 0
+                   : EXPIRY_RECHECK;
     if (!a->is_replica)
         return 0;
     mono_ns until = MIN(s->backlog_until, s->backlog_began_at + BACKLOG_WAIT_MAX);

@@ -119,6 +119,21 @@ void alerts_follow_clock(struct alerts *s);
 // expire. TIME_MAX: there are no peers.
 void alerts_believe_expiries(struct alerts *s, time_ns until);
 bool alerts_are_replicated(const struct alerts *s); // is any peer replicating alerts?
+
+// A peer that cannot be asked may be getting the resends. An alert that expires meanwhile is held,
+// as long as one from the disk: it no longer inhibits, but it is not over.
+enum peers_reach {
+    REACH_ALL,
+    // A live peer does not replicate, as in safe mode. Only replicas are held.
+    REACH_REPLICATING,
+    REACH_SOME, // a peer is unreachable
+};
+void alerts_set_reach(struct alerts *s, enum peers_reach reach);
+bool alerts_is_held(const struct alerts *s, const struct alert *expired, time_ns now);
+// Returns until when this version is known to be right. For a firing alert that is a moment ago if
+// all peers can be asked, since each would have passed on a resolution.
+time_ns alerts_confirmed_at(const struct alerts *s, const struct alert *a, time_ns now);
+
 // Has the alert resolved, or expired with no later endsAt at any peer?
 bool alerts_is_over(const struct alerts *s, const struct alert *a, time_ns now);
 bool alerts_inhibits(const struct alerts *s, const struct alert *a, time_ns now);

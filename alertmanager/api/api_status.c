@@ -30,7 +30,8 @@ static void put_cluster(struct json_writer *w, struct cluster *c)
     json_array_end(w);
     json_put_key(w, S("status"));
     if (c)
-        json_put_str(w, cluster_is_ready(c) ? S("ready") : S("settling"));
+        json_put_str(w,
+                     cluster_is_ready(c) || cluster_awaits_state(c) ? S("ready") : S("settling"));
     else
         json_put_str(w, S("disabled"));
     json_object_end(w);

@@ -80,6 +80,15 @@ static void on_alert(void *owner, struct alert *a, UNUSED bool is_created)
         stats->alert_seconds += stands_for * dur_to_seconds(env_mono(d->opt.env) - begin);
 }
 
+void dispatcher_place(struct dispatcher *d, struct alert *a)
+{
+    struct group_entry *m = placement_find(d, a->labels);
+    while (m && m->alert && !m->is_last)
+        m++;
+    if (!m || !m->alert)
+        on_alert(d, a, false);
+}
+
 static bool needs_alert(void *owner, const struct alert *a)
 {
     const struct dispatcher *d = owner;
@@ -171,6 +180,7 @@ struct dispatcher *dispatcher_new(const struct dispatcher_options *opt)
     d->seed = env_random(opt->env);
     config_ref(opt->config);
     schedule_start(d);
+    flushes_init(d);
     rerouted_init(d);
     list_init(&d->waiters);
     timer_init(&d->start_timer, on_start, d);
@@ -188,13 +198,15 @@ struct dispatcher *dispatcher_new(const struct dispatcher_options *opt)
 
 static void report_if_drained(struct dispatcher *d)
 {
-    if (d->state == DISPATCHER_DRAINING && d->flushes_open == 0 && !timer_is_set(&d->forget_timer))
+    if (d->state == DISPATCHER_DRAINING && list_is_empty(&d->flushes) &&
+        !timer_is_set(&d->forget_timer))
         env_timer_after(d->opt.env, &d->drained_timer, 0);
 }
 
 void dispatcher_flush_ended(struct dispatcher *d)
 {
-    tally_subtract(d->flushes_open, 1);
+    if (list_is_empty(&d->flushes))
+        env_timer_cancel(d->opt.env, &d->debts_timer);
     report_if_drained(d);
 }
 

@@ -65,6 +65,8 @@ struct dispatcher_options {
     // releases, or NULL. Only called for routes that have labels.
     struct labels *(*render_labels)(void *owner, const struct route *route,
                                     struct notify_group *group, const struct notify_alerts *alerts);
+    // Sends debts of the alert to the peers, for their dispatcher_merge_debts. May be NULL.
+    void (*share_debts)(void *owner, const struct alert *a, str debts);
     // For the event recorder: called when an alert is added to a group or updated in it, and when
     // it leaves the group as resolved. Both may be NULL.
     void (*on_grouped)(void *owner, const struct notify_group *group, const struct alert *a);
@@ -110,6 +112,14 @@ struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_l
 void dispatcher_muting_changed(struct dispatcher *d);
 void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels);
 
+// ---- debts: the "firing" notifications that are owed for an alert -------------------------------
+
+void dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out);
+// `a` is the stored alert. Returns false if `debts` is malformed.
+bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts);
+// Debts are shared when a flush fails or takes seconds. This shares the rest, before a shutdown.
+void dispatcher_share_debts(struct dispatcher *d);
+
 // ---- reading groups -----------------------------------------------------------------------------
 
 // Iterates over all groups, in no particular order:
@@ -127,7 +137,7 @@ const struct notify_group *group_notify(const struct group *g); // key, labels, 
 mono_ns group_next_tick(const struct group *g); // when the next regular flush is due
 // Returns the ledger record that the group's flushes use for the receiver's i-th integration, or
 // NULL.
-const struct ledger_record *group_record(const struct group *g, size_t i);
+struct ledger_record *group_record(const struct group *g, size_t i);
 // Returns the alert's wait at the last check; its length is route.wait.
 struct wait group_wait_of(const struct group *g, const struct labels *labels);
 

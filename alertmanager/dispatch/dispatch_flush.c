@@ -2,10 +2,16 @@
 // Runs a group's flushes, and removes resolved alerts from the group afterwards.
 #include "alertmanager/dispatch/dispatch_internal.h"
 #include "base/core/alloc.h"
+#include "notify/delivery/delivery.h"
 #include "notify/ledger/ledger_log.h"
+
+#define DEBTS_INTERVAL DUR_SECONDS(3) // a flush that lasts shares its new debts this often
+#define DEBTS_SLICE    4096
 
 struct group_flush {
     struct list node; // in group->flushes
+    struct list in_dispatcher;
+    mono_ns shares_at;
     struct group *group;
     struct flush *flush;
     enum group_flush_kind kind;
@@ -19,7 +25,8 @@ static bool is_needed(const struct group *g, const struct alert *a)
     uint64_t hash = labels_xxh64(a->labels);
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_record(g, i);
-        if (r && episode_is_open(ledger_episode(r, hash)))
+        const struct ledger_episode *e = r ? ledger_episode(r, hash) : NULL;
+        if (e && (episode_is_open(e) || delivery_may_overtake(r, e)))
             return true;
     }
     return g->notify.has_wait && waits_need(g, hash);
@@ -67,9 +74,39 @@ static void drop_resolved(struct group *g, const struct group_flush *f)
 
 // ---- flushes -----------------------------------------------------------------------------------
 
+static void share_debts_later(struct dispatcher *d, struct group_flush *f)
+{
+    f->shares_at = env_mono(d->opt.env) + DEBTS_INTERVAL;
+    list_remove(&f->in_dispatcher);
+    list_append(&d->flushes, &f->in_dispatcher);
+    if (d->opt.share_debts && !timer_is_set(&d->debts_timer))
+        env_timer_set(d->opt.env, &d->debts_timer, f->shares_at);
+}
+
+static void on_debts_timer(void *owner)
+{
+    struct dispatcher *d = owner;
+    for (struct slice slice = slice_begin(d->opt.env, DEBTS_SLICE);;) {
+        struct group_flush *f = list_item(d->flushes.next, struct group_flush, in_dispatcher);
+        if (f->shares_at > env_mono(d->opt.env) || !slice_has_time(&slice)) {
+            env_timer_set(d->opt.env, &d->debts_timer, f->shares_at);
+            return;
+        }
+        group_share_debts(f->group, &slice);
+        share_debts_later(d, f);
+    }
+}
+
+void flushes_init(struct dispatcher *d)
+{
+    list_init(&d->flushes);
+    timer_init(&d->debts_timer, on_debts_timer, d);
+}
+
 static void flush_free(struct group_flush *f)
 {
     mem_free(take(&f->group->hashes));
+    list_remove(&f->in_dispatcher);
     dispatcher_flush_ended(f->group->dispatcher);
     list_remove(&f->node);
     mem_free(f);
@@ -86,6 +123,10 @@ static void on_flushed(void *owner, const struct err *err)
     opt->stats->flushes_failed += err != NULL;
     if (err && opt->on_flush_failed)
         opt->on_flush_failed(opt->owner, &g->notify, g->entry_count, err);
+    if (err) {
+        struct slice slice = slice_begin(opt->env, DEBTS_SLICE);
+        group_share_debts(g, &slice);
+    }
     rerouted_group_flushed(g, f->began_at);
     if (!g->rerouted && pipeline_is_settled(opt->pipeline))
         drop_resolved(g, f);
@@ -121,7 +162,7 @@ void group_flush(struct group *g, enum group_flush_kind kind, time_ns tick)
     struct group_flush *f = mem_new(struct group_flush);
     *f = (struct group_flush){.group = g, .kind = kind, .began_at = env_now(opt->env)};
     list_append(&g->flushes, &f->node);
-    g->dispatcher->flushes_open++;
+    share_debts_later(g->dispatcher, f);
     if (kind == FLUSH_RECORD) {
         f->flush = pipeline_record_start(opt->pipeline, &g->notify, tick, on_recorded, f);
         return;

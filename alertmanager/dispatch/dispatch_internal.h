@@ -151,8 +151,9 @@ struct dispatcher {
     struct map_walk silences_walk;
     bool has_muting_changed; // muting has changed again since silences_walk began
 
-    size_t flushes_open;
-    struct timer drained_timer; // calls on_drained once flushes_open is 0
+    struct list flushes;        // of all groups, in the order in which their debts are shared
+    struct timer debts_timer;   // set while there are any
+    struct timer drained_timer; // calls on_drained once no flush is left
     size_t forgotten; // while draining: the groups before this cursor have released their alerts
     struct timer forget_timer;
 
@@ -166,6 +167,7 @@ struct dispatcher {
 struct group_entry *placement_find(const struct dispatcher *d, const struct labels *labels);
 // Frees the array of group entries for these labels if the alert is in no group any more.
 void placement_free_if_unused(struct dispatcher *d, struct labels *labels);
+void dispatcher_place(struct dispatcher *d, struct alert *a); // also into groups that it has left
 struct group *dispatcher_find_by_key(const struct dispatcher *d, const struct notify_log_key *key);
 void dispatcher_matched(struct dispatcher *d); // a search for rerouted incidents has ended
 void dispatcher_flush_ended(struct dispatcher *d);
@@ -225,6 +227,11 @@ void group_flush(struct group *g, enum group_flush_kind kind, time_ns tick);
 void group_drain(struct group *g); // see dispatcher_drain
 void group_cancel_flushes(struct group *g);
 void group_import_marks(struct group *g, const struct alert_restored *restored);
+void flushes_init(struct dispatcher *d);
+
+// ---- dispatch_debts.c --------------------------------------------------------------------------
+
+void group_share_debts(struct group *g, struct slice *slice); // NULL: without a time limit
 
 // ---- dispatch_waits.c --------------------------------------------------------------------------
 

@@ -56,7 +56,7 @@ static struct rerouted_incident *rerouted_at(const struct group *g, size_t i)
     return rerouted_of(g, g->notify.integrations[i]->destination, group_own_record(g, i));
 }
 
-const struct ledger_record *group_record(const struct group *g, size_t i)
+struct ledger_record *group_record(const struct group *g, size_t i)
 {
     const struct rerouted_incident *o = rerouted_at(g, i);
     return o ? o->record : group_own_record(g, i);

@@ -62,6 +62,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
     struct alerts *alerts = g->dispatcher->opt.alerts;
     dur_ns wait = alerts_awaits_peers(alerts, a, now);
     bool is_resolved = alerts_is_over(alerts, a, now);
+    bool is_held = !is_resolved && alert_is_resolved(a, now) && alerts_is_held(alerts, a, now);
     const struct alert_restored *r = alert_restored(a);
     if (wait)
         schedule_extra_flush(g, wait);
@@ -77,14 +78,16 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         .generator_url = symbol_str(a->generator_url),
         .acknowledged_by = is_covered ? arena_c(mem, ack->author.name) : NULL,
         .hash = hash,
-        .updated_at = a->updated_at,
+        .updated_at = alerts_confirmed_at(alerts, a, now),
         .changed_at = alert_changed_at(a, is_resolved ? now : TIME_MIN),
         .is_resolved = is_resolved,
         .has_expired = is_resolved && !alert_is_resolution(a),
+        .is_held = is_held,
+        .is_replica = a->is_replica,
         .is_overdue = !is_resolved && r && now >= MAX(r->confirm_by, r->promised_end),
         .is_acknowledged = is_covered,
         .follows_acknowledged = ack && ack_precedes(ack, a),
-        .evidence = wait ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
+        .evidence = wait || is_held ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
     };
     shown.due_at = ack ? waits_reminder_at(g, ack, &shown, now) : 0;
     return shown;

@@ -104,6 +104,17 @@ static inline bool alert_outlasts(const struct alert *a, const struct alert *kno
     return sub_saturated(a->ends_at.t, a->updated_at) > mul_saturated(lifetime, 2);
 }
 
+#define ALERT_HOLD_MAX DUR_HOURS(1)
+
+// Returns how long a firing alert is kept without a post, after a restart or in a partition: four
+// lifetimes, from its last post to its endsAt. A Prometheus that has restarted may keep the alert
+// pending for ten minutes, and its default lifetime is four.
+static inline dur_ns alert_hold(const struct alert *a)
+{
+    dur_ns lifetime = sub_saturated(a->ends_at.t, a->updated_at);
+    return MIN(mul_saturated(lifetime, a->is_timeout ? 1 : 4), ALERT_HOLD_MAX);
+}
+
 // Returns when this process learned that the alert began to fire or resolved, to a millisecond.
 static inline time_ns alert_changed_at(const struct alert *a, time_ns now)
 {

@@ -38,7 +38,6 @@ struct alert;
 struct alert_log;
 struct label_store;
 
-#define ALERT_HOLD_MAX    DUR_HOURS(1)
 #define ALERT_CONFIRM_MAX DUR_MINUTES(2)
 
 struct alert_log_options {

@@ -5,10 +5,6 @@
 #include "base/core/hash.h"
 
 #define FULL_NAMES_BITS (1U << 20)
-// An alert that is loaded from disk keeps firing for this many times its lifetime (from its last
-// post to its endsAt). A Prometheus that has also restarted may keep the alert pending for ten more
-// minutes, and its default lifetime is four minutes.
-#define HOLD_LIFETIMES 4
 
 #define HOLDER_BYTES 8192 // a generous estimate of the memory that dispatching one alert needs
 #define LABEL_BYTES  64   // an estimate of a label's memory, without its text
@@ -214,11 +210,10 @@ static bool extend_after_restart(const struct alert_log *log, struct alert_resto
         return true;
     }
     dur_ns lifetime = MIN(sub_saturated(a->ends_at.t, a->updated_at), ALERT_HOLD_MAX);
+    dur_ns hold = becomes_plain_post(log, v, now) ? lifetime : alert_hold(a);
     if (a->is_timeout && a->updated_at > now) // endsAt came from a local clock that was ahead
         a->ends_at.t = v->promised_end = add_saturated(now, lifetime);
-    dur_ns hold =
-        a->is_timeout || becomes_plain_post(log, v, now) ? lifetime : HOLD_LIFETIMES * lifetime;
-    a->ends_at.t = MAX(a->ends_at.t, add_saturated(now, MIN(hold, ALERT_HOLD_MAX)));
+    a->ends_at.t = MAX(a->ends_at.t, add_saturated(now, hold));
     v->confirm_by = add_saturated(now, confirm_within(lifetime));
     v->inhibits_until = MAX(v->promised_end, add_saturated(now, lifetime / 3));
     return true;

@@ -120,6 +120,41 @@ static void on_silence_changed(void *owner, const struct silence *silence)
         dispatcher_muting_changed(am->runtime->dispatcher);
 }
 
+// ---- alerts and their debts --------------------------------------------------------------------
+
+static void put_debts(void *owner, const struct alert *a, struct buf *out)
+{
+    struct am *am = owner;
+    if (am->runtime)
+        dispatcher_put_debts(am->runtime->dispatcher, a, out);
+}
+
+static bool merge_debts(void *owner, struct alert *a, str debts)
+{
+    struct am *am = owner;
+    return !am->runtime || dispatcher_merge_debts(am->runtime->dispatcher, a, debts);
+}
+
+static void join_replication(struct am *am)
+{
+    if (!am->opt.cluster_replicate_alerts || am->opt.safe_mode)
+        return;
+    if (!am_may_gossip_alerts(&am->opt, am->web.is_protected)) {
+        log_warn(&am->log, "Alerts are not replicated, because the API is protected and gossip is "
+                           "in clear text; encrypt gossip, or pass --cluster.replicate-alerts");
+        return;
+    }
+    am->replication = alert_replication_new(&(struct alert_replication_options){
+        .env = am->env,
+        .labels = &am->labels,
+        .alerts = am->alerts,
+        .cluster = am->cluster,
+        .put_debts = put_debts,
+        .merge_debts = merge_debts,
+        .owner = am,
+    });
+}
+
 // ---- claims ------------------------------------------------------------------------------------
 
 static bool receive_claims(void *owner, UNUSED const struct channel_source *from, str message,
@@ -250,6 +285,7 @@ void am_cluster_join(struct am *am)
                                                           on_silence_changed, am});
     if (!am->cluster)
         return;
+    join_replication(am);
     // Silences have the highest priority, since a peer that lacks one sends unwanted notifications.
     am->gossip.silence_channel = cluster_channel(
         am->cluster,
@@ -272,7 +308,8 @@ void am_cluster_join(struct am *am)
     if (is_api_restricted(am))
         cluster_guard(am->cluster);
     cluster_join(am->cluster);
-    cluster_settle(am->cluster);
+    cluster_settle(am->cluster, nflog_stats(am->nflog)->store.count > 0 ||
+                                    silences_stats(am->silences)->store.count > 0);
 }
 
 // ---- for the pipeline --------------------------------------------------------------------------
@@ -322,6 +359,15 @@ static mono_ns woke_at(void *owner)
     return cluster_woke_at(((struct am *)owner)->cluster);
 }
 
+static bool seeks_peers(void *owner, mono_ns network_worked_at)
+{
+    struct cluster *c = ((struct am *)owner)->cluster;
+    if (cluster_isolated_since(c) <= network_worked_at)
+        return false;
+    cluster_seek_peers(c);
+    return true;
+}
+
 struct notify_cluster am_notify_cluster(struct am *am)
 {
     if (!am->cluster)
@@ -337,5 +383,6 @@ struct notify_cluster am_notify_cluster(struct am *am)
         .stale_send_window = stale_send_window,
         .is_caught_up = is_caught_up,
         .woke_at = woke_at,
+        .seeks_peers = seeks_peers,
     };
 }

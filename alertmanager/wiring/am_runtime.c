@@ -127,6 +127,11 @@ struct am_runtime *am_runtime_new(struct am *am, struct config *config, struct e
     return r;
 }
 
+static void share_debts(void *owner, const struct alert *a, str debts)
+{
+    alert_replication_send_debts(((struct am *)owner)->replication, a, debts);
+}
+
 void am_runtime_start(struct am *am, struct am_runtime *r)
 {
     r->hosts = receiver_hosts_new(am->env, r->config);
@@ -178,6 +183,7 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .stats = &am->delivery.dispatch_stats,
         .on_flush_failed = on_flush_failed,
         .render_labels = render_labels,
+        .share_debts = am->replication ? share_debts : NULL,
         .on_grouped = am->events || r->config->tracing ? on_grouped : NULL,
         .on_resolved = am->events ? on_resolved : NULL,
         .owner = am,

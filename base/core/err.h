@@ -29,6 +29,7 @@ enum err_code {
 enum err_detail {
     ERR_DETAIL_NONE = 0,
     ERR_DETAIL_CUT_OFF,   // the server closed an HTTP connection, or its host stopped responding
+    ERR_DETAIL_REFUSED,   // the host responded that nothing listens on the port
     ERR_DETAIL_TLS,       // the TLS handshake of an HTTP request failed
     ERR_DETAIL_DISK_FULL, // no space is left, or a quota is exceeded
     ERR_DETAIL_PORT,      // an address is well-formed, but its port is invalid

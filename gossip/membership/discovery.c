@@ -194,7 +194,7 @@ bool discovery_alias(const struct cluster *c, size_t index, struct addr *ret)
     return has_any;
 }
 
-static void failed_add(struct cluster *c, const struct addr *a)
+static void failed_add(struct cluster *c, const struct addr *a, bool is_unreachable)
 {
     struct discovery *p = &c->discovery;
     if (failed_find(c, a) || members_find_addr(&c->swim->members, a))
@@ -203,6 +203,7 @@ static void failed_add(struct cluster *c, const struct addr *a)
         failed_free(list_item(p->failed.next, struct failed_peer, link));
     struct failed_peer *f = mem_new(struct failed_peer);
     f->addr = *a;
+    f->is_unreachable = is_unreachable;
     f->since = env_mono(c->env);
     list_append(&p->failed, &f->link);
 }
@@ -226,7 +227,7 @@ void discovery_on_leave(struct cluster *c, const struct member *m)
 {
     struct addr a = addr_normal(m->addr);
     if (m->state == MEMBER_DEAD && m != c->swim->self)
-        failed_add(c, &a);
+        failed_add(c, &a, !(m->peer && m->peer->is_refused));
 }
 
 // ---- exchanging states ---------------------------------------------------------------------
@@ -288,8 +289,26 @@ static void dial_count(struct cluster *c, const struct dial *d, const struct err
     }
 }
 
+static struct dial *dial_find(const struct cluster *c, const struct addr *to)
+{
+    list_each (node, &c->discovery.dials) {
+        struct dial *d = list_item(node, struct dial, link);
+        if (addr_eq(&d->addr, to))
+            return d;
+    }
+    return NULL;
+}
+
 static void dials_pump(struct cluster *c);
 static void last_call_failed(void *owner);
+static void discovery_dial(struct cluster *c, const struct addr *to, enum dial_purpose purpose);
+
+// In a partition a dial takes its whole timeout. The next one then follows it without a gap.
+static void failed_dial(struct cluster *c, struct failed_peer *f)
+{
+    f->is_dial_due = dial_find(c, &f->addr) != NULL;
+    discovery_dial(c, &f->addr, DIAL_RECONNECT);
+}
 
 static void dial_done(void *owner, const struct err *err)
 {
@@ -304,7 +323,12 @@ static void dial_done(void *owner, const struct err *err)
     dial_count(c, d, err);
     if (err->code == ERR_NONE) // the peer there is a member now, perhaps under another address
         failed_remove(c, &d->addr);
+    struct failed_peer *f = failed_find(c, &d->addr);
+    if (f)
+        f->is_unreachable = err->detail != ERR_DETAIL_REFUSED;
     dial_free(d);
+    if (f && f->is_dial_due)
+        failed_dial(c, f);
     if (is_join)
         join_ended(c);
     dials_pump(c);
@@ -321,16 +345,6 @@ static void dials_pump(struct cluster *c)
         if (!d->session)
             d->session = swim_pushpull(c->swim, &d->addr, true, dial_done, d);
     }
-}
-
-static struct dial *dial_find(const struct cluster *c, const struct addr *to)
-{
-    list_each (node, &c->discovery.dials) {
-        struct dial *d = list_item(node, struct dial, link);
-        if (addr_eq(&d->addr, to))
-            return d;
-    }
-    return NULL;
 }
 
 // Queues a state exchange with the address. Exchanges run in parallel, so an address that does not
@@ -361,7 +375,7 @@ static void host_dial_addrs(struct cluster *c, const struct peer_host *h, bool i
         if (is_own_addr(c, a))
             continue;
         if (is_first) {
-            failed_add(c, a);
+            failed_add(c, a, false);
             discovery_dial(c, a, DIAL_JOIN);
         } else if (!members_find_addr(&c->swim->members, a) && !failed_find(c, a)) {
             discovery_dial(c, a, DIAL_REFRESH);
@@ -601,7 +615,7 @@ static void discovery_reconnect(void *owner)
             log_debug(&c->log, "failed peer has timed out", LOG_STR("addr", buf_str(&addr)));
             failed_free(f);
         } else {
-            discovery_dial(c, &f->addr, DIAL_RECONNECT);
+            failed_dial(c, f);
         }
     }
 }

@@ -6,6 +6,9 @@
 #define CATCH_UP_SPACING  DUR_SECONDS(1)  // the minimum time between the starts of two rounds
 #define CATCH_UP_SHARE    10              // rounds take at most one tenth of the time
 #define RECENT_DEATH_TIME DUR_SECONDS(10) // how long all peers are queried after a peer's death
+// The others may have declared a returning peer dead. In this time they learn better, and announce
+// their requests to it again.
+#define RETURN_TIME DUR_MS(1500)
 
 static bool is_querying(const struct catch_up *u)
 {
@@ -37,17 +40,30 @@ static bool has_death_ahead(const struct cluster *c)
 }
 
 // Returns whether the process has been paused since the last round in which all peers responded.
-static bool was_paused(const struct cluster *c)
+static bool was_paused(struct cluster *c)
 {
-    return swim_woke_at(c->swim) > c->replication.catch_up.synced_all_at;
+    return cluster_woke_at(c) > c->replication.catch_up.synced_all_at;
+}
+
+// Lists the latest addresses that have become unreachable.
+static size_t unreachable_to_query(const struct cluster *c, const struct addr **ret)
+{
+    size_t count = 0;
+    list_each (node, &c->discovery.failed) {
+        const struct failed_peer *f = list_item(node, struct failed_peer, link);
+        if (f->is_unreachable)
+            ret[count++ % CATCH_UP_MEMBERS_MAX] = &f->addr;
+    }
+    return MIN(count, (size_t)CATCH_UP_MEMBERS_MAX);
 }
 
 // Lists the first members, by name, that may have updates that this peer lacks.
-static size_t members_to_query(const struct cluster *c, const struct member **ret)
+static size_t members_to_query(struct cluster *c, const struct addr **ret)
 {
-    size_t count = 0;
+    bool is_seeking = env_mono(c->env) < c->replication.catch_up.seeks_until;
+    size_t count = is_seeking ? unreachable_to_query(c, ret) : 0;
     const struct member *last = NULL;
-    bool queries_all = has_death_ahead(c) || was_paused(c);
+    bool queries_all = is_seeking || has_death_ahead(c) || was_paused(c);
     while (count < CATCH_UP_MEMBERS_MAX) {
         const struct member *next = NULL;
         for (size_t i = 0; i < c->swim->members.count; i++) {
@@ -61,7 +77,8 @@ static size_t members_to_query(const struct cluster *c, const struct member **re
         }
         if (!next)
             break;
-        ret[count++] = last = next;
+        last = next;
+        ret[count++] = &next->addr;
     }
     return count;
 }
@@ -98,7 +115,10 @@ static void round_end(struct cluster *c)
 static void on_merged(void *owner)
 {
     struct cluster *c = owner;
-    env_timer_after(c->env, &c->replication.catch_up.timer, 0);
+    struct catch_up *u = &c->replication.catch_up;
+    bool has_returned = u->state == CATCH_UP_QUERYING_ALL || u->started < u->seeks_until;
+    env_timer_set(c->env, &u->timer,
+                  MAX(env_mono(c->env), u->started + (has_returned ? RETURN_TIME : 0)));
 }
 
 static void on_response(void *owner, const struct err *err)
@@ -118,7 +138,7 @@ static void round_start(struct cluster *c)
     struct catch_up *u = &c->replication.catch_up;
     if (list_is_empty(&u->waiting)) // the callers have cancelled
         return;
-    const struct member *queried[CATCH_UP_MEMBERS_MAX];
+    const struct addr *queried[CATCH_UP_MEMBERS_MAX];
     size_t count = members_to_query(c, queried);
     for (struct list *node; (node = list_take_first(&u->waiting)) != NULL;)
         list_append(&u->running, node);
@@ -128,7 +148,7 @@ static void round_start(struct cluster *c)
     for (size_t i = 0; i < count; i++) {
         u->requests[i] = (struct catch_up_request){.cluster = c};
         u->requests[i].session =
-            swim_pushpull(c->swim, &queried[i]->addr, false, on_response, &u->requests[i]);
+            swim_pushpull(c->swim, queried[i], false, on_response, &u->requests[i]);
     }
     env_timer_after(c->env, &u->timer, count ? CLUSTER_CATCH_UP_MAX : 0);
 }
@@ -144,7 +164,7 @@ static void on_timer(void *owner)
 
 bool cluster_is_caught_up(struct cluster *c, struct waiter *w)
 {
-    const struct member *queried[CATCH_UP_MEMBERS_MAX];
+    const struct addr *queried[CATCH_UP_MEMBERS_MAX];
     if (c->leave_state != LEAVE_NONE || members_to_query(c, queried) == 0)
         return true;
     bool is_first = list_is_empty(&c->replication.catch_up.waiting);
@@ -154,9 +174,12 @@ bool cluster_is_caught_up(struct cluster *c, struct waiter *w)
     return false;
 }
 
-mono_ns cluster_woke_at(struct cluster *c)
+// The time covers a round that is under way, and the longest spacing after it.
+void cluster_seek_peers(struct cluster *c)
 {
-    return swim_woke_at(c->swim);
+    dur_ns time =
+        add_saturated(CLUSTER_CATCH_UP_MAX + CATCH_UP_SPACING, c->options.peer_timeout / 4);
+    c->replication.catch_up.seeks_until = add_saturated(env_mono(c->env), time);
 }
 
 dur_ns cluster_extra_wait(const struct cluster *c)

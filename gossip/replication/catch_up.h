@@ -30,6 +30,7 @@ struct catch_up {
     struct waiter merged; // woken when the responses are merged
     struct timer timer;   // starts or ends a round
     mono_ns started, not_before;
+    mono_ns seeks_until; // see cluster_seek_peers
     mono_ns
         synced_all_at; // the start of the last CATCH_UP_QUERYING_ALL round that got all responses
     uint64_t rounds, incomplete;

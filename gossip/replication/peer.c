@@ -114,7 +114,7 @@ void peer_update(struct peer *p, struct peer_meta meta)
         link_close(detach_link(p));
         reset_backoff(p);
         guard_on_restart(p);
-        p->has_link_failed = false;
+        p->has_link_failed = p->is_refused = false;
         p->clock = (struct clock_offset){0};
     }
     for (size_t i = 0; i < r->channel_count; i++) {
@@ -249,7 +249,7 @@ static void attach_link(struct peer *p, struct link *l)
     link_open(l, p, p->member);
     p->link = l;
     p->linked_at = env_mono(p->cluster->env);
-    p->has_link_failed = false;
+    p->has_link_failed = p->is_refused = false;
     if (guard_on_link(p, l)) {
         peer_update(p, p->meta);
         cluster_members_changed(p->cluster);
@@ -356,6 +356,7 @@ static void on_link_failure(void *owner, struct link *l, const struct err *err)
     detach_link(p);
     stop_waiting(p);
     p->has_link_failed = true;
+    p->is_refused = err->detail == ERR_DETAIL_REFUSED;
     p->dial_not_before = now + backoff_delay(&DIAL_BACKOFF, p->failed_dials++, c->env);
     peer_schedule(p);
 }

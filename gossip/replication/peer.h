@@ -36,6 +36,7 @@ struct peer {
     struct link *link; // NULL: no link is open or being dialled
     mono_ns linked_at;
     bool has_link_failed;  // the last link failed, and no other has opened since
+    bool is_refused;       // it failed because nothing listens at the peer's address
     uint32_t failed_dials; // failures since the backoff was last reset
     mono_ns dial_not_before;
     struct clock_offset clock;

@@ -305,10 +305,25 @@ static struct step step_after_plan(struct delivery *d, mono_ns now)
     return (struct step){wait ? AWAIT_OWN_CLAIM : CONNECTING, now + wait};
 }
 
+// If an isolated peer connects to the destination, its network may be back. The others have then
+// sent the notification long ago, so they are asked first.
+static bool seeks_peers(struct delivery *d)
+{
+    const struct notify_cluster *c = cluster_of(d);
+    struct delivery_position *p = &d->position;
+    if (!c->seeks_peers || d->is_draining ||
+        !c->seeks_peers(c->owner, MAX(delivery_egress(d)->responded_at, p->sought_at)))
+        return false;
+    p->sought_at = env_mono(delivery_env(d));
+    p->asked_at = 0;
+    d->opt.deadline = MAX(d->opt.deadline, p->sought_at + FLUSH_TIME_MIN);
+    return true;
+}
+
 bool delivery_is_overtaken(struct delivery *d)
 {
     return has_paused_since(d, d->attempt.started_at) || !is_still_due(d) ||
-           claim_is_beaten(&d->claim, claim_wait_of(d));
+           claim_is_beaten(&d->claim, claim_wait_of(d)) || seeks_peers(d);
 }
 
 static void take_step(struct delivery *d, struct step step)
@@ -532,6 +547,11 @@ struct delivery *delivery_start(const struct delivery_options *opt, struct notif
     d->scope.remind_at = plan.remind_at;
     take_step(d, step_before_plan(d, env_mono(delivery_env(d))));
     return d;
+}
+
+bool delivery_may_overtake(const struct ledger_record *r, const struct ledger_episode *e)
+{
+    return r->sender && r->sender->attempt.request && r->sender->attempt.plan.made_at < e->at;
 }
 
 void delivery_move_record(struct ledger_record *to, struct ledger_record *from)

@@ -47,6 +47,9 @@ bool delivery_drain(struct delivery *d);
 
 void delivery_wake(void *delivery); // makes a waiting delivery check its condition again
 
+// Returns whether a request is under way that was planned before the episode's last change.
+bool delivery_may_overtake(const struct ledger_record *r, const struct ledger_episode *e);
+
 // Like ledger_move, but also moves the deliveries under way. At most one of the two records may
 // have its `sender` set.
 void delivery_move_record(struct ledger_record *to, struct ledger_record *from);

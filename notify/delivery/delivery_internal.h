@@ -50,6 +50,7 @@ struct delivery_position {
     mono_ns ready_at, latest_at;
     mono_ns asked_at;       // when the peers' logs were requested; 0: not yet
     uint32_t pauses;        // pauses of this process, after which the logs were requested again
+    mono_ns sought_at;      // when a connection led to a search for unreachable peers; 0: never
     uint32_t peer_requests; // requests that peers completed while this delivery waited for them
 };
 

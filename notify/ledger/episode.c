@@ -10,6 +10,11 @@ bool episode_owes_firing(const struct ledger_episode *e)
     return e->state == EPISODE_OWED || e->state == EPISODE_OWED_RESOLVED;
 }
 
+bool episode_is_debt(const struct ledger_episode *e)
+{
+    return episode_owes_firing(e) && e->origin != ORIGIN_RELISTED;
+}
+
 bool episode_is_open(const struct ledger_episode *e)
 {
     return episode_owes_firing(e) || e->state == EPISODE_SENT || e->state == EPISODE_OPEN ||
@@ -23,8 +28,8 @@ bool episode_is_shown(const struct ledger_episode *e)
 
 bool episode_is_sent(const struct ledger_episode *e, const struct notify_alert *a)
 {
-    bool is_later_episode =
-        a->follows_acknowledged && e->starts_at != TIME_UNSET && a->starts_at.t > e->starts_at;
+    bool is_later_episode = (a->follows_acknowledged || e->was_held) &&
+                            e->starts_at != TIME_UNSET && a->starts_at.t > e->starts_at;
     return e->state == EPISODE_SENT && !is_later_episode;
 }
 
@@ -78,6 +83,7 @@ static void owe_firing(struct ledger_episode *e, const struct notify_alert *a, t
     if (e->state == EPISODE_CLOSED && e->starts_at == a->starts_at.t && a->changed_at < e->at)
         e->origin = ORIGIN_RELISTED;
     e->state = EPISODE_OWED;
+    e->is_shared = false;
     e->starts_at = a->starts_at.t;
     // If the new episode has the startsAt of the previous one, only e->at distinguishes them. A
     // peer may have received the same post a little earlier, so e->at is set back a little. The
@@ -214,6 +220,8 @@ bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
         observe_resolved(e, a, policy, now);
     else
         observe_firing(e, a, now);
+    e->was_held = a->is_held ? a->starts_at.t <= e->starts_at
+                             : e->was_held && e->state == EPISODE_SENT && !episode_is_sent(e, a);
     return !is_too_old || a->mute != MUTE_NONE;
 }
 
@@ -320,6 +328,8 @@ void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, t
         if (e->state == EPISODE_SENT ||
             ((a->starts_at.t > e->starts_at || awaits_resend(e, a)) && e->at <= planned_at))
             enter(e, EPISODE_SENT, a, planned_at);
+        else if (e->state == EPISODE_CLOSED)
+            firing_delivered(e, a, planned_at);
         return;
     case ROLE_NEW_RESOLVED:
     case ROLE_RESOLVED:
@@ -463,4 +473,19 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
     e->state = is_sent && has_resolved ? EPISODE_RESOLVING : logged.state;
     e->at = logged.at;
     e->seen_s = MAX(e->seen_s, logged.seen_s);
+}
+
+bool episode_adopt(struct ledger_episode *e, struct ledger_episode debt)
+{
+    if (episode_owes_firing(e)) {
+        e->is_shared |= e->starts_at <= debt.starts_at;
+        return false;
+    }
+    if (episode_logged_state(e) != EPISODE_NONE)
+        episode_merge(&debt, *e);
+    if (!episode_is_debt(&debt))
+        return false;
+    *e = debt;
+    e->is_shared = true;
+    return true;
 }

@@ -20,7 +20,7 @@
 // E0   owed early   muted                                             nothing is owed; next row
 // E1   owed         silenced, or resolved too long ago or when sent   nothing is owed; next row
 // E2   resolved     firing, by a copy older than the resolution       unchanged
-// E3   SENT         firing again, after an acknowledged episode       OWED
+// E3   SENT         firing again, after an acknowledged or held one   OWED
 // E4   SENT         firing                                            SENT
 // E5   not owed     firing, but muted or unconfirmed                  OPEN if a resolution was due
 // E6   any          firing                                            OWED
@@ -35,6 +35,7 @@
 //      state        a request lists the alert                         result
 // E13  any          as newly firing, and is accepted                  SENT; RESOLVING if it is over
 // E14  SENT         as still firing, and is accepted                  SENT, with its startsAt
+//      CLOSED       likewise, after a peer's "resolved"               RESOLVING
 // E15  any          as resolved, and is accepted                      CLOSED, unless it fired since
 // E16  SENT         not, as it is muted or overdue, and is accepted   OPEN
 // E17  any          as newly firing, and gets no response             the destination may show it
@@ -44,6 +45,9 @@
 // E19  any          a state that is not older                         that state
 // E20  any          an older state; a mention of what is owed         unchanged
 // E21  owed         (this peer writes the entry)                      OPEN if shown, else omitted
+//
+//      state        a peer shares a debt                              result
+// E22  not owed     that the state would not replace by E19           that debt
 //
 // Every function here is pure: one per input, without clock, I/O or allocation.
 #pragma once
@@ -85,6 +89,9 @@ struct ledger_episode {
     // No request has listed the alert as firing; a shortened one may have counted it. In
     // EPISODE_CLOSED: it was only mentioned as resolved, which settles no peer's debt.
     bool is_unlisted : 1;
+    // These are neither stored nor logged.
+    bool is_shared : 1; // the peers have this debt
+    bool was_held : 1;  // the last flush saw notify_alert.is_held
 };
 
 struct episode_policy {
@@ -100,6 +107,8 @@ struct episode_policy {
 };
 
 bool episode_owes_firing(const struct ledger_episode *e);
+// Like episode_owes_firing, but false for an episode that was delivered and is only listed again.
+bool episode_is_debt(const struct ledger_episode *e);
 // Returns whether the destination may still need a notification about the alert.
 bool episode_is_open(const struct ledger_episode *e);
 // Returns whether the destination may show the alert as firing, now or later: episode_is_open is
@@ -141,3 +150,6 @@ enum episode_state episode_logged_state(const struct ledger_episode *e);
 
 // Merges the state `logged` from a notification log entry.
 void episode_merge(struct ledger_episode *e, struct ledger_episode logged);
+
+// Takes over a peer's debt, unless `e` shows that it is paid. Returns whether it is new here.
+bool episode_adopt(struct ledger_episode *e, struct ledger_episode debt);

@@ -198,6 +198,17 @@ void ledger_edit_end(struct ledger_edit *edit)
     buf_done(&edit->added);
 }
 
+void ledger_set_episode(struct ledger_record *r, const struct ledger_episode *e)
+{
+    struct ledger_episode *at = episode_find(r, e->hash);
+    if (!at) {
+        r->episodes = mem_resize(r->episodes, r->count + 1, sizeof(*e));
+        for (at = r->episodes + r->count++; at > r->episodes && at[-1].hash > e->hash; at--)
+            *at = at[-1];
+    }
+    *at = *e;
+}
+
 // Returns whether notification `a` is later than `b`. Versions are compared before sent_at, because
 // a peer whose clock is behind records too early a sent_at for another peer's notification.
 static bool is_later(const struct ledger_notification *a, const struct ledger_notification *b)

@@ -145,6 +145,9 @@ struct ledger_episode *ledger_edit(struct ledger_edit *edit, uint64_t hash);
 // Inserts the new episodes in order, and drops those in EPISODE_NONE.
 void ledger_edit_end(struct ledger_edit *edit);
 
+// Replaces or inserts one episode, without sorting the others. Its state must not be EPISODE_NONE.
+void ledger_set_episode(struct ledger_record *r, const struct ledger_episode *e);
+
 // Moves the episodes of `from` to `to`. This is needed after a configuration change has altered the
 // group key, or a token in the destination's URL.
 void ledger_move(struct ledger_record *to, struct ledger_record *from);

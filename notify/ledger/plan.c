@@ -59,17 +59,35 @@ static time_ns open_since(const struct ledger_record *r)
 
 // What decides, besides the roles, whether a notification is due.
 struct findings {
+    size_t sent_count; // the alerts in EPISODE_SENT that this peer has
     bool may_repeat;
-    bool has_muted_firing;     // the destination shows a muted alert, and will get its resolution
-    bool has_usual_resolution; // one that upstream sends too
-    bool has_side_resolution;  // one under a former group key, or to a fallback
-    time_ns mentioned_at;      // when the last alert in ROLE_RESOLVED resolved
+    bool has_muted_firing;       // the destination shows a muted alert, and will get its resolution
+    bool has_usual_resolution;   // one that upstream sends too
+    bool has_side_resolution;    // one under a former group key, or to a fallback
+    time_ns replica_resolved_at; // of the first resolution, if only peers got them; otherwise 0
+    time_ns mentioned_at;        // when the last alert in ROLE_RESOLVED resolved
 };
+
+// Returns whether to leave the resolutions to the peer that the sender has posted them to, because
+// a peer has notified a firing alert that this one lacks. That peer has until its next flush, and a
+// minute for its position.
+static bool is_left_to_peer(const struct plan_input *in, const struct findings *found)
+{
+    size_t sent_count = 0;
+    if (sub_saturated(in->tick, found->replica_resolved_at) >=
+        add_saturated(in->group->group_interval, DUR_MINUTES(1)))
+        return false;
+    for (size_t i = 0; i < in->record->count; i++)
+        sent_count += in->record->episodes[i].state == EPISODE_SENT;
+    return sent_count > found->sent_count;
+}
 
 // Many receivers close an incident when a notification lists no firing alert. Resolutions that
 // upstream does not send therefore wait while the incident is still needed.
 static bool do_resolutions_wait(const struct plan_input *in, const struct findings *found)
 {
+    if (is_left_to_peer(in, found))
+        return true;
     if (found->has_usual_resolution)
         return false;
     return found->has_muted_firing ||
@@ -149,6 +167,7 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
                         const struct ledger_episode *e, struct plan *plan, struct findings *found)
 {
     plan->counts[a->role]++;
+    found->sent_count += e->state == EPISODE_SENT;
     plan->acknowledged_count += a->is_acknowledged;
     if (is_repeated(a)) {
         found->may_repeat = true;
@@ -157,6 +176,8 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
         found->mentioned_at = MAX(found->mentioned_at, a->changed_at);
     } else if (a->role == ROLE_NEW_RESOLVED) {
         bool is_side = a->only_for || in->group->put_fallback_reason;
+        found->replica_resolved_at =
+            MIN(found->replica_resolved_at, a->is_replica ? a->changed_at : 0);
         found->has_side_resolution |= is_side;
         found->has_usual_resolution |= !is_side && a->mute == MUTE_NONE;
     } else if (a->role == ROLE_MUTED && a->mute != MUTE_NONE && !a->is_resolved &&
@@ -189,7 +210,7 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
     plan.sent_at = plan.made_at;
     struct ledger_edit edit = {.record = r};
     size_t given_up = 0;
-    struct findings found = {0};
+    struct findings found = {.replica_resolved_at = TIME_MAX};
     for (size_t i = 0; i < alerts->total; i++) {
         struct notify_alert *a = &alerts->items[i];
         a->role = ROLE_OMITTED;

@@ -68,7 +68,7 @@ class Replication(unittest.TestCase):
         return sorted(a["labels"]["alertname"] for a in self.call(am, "/api/v2/alerts"))
 
     def post(self, am, name, ends_in=3600):
-        self.call(am, "/api/v2/alerts", [alert(name, ends_in, starts_in=0 if ends_in > 0 else -60)])
+        self.call(am, "/api/v2/alerts", [alert(name, ends_in, starts_in=0 if ends_in > 0 else -60, team="storage")])
 
     def expect_listed(self, peers, names):
         wait_for(f"all peers to list {names}", lambda: all(self.names(am) == names for am in peers), alive=peers)
@@ -187,6 +187,27 @@ class Replication(unittest.TestCase):
             self.world.write(os.path.basename(am.config_path), self.config())
             self.call(am, "/-/reload", "")
         self.expect_listed(peers, [am.name for am in peers])
+
+    def test_an_alert_is_shared_while_only_other_routes_differ(self):
+        a = self.start("a", [])
+        peers = self.settle([a, self.start("b", [a], self.config(receiver="other"))])
+        self.post(a, "Edited")
+        self.call(a, "/api/v2/alerts", [alert("Same", 3600)])
+        self.expect_listed(peers[1:], ["Same"])
+
+    def test_a_peer_that_lacks_a_firing_alert_leaves_the_incident_open(self):
+        a, b = self.cluster("ab")
+        first = alert("Down", 3600, host="x")
+        b.post_alerts([first])
+        self.sink.wait(1)
+        config = json.loads(self.config())
+        config["route"]["routes"].append({"matchers": ["host=y"], "receiver": "other"})
+        self.world.write("a.yml", json.dumps(config))
+        self.call(a, "/-/reload", "")
+        b.post_alerts([alert("Down", 3600, host="y")])
+        self.expect_notified(["firing"] * 2, [a, b])
+        b.post_alerts([{**first, "endsAt": rfc3339()}])
+        self.expect_notified(["firing"] * 3, [a, b])
 
     def site(self, name, peers, url):
         """A peer with a directory of its own, where the file `url` has that text; None: it is missing."""

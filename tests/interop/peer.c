@@ -253,7 +253,7 @@ int main(int argc, char **argv)
     env_uv_on_signal(p.env, SIGHUP, on_hup, &p);
     env_uv_on_signal(p.env, SIGUSR2, on_usr2, &p);
     cluster_join(p.cluster);
-    cluster_settle(p.cluster);
+    cluster_settle(p.cluster, true);
     env_uv_run(p.env);
     cluster_unwatch(&p.watch);
     cluster_free(p.cluster);

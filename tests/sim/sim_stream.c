@@ -42,6 +42,8 @@ static void explain(const struct stream *s, struct err *err)
             error_text(s->why));
     if (s->why == ECONNRESET || s->why == ETIMEDOUT)
         err_refine(err, ERR_DETAIL_CUT_OFF);
+    if (s->why == ECONNREFUSED)
+        err_refine(err, ERR_DETAIL_REFUSED);
     if (s->why == EPROTO)
         err_refine(err, ERR_DETAIL_TLS);
 }

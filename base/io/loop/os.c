@@ -31,6 +31,8 @@ bool err_os(struct err *err, enum err_code code, int errnum, const char *fmt, ..
     err_set(err, code, "%s: %s", operation, os_text(errnum, words));
     if (errnum == ENOSPC || errnum == EDQUOT)
         err_refine(err, ERR_DETAIL_DISK_FULL);
+    if (errnum == ECONNREFUSED)
+        err_refine(err, ERR_DETAIL_REFUSED);
     if (errnum == EPIPE || errnum == ECONNRESET || errnum == ETIMEDOUT)
         err_refine(err, ERR_DETAIL_CUT_OFF);
     return false;

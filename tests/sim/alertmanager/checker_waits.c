@@ -35,7 +35,8 @@ static bool may_have_backlog(const struct inbox *in)
            in->route->schedule != ALWAYS_ACTIVE;
 }
 
-// A notification that is owed does not wait again, and a later episode stands for it.
+// A notification that is owed does not wait again, and a later episode stands for it. Any peer may
+// pay an escalation that another one owes.
 static bool may_have_waited(const struct inbox *in, const struct notification *n, size_t alert)
 {
     const struct plan *p = in->truth->plan;
@@ -49,8 +50,11 @@ static bool may_have_waited(const struct inbox *in, const struct notification *n
         flush.from = last ? MIN(flush.from, inbox_composed_within(in, last).from) : 0;
     }
     for (size_t e = 0; e <= episode; e++) {
-        if (periods_overlap(&in->alerts[alert]->waited[e][n->peer].possibly, flush))
-            return true;
+        for (size_t peer = 0; peer < p->peer_count; peer++) {
+            bool may_owe = peer == n->peer || (may_have_backlog(in) && !in->is_fallback);
+            if (may_owe && periods_overlap(&in->alerts[alert]->waited[e][peer].possibly, flush))
+                return true;
+        }
     }
     return false;
 }

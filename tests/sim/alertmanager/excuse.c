@@ -181,7 +181,11 @@ static const char *excuse_by(const struct inbox *in, const struct notification *
 static bool resends_unknown(const struct inbox *in, const struct notification *n)
 {
     for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
-        const struct notification *last = inbox_last_listing(in, n, a);
+        const struct notification *last = inbox_last_listing(in, n, a), *page = last;
+        while (page && page->alerts[a].status != AS_FIRING) // a mention settles no debt
+            page = inbox_last_listing(in, page, a);
+        if (n->alerts[a].status == AS_FIRING && page && was_interrupted(in, page))
+            last = page;
         if (last && last->alerts[a].status == n->alerts[a].status &&
             (last->alerts[a].episode == n->alerts[a].episode ||
              n->alerts[a].status == AS_RESOLVED) &&

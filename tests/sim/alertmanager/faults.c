@@ -94,6 +94,24 @@ static void partition(struct run *run)
     heal_later(run, begin(run, FAULT_PARTITION, side));
 }
 
+// One peer loses its peers, its senders and its destinations together.
+static void isolate(struct run *run)
+{
+    struct run_peer *p = draw_peer(run);
+    unsigned side = 1U << p->index;
+    await_any_moment(run);
+    set_links(run, side, ~side, &CUT);
+    set_links(run, ~side, side, &CUT);
+    sim_link_set(p->machine, run->receiver, &CUT);
+    struct fault *split = begin(run, FAULT_PARTITION, side),
+                 *silent = begin(run, FAULT_NO_CONNECTION, side);
+    p->is_isolated = true;
+    pass_time(run, 0, 3 * run->plan.lifetime);
+    heal_later(run, split);
+    end(run, silent);
+    p->is_isolated = false;
+}
+
 static void cut_one_way(struct run *run)
 {
     size_t count = run->plan.peer_count, from = draw_peer(run)->index;
@@ -356,7 +374,8 @@ static void jump_clocks(struct run *run)
 
 // ---- the kinds ---------------------------------------------------------------------------------
 
-#define EVEN_KINDS 17 // the first ones; the others need replication
+#define ISOLATED_ONE_IN 37 // a prime, so that it takes as many seeds from each of the others
+#define EVEN_KINDS      17 // the first ones; the others need replication
 
 static const struct world_kind KINDS[] = {
     {"healthy", NULL, 9, .cluster_percent = 30},
@@ -390,6 +409,10 @@ static const struct world_kind KINDS[] = {
 
 const struct world_kind *world_kind_of(uint64_t seed)
 {
+    static const struct world_kind ISOLATED = {"isolated", isolate, .cluster_percent = 100,
+                                               .disturbs_silences = true};
+    if (seed % ISOLATED_ONE_IN == ISOLATED_ONE_IN - 1)
+        return &ISOLATED;
     unsigned total = 0;
     for (size_t i = 0; i < (plan_seed_is_odd(seed) ? ARRAY_LEN(KINDS) : EVEN_KINDS); i++)
         total += KINDS[i].weight;

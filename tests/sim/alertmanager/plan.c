@@ -185,6 +185,11 @@ dur_ns plan_peer_wait(const struct plan *p)
     return (dur_ns)(p->peer_count - 1) * p->peer_timeout;
 }
 
+dur_ns plan_hold(const struct plan *p)
+{
+    return MIN(4 * p->lifetime, DUR_HOURS(1));
+}
+
 dur_ns plan_flush_wait_max(const struct plan *p)
 {
     const struct setup *s = &p->versions[0].setup;

@@ -235,6 +235,8 @@ static inline bool plan_posts_to_every_peer(const struct plan *p)
 
 bool plan_has_named(const struct plan *p, const char *feature);
 void plan_put_summary(struct buf *out, const struct plan *p);
-dur_ns plan_peer_wait(const struct plan *p);      // of the peer in the last position
+dur_ns plan_peer_wait(const struct plan *p); // of the peer in the last position
+dur_ns
+plan_hold(const struct plan *p); // of an alert without news, after a restart or in a partition
 dur_ns plan_flush_wait_max(const struct plan *p); // the longest group_wait or group_interval
 size_t plan_episodes_started(const struct plan_alert *a, mono_ns at);

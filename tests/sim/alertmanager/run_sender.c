@@ -50,7 +50,7 @@ static void on_response(void *owner, const struct http_response *response, const
 
 static bool is_usable(const struct run_peer *p)
 {
-    return p->am && !p->is_stopping && !p->is_paused && !p->has_wrong_clock;
+    return p->am && !p->is_stopping && !p->is_paused && !p->has_wrong_clock && !p->is_isolated;
 }
 
 // The sender fails over at once, and does not rely on a peer with a wrong clock alone.
@@ -88,7 +88,7 @@ static void post(void *owner)
 {
     struct run_peer *p = owner;
     struct run *run = p->run;
-    if (run->sender.has_stopped || !is_in_round(p))
+    if (run->sender.has_stopped || !is_in_round(p) || p->is_isolated)
         return;
     struct post post = {.at = sim_now(run->world), .peers = 1U << p->index};
     defer(buf_done) struct buf body = {0};

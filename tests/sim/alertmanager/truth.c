@@ -5,7 +5,8 @@
 
 #define GOSSIP_TIME   DUR_SECONDS(1)
 #define SHUTDOWN_TIME DUR_SECONDS(15)
-#define ASK_TIMEOUT   DUR_MS(3500) // a peer waits for the others before an alert expires
+#define EXCHANGE_TIME DUR_SECONDS(12) // a hold outlasts its cause by this
+#define ASK_TIMEOUT   DUR_MS(3500)    // a peer waits for the others before an alert expires
 
 void bounds_add(struct bounds *b, struct period p, dur_ns margin)
 {
@@ -71,11 +72,6 @@ static mono_ns last_ends_at(const struct truth *t, size_t alert, size_t episode)
     return last;
 }
 
-static dur_ns restored_hold(const struct plan *p)
-{
-    return MIN(4 * p->lifetime, DUR_HOURS(1));
-}
-
 // A peer that restarts before a flush has seen an alert expire keeps it for four more lifetimes, so
 // that senders can confirm it. Returns the last such restart, or -FOREVER.
 static mono_ns last_restored(const struct truth *t, size_t alert, size_t episode, mono_ns ends_at)
@@ -84,7 +80,7 @@ static mono_ns last_restored(const struct truth *t, size_t alert, size_t episode
     history_each_fault (f, t->history) {
         if (!fault_is_restart(f) || f->disk == EMPTY_DISK)
             continue;
-        mono_ns expiry = MAX(ends_at, restored + restored_hold(t->plan));
+        mono_ns expiry = MAX(ends_at, restored + plan_hold(t->plan));
         mono_ns flushed =
             expiry + plan_flush_wait_max(t->plan) + t->plan->response_time_max + t->margin;
         mono_ns unwatched = spread_has_witness(&t->spread, f) ? f->period.until : f->period.from;
@@ -92,6 +88,23 @@ static mono_ns last_restored(const struct truth *t, size_t alert, size_t episode
             restored = f->period.until + TRANSIT_TIME;
     }
     return restored;
+}
+
+// An alert that no flush has seen expire is held while a peer is unreachable. Bad links, and the
+// moment in which a process ends, make one seem so.
+static mono_ns held_until(const struct truth *t, mono_ns ends_at)
+{
+    mono_ns until = ends_at;
+    history_each_fault (f, t->history) {
+        bool lasts =
+            f->kind == FAULT_PARTITION || f->kind == FAULT_PAUSED || f->kind == FAULT_BAD_LINKS;
+        if ((!lasts && f->kind != FAULT_KILLED) ||
+            f->period.from > until + plan_flush_wait_max(t->plan))
+            continue;
+        until =
+            MAX(until, (lasts ? f->period.until + REJOIN_TIME : f->period.from) + EXCHANGE_TIME);
+    }
+    return t->plan->peer_count > 1 ? MIN(until, ends_at + plan_hold(t->plan)) : ends_at;
 }
 
 // How long after its endsAt an alert may still fire, while the peers ask each other about it.
@@ -159,14 +172,25 @@ static void add_uninformed(struct truth *t, size_t peer, mono_ns changed, mono_n
         periods_add(&t->uninformed[peer], (struct period){changed, known});
 }
 
+// The part of a period without news in which a peer may notify the expiry. A peer that does not run
+// gets no resends, so nothing is held for it.
+static struct period after_hold(const struct truth *t, struct period expired)
+{
+    history_each_fault (f, t->history) {
+        if (fault_is_restart(f) || fault_is_wrong_clock(f))
+            return expired;
+    }
+    return (struct period){expired.from + plan_hold(t->plan) - t->plan->lifetime, expired.until};
+}
+
 static void add_episode(struct truth *t, size_t alert, size_t episode)
 {
     const struct plan *p = t->plan;
     struct period firing = p->alerts[alert].episodes[episode].firing;
     mono_ns ends_at = last_ends_at(t, alert, episode);
     mono_ns restored = last_restored(t, alert, episode, ends_at);
-    mono_ns expiry = MAX(ends_at, restored + restored_hold(p));
-    expiry += expiry_delay(t, expiry);
+    mono_ns expiry = MAX(ends_at, restored + plan_hold(p));
+    expiry = MAX(expiry + expiry_delay(t, expiry), held_until(t, ends_at));
     // A restored alert past its endsAt inhibits for a third of its lifetime.
     mono_ns inhibition_expiry = MAX(ends_at, restored + p->lifetime / 3);
     inhibition_expiry += expiry_delay(t, inhibition_expiry);
@@ -177,7 +201,8 @@ static void add_episode(struct truth *t, size_t alert, size_t episode)
     struct truth_episode *e = &a->episodes[a->episode_count++];
     e->surely = (struct period){firing.from + t->spread.delay, d.surely_until};
     e->possibly =
-        (struct period){firing.from, MAX(believed_until(t, alert, episode, expiry), held)};
+        (struct period){firing.from, MAX(believed_until(t, alert, episode, expiry),
+                                         held ? MAX(held, held_until(t, d.held_until)) : 0)};
     e->contested = d.contested;
     e->last_start = MAX(firing.until, d.contested_by + TRANSIT_TIME);
     e->remembered_until = d.remembered_until;
@@ -191,9 +216,10 @@ static void add_episode(struct truth *t, size_t alert, size_t episode)
         if (!p->alerts[alert].episodes[episode].expires)
             add_uninformed(t, peer, firing.until,
                            MIN(end_known_at(t, alert, episode, peer), expiry));
-        struct periods unheld = spread_may_expire(&t->spread, alert, episode, peer);
-        periods_add_all(&a->may_expire[peer], &unheld);
-        periods_add_all(&t->uninformed[peer], &unheld);
+        struct periods expired = spread_may_expire(&t->spread, alert, episode, peer);
+        periods_add_all(&t->uninformed[peer], &expired);
+        for (size_t i = 0; i < expired.count; i++)
+            periods_add(&a->may_expire[peer], after_hold(t, expired.items[i]));
     }
 }
 

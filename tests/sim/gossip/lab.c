@@ -149,7 +149,7 @@ void node_start(struct node *n, const char *peer_name)
     n->watch = (struct cluster_watch){.on_ready = on_ready, .on_members = on_members, .owner = n};
     cluster_watch(n->cluster, &n->watch);
     cluster_join(n->cluster);
-    cluster_settle(n->cluster);
+    cluster_settle(n->cluster, true);
 }
 
 void node_free(struct node *n)

@@ -118,7 +118,7 @@ static void options_that_are_odd(void **state)
     struct addr self = cluster_self_addr(c), want = {.ip = {10, 0, 0, 1}, .ip_bytes = 4, .port = 7};
     assert_true(addr_eq(&self, &want));
     cluster_join(c);
-    cluster_settle(c);
+    cluster_settle(c, true);
     sim_run(w, DUR_SECONDS(30));
     assert_true(cluster_is_ready(c));
     const struct cluster_stats *stats = cluster_stats(c);

@@ -30,12 +30,11 @@ static const struct {
     {"P1: a later report", "@10 0:.. @20 0:..20 0>1 @40 1:..^10", "changed; firing 30..340"},
     {"P1: an expiry is no post", "0:0..20 @30 0! 0:0..250^20", "changed; firing 0..250"},
 
-    {"F1", OUTAGE "0>1 @104 1:0..300", "ignored; resolved 0..90"},
-    {"F1: a later endsAt", OUTAGE "0>1 1:0..301", "changed; firing 0..301"},
-    {"F1: a later episode", OUTAGE "0>1 1:95..300", "changed; firing 95..300"},
-    {"F1: too late", OUTAGE "0>1 @105 1:0..300", "changed; firing 0..300"},
+    {"F1: the next outage", OUTAGE "0>1 @104 1:0..300", "changed; firing 0..300"},
+    {"F1: a later endsAt", OUTAGE "1?70 @200 0>1 1:0..301", "changed; firing 0..301"},
+    {"F1: a later episode", OUTAGE "1?70 @200 0>1 1:95..300", "changed; firing 95..300"},
     {"F1: the order is known", OUTAGE "0>1 1:0..90 1:0..300", "changed; firing 0..300"},
-    {"F1: after a pause", OUTAGE "1?70 @200 0>1 1:0..300", "ignored; resolved 0..90"},
+    {"F1", OUTAGE "1?70 @200 0>1 1:0..300", "ignored; resolved 0..90"},
     {"F1: a clock that is behind", "1-3600 " OUTAGE "0>1 @200 1:0..90", "ignored; resolved"},
 
     {"F1: another replica's", "1-3600 " OUTAGE "0>1 @900 1:0..890", "ignored; resolved"},
@@ -77,7 +76,10 @@ static const struct {
     {"R3: a clock that is ahead", "1+3600 0:0..240 0>1 1:0..238", "ignored; firing 0..240"},
 
     {"R4", OUTAGE "@120 0:0..360 0:0..90", "ignored; firing 0..360"},
-    {"R4: an earlier episode", "@200 0:190..440 0:0..90", "ignored; firing 190..440"},
+    {"R4: an earlier episode", OUTAGE "@200 0:190..290 0:0..90", "ignored; firing 190..290"},
+    {"R4: remembered", "@200 0:190..440 0:~0..180", "ignored; firing 190..440"},
+    {"R4: restored", "@200 0:*190..440 0:0..90", "ignored; firing 190..440"},
+    {"R4: dated back", "@200 0:190..440 0:0..90", "changed; resolved 0..90"},
     {"R4: a new resolution", OUTAGE "@120 0:0..360 0:0..110", "changed; resolved 0..110"},
     {"R4: no later endsAt", OUTAGE "@120 0:0..300 0:0..90", "changed; resolved 0..90"},
     {"R4: no endsAt", OUTAGE "@120 0:0.. 0:0..90", "changed; resolved 0..90"},

@@ -8,6 +8,7 @@
 //   fires, resolved         a flush sees the alert; the result ends with the alert's role
 //   delivered, unanswered   a request with the alert in a role, which was planned at second 50
 //   a state                 a peer's log entry has that episode
+//   debt, and a state       a peer shares that debt
 //
 // An alert has startsAt s, endsAt e, the time of its change t, and its arrival u.
 #include "notify/ledger/episode.h"
@@ -27,6 +28,8 @@ static const struct {
      "RESOLVING s10 t90 relisted open NEW_RESOLVED"},
     {"E2", "CLOSED s10 t30", "fires s10 t20 u25", "CLOSED s10 t30 OMITTED"},
     {"E3", "SENT s10 t20", "fires s40 t45 follows", "OWED s40 t45 new open NEW_FIRING"},
+    {"E3: held", "SENT s10 t20 held", "fires s40 t45", "OWED s40 t45 new open NEW_FIRING"},
+    {"E4: held", "SENT s10 t20 held", "fires s10 t15", "SENT s10 t20 FIRING"},
     {"E4", "SENT s10 t20", "fires s40 t45", "SENT s10 t20 FIRING"},
     {"E4: the start becomes known", "SENT s- t20", "fires s10 t15", "SENT s10 t20 FIRING"},
     {"E4: overdue", "SENT s10 t20", "fires s10 t15 unconfirmed overdue", "SENT s10 t20 OMITTED"},
@@ -78,6 +81,7 @@ static const struct {
     {"E14", "SENT s10 t20", "delivered FIRING s40", "SENT s40 t50"},
     {"E14: unconfirmed", "OPEN s10 t20", "delivered FIRING s10 unconfirmed", "SENT s10 t50"},
     {"E14: an earlier one was closed", "CLOSED s10 t30", "delivered FIRING s40", "SENT s40 t50"},
+    {"E14: overtaken", "CLOSED s10 t60", "delivered FIRING s10", "RESOLVING s10 t60"},
     {"E15", "RESOLVING s10 t40", "delivered NEW_RESOLVED s10", "CLOSED s10 t50"},
     {"E15: a later one is owed", "OWED s55 t60 open", "delivered NEW_RESOLVED s10", "OWED s55 t60"},
     {"E15: a peer sent firing", "SENT s55 t60", "delivered NEW_RESOLVED s10",
@@ -114,6 +118,11 @@ static const struct {
      "RESOLVING s10 t45"},
     {"E21", "OWED s10 t20 open", "logged", "OPEN s10 t20 open"},
     {"E21: not sent", "UNSENT s10 t20", "logged", "NONE"},
+    {"E22", "UNSENT s10 t40", "debt OWED_RESOLVED s10 t20", "OWED_RESOLVED s10 t20"},
+    {"E22: paid", "CLOSED s10 t40", "debt OWED_RESOLVED s10 t20", "CLOSED s10 t40"},
+    {"E22: mentioned", "CLOSED s10 t40 unlisted", "debt OWED s10 t20", "OWED s10 t20"},
+    {"E22: a later episode", "SENT s10 t20", "debt OWED s40 t45 new", "OWED s40 t45 new open"},
+    {"E22: owed already", "OWED s40 t45", "debt OWED s10 t20", "OWED s40 t45"},
 };
 
 // In the order of their enums.
@@ -161,6 +170,7 @@ static struct ledger_episode episode_of(const char *text)
                                    .state = choice(text, STATES, ARRAY_LEN(STATES)),
                                    .origin = choice(text, ORIGINS, ARRAY_LEN(ORIGINS)),
                                    .may_be_open = has_word(text, "open"),
+                                   .was_held = has_word(text, "held"),
                                    .is_early = has_word(text, "early"),
                                    .is_unlisted = has_word(text, "unlisted")};
 }
@@ -213,6 +223,8 @@ static void play(struct ledger_episode e, const char *input, struct buf *out)
         episode_delivered(&e, &a, DUR_SECONDS(PLANNED_AT));
     else if (has_word(input, "unanswered"))
         episode_note_no_response(&e, &a, DUR_SECONDS(PLANNED_AT));
+    else if (has_word(input, "debt"))
+        episode_adopt(&e, episode_of(input));
     else if (has_word(input, "logged"))
         e.state = episode_logged_state(&e);
     else

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+// Shares the debts of an alert with the peers, so that any of them can pay. A debt is a "firing"
+// that one group owes one destination. Layout: docs/internals/wire/ledger.md.
+//
+// Debts are only ever added. The notification log says which are paid, and each peer's own flush
+// cancels those that are silenced or too old. A fallback's debts follow from those of its receiver.
+#include "alertmanager/dispatch/dispatch_internal.h"
+#include "notify/ledger/ledger_log.h"
+#include "notify/ledger/ledger_wire.h"
+
+static const struct ledger_notification TIME_BASE = {0};
+
+// All peers agree on it, whatever the integration's position in the receiver.
+static uint64_t creditor_id(const struct group *g, const struct integration *in)
+{
+    struct notify_log_key key = notify_log_key_of(&g->notify, in);
+    key.idx = ledger_tag(in->destination);
+    return notify_log_key_id(&key);
+}
+
+// ---- to the peers ------------------------------------------------------------------------------
+
+// A new peer would pay under the current group key, before it has found the incident that is open
+// under a former one. It finds the debt of a firing alert by itself.
+static bool is_shareable(const struct group *g, const struct ledger_record *r,
+                         const struct ledger_episode *e)
+{
+    return episode_is_debt(e) &&
+           (e->state == EPISODE_OWED_RESOLVED || str_eq(r->key.group_key, g->notify.group_key));
+}
+
+static void put_debt(const struct group *g, size_t i, const struct ledger_episode *e,
+                     struct buf *out)
+{
+    struct ledger_episode base = ledger_episode_first(&TIME_BASE);
+    buf_put_be(out, creditor_id(g, g->notify.integrations[i]), sizeof(uint64_t));
+    ledger_episode_put(out, &base, e);
+}
+
+void dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out)
+{
+    uint64_t hash = labels_xxh64(a->labels);
+    for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
+        if (!m->alert || m->group->route->primary)
+            continue;
+        for (size_t i = 0; i < m->group->notify.integration_count; i++) {
+            const struct ledger_record *r = group_record(m->group, i);
+            if (r && is_shareable(m->group, r, ledger_episode(r, hash)))
+                put_debt(m->group, i, ledger_episode(r, hash), out);
+        }
+    }
+}
+
+static bool has_unshared_debt(const struct ledger_record *r)
+{
+    for (size_t i = 0; r && i < r->count; i++) {
+        if (episode_is_debt(&r->episodes[i]) && !r->episodes[i].is_shared)
+            return true;
+    }
+    return false;
+}
+
+// The flushes of the peers find a firing alert by themselves. Its debt is therefore not sent while
+// it merely waits, as all do in a storm.
+static void share_with(struct group *g, size_t i, struct slice *slice)
+{
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    struct ledger_edit edit = {.record = group_record(g, i)};
+    if (!has_unshared_debt(edit.record))
+        return;
+    bool shares_firing = g->dispatcher->state == DISPATCHER_DRAINING ||
+                         pipeline_last_error(opt->pipeline, g->notify.integrations[i]);
+    time_ns now = env_now(opt->env);
+    defer(buf_done) struct buf debt = {0};
+    for (size_t k = 0; k < g->entry_count; k++) {
+        const struct alert *a = g->entries[k]->alert;
+        if (!shares_firing && !alert_is_resolved(a, now))
+            continue;
+        struct ledger_episode *e = ledger_edit(&edit, labels_xxh64(a->labels));
+        if (!is_shareable(g, edit.record, e) || e->is_shared)
+            continue;
+        e->is_shared = true;
+        buf_clear(&debt);
+        put_debt(g, i, e, &debt);
+        opt->share_debts(opt->owner, a, buf_str(&debt));
+        if (slice && !slice_has_time(slice))
+            break;
+    }
+    ledger_edit_end(&edit);
+}
+
+void group_share_debts(struct group *g, struct slice *slice)
+{
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    if (!opt->share_debts || g->route->primary || !pipeline_has_peers(opt->pipeline))
+        return;
+    for (size_t i = 0; i < g->notify.integration_count; i++)
+        share_with(g, i, slice);
+}
+
+void dispatcher_share_debts(struct dispatcher *d)
+{
+    map_each (struct group, g, &d->groups)
+        group_share_debts(g, NULL);
+}
+
+// ---- from the peers ----------------------------------------------------------------------------
+
+static void adopt(struct group *g, size_t i, const struct ledger_episode *debt)
+{
+    struct ledger *ledger = g->dispatcher->opt.ledger;
+    for (size_t k = 0; k < g->notify.integration_count; k++) // the log goes by their positions
+        ledger_open(ledger, g->notify.group_key, g->notify.integrations[k]);
+    ledger_sync(group_own_record(g, i), &g->notify);
+    struct ledger_record *r = group_record(g, i);
+    struct ledger_episode e = *ledger_episode(r, debt->hash);
+    bool is_new = episode_adopt(&e, *debt);
+    ledger_set_episode(r, &e);
+    if (!is_new)
+        return;
+    ledger_changed(r);
+    schedule_resume(g, r, &e);
+}
+
+static void merge_debt(struct dispatcher *d, const struct alert *a, uint64_t creditor,
+                       const struct ledger_episode *debt)
+{
+    for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
+        for (size_t i = 0; i < m->group->notify.integration_count; i++) {
+            if (creditor_id(m->group, m->group->notify.integrations[i]) == creditor)
+                adopt(m->group, i, debt);
+        }
+    }
+}
+
+bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts)
+{
+    time_ns now = env_now(d->opt.env);
+    bool is_too_old = alert_is_resolved(a, now) && sub_saturated(now, alert_changed_at(a, now)) >
+                                                       d->opt.ledger->opt.firing_owed_max;
+    if (is_too_old || d->state == DISPATCHER_DRAINING)
+        return true;
+    dispatcher_place(d, a);
+    for (struct cursor c = cursor_from(debts); cursor_left(&c) > 0;) {
+        uint64_t creditor = cursor_be(&c, sizeof(creditor));
+        struct ledger_episode debt = ledger_episode_first(&TIME_BASE);
+        if (!ledger_episode_read(&c, &debt) || !episode_is_debt(&debt) ||
+            debt.hash != labels_xxh64(a->labels))
+            return false;
+        debt.at = MIN(debt.at, now);
+        debt.seen_s = ledger_seconds(now);
+        merge_debt(d, a, creditor, &debt);
+    }
+    return true;
+}

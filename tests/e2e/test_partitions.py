@@ -1,0 +1,118 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A peer that is cut off resolves nothing, and any peer pays what another one owed.
+
+The test has its own network namespace, where routing rules drop the packets of a port.
+"""
+
+import contextlib
+import shutil
+import threading
+
+import private_network
+from harness import alert, holds, rfc3339, wait_for
+from on_call import FLAGS, OnCall, hosts
+from private_network import ip
+
+TEAM = "/hook/team"
+
+
+def setUpModule():
+    ip("rule", "add", "priority", "2", "table", "local")
+    ip("rule", "del", "priority", "0")
+
+
+@contextlib.contextmanager
+def partition(peers):
+    rules = [("priority", "1", end, str(am.gossip_port), "unreachable") for am in peers for end in ("sport", "dport")]
+    for rule in rules:
+        ip("rule", "add", *rule)
+    try:
+        yield
+    finally:
+        for rule in rules:
+            ip("rule", "del", *rule)
+
+
+class Peers(OnCall):
+    def config(self):
+        return super().config(repeat="1h", escalate_after="1h")
+
+    def statuses(self):
+        return [m.status for m in self.sink.find()]
+
+    def test_an_expired_copy_is_held_and_a_later_start_is_a_new_episode(self):
+        a, b = peers = self.cluster("ab")
+        report = alert("Down", 12, host="x")
+        b.post_alerts([report])
+        self.sink.wait(1)
+        with partition(peers):
+            b.post_alerts([{**report, "endsAt": rfc3339(3600)}])
+            wait_for("the copy to expire", lambda: not a.alerts())
+            holds("no resolved notification", lambda: self.statuses() == ["firing"], 8, seen=self.statuses)
+            self.fire(a, "x")
+            self.sink.wait(2)
+            self.resolve(a, "x")
+            self.sink.wait(3)
+        self.assertEqual(self.statuses(), ["firing", "firing", "resolved"])
+
+    def test_an_expiry_after_the_hold_is_corrected_when_the_partition_ends(self):
+        a, b = peers = self.cluster("ab")
+        report = alert("Down", 5, host="x")
+        b.post_alerts([report])
+        self.sink.wait(1)
+        with partition(peers):
+            b.post_alerts([{**report, "endsAt": rfc3339(3600)}])
+            self.sink.wait(1, seconds=60, status="resolved")
+        wait_for("the correction", lambda: self.statuses()[-1] == "firing" and a.alerts(), 60)
+
+    def test_an_owed_page_outlives_every_disk(self):
+        peers = self.cluster("ab")
+        peers[0].introduce(peers[1:])
+        self.sink.answers[TEAM] = 503
+        self.fire(peers[0], "x")
+        wait_for("an attempt", lambda: self.sink.tried(TEAM))
+        self.resolve(peers[0], "x")
+        for am in peers:
+            am.stop()
+            shutil.rmtree(am.data)
+            am.start()
+            self.settle(peers)
+        self.sink.answers[TEAM] = 200
+        self.assertEqual([hosts(m) for m in self.sink.wait(2)], [{"x": "firing"}, {"x": "resolved"}])
+
+    def test_a_request_that_arrives_after_the_resolution_is_corrected(self):
+        a, _ = self.cluster("ab")
+        self.fire(a, "x", "y")
+        wait_for("both alerts", lambda: any(len(hosts(m)) == 2 for m in self.sink.find()))
+        is_held, may_arrive = threading.Event(), threading.Event()
+        self.addCleanup(may_arrive.set)
+
+        def delay(_):
+            del self.sink.answers[TEAM]
+            is_held.set()
+            may_arrive.wait()
+            return 200
+
+        self.sink.answers[TEAM] = delay
+        self.resolve(a, "x")
+        wait_for("the request", is_held.is_set)
+        self.resolve(a, "y")
+        self.sink.wait(1, status="resolved")
+        holds("no further notification", lambda: self.statuses()[-1] == "resolved", 3)
+        may_arrive.set()
+        wait_for("the correction", lambda: self.statuses()[-3:] == ["resolved", "firing", "resolved"])
+
+    def test_a_new_peer_is_ready_but_waits_for_the_state_of_a_named_one(self):
+        old = self.cluster("a")[0]
+        self.fire(old, "x")
+        self.sink.wait(1)
+        flags = [FLAGS[0], "--cluster.gossip-interval=20ms", "--cluster.reconnect-interval=1s"]
+        with partition([old]):
+            new = self.settle([self.world.alertmanager("b", self.config(), [old], flags=flags).start()])[0]
+            new.post_alerts([self.firing["x"], alert("Other", 3600, host="y")])
+            holds("no notification", lambda: len(self.sink.find()) == 1, 4)
+        self.assertEqual([m.names for m in self.sink.wait(2)], [["Down"], ["Other"]])
+
+
+if __name__ == "__main__":
+    private_network.main()
