@@ -71,7 +71,8 @@ struct notify_alert {
     bool has_expired;    // its endsAt passed without a resolution from a sender
     bool is_held : 1;    // it has expired here, but a peer that cannot be asked may get its resends
     bool is_replica : 1; // this version came from a peer
-    bool is_overdue;     // restored, past its endsAt, and no sender has resent it in time
+    bool has_unreachable_peer : 1;
+    bool is_overdue;      // restored, past its endsAt, and no sender has resent it in time
     bool is_acknowledged; // it fires, and a person has acknowledged this period of firing
     bool is_waiting;      // it fires, and its wait (ledger/wait.h) is not over
     // The alert fires, and a person had acknowledged an earlier period of firing.

@@ -130,6 +130,8 @@ static void on_post(void *owner, const struct alert *known, const struct alert *
                     enum post_effect effect)
 {
     struct alert_replication *r = owner;
+    if (known && alerts_is_held(r->opt.alerts, known, a->updated_at)) // the network may be back
+        cluster_seek_peers(r->opt.cluster);
     // A resolution was posted for an alert that is not in the store. It is sent because a peer may
     // have loaded that alert from disk as firing. It is marked as for comparison only, so that
     // other peers do not store it: if the local clock is ahead, the post may really be a firing

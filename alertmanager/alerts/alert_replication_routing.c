@@ -132,11 +132,24 @@ static uint64_t hash_recipient(struct alert_replication *r, const struct config_
     return to->hash;
 }
 
-// An alert that reaches no integration may still inhibit, and nothing shows which site it belongs
-// to. It gets the hash of the whole configuration.
+static bool is_in_inhibition(const struct config *config, const struct labels *labels)
+{
+    for (size_t i = 0; i < config->rule_count; i++) {
+        const struct inhibit_rule *rule = &config->rules[i];
+        if (matchers_match(&rule->source, labels) || matchers_match(&rule->target, labels))
+            return true;
+    }
+    return false;
+}
+
+// Some alerts get the hash of the whole configuration. An inhibited alert would otherwise reach a
+// peer without its source, or a source would mute another site's alerts. Nothing shows which site
+// an alert without any integration belongs to.
 static uint64_t hash_alert(struct alert_replication *r, const struct alert *a)
 {
     struct routing *x = &r->routing;
+    if (is_in_inhibition(x->config, a->labels))
+        return x->whole;
     uint64_t sum = 0;
     x->matched.count = 0;
     route_match_with_fallbacks(x->config->route, a->labels, &x->matched);

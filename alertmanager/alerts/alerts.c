@@ -284,6 +284,15 @@ static void follow_clock_back(struct alert *a, time_ns now)
     a->updated_at = now;
 }
 
+// Returns whether a report for a held alert is about the same episode. A new one starts after the
+// expiry, or is backdated from now.
+static bool continues_held(const struct alert *held, const struct alert *report, time_ns now)
+{
+    time_ns earliest_new = MIN(held->ends_at.t, sub_saturated(now, ALERT_EVALUATION_DELAY_MAX));
+    return !alert_is_resolution(report) &&
+           report->starts_at.t <= MAX(held->starts_at.t, earliest_new);
+}
+
 // Initializes `u`, which takes over the reference to `next` and adds one to `known`. end_update
 // releases both.
 static void begin_update(struct alerts *s, struct alert_update *u, struct alert *known,
@@ -300,9 +309,7 @@ static void begin_update(struct alerts *s, struct alert_update *u, struct alert 
     u->waited = 0;
     u->now = now;
     u->expired_until = s->expired_until;
-    // A report continues a held alert's episode, unless it starts after the expiry.
-    if (known && alert_is_resolved(known, now) && !alert_is_resolution(next) &&
-        next->starts_at.t <= known->ends_at.t && alerts_is_held(s, known, now))
+    if (known && alerts_is_held(s, known, now) && continues_held(known, next, now))
         u->expired_until = MIN(u->expired_until, known->ends_at.t - 1);
     if (now - PAUSE_LAG_MIN > s->expired_until)
         s->resuming_until = now + 1;
@@ -542,13 +549,17 @@ void alerts_set_reach(struct alerts *s, enum peers_reach reach)
     s->agreed_since = may_agree ? MIN(s->agreed_since, env_now(s->opt.env)) : TIME_MAX;
 }
 
-bool alerts_is_held(const struct alerts *s, const struct alert *expired, time_ns now)
+bool alerts_has_unreachable_peer(const struct alerts *s)
 {
-    mono_ns until = expired->is_replica ? s->unasked_until : s->unreachable_until;
-    dur_ns lifetime = sub_saturated(expired->ends_at.t, expired->updated_at);
-    if (until == 0 || lifetime <= 0 || expired->is_restored)
+    return s->unreachable_until == MONO_NEVER;
+}
+
+bool alerts_is_held(const struct alerts *s, const struct alert *a, time_ns now)
+{
+    if (a->ends_at.t > now || a->ends_at.t <= a->updated_at || a->is_restored)
         return false;
-    return sub_saturated(now, expired->ends_at.t) < alert_hold(expired) &&
+    mono_ns until = a->is_replica ? s->unasked_until : s->unreachable_until;
+    return until != 0 && sub_saturated(now, a->ends_at.t) < alert_hold(a) &&
            env_mono(s->opt.env) - EXCHANGE_TIME < until;
 }
 

@@ -129,7 +129,8 @@ enum peers_reach {
     REACH_SOME, // a peer is unreachable
 };
 void alerts_set_reach(struct alerts *s, enum peers_reach reach);
-bool alerts_is_held(const struct alerts *s, const struct alert *expired, time_ns now);
+bool alerts_has_unreachable_peer(const struct alerts *s);
+bool alerts_is_held(const struct alerts *s, const struct alert *a, time_ns now);
 // Returns until when this version is known to be right. For a firing alert that is a moment ago if
 // all peers can be asked, since each would have passed on a resolution.
 time_ns alerts_confirmed_at(const struct alerts *s, const struct alert *a, time_ns now);

@@ -39,6 +39,8 @@ static void put_debt(const struct group *g, size_t i, const struct ledger_episod
 
 void dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out)
 {
+    if (!alert_is_resolved(a, env_now(d->opt.env))) // the new peer flushes it at once
+        return;
     uint64_t hash = labels_xxh64(a->labels);
     for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
         if (!m->alert || m->group->route->primary)
@@ -51,10 +53,16 @@ void dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, str
     }
 }
 
-static bool has_unshared_debt(const struct ledger_record *r)
+// A peer may have joined since a debt was shared, so a shutdown shares all of them.
+static bool is_unshared(const struct group *g, const struct ledger_episode *e)
+{
+    return episode_is_debt(e) && (!e->is_shared || g->dispatcher->state == DISPATCHER_DRAINING);
+}
+
+static bool has_unshared_debt(const struct group *g, const struct ledger_record *r)
 {
     for (size_t i = 0; r && i < r->count; i++) {
-        if (episode_is_debt(&r->episodes[i]) && !r->episodes[i].is_shared)
+        if (is_unshared(g, &r->episodes[i]))
             return true;
     }
     return false;
@@ -66,7 +74,7 @@ static void share_with(struct group *g, size_t i, struct slice *slice)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     struct ledger_edit edit = {.record = group_record(g, i)};
-    if (!has_unshared_debt(edit.record))
+    if (!has_unshared_debt(g, edit.record))
         return;
     bool shares_firing = g->dispatcher->state == DISPATCHER_DRAINING ||
                          pipeline_last_error(opt->pipeline, g->notify.integrations[i]);
@@ -77,7 +85,7 @@ static void share_with(struct group *g, size_t i, struct slice *slice)
         if (!shares_firing && !alert_is_resolved(a, now))
             continue;
         struct ledger_episode *e = ledger_edit(&edit, labels_xxh64(a->labels));
-        if (!is_shareable(g, edit.record, e) || e->is_shared)
+        if (!is_shareable(g, edit.record, e) || !is_unshared(g, e))
             continue;
         e->is_shared = true;
         buf_clear(&debt);
@@ -106,7 +114,9 @@ void dispatcher_share_debts(struct dispatcher *d)
 
 // ---- from the peers ----------------------------------------------------------------------------
 
-static void adopt(struct group *g, size_t i, const struct ledger_episode *debt)
+// The debt of a firing alert changes no schedule. It matters if the alert resolves before a flush.
+static void adopt(struct group *g, size_t i, const struct alert *a,
+                  const struct ledger_episode *debt)
 {
     struct ledger *ledger = g->dispatcher->opt.ledger;
     for (size_t k = 0; k < g->notify.integration_count; k++) // the log goes by their positions
@@ -119,7 +129,8 @@ static void adopt(struct group *g, size_t i, const struct ledger_episode *debt)
     if (!is_new)
         return;
     ledger_changed(r);
-    schedule_resume(g, r, &e);
+    if (alert_is_resolved(a, env_now(g->dispatcher->opt.env)))
+        schedule_resume(g, r, &e);
 }
 
 static void merge_debt(struct dispatcher *d, const struct alert *a, uint64_t creditor,
@@ -128,7 +139,7 @@ static void merge_debt(struct dispatcher *d, const struct alert *a, uint64_t cre
     for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
         for (size_t i = 0; i < m->group->notify.integration_count; i++) {
             if (creditor_id(m->group, m->group->notify.integrations[i]) == creditor)
-                adopt(m->group, i, debt);
+                adopt(m->group, i, a, debt);
         }
     }
 }

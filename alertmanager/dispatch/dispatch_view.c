@@ -62,7 +62,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
     struct alerts *alerts = g->dispatcher->opt.alerts;
     dur_ns wait = alerts_awaits_peers(alerts, a, now);
     bool is_resolved = alerts_is_over(alerts, a, now);
-    bool is_held = !is_resolved && alert_is_resolved(a, now) && alerts_is_held(alerts, a, now);
+    bool is_held = alerts_is_held(alerts, a, now);
     const struct alert_restored *r = alert_restored(a);
     if (wait)
         schedule_extra_flush(g, wait);
@@ -84,6 +84,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         .has_expired = is_resolved && !alert_is_resolution(a),
         .is_held = is_held,
         .is_replica = a->is_replica,
+        .has_unreachable_peer = alerts_has_unreachable_peer(alerts),
         .is_overdue = !is_resolved && r && now >= MAX(r->confirm_by, r->promised_end),
         .is_acknowledged = is_covered,
         .follows_acknowledged = ack && ack_precedes(ack, a),

@@ -116,9 +116,9 @@ static void on_merged(void *owner)
 {
     struct cluster *c = owner;
     struct catch_up *u = &c->replication.catch_up;
-    bool has_returned = u->state == CATCH_UP_QUERYING_ALL || u->started < u->seeks_until;
+    mono_ns returned_at = u->started < u->seeks_until ? u->started : c->rejoined_at;
     env_timer_set(c->env, &u->timer,
-                  MAX(env_mono(c->env), u->started + (has_returned ? RETURN_TIME : 0)));
+                  MAX(env_mono(c->env), returned_at ? returned_at + RETURN_TIME : 0));
 }
 
 static void on_response(void *owner, const struct err *err)

@@ -161,9 +161,10 @@ static void observe_resolved(struct ledger_episode *e, const struct notify_alert
 {
     switch (e->state) {
     case EPISODE_OWED:
-    case EPISODE_OWED_RESOLVED:
         e->state = EPISODE_OWED_RESOLVED;
+        e->is_shared = false; // a peer that has joined since got only the firing alert
         return;
+    case EPISODE_OWED_RESOLVED:
     case EPISODE_CLOSED:
         return;
     case EPISODE_NONE:
@@ -201,6 +202,16 @@ static void owe_late_firing(struct ledger_episode *e, const struct notify_alert 
     owe_firing(e, &firing, now);
 }
 
+// Upstream resolves an alert that is held here, and notifies it again when it returns. That is
+// only left out if the peers can show that it fired throughout.
+static void observe_hold(struct ledger_episode *e, const struct notify_alert *a)
+{
+    bool is_in_doubt = (a->has_unreachable_peer && !a->is_replica) || !episode_is_sent(e, a);
+    e->was_held = e->state == EPISODE_SENT && (a->is_held || (e->was_held && is_in_doubt));
+    if (e->was_held && a->is_held)
+        e->starts_at = MAX(e->starts_at, a->starts_at.t);
+}
+
 bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
                      const struct episode_policy *policy, time_ns now)
 {
@@ -220,8 +231,7 @@ bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
         observe_resolved(e, a, policy, now);
     else
         observe_firing(e, a, now);
-    e->was_held = a->is_held ? a->starts_at.t <= e->starts_at
-                             : e->was_held && e->state == EPISODE_SENT && !episode_is_sent(e, a);
+    observe_hold(e, a);
     return !is_too_old || a->mute != MUTE_NONE;
 }
 
@@ -318,6 +328,7 @@ void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, t
 {
     if (a->role <= ROLE_FIRING && !a->is_cut)
         e->is_unlisted = false;
+    e->was_held &= a->is_held || a->role > ROLE_FIRING;
     switch (a->role) {
     case ROLE_NEW_FIRING:
     case ROLE_LATE_FIRING:
@@ -470,6 +481,7 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
     if (!episode_owes_firing(e) || logged.starts_at != TIME_UNSET)
         e->starts_at = logged.starts_at;
     e->is_unlisted = logged.is_unlisted && (e->is_unlisted || !episode_is_shown(e));
+    e->was_held = false;
     e->state = is_sent && has_resolved ? EPISODE_RESOLVING : logged.state;
     e->at = logged.at;
     e->seen_s = MAX(e->seen_s, logged.seen_s);

@@ -22,6 +22,7 @@
 // E2   resolved     firing, by a copy older than the resolution       unchanged
 // E3   SENT         firing again, after an acknowledged or held one   OWED
 // E4   SENT         firing                                            SENT
+//                   so after a hold, with a peer still unreachable    SENT, and a repeat is due
 // E5   not owed     firing, but muted or unconfirmed                  OPEN if a resolution was due
 // E6   any          firing                                            OWED
 // E7   owed         resolved; with due_at, "firing" is owed first     OWED_RESOLVED
@@ -91,7 +92,7 @@ struct ledger_episode {
     bool is_unlisted : 1;
     // These are neither stored nor logged.
     bool is_shared : 1; // the peers have this debt
-    bool was_held : 1;  // the last flush saw notify_alert.is_held
+    bool was_held : 1;  // a flush saw the alert held, and its return has not been notified
 };
 
 struct episode_policy {

@@ -5,8 +5,10 @@ The test has its own network namespace, where routing rules drop the packets of 
 """
 
 import contextlib
+import json
 import shutil
 import threading
+import time
 
 import private_network
 from harness import alert, holds, rfc3339, wait_for
@@ -54,6 +56,35 @@ class Peers(OnCall):
             self.resolve(a, "x")
             self.sink.wait(3)
         self.assertEqual(self.statuses(), ["firing", "firing", "resolved"])
+
+    def returns_while_held(self, **changes):
+        a, _ = peers = self.cluster("ab")
+        report = alert("Down", 6, starts_in=-30, host="x")
+        with partition(peers):
+            a.post_alerts([report])
+            self.sink.wait(1)
+            wait_for("the expiry", lambda: not a.alerts())
+            holds("no resolved notification", lambda: self.statuses() == ["firing"], 5, seen=self.statuses)
+            a.post_alerts([{**report, "endsAt": rfc3339(3600), **{key: make() for key, make in changes.items()}}])
+            self.sink.wait(2)
+            holds("one further page", lambda: self.statuses() == ["firing"] * 2, 3, seen=self.statuses)
+
+    def test_a_held_alert_that_returns_with_a_backdated_start_is_notified(self):
+        self.returns_while_held(startsAt=lambda: rfc3339(-30))
+
+    def test_a_held_alert_that_returns_with_its_start_is_notified_if_no_peer_vouches_for_it(self):
+        self.returns_while_held()
+
+    def test_a_group_of_held_alerts_delays_no_new_alert(self):
+        config = json.loads(self.config())
+        config["route"]["group_interval"] = "12s"
+        a, _ = peers = self.cluster("ab", json.dumps(config))
+        with partition(peers):
+            a.post_alerts([alert("Down", 6, host="x")])
+            flushed_at = self.sink.wait(1)[0].at + 12
+            wait_for("the second flush", lambda: time.time() > flushed_at + 1)
+            a.post_alerts([alert("Down", 7, starts_in=0, host="y")])
+            self.assertEqual(hosts(self.sink.wait(2)[1]).get("y"), "firing")
 
     def test_an_expiry_after_the_hold_is_corrected_when_the_partition_ends(self):
         a, b = peers = self.cluster("ab")

@@ -195,6 +195,16 @@ class Replication(unittest.TestCase):
         self.call(a, "/api/v2/alerts", [alert("Same", 3600)])
         self.expect_listed(peers[1:], ["Same"])
 
+    def test_alerts_of_an_inhibition_are_shared_only_between_equal_routes(self):
+        def config(**route):
+            rule = {"source_matchers": ["alertname=Source"], "target_matchers": ["alertname=Target"]}
+            return json.dumps({**json.loads(self.config(**route)), "inhibit_rules": [rule]})
+
+        a = self.start("a", [], config())
+        peers = self.settle([a, self.start("b", [a], config(receiver="other"))])
+        self.call(a, "/api/v2/alerts", [alert(name, 3600) for name in ("Source", "Target", "Same")])
+        self.expect_listed(peers[1:], ["Same"])
+
     def test_a_peer_that_lacks_a_firing_alert_leaves_the_incident_open(self):
         a, b = self.cluster("ab")
         first = alert("Down", 3600, host="x")
