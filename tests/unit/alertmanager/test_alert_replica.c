@@ -20,7 +20,8 @@ static void any_peer_may_get_a_change(void **state)
     check_all(w, true);
 }
 
-static void a_post_that_a_resolution_has_overtaken_is_ignored(void **state)
+// It cannot be told from the next outage of a sender that reuses its times.
+static void an_overtaken_report_fires_until_the_senders_resolution_follows(void **state)
 {
     struct peers *w = *state;
     report(w, 0, 0, 240);
@@ -31,8 +32,11 @@ static void a_post_that_a_resolution_has_overtaken_is_ignored(void **state)
     report(w, 0, 0, 61);
     replicate(w, 0, 1);
     run_until(w, 64);
-    assert_int_equal(report(w, 1, 0, 300), POST_IGNORED);
+    assert_int_equal(report(w, 1, 0, 300), POST_CHANGED);
     report(w, 2, 0, 300); // this peer has the post before the resolution
+    check_all(w, true);
+    run_until(w, 65);
+    report(w, 1, 0, 61);
     check_all(w, false);
 }
 
@@ -312,7 +316,7 @@ int test_alert_replica(void)
 {
     const struct CMUnitTest tests[] = {
         peers_test(any_peer_may_get_a_change),
-        peers_test(a_post_that_a_resolution_has_overtaken_is_ignored),
+        peers_test(an_overtaken_report_fires_until_the_senders_resolution_follows),
         peers_test(a_report_after_a_peers_resolution_reopens_the_alert),
         peers_test(a_resolution_may_arrive_before_the_alert),
         peers_test(a_tombstone_answers_an_old_copy),

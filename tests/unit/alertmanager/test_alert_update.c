@@ -126,7 +126,7 @@ static const struct {
     {"M4", OUTAGE "@120 1:0..360 0>1", "amended; firing 0..360"},
     {"M4: the same dates", OUTAGE "@120 1:0..300 0>1", "amended; firing 0..300"},
     {"M4: a clock that is ahead", "0+200 0:0..240 @50 1:0..230 0>1", "amended; firing 0..230"},
-    {"M4: overtaken", OUTAGE "@101 1:0..300 0>1", "taken; resolved 0..90"},
+    {"M4: a second later", OUTAGE "@101 1:0..300 0>1", "amended; firing 0..300"},
     {"M4: behind, and merged", "1-3600 " OUTAGE "@101 1:~0..341 1:0..90 0>1", "taken; resolved"},
     {"M4: an earlier report", "1:0..900 " OUTAGE "0>1", "taken; resolved 0..90"},
     {"M4: remembered", OUTAGE "@120 1:~0..360 0>1", "taken; resolved 0..90"},
