@@ -197,11 +197,13 @@ struct incoming {
 // Returns whether a peer's copy of an alert may be merged, which normally requires equal routes and
 // recipients on both peers. While a new configuration is being rolled out they differ for a short
 // time, so an alert that both peers already have is still merged. Peers that differ for longer are
-// assumed to serve different senders, and must not keep each other's alerts from expiring.
+// assumed to serve different senders, and must not keep each other's alerts from expiring. A
+// replica that fires still follows its source, or it would resolve falsely.
 static bool is_routed_alike(struct alert_replication *r, const struct alert_replica *replica,
                             const struct alert *known)
 {
-    if (routing_is_alike(r, replica))
+    if (routing_is_alike(r, replica) ||
+        (known && known->is_replica && !alerts_is_over(r->opt.alerts, known, env_now(r->opt.env))))
         return true;
     return (replica->is_rollout || is_rollout(r)) && known &&
            (known->is_replica || known->starts_at.t == replica->alert->starts_at.t);

@@ -9,6 +9,7 @@
 //   --no-waits     leaves fallbacks and long escalation waits out of the worlds that have them
 //   --no-old       leaves the script's short, backdated alerts out of the worlds that have them
 //   --no-limits    leaves max_alerts and a long Retry-After out of the worlds that have them
+//   --single-fault leaves out the receiver outage and long rollout beside the world's own fault
 //   --small        leaves the hundreds of alerts out of the worlds that have them
 //   --expect RULE  a known defect: violations of this rule do not fail the run; may be repeated
 //   --world KIND   skips the seeds of other kinds (faults.c)
@@ -109,6 +110,8 @@ static int take_options(struct batch *batch, int argc, char **argv)
             batch->options.omits_old_alerts = true;
         else if (str_eq(name, S("--no-limits")))
             batch->options.omits_limits = true;
+        else if (str_eq(name, S("--single-fault")))
+            batch->options.has_single_fault = true;
         else if (str_eq(name, S("--small")))
             batch->options.is_small = true;
         else if (str_eq(name, S("--world")) && i + 1 < argc)

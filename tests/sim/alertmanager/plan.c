@@ -41,6 +41,8 @@ static const struct {
     [WITH_FALLBACKS] = {"fallbacks"},
     [WITH_OLD_ALERTS] = {"old-alerts"},
     [WITH_MAX_ALERTS] = {"max-alerts"},
+    [WITH_RECEIVER_OUTAGE] = {"receiver-outage"},
+    [WITH_LONG_ROLLOUT] = {"long-rollout"},
 };
 
 static void draw_features(struct plan *p, struct rand *r)

@@ -61,6 +61,9 @@ enum plan_feature {
 
     WITH_OLD_ALERTS, // the scripted sender backdates like vmalert, and many episodes are short
     WITH_MAX_ALERTS, // on further webhooks
+
+    WITH_RECEIVER_OUTAGE, // without fallbacks
+    WITH_LONG_ROLLOUT,    // of the last edit
     PLAN_FEATURES
 };
 
@@ -198,6 +201,10 @@ void plan_draw_waits(struct plan *p);
 // Retry-After.
 void plan_draw_old_alerts(struct plan *p);
 void plan_draw_limits(struct plan *p);
+
+// Adds further faults to some plans, after all the above.
+void plan_draw_combined(struct plan *p);
+void plan_draw_outage(struct plan *p, struct rand *r, size_t webhook_count); // of the first ones
 
 // Parts of plan_draw, in plan_versions.c and plan_senders.c.
 void plan_draw_versions(struct plan *p, struct rand *r);

@@ -69,7 +69,7 @@ static void draw_fallback(struct plan *p, struct rand *r, size_t route)
 }
 
 // Most outages begin just before an episode, and affect only some integrations of a receiver.
-static void draw_outage(struct plan *p, struct rand *r, size_t webhook_count)
+void plan_draw_outage(struct plan *p, struct rand *r, size_t webhook_count)
 {
     static const int STATUSES[] = {400, 400, 500, 503};
     const struct plan_alert *a = &p->alerts[rand_below(r, p->alert_count)];
@@ -97,7 +97,7 @@ static void draw_fallbacks(struct plan *p)
     p->features |= 1U << WITH_FALLBACKS;
     for (size_t route = 0; route < s->route_count; route++)
         draw_fallback(p, &r, route);
-    draw_outage(p, &r, webhook_count);
+    plan_draw_outage(p, &r, webhook_count);
 }
 
 void plan_draw_waits(struct plan *p)

@@ -23,6 +23,8 @@ struct run *run_new(uint64_t seed, struct run_options options)
         plan_draw_old_alerts(&run->plan);
     if (!options.omits_limits)
         plan_draw_limits(&run->plan);
+    if (!options.has_single_fault)
+        plan_draw_combined(&run->plan);
     const char *log_level = seeds_log_level() ? seeds_log_level() : "info";
     run->world = sim_world_new(&(struct sim_options){.seed = dice, .log_level = log_level});
     run->client = sim_node_new(run->world, "client", "10.0.1.1");
@@ -37,7 +39,7 @@ struct run *run_new(uint64_t seed, struct run_options options)
         run_add_sender(run);
     if (plan_has(&run->plan, WITH_STORM))
         run_add_storm(run);
-    if (plan_has(&run->plan, WITH_FALLBACKS))
+    if (run->plan.outage.destinations)
         run_add_outage(run);
     return run;
 }
@@ -64,8 +66,9 @@ void run_play(struct run *run)
         run_until(run, p->alerts[i].episodes[p->alerts[i].episode_count - 1].firing.until);
     if (plan_has(p, WITH_STORM))
         run_until(run, storm_expired_at(run));
-    if (plan_has(p, WITH_FALLBACKS))
-        run_until(run, p->outage.period.until);
+    run_until(run, p->outage.period.until);
+    if (plan_has(p, WITH_LONG_ROLLOUT))
+        run_until(run, p->versions[p->version_count - 1].rollout.until);
     if (plan_has(p, WITH_VMALERT))
         run_finish_vmalerts(run);
     sim_run(run->world, 2 * plan_flush_wait_max(p) + COOL_DOWN);

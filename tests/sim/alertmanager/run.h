@@ -57,7 +57,8 @@ struct run_options { // what to leave out of the plan
     bool is_small;    // no copies and no storm
     bool omits_waits; // no fallbacks and no long waits before escalations
     bool omits_old_alerts;
-    bool omits_limits; // no max_alerts and no long Retry-After
+    bool omits_limits;     // no max_alerts and no long Retry-After
+    bool has_single_fault; // see plan_draw_combined
 };
 
 struct run {
