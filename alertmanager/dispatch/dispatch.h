@@ -53,8 +53,8 @@ struct dispatcher_options {
     mono_ns start_at;          // no flush begins before this time (--dispatch.start-delay)
     bool old_alerts_skip_wait; // --dispatch.old-alerts-skip-wait
     // In safe mode, notifications that were sent under earlier routes are not followed up. An
-    // expired alert is not notified as resolved while there are peers, since one of them may still
-    // get the resends.
+    // alert from the disk that expires without a post is not notified as resolved while there are
+    // peers, since its sender may post only to one of them.
     bool is_safe_mode;
     struct dispatch_stats *stats;
 

@@ -31,8 +31,8 @@ static bool may_have_peers(const struct group *g)
 static enum notify_evidence evidence_of(const struct group *g, const struct alert *a, time_ns now)
 {
     const struct alert_restored *r = alert_restored(a);
-    if (g->dispatcher->opt.is_safe_mode && alert_is_resolved(a, now) && !alert_is_resolution(a) &&
-        may_have_peers(g))
+    if (g->dispatcher->opt.is_safe_mode && (r || a->is_replica) && alert_is_resolved(a, now) &&
+        !alert_is_resolution(a) && may_have_peers(g))
         return EVIDENCE_LOCAL;
     if (!r)
         return EVIDENCE_OBSERVED;

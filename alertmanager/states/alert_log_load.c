@@ -227,6 +227,7 @@ static struct alert *as_plain_post(struct alert_restored *takes, time_ns now)
     struct alert *a = alert_copy(stored);
     a->updated_at = now;
     a->is_remembered = false;
+    a->is_replica = true; // its sender may post only to a peer
     alert_set_changed_at(a, now);
     return a;
 }

@@ -261,6 +261,9 @@ static void on_ready(void *owner)
 static void on_members(void *owner)
 {
     struct am *am = owner;
+    if (am->opt.safe_mode) // no peer is asked about an expiry
+        alerts_set_reach(am->alerts,
+                         cluster_member_count(am->cluster) > 1 ? REACH_SOME : REACH_ALL);
     if (am->runtime)
         delivery_peers_changed(am->runtime->pipeline);
 }

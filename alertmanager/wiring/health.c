@@ -267,7 +267,7 @@ static void add_internal_errors(struct health_problems *ret)
 
 #define SAFE_MODE_EFFECT                                                                           \
     "Posted alerts are notified. Acknowledgements, the history and alert replication are off, "    \
-    "and in a cluster an expired alert gets no resolved notification. To leave safe mode, "        \
+    "and in a cluster a stored alert that expires stays open. To leave safe mode, "                \
     "restart the process with SIGTERM."
 
 str safe_mode_meaning(enum safe_mode mode)

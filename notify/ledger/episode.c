@@ -464,6 +464,8 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
     if (!replaces(&logged, e)) {
         if (episode_owes_firing(e))
             note_while_owed(e, &logged);
+        else if (episode_is_shown(e) && episode_is_shown(&logged))
+            e->is_unlisted &= logged.is_unlisted;
         return;
     }
     bool is_sent = logged.state == EPISODE_SENT;

@@ -30,7 +30,7 @@
 // E9   NONE         resolved                                          UNSENT
 // E10  shown        resolved, and send_resolved is off                CLOSED
 // E11  shown        resolved while muted, or too long ago             SUPPRESSED
-//                   expired in safe mode, beside peers                OPEN
+//                   stored, and expired in safe mode beside peers     OPEN
 // E12  shown        resolved; only a silence cancels RESOLVING        RESOLVING
 //
 //      state        a request lists the alert                         result

@@ -148,6 +148,13 @@ class Alertmanager(OnCall):
         ends_at = datetime.datetime.fromisoformat(am.alerts()[0]["endsAt"])
         self.assertLess(ends_at.timestamp(), time.time() + 601)
 
+    def test_peers_in_safe_mode_notify_an_expiry_after_the_hold(self):
+        peers = self.cluster("ab")
+        for am in peers:
+            crash(am, 3)
+        self.settle(peers)[0].post_alerts([alert("Down", 2, host="a")])
+        self.sink.wait(1, status="resolved")
+
     def test_a_peer_takes_no_alerts_and_notifies_no_expiry(self):
         a, b = self.cluster("ab")
         crash(a, 3)

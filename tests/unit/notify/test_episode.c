@@ -110,6 +110,7 @@ static const struct {
      "RESOLVING s40 t60"},
     {"E20", "SENT s40 t45", "CLOSED s10 t30", "SENT s40 t45"},
     {"E20: closed here", "CLOSED s10 t30", "OPEN s10 t40", "CLOSED s10 t30"},
+    {"E20: listed since", "RESOLVING s10 t45 unlisted", "RESOLVING s10 t45", "RESOLVING s10 t45"},
     {"E20: owed", "OWED s40 t45 new", "SENT s10 t20", "OWED s40 t45 new open"},
     {"E20: sent and left out", "OWED s10 t20", "OPEN s10 t30 relisted",
      "OWED s10 t20 relisted open"},
