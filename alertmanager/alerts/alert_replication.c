@@ -194,6 +194,11 @@ struct incoming {
     size_t changed;
 };
 
+static time_ns epoch_of(const struct alert_replication *r, const struct incoming *in)
+{
+    return add_saturated(env_epoch(r->opt.env), in->from->clock_offset);
+}
+
 // Returns whether a peer's copy of an alert may be merged, which normally requires equal routes and
 // recipients on both peers. While a new configuration is being rolled out they differ for a short
 // time, so an alert that both peers already have is still merged. Peers that differ for longer are
@@ -234,7 +239,8 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
         return;
     }
     struct alert *a = alerts_find(r->opt.alerts, labels);
-    if (a && is_alike && debts.n > 0 && !r->opt.merge_debts(r->opt.owner, a, debts))
+    if (a && is_alike && debts.n > 0 &&
+        !r->opt.merge_debts(r->opt.owner, a, debts, epoch_of(r, in)))
         r->stats.malformed++;
     bool is_taken = effect == REPLICA_TAKEN || effect == REPLICA_AMENDED;
     ++*(is_taken ? &r->stats.taken : is_alike ? &r->stats.known : &r->stats.other_routes);
@@ -258,7 +264,7 @@ static bool merge_records(struct alert_replication *r, struct incoming *in, str 
         .alerts = r->opt.alerts,
         .scratch = &r->scratch,
         .now = env_now(r->opt.env),
-        .epoch = add_saturated(env_epoch(r->opt.env), in->from->clock_offset),
+        .epoch = epoch_of(r, in),
     };
     uint64_t malformed = r->stats.malformed;
     alerts_follow_clock(r->opt.alerts);

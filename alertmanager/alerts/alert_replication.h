@@ -27,7 +27,7 @@ struct alert_replication_options {
     struct cluster *cluster;
     // Encode and merge what is owed for a stored alert. merge_debts returns false for bad input.
     void (*put_debts)(void *owner, const struct alert *a, struct buf *out);
-    bool (*merge_debts)(void *owner, struct alert *a, str debts);
+    bool (*merge_debts)(void *owner, struct alert *a, str debts, time_ns epoch);
     void *owner;
 };
 

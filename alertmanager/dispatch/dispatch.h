@@ -115,8 +115,9 @@ void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels);
 // ---- debts: the "firing" notifications that are owed for an alert -------------------------------
 
 void dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out);
-// `a` is the stored alert. Returns false if `debts` is malformed.
-bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts);
+// `a` is the stored alert, and `epoch` the local time at which the peer's monotonic clock was 0.
+// Returns false if `debts` is malformed.
+bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts, time_ns epoch);
 // Debts are shared when a flush fails or takes seconds. This shares the rest, before a shutdown.
 void dispatcher_share_debts(struct dispatcher *d);
 

@@ -29,12 +29,14 @@ static bool is_shareable(const struct group *g, const struct ledger_record *r,
            (e->state == EPISODE_OWED_RESOLVED || str_eq(r->key.group_key, g->notify.group_key));
 }
 
+// The debt's time is sent by the monotonic clock, as a replica's are, since wall clocks may differ.
 static void put_debt(const struct group *g, size_t i, const struct ledger_episode *e,
                      struct buf *out)
 {
-    struct ledger_episode base = ledger_episode_first(&TIME_BASE);
+    struct ledger_episode base = ledger_episode_first(&TIME_BASE), debt = *e;
+    debt.at = sub_saturated(e->at, env_epoch(g->dispatcher->opt.env));
     buf_put_be(out, creditor_id(g, g->notify.integrations[i]), sizeof(uint64_t));
-    ledger_episode_put(out, &base, e);
+    ledger_episode_put(out, &base, &debt);
 }
 
 void dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out)
@@ -144,7 +146,7 @@ static void merge_debt(struct dispatcher *d, const struct alert *a, uint64_t cre
     }
 }
 
-bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts)
+bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts, time_ns epoch)
 {
     time_ns now = env_now(d->opt.env);
     bool is_too_old = alert_is_resolved(a, now) && sub_saturated(now, alert_changed_at(a, now)) >
@@ -158,7 +160,7 @@ bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts)
         if (!ledger_episode_read(&c, &debt) || !episode_is_debt(&debt) ||
             debt.hash != labels_xxh64(a->labels))
             return false;
-        debt.at = MIN(debt.at, now);
+        debt.at = MIN(add_saturated(debt.at, epoch), now);
         debt.seen_s = ledger_seconds(now);
         merge_debt(d, a, creditor, &debt);
     }

@@ -129,10 +129,10 @@ static void put_debts(void *owner, const struct alert *a, struct buf *out)
         dispatcher_put_debts(am->runtime->dispatcher, a, out);
 }
 
-static bool merge_debts(void *owner, struct alert *a, str debts)
+static bool merge_debts(void *owner, struct alert *a, str debts, time_ns epoch)
 {
     struct am *am = owner;
-    return !am->runtime || dispatcher_merge_debts(am->runtime->dispatcher, a, debts);
+    return !am->runtime || dispatcher_merge_debts(am->runtime->dispatcher, a, debts, epoch);
 }
 
 static void join_replication(struct am *am)

@@ -171,8 +171,9 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
     plan->acknowledged_count += a->is_acknowledged;
     if (is_repeated(a)) {
         found->may_repeat = true;
+        bool has_returned = e->was_held && !a->is_held;
         plan->remind_at =
-            MAX(plan->remind_at, e->was_held ? in->record->last.sent_at + 1 : a->due_at);
+            MAX(plan->remind_at, has_returned ? in->record->last.sent_at + 1 : a->due_at);
     } else if (a->role == ROLE_RESOLVED) {
         found->mentioned_at = MAX(found->mentioned_at, a->changed_at);
     } else if (a->role == ROLE_NEW_RESOLVED) {
