@@ -157,6 +157,17 @@ static bool is_left_out(const struct plan_input *in, enum notify_role role)
                                  : in->omits_backlog && role == ROLE_LATE_FIRING;
 }
 
+// Some receivers close an incident if no firing alert is listed. With room for one alert, upstream
+// lists the first, so a resolution waits while an earlier alert fires.
+static bool waits_for_room(const struct plan_input *in, const struct plan *so_far,
+                           const struct notify_alert *a)
+{
+    if (a->role != ROLE_NEW_RESOLVED || a->is_unlisted || plan_firing_count(so_far) == 0)
+        return false;
+    const struct integration_shape shape = integration_shape(in->integration);
+    return shape.takes_parts && shape.alerts_max == 1;
+}
+
 static bool is_repeated(const struct notify_alert *a)
 {
     return a->role == ROLE_FIRING && !a->is_resolved && a->evidence != EVIDENCE_UNCONFIRMED &&
@@ -225,7 +236,7 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
         e->seen_s = ledger_seconds(plan.made_at);
         a->role = episode_role(e, seen, &policy);
         a->is_unlisted = e->is_unlisted;
-        if (is_left_out(in, a->role))
+        if (is_left_out(in, a->role) || waits_for_room(in, &plan, a))
             a->role = ROLE_OMITTED;
         count_alert(in, a, e, &plan, &found);
         if (e->state != before.state || episode_awaits_flush(&before)) {

@@ -51,11 +51,22 @@ class Delivery(unittest.TestCase):
 
     def test_max_alerts_keeps_news_and_status(self):
         self.start(max_alerts=1)
-        for count, posted in enumerate([alert("A"), alert("B"), alert("B", ends_in=-0.1)], 1):
+        for count, posted in enumerate([alert("A"), alert("B"), alert("A", ends_in=-0.1)], 1):
             self.am.post_alerts([posted])
             self.sink.wait(count, alive=[self.am])
-        self.assertEqual([(m.names, m.status, m.body["truncatedAlerts"]) for m in self.sink.find()],
-                         [(["A"], "firing", 0), (["B"], "firing", 1), (["B"], "firing", 1)])
+        self.assertEqual([(m.names, m.status, m.body["truncatedAlerts"]) for m in self.sink.find()[:3]],
+                         [(["A"], "firing", 0), (["B"], "firing", 1), (["A"], "firing", 1)])
+        self.am.stop()
+
+    def test_max_alerts_of_one_lists_no_resolution_after_a_firing_alert(self):
+        self.start(max_alerts=1)
+        for count, posted in enumerate([alert("A"), alert("B")], 1):
+            self.am.post_alerts([posted])
+            self.sink.wait(count, alive=[self.am])
+        self.am.post_alerts([alert("B", ends_in=-0.1)])
+        holds("no list without a firing alert", lambda: len(self.sink.find()) == 2, 2)
+        self.am.post_alerts([alert("A", ends_in=-0.1)])
+        self.assertEqual([m.names for m in self.sink.wait(2, status="resolved")], [["A"], ["B"]])
         self.am.stop()
 
     def test_413_halves_the_notification(self):

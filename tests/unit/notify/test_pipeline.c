@@ -2185,7 +2185,7 @@ static void a_firing_alert_follows_a_resolution_that_left_no_room(UNUSED void **
     struct rig *r = rig_with_flush_of(2);
     accept_next(r, 2, false);
     r->shape.alerts_max = 1;
-    set_alert(r, 2, true);
+    set_alert(r, 1, true);
     for (size_t firing = 0; firing <= 1; firing++) {
         next_flush(r);
         assert_int_equal(accept_next(r, 1, false)->firing_count, firing);
