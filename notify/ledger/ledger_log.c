@@ -142,7 +142,12 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
     // "resolved", so that later entries that repeat the "resolved" do not close it either.
     if (have_crossed(m, e, &logged))
         logged.at = MAX(logged.at, e->at + 1);
-    if (have_crossed(m, &logged, e))
+    struct ledger_episode shown = *e;
+    if (e->state == EPISODE_RESOLVING) { // the last notification may have listed it as firing
+        shown.state = EPISODE_SENT;
+        shown.at = r->last.sent_at;
+    }
+    if (have_crossed(m, &logged, &shown))
         e->at = MAX(e->at, logged.at + 1);
     else if (episode_logged_state(&logged) == logged.state && !is_closed_too_early(m, &logged, e))
         episode_merge(e, logged);
