@@ -39,18 +39,19 @@ static void put_debt(const struct group *g, size_t i, const struct ledger_episod
     ledger_episode_put(out, &base, &debt);
 }
 
+// A new peer finds the debt of a firing alert by its own flush, unless the log shows the alert.
 void dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out)
 {
-    if (!alert_is_resolved(a, env_now(d->opt.env))) // the new peer flushes it at once
-        return;
+    bool is_resolved = alert_is_resolved(a, env_now(d->opt.env));
     uint64_t hash = labels_xxh64(a->labels);
     for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
         if (!m->alert || m->group->route->primary)
             continue;
         for (size_t i = 0; i < m->group->notify.integration_count; i++) {
             const struct ledger_record *r = group_record(m->group, i);
-            if (r && is_shareable(m->group, r, ledger_episode(r, hash)))
-                put_debt(m->group, i, ledger_episode(r, hash), out);
+            const struct ledger_episode *e = r ? ledger_episode(r, hash) : NULL;
+            if (e && is_shareable(m->group, r, e) && (is_resolved || e->may_be_open))
+                put_debt(m->group, i, e, out);
         }
     }
 }
