@@ -16,7 +16,7 @@ static bool has_inbox(const struct checker *c, const struct notification *n)
 
 void checker_run(struct checker *c, const struct plan *plan, const struct history *history)
 {
-    truth_init(&c->truth, plan, history, &c->mem);
+    truth_init(&c->truth, plan, history, &c->allowances, &c->mem);
     c->inboxes = inboxes_build(&c->truth, &c->mem);
     waits_build(c->inboxes, &c->mem);
     for (const struct notification *n = history->first; n; n = n->next) {
@@ -28,7 +28,8 @@ void checker_run(struct checker *c, const struct plan *plan, const struct histor
         checker_check_content(c, in);
         checker_check_arrival(c, in);
         checker_check_incidents(c, in);
-        if (in->is_truncated) // the other rules need to know which alerts a notification settles
+        // The other rules need to know which alerts a notification settles.
+        if (in->is_truncated && allows(&c->truth, ALLOW_TRUNCATED_INBOX))
             continue;
         checker_check_reasons(c, in);
         if (in->route->is_escalation && !in->is_fallback)
@@ -65,7 +66,8 @@ void checker_report(struct checker *c, const struct inbox *in, mono_ns at, const
 
 void checker_expect(struct checker *c, const struct inbox *in, struct expectation e)
 {
-    if (e.arrived <= e.due || e.due >= in->truth->history->end)
+    if (e.arrived <= e.due || e.due >= FOREVER ||
+        (e.due >= in->truth->history->end && allows(in->truth, ALLOW_DUE_AFTER_END)))
         return;
     if (e.arrived == FOREVER)
         checker_report(c, in, e.due, arena_printf(&c->mem, "lost-%s", e.what).p,

@@ -16,6 +16,7 @@ struct violation {
 
 struct checker {
     struct arena mem;
+    struct allowances allowances; // the caller may switch some off before checker_run
     struct truth truth;
     struct inbox *inboxes;
     struct violation *violations; // the earliest first

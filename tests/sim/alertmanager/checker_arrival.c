@@ -18,7 +18,9 @@ static mono_ns firing_flush(const struct inbox *in, size_t alert, struct period 
                             mono_ns unmuted)
 {
     struct periods waiting = periods_within(&in->alerts[alert]->routed.surely, firing);
-    periods_remove_all(&waiting, &in->truth->alerts[alert].inhibited.possibly);
+    const struct periods *inhibited = &in->truth->alerts[alert].inhibited.possibly;
+    if (periods_overlap(inhibited, firing) && allows(in->truth, ALLOW_NO_FLUSH_AFTER_INHIBITION))
+        periods_remove_all(&waiting, inhibited);
     mono_ns since = periods_find(&waiting, unmuted)->from, regular = due_regular_flush(in, since);
     return since == unmuted
                ? regular
@@ -35,7 +37,8 @@ static void check_firing(struct checker *c, const struct inbox *in, size_t alert
     for (size_t i = 0; i < states.count; i++) {
         struct period state = states.items[i];
         mono_ns due = due_first(in, UINT32_MAX, state, firing_flush(in, alert, firing, state.from));
-        if (due < FOREVER && periods_cover(&notifiable, (struct period){state.from, due})) {
+        if (due < FOREVER && (periods_cover(&notifiable, (struct period){state.from, due}) ||
+                              !allows(in->truth, ALLOW_CANCELLED_FIRING))) {
             checker_expect(c, in,
                            (struct expectation){"firing", alert, episode, due,
                                                 inbox_firing_arrived(in, alert, episode)});
@@ -53,8 +56,10 @@ static mono_ns flush_after_wait(const struct inbox *in, size_t alert, const stru
 {
     const struct plan *p = in->truth->plan;
     const struct period *earliest = periods_find(&waited->possibly, over);
-    if (earliest && periods_overlap(&in->truth->alerts[alert].inhibited.possibly,
-                                    (struct period){earliest->from, over}))
+    if (earliest &&
+        periods_overlap(&in->truth->alerts[alert].inhibited.possibly,
+                        (struct period){earliest->from, over}) &&
+        allows(in->truth, ALLOW_NO_FLUSH_AFTER_INHIBITION))
         return due_regular_flush(in, over);
     struct period recently = {(earliest ? earliest->from : over) - in->route->group_interval, over};
     recently = period_widen(recently, 2 * p->clock_error + TRANSIT_TIME);
@@ -77,7 +82,8 @@ static mono_ns peer_due_after_wait(const struct inbox *in, size_t alert, size_t 
         mono_ns flush = state.from == whole.from
                             ? flush_after_wait(in, alert, waited, state.from)
                             : firing_flush(in, alert, *periods_find(&over, state.from), state.from);
-        if (in->is_fallback) // the peers before this one may have no failed attempt
+        // The peers before this one may have no failed attempt.
+        if (in->is_fallback && allows(in->truth, ALLOW_SECOND_POSITION_WAIT))
             flush += plan_peer_wait(in->truth->plan);
         mono_ns due = due_first(in, 1U << peer, state, flush);
         if (due < FOREVER && periods_cover(&notifiable, (struct period){state.from, due}))
@@ -164,7 +170,8 @@ static mono_ns resolution_due(const struct inbox *in, const struct notification 
     for (size_t i = 0;; i++) {
         mono_ns due = due_first(in, excuse_peers_that_know(in, n), gap,
                                 due_resolution_flush(in, n, resolved));
-        if (i == waits.count || waits.items[i].from >= due)
+        if (i == waits.count || waits.items[i].from >= due ||
+            !allows(in->truth, ALLOW_RESOLVED_WAITS_FOR_OTHERS))
             return due;
         resolved.until = MAX(resolved.until, waits.items[i].until);
     }
@@ -183,9 +190,11 @@ static void check_resolved(struct checker *c, const struct inbox *in, size_t ind
             return;
         struct period pending = {earliest_end(a, e), MIN(due, gap.until)};
         if (!in->webhook->send_resolved_when_muted &&
-            periods_overlap(&in->alerts[alert]->muted.possibly, pending))
+            periods_overlap(&in->alerts[alert]->muted.possibly, pending) &&
+            allows(in->truth, ALLOW_MUTED_RESOLUTION))
             return;
-        if (due < gap.until && periods_cover(&in->configured.surely, pending)) {
+        if (due < gap.until && (periods_cover(&in->configured.surely, pending) ||
+                                !allows(in->truth, ALLOW_REMOVED_DESTINATION))) {
             checker_expect(c, in,
                            (struct expectation){"resolved", alert, e, due,
                                                 resolved_arrived(in, index, alert)});

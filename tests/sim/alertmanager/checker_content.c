@@ -82,10 +82,12 @@ static bool completes_rejected_flush(const struct request *r)
 static bool is_surely_muted(const struct request *r, size_t alert)
 {
     const struct inbox_alert *a = r->inbox->alerts[alert];
-    if (!r->is_informed || !periods_cover(&a->routed.surely, r->composed))
+    if (!r->is_informed || (!periods_cover(&a->routed.surely, r->composed) &&
+                            allows(r->inbox->truth, ALLOW_FORMER_ROUTE_UNMUTED)))
         return is_surely_silenced(r, alert);
     if (r->inbox->route->schedule != ALWAYS_ACTIVE &&
-        (completes_flush(r) || completes_rejected_flush(r)))
+        (completes_flush(r) || completes_rejected_flush(r)) &&
+        allows(r->inbox->truth, ALLOW_RETRY_IN_TIME_INTERVAL))
         return is_surely_silenced(r, alert) ||
                periods_cover(&r->inbox->truth->alerts[alert].inhibited.surely, r->composed);
     return periods_cover(&a->muted.surely, r->composed);
@@ -106,7 +108,8 @@ static bool was_attempted(const struct request *r, size_t alert)
 static bool may_hold_resolution(const struct request *r, size_t alert)
 {
     const struct notification *late = inbox_last_late_firing(r->inbox, r->n->at, alert);
-    return late && r->composed.from < due_resolution_flush(r->inbox, late, (struct period){0});
+    return late && r->composed.from < due_resolution_flush(r->inbox, late, (struct period){0}) &&
+           allows(r->inbox->truth, ALLOW_RESOLVED_AFTER_LATE_PAGE);
 }
 
 // An episode that has resolved is listed as firing only while the destination is owed it.
@@ -115,15 +118,19 @@ static void check_backlog(const struct request *r, size_t alert, size_t episode)
     const struct inbox *in = r->inbox;
     struct period fired = in->truth->alerts[alert].episodes[episode].possibly;
     if (inbox_got_firing(in, r->n, alert, episode) && !may_hold_resolution(r, alert) &&
-        !excuse_find(in, r->n) && !(in->is_fallback && excuse_is_log_misdated(in, r->n)))
+        !excuse_find(in, r->n) &&
+        !(in->is_fallback && excuse_is_log_misdated(in, r->n) &&
+          allows(in->truth, ALLOW_WRONG_CLOCK_FALLBACK)))
         report(r, "false-firing", alert, "has resolved, and was notified as firing before");
     else if (is_surely_silenced(r, alert))
         report(r, "muted", alert, "is in a backlog despite a silence");
     else if (!periods_overlap(&in->alerts[alert]->notifiable.possibly,
                               (struct period){in->truth->alerts[alert].episodes[0].possibly.from,
                                               fired.until}) &&
-             !periods_overlap(&in->truth->uninformed[r->n->peer], fired) &&
-             !(in->route->schedule != ALWAYS_ACTIVE && was_attempted(r, alert)))
+             !(periods_overlap(&in->truth->uninformed[r->n->peer], fired) &&
+               allows(in->truth, ALLOW_UNINFORMED_PEER)) &&
+             !(in->route->schedule != ALWAYS_ACTIVE && was_attempted(r, alert) &&
+               allows(in->truth, ALLOW_RETRY_LISTS_NEWER)))
         report(r, "muted", alert, "is in a backlog, but never fired unmuted");
 }
 
@@ -158,7 +165,8 @@ static bool may_misread_start(const struct request *r, const struct truth_episod
     history_each_fault (f, r->inbox->truth->history) {
         if (f->kind == FAULT_CLOCK_AHEAD && mask_has(f->peers, r->n->peer) &&
             f->period.from < r->n->at)
-            return r->composed.from < e->surely.from;
+            return r->composed.from < e->surely.from &&
+                   allows(r->inbox->truth, ALLOW_START_READ_AS_RESOLVED);
     }
     return false;
 }
@@ -209,7 +217,8 @@ static bool is_part_of_incident(const struct request *r, size_t alert)
     const struct notification *last = inbox_last_listing(r->inbox, r->n, alert);
     return !inbox_is_former_incident(r->inbox, r->n) ||
            (last && last->alerts[alert].status == AS_FIRING &&
-            str_eq(last->group_key, r->n->group_key) && !is_open_under_other_key(r, alert));
+            str_eq(last->group_key, r->n->group_key) && !is_open_under_other_key(r, alert)) ||
+           !allows(r->inbox->truth, ALLOW_FORMER_KEY_OMITS);
 }
 
 // G5: an alert may be in its group_wait while an edit's rerouted alerts are being resolved.
@@ -223,7 +232,7 @@ static bool may_await_first_flush(const struct request *r, size_t alert)
     }
     struct request earlier = *r;
     earlier.composed.from -= in->route->group_wait;
-    return !surely_fires(&earlier, alert);
+    return !surely_fires(&earlier, alert) && allows(in->truth, ALLOW_OMITTED_IN_GROUP_WAIT);
 }
 
 static bool has_surely_waited(const struct request *r, size_t alert)
@@ -273,7 +282,7 @@ static bool may_await_last_batch(const struct request *r, size_t alert)
             periods_add(&exchanges,
                         (struct period){t->rollouts[v].from, t->rollouts[v].until + EXCHANGE_WAIT});
     }
-    return periods_overlap(&exchanges, r->composed);
+    return periods_overlap(&exchanges, r->composed) && allows(t, ALLOW_OMITTED_IN_EXCHANGE);
 }
 
 static bool is_missing(const struct request *r, size_t alert)
@@ -372,8 +381,9 @@ void checker_check_content(struct checker *c, const struct inbox *in)
     for (size_t i = 0; i < in->request_count; i++) {
         const struct notification *n = in->requests[i];
         struct period composed = inbox_composed_within(in, n);
-        const struct request r = {c, in, n, composed,
-                                  !periods_overlap(&in->truth->uninformed[n->peer], composed)};
+        bool is_uninformed = periods_overlap(&in->truth->uninformed[n->peer], composed) &&
+                             allows(in->truth, ALLOW_UNINFORMED_PEER);
+        const struct request r = {c, in, n, composed, !is_uninformed};
         if (!periods_overlap(&in->configured.possibly, composed))
             checker_report(c, in, n->at, "misrouted", "the destination is not configured");
         check_status(&r);

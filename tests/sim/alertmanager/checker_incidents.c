@@ -112,9 +112,12 @@ static void check_outage(struct checker *c, const struct inbox *in, size_t alert
     mono_ns due =
         due_first(in, peers_informed(in->truth, fired), gap, due_regular_flush(in, gap.from));
     struct period pending = {fired.from, due};
-    if (due < gap.until && !may_flush_fail(in, pending) &&
-        periods_cover(&in->alerts[alert]->notifiable.surely, pending) &&
-        fires_throughout(in, pending))
+    if (due >= gap.until || !periods_cover(&in->alerts[alert]->notifiable.surely, pending) ||
+        !fires_throughout(in, pending))
+        return;
+    bool may_be_missed =
+        may_flush_fail(in, pending) || has_former_start(in->truth->plan, alert, episode);
+    if (!(may_be_missed && allows(in->truth, ALLOW_UNREPORTED_OUTAGE)))
         checker_expect(c, in,
                        (struct expectation){"outage", alert, episode, due,
                                             mention_arrived(in, alert, episode)});
@@ -169,13 +172,16 @@ static void check_hold(struct checker *c, const struct inbox *in, const struct n
 {
     const struct notification *page =
         n->alerts[alert].status == AS_RESOLVED ? opened_by(in, n, alert) : NULL;
-    if (!page || excuse_is_log_in_doubt(in, page) || in->is_truncated ||
-        periods_overlap(&in->alerts[alert]->muted.possibly, inbox_composed_within(in, n)))
+    if (!page || (in->is_truncated && allows(in->truth, ALLOW_TRUNCATED_INBOX)))
         return;
+    bool may_skip_hold =
+        excuse_is_log_in_doubt(in, page) ||
+        periods_overlap(&in->alerts[alert]->muted.possibly, inbox_composed_within(in, n));
     struct period gap = truth_gap_after(&in->truth->alerts[alert], page->alerts[alert].episode);
     dur_ns held = n->at - inbox_composed_within(in, page).from + 2 * in->truth->plan->clock_error;
     if (gap.from < inbox_composed_within(in, page).from && page->at < gap.until &&
-        held < due_resolution_hold(in))
+        held < due_resolution_hold(in) &&
+        !(may_skip_hold && allows(in->truth, ALLOW_RESOLVED_SOON_AFTER_PAGE)))
         checker_report(c, in, n->at, "early-resolved", "a%zu was first notified %.1f s ago", alert,
                        dur_to_seconds(n->at - page->at));
 }
@@ -201,7 +207,8 @@ static bool may_end_muted(const struct inbox *in, const struct notification *las
         else if (last->alerts[alert].status == AS_FIRING)
             return false;
     }
-    return may && !in->webhook->send_resolved_when_muted;
+    return may && !in->webhook->send_resolved_when_muted &&
+           allows(in->truth, ALLOW_MUTED_RESOLUTION);
 }
 
 // `last` has the status "firing", and nothing follows it under its group key.
@@ -220,9 +227,10 @@ static void check_left_open(struct checker *c, const struct inbox *in,
     }
     mono_ns flush = due_resolution_flush(in, last, (struct period){0, over.from});
     mono_ns due = due_first(in, excuse_peers_that_know(in, last), over, flush);
-    if (due < t->history->end &&
-        periods_cover(&in->configured.surely, (struct period){last->at, due}) &&
-        !may_end_muted(in, last, due))
+    if (due >= FOREVER || (due >= t->history->end && allows(t, ALLOW_DUE_AFTER_END)))
+        return;
+    bool is_removed = !periods_cover(&in->configured.surely, (struct period){last->at, due});
+    if (!(is_removed && allows(t, ALLOW_REMOVED_DESTINATION)) && !may_end_muted(in, last, due))
         checker_report(c, in, due, "left-open",
                        "all alerts are over, and the status is firing since %.1f s",
                        dur_to_seconds(last->at));
@@ -236,7 +244,7 @@ void checker_check_incidents(struct checker *c, const struct inbox *in)
         for (size_t e = 0; e < in->truth->alerts[alert].episode_count && !inbox_has_wait(in); e++) {
             check_opening(c, in, alert, e);
             check_renames(c, in, alert, e);
-            if (in->webhook->send_resolved && !has_former_start(in->truth->plan, alert, e))
+            if (in->webhook->send_resolved)
                 check_outage(c, in, alert, e);
         }
         for (size_t i = 0; i < in->accepted_count; i++)

@@ -28,10 +28,25 @@ static size_t episode_meant(const struct inbox *in, const struct notification *n
                                (struct period){n->at, n->at});
 }
 
+// The allowance under which an alert that n has left out is notified again.
+static enum allowance omission_of(const struct inbox *in, const struct notification *n,
+                                  size_t alert)
+{
+    if (periods_overlap(&in->alerts[alert]->muted.possibly, inbox_composed_within(in, n)))
+        return ALLOW_UNMUTED_AGAIN;
+    return n->truncated_count > 0 ? ALLOW_MINIMAL_MESSAGE : ALLOW_OMITTED_THEN_NEW;
+}
+
 // An alert is news again after a notification without it, and to a receiver with another name.
 static bool is_firing_news(const struct inbox *in, const struct notification *previous,
                            const struct notification *n, size_t alert)
 {
+    if (previous && previous->alerts[alert].status == NOT_LISTED) {
+        const struct notification *omitting = previous;
+        previous = inbox_last_listing(in, omitting, alert);
+        return is_firing_news(in, previous, n, alert) || omitting->receiver != n->receiver ||
+               allows(in->truth, omission_of(in, omitting, alert));
+    }
     if (!previous || previous->receiver != n->receiver ||
         previous->alerts[alert].status != AS_FIRING ||
         previous->alerts[alert].episode != n->alerts[alert].episode ||
@@ -39,7 +54,8 @@ static bool is_firing_news(const struct inbox *in, const struct notification *pr
         return true;
     const struct inbox_alert *a = in->alerts[alert];
     struct period between = {previous->at, n->at};
-    return !periods_cover(&a->routed.surely, between) ||
+    return (!periods_cover(&a->routed.surely, between) &&
+            allows(in->truth, ALLOW_REROUTED_AGAIN)) ||
            truth_may_fire_again(in->truth, alert, n->alerts[alert].episode, between);
 }
 
@@ -49,7 +65,8 @@ static bool may_have_got_firing(const struct inbox *in, size_t alert, struct per
 {
     for (size_t i = 0; i < in->request_count; i++) {
         if (period_has(within, in->requests[i]->at) &&
-            in->requests[i]->alerts[alert].status == AS_FIRING)
+            in->requests[i]->alerts[alert].status == AS_FIRING &&
+            (in->requests[i]->response == GOT_200 || allows(in->truth, ALLOW_RESOLVED_IN_DOUBT)))
             return true;
     }
     within.from = MAX(within.from, in->first_alert_at + in->route->group_wait);
@@ -63,7 +80,7 @@ static bool may_have_got_firing(const struct inbox *in, size_t alert, struct per
         struct periods sending = periods_within(&in->alerts[alert]->notifiable.possibly, unsure);
         for (size_t e = 0; e < a->episode_count; e++) {
             if (periods_overlap(&sending, a->episodes[e].possibly))
-                return true;
+                return allows(in->truth, ALLOW_RESOLVED_IN_DOUBT);
         }
     }
     return false;
@@ -91,7 +108,7 @@ static bool may_take_removed_entry(const struct inbox *in, const struct notifica
         history_each_fault (f, in->truth->history) {
             if (fault_is_restart(f) && mask_has(f->peers, n->peer) &&
                 period_overlaps(f->period, (struct period){sent->at, n->at}))
-                return true;
+                return allows(in->truth, ALLOW_REMOVED_ENTRY_TAKEN);
         }
     }
     return false;
@@ -105,7 +122,8 @@ static bool has_returned_during(const struct inbox *in, const struct notificatio
     const struct truth_alert *a = &in->truth->alerts[alert];
     size_t next = last->alerts[alert].episode + 1;
     return last->peer != n->peer && next <= n->alerts[alert].episode &&
-           a->episodes[next].possibly.from < last->answered_at + in->truth->spread.delay;
+           a->episodes[next].possibly.from < last->answered_at + in->truth->spread.delay &&
+           allows(in->truth, ALLOW_SECOND_RESOLVED);
 }
 
 // G3: once for each key under which the destination may have the alert as firing.
@@ -121,7 +139,7 @@ static bool reports_outage(const struct inbox *in, const struct notification *n)
 {
     for (size_t a = 0; a < in->truth->plan->alert_count && n->firing_count > 0; a++) {
         if (n->alerts[a].status == AS_RESOLVED && is_first_listing(in, n, a))
-            return true;
+            return allows(in->truth, ALLOW_REPORTED_OUTAGE);
     }
     return false;
 }
@@ -139,7 +157,7 @@ static bool closes_minimal(const struct inbox *in, const struct notification *n)
                 (other->alerts[a].status == NOT_LISTED) == (n->alerts[a].status == NOT_LISTED);
         is_open = is_same ? other->is_firing : is_open;
     }
-    return is_open;
+    return is_open && allows(in->truth, ALLOW_MINIMAL_CLOSED);
 }
 
 static bool has_news(const struct inbox *in, const struct notification *previous,
@@ -217,7 +235,9 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
     bool is_repeat = previous && n->firing_count > 0 && n->at - previous->at >= repeat_min;
     is_repeat = is_repeat || is_reminder(in, previous, n);
     bool has_same_key = previous && str_eq(n->idempotency_key, previous->idempotency_key);
-    const char *excuse = excuse_is_log_misdated(in, n) ? "a wrong clock" : excuse_find(in, n);
+    bool is_misdated =
+        excuse_is_log_misdated(in, n) && allows(in->truth, ALLOW_WRONG_CLOCK_DUPLICATE);
+    const char *excuse = is_misdated ? "a wrong clock" : excuse_find(in, n);
     bool is_news = has_news(in, previous, n) || reports_outage(in, n) || closes_minimal(in, n) ||
                    (n->truncated_count == 0 && closes_minimal(in, previous));
     if (is_repeat && !is_news && !excuse && checker_is_all_acknowledged(in, n))
@@ -234,7 +254,7 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
     } else {
         c->excused_count++;
         if (!has_same_key && contains(in, previous, n) && contains(in, n, previous) &&
-            have_same_history(in, i))
+            (have_same_history(in, i) || !allows(in->truth, ALLOW_KEY_OF_OTHER_HISTORY)))
             checker_report(c, in, n->at, "key-changed", "a duplicate has a new key (%s)", excuse);
     }
 }
@@ -255,8 +275,10 @@ static void check_group_key(struct checker *c, const struct inbox *in, const str
             is_open =
                 periods_cover(&in->alerts[a]->routed.possibly, (struct period){last->at, n->at});
         const struct notification *here = inbox_last_listing_under_key(in, n, a);
-        if (is_open && !(here && here->alerts[a].status == AS_FIRING) && !excuse_find(in, n) &&
-            !excuse_is_log_in_doubt(in, last))
+        if (!is_open || (here && here->alerts[a].status == AS_FIRING))
+            continue;
+        bool is_in_doubt = excuse_find(in, n) || excuse_is_log_in_doubt(in, last);
+        if (!(is_in_doubt && allows(in->truth, ALLOW_KEY_CHANGES_IN_DOUBT)))
             checker_report(c, in, n->at, "group-key-changed", "a%zu is open under another groupKey",
                            a);
     }
@@ -287,21 +309,25 @@ static void check_group_wait(struct checker *c, const struct inbox *in,
                              const struct notification *first)
 {
     struct period waited = {in->first_alert_at, first->at};
+    if (waited.until - waited.from >=
+        in->route->group_wait - 2 * in->truth->plan->kind->clock_error_max)
+        return;
     history_each_fault (f, in->truth->history) {
         if ((fault_is_restart(f) || f->kind == FAULT_CLOCK_AHEAD) &&
-            mask_has(f->peers, first->peer) && period_has(waited, f->period.from))
+            mask_has(f->peers, first->peer) && period_has(waited, f->period.from) &&
+            allows(in->truth, fault_is_restart(f) ? ALLOW_RESTART_ENDS_GROUP_WAIT
+                                                  : ALLOW_GROUP_WAIT_CUT_BY_CLOCK))
             return;
     }
     for (size_t v = 1; v < in->truth->plan->version_count; v++) {
         struct period rollout = in->truth->rollouts[v];
         if (in->truth->plan->versions[v].edit && rollout.from < first->at && !inbox_has_wait(in) &&
-            may_get_old_alert(in, (struct period){waited.from, rollout.until}))
+            may_get_old_alert(in, (struct period){waited.from, rollout.until}) &&
+            allows(in->truth, ALLOW_EDIT_ENDS_GROUP_WAIT))
             return;
     }
-    if (waited.until - waited.from <
-        in->route->group_wait - 2 * in->truth->plan->kind->clock_error_max)
-        checker_report(c, in, first->at, "early", "group_wait ends after %.1f s",
-                       dur_to_seconds(waited.until - waited.from));
+    checker_report(c, in, first->at, "early", "group_wait ends after %.1f s",
+                   dur_to_seconds(waited.until - waited.from));
 }
 
 // Whether nothing but the timer of one peer can cause a flush or move a request.
@@ -345,8 +371,9 @@ static void check_retry_after(struct checker *c, const struct inbox *in, size_t 
     const struct notification *n = in->requests[index];
     struct period wait = {n->answered_at, n->answered_at + MIN(n->retry_after, RETRY_AFTER_LIMIT)};
     history_each_fault (f, in->truth->history) {
-        if (fault_is_restart(f) && mask_has(f->peers, n->peer) && f->period.until > n->at)
-            wait.until = MIN(wait.until, f->period.until);
+        if (fault_is_restart(f) && mask_has(f->peers, n->peer) && f->period.until > n->at &&
+            f->period.until < wait.until && allows(in->truth, ALLOW_RESTART_ENDS_RETRY_AFTER))
+            wait.until = f->period.until;
     }
     for (size_t i = index + 1; i < in->request_count && in->requests[i]->at < wait.until; i++) {
         const struct notification *next = in->requests[i];

@@ -47,7 +47,7 @@ static void read_notification(struct storm_inbox *in, const struct notification 
         if (m->status == NOT_LISTED)
             continue;
         if (m->status == AS_RESOLVED && n->at < t->plan->storm.firing.until &&
-            !may_expire(t->history, n->at))
+            !(may_expire(t->history, n->at) && allows(t, ALLOW_STORM_EXPIRY)))
             report(in, n->at, "false-resolved", "listed as resolved is alert", a);
         has_change |= !in->last[a] || m->status != in->last[a]->alerts[a].status;
         in->is_notified[a] |= m->status == AS_FIRING;
@@ -56,7 +56,7 @@ static void read_notification(struct storm_inbox *in, const struct notification 
     if (n->firing_count > 0 && !n->is_firing)
         report(in, n->at, "wrong-status", "resolved, with firing alerts:", n->firing_count);
     in->latest = n;
-    if (!has_change && !may_send_twice(t))
+    if (!has_change && !(may_send_twice(t) && allows(t, ALLOW_STORM_DUPLICATE)))
         report(in, n->at, "duplicate", "nothing new comes from peer", n->peer);
 }
 
@@ -66,7 +66,8 @@ static bool is_flushed(const struct truth *t, const struct storm_post *post)
     const struct plan *p = t->plan;
     struct period pending = {post->at, post->at + p->pace + p->response_time_max + SETTLE_TIME};
     history_each_fault (f, t->history) {
-        if (fault_is_interruption(f) && period_overlaps(f->period, pending))
+        if (fault_is_interruption(f) && period_overlaps(f->period, pending) &&
+            allows(t, ALLOW_STORM_POST_NEAR_FAULT))
             return false;
     }
     return pending.until < p->storm.firing.until;
@@ -83,12 +84,12 @@ static void check_firing(const struct storm_inbox *in, const struct storm_post *
 }
 
 // The guarantees need a peer that knows the alert, and the others may have rejected it.
-static bool is_sender_lost(const struct history *h, const struct notification *n)
+static bool is_sender_lost(const struct truth *t, const struct notification *n)
 {
-    history_each_fault (f, h) {
+    history_each_fault (f, t->history) {
         if (fault_is_restart(f) && mask_has(f->peers, n->peer) && f->period.until > n->at &&
             (f->period.until == FOREVER || f->disk != SAME_DISK))
-            return true;
+            return allows(t, ALLOW_STORM_SENDER_LOST);
     }
     return false;
 }
@@ -108,10 +109,10 @@ static void check_destination(struct checker *c, size_t destination)
     size_t open_count = 0;
     for (size_t a = 0; a < c->truth.plan->storm.alert_count; a++)
         open_count += in.last[a] && in.last[a]->alerts[a].status == AS_FIRING &&
-                      !is_sender_lost(h, in.last[a]);
+                      !is_sender_lost(&c->truth, in.last[a]);
     if (open_count > 0)
         report(&in, h->end, "lost-resolved", "still firing:", open_count);
-    else if (in.latest && in.latest->is_firing && !is_sender_lost(h, in.latest))
+    else if (in.latest && in.latest->is_firing && !is_sender_lost(&c->truth, in.latest))
         report(&in, h->end, "left-open", "the last status is firing, from peer", in.latest->peer);
 }
 

@@ -45,14 +45,15 @@ static bool may_have_waited(const struct inbox *in, const struct notification *n
         truth_episode_meant(&in->truth->alerts[alert], n->alerts[alert].episode, flush);
     flush.from -= plan_peer_wait(p) + 2 * p->response_time_max;
     flush.until++;
-    if (may_have_backlog(in)) {
+    if (may_have_backlog(in) && allows(in->truth, ALLOW_BACKLOG_DOES_NOT_WAIT)) {
         const struct notification *last = inbox_last_listing(in, n, alert);
         flush.from = last ? MIN(flush.from, inbox_composed_within(in, last).from) : 0;
     }
     for (size_t e = 0; e <= episode; e++) {
         for (size_t peer = 0; peer < p->peer_count; peer++) {
             bool may_owe = peer == n->peer || (may_have_backlog(in) && !in->is_fallback);
-            if (may_owe && periods_overlap(&in->alerts[alert]->waited[e][peer].possibly, flush))
+            if (may_owe && periods_overlap(&in->alerts[alert]->waited[e][peer].possibly, flush) &&
+                (peer == n->peer || allows(in->truth, ALLOW_ANY_PEER_ESCALATES)))
                 return true;
         }
     }

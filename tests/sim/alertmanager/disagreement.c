@@ -31,9 +31,10 @@ static mono_ns new_resolution_known_at(const struct spread *s, size_t alert, siz
 
 // An observed "firing" that a peer may get after a resolution that it contradicts makes the episode
 // fire again, until a new resolution or its endsAt.
-static void find_contest(const struct spread *s, size_t alert, size_t episode,
+static void find_contest(const struct truth *t, size_t alert, size_t episode,
                          struct disagreement *d)
 {
+    const struct spread *s = &t->spread;
     const struct plan_episode *e = &s->plan->alerts[alert].episodes[episode];
     mono_ns begun_by = 0, last_read_at = 0, ends_at = 0;
     history_each_post (post, s->history) {
@@ -49,7 +50,7 @@ static void find_contest(const struct spread *s, size_t alert, size_t episode,
             begun_by < e->firing.until + s->delay + TRANSIT_TIME)
             begun_by = read_at + s->delay;
     }
-    if (begun_by > 0 && !e->expires) {
+    if (begun_by > 0 && !e->expires && allows(t, ALLOW_CONTESTED_RESOLUTION)) {
         d->contested_by = begun_by;
         mono_ns since = last_read_at + TRANSIT_TIME; // a resolution may overtake the report
         d->held_until = MIN(ends_at, new_resolution_known_at(s, alert, episode, since)) + s->delay;
@@ -58,16 +59,16 @@ static void find_contest(const struct spread *s, size_t alert, size_t episode,
 
 // A replica that missed a gap keeps the former startsAt. If it is the only one to see the episode,
 // the other's resolution of the former episode fits this one too, once that evaluates again.
-static mono_ns surely_until(const struct spread *s, size_t alert, size_t episode)
+static mono_ns surely_until(const struct truth *t, size_t alert, size_t episode)
 {
-    mono_ns until = s->plan->alerts[alert].episodes[episode].firing.until;
+    mono_ns until = t->plan->alerts[alert].episodes[episode].firing.until;
     bool has_former_start = false;
-    history_each_post (post, s->history) {
+    history_each_post (post, t->history) {
         const struct report *r = &post->alerts[alert];
         if (report_is_firing(r) && r->episode == episode)
             has_former_start = r->has_former_start;
         if (r->status == SEEN_RESOLVED && has_former_start)
-            return MIN(until, post->at);
+            return post->at < until && allows(t, ALLOW_AMBIGUOUS_RESOLUTION) ? post->at : until;
     }
     return until;
 }
@@ -105,11 +106,12 @@ static void find_former_numbers(const struct spread *s, size_t alert, size_t epi
     }
 }
 
-struct disagreement disagreement_find(const struct spread *s, size_t alert, size_t episode)
+struct disagreement disagreement_find(const struct truth *t, size_t alert, size_t episode)
 {
-    struct disagreement d = {.surely_until = surely_until(s, alert, episode),
+    const struct spread *s = &t->spread;
+    struct disagreement d = {.surely_until = surely_until(t, alert, episode),
                              .contested = surely_contested(s, alert, episode)};
-    find_contest(s, alert, episode, &d);
+    find_contest(t, alert, episode, &d);
     find_former_numbers(s, alert, episode, &d);
     return d;
 }

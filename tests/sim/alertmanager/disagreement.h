@@ -2,7 +2,7 @@
 // disagreement.h: what posts that contradict each other may do to an episode. They come from a
 // vmalert that lags or was blind, or wait at a paused peer.
 #pragma once
-#include "tests/sim/alertmanager/spread.h"
+#include "tests/sim/alertmanager/truth.h"
 
 struct disagreement {
     mono_ns surely_until; // no resolution that may end the episode is posted earlier
@@ -12,4 +12,4 @@ struct disagreement {
     mono_ns remembered_until, resolved_as_former_at; // see struct truth_episode
 };
 
-struct disagreement disagreement_find(const struct spread *s, size_t alert, size_t episode);
+struct disagreement disagreement_find(const struct truth *t, size_t alert, size_t episode);

@@ -86,7 +86,8 @@ static bool are_partitioned(const struct inbox *in, const struct notification *e
     if (!f || mask_has(f->peers, earlier->peer) == mask_has(f->peers, n->peer))
         return false;
     mono_ns merged = f->period.until + REJOIN_TIME;
-    return n->at < merged + in->route->group_interval + plan_peer_wait(in->truth->plan);
+    return n->at < merged + in->route->group_interval + plan_peer_wait(in->truth->plan) &&
+           allows(in->truth, n->at < merged ? ALLOW_BOTH_SIDES : ALLOW_DUPLICATE_AFTER_PARTITION);
 }
 
 static bool is_unannounced(const struct inbox *in, const struct notification *earlier,
@@ -156,22 +157,26 @@ static bool was_unknown_at_rename(const struct inbox *in, const struct notificat
 static const char *excuse_by(const struct inbox *in, const struct notification *earlier,
                              const struct notification *n)
 {
-    if (was_interrupted(in, earlier))
+    const struct truth *t = in->truth;
+    if (was_interrupted(in, earlier) && allows(t, ALLOW_INTERRUPTED_REQUEST))
         return "a peer was killed or paused inside a request";
-    if (earlier->peer != n->peer && (was_in_rollout(in, earlier) || was_in_rollout(in, n)))
+    if (earlier->peer != n->peer && (was_in_rollout(in, earlier) || was_in_rollout(in, n)) &&
+        allows(t, ALLOW_ROLLOUT_DUPLICATE))
         return "the peers had different configurations";
     if (earlier->peer != n->peer && !str_eq(earlier->group_key, n->group_key) &&
-        (is_retry_from_rollout(in, earlier) || is_retry_from_rollout(in, n)))
+        (is_retry_from_rollout(in, earlier) || is_retry_from_rollout(in, n)) &&
+        allows(t, ALLOW_TWO_KEYS_FROM_ROLLOUT))
         return "peers with different routes opened the incident under two keys";
-    if (earlier->receiver != n->receiver && was_unknown_at_rename(in, earlier, n->peer))
+    if (earlier->receiver != n->receiver && was_unknown_at_rename(in, earlier, n->peer) &&
+        allows(t, ALLOW_RENAMED_IN_DOUBT))
         return "the receiver was renamed before the peer knew of the notification";
-    if (was_concurrent(in, earlier, n->at))
+    if (was_concurrent(in, earlier, n->at) && allows(t, ALLOW_CONCURRENT_REQUESTS))
         return "two peers had requests open at once";
-    if (has_stopped_waiting(in, earlier, n))
+    if (has_stopped_waiting(in, earlier, n) && allows(t, ALLOW_SLOW_RESPONSE))
         return "a response took longer than the peers wait";
-    if (was_entry_delayed(in, earlier, n))
+    if (was_entry_delayed(in, earlier, n) && allows(t, ALLOW_DELAYED_LOG_ENTRY))
         return "the packets with the log entry were lost";
-    if (is_unannounced(in, earlier, n))
+    if (is_unannounced(in, earlier, n) && allows(t, ALLOW_UNANNOUNCED_REQUEST))
         return "a peer does not announce its requests";
     return NULL;
 }
@@ -189,7 +194,8 @@ static bool resends_unknown(const struct inbox *in, const struct notification *n
         if (last && last->alerts[a].status == n->alerts[a].status &&
             (last->alerts[a].episode == n->alerts[a].episode ||
              n->alerts[a].status == AS_RESOLVED) &&
-            (was_interrupted(in, last) || are_partitioned(in, last, n)))
+            ((was_interrupted(in, last) && allows(in->truth, ALLOW_INTERRUPTED_REQUEST)) ||
+             are_partitioned(in, last, n)))
             return true;
     }
     return false;
@@ -248,13 +254,13 @@ bool excuse_follows_late_response(const struct inbox *in, const struct notificat
 // partition, later log entries supersede all but the last two, which may be one backlog.
 const char *excuse_find(const struct inbox *in, const struct notification *n)
 {
-    if (resends_unknown(in, n))
+    if (resends_unknown(in, n) && allows(in->truth, ALLOW_RESENT_IN_PARTS))
         return "the alert's last request was interrupted, or beyond a partition";
-    if (excuse_misses_reused_start(in, n))
+    if (excuse_misses_reused_start(in, n) && allows(in->truth, ALLOW_REUSED_START_DUPLICATE))
         return "the peer has missed the start of an episode with the former startsAt";
-    if (falls_back_under_new_key(in, n))
+    if (falls_back_under_new_key(in, n) && allows(in->truth, ALLOW_FALLBACK_UNDER_NEW_KEY))
         return "an edit has changed the fallback's group key";
-    if (excuse_follows_late_response(in, n))
+    if (excuse_follows_late_response(in, n) && allows(in->truth, ALLOW_LATE_RESPONSE))
         return "the peer was paused inside its last request";
     for (size_t i = in->accepted_count, age = 0; i-- > 0;) {
         const struct notification *earlier = in->accepted[i];
@@ -301,5 +307,7 @@ bool excuse_is_log_in_doubt(const struct inbox *in, const struct notification *n
 
 unsigned excuse_peers_that_know(const struct inbox *in, const struct notification *n)
 {
-    return excuse_is_log_in_doubt(in, n) ? 1U << n->peer : UINT32_MAX;
+    return excuse_is_log_in_doubt(in, n) && allows(in->truth, ALLOW_ONLY_SENDER_KNOWS)
+               ? 1U << n->peer
+               : UINT32_MAX;
 }

@@ -176,12 +176,13 @@ bool inbox_may_be_minimal(const struct inbox *in, const struct notification *n)
         else if (rejections == 0 || before->response == GOT_200)
             return false;
     }
-    return rejections == 2;
+    return rejections == 2 && allows(in->truth, ALLOW_MINIMAL_MESSAGE);
 }
 
 struct period inbox_composed_within(const struct inbox *in, const struct notification *n)
 {
-    struct period composed = {n->at - TRANSIT_TIME, n->at};
+    const struct period usual = {n->at - TRANSIT_TIME, n->at};
+    struct period composed = usual;
     history_each_fault (f, in->truth->history) {
         if (!mask_has(f->peers, n->peer) || n->at < f->period.from)
             continue;
@@ -192,7 +193,8 @@ struct period inbox_composed_within(const struct inbox *in, const struct notific
         if (f->kind == FAULT_PAUSED && composed.from < f->period.until)
             composed.from = f->period.from - TRANSIT_TIME;
     }
-    return composed;
+    return composed.from != usual.from && allows(in->truth, ALLOW_COMPOSED_EARLIER) ? composed
+                                                                                    : usual;
 }
 
 struct periods inbox_notifiable(const struct inbox *in, size_t alert, size_t episode)
@@ -258,7 +260,8 @@ const struct notification *inbox_last_late_firing(const struct inbox *in, mono_n
 bool inbox_may_have_cut(const struct inbox *in, const struct notification *n, size_t alert)
 {
     return n->alerts[alert].status == NOT_LISTED && n->truncated_count > 0 &&
-           n->firing_count + n->resolved_count == in->webhook->max_alerts;
+           n->firing_count + n->resolved_count == in->webhook->max_alerts &&
+           allows(in->truth, ALLOW_MAX_ALERTS);
 }
 
 bool inbox_may_notify_firing(const struct inbox *in, const struct notification *n, size_t alert)
@@ -281,13 +284,16 @@ mono_ns inbox_firing_arrived(const struct inbox *in, size_t alert, size_t episod
         const struct notification *n = in->accepted[i];
         const struct mention *m = &n->alerts[alert];
         if (m->status == AS_FIRING && m->episode >= episode)
-            return MIN(arrived, n->at);
+            return m->episode == episode || allows(in->truth, ALLOW_ONE_PAIR_FOR_BACKLOG)
+                       ? MIN(arrived, n->at)
+                       : arrived;
         if ((m->status == AS_FIRING && m->episode >= oldest) ||
             (inbox_may_notify_firing(in, n, alert) && n->at > a->episodes[oldest].possibly.from))
             arrived = MIN(arrived, n->at);
         if (m->status == AS_RESOLVED && m->episode < episode &&
             n->at < a->episodes[episode].resolved_as_former_at &&
-            !(oldest < episode && excuse_partitioned_until(in, n) > 0))
+            !(oldest < episode && excuse_partitioned_until(in, n) > 0 &&
+              allows(in->truth, ALLOW_CROSSED_IN_PARTITION)))
             arrived = FOREVER;
     }
     return arrived;

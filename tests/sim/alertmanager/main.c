@@ -11,6 +11,8 @@
 //   --no-limits    leaves max_alerts and a long Retry-After out of the worlds that have them
 //   --small        leaves the hundreds of alerts out of the worlds that have them
 //   --expect RULE  a known defect: violations of this rule do not fail the run; may be repeated
+//   --allowances   prints for each allowance (allowance.c) how many seeds fail without it
+//   --without NAME switches off that allowance, or all of that class; may be repeated
 //   --world KIND   skips the seeds of other kinds (faults.c)
 //   --with NAME    skips the seeds without that feature (plan.c)
 //
@@ -32,7 +34,9 @@ struct batch { // in memory that the processes of all jobs share
     const char *expected_rules[4];
     size_t expected_count;
     struct run_options options;
-    bool prints_timeline, prints_all_groups, prints_posts;
+    struct allowances allowances;
+    bool prints_timeline, prints_all_groups, prints_posts, counts_allowances;
+    atomic_ullong seeds_using[ALLOWANCES];
     atomic_ullong seeds, violating_seeds, requests, excused_duplicates;
 };
 
@@ -56,6 +60,40 @@ static bool is_expected(const struct batch *batch, const struct violation *v)
     return false;
 }
 
+static const struct violation *first_unexpected(const struct batch *batch, const struct checker *c)
+{
+    const struct violation *v = c->violations;
+    while (v && is_expected(batch, v))
+        v = v->next;
+    return v;
+}
+
+// A seed that has passed uses an allowance if it fails without that one.
+static void count_allowances(struct batch *batch, const struct run *run,
+                             const struct checker *passed)
+{
+    for (size_t i = 0; i < ALLOWANCES; i++) {
+        if (!passed->allowances.is_reached[i] || passed->allowances.is_off[i])
+            continue;
+        defer(checker_done) struct checker checker = {.allowances = batch->allowances};
+        checker.allowances.is_off[i] = true;
+        checker_run(&checker, &run->plan, &run->history);
+        batch->seeds_using[i] += first_unexpected(batch, &checker) != NULL;
+    }
+}
+
+// Unused allowances are listed only for several seeds.
+static void print_allowances(const struct batch *batch)
+{
+    defer(buf_done) struct buf table = {0};
+    for (enum allowance i = 0; i < ALLOWANCES; i++) {
+        if (batch->seeds_using[i] > 0 || batch->seeds > 1)
+            allowance_put_row(&table, i, batch->seeds_using[i]);
+    }
+    if (buf_str(&table).n > 0)
+        printf(" seeds  fail without the allowance\n%.*s", STR(buf_str(&table)));
+}
+
 static void check_seed(uint64_t seed, void *owner)
 {
     struct batch *batch = owner;
@@ -67,11 +105,11 @@ static void check_seed(uint64_t seed, void *owner)
         return;
     }
     run_play(run);
-    defer(checker_done) struct checker checker = {0};
+    defer(checker_done) struct checker checker = {.allowances = batch->allowances};
     checker_run(&checker, &run->plan, &run->history);
-    const struct violation *first = checker.violations;
-    while (first && is_expected(batch, first))
-        first = first->next;
+    const struct violation *first = first_unexpected(batch, &checker);
+    if (!first && batch->counts_allowances)
+        count_allowances(batch, run, &checker);
     if (batch->expected_count > 0)
         printf("expected failure of seed %llu: %s\n", (unsigned long long)seed,
                first == checker.violations ? "does not occur" : checker.violations->rule);
@@ -111,6 +149,11 @@ static int take_options(struct batch *batch, int argc, char **argv)
             batch->options.omits_limits = true;
         else if (str_eq(name, S("--small")))
             batch->options.is_small = true;
+        else if (str_eq(name, S("--allowances")))
+            batch->counts_allowances = true;
+        else if (str_eq(name, S("--without")) && i + 1 < argc &&
+                 allowances_switch_off(&batch->allowances, str_c(argv[i + 1])))
+            i++;
         else if (str_eq(name, S("--world")) && i + 1 < argc)
             batch->world = argv[++i];
         else if (str_eq(name, S("--expect")) && i + 1 < argc &&
@@ -136,6 +179,8 @@ int main(int argc, char **argv)
     argc = take_options(batch, argc, argv);
     int status =
         seeds_main(argc, argv, &(struct seeds){.run = check_seed, .ctx = batch, .count = SEEDS});
+    if (batch->counts_allowances)
+        print_allowances(batch);
     printf("sim_alertmanager: %llu seeds checked, %llu with violations; "
            "%llu requests, %llu excused duplicates\n",
            batch->seeds, batch->violating_seeds, batch->requests, batch->excused_duplicates);

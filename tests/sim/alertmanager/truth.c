@@ -43,7 +43,8 @@ bool truth_may_fire_again(const struct truth *t, size_t alert, size_t episode, s
 {
     const struct truth_episode *e = &t->alerts[alert].episodes[episode];
     for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
-        if (periods_overlap(&t->alerts[alert].may_expire[peer], p))
+        if (periods_overlap(&t->alerts[alert].may_expire[peer], p) &&
+            allows(t, ALLOW_PAGE_AFTER_EXPIRY))
             return true;
     }
     return e->last_start > e->surely.until &&
@@ -84,7 +85,8 @@ static mono_ns last_restored(const struct truth *t, size_t alert, size_t episode
         mono_ns flushed =
             expiry + plan_flush_wait_max(t->plan) + t->plan->response_time_max + t->margin;
         mono_ns unwatched = spread_has_witness(&t->spread, f) ? f->period.until : f->period.from;
-        if (f->period.until < FOREVER && unwatched < MIN(flushed, notified))
+        if (f->period.until < FOREVER && unwatched < MIN(flushed, notified) &&
+            allows(t, ALLOW_HELD_FROM_DISK))
             restored = f->period.until + TRANSIT_TIME;
     }
     return restored;
@@ -104,13 +106,16 @@ static mono_ns held_until(const struct truth *t, mono_ns ends_at)
         until =
             MAX(until, (lasts ? f->period.until + REJOIN_TIME : f->period.from) + EXCHANGE_TIME);
     }
-    return t->plan->peer_count > 1 ? MIN(until, ends_at + plan_hold(t->plan)) : ends_at;
+    bool is_held =
+        t->plan->peer_count > 1 && until > ends_at && allows(t, ALLOW_HELD_WHILE_UNREACHABLE);
+    return is_held ? MIN(until, ends_at + plan_hold(t->plan)) : ends_at;
 }
 
 // How long after its endsAt an alert may still fire, while the peers ask each other about it.
 static dur_ns expiry_delay(const struct truth *t, mono_ns ends_at)
 {
-    dur_ns delay = t->plan->kind->has_wrong_clock ? t->plan->clock_error : 0;
+    bool may_be_behind = t->plan->kind->has_wrong_clock && allows(t, ALLOW_EXPIRY_DELAYED_BY_CLOCK);
+    dur_ns delay = may_be_behind ? t->plan->clock_error : 0;
     if (t->plan->peer_count == 1)
         return TRANSIT_TIME;
     history_each_fault (f, t->history) { // a peer first catches up after a pause
@@ -177,10 +182,13 @@ static void add_uninformed(struct truth *t, size_t peer, mono_ns changed, mono_n
 static struct period after_hold(const struct truth *t, struct period expired)
 {
     history_each_fault (f, t->history) {
-        if (fault_is_restart(f) || fault_is_wrong_clock(f))
+        if ((fault_is_restart(f) && allows(t, ALLOW_EXPIRY_WITHOUT_HOLDER)) ||
+            (fault_is_wrong_clock(f) && allows(t, ALLOW_EXPIRY_BY_WRONG_CLOCK)))
             return expired;
     }
-    return (struct period){expired.from + plan_hold(t->plan) - t->plan->lifetime, expired.until};
+    expired.from += plan_hold(t->plan) - t->plan->lifetime;
+    return expired.from < expired.until && allows(t, ALLOW_EXPIRY_AFTER_HOLD) ? expired
+                                                                              : (struct period){0};
 }
 
 static void add_episode(struct truth *t, size_t alert, size_t episode)
@@ -194,7 +202,7 @@ static void add_episode(struct truth *t, size_t alert, size_t episode)
     // A restored alert past its endsAt inhibits for a third of its lifetime.
     mono_ns inhibition_expiry = MAX(ends_at, restored + p->lifetime / 3);
     inhibition_expiry += expiry_delay(t, inhibition_expiry);
-    struct disagreement d = disagreement_find(&t->spread, alert, episode);
+    struct disagreement d = disagreement_find(t, alert, episode);
     mono_ns held = d.held_until > 0 ? d.held_until + expiry_delay(t, d.held_until) : 0;
 
     struct truth_alert *a = &t->alerts[alert];
@@ -238,10 +246,12 @@ static struct period find_rollout(const struct truth *t, size_t version)
 }
 
 void truth_init(struct truth *t, const struct plan *plan, const struct history *history,
-                struct arena *mem)
+                struct allowances *allowances, struct arena *mem)
 {
-    *t = (struct truth){
-        .plan = plan, .history = history, .margin = GOSSIP_TIME + plan->kind->clock_error_max};
+    *t = (struct truth){.plan = plan,
+                        .history = history,
+                        .allowances = allowances,
+                        .margin = GOSSIP_TIME + plan->kind->clock_error_max};
     t->alerts = arena_array(mem, struct truth_alert, plan->alert_count);
     for (size_t v = 1; v < plan->version_count; v++)
         t->rollouts[v] = find_rollout(t, v);

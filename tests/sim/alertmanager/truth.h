@@ -5,6 +5,7 @@
 // checker demands only what follows from `surely`, and allows all that follows from `possibly`.
 #pragma once
 #include "base/core/arena.h"
+#include "tests/sim/alertmanager/allowance.h"
 #include "tests/sim/alertmanager/spread.h"
 
 struct bounds {
@@ -35,6 +36,7 @@ struct truth_alert {
 struct truth {
     const struct plan *plan;
     const struct history *history;
+    struct allowances *allowances;
     struct spread spread;
     dur_ns margin; // between the bounds of silences and time intervals, and their planned times
     struct truth_alert *alerts;                    // one for each of the plan's
@@ -43,8 +45,16 @@ struct truth {
 };
 
 void truth_init(struct truth *t, const struct plan *plan, const struct history *history,
-                struct arena *mem);
+                struct allowances *allowances, struct arena *mem);
 void bounds_add(struct bounds *b, struct period p, dur_ns margin);
+
+// Whether the allowance is on. Ask after its condition has held: each one that was asked for costs
+// another check of the history.
+static inline bool allows(const struct truth *t, enum allowance which)
+{
+    t->allowances->is_reached[which] = true;
+    return !t->allowances->is_off[which];
+}
 
 // Whether the episode surely fires throughout p.
 bool truth_surely_fires(const struct truth_episode *e, struct period p);

@@ -90,7 +90,8 @@ static bool may_continue(const struct subject *s, size_t episode)
     history_each_fault (f, s->t->history) {
         if (f->kind == FAULT_CLOCK_BEHIND && f->period.from < e->possibly.from)
             return s->t->plan->alerts[s->alert].episodes[episode - 1].expires &&
-                   e[-1].possibly.until > e->possibly.from;
+                   e[-1].possibly.until > e->possibly.from &&
+                   allows(s->t, ALLOW_ACK_OUTLASTS_EXPIRY);
     }
     return false;
 }
@@ -138,12 +139,13 @@ static mono_ns resolved_at(const struct subject *s, const struct truth_episode *
         if (known_at == FOREVER) // that peer has it from another post, or no peer does
             known_at = post->at;
         if (MAX(known_at, spread_last_read_at(&t->spread, post) + TRANSIT_TIME) >
-            s->ack->post.sent_at)
-            until = MIN(until, post->at);
+                s->ack->post.sent_at &&
+            post->at < until && allows(t, ALLOW_RESOLUTION_ENDS_ACK))
+            until = post->at;
     }
     for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
         struct periods expiring = periods_within(&t->alerts[s->alert].may_expire[peer], e->surely);
-        if (expiring.count > 0)
+        if (expiring.count > 0 && allows(t, ALLOW_EXPIRY_ENDS_ACK))
             until = MIN(until, expiring.items[0].from);
     }
     return until;

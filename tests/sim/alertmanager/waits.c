@@ -16,7 +16,7 @@ static dur_ns clock_jumps(const struct waiter *w, struct period span)
             period_has(span, f->period.from))
             sum += t->plan->clock_error;
     }
-    return sum;
+    return sum > 0 && allows(t, ALLOW_WAIT_FOLLOWS_CLOCK) ? sum : 0;
 }
 
 static dur_ns serve(dur_ns length, const struct periods *counted, mono_ns until, dur_ns served,
@@ -38,7 +38,9 @@ dur_ns waits_serve_most(const struct waiter *w, struct period span, dur_ns serve
     struct periods counted = {0};
     struct periods muted = periods_within(&w->in->alerts[w->alert]->muted.surely, span);
     periods_add(&counted, span);
-    periods_remove_all(&muted, &w->blind);
+    if (periods_intersect(&muted, &w->blind).count > 0 &&
+        allows(w->in->truth, ALLOW_MUTED_TIME_COUNTS))
+        periods_remove_all(&muted, &w->blind);
     for (size_t i = 0; i < w->lost.count; i++) { // the peer then counts from the episode's start
         if (period_overlaps(w->lost.items[i], span))
             periods_remove(&muted, (struct period){0, w->lost.items[i].until});
@@ -74,7 +76,8 @@ dur_ns waits_serve_least(const struct waiter *w, struct period span, dur_ns serv
         periods_add(&counted, p);
     }
     // An escalation may be held for the alerts that arrived just after this one.
-    dur_ns held = w->in->is_fallback ? 0 : CLAMP(w->length / 30, DUR_SECONDS(1), DUR_SECONDS(30));
+    bool may_gather = !w->in->is_fallback && allows(w->in->truth, ALLOW_GATHERED_ESCALATION);
+    dur_ns held = may_gather ? CLAMP(w->length / 30, DUR_SECONDS(1), DUR_SECONDS(30)) : 0;
     return serve(w->length + held, &counted, span.until, served - clock_jumps(w, span), over);
 }
 
@@ -95,14 +98,16 @@ static void add_disturbances(struct waiter *w)
         struct period felt = {f->period.from - SAVE_TIME, f->period.until + CATCH_UP_TIME};
         if (mask_has(f->peers, w->peer) && fault_is_interruption(f))
             periods_add(&w->blind, felt);
-        if (mask_has(f->peers, w->peer) && f->disk != SAME_DISK)
+        if (mask_has(f->peers, w->peer) && f->disk != SAME_DISK &&
+            allows(t, ALLOW_WAIT_LOST_WITH_DISK))
             periods_add(&w->lost, felt);
         if (mask_has(f->peers, w->peer) &&
             f->disk == OLD_DISK) // it has missed all since the backup
             periods_add(&w->blind, (struct period){t->plan->busy.from, felt.until});
     }
     for (size_t v = 1; v < t->plan->version_count; v++) {
-        if (changes_key_or_receiver(w->in, v) || !periods_cover(routed, t->rollouts[v]))
+        if ((changes_key_or_receiver(w->in, v) || !periods_cover(routed, t->rollouts[v])) &&
+            allows(t, ALLOW_WAIT_LOST_IN_EDIT))
             periods_add(&w->lost, t->rollouts[v]);
     }
 }

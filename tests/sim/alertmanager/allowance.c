@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/sim/alertmanager/allowance.h"
+
+// The classes are model-labelled. docs/internals/simulation.md explains them.
+enum allowance_class {
+    INHERENT,
+    POLICY,
+    DEFECT_A,
+    DEFECT_B,
+    DEFECT_C,
+    DEFECT_D,
+    DEFECT_E,
+    DEFECT_LOCAL,
+    MODEL_LIMIT,
+};
+
+static const char *const CLASS_NAMES[] = {
+    [INHERENT] = "inherent",       [POLICY] = "policy",
+    [DEFECT_A] = "defect-a",       [DEFECT_B] = "defect-b",
+    [DEFECT_C] = "defect-c",       [DEFECT_D] = "defect-d",
+    [DEFECT_E] = "defect-e",       [DEFECT_LOCAL] = "defect-local",
+    [MODEL_LIMIT] = "model-limit",
+};
+
+static const struct {
+    const char *name;
+    enum allowance_class class;
+    const char *text;
+} TABLE[ALLOWANCES] = {
+    // clang-format off
+    [ALLOW_INTERRUPTED_REQUEST] = {"interrupted-request", INHERENT,
+        "A peer that is killed or paused inside a request causes a duplicate."},
+    [ALLOW_RESENT_IN_PARTS] = {"resent-in-parts", INHERENT,
+        "The alerts of such a request, or of one beyond a partition, are sent again in several "
+        "notifications."},
+    [ALLOW_LATE_RESPONSE] = {"late-response", INHERENT,
+        "A peer that reads a response after a pause sends the state again."},
+    [ALLOW_BOTH_SIDES] = {"both-sides", INHERENT,
+        "Each side of a partition notifies."},
+    [ALLOW_CROSSED_IN_PARTITION] = {"crossed-in-partition", INHERENT,
+        "\"Firing\" from one side of a partition arrives before \"resolved\" from the other."},
+    [ALLOW_SLOW_RESPONSE] = {"slow-response", INHERENT,
+        "A response takes longer than the peers wait, and another one sends too."},
+    [ALLOW_DELAYED_LOG_ENTRY] = {"delayed-log-entry", INHERENT,
+        "The packets with a log entry are lost, and another peer sends too."},
+    [ALLOW_UNANNOUNCED_REQUEST] = {"unannounced-request", INHERENT,
+        "A peer that does not announce its requests, like upstream, causes a duplicate."},
+    [ALLOW_KEY_OF_OTHER_HISTORY] = {"key-of-other-history", INHERENT,
+        "A duplicate from a peer with another log has another Idempotency-Key."},
+    [ALLOW_ONLY_SENDER_KNOWS] = {"only-sender-knows", INHERENT,
+        "After a fault, only the peer that sent \"firing\" has to send \"resolved\"."},
+    [ALLOW_RESOLVED_IN_DOUBT] = {"resolved-in-doubt", INHERENT,
+        "\"Resolved\" follows a request that may not have arrived."},
+    [ALLOW_COMPOSED_EARLIER] = {"composed-earlier", INHERENT,
+        "A request shows the state from before a pause, a slow connection or a disk that hangs."},
+    [ALLOW_UNINFORMED_PEER] = {"uninformed-peer", INHERENT,
+        "A peer that cannot know better omits an alert, or misses an inhibition."},
+    [ALLOW_CONTESTED_RESOLUTION] = {"contested-resolution", INHERENT,
+        "An alert fires again because a sender contradicts its resolution."},
+    [ALLOW_AMBIGUOUS_RESOLUTION] = {"ambiguous-resolution", INHERENT,
+        "A sender's resolution fits two episodes, and ends the later one."},
+    [ALLOW_REMOVED_DESTINATION] = {"removed-destination", INHERENT,
+        "A destination that was removed gets no \"resolved\"."},
+    [ALLOW_EXPIRY_AFTER_HOLD] = {"expiry-after-hold", INHERENT,
+        "A firing alert is resolved when a peer has had no news for longer than the hold."},
+    [ALLOW_EXPIRY_WITHOUT_HOLDER] = {"expiry-without-holder", INHERENT,
+        "A firing alert is resolved after the peer that got its posts has stopped."},
+    [ALLOW_EXPIRY_BY_WRONG_CLOCK] = {"expiry-by-wrong-clock", INHERENT,
+        "A firing alert is resolved because a peer with a wrong clock got its posts."},
+    [ALLOW_PAGE_AFTER_EXPIRY] = {"page-after-expiry", INHERENT,
+        "An alert is notified again after such an expiry."},
+    [ALLOW_START_READ_AS_RESOLVED] = {"start-read-as-resolved", INHERENT,
+        "By a clock that is ahead, a new episode has already ended."},
+    [ALLOW_EXPIRY_DELAYED_BY_CLOCK] = {"expiry-delayed-by-clock", INHERENT,
+        "A clock that is behind delays an expiry."},
+    [ALLOW_ACK_OUTLASTS_EXPIRY] = {"ack-outlasts-expiry", INHERENT,
+        "The next outage then stays acknowledged."},
+    [ALLOW_GROUP_WAIT_CUT_BY_CLOCK] = {"group-wait-cut-by-clock", INHERENT,
+        "A clock that jumps ahead shortens group_wait."},
+    [ALLOW_STORM_DUPLICATE] = {"storm-duplicate", INHERENT,
+        "A storm has duplicates after any fault, or with slow destinations."},
+
+    [ALLOW_MUTED_RESOLUTION] = {"muted-resolution", POLICY,
+        "By default, an alert that resolves while it is muted gets no \"resolved\"."},
+    [ALLOW_CANCELLED_FIRING] = {"cancelled-firing", POLICY,
+        "Muting, an edit or an acknowledgement before the deadline cancels \"firing\"."},
+    [ALLOW_GAP_BETWEEN_FLUSHES] = {"gap-between-flushes", POLICY,
+        "An alert that resolves and returns between two flushes is no new outage."},
+    [ALLOW_UNREPORTED_OUTAGE] = {"unreported-outage", POLICY,
+        "An outage between two flushes is not reported if the next flush fails, or it has the "
+        "former startsAt."},
+    [ALLOW_REPORTED_OUTAGE] = {"reported-outage", POLICY,
+        "An outage between two flushes is listed as resolved, without \"firing\"."},
+    [ALLOW_ONE_PAIR_FOR_BACKLOG] = {"one-pair-for-backlog", POLICY,
+        "One \"firing\" and one \"resolved\" stand for several owed episodes."},
+    [ALLOW_NO_FLUSH_AFTER_INHIBITION] = {"no-flush-after-inhibition", POLICY,
+        "The end of an inhibition causes no flush."},
+    [ALLOW_MINIMAL_MESSAGE] = {"minimal-message", POLICY,
+        "After repeated rejections, a message omits firing alerts."},
+    [ALLOW_MINIMAL_CLOSED] = {"minimal-closed", POLICY,
+        "The incident of a minimal message gets a \"resolved\" of its own."},
+    [ALLOW_MAX_ALERTS] = {"max-alerts", POLICY,
+        "An alert that max_alerts cuts counts as notified."},
+    [ALLOW_HELD_FROM_DISK] = {"held-from-disk", POLICY,
+        "An alert from disk fires for four more lifetimes."},
+    [ALLOW_HELD_WHILE_UNREACHABLE] = {"held-while-unreachable", POLICY,
+        "An expired alert is held while a peer is unreachable."},
+    [ALLOW_RESOLVED_AFTER_LATE_PAGE] = {"resolved-after-late-page", POLICY,
+        "After a \"firing\" for something that is over, the alert is listed as firing until the "
+        "next flush."},
+    [ALLOW_RESOLVED_WAITS_FOR_OTHERS] = {"resolved-waits-for-others", POLICY,
+        "A \"resolved\" that upstream does not send waits while it would close an incident that "
+        "fires."},
+    [ALLOW_RESOLVED_SOON_AFTER_PAGE] = {"resolved-soon-after-page", POLICY,
+        "\"Resolved\" directly follows a late \"firing\" if the alert is muted, or the log is in "
+        "doubt."},
+    [ALLOW_BACKLOG_DOES_NOT_WAIT] = {"backlog-does-not-wait", POLICY,
+        "An escalation or fallback that is owed does not wait again."},
+    [ALLOW_ANY_PEER_ESCALATES] = {"any-peer-escalates", POLICY,
+        "Any peer may pay an escalation that another one owes."},
+    [ALLOW_GATHERED_ESCALATION] = {"gathered-escalation", POLICY,
+        "An escalation waits up to 30 s for alerts that arrived just after the first."},
+    [ALLOW_UNMUTED_AGAIN] = {"unmuted-again", POLICY,
+        "An alert is notified again when it is no longer muted."},
+    [ALLOW_REROUTED_AGAIN] = {"rerouted-again", POLICY,
+        "An alert that edits route away and back is notified again."},
+    [ALLOW_RENAMED_IN_DOUBT] = {"renamed-in-doubt", POLICY,
+        "A renamed receiver is notified again if the peer did not know of the notification."},
+    [ALLOW_EDIT_ENDS_GROUP_WAIT] = {"edit-ends-group-wait", POLICY,
+        "An edit sends at once what is owed for an old alert."},
+    [ALLOW_RETRY_IN_TIME_INTERVAL] = {"retry-in-time-interval", POLICY,
+        "The retries of a flush continue into a time interval."},
+    [ALLOW_RETRY_LISTS_NEWER] = {"retry-lists-newer", POLICY,
+        "Those retries list alerts that began after the flush."},
+    [ALLOW_OMITTED_IN_GROUP_WAIT] = {"omitted-in-group-wait", POLICY,
+        "An alert in its group_wait is left out while rerouted alerts are resolved."},
+    [ALLOW_OMITTED_IN_EXCHANGE] = {"omitted-in-exchange", POLICY,
+        "Replicas are left out until the last batch of an exchange has arrived."},
+    [ALLOW_RESOLUTION_ENDS_ACK] = {"resolution-ends-ack", POLICY,
+        "Any sender's resolution ends an acknowledgement."},
+
+    [ALLOW_GAP_MISSED_BY_A_PEER] = {"gap-missed-by-a-peer", DEFECT_A,
+        "A second outage is due only if every peer has flushed in the gap."},
+    [ALLOW_WRONG_CLOCK_DUPLICATE] = {"wrong-clock-duplicate", DEFECT_A,
+        "There are duplicates for as long as a peer's clock is wrong."},
+    [ALLOW_WRONG_CLOCK_FALLBACK] = {"wrong-clock-fallback", DEFECT_A,
+        "Under a wrong clock, a fallback gets a resolved alert as firing again."},
+    [ALLOW_CONCURRENT_REQUESTS] = {"concurrent-requests", DEFECT_A,
+        "The log keeps one entry of two concurrent requests, and a further duplicate follows."},
+    [ALLOW_DUPLICATE_AFTER_PARTITION] = {"duplicate-after-partition", DEFECT_A,
+        "A duplicate comes after a partition has healed."},
+    [ALLOW_REUSED_START_DUPLICATE] = {"reused-start-duplicate", DEFECT_A,
+        "A peer that learns late of an episode with the former startsAt notifies it again."},
+    [ALLOW_SECOND_RESOLVED] = {"second-resolved", DEFECT_A,
+        "A second \"resolved\" follows if the alert returns during the first."},
+
+    [ALLOW_OMITTED_THEN_NEW] = {"omitted-then-new", DEFECT_B,
+        "An unmuted alert is left out of a notification, and then counts as new."},
+    [ALLOW_STORM_SENDER_LOST] = {"storm-sender-lost", DEFECT_B,
+        "An alert of a storm stays open if the peer that notified it is lost."},
+
+    [ALLOW_EXPIRY_ENDS_ACK] = {"expiry-ends-ack", DEFECT_C,
+        "One peer's expiry ends the acknowledgement on all."},
+    [ALLOW_EXPIRY_RESTARTS_WAIT] = {"expiry-restarts-wait", DEFECT_C,
+        "One peer's expiry restarts the wait for an escalation on all."},
+    [ALLOW_STORM_EXPIRY] = {"storm-expiry", DEFECT_C,
+        "Any alert of a storm is resolved while it fires, after any restart, pause or "
+        "partition."},
+
+    [ALLOW_MUTED_TIME_COUNTS] = {"muted-time-counts", DEFECT_D,
+        "A peer that was away counts muted time as served."},
+    [ALLOW_WAIT_LOST_IN_EDIT] = {"wait-lost-in-edit", DEFECT_D,
+        "An edit loses the time served."},
+    [ALLOW_WAIT_LOST_WITH_DISK] = {"wait-lost-with-disk", DEFECT_D,
+        "The time served is lost with a disk."},
+    [ALLOW_WAIT_FOLLOWS_CLOCK] = {"wait-follows-clock", DEFECT_D,
+        "A clock that jumps moves the end of a wait."},
+    [ALLOW_FALLBACK_UNDER_NEW_KEY] = {"fallback-under-new-key", DEFECT_D,
+        "A fallback is notified again after an edit of its group key."},
+    [ALLOW_SECOND_POSITION_WAIT] = {"second-position-wait", DEFECT_D,
+        "A fallback is late by a second position wait."},
+
+    [ALLOW_ROLLOUT_DUPLICATE] = {"rollout-duplicate", DEFECT_E,
+        "Peers with different configurations both notify."},
+    [ALLOW_TWO_KEYS_FROM_ROLLOUT] = {"two-keys-from-rollout", DEFECT_E,
+        "Retries from a rollout open one incident under two group keys."},
+    [ALLOW_KEY_CHANGES_IN_DOUBT] = {"key-changes-in-doubt", DEFECT_E,
+        "An open incident changes its group key after a fault or rollout."},
+    [ALLOW_FORMER_KEY_OMITS] = {"former-key-omits", DEFECT_E,
+        "Notifications under a former group key lack firing alerts."},
+    [ALLOW_REMOVED_ENTRY_TAKEN] = {"removed-entry-taken", DEFECT_E,
+        "\"Resolved\" goes to the integration at the position of a removed one."},
+    [ALLOW_FORMER_ROUTE_UNMUTED] = {"former-route-unmuted", DEFECT_E,
+        "A former route loses its time intervals and inhibitions."},
+
+    [ALLOW_RESTART_ENDS_RETRY_AFTER] = {"restart-ends-retry-after", DEFECT_LOCAL,
+        "A restart forgets Retry-After."},
+    [ALLOW_RESTART_ENDS_GROUP_WAIT] = {"restart-ends-group-wait", DEFECT_LOCAL,
+        "A restart shortens group_wait."},
+
+    [ALLOW_DUE_AFTER_END] = {"due-after-end", MODEL_LIMIT,
+        "A deadline lies after the end of the run."},
+    [ALLOW_TRUNCATED_INBOX] = {"truncated-inbox", MODEL_LIMIT,
+        "Once max_alerts has cut a list, duplicates and early notifications are not looked for."},
+    [ALLOW_STORM_POST_NEAR_FAULT] = {"storm-post-near-fault", MODEL_LIMIT,
+        "A storm's post near a restart or pause need not be notified."},
+    // clang-format on
+};
+
+bool allowances_switch_off(struct allowances *set, str name)
+{
+    bool is_known = false;
+    for (size_t i = 0; i < ALLOWANCES; i++) {
+        if (str_eq(name, str_c(TABLE[i].name)) || str_eq(name, str_c(CLASS_NAMES[TABLE[i].class])))
+            set->is_off[i] = is_known = true;
+    }
+    return is_known;
+}
+
+void allowance_put_row(struct buf *out, enum allowance which, uint64_t seed_count)
+{
+    buf_printf(out, "%6llu  %-26s %-13s %s\n", (unsigned long long)seed_count, TABLE[which].name,
+               CLASS_NAMES[TABLE[which].class], TABLE[which].text);
+}
