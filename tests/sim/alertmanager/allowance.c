@@ -65,8 +65,6 @@ static const struct {
         "A firing alert is resolved when a peer has had no news for longer than the hold."},
     [ALLOW_EXPIRY_WITHOUT_HOLDER] = {"expiry-without-holder", INHERENT,
         "A firing alert is resolved after the peer that got its posts has stopped."},
-    [ALLOW_EXPIRY_BY_WRONG_CLOCK] = {"expiry-by-wrong-clock", INHERENT,
-        "A firing alert is resolved because a peer with a wrong clock got its posts."},
     [ALLOW_PAGE_AFTER_EXPIRY] = {"page-after-expiry", INHERENT,
         "An alert is notified again after such an expiry."},
     [ALLOW_START_READ_AS_RESOLVED] = {"start-read-as-resolved", INHERENT,
@@ -139,8 +137,6 @@ static const struct {
     [ALLOW_RESOLUTION_ENDS_ACK] = {"resolution-ends-ack", POLICY,
         "Any sender's resolution ends an acknowledgement."},
 
-    [ALLOW_GAP_MISSED_BY_A_PEER] = {"gap-missed-by-a-peer", DEFECT_A,
-        "A second outage is due only if every peer has flushed in the gap."},
     [ALLOW_WRONG_CLOCK_DUPLICATE] = {"wrong-clock-duplicate", DEFECT_A,
         "There are duplicates for as long as a peer's clock is wrong."},
     [ALLOW_WRONG_CLOCK_FALLBACK] = {"wrong-clock-fallback", DEFECT_A,
@@ -156,16 +152,9 @@ static const struct {
 
     [ALLOW_OMITTED_THEN_NEW] = {"omitted-then-new", DEFECT_B,
         "An unmuted alert is left out of a notification, and then counts as new."},
-    [ALLOW_STORM_SENDER_LOST] = {"storm-sender-lost", DEFECT_B,
-        "An alert of a storm stays open if the peer that notified it is lost."},
 
     [ALLOW_EXPIRY_ENDS_ACK] = {"expiry-ends-ack", DEFECT_C,
         "One peer's expiry ends the acknowledgement on all."},
-    [ALLOW_EXPIRY_RESTARTS_WAIT] = {"expiry-restarts-wait", DEFECT_C,
-        "One peer's expiry restarts the wait for an escalation on all."},
-    [ALLOW_STORM_EXPIRY] = {"storm-expiry", DEFECT_C,
-        "Any alert of a storm is resolved while it fires, after any restart, pause or "
-        "partition."},
 
     [ALLOW_MUTED_TIME_COUNTS] = {"muted-time-counts", DEFECT_D,
         "A peer that was away counts muted time as served."},

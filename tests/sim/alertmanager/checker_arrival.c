@@ -108,7 +108,7 @@ static void check_firing_after_wait(struct checker *c, const struct inbox *in, s
     struct period firing = in->truth->alerts[alert].episodes[episode].surely;
     const struct notification *late = inbox_last_late_firing(in, firing.until, alert);
     if (in->is_fallback && late && late->at < firing.from &&
-        !due_is_flushed_everywhere(in, (struct period){late->at, firing.from}))
+        !due_is_gap_flushed(in, (struct period){late->at, firing.from}))
         return; // no flush separates the episode from the one that the fallback still shows
     struct period within = in->is_fallback ? (struct period){0, FOREVER} : firing;
     checker_expect(c, in,

@@ -22,16 +22,6 @@ static void report(const struct storm_inbox *in, mono_ns at, const char *rule, c
                    number);
 }
 
-// A peer that is down or cut off may miss the resends.
-static bool may_expire(const struct history *h, mono_ns at)
-{
-    history_each_fault (f, h) {
-        if ((fault_is_interruption(f) || f->kind == FAULT_PARTITION) && f->period.from < at)
-            return true;
-    }
-    return false;
-}
-
 // Peers wait only so long for another one, and the parts of a split notification add up.
 static bool may_send_twice(const struct truth *t)
 {
@@ -46,8 +36,7 @@ static void read_notification(struct storm_inbox *in, const struct notification 
         const struct mention *m = &n->alerts[a];
         if (m->status == NOT_LISTED)
             continue;
-        if (m->status == AS_RESOLVED && n->at < t->plan->storm.firing.until &&
-            !(may_expire(t->history, n->at) && allows(t, ALLOW_STORM_EXPIRY)))
+        if (m->status == AS_RESOLVED && n->at < t->plan->storm.firing.until)
             report(in, n->at, "false-resolved", "listed as resolved is alert", a);
         has_change |= !in->last[a] || m->status != in->last[a]->alerts[a].status;
         in->is_notified[a] |= m->status == AS_FIRING;
@@ -83,17 +72,6 @@ static void check_firing(const struct storm_inbox *in, const struct storm_post *
                "accepted and never notified:", post->accepted_count - count);
 }
 
-// The guarantees need a peer that knows the alert, and the others may have rejected it.
-static bool is_sender_lost(const struct truth *t, const struct notification *n)
-{
-    history_each_fault (f, t->history) {
-        if (fault_is_restart(f) && mask_has(f->peers, n->peer) && f->period.until > n->at &&
-            (f->period.until == FOREVER || f->disk != SAME_DISK))
-            return allows(t, ALLOW_STORM_SENDER_LOST);
-    }
-    return false;
-}
-
 static void check_destination(struct checker *c, size_t destination)
 {
     const struct history *h = c->truth.history;
@@ -108,11 +86,10 @@ static void check_destination(struct checker *c, size_t destination)
     }
     size_t open_count = 0;
     for (size_t a = 0; a < c->truth.plan->storm.alert_count; a++)
-        open_count += in.last[a] && in.last[a]->alerts[a].status == AS_FIRING &&
-                      !is_sender_lost(&c->truth, in.last[a]);
+        open_count += in.last[a] && in.last[a]->alerts[a].status == AS_FIRING;
     if (open_count > 0)
         report(&in, h->end, "lost-resolved", "still firing:", open_count);
-    else if (in.latest && in.latest->is_firing && !is_sender_lost(&c->truth, in.latest))
+    else if (in.latest && in.latest->is_firing)
         report(&in, h->end, "left-open", "the last status is firing, from peer", in.latest->peer);
 }
 

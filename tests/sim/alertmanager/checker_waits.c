@@ -17,7 +17,7 @@ static bool is_still_listed(const struct inbox *in, const struct notification *n
     for (size_t e = last->alerts[alert].episode; e < n->alerts[alert].episode; e++) {
         struct period gap = truth_gap_after(a, e);
         gap.from = MAX(gap.from, last->answered_at);
-        if (due_is_flushed_everywhere(in, gap))
+        if (due_is_gap_flushed(in, gap))
             return false;
     }
     return true;

@@ -59,13 +59,13 @@ mono_ns due_flush(const struct inbox *in, size_t peer, mono_ns regular)
     return due;
 }
 
-bool due_is_flushed_everywhere(const struct inbox *in, struct period state)
+bool due_is_gap_flushed(const struct inbox *in, struct period gap)
 {
-    size_t count = 0, peer_count = in->truth->plan->peer_count;
-    for (size_t peer = 0; peer < peer_count; peer++)
-        count += due_flush(in, peer, due_regular_flush(in, state.from)) < state.until;
-    return count == peer_count ||
-           !allows(in->truth, count > 0 ? ALLOW_GAP_MISSED_BY_A_PEER : ALLOW_GAP_BETWEEN_FLUSHES);
+    for (size_t peer = 0; peer < in->truth->plan->peer_count; peer++) {
+        if (due_flush(in, peer, due_regular_flush(in, gap.from)) < gap.until)
+            return true;
+    }
+    return !allows(in->truth, ALLOW_GAP_BETWEEN_FLUSHES);
 }
 
 // When the peer makes its next attempt after a fault that blocks it, or 0 if the fault does not.

@@ -14,8 +14,8 @@ mono_ns due_regular_flush(const struct inbox *in, mono_ns changed);
 // The same at this peer, with its interruptions and the reloads.
 mono_ns due_flush(const struct inbox *in, size_t peer, mono_ns regular);
 
-// Whether every peer surely flushes the group during `state`.
-bool due_is_flushed_everywhere(const struct inbox *in, struct period state);
+// Whether this gap between two episodes separates them: some peer surely flushes the group in it.
+bool due_is_gap_flushed(const struct inbox *in, struct period gap);
 
 // When the destination has to have a change that this peer has flushed within `flush`.
 mono_ns due_delivery(const struct inbox *in, size_t peer, struct period flush);

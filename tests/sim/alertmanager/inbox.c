@@ -277,7 +277,7 @@ mono_ns inbox_firing_arrived(const struct inbox *in, size_t alert, size_t episod
 {
     const struct truth_alert *a = &in->truth->alerts[alert];
     size_t oldest = episode;
-    while (oldest > 0 && !due_is_flushed_everywhere(in, truth_gap_after(a, oldest - 1)))
+    while (oldest > 0 && !due_is_gap_flushed(in, truth_gap_after(a, oldest - 1)))
         oldest--;
     mono_ns arrived = FOREVER;
     for (size_t i = 0; i < in->accepted_count; i++) {

@@ -177,18 +177,34 @@ static void add_uninformed(struct truth *t, size_t peer, mono_ns changed, mono_n
         periods_add(&t->uninformed[peer], (struct period){changed, known});
 }
 
+// Whether the fault stops a peer that may have had a later endsAt. That of a plain resend is not
+// stored, so it is still missing when the peer is back.
+static bool stops_holder(const struct truth *t, const struct fault *f, size_t alert,
+                         struct period expired)
+{
+    if (!fault_is_restart(f) || f->period.from >= expired.until)
+        return false;
+    history_each_post (post, t->history) {
+        const struct report *r = &post->alerts[alert];
+        if (report_is_firing(r) && (post->peers & f->peers) != 0 && post->at < f->period.from &&
+            r->ends_at > MAX(expired.from, f->period.from))
+            return true;
+    }
+    return false;
+}
+
 // The part of a period without news in which a peer may notify the expiry. A peer that does not run
 // gets no resends, so nothing is held for it.
-static struct period after_hold(const struct truth *t, struct period expired)
+static struct period after_hold(const struct truth *t, size_t alert, struct period expired)
 {
+    mono_ns from = expired.from + plan_hold(t->plan) - t->plan->lifetime;
+    if (from >= expired.until || !allows(t, ALLOW_EXPIRY_AFTER_HOLD))
+        from = expired.until;
     history_each_fault (f, t->history) {
-        if ((fault_is_restart(f) && allows(t, ALLOW_EXPIRY_WITHOUT_HOLDER)) ||
-            (fault_is_wrong_clock(f) && allows(t, ALLOW_EXPIRY_BY_WRONG_CLOCK)))
-            return expired;
+        if (stops_holder(t, f, alert, expired) && allows(t, ALLOW_EXPIRY_WITHOUT_HOLDER))
+            from = MIN(from, MAX(expired.from, f->period.from));
     }
-    expired.from += plan_hold(t->plan) - t->plan->lifetime;
-    return expired.from < expired.until && allows(t, ALLOW_EXPIRY_AFTER_HOLD) ? expired
-                                                                              : (struct period){0};
+    return (struct period){from, expired.until};
 }
 
 static void add_episode(struct truth *t, size_t alert, size_t episode)
@@ -227,7 +243,7 @@ static void add_episode(struct truth *t, size_t alert, size_t episode)
         struct periods expired = spread_may_expire(&t->spread, alert, episode, peer);
         periods_add_all(&t->uninformed[peer], &expired);
         for (size_t i = 0; i < expired.count; i++)
-            periods_add(&a->may_expire[peer], after_hold(t, expired.items[i]));
+            periods_add(&a->may_expire[peer], after_hold(t, alert, expired.items[i]));
     }
 }
 

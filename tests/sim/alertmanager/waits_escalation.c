@@ -21,11 +21,7 @@ static struct periods restarts(const struct waiter *w, const struct truth_episod
     const struct truth_alert *a = truth_of(w);
     struct periods all = w->lost;
     periods_add_all(&all, &a->may_run_out);
-    for (size_t peer = 0; peer < PLAN_PEERS_MAX; peer++) { // an expiry is replicated
-        if (a->may_expire[peer].count > 0 &&
-            (peer == w->peer || allows(w->in->truth, ALLOW_EXPIRY_RESTARTS_WAIT)))
-            periods_add_all(&all, &a->may_expire[peer]);
-    }
+    periods_add_all(&all, &a->may_expire[w->peer]);
     if (e->last_start > e->surely.until && e->contested.from < e->contested.until)
         periods_add(&all, (struct period){e->surely.until, e->contested.from});
     return all;
