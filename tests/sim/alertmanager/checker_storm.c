@@ -22,16 +22,6 @@ static void report(const struct storm_inbox *in, mono_ns at, const char *rule, c
                    number);
 }
 
-// A peer that is down or cut off may miss the resends.
-static bool may_expire(const struct history *h, mono_ns at)
-{
-    history_each_fault (f, h) {
-        if ((fault_is_interruption(f) || f->kind == FAULT_PARTITION) && f->period.from < at)
-            return true;
-    }
-    return false;
-}
-
 // Peers wait only so long for another one, and the parts of a split notification add up.
 static bool may_send_twice(const struct truth *t)
 {
@@ -46,8 +36,7 @@ static void read_notification(struct storm_inbox *in, const struct notification 
         const struct mention *m = &n->alerts[a];
         if (m->status == NOT_LISTED)
             continue;
-        if (m->status == AS_RESOLVED && n->at < t->plan->storm.firing.until &&
-            !may_expire(t->history, n->at))
+        if (m->status == AS_RESOLVED && n->at < t->plan->storm.firing.until)
             report(in, n->at, "false-resolved", "listed as resolved is alert", a);
         has_change |= !in->last[a] || m->status != in->last[a]->alerts[a].status;
         in->is_notified[a] |= m->status == AS_FIRING;
@@ -56,7 +45,7 @@ static void read_notification(struct storm_inbox *in, const struct notification 
     if (n->firing_count > 0 && !n->is_firing)
         report(in, n->at, "wrong-status", "resolved, with firing alerts:", n->firing_count);
     in->latest = n;
-    if (!has_change && !may_send_twice(t))
+    if (!has_change && !(may_send_twice(t) && allows(t, ALLOW_STORM_DUPLICATE)))
         report(in, n->at, "duplicate", "nothing new comes from peer", n->peer);
 }
 
@@ -66,7 +55,8 @@ static bool is_flushed(const struct truth *t, const struct storm_post *post)
     const struct plan *p = t->plan;
     struct period pending = {post->at, post->at + p->pace + p->response_time_max + SETTLE_TIME};
     history_each_fault (f, t->history) {
-        if (fault_is_interruption(f) && period_overlaps(f->period, pending))
+        if (fault_is_interruption(f) && period_overlaps(f->period, pending) &&
+            allows(t, ALLOW_STORM_POST_NEAR_FAULT))
             return false;
     }
     return pending.until < p->storm.firing.until;
@@ -80,17 +70,6 @@ static void check_firing(const struct storm_inbox *in, const struct storm_post *
     if (count < post->accepted_count)
         report(in, post->at, "lost-firing",
                "accepted and never notified:", post->accepted_count - count);
-}
-
-// The guarantees need a peer that knows the alert, and the others may have rejected it.
-static bool is_sender_lost(const struct history *h, const struct notification *n)
-{
-    history_each_fault (f, h) {
-        if (fault_is_restart(f) && mask_has(f->peers, n->peer) && f->period.until > n->at &&
-            (f->period.until == FOREVER || f->disk != SAME_DISK))
-            return true;
-    }
-    return false;
 }
 
 static void check_destination(struct checker *c, size_t destination)
@@ -107,11 +86,10 @@ static void check_destination(struct checker *c, size_t destination)
     }
     size_t open_count = 0;
     for (size_t a = 0; a < c->truth.plan->storm.alert_count; a++)
-        open_count += in.last[a] && in.last[a]->alerts[a].status == AS_FIRING &&
-                      !is_sender_lost(h, in.last[a]);
+        open_count += in.last[a] && in.last[a]->alerts[a].status == AS_FIRING;
     if (open_count > 0)
         report(&in, h->end, "lost-resolved", "still firing:", open_count);
-    else if (in.latest && in.latest->is_firing && !is_sender_lost(h, in.latest))
+    else if (in.latest && in.latest->is_firing)
         report(&in, h->end, "left-open", "the last status is firing, from peer", in.latest->peer);
 }
 
