@@ -139,6 +139,18 @@ static mono_ns earliest_end(const struct truth_alert *a, size_t episode)
     return earliest;
 }
 
+// When another alert may fire.
+static struct periods others_firing(const struct inbox *in, size_t alert)
+{
+    struct periods firing = {0};
+    for (size_t other = 0; other < in->truth->plan->alert_count; other++) {
+        const struct truth_alert *a = &in->truth->alerts[other];
+        for (size_t e = 0; e < a->episode_count && other != alert && inbox_may_have(in, other); e++)
+            periods_add(&firing, a->episodes[e].possibly);
+    }
+    return firing;
+}
+
 // When another alert may fire muted.
 static struct periods others_firing_muted(const struct inbox *in, size_t alert)
 {
@@ -167,6 +179,10 @@ static mono_ns resolution_due(const struct inbox *in, const struct notification 
         periods_remove_all(&muted, &in->alerts[alert]->notifiable.surely);
     if (in->webhook->send_resolved_when_muted)
         periods_add_all(&waits, &muted);
+    if (in->webhook->max_alerts == 1 && allows(in->truth, ALLOW_RESOLVED_WAITS_FOR_ROOM)) {
+        struct periods others = others_firing(in, alert);
+        periods_add_all(&waits, &others);
+    }
     for (size_t i = 0;; i++) {
         mono_ns due = due_first(in, excuse_peers_that_know(in, n), gap,
                                 due_resolution_flush(in, n, resolved));

@@ -56,7 +56,9 @@ static bool is_firing_news(const struct inbox *in, const struct notification *pr
     struct period between = {previous->at, n->at};
     return (!periods_cover(&a->routed.surely, between) &&
             allows(in->truth, ALLOW_REROUTED_AGAIN)) ||
-           truth_may_fire_again(in->truth, alert, n->alerts[alert].episode, between);
+           truth_may_fire_again(in->truth, alert, n->alerts[alert].episode, between) ||
+           (periods_overlap(&in->truth->alerts[alert].may_be_held, between) &&
+            allows(in->truth, ALLOW_REPEAT_AFTER_HOLD));
 }
 
 // A peer cannot know what became of a request that failed, or that it was about to send when it was

@@ -241,7 +241,8 @@ static bool may_be_late_firing(const struct inbox *in, size_t index, size_t aler
         return false;
     return !previous || previous->alerts[alert].status != AS_FIRING ||
            previous->alerts[alert].episode != m->episode || previous->receiver != n->receiver ||
-           inbox_composed_within(in, n).from < e->possibly.until || excuse_find(in, n);
+           inbox_composed_within(in, n).from < e->possibly.until || excuse_find(in, n) ||
+           truth_may_fire_again(in->truth, alert, m->episode, (struct period){previous->at, n->at});
 }
 
 const struct notification *inbox_last_late_firing(const struct inbox *in, mono_ns at, size_t alert)

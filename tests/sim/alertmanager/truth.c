@@ -242,6 +242,7 @@ static void add_episode(struct truth *t, size_t alert, size_t episode)
                            MIN(end_known_at(t, alert, episode, peer), expiry));
         struct periods expired = spread_may_expire(&t->spread, alert, episode, peer);
         periods_add_all(&t->uninformed[peer], &expired);
+        periods_add_all(&a->may_be_held, &expired);
         for (size_t i = 0; i < expired.count; i++)
             periods_add(&a->may_expire[peer], after_hold(t, alert, expired.items[i]));
     }

@@ -28,7 +28,8 @@ struct truth_alert {
     struct truth_episode episodes[PLAN_EPISODES_MAX];
     size_t episode_count;
     struct bounds silenced, inhibited;
-    struct periods may_expire[PLAN_PEERS_MAX]; // it fires, but the peer cannot learn its endsAt
+    struct periods may_be_held;                // it fires, but some peer cannot learn its endsAt
+    struct periods may_expire[PLAN_PEERS_MAX]; // and this peer does not hold it, or no longer
     struct periods may_run_out;                // an acknowledgement, on some peer
     struct bounds has_escalation;              // among its routes
 };
