@@ -403,14 +403,6 @@ static bool is_later(const struct ledger_episode *logged, const struct ledger_ep
     return logged->at > e->at || logged->starts_at > e->starts_at;
 }
 
-// A peer that has missed the gap before `e` ends the earlier episode when `e` resolves. Its `at` is
-// then that of the resolution, and shows no delivery.
-static bool has_earlier_start(const struct ledger_episode *logged, const struct ledger_episode *e)
-{
-    return e->origin == ORIGIN_NEW_START && logged->starts_at != TIME_UNSET &&
-           logged->starts_at < e->starts_at;
-}
-
 static bool replaces(const struct ledger_episode *logged, const struct ledger_episode *e)
 {
     bool is_sent = logged->state == EPISODE_SENT, is_open = logged->state == EPISODE_OPEN;
@@ -422,9 +414,7 @@ static bool replaces(const struct ledger_episode *logged, const struct ledger_ep
         return true;
     case EPISODE_OWED:
     case EPISODE_OWED_RESOLVED:
-        if (is_sent)
-            return is_same_or_later(logged, e) || e->origin == ORIGIN_FIRST;
-        return !is_open && is_same_or_later(logged, e) && !has_earlier_start(logged, e);
+        return !is_open && (is_same_or_later(logged, e) || (is_sent && e->origin == ORIGIN_FIRST));
     case EPISODE_SENT:
     case EPISODE_OPEN:
         return is_sent ? is_later(logged, e) : is_same_or_later(logged, e);

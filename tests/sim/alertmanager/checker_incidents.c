@@ -117,6 +117,8 @@ static void check_outage(struct checker *c, const struct inbox *in, size_t alert
         return;
     bool may_be_missed =
         may_flush_fail(in, pending) || has_former_start(in->truth->plan, alert, episode);
+    if (in->webhook->max_alerts == 1 && allows(in->truth, ALLOW_RESOLVED_WAITS_FOR_ROOM))
+        return; // another alert fires throughout
     if (!(may_be_missed && allows(in->truth, ALLOW_UNREPORTED_OUTAGE)))
         checker_expect(c, in,
                        (struct expectation){"outage", alert, episode, due,

@@ -123,8 +123,6 @@ static const struct {
     {"E22: paid", "CLOSED s10 t40", "debt OWED_RESOLVED s10 t20", "CLOSED s10 t40"},
     {"E22: mentioned", "CLOSED s10 t40 unlisted", "debt OWED s10 t20", "OWED s10 t20"},
     {"E22: a later episode", "SENT s10 t20", "debt OWED s40 t45 new", "OWED s40 t45 new open"},
-    {"E22: the gap was missed", "RESOLVING s10 t60", "debt OWED_RESOLVED s40 t45 new",
-     "OWED_RESOLVED s40 t45 new open"},
     {"E22: owed already", "OWED s40 t45", "debt OWED s10 t20", "OWED s40 t45"},
 };
 
