@@ -64,7 +64,8 @@ endforeach()
 # Without options the program runs 1,500 seeds.
 tocsin_preset_test(sim_alertmanager_opt opt COMMAND ${builds}/opt/bin/sim_alertmanager)
 tocsin_preset_test(sim_alertmanager_opt_long opt NIGHTLY
-  COMMAND ${builds}/opt/bin/sim_alertmanager --first 1501 --seeds 18500)
+  COMMAND ${builds}/opt/bin/sim_alertmanager --first 1501 --seeds 18500
+    --except tests/sim/alertmanager/rare_seeds.txt)
 # Rare interleavings that the first 1,500 seeds do not reach. A line may add options to its seed.
 tocsin_preset_test(sim_alertmanager_rare opt
   COMMAND sh -c "xargs -L 1 ${builds}/opt/bin/sim_alertmanager --seeds 1 --first <tests/sim/alertmanager/rare_seeds.txt")

@@ -12,6 +12,7 @@
 //   --single-fault leaves out the receiver outage and long rollout beside the world's own fault
 //   --small        leaves the hundreds of alerts out of the worlds that have them
 //   --expect RULE  a known defect: violations of this rule do not fail the run; may be repeated
+//   --except FILE  skips the seeds that a line of this file has with --expect
 //   --allowances   prints for each allowance (allowance.c) how many seeds fail without it
 //   --without NAME switches off that allowance, or all of that class; may be repeated
 //   --world KIND   skips the seeds of other kinds (faults.c)
@@ -34,6 +35,7 @@ struct batch { // in memory that the processes of all jobs share
     const char *world, *feature;
     const char *expected_rules[4];
     size_t expected_count;
+    const char *known_defects_path;
     struct run_options options;
     struct allowances allowances;
     bool prints_timeline, prints_all_groups, prints_posts, counts_allowances;
@@ -95,9 +97,25 @@ static void print_allowances(const struct batch *batch)
         printf(" seeds  fail without the allowance\n%.*s", STR(buf_str(&table)));
 }
 
+static bool is_known_defect(const char *path, uint64_t seed)
+{
+    FILE *list = fopen(path, "r");
+    if (!list) {
+        perror(path);
+        exit(EXIT_USAGE);
+    }
+    bool is_known = false;
+    for (char line[256]; !is_known && fgets(line, sizeof(line), list);)
+        is_known = strtoull(line, NULL, 10) == seed && strstr(line, "--expect");
+    (void)fclose(list);
+    return is_known;
+}
+
 static void check_seed(uint64_t seed, void *owner)
 {
     struct batch *batch = owner;
+    if (batch->known_defects_path && is_known_defect(batch->known_defects_path, seed))
+        return;
     if (batch->world && strcmp(batch->world, world_kind_of(seed)->name) != 0)
         return;
     struct run *run = run_new(seed, batch->options);
@@ -162,6 +180,8 @@ static int take_options(struct batch *batch, int argc, char **argv)
         else if (str_eq(name, S("--expect")) && i + 1 < argc &&
                  batch->expected_count < ARRAY_LEN(batch->expected_rules))
             batch->expected_rules[batch->expected_count++] = argv[++i];
+        else if (str_eq(name, S("--except")) && i + 1 < argc)
+            batch->known_defects_path = argv[++i];
         else if (str_eq(name, S("--with")) && i + 1 < argc)
             batch->feature = argv[++i];
         else

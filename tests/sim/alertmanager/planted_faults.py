@@ -116,7 +116,7 @@ FAULTS = [
     Fault("ack-does-not-stop-repeats", "notify/ledger/plan.c",
           "!a->is_acknowledged && !a->is_waiting;", "!a->is_waiting;"),
     Fault("ack-stops-repeats-of-others", "notify/ledger/plan.c",
-          "(found->may_repeat &&", "(found->may_repeat && !plan->acknowledged_count &&", rare_seed="5059"),
+          "(found->may_repeat &&", "(found->may_repeat && !plan->acknowledged_count &&", rare_seed="5059 --single-fault"),
     Fault("ack-unlists-escalated-alerts", "notify/ledger/plan.c",
           "|| episode_is_sent(e, a))", "|| (episode_is_sent(e, a) && !a->is_acknowledged))"),
     Fault("ack-not-replicated", "alertmanager/wiring/am_acks.c",
@@ -146,8 +146,8 @@ FAULTS = [
     Fault("reminder-waits-for-a-flush", "alertmanager/dispatch/dispatch_waits.c",
           "schedule_extra_flush(m->group, 0);", "(void)m;"),
     Fault("reminder-repeats", "notify/ledger/plan.c",
-          "MAX(plan->remind_at, e->was_held ? in->record->last.sent_at + 1 : a->due_at)",
-          "e->was_held ? MAX(plan->remind_at, in->record->last.sent_at + 1) : "
+          "MAX(plan->remind_at, has_returned ? in->record->last.sent_at + 1 : a->due_at)",
+          "has_returned ? MAX(plan->remind_at, in->record->last.sent_at + 1) : "
           "a->due_at ? MIN(a->due_at + DUR_MINUTES(1), plan->made_at) : plan->remind_at"),
     Fault("fallback-comes-early", "alertmanager/config/route.c",
           "r->wait = conf->after.value;", "r->wait = conf->after.value / 4 * 3;"),
