@@ -203,11 +203,15 @@ static void owe_late_firing(struct ledger_episode *e, const struct notify_alert 
 }
 
 // Upstream resolves an alert that is held here, and notifies it again when it returns. That is
-// only left out if the peers can show that it fired throughout.
+// only left out if the peers can show that it fired throughout. It does neither if it is muted.
 static void observe_hold(struct ledger_episode *e, const struct notify_alert *a)
 {
     bool is_in_doubt = (a->has_unreachable_peer && !a->is_replica) || !episode_is_sent(e, a);
-    e->was_held = e->state == EPISODE_SENT && (a->is_held || (e->was_held && is_in_doubt));
+    if (a->evidence == EVIDENCE_UNCONFIRMED || a->has_expired)
+        e->was_held = e->was_held ? episode_is_shown(e) && !episode_owes_firing(e)
+                                  : e->state == EPISODE_SENT && a->is_held && a->mute == MUTE_NONE;
+    else
+        e->was_held &= e->state == EPISODE_SENT && is_in_doubt;
     if (e->was_held && a->is_held)
         e->starts_at = MAX(e->starts_at, a->starts_at.t);
 }
@@ -483,7 +487,7 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
     if (!episode_owes_firing(e) || logged.starts_at != TIME_UNSET)
         e->starts_at = logged.starts_at;
     e->is_unlisted = logged.is_unlisted && (e->is_unlisted || !episode_is_shown(e));
-    e->was_held = false;
+    e->was_held &= logged.state == EPISODE_OPEN || logged.state == EPISODE_SUPPRESSED;
     e->state = is_sent && has_resolved ? EPISODE_RESOLVING : logged.state;
     e->at = logged.at;
     e->seen_s = MAX(e->seen_s, logged.seen_s);

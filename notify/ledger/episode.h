@@ -92,7 +92,7 @@ struct ledger_episode {
     bool is_unlisted : 1;
     // These are neither stored nor logged.
     bool is_shared : 1; // the peers have this debt
-    bool was_held : 1;  // a flush saw the alert held, and its return has not been notified
+    bool was_held : 1;  // a flush saw it held and unmuted; its return or end is not notified yet
 };
 
 struct episode_policy {

@@ -122,16 +122,20 @@ static void report_given_up(const struct plan_input *in, size_t count)
 
 // Returns the alert as this group should treat it, which may be a copy. Until the group has
 // notified an episode, it is silenced if an escalation finds it acknowledged, and muted while it
-// waits. A notification that is owed already does not wait again.
+// waits. A notification that is owed already does not wait again. Muting that began during the hold
+// does not withhold an expiry, which upstream has notified by then.
 static const struct notify_alert *as_seen_by(const struct plan_input *in,
                                              const struct ledger_episode *e,
                                              const struct notify_alert *a,
                                              struct notify_alert *copy)
 {
-    if (!in->group->has_wait || episode_is_sent(e, a))
+    bool has_ended_hold = e->was_held && a->has_expired;
+    if (!has_ended_hold && (!in->group->has_wait || episode_is_sent(e, a)))
         return a;
     *copy = *a;
-    if (a->is_acknowledged && in->group->is_escalation)
+    if (has_ended_hold)
+        copy->mute = MUTE_NONE;
+    else if (a->is_acknowledged && in->group->is_escalation)
         copy->mute = MUTE_SILENCED;
     else if (a->is_waiting && a->mute == MUTE_NONE && !episode_owes_firing(e))
         copy->mute = MUTE_BY_CONFIG;

@@ -107,6 +107,8 @@ static const struct {
         "An expired alert is held while a peer is unreachable."},
     [ALLOW_REPEAT_AFTER_HOLD] = {"repeat-after-hold", POLICY,
         "A held alert that returns is notified again, because it may be a new outage."},
+    [ALLOW_MUTED_DURING_HOLD] = {"muted-during-hold", POLICY,
+        "An alert that was not muted when it expired gets its \"resolved\" after the hold."},
     [ALLOW_RESOLVED_AFTER_LATE_PAGE] = {"resolved-after-late-page", POLICY,
         "After a \"firing\" for something that is over, the alert is listed as firing until the "
         "next flush."},

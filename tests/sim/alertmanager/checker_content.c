@@ -171,6 +171,16 @@ static bool may_misread_start(const struct request *r, const struct truth_episod
     return false;
 }
 
+static bool may_be_muted_during_hold(const struct request *r, size_t alert)
+{
+    const struct truth *t = r->inbox->truth;
+    size_t episode = r->n->alerts[alert].episode;
+    struct period since = {t->alerts[alert].episodes[episode].surely.until, r->n->at};
+    return t->plan->alerts[alert].episodes[episode].expires &&
+           !periods_cover(&r->inbox->alerts[alert]->muted.surely, since) &&
+           periods_overlap(&t->uninformed[r->n->peer], since) && allows(t, ALLOW_MUTED_DURING_HOLD);
+}
+
 static void check_resolved(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
@@ -182,7 +192,8 @@ static void check_resolved(const struct request *r, size_t alert)
         report(r, "needless-resolved", alert, "is listed despite send_resolved: false");
     else if (is_early || surely_fires(r, alert))
         report(r, "false-resolved", alert, "is listed as resolved while it fires");
-    else if (!in->webhook->send_resolved_when_muted && is_surely_muted(r, alert))
+    else if (!in->webhook->send_resolved_when_muted && is_surely_muted(r, alert) &&
+             !may_be_muted_during_hold(r, alert))
         report(r, "muted", alert, "is listed as resolved while it is muted");
 }
 
