@@ -13,6 +13,8 @@
 #include "base/text/web/url.h"
 
 #define HTTP_BODY_BYTES_MAX ((size_t)64 << 20) // per request
+// Longer than an isolated peer tries the others before it notifies.
+#define LAST_NOTIFICATIONS_TIME DUR_SECONDS(3)
 
 // ---- addresses ---------------------------------------------------------------------------------
 
@@ -371,6 +373,22 @@ static void on_receivers_late(void *owner)
     on_dispatcher_drained(am);
 }
 
+static void drain_dispatcher(void *owner)
+{
+    struct am *am = owner;
+    dispatcher_drain(am->runtime->dispatcher, on_dispatcher_drained, am);
+    timer_init(&am->stop.timer, on_receivers_late, am);
+    env_timer_after(am->env, &am->stop.timer, AM_RESPONSE_MAX);
+}
+
+// No peer has the notifications that wait for a peer's state, and the disk may be replaced.
+static void notify_before_draining(struct am *am)
+{
+    cluster_become_ready(am->cluster);
+    timer_init(&am->stop.timer, drain_dispatcher, am);
+    env_timer_after(am->env, &am->stop.timer, LAST_NOTIFICATIONS_TIME);
+}
+
 void am_stop(struct am *am, void (*on_stopped)(void *owner), void *owner)
 {
     size_t count = am->web.server_count;
@@ -385,9 +403,10 @@ void am_stop(struct am *am, void (*on_stopped)(void *owner), void *owner)
     am->web.server_count = 0;
     for (size_t i = 0; i < count; i++)
         env_http_server_stop(am->env, am->web.servers[i], AM_STOP_GRACE, on_server_stopped, am);
-    dispatcher_drain(am->runtime->dispatcher, on_dispatcher_drained, am);
-    timer_init(&am->stop.timer, on_receivers_late, am);
-    env_timer_after(am->env, &am->stop.timer, AM_RESPONSE_MAX);
+    if (am->cluster && cluster_awaits_state(am->cluster))
+        notify_before_draining(am);
+    else
+        drain_dispatcher(am);
 }
 
 struct am *am_compact(struct env *env, const struct am_options *opt,

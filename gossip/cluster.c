@@ -237,7 +237,7 @@ void cluster_join(struct cluster *c)
 
 // ---- settling ------------------------------------------------------------------------------
 
-static void become_ready(struct cluster *c)
+void cluster_become_ready(struct cluster *c)
 {
     c->settle_state = SETTLE_DONE;
     env_timer_cancel(c->env, &c->settle_timer);
@@ -249,7 +249,7 @@ void cluster_settle(struct cluster *c, bool has_state)
     c->needs_state = !has_state;
     dur_ns interval = mul_saturated(c->options.gossip_interval, 10);
     if (c->options.settle_timeout <= 0) {
-        become_ready(c);
+        cluster_become_ready(c);
         return;
     }
     log_info(&c->log, "Waiting for gossip to settle...", LOG_DUR("interval", interval));
@@ -272,7 +272,7 @@ static void settle_poll(void *owner)
     if (elapsed >= c->options.settle_timeout) {
         log_info(&c->log, "gossip not settled but continuing anyway",
                  LOG_INT("polls", c->settle_polls), LOG_DUR("elapsed", elapsed));
-        become_ready(c);
+        cluster_become_ready(c);
         return;
     }
     size_t count = cluster_member_count(c);
@@ -280,7 +280,7 @@ static void settle_poll(void *owner)
         merge_queue_await_states(c, NULL) && !anti_entropy_is_awaited(c)) {
         if (!lacks_state(c)) {
             log_info(&c->log, "gossip settled; proceeding", LOG_DUR("elapsed", elapsed));
-            become_ready(c);
+            cluster_become_ready(c);
             return;
         }
         if (c->settle_state == SETTLE_COUNTING)

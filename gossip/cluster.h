@@ -118,6 +118,7 @@ void cluster_found_peers(struct cluster *c, size_t index, const str *peers, size
 // are ten gossip intervals apart. Without a stored state, this peer also waits for one of the peers
 // that it names. The wait ends after settle_timeout in any case.
 void cluster_settle(struct cluster *c, bool has_state);
+void cluster_become_ready(struct cluster *c); // ends that wait now
 
 // Waits up to a second for updates to be acknowledged, then gossips a leave message and stops all
 // other tasks. on_done is called once, from the event loop, with ERR_NONE or with ERR_TIMEOUT

@@ -12,6 +12,7 @@ import time
 
 import private_network
 from harness import alert, holds, rfc3339, wait_for
+from night import silence
 from on_call import FLAGS, OnCall, hosts
 from private_network import ip
 
@@ -86,6 +87,17 @@ class Peers(OnCall):
             a.post_alerts([alert("Down", 7, starts_in=0, host="y")])
             self.assertEqual(hosts(self.sink.wait(2)[1]).get("y"), "firing")
 
+    def test_a_silence_that_begins_during_the_hold_leaves_no_incident_open(self):
+        a, _ = peers = self.cluster("ab")
+        with partition(peers):
+            a.post_alerts([alert("Down", 6, starts_in=-30, host="x")])
+            self.sink.wait(1)
+            wait_for("the expiry", lambda: not a.alerts())
+            holds("no resolved notification", lambda: self.statuses() == ["firing"], 5, seen=self.statuses)
+            silence(a, "it stays open", alertname="Down")
+        self.sink.wait(2)
+        self.assertEqual(self.statuses(), ["firing", "resolved"])
+
     def test_an_expiry_after_the_hold_is_corrected_when_the_partition_ends(self):
         a, b = peers = self.cluster("ab")
         report = alert("Down", 5, host="x")
@@ -143,6 +155,16 @@ class Peers(OnCall):
             new.post_alerts([self.firing["x"], alert("Other", 3600, host="y")])
             holds("no notification", lambda: len(self.sink.find()) == 1, 4)
         self.assertEqual([m.names for m in self.sink.wait(2)], [["Down"], ["Other"]])
+
+    def test_a_new_peer_that_is_stopped_while_it_waits_notifies_first(self):
+        old = self.cluster("a")[0]
+        with partition([old]):
+            flags = [FLAGS[0], "--cluster.gossip-interval=20ms"]
+            new = self.settle([self.world.alertmanager("b", self.config(), [old], flags=flags).start()])[0]
+            self.fire(new, "x")
+            holds("no notification", lambda: not self.sink.find(), 4)
+            new.stop()
+        self.assertEqual(self.statuses(), ["firing"])
 
 
 if __name__ == "__main__":
