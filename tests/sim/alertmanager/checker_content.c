@@ -171,14 +171,16 @@ static bool may_misread_start(const struct request *r, const struct truth_episod
     return false;
 }
 
+// The destination still shows an episode that has expired unmuted.
 static bool may_be_muted_during_hold(const struct request *r, size_t alert)
 {
     const struct truth *t = r->inbox->truth;
-    size_t episode = r->n->alerts[alert].episode;
-    struct period since = {t->alerts[alert].episodes[episode].surely.until, r->n->at};
-    return t->plan->alerts[alert].episodes[episode].expires &&
-           !periods_cover(&r->inbox->alerts[alert]->muted.surely, since) &&
-           periods_overlap(&t->uninformed[r->n->peer], since) && allows(t, ALLOW_MUTED_DURING_HOLD);
+    const struct notification *last = inbox_last_listing(r->inbox, r->n, alert);
+    size_t episode = (last ? last : r->n)->alerts[alert].episode;
+    const struct truth_episode *e = &t->alerts[alert].episodes[episode];
+    struct period held = {e->surely.until, MIN(e->possibly.until, r->n->at)};
+    return e->may_end_held && !periods_cover(&r->inbox->alerts[alert]->muted.surely, held) &&
+           allows(t, ALLOW_MUTED_DURING_HOLD);
 }
 
 static void check_resolved(const struct request *r, size_t alert)

@@ -21,6 +21,7 @@ struct truth_episode {
     struct periods acknowledged[PLAN_PEERS_MAX]; // surely, as far as that peer knows
     struct periods may_be_acknowledged;          // on some peer
     struct periods runs_out[PLAN_PEERS_MAX]; // in each, an acknowledgement surely does on that peer
+    bool may_end_held;                       // it expires while a peer may be unreachable
     bool is_acknowledged_to_end; // by an acknowledgement that neither runs out nor is undone
 };
 
