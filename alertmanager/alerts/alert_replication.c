@@ -238,12 +238,13 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
         r->stats.over_limit++;
         return;
     }
-    struct alert *a = alerts_find(r->opt.alerts, labels);
-    if (a && is_alike && debts.n > 0 &&
-        !r->opt.merge_debts(r->opt.owner, a, debts, epoch_of(r, in)))
-        r->stats.malformed++;
     bool is_taken = effect == REPLICA_TAKEN || effect == REPLICA_AMENDED;
     ++*(is_taken ? &r->stats.taken : is_alike ? &r->stats.known : &r->stats.other_routes);
+    struct alert *a = alerts_find(r->opt.alerts, labels);
+    if (!a)
+        return;
+    if (is_alike && debts.n > 0 && !r->opt.merge_debts(r->opt.owner, a, debts, epoch_of(r, in)))
+        r->stats.malformed++;
     if (is_taken) {
         in->changed++;
         expiry_check_again(r, a);

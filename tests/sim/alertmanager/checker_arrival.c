@@ -139,7 +139,7 @@ static mono_ns earliest_end(const struct truth_alert *a, size_t episode)
     return earliest;
 }
 
-// When another alert may fire.
+// When another alert may fire, or is still owed as firing.
 static struct periods others_firing(const struct inbox *in, size_t alert)
 {
     struct periods firing = {0};
@@ -147,6 +147,12 @@ static struct periods others_firing(const struct inbox *in, size_t alert)
         const struct truth_alert *a = &in->truth->alerts[other];
         for (size_t e = 0; e < a->episode_count && other != alert && inbox_may_have(in, other); e++)
             periods_add(&firing, a->episodes[e].possibly);
+        for (size_t i = 0; i < in->accepted_count && other != alert; i++) {
+            const struct mention *m = &in->accepted[i]->alerts[other];
+            if (m->status == AS_FIRING)
+                periods_add(&firing, (struct period){a->episodes[m->episode].possibly.from,
+                                                     in->accepted[i]->answered_at});
+        }
     }
     return firing;
 }
