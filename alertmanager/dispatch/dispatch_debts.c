@@ -127,7 +127,7 @@ static void adopt(struct group *g, size_t i, const struct alert *a,
     ledger_sync(group_own_record(g, i), &g->notify);
     struct ledger_record *r = group_record(g, i);
     struct ledger_episode e = *ledger_episode(r, debt->hash);
-    bool is_new = episode_adopt(&e, *debt);
+    bool is_new = episode_adopt(&e, *debt, r->last.sent_at);
     ledger_set_episode(r, &e);
     if (!is_new)
         return;

@@ -493,14 +493,19 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
     e->seen_s = MAX(e->seen_s, logged.seen_s);
 }
 
-bool episode_adopt(struct ledger_episode *e, struct ledger_episode debt)
+bool episode_adopt(struct ledger_episode *e, struct ledger_episode debt, time_ns sent_at)
 {
     if (episode_owes_firing(e)) {
         e->is_shared |= e->starts_at <= debt.starts_at;
         return false;
     }
+    // A peer that has missed a gap ends the earlier episode when the owed one resolves. Its `at` is
+    // then that of the resolution, and shows no delivery.
+    struct ledger_episode known = *e;
+    if (e->state == EPISODE_RESOLVING || e->state == EPISODE_SUPPRESSED)
+        known.at = MIN(e->at, sent_at);
     if (episode_logged_state(e) != EPISODE_NONE)
-        episode_merge(&debt, *e);
+        episode_merge(&debt, known);
     if (!episode_is_debt(&debt))
         return false;
     *e = debt;

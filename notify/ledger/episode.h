@@ -153,4 +153,5 @@ enum episode_state episode_logged_state(const struct ledger_episode *e);
 void episode_merge(struct ledger_episode *e, struct ledger_episode logged);
 
 // Takes over a peer's debt, unless `e` shows that it is paid. Returns whether it is new here.
-bool episode_adopt(struct ledger_episode *e, struct ledger_episode debt);
+// `sent_at` is the time of the last notification to that destination.
+bool episode_adopt(struct ledger_episode *e, struct ledger_episode debt, time_ns sent_at);

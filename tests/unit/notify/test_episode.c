@@ -8,7 +8,7 @@
 //   fires, resolved         a flush sees the alert; the result ends with the alert's role
 //   delivered, unanswered   a request with the alert in a role, which was planned at second 50
 //   a state                 a peer's log entry has that episode
-//   debt, and a state       a peer shares that debt
+//   debt, and a state       a peer shares that debt; the last notification was at n
 //
 // An alert has startsAt s, endsAt e, the time of its change t, and its arrival u.
 #include "notify/ledger/episode.h"
@@ -123,6 +123,10 @@ static const struct {
     {"E22: paid", "CLOSED s10 t40", "debt OWED_RESOLVED s10 t20", "CLOSED s10 t40"},
     {"E22: mentioned", "CLOSED s10 t40 unlisted", "debt OWED s10 t20", "OWED s10 t20"},
     {"E22: a later episode", "SENT s10 t20", "debt OWED s40 t45 new", "OWED s40 t45 new open"},
+    {"E22: the gap was missed", "RESOLVING s10 t60", "debt OWED_RESOLVED s40 t45 new n20",
+     "OWED_RESOLVED s40 t45 new open"},
+    {"E22: paid late, with another start", "RESOLVING s10 t60", "debt OWED_RESOLVED s40 t45 n60",
+     "RESOLVING s10 t60"},
     {"E22: owed already", "OWED s40 t45", "debt OWED s10 t20", "OWED s40 t45"},
 };
 
@@ -225,7 +229,7 @@ static void play(struct ledger_episode e, const char *input, struct buf *out)
     else if (has_word(input, "unanswered"))
         episode_note_no_response(&e, &a, DUR_SECONDS(PLANNED_AT));
     else if (has_word(input, "debt"))
-        episode_adopt(&e, episode_of(input));
+        episode_adopt(&e, episode_of(input), time_named(input, 'n', DUR_SECONDS(NOW)));
     else if (has_word(input, "logged"))
         e.state = episode_logged_state(&e);
     else
