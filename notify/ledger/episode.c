@@ -499,11 +499,10 @@ bool episode_adopt(struct ledger_episode *e, struct ledger_episode debt, time_ns
         e->is_shared |= e->starts_at <= debt.starts_at;
         return false;
     }
-    // A peer that has missed a gap ends the earlier episode when the owed one resolves. Its `at` is
-    // then that of the resolution, and shows no delivery.
+    // A flush before the debt arrived may have seen the resolution, which shows no delivery.
     struct ledger_episode known = *e;
-    if (e->state == EPISODE_RESOLVING || e->state == EPISODE_SUPPRESSED)
-        known.at = MIN(e->at, sent_at);
+    if ((e->state == EPISODE_RESOLVING || e->state == EPISODE_SUPPRESSED) && sent_at < debt.at)
+        known.state = EPISODE_OPEN;
     if (episode_logged_state(e) != EPISODE_NONE)
         episode_merge(&debt, known);
     if (!episode_is_debt(&debt))

@@ -125,6 +125,8 @@ static const struct {
     {"E22: a later episode", "SENT s10 t20", "debt OWED s40 t45 new", "OWED s40 t45 new open"},
     {"E22: the gap was missed", "RESOLVING s10 t60", "debt OWED_RESOLVED s40 t45 new n20",
      "OWED_RESOLVED s40 t45 new open"},
+    {"E22: the log had it open", "RESOLVING s40 t60", "debt OWED_RESOLVED s40 t45 new n20",
+     "OWED_RESOLVED s40 t45 new open"},
     {"E22: paid late, with another start", "RESOLVING s10 t60", "debt OWED_RESOLVED s40 t45 n60",
      "RESOLVING s10 t60"},
     {"E22: owed already", "OWED s40 t45", "debt OWED s10 t20", "OWED s40 t45"},
