@@ -220,18 +220,19 @@ static bool may_have_waited(const struct alert_update *u)
 
 // Returns whether the resolution belongs to an earlier period of firing, and is only being resent
 // by one of several redundant senders (an HA pair). That is so if it has been applied before, and
-// the alert has since started again or got a later endsAt. A remembered resolution need only end
-// before the start. Such senders always give startsAt and endsAt, so the result is false if a time
-// was left out.
+// the alert has since started again or got a later endsAt. It need only end before the start if it
+// is remembered, or if this peer has not got the report from a sender itself. Such senders always
+// give startsAt and endsAt, so the result is false if a time was left out.
 static bool is_resent_by_replica(const struct alert_update *u)
 {
     const struct alert_merge_state *h = &u->merge_state;
     const struct alert *known = u->known;
     time_ns end = u->next->ends_at.t;
     bool is_before_start = end <= known->starts_at.t && known->starts_at.t <= u->now;
+    bool is_in_doubt = u->next->is_remembered || known->is_restored || known->is_replica;
     bool is_resent = end <= h->resolved_at
                          ? is_before_start || alert_posted_end(known, h) > h->promised_until
-                         : is_before_start && (u->next->is_remembered || known->is_restored);
+                         : is_before_start && is_in_doubt;
     return u->next->starts_at.t < end && !known->is_timeout && is_resent;
 }
 

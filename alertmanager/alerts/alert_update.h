@@ -31,8 +31,8 @@
 // R3  firing        a resolution that ends no earlier than the stored alert   ignored
 // R4  firing        a resolution that was applied before a later start or     ignored
 //                   endsAt came; one that ends before startsAt, if it is
-//                   remembered or the alert restored. Only if the posts give
-//                   both startsAt and endsAt
+//                   remembered or the alert restored or a replica. Only if
+//                   the posts give both startsAt and endsAt
 // R5  firing        a remembered resolution that ends before an observed      ignored
 //                   report arrived
 // R6  firing        any other resolution                                      resolves

@@ -79,6 +79,7 @@ static const struct {
     {"R4: an earlier episode", OUTAGE "@200 0:190..290 0:0..90", "ignored; firing 190..290"},
     {"R4: remembered", "@200 0:190..440 0:~0..180", "ignored; firing 190..440"},
     {"R4: restored", "@200 0:*190..440 0:0..90", "ignored; firing 190..440"},
+    {"R4: a replica", "@200 1:190..440 1>0 0:0..90", "ignored; firing 190..440"},
     {"R4: dated back", "@200 0:190..440 0:0..90", "changed; resolved 0..90"},
     {"R4: a new resolution", OUTAGE "@120 0:0..360 0:0..110", "changed; resolved 0..110"},
     {"R4: no later endsAt", OUTAGE "@120 0:0..300 0:0..90", "changed; resolved 0..90"},
