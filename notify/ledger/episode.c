@@ -487,6 +487,7 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
     if (!episode_owes_firing(e) || logged.starts_at != TIME_UNSET)
         e->starts_at = logged.starts_at;
     e->is_unlisted = logged.is_unlisted && (e->is_unlisted || !episode_is_shown(e));
+    e->was_lacking = false;
     e->was_held &= logged.state == EPISODE_OPEN || logged.state == EPISODE_SUPPRESSED;
     e->state = is_sent && has_resolved ? EPISODE_RESOLVING : logged.state;
     e->at = logged.at;

@@ -91,8 +91,9 @@ struct ledger_episode {
     // EPISODE_CLOSED: it was only mentioned as resolved, which settles no peer's debt.
     bool is_unlisted : 1;
     // These are neither stored nor logged.
-    bool is_shared : 1; // the peers have this debt
-    bool was_held : 1;  // a flush saw it held and unmuted; its return or end is not notified yet
+    bool is_shared : 1;   // the peers have this debt
+    bool was_lacking : 1; // this peer sent the last notification, and did not have the alert
+    bool was_held : 1;    // a flush saw it held and unmuted; its return or end is not notified yet
 };
 
 struct episode_policy {

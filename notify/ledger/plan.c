@@ -186,7 +186,7 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
     plan->acknowledged_count += a->is_acknowledged;
     if (is_repeated(a)) {
         found->may_repeat = true;
-        bool has_returned = e->was_held && !a->is_held;
+        bool has_returned = e->was_lacking || (e->was_held && !a->is_held);
         plan->remind_at =
             MAX(plan->remind_at, has_returned ? in->record->last.sent_at + 1 : a->due_at);
     } else if (a->role == ROLE_RESOLVED) {
@@ -378,14 +378,16 @@ static void record_outcome(struct ledger_record *r, const struct plan *plan,
 
 // After a delivered notification, marks the sent episodes that it did not list as EPISODE_OPEN. A
 // firing alert that only a peer knows is an exception and stays EPISODE_SENT; otherwise the two
-// peers would keep notifying in turn. The exception ends after repeat_interval, or when a
-// notification has no firing alert. It does not apply to an episode from a log entry that has only
-// hashes, since such an entry may list alerts that resolved long ago.
+// peers would keep notifying in turn. The exception ends after repeat_interval, when this peer gets
+// the alert, or when a notification has no firing alert. It does not apply to an episode from a log
+// entry that has only hashes, since such an entry may list alerts that resolved long ago.
 static void expire_unlisted(const struct plan_input *in, const struct plan *plan)
 {
     time_ns kept_since = sub_saturated(plan->made_at, in->group->repeat_interval);
     for (size_t i = 0; i < in->record->count; i++) {
         struct ledger_episode *e = &in->record->episodes[i];
+        e->was_lacking = e->state == EPISODE_SENT && e->at < plan->made_at &&
+                         e->seen_s < ledger_seconds(plan->made_at);
         if (e->state == EPISODE_SENT && e->at < plan->made_at &&
             (e->at < kept_since || e->starts_at == TIME_UNSET || plan_firing_count(plan) == 0)) {
             e->state = EPISODE_OPEN;

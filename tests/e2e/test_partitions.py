@@ -9,6 +9,7 @@ import json
 import shutil
 import threading
 import time
+from pathlib import Path
 
 import private_network
 from harness import alert, holds, rfc3339, wait_for
@@ -144,6 +145,22 @@ class Peers(OnCall):
         holds("no further notification", lambda: self.statuses()[-1] == "resolved", 3)
         may_arrive.set()
         wait_for("the correction", lambda: self.statuses()[-3:] == ["resolved", "firing", "resolved"])
+
+    def test_an_alert_that_a_notification_has_lacked_is_listed_again_when_it_is_back(self):
+        a = self.single()
+        self.fire(a, "x")
+        self.sink.wait(1)
+        a.stop()
+        for path in Path(a.data).glob("alerts.state*"):
+            path.unlink()
+        a.start()
+        holds("no notification", lambda: len(self.sink.find()) == 1, 2)
+        self.fire(a, "y")
+        self.sink.wait(2)
+        a.post_alerts([self.firing["x"]])
+        self.sink.wait(3)
+        holds("one further notification", lambda: len(self.sink.find()) == 3, 3)
+        self.assertEqual([len(m.names) for m in self.sink.find()], [1, 1, 2])
 
     def test_a_new_peer_is_ready_but_waits_for_the_state_of_a_named_one(self):
         old = self.cluster("a")[0]
