@@ -229,10 +229,11 @@ static bool is_resent_by_replica(const struct alert_update *u)
     const struct alert *known = u->known;
     time_ns end = u->next->ends_at.t;
     bool is_before_start = end <= known->starts_at.t && known->starts_at.t <= u->now;
+    bool ends_later =
+        alert_posted_end(known, h) > add_saturated(h->promised_until, SAME_POST_WITHIN);
     bool is_in_doubt = u->next->is_remembered || known->is_restored || known->is_replica;
-    bool is_resent = end <= h->resolved_at
-                         ? is_before_start || alert_posted_end(known, h) > h->promised_until
-                         : is_before_start && is_in_doubt;
+    bool is_resent =
+        end <= h->resolved_at ? is_before_start || ends_later : is_before_start && is_in_doubt;
     return u->next->starts_at.t < end && !known->is_timeout && is_resent;
 }
 

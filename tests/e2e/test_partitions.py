@@ -162,6 +162,18 @@ class Peers(OnCall):
         holds("one further notification", lambda: len(self.sink.find()) == 3, 3)
         self.assertEqual([len(m.names) for m in self.sink.find()], [1, 1, 2])
 
+    def test_a_report_that_its_resolution_has_overtaken_is_resolved_by_the_next_post(self):
+        a, b = peers = self.cluster("ab")
+        report = alert("Down", 3600, starts_in=-30, host="x")
+        late_report, resolution = {**report, "endsAt": rfc3339(3600.1)}, {**report, "endsAt": rfc3339(-20)}
+        a.post_alerts([report])
+        wait_for("the replica", b.alerts)
+        a.post_alerts([resolution])
+        wait_for("the resolution", lambda: not b.alerts())
+        b.post_alerts([late_report])
+        b.post_alerts([resolution])
+        wait_for("the end of the alert", lambda: not any(am.alerts() for am in peers))
+
     def test_a_new_peer_is_ready_but_waits_for_the_state_of_a_named_one(self):
         old = self.cluster("a")[0]
         self.fire(old, "x")
