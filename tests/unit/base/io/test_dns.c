@@ -416,7 +416,7 @@ static void at_most_so_many_questions_are_on_the_network(void **state)
     loop_wait(&n.l, &n.silent, DNS_LOOKUPS_MAX);
     loop_run_for(&n.l, DUR_MS(50));
     assert_true(n.silent - f.count <= DNS_LOOKUPS_MAX); // on a busy machine some have timed out
-    loop_wait(&n.l, &f.count, 2 * DNS_LOOKUPS_MAX); // the rest had its turn
+    loop_wait(&n.l, &f.count, 2 * DNS_LOOKUPS_MAX);     // the rest had its turn
     buf_done(&f.text);
     names_done(&n);
 }
