@@ -139,8 +139,9 @@ mono_ns group_next_tick(const struct group *g); // when the next regular flush i
 // Returns the ledger record that the group's flushes use for the receiver's i-th integration, or
 // NULL.
 struct ledger_record *group_record(const struct group *g, size_t i);
-// Returns the alert's wait at the last check; its length is route.wait.
-struct wait group_wait_of(const struct group *g, const struct labels *labels);
+// Returns when the group of an escalation or a fallback is due to notify the alert, which may be in
+// the past. Returns 0 if no wait runs for it.
+time_ns group_due_at(const struct group *g, const struct labels *labels);
 
 // An alert of a group. group_alert_at returns them in the order of a notification.
 struct group_alert {

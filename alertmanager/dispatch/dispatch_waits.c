@@ -203,9 +203,15 @@ bool waits_need(const struct group *g, uint64_t hash)
     return state == WAIT_RUNNING || state == WAIT_PAUSED || debt.exists || debt.is_imminent;
 }
 
-struct wait group_wait_of(const struct group *g, const struct labels *labels)
+time_ns group_due_at(const struct group *g, const struct labels *labels)
 {
-    return waits_get(waits_find(g->dispatcher->opt.ledger, &g->notify), labels_xxh64(labels));
+    time_ns now = env_now(g->dispatcher->opt.env);
+    struct wait w =
+        waits_get(waits_find(g->dispatcher->opt.ledger, &g->notify), labels_xxh64(labels));
+    if (w.state == WAIT_OVER)
+        return w.since;
+    bool runs = w.state == WAIT_RUNNING || g->route->is_escalation;
+    return runs ? add_saturated(now, wait_left(&w, g->route->wait, now)) : 0;
 }
 
 // ---- checks ------------------------------------------------------------------------------------

@@ -173,8 +173,7 @@ static void look_up_group(struct card_route *r, struct am *am, struct labels *gr
 
 static bool needs_fallback(const struct card_route *r, const struct labels *labels, uint64_t hash)
 {
-    enum wait_state state = r->live ? group_wait_of(r->live, labels).state : WAIT_NONE;
-    bool is_needed = state == WAIT_RUNNING || state == WAIT_OVER;
+    bool is_needed = r->live && group_due_at(r->live, labels) != 0;
     for (size_t i = 0; !is_needed && i < r->route->receiver->integration_count; i++)
         is_needed =
             r->deliveries[i].entry && nflog_entry_has_firing(r->deliveries[i].entry, &hash, 1);

@@ -285,8 +285,6 @@ time_ns pages_due_at(const struct group *live, const struct labels *labels, time
     const struct route *route = live ? group_route(live) : NULL;
     if (!route || !route_has_wait(route))
         return 0;
-    struct wait w = group_wait_of(live, labels);
-    // An escalation's wait has begun even if no check has seen the alert yet.
-    bool is_running = w.state == WAIT_RUNNING || (route->is_escalation && w.state != WAIT_OVER);
-    return is_running ? add_saturated(now, wait_left(&w, route->wait, now)) : 0;
+    time_ns due_at = group_due_at(live, labels);
+    return due_at > now ? due_at : 0;
 }
