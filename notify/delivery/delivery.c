@@ -219,7 +219,7 @@ static void discount_time_in_queue(struct delivery *d, mono_ns now)
     dur_ns waited = now - d->queued_at;
     d->opt.deadline = add_saturated(d->opt.deadline, waited);
     d->retries.next_at += waited;
-    p->ready_at += waited;
+    p->ready_at = MIN(p->ready_at + waited, now); // a new position may have moved it meanwhile
     p->latest_at = MAX(p->latest_at, p->ready_at);
 }
 
