@@ -197,6 +197,7 @@ static bool start(struct am *am, struct err *err)
         am_history_start(am);
     }
     am_stores_open_alerts_and_ledger(am, first->config);
+    am_stores_open_waits(am);
     am_cluster_join(am);
     am_metrics_watch_alerts(am);
     am->api = api_new(am);
@@ -459,6 +460,7 @@ void am_free(struct am *am)
     nflog_free(am->nflog);
     silences_free(am->silences);
     acks_free(am->acks);
+    waits_free(am->waits);
     am_metrics_free(am);
     label_store_done(&am->labels);
     mem_free(am->web.servers);

@@ -50,6 +50,7 @@ enum channel_capability {
     CHANNEL_ACKS = 8,
     CHANNEL_HISTORY = 16,
     CHANNEL_DEBTS = 32,
+    CHANNEL_WAITS = 64,
 };
 
 struct channel_record {

@@ -26,7 +26,7 @@ struct cluster;
 #define CLUSTER_PEERS_MAX       1024 // limits both the resolved and the failed addresses
 #define CLUSTER_NAME_BYTES_MAX  255
 #define CLUSTER_LABEL_BYTES_MAX 255
-#define CLUSTER_CHANNELS_MAX    9
+#define CLUSTER_CHANNELS_MAX    10
 
 // ---- options -------------------------------------------------------------------------------
 

@@ -30,7 +30,12 @@ enum notify_evidence {
     EVIDENCE_LOCAL, // expired here, and the peers cannot be queried; "resolved" waits
 };
 
-enum notify_mute { MUTE_NONE, MUTE_BY_CONFIG /* inhibition, time interval */, MUTE_SILENCED };
+enum notify_mute {
+    MUTE_NONE,
+    MUTE_BY_ROUTE, // a time interval, or a wait
+    MUTE_INHIBITED,
+    MUTE_SILENCED,
+};
 
 // An alert's role in the notification to one destination. A shortened notification prefers the
 // roles in this order.
@@ -74,7 +79,8 @@ struct notify_alert {
     bool has_unreachable_peer : 1;
     bool is_overdue;      // restored, past its endsAt, and no sender has resent it in time
     bool is_acknowledged; // it fires, and a person has acknowledged this period of firing
-    bool is_waiting;      // it fires, and its wait (ledger/wait.h) is not over
+    bool is_waiting;      // it fires, and its escalation's or fallback's wait is not over
+    bool is_withdrawn;    // the page was answered or accepted, which cancels what either still owes
     // The alert fires, and a person had acknowledged an earlier period of firing.
     bool follows_acknowledged;
     bool is_unlisted; // no request has listed it as firing; set by plan_make
@@ -137,6 +143,7 @@ struct notify_group {
     dur_ns group_interval, repeat_interval;
     bool is_escalation; // the group is an escalation, which does not notify acknowledged alerts
     bool has_wait;      // it is an escalation or a fallback
+    bool has_fallback;
     const struct integration *const *integrations;
     size_t integration_count;
     time_ns flush_phase; // when the last regular flush was due

@@ -28,7 +28,7 @@
 #include "alertmanager/states/ack.h"
 #include "base/env/slice.h"
 #include "notify/delivery/pipeline.h"
-#include "notify/ledger/wait.h"
+#include "notify/ledger/ledger.h"
 
 struct dispatcher;
 struct group;
@@ -50,6 +50,7 @@ struct dispatcher_options {
     struct pipeline *pipeline; // outlives the dispatcher
     struct ledger *ledger;     // the ledger that the pipeline uses
     const struct acks *acks;   // may be NULL
+    struct waits *waits;       // may be NULL if no route is an escalation
     mono_ns start_at;          // no flush begins before this time (--dispatch.start-delay)
     bool old_alerts_skip_wait; // --dispatch.old-alerts-skip-wait
     // In safe mode, notifications that were sent under earlier routes are not followed up. An

@@ -3,7 +3,7 @@
 // that one group owes one destination. Layout: docs/internals/wire/ledger.md.
 //
 // Debts are only ever added. The notification log says which are paid, and each peer's own flush
-// cancels those that are silenced or too old. A fallback's debts follow from those of its receiver.
+// cancels those that are silenced or too old.
 #include "alertmanager/dispatch/dispatch_internal.h"
 #include "notify/ledger/ledger_log.h"
 #include "notify/ledger/ledger_wire.h"
@@ -37,20 +37,23 @@ static void put_debt(const struct group *g, size_t i, const struct ledger_episod
     debt.at = sub_saturated(e->at, env_epoch(g->dispatcher->opt.env));
     buf_put_be(out, creditor_id(g, g->notify.integrations[i]), sizeof(uint64_t));
     ledger_episode_put(out, &base, &debt);
+    ledger_owed_since_put(out, e, 0);
 }
 
 // A new peer finds the debt of a firing alert by its own flush, unless the log shows the alert.
+// For a fallback it also needs the time.
 void dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out)
 {
     bool is_resolved = alert_is_resolved(a, env_now(d->opt.env));
     uint64_t hash = labels_xxh64(a->labels);
     for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
-        if (!m->alert || m->group->route->primary)
+        if (!m->alert)
             continue;
         for (size_t i = 0; i < m->group->notify.integration_count; i++) {
             const struct ledger_record *r = group_record(m->group, i);
             const struct ledger_episode *e = r ? ledger_episode(r, hash) : NULL;
-            if (e && is_shareable(m->group, r, e) && (is_resolved || e->may_be_open))
+            if (e && is_shareable(m->group, r, e) &&
+                (is_resolved || e->may_be_open || e->owed_since))
                 put_debt(m->group, i, e, out);
         }
     }
@@ -103,7 +106,7 @@ static void share_with(struct group *g, size_t i, struct slice *slice)
 void group_share_debts(struct group *g, struct slice *slice)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;
-    if (!opt->share_debts || g->route->primary || !pipeline_has_peers(opt->pipeline))
+    if (!opt->share_debts || !pipeline_has_peers(opt->pipeline))
         return;
     for (size_t i = 0; i < g->notify.integration_count; i++)
         share_with(g, i, slice);
@@ -129,6 +132,7 @@ static void adopt(struct group *g, size_t i, const struct alert *a,
     struct ledger_episode e = *ledger_episode(r, debt->hash);
     bool is_new = episode_adopt(&e, *debt, r->last.sent_at);
     ledger_set_episode(r, &e);
+    waits_check_fallback_of(g);
     if (!is_new)
         return;
     ledger_changed(r);
@@ -158,8 +162,9 @@ bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts, ti
     for (struct cursor c = cursor_from(debts); cursor_left(&c) > 0;) {
         uint64_t creditor = cursor_be(&c, sizeof(creditor));
         struct ledger_episode debt = ledger_episode_first(&TIME_BASE);
-        if (!ledger_episode_read(&c, &debt) || !episode_is_debt(&debt) ||
-            debt.hash != labels_xxh64(a->labels))
+        if (!ledger_episode_read(&c, &debt) ||
+            !ledger_owed_since_read(&c, &debt, sub_saturated(epoch, env_epoch(d->opt.env))) ||
+            !episode_is_debt(&debt) || debt.hash != labels_xxh64(a->labels))
             return false;
         debt.at = MIN(add_saturated(debt.at, epoch), now);
         debt.seen_s = ledger_seconds(now);

@@ -29,7 +29,7 @@ static bool is_needed(const struct group *g, const struct alert *a)
         if (e && (episode_is_open(e) || delivery_may_overtake(r, e)))
             return true;
     }
-    return g->notify.has_wait && waits_need(g, hash);
+    return g->notify.has_wait && (g->escalation ? escalation_needs : fallback_needs)(g, a->labels);
 }
 
 // Returns how long a resolved alert stays in its group; 0 unless a peer runs upstream Alertmanager.
@@ -170,7 +170,9 @@ void group_flush(struct group *g, enum group_flush_kind kind, time_ns tick)
     }
     g->notify.flush_id++;
     group_reserve(g);
-    waits_flush_begins(g);
+    if (g->escalation)
+        escalation_flush_begins(g);
+    waits_check_fallback_of(g);
     f->flush = pipeline_flush_start(opt->pipeline, &g->notify, tick, on_flushed, f);
 }
 

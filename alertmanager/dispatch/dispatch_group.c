@@ -61,6 +61,7 @@ static void describe(struct group *g, struct labels *group_labels, str group_key
         .group_interval = r->group_interval,
         .is_escalation = r->is_escalation,
         .has_wait = route_has_wait(r),
+        .has_fallback = r->fallback != NULL,
         .repeat_interval = r->repeat_interval,
         .integrations = r->receiver->integrations,
         .integration_count = r->receiver->integration_count,
@@ -84,6 +85,8 @@ struct group *group_create(struct dispatcher *d, const struct route *route,
     list_init(&g->flushes);
     schedule_init(g);
     describe(g, group_labels, group_key);
+    if (route->is_escalation)
+        escalation_init(g);
     map_insert(&d->groups, group_hash((struct group_id){route, group_labels}), g);
     g->key_hash = hash_seeded(d->seed, g->notify.group_key);
     map_insert(&d->keys, g->key_hash, g);
@@ -97,7 +100,6 @@ void group_dissolve(struct group *g)
     struct dispatcher *d = g->dispatcher;
     struct labels *labels = (struct labels *)g->notify.group_labels;
     group_cancel_flushes(g);
-    waits_cancel_check(g);
     schedule_cancel(g);
     group_reserve_end(g);
     rerouted_free(g->rerouted);
@@ -109,6 +111,7 @@ void group_dissolve(struct group *g)
     labels_unref(labels);
     mem_free(g->entries);
     mem_free(g->hashes);
+    mem_free(g->escalation);
     mem_free(g);
 }
 
@@ -157,6 +160,8 @@ void group_join(struct group *g, struct group_entry *m, struct alert *a)
     const struct alert_restored *restored = alert_restored(a);
     if (restored && (restored->may_have_sent_firing || restored->may_have_sent_resolved))
         group_import_marks(g, restored);
+    if (restored && g->notify.has_wait)
+        waits_import(g, a);
     if (g->schedule.state == GROUP_CLOSING)
         schedule_reopen(g, a);
     else if (g->schedule.state != GROUP_ACTIVE || g->notify.flush_id == 0)

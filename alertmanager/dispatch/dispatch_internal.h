@@ -11,7 +11,8 @@
 //   dispatch_group.c     maintains a group's entries
 //   dispatch_schedule.c  decides when a group is flushed
 //   dispatch_flush.c     flushes a group
-//   dispatch_waits.c     counts the waits before escalations and fallbacks
+//   dispatch_waits.c     delays escalations and fallbacks, whose rules have files of their own
+//   dispatch_debts.c     shares with the peers what is owed
 //   dispatch_view.c      lets other modules read a group
 //   dispatch_peers.c     merges the peers' notification log entries
 //   dispatch_memory.h    reserves memory
@@ -22,7 +23,6 @@
 #include "base/model/labels_map.h"
 
 struct rerouted_incident;
-struct waits_check;
 
 struct group_entry {     // an alert in one group
     struct alert *alert; // the newest version; NULL while the alert is not in the group
@@ -74,6 +74,22 @@ struct group_schedule {
     struct list ready_node;  // in dispatcher->ready while a tick is due
 };
 
+struct escalation_check { // it may span several time slices
+    enum { CHECK_IDLE, CHECK_OBSERVING, CHECK_SHARING } pass;
+    uint32_t next; // the index in group->entries
+    uint32_t unanswered_count;
+    mono_ns since,
+        resolved_since;  // the earliest wait of an unanswered alert, and of a resolved one
+    mono_ns answered_at; // the latest answer of a firing alert
+};
+
+struct escalation {
+    uint64_t level; // wait.level
+    mono_ns since;  // of the group's wait at the last check; MONO_NEVER: none
+    bool is_due;    // the wait was over then, and an alert unanswered
+    struct escalation_check check;
+};
+
 struct group {
     struct notify_group notify; // what the pipeline sees
     struct dispatcher *dispatcher;
@@ -96,9 +112,9 @@ struct group {
 
     struct group_schedule schedule;
     struct group_reservation reservation;
-    struct waits_check *waits_check; // NULL unless a check is under way
-    struct list flushes;             // under way, oldest first
-    struct labels *rendered;         // the route's labels for the API; NULL: none, or outdated
+    struct escalation *escalation; // NULL unless the route is one
+    struct list flushes;           // under way, oldest first
+    struct labels *rendered;       // the route's labels for the API; NULL: none, or outdated
     char uuid[UUID_BYTES + 1];
 };
 
@@ -235,21 +251,38 @@ void group_share_debts(struct group *g, struct slice *slice); // NULL: without a
 
 // ---- dispatch_waits.c --------------------------------------------------------------------------
 
-// These need a group whose route has a wait. waits_apply sets is_waiting and due_at of the alerts
-// that were just collected. waits_need returns whether a resolved alert must stay in the group.
-void waits_check(struct group *g);
-void waits_apply(const struct group *g, struct notify_alerts *alerts, time_ns now);
-bool waits_need(const struct group *g, uint64_t hash);
-void group_put_fallback_reason(struct notify_group *n, struct buf *out);
+#define WAITS_CHECK_INTERVAL_MIN DUR_SECONDS(1)
 
-// These accept any group.
-void waits_check_soon(struct group *g); // after an alert has changed; NULL is fine
-void waits_flush_begins(struct group *g);
-void waits_cancel_check(struct group *g);
-// Returns when an acknowledgement ran out that kept the firing alert from escalating, or 0. The
-// groups that are no escalation then repeat their notification.
-time_ns waits_reminder_at(const struct group *g, const struct ack *ack,
-                          const struct notify_alert *a, time_ns now);
+dur_ns waits_check_interval(const struct group *g);
+void waits_check_soon(struct group *g); // after an alert has changed; any group, or NULL
+void waits_check_fallback_of(const struct group *g);       // after its debts may have changed
+void waits_import(struct group *g, const struct alert *a); // from an earlier release's ledger
+
+// ---- dispatch_escalation.c, dispatch_fallback.c ------------------------------------------------
+//
+//   _check   schedules the flush at the end of a wait, and the next check
+//   _apply   sets is_waiting, is_withdrawn and due_at of an alert that was just collected
+//   _needs   returns whether a resolved alert must stay in the group
+//   _due_at  returns when the alert's wait ends, or MONO_NEVER
+
+void escalation_init(struct group *g);
+void escalation_check(struct group *g);
+void escalation_flush_begins(struct group *g);
+void escalation_apply(const struct group *g, struct notify_alert *a);
+bool escalation_needs(const struct group *g, const struct labels *labels);
+mono_ns escalation_due_at(const struct group *g, const struct labels *labels);
+void escalation_import(struct group *g, const struct alert *a, mono_ns since);
+// Returns a time at which an answer still kept the firing alert from escalating, or 0. The alert's
+// other groups repeat their notification unless they have sent one since.
+time_ns escalation_reminder_at(const struct dispatcher *d, const struct ack *ack,
+                               const struct notify_alert *a, time_ns now);
+
+void fallback_check(struct group *g);
+void fallback_apply(const struct group *g, struct notify_alert *a);
+bool fallback_needs(const struct group *g, const struct labels *labels);
+mono_ns fallback_due_at(const struct group *g, const struct labels *labels);
+void fallback_import(struct group *g, const struct alert *a, mono_ns since);
+void group_put_fallback_reason(struct notify_group *n, struct buf *out);
 
 // ---- dispatch_view.c: the functions of notify_group --------------------------------------------
 

@@ -18,14 +18,18 @@ static struct env *env_of(const struct group *g)
 
 // ---- the timer ---------------------------------------------------------------------------------
 
-static void arm(struct group *g)
+static mono_ns earliest_tick(const struct group_schedule *s)
 {
-    struct group_schedule *s = &g->schedule;
     mono_ns earliest = MONO_NEVER;
     for (size_t i = 0; i < TICK_COUNT; i++)
         earliest = MIN(earliest, s->due[i]);
-    list_remove(&s->ready_node);
-    env_timer_set(env_of(g), &s->timer, earliest);
+    return earliest;
+}
+
+static void arm(struct group *g)
+{
+    list_remove(&g->schedule.ready_node);
+    env_timer_set(env_of(g), &g->schedule.timer, earliest_tick(&g->schedule));
 }
 
 // Makes a tick due after `wait`, unless it is already due earlier.
@@ -314,10 +318,11 @@ static enum group_flush_kind advance_regular_tick(struct group *g)
 static void run_ticks(struct group *g)
 {
     struct group_schedule *s = &g->schedule;
+    s->due[TICK_WAITS] = MONO_NEVER;
+    if (g->notify.has_wait && !g->rerouted) // first, so that a flush sees the result
+        (g->escalation ? escalation_check : fallback_check)(g);
     mono_ns now = env_mono(env_of(g));
-    if (s->due[TICK_WAITS] <= now) { // first, so that a flush that is also due sees the result
-        s->due[TICK_WAITS] = MONO_NEVER;
-        waits_check(g);
+    if (earliest_tick(s) > now || s->due[TICK_WAITS] <= now) {
         arm(g);
         return;
     }

@@ -90,7 +90,8 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         .follows_acknowledged = ack && ack_precedes(ack, a),
         .evidence = wait || is_held ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
     };
-    shown.due_at = ack ? waits_reminder_at(g, ack, &shown, now) : 0;
+    if (!is_resolved && !g->escalation && (ack || !waits_is_empty(g->dispatcher->opt.waits)))
+        shown.due_at = escalation_reminder_at(g->dispatcher, ack, &shown, now);
     return shown;
 }
 
@@ -136,8 +137,8 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
         ret->items[i] = show(g, rerouted->alert, rerouted->hash, now, &ret->mem);
         ret->items[i].only_for = rerouted->record;
     }
-    if (n->has_wait)
-        waits_apply(g, ret, now);
+    for (size_t i = 0; n->has_wait && i < g->entry_count; i++)
+        (g->escalation ? escalation_apply : fallback_apply)(g, &ret->items[i]);
 }
 
 void group_release(UNUSED struct notify_group *n, struct notify_alerts *alerts)

@@ -2,7 +2,7 @@
 // marker.h: an alert's state at the last flush, for the metric alertmanager_alerts{state}. The API
 // does not use this state, but checks silences and inhibitions itself.
 #pragma once
-#include "base/core/str.h"
+#include "alertmanager/states/wait.h"
 
 enum alert_state { ALERT_UNPROCESSED, ALERT_ACTIVE, ALERT_SUPPRESSED, ALERT_STATE_COUNT };
 str alert_state_str(enum alert_state s); // "unprocessed", "active", "suppressed"
@@ -12,6 +12,9 @@ struct alert_mark {
     bool is_seen : 1, is_inhibited : 1, is_silenced : 1;
     bool is_time_muted : 1;
     bool was_silenced : 1, was_acknowledged : 1; // at any time since the last flush began
+    // At the last check of an escalation or a fallback.
+    enum wait_end answer : 2;
+    bool is_fallback_due : 1;
 };
 
 static inline enum alert_state alert_mark_state(const struct alert_mark *m)

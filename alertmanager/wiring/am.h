@@ -52,7 +52,7 @@ struct am_runtime {
 struct am_gossip {
     struct peer_searches *peer_searches;
     struct cluster_watch watch;
-    struct channel *nflog_channel, *silence_channel, *claim_channel, *ack_channel;
+    struct channel *nflog_channel, *silence_channel, *claim_channel, *ack_channel, *wait_channel;
     struct list settle_waiters;    // struct waiter; woken when the cluster has settled
     uint64_t suspected_duplicates; // local notifications that a peer seems to have repeated
 };
@@ -146,8 +146,9 @@ struct am {
         uint64_t made, undone;
     } ack_counts; // alerts, by requests to this peer
     struct nflog *nflog;
+    struct waits *waits;
     struct ledger ledger;    // initialized together with nflog
-    struct am_stores stores; // the files that hold the alerts, silences, acks, nflog and ledger
+    struct am_stores stores; // the files that hold all these
 
     struct cluster *cluster; // NULL: no cluster
     struct am_gossip gossip;

@@ -155,6 +155,34 @@ static void join_replication(struct am *am)
     });
 }
 
+// ---- the waits of escalations ------------------------------------------------------------------
+
+static bool next_wait(void *owner, struct map_walk *walk, struct channel_record *ret)
+{
+    *ret = (struct channel_record){.bytes = waits_next_record(((struct am *)owner)->waits, walk)};
+    return ret->bytes.n > 0;
+}
+
+static bool merge_waits(void *owner, const struct channel_source *from, str records,
+                        size_t *ret_changed, struct err *err)
+{
+    *ret_changed = 0;
+    return waits_merge(((struct am *)owner)->waits, records, from->clock_offset, ret_changed, err);
+}
+
+// A peer without acknowledgements would spread waits for pages that were answered.
+static void join_waits(struct am *am)
+{
+    static const struct channel_ops OPS = {.next = next_wait, .merge = merge_waits};
+    if (am->acks)
+        am->gossip.wait_channel =
+            cluster_channel(am->cluster, &(struct channel_options){.key = S("wts"),
+                                                                   .priority = CHANNEL_NORMAL,
+                                                                   .capability = CHANNEL_WAITS,
+                                                                   .ops = &OPS,
+                                                                   .owner = am});
+}
+
 // ---- claims ------------------------------------------------------------------------------------
 
 static bool receive_claims(void *owner, UNUSED const struct channel_source *from, str message,
@@ -304,6 +332,7 @@ void am_cluster_join(struct am *am)
                                                  .owner = am});
     join_claims(am);
     am_acks_join(am);
+    join_waits(am);
     am_history_join(am);
     am->gossip.watch =
         (struct cluster_watch){.on_ready = on_ready, .on_members = on_members, .owner = am};

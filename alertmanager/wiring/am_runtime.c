@@ -177,6 +177,7 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .pipeline = r->pipeline,
         .ledger = &am->ledger,
         .acks = am->acks,
+        .waits = am->waits,
         .start_at = add_saturated(am->started_mono, am->opt.dispatch_start_delay),
         .old_alerts_skip_wait = am->opt.dispatch_old_alerts_skip_wait,
         .is_safe_mode = am->opt.safe_mode != SAFE_MODE_OFF,

@@ -61,6 +61,16 @@ static void close_ledger(struct am *am, file_done_fn *on_closed)
     ledger_file_close(am->stores.ledger_file, on_closed, am);
 }
 
+static void maintain_waits(struct am *am)
+{
+    waits_maintain(am->waits);
+}
+
+static void close_waits(struct am *am, file_done_fn *on_closed)
+{
+    waits_close(am->waits, on_closed, am);
+}
+
 const struct am_store AM_STORES[AM_STORE_COUNT] = {
     [AM_STORE_NFLOG] =
         {
@@ -117,6 +127,16 @@ const struct am_store AM_STORES[AM_STORE_COUNT] = {
             .maintain = maintain_ledger,
             .close = close_ledger,
         },
+    [AM_STORE_WAITS] =
+        {
+            .name = "waits",
+            .file = "waits.state",
+            .unwritable_effect = "The waits of escalations are kept in memory only: unless a peer "
+                                 "has them, they begin again after a restart.",
+            .loss_effect = "Unless a peer has them, the waits of escalations begin again.",
+            .maintain = maintain_waits,
+            .close = close_waits,
+        },
 };
 
 // ---- maintenance and shutdown ------------------------------------------------------------------
@@ -140,8 +160,9 @@ size_t am_stores_open_count(const struct am_stores *stores)
 
 void am_stores_close(struct am *am, file_done_fn *on_closed)
 {
-    static const enum am_store_id ORDER[AM_STORE_COUNT] = {
-        AM_STORE_ALERTS, AM_STORE_LEDGER, AM_STORE_ACKS, AM_STORE_NFLOG, AM_STORE_SILENCES};
+    static const enum am_store_id ORDER[AM_STORE_COUNT] = {AM_STORE_ALERTS, AM_STORE_LEDGER,
+                                                           AM_STORE_WAITS,  AM_STORE_ACKS,
+                                                           AM_STORE_NFLOG,  AM_STORE_SILENCES};
     env_timer_cancel(am->env, &am->stores.maintenance_timer);
     for (size_t i = 0; i < AM_STORE_COUNT; i++) {
         if (am->stores.journals[ORDER[i]])
@@ -291,6 +312,30 @@ void am_stores_open_acks(struct am *am)
     }
     log_damage(am, AM_STORE_ACKS, &report);
     add_store(am, AM_STORE_ACKS, acks_journal_stats(am->acks));
+}
+
+static void broadcast_waits(void *owner, str records)
+{
+    struct am *am = owner;
+    if (am->gossip.wait_channel)
+        channel_broadcast(am->gossip.wait_channel, records);
+}
+
+void am_stores_open_waits(struct am *am)
+{
+    struct journal_report report = {0};
+    struct err err = ERR_INIT;
+    enum journal_start start = am->opt.safe_mode ? JOURNAL_SET_ASIDE : JOURNAL_LOAD;
+    am->waits = waits_new(am->env, broadcast_waits, am);
+    const struct journal_stats *stats =
+        waits_open(am->waits, path_of(am, AM_STORE_WAITS), start, &report, &err);
+    if (!stats) {
+        log_error(&am->log, "The waits of escalations cannot be read, and none will be kept",
+                  LOG_ERR(&err));
+        return;
+    }
+    log_damage(am, AM_STORE_WAITS, &report);
+    add_store(am, AM_STORE_WAITS, stats);
 }
 
 static void on_episode(void *owner, struct alert *a, struct alert_episode episode)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// am_stores.h: the five stores that keep state on disk, each in a snapshot and its journals.
+// am_stores.h: the six stores that keep state on disk, each in a snapshot and its journals.
 //
 // Maintenance, health problems, metrics and the shutdown all iterate over AM_STORES. The program
 // does not start without the notification log and the silences; it runs without any of the others.
@@ -17,6 +17,7 @@ enum am_store_id {
     AM_STORE_ALERTS,
     AM_STORE_ACKS,
     AM_STORE_LEDGER,
+    AM_STORE_WAITS,
     AM_STORE_COUNT
 };
 
@@ -39,12 +40,13 @@ struct am_stores {
     struct timer maintenance_timer;
 };
 
-// Call the next three functions in this order, since a store that loads earlier gets memory first.
+// Call the next four functions in this order, since a store that loads earlier gets memory first.
 // am_stores_open_required loads the silences and the notification log, and starts the periodic
 // maintenance.
 bool am_stores_open_required(struct am *am, struct err *err);
 void am_stores_open_acks(struct am *am); // skipped in safe mode
 void am_stores_open_alerts_and_ledger(struct am *am, const struct config *config);
+void am_stores_open_waits(struct am *am);
 
 size_t am_stores_open_count(const struct am_stores *stores);
 // Writes the last snapshots. on_closed is called once for each open store, with `am` as its owner.

@@ -17,7 +17,9 @@ static void count_dropped(struct notify_alerts *alerts, size_t count,
     alerts->count -= count;
     alerts->muted = alerts->items + alerts->count;
     for (size_t i = 0; i < count; i++)
-        alerts->muted[i].mute = reason == SUPPRESSED_SILENCE ? MUTE_SILENCED : MUTE_BY_CONFIG;
+        alerts->muted[i].mute = reason == SUPPRESSED_SILENCE      ? MUTE_SILENCED
+                                : reason == SUPPRESSED_INHIBITION ? MUTE_INHIBITED
+                                                                  : MUTE_BY_ROUTE;
 }
 
 static void end_span(struct span *s, size_t muted, enum notify_suppression reason)

@@ -122,11 +122,6 @@ dur_ns pipeline_position_wait(const struct pipeline *p, uint32_t position)
                          MIN(health_delay, c->peer_timeout / 2));
 }
 
-dur_ns pipeline_own_position_wait(const struct pipeline *p)
-{
-    return pipeline_position_wait(p, pipeline_position(p));
-}
-
 dur_ns pipeline_flush_time(const struct notify_group *group)
 {
     return MAX(group->group_interval, FLUSH_TIME_MIN);
@@ -134,7 +129,7 @@ dur_ns pipeline_flush_time(const struct notify_group *group)
 
 mono_ns pipeline_deadline(const struct pipeline *p, const struct notify_group *group)
 {
-    dur_ns wait = pipeline_own_position_wait(p);
+    dur_ns wait = pipeline_position_wait(p, pipeline_position(p));
     return add_saturated(add_saturated(env_mono(p->opt.env), wait), pipeline_flush_time(group));
 }
 

@@ -104,7 +104,6 @@ const char *pipeline_last_error(const struct pipeline *p, const struct integrati
 // until `due_at`. A count of 0 withdraws that decision.
 void pipeline_report_waits(struct pipeline *p, const struct notify_group *group, uint32_t count,
                            time_ns due_at);
-dur_ns pipeline_own_position_wait(const struct pipeline *p); // before this peer's first attempt
 
 // These call the functions of notify_cluster with the same names. Without a cluster they return
 // true, false and 0.

@@ -15,6 +15,11 @@ bool episode_is_debt(const struct ledger_episode *e)
     return episode_owes_firing(e) && e->origin != ORIGIN_RELISTED;
 }
 
+mono_ns episode_owed_since(const struct ledger_episode *e)
+{
+    return episode_owes_firing(e) || e->state == EPISODE_SENT ? e->owed_since : 0;
+}
+
 bool episode_is_open(const struct ledger_episode *e)
 {
     return episode_owes_firing(e) || e->state == EPISODE_SENT || e->state == EPISODE_OPEN ||
@@ -77,13 +82,14 @@ static void owe_firing(struct ledger_episode *e, const struct notify_alert *a, t
     if (!episode_owes_firing(e)) {
         e->may_be_open = episode_is_shown(e);
         e->is_unlisted |= !e->may_be_open;
+        e->owed_since = 0;
     }
     e->origin = origin_after(e, a->starts_at.t);
     // A peer closed the episode, but here the alert never stopped firing.
     if (e->state == EPISODE_CLOSED && e->starts_at == a->starts_at.t && a->changed_at < e->at)
         e->origin = ORIGIN_RELISTED;
     e->state = EPISODE_OWED;
-    e->is_shared = false;
+    e->is_shared = e->has_fallen_back = false;
     e->starts_at = a->starts_at.t;
     // If the new episode has the startsAt of the previous one, only e->at distinguishes them. A
     // peer may have received the same post a little earlier, so e->at is set back a little. The
@@ -227,7 +233,7 @@ bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
     bool was_sent = a->is_resolved && e->origin == ORIGIN_RELISTED;
     bool is_cancelled = e->is_early ? a->mute != MUTE_NONE : a->mute == MUTE_SILENCED;
     e->is_early = false;
-    if (episode_owes_firing(e) && (is_too_old || was_sent || is_cancelled))
+    if (episode_owes_firing(e) && (is_too_old || was_sent || is_cancelled || a->is_withdrawn))
         episode_cancel_firing(e);
     if (a->is_resolved && a->due_at && resolved_for <= policy->firing_owed_max)
         owe_late_firing(e, a, now);
@@ -281,6 +287,7 @@ static void enter(struct ledger_episode *e, enum episode_state state, const stru
                   time_ns planned_at)
 {
     e->state = state;
+    e->owed_since = 0;
     e->starts_at = a->starts_at.t;
     e->at = MAX(e->at, planned_at);
 }
@@ -488,6 +495,7 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
         e->starts_at = logged.starts_at;
     e->is_unlisted = logged.is_unlisted && (e->is_unlisted || !episode_is_shown(e));
     e->was_lacking = false;
+    e->owed_since = 0;
     e->was_held &= logged.state == EPISODE_OPEN || logged.state == EPISODE_SUPPRESSED;
     e->state = is_sent && has_resolved ? EPISODE_RESOLVING : logged.state;
     e->at = logged.at;
@@ -498,6 +506,8 @@ bool episode_adopt(struct ledger_episode *e, struct ledger_episode debt, time_ns
 {
     if (episode_owes_firing(e)) {
         e->is_shared |= e->starts_at <= debt.starts_at;
+        if (debt.owed_since && (sent_at < debt.at || e->starts_at == debt.starts_at))
+            e->owed_since = MIN(e->owed_since ?: MONO_NEVER, debt.owed_since);
         return false;
     }
     // A flush before the debt arrived may have seen the resolution, which shows no delivery.

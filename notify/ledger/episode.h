@@ -18,7 +18,7 @@
 //
 //      state        a flush sees the alert                            result
 // E0   owed early   muted                                             nothing is owed; next row
-// E1   owed         silenced, or resolved too long ago or when sent   nothing is owed; next row
+// E1   owed         silenced, withdrawn, too old, or over once sent   nothing is owed; next row
 // E2   resolved     firing, by a copy older than the resolution       unchanged
 // E3   SENT         firing again, after an acknowledged or held one   OWED
 // E4   SENT         firing                                            SENT
@@ -78,10 +78,11 @@ enum episode_origin {
 };
 
 struct ledger_episode {
-    uint64_t hash;     // labels_xxh64; the first member, for sort_by_hash
-    time_ns starts_at; // by the sender's clock; TIME_UNSET: from a log entry without episodes
-    time_ns at;        // when the alert changed, or a notification last listed it
-    uint32_t seen_s;   // Unix time of the last flush or notification that had the alert
+    uint64_t hash;      // labels_xxh64; the first member, for sort_by_hash
+    time_ns starts_at;  // by the sender's clock; TIME_UNSET: from a log entry without episodes
+    time_ns at;         // when the alert changed, or a notification last listed it
+    mono_ns owed_since; // see episode_owed_since
+    uint32_t seen_s;    // Unix time of the last flush or notification that had the alert
     enum episode_state state : 8;
     enum episode_origin origin : 8;
     // While "firing" is owed: an earlier request may have delivered the alert already.
@@ -90,6 +91,7 @@ struct ledger_episode {
     // No request has listed the alert as firing; a shortened one may have counted it. In
     // EPISODE_CLOSED: it was only mentioned as resolved, which settles no peer's debt.
     bool is_unlisted : 1;
+    bool has_fallen_back : 1; // the fallback has got the episode that is owed
     // These are neither stored nor logged.
     bool is_shared : 1;   // the peers have this debt
     bool was_lacking : 1; // this peer sent the last notification, and did not have the alert
@@ -111,6 +113,9 @@ struct episode_policy {
 bool episode_owes_firing(const struct ledger_episode *e);
 // Like episode_owes_firing, but false for an episode that was delivered and is only listed again.
 bool episode_is_debt(const struct ledger_episode *e);
+// Returns the flush at which a page became due that is not accepted yet, or 0. A page is a "firing"
+// or a reminder. The time is only kept if the receiver has a fallback.
+mono_ns episode_owed_since(const struct ledger_episode *e);
 // Returns whether the destination may still need a notification about the alert.
 bool episode_is_open(const struct ledger_episode *e);
 // Returns whether the destination may show the alert as firing, now or later: episode_is_open is

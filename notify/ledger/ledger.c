@@ -15,7 +15,8 @@ static void on_gc(void *owner);
 
 void ledger_init(struct ledger *l, const struct ledger_options *opt)
 {
-    *l = (struct ledger){.opt = *opt, .seed = env_random(opt->env)};
+    *l = (struct ledger){
+        .opt = *opt, .seed = env_random(opt->env), .first_epoch = env_epoch(opt->env)};
     list_init(&l->unsaved);
     timer_init(&l->save_timer, on_save, l);
     timer_init(&l->gc_timer, on_gc, l);
@@ -145,6 +146,15 @@ bool ledger_is_open(const struct ledger_record *r)
 {
     for (size_t i = 0; i < r->count; i++) {
         if (episode_is_shown(&r->episodes[i]))
+            return true;
+    }
+    return false;
+}
+
+bool ledger_has_open_episode(const struct ledger_record *r)
+{
+    for (size_t i = 0; i < r->count; i++) {
+        if (episode_is_open(&r->episodes[i]))
             return true;
     }
     return false;

@@ -9,7 +9,7 @@
 // It holds hashes and times only. A resolved alert stays in its group, and so in the alert store,
 // until no record needs it.
 //
-// Thread: core. Memory: about 300 bytes per record and 32 per episode. Disk:
+// Thread: core. Memory: about 300 bytes per record and 40 per episode. Disk:
 // docs/internals/wire/ledger.md.
 #pragma once
 #include "base/core/map.h"
@@ -96,8 +96,9 @@ struct ledger {
     struct ledger_options opt;
     struct ledger_store store;
     uint64_t seed;
-    struct map records; // hashed by group key and receiver
-    uint64_t number;    // the sequence number of the record that was saved last
+    time_ns first_epoch; // env_epoch at the start, for the thread that loads the records
+    struct map records;  // hashed by group key and receiver
+    uint64_t number;     // the sequence number of the record that was saved last
     struct list unsaved;
     struct timer save_timer;
     struct map_walk gc_walk;
@@ -129,6 +130,7 @@ struct ledger_record *ledger_search(const struct ledger *l, const struct notify_
 const struct ledger_episode *ledger_episode(const struct ledger_record *r, uint64_t hash);
 // True if episode_is_shown holds for any episode.
 bool ledger_is_open(const struct ledger_record *r);
+bool ledger_has_open_episode(const struct ledger_record *r); // likewise for episode_is_open
 // Returns true if the record has sent nothing and is not sending. Neither the destination nor a
 // peer then knows any of its episodes.
 bool ledger_is_unsent(const struct ledger_record *r);

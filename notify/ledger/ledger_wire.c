@@ -7,6 +7,7 @@
 #define RECORD_VERSION    1
 #define SUMMARY_VERSION   2 // version 1 lacks ledger_summary.follows
 #define EPISODE_BYTES_MIN 12
+#define OWED_MEMO         S("tocsin_owed")
 
 enum { HAS_INTENT = 1, IS_FIRING = 2 };
 enum {
@@ -100,6 +101,20 @@ bool ledger_episode_read(struct cursor *c, struct ledger_episode *previous)
     return !c->failed;
 }
 
+void ledger_owed_since_put(struct buf *out, const struct ledger_episode *e, dur_ns shift)
+{
+    put_difference(out, episode_owed_since(e) ? add_saturated(e->owed_since, shift) : 0, 0);
+    buf_put_c(out, (char)e->has_fallen_back);
+}
+
+bool ledger_owed_since_read(struct cursor *c, struct ledger_episode *e, dur_ns shift)
+{
+    int64_t since = read_difference(c, 0);
+    e->owed_since = since ? add_saturated(since, shift) : 0;
+    e->has_fallen_back = cursor_u8(c);
+    return !c->failed;
+}
+
 // ---- summaries ---------------------------------------------------------------------------------
 
 void ledger_summary_put(struct buf *out, const struct ledger_summary *s)
@@ -158,6 +173,39 @@ size_t ledger_memos(const struct ledger_record *r, struct arena *mem,
 
 // ---- stored records ----------------------------------------------------------------------------
 
+// The episodes' owed_since is stored as a first memo, so that earlier releases can read the record.
+// They store that memo again under a later number, which makes it invalid.
+static void put_memos(struct buf *out, const struct ledger_record *r)
+{
+    defer(buf_done) struct buf times = {0}, memos = {0};
+    size_t count = r->count;
+    while (count > 0 && !r->episodes[count - 1].owed_since)
+        count--;
+    if (count > 0) {
+        time_ns epoch = env_epoch(r->ledger->opt.env);
+        buf_put_uvarint(&times, r->number);
+        for (size_t i = 0; i < count; i++)
+            ledger_owed_since_put(&times, &r->episodes[i], epoch);
+        put_text(&memos, OWED_MEMO);
+        put_text(&memos, buf_str(&times));
+        buf_put(&memos, r->memos);
+    }
+    put_text(out, count > 0 ? buf_str(&memos) : r->memos);
+}
+
+static void take_owed_memo(const struct ledger *l, struct ledger_record *r)
+{
+    struct cursor memos = cursor_from(r->memos);
+    if (!str_eq(pb_read_bytes(&memos), OWED_MEMO))
+        return;
+    struct cursor times = cursor_from(pb_read_bytes(&memos));
+    r->memos = cursor_rest(&memos);
+    if (cursor_uvarint(&times) != r->number)
+        return;
+    for (size_t i = 0; i < r->count && cursor_left(&times) > 0; i++)
+        ledger_owed_since_read(&times, &r->episodes[i], -l->first_epoch);
+}
+
 void ledger_record_put(struct buf *out, const struct ledger_record *r)
 {
     buf_put_c(out, RECORD_VERSION);
@@ -173,7 +221,7 @@ void ledger_record_put(struct buf *out, const struct ledger_record *r)
     buf_put_c(out, (char)((r->has_intent ? HAS_INTENT : 0) | (r->is_firing ? IS_FIRING : 0)));
     put_notification(out, &r->last);
     put_difference(out, r->log_version, r->last.version);
-    put_text(out, r->memos);
+    put_memos(out, r);
     buf_put_uvarint(out, r->count);
     struct ledger_episode previous = ledger_episode_first(&r->last);
     for (size_t i = 0; i < r->count; i++)
@@ -242,6 +290,7 @@ bool ledger_record_load(struct ledger *l, str bytes, struct err *err)
         return err_set(err, ERR_UNSUPPORTED, "ledger record of an unknown version");
     read_head(&c, &stored);
     read_episodes(&c, &stored);
+    take_owed_memo(l, &stored);
     struct ledger_record *r = ledger_find(l, &stored.key, stored.destination);
     if (c.failed || (r && r->number >= stored.number)) {
         mem_free(stored.episodes);

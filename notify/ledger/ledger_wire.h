@@ -56,6 +56,10 @@ void ledger_episode_put(struct buf *out, struct ledger_episode *previous,
                         const struct ledger_episode *e);
 bool ledger_episode_read(struct cursor *c, struct ledger_episode *previous); // false at the end
 
+// These encode owed_since and has_fallen_back, and add `shift` to the time.
+void ledger_owed_since_put(struct buf *out, const struct ledger_episode *e, dur_ns shift);
+bool ledger_owed_since_read(struct cursor *c, struct ledger_episode *e, dur_ns shift);
+
 void ledger_memos_set(struct ledger_record *r, const struct notify_memo *memos, size_t count);
 size_t ledger_memos(const struct ledger_record *r, struct arena *mem,
                     const struct notify_memo **ret); // allocates copies in mem

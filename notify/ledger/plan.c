@@ -38,15 +38,6 @@ bool plan_is_repeat_due(const struct plan_input *in)
 
 // ---- planning ----------------------------------------------------------------------------------
 
-static bool has_open_episode(const struct ledger_record *r)
-{
-    for (size_t i = 0; i < r->count; i++) {
-        if (episode_is_open(&r->episodes[i]))
-            return true;
-    }
-    return false;
-}
-
 static time_ns open_since(const struct ledger_record *r)
 {
     time_ns since = TIME_MAX;
@@ -138,7 +129,7 @@ static const struct notify_alert *as_seen_by(const struct plan_input *in,
     else if (a->is_acknowledged && in->group->is_escalation)
         copy->mute = MUTE_SILENCED;
     else if (a->is_waiting && a->mute == MUTE_NONE && !episode_owes_firing(e))
-        copy->mute = MUTE_BY_CONFIG;
+        copy->mute = MUTE_BY_ROUTE;
     return copy;
 }
 
@@ -151,7 +142,7 @@ static bool needs_renewed_entry(const struct plan_input *in, const struct plan *
         plan->acknowledged_count > 0 || plan->counts[ROLE_MUTED] > 0 || in->group->has_wait;
     return plan->reason == NOTIFY_NONE && is_withheld && plan_is_repeat_due(in) &&
            sub_saturated(plan->made_at, in->record->logged_at) > in->group->repeat_interval / 2 &&
-           has_open_episode(in->record);
+           ledger_has_open_episode(in->record);
 }
 
 // An escalation or a fallback does not list the alerts that resolved during their wait.
@@ -176,6 +167,22 @@ static bool is_repeated(const struct notify_alert *a)
 {
     return a->role == ROLE_FIRING && !a->is_resolved && a->evidence != EVIDENCE_UNCONFIRMED &&
            !a->only_for && !a->is_acknowledged && !a->is_waiting;
+}
+
+// Keeps episode_owed_since. A time interval leaves it as it is, since a route with other intervals
+// may share the record.
+static void date_page(const struct plan_input *in, const struct notify_alert *a,
+                      struct ledger_episode *e)
+{
+    mono_ns now = env_mono(in->record->ledger->opt.env), before = e->owed_since;
+    bool is_reminder = is_repeated(a) && a->due_at > in->record->last.sent_at;
+    if (a->mute == MUTE_NONE && (episode_owes_firing(e) || is_reminder))
+        e->owed_since = MIN(e->owed_since ?: now, now);
+    else if (a->mute != MUTE_BY_ROUTE &&
+             (a->mute != MUTE_NONE || a->evidence != EVIDENCE_UNCONFIRMED))
+        e->owed_since = 0;
+    if (e->owed_since != before)
+        ledger_changed(in->record);
 }
 
 static void count_alert(const struct plan_input *in, const struct notify_alert *a,
@@ -243,6 +250,8 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
         if (is_left_out(in, a->role) || waits_for_room(in, &plan, a))
             a->role = ROLE_OMITTED;
         count_alert(in, a, e, &plan, &found);
+        if (in->group->has_fallback || e->owed_since)
+            date_page(in, a, e);
         if (e->state != before.state || episode_awaits_flush(&before)) {
             plan.has_changed = true;
             r->is_log_stale |= e->state == EPISODE_CLOSED || e->state == EPISODE_SUPPRESSED;
@@ -250,7 +259,7 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
     }
     ledger_edit_end(&edit);
     r->last.sent_at = MIN(r->last.sent_at, plan.made_at); // the wall clock may have been set back
-    r->is_firing = r->is_firing && has_open_episode(r);
+    r->is_firing = r->is_firing && ledger_has_open_episode(r);
     r->group_interval = in->group->group_interval;
     if (plan.has_changed)
         ledger_changed(r);
@@ -346,7 +355,7 @@ str plan_idempotency_key(const struct ledger_record *r, const struct notify_aler
     size_t n = 0;
     for (size_t i = 0; i < count; i++) {
         const struct notify_alert *a = &alerts[i];
-        if (a->role < ROLE_RESOLVED)
+        if (a->role <= ROLE_RESOLVED)
             facts[n++] = (struct fact){a->hash, a->starts_at.t, a->is_resolved};
     }
     sort_by_hash(facts, n, sizeof(*facts));

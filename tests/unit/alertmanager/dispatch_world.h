@@ -221,6 +221,7 @@ static inline void world_init_with(struct world *w, const char *text, dur_ns sta
                                              .labels = &w->labels,
                                              .pipeline = w->pipeline,
                                              .ledger = &w->rig.ledger,
+                                             .waits = waits_new(&w->fake.env, NULL, NULL),
                                              .start_at = env_mono(&w->fake.env) + start_delay,
                                              .stats = &w->stats,
                                              .on_flush_failed = on_flush_failed,
@@ -267,12 +268,20 @@ static inline void reload(struct world *w)
     dispatcher_forget_alerts(old->dispatcher);
 }
 
+static inline void edit(struct world *w, const char *text)
+{
+    w->options.config = load_config(w, text);
+    reload(w);
+    config_unref(w->options.config);
+}
+
 static inline void world_done(struct world *w)
 {
     list_each_safe (node, &w->retired)
         retired_free(list_item(node, struct retired, node));
     dispatcher_free(w->dispatcher);
     pipeline_free(w->pipeline);
+    waits_free(w->options.waits);
     ledger_rig_done(&w->rig);
     assert_int_equal(w->attempts_open, 0);
     inhibitor_free(w->inhibitor);

@@ -10,13 +10,6 @@
     "route: {receiver: pair, group_wait: 2s, group_interval: 4s, routes: [" routes "]}\n"          \
     "receivers: [{name: pair}, {name: q}]"
 
-static void edit(struct world *w, const char *text)
-{
-    w->options.config = load_config(w, text);
-    reload(w);
-    config_unref(w->options.config);
-}
-
 // Alerts 1 and 2 are notified before the edit. They resolve in turn, and 1 fires again.
 static void check_edit(const char *text, const char *notified, const char *keys)
 {

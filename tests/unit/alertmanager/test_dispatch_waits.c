@@ -7,9 +7,10 @@
     "route: {receiver: r, " SLOW_TIMERS ", routes: [{continue: true},\n"                           \
     "  {receiver: q, escalation: true, group_wait: 60s}]}\n" RECEIVERS                             \
     "inhibit_rules: [{source_matchers: [s=source], target_matchers: [t=target]}]\n"
-#define HOOK "webhook_configs: [{url: 'http://x'}]"
-#define FALLBACK(first)                                                                            \
-    "route: {receiver: " first ", " SLOW_TIMERS "}\nreceivers:\n"                                  \
+#define HOOK            "webhook_configs: [{url: 'http://x'}]"
+#define FALLBACK(first) "route: {receiver: " first ", " SLOW_TIMERS "}\n" WITH_FALLBACKS(first)
+#define WITH_FALLBACKS(first)                                                                      \
+    "receivers:\n"                                                                                 \
     "- {name: " first ", fallback: {receiver: q, after: 60s}}\n"                                   \
     "- {name: q, fallback: {receiver: z, after: 20s}, " HOOK "}\n- {name: z, " HOOK "}\n"
 
@@ -102,30 +103,89 @@ static void check_lead(struct world *w, const char *want)
 
 // ---- escalations -------------------------------------------------------------------------------
 
-static void each_alert_of_a_group_gets_the_whole_wait(UNUSED void **state)
+static void later_pages_do_not_restart_the_wait(UNUSED void **state)
 {
     struct world w;
     begin(&w, ESCALATION, "", 0);
     fire_at(&w, "n=1", 0);
     fire_at(&w, "n=2", 10);
     fire_at(&w, "n=3", 85);
-    fire_at(&w, "n=4", 86);
-    resolve_at(&w, "n=4", 100);
     run_until(&w, 300);
-    check_lead(&w, "60.0: q 1; 90.0: q 1 2; 145.0: q 1 2 3; ");
+    check_lead(&w, "60.0: q 1 2; 90.0: q 1 2 3; ");
     end(&w);
 }
 
-static void alerts_that_arrive_in_several_posts_escalate_together(UNUSED void **state)
+static void the_wait_goes_on_while_instances_come_and_go(UNUSED void **state)
 {
     struct world w;
     begin(&w, ESCALATION, "", 0);
     fire_at(&w, "n=1", 0);
-    fire_at(&w, "n=2", 0.5);
-    fire_at(&w, "n=3", 1.5);
-    fire_at(&w, "n=4", 3);
+    fire_at(&w, "n=2", 10);
+    resolve_at(&w, "n=1", 15);
+    resolve_at(&w, "n=2", 20);
+    fire_at(&w, "n=3", 55);
     run_until(&w, 300);
-    check_lead(&w, "61.5: q 1 2 3; 91.5: q 1 2 3 4; ");
+    check_lead(&w, "60.0: q 3; ");
+    end(&w);
+}
+
+static void every_level_counts_from_the_first_page_accepted_or_not(UNUSED void **state)
+{
+    struct world w;
+    begin(&w,
+          "route: {receiver: r, " SLOW_TIMERS ", routes: [{continue: true, group_wait: 20s},\n"
+          "  {receiver: q, escalation: true, group_wait: 10s, continue: true},\n"
+          "  {receiver: z, escalation: true, group_wait: 60s}]}\n"
+          "receivers: [{name: r}, {name: q}, {name: z}]\n",
+          "r", 3000);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 300);
+    check_told(&w, "30.0: q 1; 80.0: z 1; ");
+    end(&w);
+}
+
+static void a_page_after_an_answer_begins_a_new_wait(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 2);
+    acknowledge_until(&w, 1000);
+    fire_at(&w, "n=2", 5);
+    run_until(&w, 300);
+    check_told(&w, "0.0: r 1; 30.0: r 1 2; 90.0: q 2; ");
+    end(&w);
+}
+
+static void a_page_is_answered_only_when_all_firing_alerts_are(UNUSED void **state)
+{
+    for (int resolves = 0; resolves < 2; resolves++) {
+        struct world w;
+        begin(&w, ESCALATION, "", 0);
+        fire_at(&w, "n=1", 0);
+        fire_at(&w, "n=2", 5);
+        run_until(&w, 10);
+        acknowledge_until(&w, 1000);
+        if (resolves)
+            resolve_at(&w, "n=2", 20);
+        fire_at(&w, "n=3", 40);
+        run_until(&w, 300);
+        check_lead(&w, resolves ? "120.0: q 3; " : "60.0: q 2 3; ");
+        end(&w);
+    }
+}
+
+static void the_wait_outlasts_an_edit(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 40);
+    edit(&w, "route: {receiver: r, " SLOW_TIMERS ", routes: [{continue: true},\n"
+             "  {receiver: q, matchers: [n=1], group_by: [n], escalation: true, group_wait: "
+             "70s}]}\n" RECEIVERS);
+    run_until(&w, 300);
+    check_lead(&w, "70.0: q 1; ");
     end(&w);
 }
 
@@ -141,12 +201,12 @@ static void an_alert_that_returns_after_it_escalated_waits_again(UNUSED void **s
     end(&w);
 }
 
-static void only_a_return_during_the_wait_keeps_the_time_served(UNUSED void **state)
+static void the_wait_goes_on_over_gaps_that_are_shorter(UNUSED void **state)
 {
     const struct {
         int returns_s;
         const char *want;
-    } cases[] = {{25, "65.0: q 1; "}, {59, "99.0: q 1; "}, {61, "121.0: q 1; "}};
+    } cases[] = {{25, "60.0: q 1; "}, {79, "79.0: q 1; "}, {81, "141.0: q 1; "}};
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct world w;
         begin(&w, ESCALATION, "", 0);
@@ -165,16 +225,16 @@ static void an_alert_that_is_mostly_resolved_escalates_if_it_keeps_flapping(UNUS
 {
     struct world w;
     begin(&w, ESCALATION, "", 0);
-    for (int at = 0; at < 240; at += 50) {
+    for (int at = 0; at < 100; at += 50) {
         fire_at(&w, "n=1", at);
         resolve_at(&w, "n=1", at + 13);
     }
     run_until(&w, 300);
-    check_lead(&w, "208.0: q 1; 238.0: q -1; ");
+    check_lead(&w, "60.0: q 1; 90.0: q -1; ");
     end(&w);
 }
 
-static void the_wait_pauses_while_the_alert_is_silenced(UNUSED void **state)
+static void the_end_of_a_silence_reminds_first_and_waits_again(UNUSED void **state)
 {
     struct world w;
     begin(&w, ESCALATION, "", 0);
@@ -184,30 +244,33 @@ static void the_wait_pauses_while_the_alert_is_silenced(UNUSED void **state)
     run_until(&w, 100);
     reload(&w);
     run_until(&w, 300);
-    check_lead(&w, "240.0: q 1; ");
+    check_told(&w, "0.0: r 1; 200.0: r 1; 260.0: q 1; ");
     end(&w);
 }
 
-static void a_pause_outlasts_a_start_that_the_clock_has_moved(UNUSED void **state)
+static void an_alert_that_flaps_beside_an_acknowledged_one_escalates(UNUSED void **state)
 {
-    struct wait_facts facts = {.length = DUR_SECONDS(60), .is_muted = true};
-    struct wait w = wait_advance((struct wait){0}, &facts, DUR_SECONDS(1));
-    facts.is_muted = false;
-    w = wait_advance(w, &facts, DUR_SECONDS(40));
-    facts.changed_at = DUR_SECONDS(10);
-    w = wait_advance(w, &facts, DUR_SECONDS(55));
-    assert_int_equal(wait_left(&w, facts.length, DUR_SECONDS(55)), DUR_SECONDS(45));
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    acknowledge_until(&w, 1000);
+    fire_at(&w, "n=2", 25);
+    resolve_at(&w, "n=2", 50);
+    fire_at(&w, "n=2", 70);
+    run_until(&w, 300);
+    check_lead(&w, "90.0: q 2; ");
+    end(&w);
 }
 
-static void the_wait_pauses_while_the_alert_is_inhibited(UNUSED void **state)
+static void an_inhibition_answers_only_its_target(UNUSED void **state)
 {
     struct world w;
     begin(&w, ESCALATION, "", 0);
     fire_at(&w, "n=1 t=target", 0);
     fire_at(&w, "n=2 s=source", 20.5);
-    resolve_at(&w, "n=2 s=source", 40.5);
+    resolve_at(&w, "n=2 s=source", 40.5); // nobody has answered its page either
     run_until(&w, 300);
-    check_lead(&w, "81.0: q 1; ");
+    check_lead(&w, "90.0: q 1; ");
     end(&w);
 }
 
@@ -219,9 +282,9 @@ static void an_acknowledgement_that_runs_out_reminds_first_and_waits_again(UNUSE
     run_until(&w, 50);
     acknowledge_until(&w, 100);
     run_until(&w, 170);
-    acknowledge_until(&w, 175); // the lead has the alert, and gets only its usual repeats
+    acknowledge_until(&w, 175);
     run_until(&w, 600);
-    check_told(&w, "0.0: r 1; 100.0: r 1; 160.0: q 1; 175.0: r 1; ");
+    check_told(&w, "0.0: r 1; 100.0: r 1; 160.0: q 1; 175.0: r 1; 235.0: q 1; ");
     end(&w);
 }
 
@@ -241,12 +304,13 @@ static void an_acknowledgement_that_is_undone_does_not_count(UNUSED void **state
     struct world w;
     begin(&w, ESCALATION, "", 0);
     fire_at(&w, "n=1", 0);
+    run_until(&w, 10);
     acknowledge_until(&w, 1000);
     run_until(&w, 100);
     assert_true(acks_undo((struct acks *)w.options.acks, S("id"), NULL, (struct ack_author){0},
                           on_ack_stored, NULL, NULL));
     run_until(&w, 600);
-    check_told(&w, "0.0: r 1; 101.0: q 1; ");
+    check_told(&w, "0.0: r 1; 100.0: q 1; ");
     end(&w);
 }
 
@@ -255,7 +319,7 @@ static void an_acknowledged_alert_that_returns_gets_the_whole_wait(UNUSED void *
     const struct {
         int resolves_s;
         const char *want;
-    } cases[] = {{40, "101.0: q 1; "}, {70, "60.0: q 1; 131.0: q 1; "}};
+    } cases[] = {{40, "120.0: q 1; "}, {70, "60.0: q 1; 150.0: q 1; "}};
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct world w;
         begin(&w, ESCALATION, "", 0);
@@ -284,7 +348,7 @@ static void a_silence_does_not_hide_that_an_episode_was_acknowledged(UNUSED void
     acks_resolve((struct acks *)w.options.acks, first_alert(&w));
     fire_at(&w, "n=1", 35);
     run_until(&w, 300);
-    check_lead(&w, "95.0: q 1; ");
+    check_lead(&w, "120.0: q 1; ");
     end(&w);
 }
 
@@ -299,21 +363,7 @@ static void flapping_escalates_after_an_acknowledgement_has_run_out(UNUSED void 
         fire_at(&w, "n=1", at);
     }
     run_until(&w, 300);
-    check_lead(&w, "80.0: q 1; ");
-    end(&w);
-}
-
-static void an_alert_that_flaps_unseen_during_a_silence_keeps_the_time_served(UNUSED void **state)
-{
-    struct world w;
-    begin(&w, ESCALATION, "", 0);
-    fire_at(&w, "n=1", 0);
-    run_until(&w, 20.5);
-    silence_until(&w, 200);
-    resolve_at(&w, "n=1", 100.2);
-    fire_at(&w, "n=1", 100.4);
-    run_until(&w, 300);
-    check_lead(&w, "240.4: q 1; ");
+    check_lead(&w, "70.0: q 1; ");
     end(&w);
 }
 
@@ -339,10 +389,10 @@ static void one_failing_integration_is_enough_and_is_still_retried(UNUSED void *
     run_until(&w, 30.5);
     reload(&w);
     run_until(&w, 119);
-    check_told(&w, "0.0: pair 1; 61.0: q 1; ");
+    check_told(&w, "0.0: pair 1; 60.0: q 1; ");
     resolve_at(&w, "n=1", 4000); // the fallback gets no repeat after the receiver has recovered
     run_until(&w, 4100);
-    check_lead(&w, "4021.0: q -1; ");
+    check_lead(&w, "4020.0: q -1; ");
     assert_non_null(strstr(arena_c(&w.config->mem, buf_str(&w.told)), ": pair 1; "));
     assert_int_equal(dispatcher_group_count(w.dispatcher), 0);
     end(&w);
@@ -357,7 +407,7 @@ static void an_alert_that_has_resolved_since_still_falls_back_once(UNUSED void *
     run_until(&w, 500);
     reload(&w);
     run_until(&w, 1000);
-    check_told(&w, "61.0: q 1; 91.0: q -1; ");
+    check_told(&w, "60.0: q 1; 90.0: q -1; ");
     fire_at(&w, "n=1", 1000); // the receiver is known to be down
     run_until(&w, 1040);
     check_told(&w, "1000.0: q 1; ");
@@ -379,7 +429,7 @@ static void a_restored_alert_falls_back_although_no_sender_confirms_it(UNUSED vo
     r->promised_end = w.epoch + DUR_SECONDS(30);
     assert_true(alerts_restore(w.alerts, &r->alert, NULL));
     run_until(&w, 1100);
-    check_lead(&w, "61.0: q 1; 1021.0: q -1; ");
+    check_lead(&w, "60.0: q 1; 1020.0: q -1; ");
     end(&w);
 }
 
@@ -393,7 +443,7 @@ static void only_alerts_that_were_not_accepted_fall_back(UNUSED void **state)
     fire_at(&w, "n=2", 10);
     resolve_at(&w, "n=1", 80);
     run_until(&w, 300);
-    check_told(&w, "0.0: r 1; 91.0: q 2; ");
+    check_told(&w, "0.0: r 1; 90.0: q 2; ");
     end(&w);
 }
 
@@ -403,7 +453,78 @@ static void a_fallback_has_its_own_fallback(UNUSED void **state)
     begin(&w, FALLBACK("r"), "rq", 3000);
     fire_at(&w, "n=1", 0);
     run_until(&w, 300);
-    check_told(&w, "81.5: z 1; ");
+    check_told(&w, "80.0: z 1; ");
+    end(&w);
+}
+
+static void a_resolution_that_is_posted_once_reaches_the_end_of_a_chain(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, FALLBACK("r"), "rq", 3000);
+    fire_at(&w, "n=1", 0);
+    resolve_at(&w, "n=1", 10);
+    run_until(&w, 300);
+    check_told(&w, "80.0: z 1; 110.0: z -1; ");
+    end(&w);
+}
+
+static void the_fallback_comes_once_whenever_the_grouping_is_edited(UNUSED void **state)
+{
+    for (int edited_s = 40; edited_s < 200; edited_s += 100) {
+        struct world w;
+        begin(&w, FALLBACK("r"), "r", 3000);
+        fire_at(&w, "n=1", 0);
+        resolve_at(&w, "n=1", 10);
+        run_until(&w, edited_s);
+        edit(&w, "route: {receiver: r, group_by: [n], " SLOW_TIMERS "}\n" WITH_FALLBACKS("r"));
+        run_until(&w, 400);
+        check_told(&w, "60.0: q 1; 90.0: q -1; ");
+        end(&w);
+    }
+}
+
+static void a_muted_route_to_the_same_receiver_delays_no_fallback(UNUSED void **state)
+{
+    struct world w;
+    begin(&w,
+          "route: {receiver: r, " SLOW_TIMERS ", routes: [\n"
+          "  {continue: true, active_time_intervals: [always]}, {mute_time_intervals: [always]}]}\n"
+          "time_intervals: [{name: always, time_intervals: [{}]}]\n" WITH_FALLBACKS("r"),
+          "r", 3000);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 300);
+    check_told(&w, "60.0: q 1; ");
+    end(&w);
+}
+
+static void a_reminder_falls_back(UNUSED void **state)
+{
+    struct world w;
+    begin(&w,
+          "route: {receiver: r, " SLOW_TIMERS ", routes: [{continue: true},\n"
+          "  {receiver: z, escalation: true, group_wait: 1h}]}\n" WITH_FALLBACKS("r"),
+          "r", 0);
+    fire_at(&w, "n=1", 0);
+    acknowledge_until(&w, 100);
+    run_until(&w, 10);
+    w.fails_until = TIME_MAX;
+    run_until(&w, 300);
+    check_told(&w, "0.0: r 1; 160.0: q 1; ");
+    end(&w);
+}
+
+static void a_page_that_is_accepted_cancels_what_the_fallback_is_owed(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, FALLBACK("r"), "rqz", 3000);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 100);
+    w.failing = "qz";
+    run_until(&w, 200);
+    w.failing = "";
+    run_until(&w, 400);
+    check_lead(&w, "");
+    assert_true(str_ends(buf_str(&w.told), S(": r 1; ")));
     end(&w);
 }
 
@@ -417,7 +538,7 @@ static void a_silence_cancels_the_fallback(UNUSED void **state)
     run_until(&w, 250);
     check_told(&w, "");
     run_until(&w, 300);
-    check_told(&w, "262.0: q 1; ");
+    check_told(&w, "261.0: q 1; ");
     end(&w);
 }
 
@@ -447,27 +568,35 @@ static void wrong_fallbacks_are_rejected(UNUSED void **state)
 int test_dispatch_waits(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_alert_of_a_group_gets_the_whole_wait),
-        cmocka_unit_test(alerts_that_arrive_in_several_posts_escalate_together),
+        cmocka_unit_test(later_pages_do_not_restart_the_wait),
+        cmocka_unit_test(the_wait_goes_on_while_instances_come_and_go),
+        cmocka_unit_test(every_level_counts_from_the_first_page_accepted_or_not),
+        cmocka_unit_test(a_page_after_an_answer_begins_a_new_wait),
+        cmocka_unit_test(a_page_is_answered_only_when_all_firing_alerts_are),
+        cmocka_unit_test(the_wait_outlasts_an_edit),
         cmocka_unit_test(an_alert_that_returns_after_it_escalated_waits_again),
-        cmocka_unit_test(only_a_return_during_the_wait_keeps_the_time_served),
+        cmocka_unit_test(the_wait_goes_on_over_gaps_that_are_shorter),
         cmocka_unit_test(an_alert_that_is_mostly_resolved_escalates_if_it_keeps_flapping),
-        cmocka_unit_test(the_wait_pauses_while_the_alert_is_silenced),
-        cmocka_unit_test(a_pause_outlasts_a_start_that_the_clock_has_moved),
-        cmocka_unit_test(the_wait_pauses_while_the_alert_is_inhibited),
+        cmocka_unit_test(the_end_of_a_silence_reminds_first_and_waits_again),
+        cmocka_unit_test(an_alert_that_flaps_beside_an_acknowledged_one_escalates),
+        cmocka_unit_test(an_inhibition_answers_only_its_target),
         cmocka_unit_test(an_acknowledgement_that_runs_out_reminds_first_and_waits_again),
         cmocka_unit_test(without_an_escalation_no_reminder_is_sent),
         cmocka_unit_test(an_acknowledgement_that_is_undone_does_not_count),
         cmocka_unit_test(an_acknowledged_alert_that_returns_gets_the_whole_wait),
         cmocka_unit_test(a_silence_does_not_hide_that_an_episode_was_acknowledged),
         cmocka_unit_test(flapping_escalates_after_an_acknowledgement_has_run_out),
-        cmocka_unit_test(an_alert_that_flaps_unseen_during_a_silence_keeps_the_time_served),
         cmocka_unit_test(a_receiver_that_recovers_in_time_needs_no_fallback),
         cmocka_unit_test(one_failing_integration_is_enough_and_is_still_retried),
         cmocka_unit_test(an_alert_that_has_resolved_since_still_falls_back_once),
         cmocka_unit_test(a_restored_alert_falls_back_although_no_sender_confirms_it),
         cmocka_unit_test(only_alerts_that_were_not_accepted_fall_back),
         cmocka_unit_test(a_fallback_has_its_own_fallback),
+        cmocka_unit_test(a_resolution_that_is_posted_once_reaches_the_end_of_a_chain),
+        cmocka_unit_test(the_fallback_comes_once_whenever_the_grouping_is_edited),
+        cmocka_unit_test(a_muted_route_to_the_same_receiver_delays_no_fallback),
+        cmocka_unit_test(a_reminder_falls_back),
+        cmocka_unit_test(a_page_that_is_accepted_cancels_what_the_fallback_is_owed),
         cmocka_unit_test(a_silence_cancels_the_fallback),
         cmocka_unit_test(wrong_fallbacks_are_rejected),
     };

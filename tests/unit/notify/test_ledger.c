@@ -120,7 +120,7 @@ static void change_alert(struct rig *r, char how, char name)
         a->updated_at = a->changed_at = a->ends_at.t = a->ends_at.t ? a->ends_at.t : r->fake.now;
     }
     if (strchr("#~.", how))
-        a->mute = how == '#' ? MUTE_SILENCED : how == '~' ? MUTE_BY_CONFIG : MUTE_NONE;
+        a->mute = how == '#' ? MUTE_SILENCED : how == '~' ? MUTE_INHIBITED : MUTE_NONE;
     if (how == '?')
         a->evidence = EVIDENCE_UNCONFIRMED;
 }

@@ -1,0 +1,388 @@
+// SPDX-License-Identifier: Apache-2.0
+// The next person is paged when a page has gone unanswered for the wait, and its group still has an
+// unacknowledged, unmuted alert.
+//
+// A check goes through the group twice. The first pass takes answered alerts out of their wait
+// (states/wait.h), and finds the earliest one that still runs. The second gives that wait to every
+// unanswered alert, which is how it outlives the alert that began it. No event reports an
+// inhibition, so checks are repeated while an alert fires.
+#include "alertmanager/dispatch/dispatch_internal.h"
+#include "alertmanager/dispatch/muting.h"
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+
+#define CHECK_SLICE 4096
+
+static mono_ns now_of(const struct group *g)
+{
+    return env_mono(g->dispatcher->opt.env);
+}
+
+static mono_ns to_mono(const struct group *g, time_ns at)
+{
+    return sub_saturated(at, env_epoch(g->dispatcher->opt.env));
+}
+
+static bool is_answer(enum wait_end end)
+{
+    return end == WAIT_ACKNOWLEDGED || end == WAIT_MUTED;
+}
+
+static bool is_over(const struct group *g, mono_ns since)
+{
+    return add_saturated(since, g->route->wait) <= now_of(g);
+}
+
+// ---- an alert's wait ---------------------------------------------------------------------------
+
+void escalation_init(struct group *g)
+{
+    const uint64_t parts[] = {xxh64(g->notify.group_key), xxh64(g->notify.receiver),
+                              (uint64_t)g->route->wait};
+    g->escalation = mem_new(struct escalation);
+    g->escalation->level = xxh64(str_from(parts, sizeof(parts)));
+    g->escalation->since = MONO_NEVER;
+}
+
+struct wait_search {
+    struct group_entry *placement;
+    struct wait same_length, any;
+};
+
+static void consider_level(void *owner, const struct wait *w)
+{
+    struct wait_search *s = owner;
+    for (struct group_entry *m = s->placement; m && w->level != s->any.level; m = entry_next(m)) {
+        if (m->alert && m->group->escalation && m->group->escalation->level == w->level)
+            return;
+    }
+    wait_merge(&s->any, w);
+    if (w->length == s->same_length.length)
+        wait_merge(&s->same_length, w);
+}
+
+// The levels that an edit has removed count for this one: those of its length, or else all.
+static struct wait wait_of(const struct group *g, const struct labels *labels)
+{
+    struct wait none = wait_none(labels_xxh64(labels), g->escalation->level, g->route->wait);
+    struct wait_search s = {placement_find(g->dispatcher, labels), none, none};
+    waits_visit(g->dispatcher->opt.waits, none.alert, consider_level, &s);
+    return s.same_length.expires_at != TIME_MIN ? s.same_length : s.any;
+}
+
+static void join(struct wait *w, mono_ns since, mono_ns now)
+{
+    if (!wait_is_running(w))
+        w->joined_at = MAX(now, w->ended_at + 1);
+    w->since = since;
+}
+
+// An acknowledgement keeps `since`, for an undo.
+static void leave(struct wait *w, enum wait_end why, mono_ns at)
+{
+    if (why != WAIT_ACKNOWLEDGED || !wait_is_running(w))
+        w->since = MONO_NEVER;
+    w->end = why;
+    w->ended_at = MAX(at, MAX(w->joined_at, w->ended_at + 1));
+}
+
+// The end is dated to the resolution. A peer that was cut off then ends no later wait.
+static void leave_resolved(const struct group *g, struct wait *w)
+{
+    leave(w, WAIT_RESOLVED, sub_saturated(w->expires_at, w->length));
+    waits_put(g->dispatcher->opt.waits, w);
+}
+
+void escalation_import(struct group *g, const struct alert *a, mono_ns since)
+{
+    struct wait w = wait_of(g, a->labels);
+    join(&w, since, now_of(g));
+    w.expires_at = add_saturated(now_of(g), w.length);
+    waits_put(g->dispatcher->opt.waits, &w);
+}
+
+// ---- the person on call ------------------------------------------------------------------------
+
+static bool pages(const struct group *g)
+{
+    struct env *env = g->dispatcher->opt.env;
+    return !g->notify.has_wait && g->notify.integration_count > 0 &&
+           !muting_is_on(g->route, env, env_now(env));
+}
+
+// Returns whether a flush of the group has found the alert's page due.
+static bool was_page_due(const struct group *g, const struct alert *a, uint64_t hash)
+{
+    const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
+    const struct notify_alert shown = {.starts_at = a->starts_at,
+                                       .follows_acknowledged = ack && ack_precedes(ack, a)};
+    for (size_t i = 0; i < g->notify.integration_count; i++) {
+        const struct ledger_record *r = group_record(g, i);
+        const struct ledger_episode *e = r ? ledger_episode(r, hash) : NULL;
+        if (e && (episode_is_sent(e, &shown) || (episode_owes_firing(e) && !e->is_early)))
+            return true;
+    }
+    return false;
+}
+
+// Returns when the alert's first page is due. If no other route pages, that is now, or MONO_NEVER
+// while a time interval mutes the escalation too.
+static mono_ns first_page_at(const struct group *g, const struct alert *a, uint64_t hash)
+{
+    struct env *env = g->dispatcher->opt.env;
+    mono_ns at = MONO_NEVER;
+    for (struct group_entry *m = placement_find(g->dispatcher, a->labels); m; m = entry_next(m)) {
+        if (m->alert && pages(m->group))
+            at = MIN(at, was_page_due(m->group, a, hash) ? now_of(g) : group_next_tick(m->group));
+    }
+    return at == MONO_NEVER && !muting_is_on(g->route, env, env_now(env)) ? now_of(g) : at;
+}
+
+static void flush_for_reminder(const struct group *g, const struct alert *a, uint64_t hash)
+{
+    for (struct group_entry *m = placement_find(g->dispatcher, a->labels); m; m = entry_next(m)) {
+        if (m->alert && pages(m->group) && was_page_due(m->group, a, hash))
+            schedule_extra_flush(m->group, 0);
+    }
+}
+
+// Returns when the current episode was last answered, unless that was undone; otherwise TIME_MIN.
+static mono_ns answered_at(const struct group *g, const struct wait *w, time_ns changed_at)
+{
+    bool counts =
+        is_answer(w->end) && w->since > w->ended_at && w->ended_at > to_mono(g, changed_at);
+    return counts ? w->ended_at : TIME_MIN;
+}
+
+time_ns escalation_reminder_at(const struct dispatcher *d, const struct ack *ack,
+                               const struct notify_alert *a, time_ns now)
+{
+    time_ns at = 0;
+    for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
+        if (!m->alert || !m->group->escalation)
+            continue;
+        if (ack && ack->state == ACK_ACTIVE && ack->ends_at <= now && !a->follows_acknowledged)
+            at = MAX(at, ack->ends_at);
+        struct wait w = wait_of(m->group, a->labels);
+        if (w.end == WAIT_MUTED)
+            at = MAX(at, answered_at(m->group, &w, a->changed_at) + env_epoch(d->opt.env));
+    }
+    return at;
+}
+
+// ---- the first pass ----------------------------------------------------------------------------
+
+static enum wait_end answer_of(struct group *g, const struct alert *a, time_ns now)
+{
+    const struct notify_muters *m = pipeline_muters(g->dispatcher->opt.pipeline);
+    if (m->is_inhibited(m->owner, &g->notify, a->labels) ||
+        m->is_silenced(m->owner, &g->notify, a->labels))
+        return WAIT_MUTED;
+    const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);
+    if (ack)
+        schedule_waits_check(g, ack->ends_at - now);
+    return ack ? WAIT_ACKNOWLEDGED : WAIT_NOT_ENDED;
+}
+
+// Only the beginning of an answer ends a wait. Peers that disagree about an answer would otherwise
+// keep ending each other's waits.
+static void observe_firing(struct group *g, struct group_entry *m, struct wait *w, time_ns now)
+{
+    const struct alert *a = m->alert;
+    const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
+    enum wait_end answer = answer_of(g, a, now);
+    time_ns changed_at = alert_changed_at(a, TIME_MIN);
+    if (MIN(to_mono(g, changed_at), now_of(g)) > w->expires_at)
+        w->since = MONO_NEVER;
+    w->expires_at = add_saturated(now_of(g), w->length);
+    if (is_answer(answer)) {
+        if (answer != m->mark.answer && (wait_is_running(w) || answer != w->end))
+            leave(w, answer, now_of(g));
+    } else if (is_answer(m->mark.answer) || !wait_is_running(w)) {
+        if (ack && ack->state == ACK_UNDONE && w->end == WAIT_ACKNOWLEDGED)
+            join(w, w->since, now_of(g));
+        else if (is_answer(w->end) && w->ended_at > to_mono(g, changed_at))
+            flush_for_reminder(g, a, w->alert);
+    }
+    m->mark.answer = answer;
+}
+
+static void observe_resolved(const struct group *g, struct group_entry *m, struct wait *w,
+                             time_ns now)
+{
+    mono_ns resolved_at = MIN(to_mono(g, alert_changed_at(m->alert, now)), now_of(g));
+    if (to_mono(g, m->alert->starts_at.t) <= w->expires_at)
+        w->expires_at = MAX(w->expires_at, add_saturated(resolved_at, w->length));
+    if (!wait_is_running(w))
+        w->since = MONO_NEVER;
+    m->mark.answer = WAIT_NOT_ENDED;
+}
+
+static void observe(struct group *g, struct group_entry *m, time_ns now)
+{
+    struct escalation_check *c = &g->escalation->check;
+    struct wait w = wait_of(g, m->alert->labels);
+    bool is_firing = !alert_is_resolved(m->alert, now);
+    if (is_firing)
+        observe_firing(g, m, &w, now);
+    else
+        observe_resolved(g, m, &w, now);
+    bool is_running = wait_is_running(&w) && w.expires_at >= now_of(g);
+    if (!is_firing) {
+        c->resolved_since = MIN(c->resolved_since, is_running ? w.since : MONO_NEVER);
+    } else if (is_answer(m->mark.answer)) {
+        c->answered_at = MAX(c->answered_at, w.ended_at);
+    } else {
+        c->unanswered_count++;
+        c->since = MIN(c->since, is_running ? w.since : MONO_NEVER);
+        if (c->since > now_of(g))
+            c->since = MIN(c->since, first_page_at(g, m->alert, w.alert));
+    }
+    if (w.expires_at != TIME_MIN)
+        waits_put(g->dispatcher->opt.waits, &w);
+    if (is_running || !alerts_is_over(g->dispatcher->opt.alerts, m->alert, now))
+        schedule_waits_check(g, waits_check_interval(g));
+}
+
+// ---- the second pass ---------------------------------------------------------------------------
+
+// Returns since when the group's page is unanswered. An answer from before a wait does not end it,
+// so an alert that flaps beside one that is always silenced still escalates.
+static mono_ns group_since(const struct escalation_check *c)
+{
+    bool is_answered = c->unanswered_count == 0 && c->answered_at >= c->resolved_since;
+    return is_answered ? MONO_NEVER : MIN(c->since, c->resolved_since);
+}
+
+static void share(struct group *g, struct group_entry *m, time_ns now)
+{
+    const struct escalation_check *c = &g->escalation->check;
+    struct wait w = wait_of(g, m->alert->labels);
+    mono_ns since = group_since(c);
+    if (alerts_is_over(g->dispatcher->opt.alerts, m->alert, now)) {
+        if (wait_is_running(&w) && w.expires_at >= now_of(g) &&
+            (c->unanswered_count > 0 || since == MONO_NEVER))
+            leave_resolved(g, &w);
+    } else if (!alert_is_resolved(m->alert, now) && !is_answer(m->mark.answer) &&
+               since != MONO_NEVER) {
+        join(&w, since, now_of(g));
+        waits_put(g->dispatcher->opt.waits, &w);
+    }
+}
+
+static void finish_check(struct group *g)
+{
+    struct escalation *e = g->escalation;
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    bool was_due = e->is_due;
+    e->since = group_since(&e->check);
+    e->is_due = is_over(g, e->since) && e->check.unanswered_count > 0;
+    bool is_waiting = e->since != MONO_NEVER && !is_over(g, e->since);
+    mono_ns due_at = add_saturated(e->since, g->route->wait);
+    if (is_waiting)
+        schedule_waits_check(g, due_at - now_of(g));
+    if (e->is_due && !was_due)
+        schedule_wait_over(g);
+    pipeline_report_waits(opt->pipeline, &g->notify, is_waiting ? e->check.unanswered_count : 0,
+                          add_saturated(due_at, env_epoch(opt->env)));
+    e->check.pass = CHECK_IDLE;
+}
+
+// Returns false if the time slice ends first.
+static bool run_pass(struct group *g, struct slice *slice)
+{
+    struct escalation_check *c = &g->escalation->check;
+    time_ns now = env_now(g->dispatcher->opt.env);
+    for (; c->next < g->entry_count; c->next++) {
+        if (!slice_has_time(slice))
+            return false;
+        (c->pass == CHECK_OBSERVING ? observe : share)(g, g->entries[c->next], now);
+    }
+    c->next = 0;
+    return true;
+}
+
+// Until the cluster has settled, the peers may know of a wait or of an answer.
+void escalation_check(struct group *g)
+{
+    struct escalation_check *c = &g->escalation->check;
+    struct slice slice = slice_begin(g->dispatcher->opt.env, CHECK_SLICE);
+    if (!pipeline_is_settled(g->dispatcher->opt.pipeline)) {
+        schedule_waits_check(g, WAITS_CHECK_INTERVAL_MIN);
+        return;
+    }
+    alerts_follow_clock(g->dispatcher->opt.alerts);
+    if (c->pass == CHECK_IDLE)
+        *c = (struct escalation_check){.pass = CHECK_OBSERVING,
+                                       .since = MONO_NEVER,
+                                       .resolved_since = MONO_NEVER,
+                                       .answered_at = TIME_MIN};
+    if (c->pass == CHECK_OBSERVING && run_pass(g, &slice))
+        c->pass = CHECK_SHARING;
+    if (c->pass == CHECK_SHARING && run_pass(g, &slice))
+        finish_check(g);
+    else
+        schedule_waits_check(g, 0);
+}
+
+// ---- flushes -----------------------------------------------------------------------------------
+
+static bool is_closing(const struct group *g)
+{
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    time_ns now = env_now(opt->env);
+    for (size_t i = 0; i < g->entry_count; i++) {
+        if (!alerts_is_over(opt->alerts, g->entries[i]->alert, now))
+            return false;
+    }
+    for (size_t i = 0; i < g->notify.integration_count; i++) {
+        const struct ledger_record *r = group_record(g, i);
+        if (r && ledger_has_open_episode(r))
+            return true;
+    }
+    return false;
+}
+
+// The wait ends with the escalated incident.
+void escalation_flush_begins(struct group *g)
+{
+    if (!is_over(g, g->escalation->since) || !is_closing(g))
+        return;
+    g->escalation->since = MONO_NEVER;
+    for (size_t i = 0; i < g->entry_count; i++) {
+        struct wait w = wait_of(g, g->entries[i]->alert->labels);
+        if (wait_is_running(&w))
+            leave_resolved(g, &w);
+    }
+}
+
+// After an answer, a level that has the alert is paged again. A peer's page counts for that if it
+// was a little early.
+void escalation_apply(const struct group *g, struct notify_alert *a)
+{
+    struct wait w = wait_of(g, a->labels);
+    dur_ns margin = MIN(w.length / 2, 2 * waits_check_interval(g));
+    bool is_due = is_over(g, g->escalation->since);
+    a->is_waiting = !is_due && !a->is_resolved;
+    a->is_withdrawn = !is_due && is_answer(w.end) && !wait_is_running(&w);
+    if (is_due && !a->is_resolved && wait_is_running(&w) &&
+        answered_at(g, &w, a->changed_at) != TIME_MIN)
+        a->due_at = add_saturated(g->escalation->since + w.length - margin,
+                                  env_epoch(g->dispatcher->opt.env));
+}
+
+bool escalation_needs(const struct group *g, const struct labels *labels)
+{
+    struct wait w = wait_of(g, labels);
+    return wait_is_running(&w) && w.expires_at >= now_of(g);
+}
+
+// A wait has begun even if no check has seen the alert yet.
+mono_ns escalation_due_at(const struct group *g, const struct labels *labels)
+{
+    const struct group_entry *m = group_find_entry(g, labels);
+    mono_ns since = g->escalation->since;
+    if (m && since == MONO_NEVER)
+        since = first_page_at(g, m->alert, labels_xxh64(labels));
+    return add_saturated(since, g->route->wait);
+}

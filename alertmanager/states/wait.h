@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+// wait.h: since when an alert's page has been unanswered, for each escalation route (a "level").
+//
+// A wait belongs to a group, but each of its alerts has a copy, so that the wait outlives an edit
+// of the routes. dispatch/dispatch_escalation.c has the rules. Peers merge their copies: the latest
+// end counts, and of the waits that the alert has joined since, the one that began first.
+//
+// Times are by the monotonic clock, so a wall clock that is wrong or jumps moves no wait.
+//
+// Thread: core. Memory: about 100 bytes per alert and level. Wire: docs/internals/wire/waits.md.
+#pragma once
+#include "alertmanager/states/journal/journal.h"
+#include "base/core/map.h"
+
+// Why an alert last left a wait. The numbers are stored and gossiped.
+enum wait_end {
+    WAIT_NOT_ENDED,
+    WAIT_ACKNOWLEDGED,
+    WAIT_MUTED,    // by a silence or an inhibition
+    WAIT_RESOLVED, // and its incident has closed, or other alerts continue the wait
+};
+
+struct wait {
+    uint64_t alert; // labels_xxh64
+    uint64_t level; // a hash of the group key, the receiver and the length
+    dur_ns length;
+    mono_ns since;      // when the first page was due, or will be; MONO_NEVER: there is no wait
+    mono_ns joined_at;  // when the alert became part of that wait
+    mono_ns ended_at;   // when it last left one
+    mono_ns expires_at; // the wait goes on if the group has a firing alert again by then
+    enum wait_end end;
+};
+
+struct wait wait_none(uint64_t alert, uint64_t level, dur_ns length);
+bool wait_is_running(const struct wait *w);                // also after its length has passed
+void wait_merge(struct wait *w, const struct wait *other); // keeps w's level and length
+
+// ---- the store ---------------------------------------------------------------------------------
+
+struct waits;
+
+typedef void waits_broadcast_fn(void *owner, str records);
+
+struct waits *waits_new(struct env *env, waits_broadcast_fn *broadcast /* or NULL */, void *owner);
+// Loads the stored waits, and from then on saves the changes. Errors (NULL): see journal_open.
+const struct journal_stats *waits_open(struct waits *all, str path, enum journal_start start,
+                                       struct journal_report *report, struct err *err);
+void waits_maintain(struct waits *all); // drops expired waits, and compacts the journal
+void waits_close(struct waits *all, file_done_fn *on_done, void *owner); // only after waits_open
+void waits_free(struct waits *all);                                      // NULL is fine
+
+bool waits_is_empty(const struct waits *all); // NULL is fine
+// Calls `visit` for the alert's wait at each level.
+void waits_visit(const struct waits *all, uint64_t alert,
+                 void (*visit)(void *owner, const struct wait *), void *owner);
+// Stores the wait. It is saved and broadcast unless only expires_at has changed.
+void waits_put(struct waits *all, const struct wait *w);
+
+// Returns the next record for a peer, or an empty text after the last. Valid until the next call.
+str waits_next_record(struct waits *all, struct map_walk *walk);
+// Merges a peer's records; `clock_offset` is that of channel_source. Errors: ERR_SYNTAX,
+// ERR_UNSUPPORTED.
+bool waits_merge(struct waits *all, str records, dur_ns clock_offset, size_t *ret_changed,
+                 struct err *err);
