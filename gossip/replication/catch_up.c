@@ -116,7 +116,7 @@ static void on_merged(void *owner)
 {
     struct cluster *c = owner;
     struct catch_up *u = &c->replication.catch_up;
-    mono_ns returned_at = u->started < u->seeks_until ? u->started : c->rejoined_at;
+    mono_ns returned_at = u->started < u->seeks_until ? u->started : cluster_woke_at(c);
     env_timer_set(c->env, &u->timer,
                   MAX(env_mono(c->env), returned_at ? returned_at + RETURN_TIME : 0));
 }
