@@ -165,6 +165,9 @@ struct notify_group {
     // Returns whether the record's destination has a firing alert from another group with the same
     // group labels. Only called for a fallback, and for alerts with only_for.
     bool (*fires_elsewhere)(const struct notify_group *, const struct ledger_record *);
+    // Returns whether another route with the same group key and receiver is not muted by a time
+    // interval. Such twins, as for day and night, share their ledger records. May be NULL.
+    bool (*has_active_twin)(const struct notify_group *);
     // Writes why a fallback receiver is notified. NULL for other groups.
     void (*put_fallback_reason)(struct notify_group *, struct buf *out);
 };

@@ -44,7 +44,7 @@ struct alert_merge_state {
     // sender's clock, or TIME_UNSET.
     time_ns promised_until;
 
-    time_ns resolution_seen_at; // when a resolution last arrived at any peer, on the local clock
+    time_ns resolution_seen_at; // when the last resolution first arrived, on the local clock
     // The stored ends_at minus the endsAt that the sender posted. It is 0 unless a clock is wrong
     // or has jumped.
     dur_ns clock_shift;

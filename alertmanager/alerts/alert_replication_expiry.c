@@ -83,9 +83,8 @@ static void check_all_again(struct expiry *x)
 
 static void set_reach(struct alert_replication *r, enum peers_reach reach)
 {
-    if (reach < r->reach) // the alerts that are held can be queried now
+    if (reach < alerts_reach(r->opt.alerts)) // the alerts that are held can be queried now
         check_all_again(&r->expiry);
-    r->reach = reach;
     alerts_set_reach(r->opt.alerts, reach);
 }
 

@@ -61,7 +61,6 @@ struct alert_replication {
     struct alert_replication_options opt;
     struct channel *channel, *debts_channel;
     struct cluster_watch watch;
-    enum peers_reach reach;
     struct timer reach_timer;
     struct routing routing;
     mono_ns other_routes_logged_at, too_large_logged_at; // 0: never

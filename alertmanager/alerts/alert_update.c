@@ -3,8 +3,6 @@
 // rules in alert_update.h.
 #include "alertmanager/alerts/alert_update.h"
 
-// The most by which the arrival times of one post at several peers are expected to differ.
-#define SAME_POST_WITHIN DUR_MS(500)
 // The most by which the posts of two redundant senders (an HA pair) for one evaluation are expected
 // to differ in time.
 #define OVERTAKEN_BY_MAX DUR_SECONDS(5)
@@ -163,11 +161,14 @@ static enum post_effect on_firing(struct alert_update *u)
 
 // ---- resolutions -------------------------------------------------------------------------------
 
+// A resolution counts once, so its resends do not move resolution_seen_at. A report that a peer has
+// got in between then still overrules it (M4).
 static void store_resolution(struct alert_update *u)
 {
     struct alert_merge_state *h = &u->merge_state;
     time_ns ends_at = u->next->ends_at.t;
-    h->resolution_seen_at = MAX(h->resolution_seen_at, arrival(u));
+    if (ends_at > h->resolved_at || alert_update_is_firing(u, u->known))
+        h->resolution_seen_at = MAX(h->resolution_seen_at, arrival(u));
     h->is_relayed = false;
     h->clock_shift = 0;
     merge_with_known(u);
@@ -253,7 +254,7 @@ static enum post_effect on_resolution(struct alert_update *u)
     const struct alert_merge_state *h = &u->merge_state;
     const struct alert *known = u->known;
     time_ns end = u->next->ends_at.t;
-    if (may_have_waited(u)) // R1
+    if (u->may_be_delayed || may_have_waited(u)) // R1
         return POST_IGNORED;
     if (!alert_update_is_firing(u, known))
         return confirm_resolved(u);

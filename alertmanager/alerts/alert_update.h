@@ -26,7 +26,7 @@
 // F4  not firing    a report                                                  fires
 //
 // R1  any           a post whose endsAt passed, or may have passed, while     ignored
-//                   it was unread because the process was paused
+//                   a pause of the process or a failed network kept it unread
 // R2  restored      a resolution that ends no earlier than the stored alert   as R8
 // R3  firing        a resolution that ends no earlier than the stored alert   ignored
 // R4  firing        a resolution that was applied before a later start or     ignored
@@ -53,8 +53,8 @@
 // M3  posted here   fires, by a report from before the local resolution       stored; the local
 //                                                                             post is reapplied
 // M4  posted here   ended before the local report arrived                     as M3
-// M5  posted here   fires, with a later startsAt or an earlier endsAt         stored, with the
-//                                                                             local times
+// M5  posted here   fires, with a later startsAt or an earlier endsAt, or     stored, with the
+//                   by the same post without endsAt, which it read later      local times
 // M6  any           is greater than the stored alert                          stored
 //
 // These functions use no clock and no I/O. alert_update.c handles posts, and
@@ -62,8 +62,10 @@
 #pragma once
 #include "alertmanager/alerts/alert_merge_state.h"
 
-#define LATE_POST_MAX   DUR_SECONDS(5)
-#define CLOCK_TOLERANCE DUR_SECONDS(1) // peers' clocks that differ by less than this count as equal
+// The most by which the arrival times of one post at several peers are expected to differ.
+#define SAME_POST_WITHIN DUR_MS(500)
+#define LATE_POST_MAX    DUR_SECONDS(5)
+#define CLOCK_TOLERANCE  DUR_SECONDS(1) // peers' clocks that differ by less than this count as equal
 
 struct alert_update {
     const struct alert *known; // the stored alert; NULL if the store has none with these labels
@@ -71,6 +73,7 @@ struct alert_update {
     struct alert_merge_state merge_state;
     struct alert *next; // the incoming alert; owned by the update, which may change or replace it
     dur_ns waited; // how long the post waited in the socket before it was read at next->updated_at
+    bool may_be_delayed; // see alert_reach_may_have_delayed
     time_ns now;
     // An alert with a later endsAt has not expired yet, because the peers have not been asked for a
     // resend.

@@ -71,6 +71,15 @@ static bool replaces_restored(const struct alert_update *u,
 
 // ---- applying a locally received post to a peer's newer copy ------------------------------------
 
+// Returns whether both copies are from one post without endsAt, which a paused peer has read late.
+// Its resolve_timeout has begun too late, and would hide the next outage.
+static bool is_read_late(const struct alert *own, time_ns arrived_at, const struct alert *replica)
+{
+    return own->is_timeout && replica->is_timeout &&
+           sub_saturated(arrived_at, replica->updated_at) / SAME_POST_WITHIN == 0 &&
+           sub_saturated(own->ends_at.t, replica->ends_at.t) / CLOCK_TOLERANCE != 0;
+}
+
 // Updates the peer's firing copy (u->next) with the earlier startsAt and the later endsAt of the
 // alert that was posted to this process (u->known). A small difference in startsAt is ignored,
 // because each peer fills in a missing startsAt with its own arrival time.
@@ -87,7 +96,12 @@ static void extend_by_own(struct alert_update *u, const struct alert_merge_state
     }
     time_ns arrived_at = alert_arrived_at(own, own_state);
     bool is_later = compare_ends((struct state){own, own_state}, (struct state){next, h}) > 0;
-    if (is_later && !(own->is_timeout && arrived_at < next->updated_at)) {
+    bool keeps_own_end = is_later && !(own->is_timeout && arrived_at < next->updated_at);
+    if (is_read_late(own, arrived_at, next)) {
+        keeps_own_end = !is_later;
+        h->version = add_saturated(h->version, keeps_own_end);
+    }
+    if (keeps_own_end) {
         next->ends_at = own->ends_at;
         next->is_timeout = own->is_timeout;
         next->is_remembered = false;

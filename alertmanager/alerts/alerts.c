@@ -21,8 +21,6 @@
 #define EXPIRY_RECHECK   DUR_SECONDS(1)
 // If expired_until is further in the past, the process was paused.
 #define PAUSE_LAG_MIN DUR_SECONDS(2)
-// The time in which peers exchange their alerts, once they can ask each other.
-#define EXCHANGE_TIME DUR_SECONDS(10)
 
 struct alerts {
     struct alerts_options opt;
@@ -42,12 +40,9 @@ struct alerts {
     void *episode_owner;
     // Copied into each struct alert_update, which describes them.
     time_ns expired_until, resuming_until;
-    // Until when a peer was unreachable, and until when one was that or did not replicate.
-    // MONO_NEVER: it still is; 0: never.
-    mono_ns unreachable_until, unasked_until;
-    time_ns agreed_since; // see alerts_confirmed_at; TIME_MAX: the peers may not agree
-    time_ns epoch;        // env_epoch at the last alerts_follow_clock
-    time_ns last_put_at;
+    struct alert_reach reach;
+    time_ns epoch;                        // env_epoch at the last alerts_follow_clock
+    time_ns last_put_at, previous_put_at; // of two different requests
     mono_ns backlog_began_at, backlog_until;
 
     struct log log; // component=provider
@@ -67,7 +62,8 @@ struct alerts *alerts_new(const struct alerts_options *opt)
         s->opt.alerts_max = ALERTS_MAX;
     s->log = log_with(&opt->env->log, LOG_C("component", "provider"));
     list_init(&s->subscribers);
-    s->expired_until = s->agreed_since = TIME_MAX;
+    s->expired_until = TIME_MAX;
+    s->reach = (struct alert_reach){.env = opt->env, .agreed_since = TIME_MAX};
     s->epoch = env_epoch(opt->env);
     s->backlog_began_at = s->backlog_until = env_mono(opt->env);
     s->merge_states.seed = opt->labels->symbols.seed;
@@ -190,6 +186,18 @@ static void collect_soon(struct alerts *s)
         env_timer_set(s->opt.env, &s->gc_timer, at);
 }
 
+// The only peer that had room for an alert may have notified it, and died. Its resolution then
+// needs room here, or the incident would stay open.
+static bool closes_incident(const struct alerts *s, const struct alert *a)
+{
+    list_each (node, &s->subscribers) {
+        const struct alerts_subscriber *sub = list_item(node, struct alerts_subscriber, node);
+        if (alert_is_resolution(a) && sub->lacks && sub->lacks(sub->owner, a))
+            return true;
+    }
+    return false;
+}
+
 // Checks the limits for an alert that is not stored yet.
 static bool find_room(struct alerts *s, const struct alert *a, enum alert_origin origin,
                       struct err *err)
@@ -202,6 +210,9 @@ static bool find_room(struct alerts *s, const struct alert *a, enum alert_origin
     str name = alert_name(a);
     struct alert_usage held = alert_quota_usage(&s->quota, name);
     if (alert_quota_admits(&s->quota, origin, held, alert_quota_bytes(a)))
+        return true;
+    if (origin == ORIGIN_SENDER && closes_incident(s, a) &&
+        budget_take(s->quota.budget, BUDGET_WORK, alert_quota_bytes(a)))
         return true;
     alert_shedding_record(&s->shedding, name, held.count);
     collect_soon(s);
@@ -307,6 +318,7 @@ static void begin_update(struct alerts *s, struct alert_update *u, struct alert 
     u->merge_state = stored ? *stored : alert_merge_state_implied(known);
     u->next = next;
     u->waited = 0;
+    u->may_be_delayed = false;
     u->now = now;
     u->expired_until = s->expired_until;
     if (known && alerts_is_held(s, known, now) && continues_held(known, next, now))
@@ -388,6 +400,10 @@ static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns no
     defer(end_update) struct alert_update u;
     begin_update(s, &u, known, alert_new_after(known, labels, d, now), now);
     u.waited = d->waited;
+    if (known && s->reach.unreachable_until != 0) {
+        alert_reach_note_post(&s->reach, known, s->previous_put_at, now);
+        u.may_be_delayed = alert_reach_may_have_delayed(&s->reach, known, d->ends_at.t);
+    }
     if (!known && !find_room(s, u.next, ORIGIN_SENDER, err))
         return false;
     if (known && !has_same_texts(u.next, known))
@@ -407,9 +423,11 @@ static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns no
 bool alerts_put(struct alerts *s, const struct alert_draft *drafts, size_t count, time_ns now,
                 size_t *ret_done, struct err *err)
 {
-    if (now != s->last_put_at) // once per request, since reading the clocks is not cheap
+    if (now != s->last_put_at) { // once per request, since reading the clocks is not cheap
         alerts_follow_clock(s);
-    s->last_put_at = now;
+        s->previous_put_at = s->last_put_at;
+        s->last_put_at = now;
+    }
     for (*ret_done = 0; *ret_done < count; ++*ret_done) {
         if (!store_post(s, &drafts[*ret_done], now, err))
             return false;
@@ -542,32 +560,24 @@ bool alerts_are_replicated(const struct alerts *s)
 
 void alerts_set_reach(struct alerts *s, enum peers_reach reach)
 {
-    mono_ns now = env_mono(s->opt.env);
-    s->unreachable_until = reach == REACH_SOME ? MONO_NEVER : MIN(s->unreachable_until, now);
-    s->unasked_until = reach != REACH_ALL ? MONO_NEVER : MIN(s->unasked_until, now);
-    bool may_agree = reach == REACH_ALL && alerts_are_replicated(s);
-    s->agreed_since = may_agree ? MIN(s->agreed_since, env_now(s->opt.env)) : TIME_MAX;
+    alert_reach_set(&s->reach, reach, alerts_are_replicated(s), s->alerts.count);
 }
 
-bool alerts_has_unreachable_peer(const struct alerts *s)
+enum peers_reach alerts_reach(const struct alerts *s)
 {
-    return s->unreachable_until == MONO_NEVER;
+    return alert_reach_get(&s->reach);
 }
 
 bool alerts_is_held(const struct alerts *s, const struct alert *a, time_ns now)
 {
-    if (a->ends_at.t > now || a->ends_at.t <= a->updated_at || a->is_restored)
-        return false;
-    mono_ns until = a->is_replica ? s->unasked_until : s->unreachable_until;
-    return until != 0 && sub_saturated(now, a->ends_at.t) < alert_hold(a) &&
-           env_mono(s->opt.env) - EXCHANGE_TIME < until;
+    return s->reach.unasked_until != 0 && alert_reach_holds(&s->reach, a, now);
 }
 
 time_ns alerts_confirmed_at(const struct alerts *s, const struct alert *a, time_ns now)
 {
-    time_ns at = MIN(now, s->expired_until) - EXCHANGE_TIME;
-    bool is_agreed = s->agreed_since < at && !a->is_restored && !alert_is_resolved(a, now);
-    return is_agreed ? MAX(at, a->updated_at) : a->updated_at;
+    if (a->is_restored || alert_is_resolved(a, now))
+        return a->updated_at;
+    return MAX(alert_reach_agreed_until(&s->reach, MIN(now, s->expired_until)), a->updated_at);
 }
 
 bool alerts_is_over(const struct alerts *s, const struct alert *a, time_ns now)

@@ -13,6 +13,7 @@
 // Thread: core. Cost of a resent alert: one table lookup and one allocation of 64 bytes. Memory: 80
 // bytes per alert, plus its texts.
 #pragma once
+#include "alertmanager/alerts/alert_reach.h"
 #include "alertmanager/alerts/alert_shedding.h"
 #include "alertmanager/alerts/alert_update.h"
 #include "alertmanager/states/alert_log.h"
@@ -58,6 +59,8 @@ struct alerts_subscriber {
     void (*on_dropped)(void *owner, struct alert *a);
     // Returns whether this resolved alert must stay in the store. May be NULL.
     bool (*needs)(void *owner, const struct alert *a);
+    // Returns whether a destination shows this alert, which is not stored, as firing. May be NULL.
+    bool (*lacks)(void *owner, const struct alert *a);
     // Called when the limit per name has rejected an alert. May be NULL.
     void (*on_limited)(void *owner, const struct alert *a);
     void *owner;
@@ -120,16 +123,9 @@ void alerts_follow_clock(struct alerts *s);
 void alerts_believe_expiries(struct alerts *s, time_ns until);
 bool alerts_are_replicated(const struct alerts *s); // is any peer replicating alerts?
 
-// A peer that cannot be asked may be getting the resends. An alert that expires meanwhile is held,
-// as long as one from the disk: it no longer inhibits, but it is not over.
-enum peers_reach {
-    REACH_ALL,
-    // A live peer does not replicate, as in safe mode. Only replicas are held.
-    REACH_REPLICATING,
-    REACH_SOME, // a peer is unreachable
-};
+// alert_reach.h explains the hold.
 void alerts_set_reach(struct alerts *s, enum peers_reach reach);
-bool alerts_has_unreachable_peer(const struct alerts *s);
+enum peers_reach alerts_reach(const struct alerts *s);
 bool alerts_is_held(const struct alerts *s, const struct alert *a, time_ns now);
 // Returns until when this version is known to be right. For a firing alert that is a moment ago if
 // all peers can be asked, since each would have passed on a resolution.

@@ -59,6 +59,12 @@ static inline bool route_has_wait(const struct route *r)
     return r->is_escalation || r->primary;
 }
 
+// Twins, as for day and night, have the same group keys and share what they have notified.
+static inline bool route_is_twin(const struct route *a, const struct route *b)
+{
+    return a == b || (a->receiver == b->receiver && str_eq(a->key, b->key));
+}
+
 #define ROUTES_MAX 100000 // the most routes in one tree
 
 // Resolves the names of receivers and time intervals.

@@ -188,8 +188,11 @@ struct dispatcher *dispatcher_new(const struct dispatcher_options *opt)
 
     d->loading = (struct alerts_walk){.visit = load, .on_end = on_load_end, .owner = d};
     alerts_walk_begin(&d->loading, opt->env, opt->alerts);
-    d->subscriber = (struct alerts_subscriber){
-        .name = "dispatcher", .on_alert = on_alert, .needs = needs_alert, .owner = d};
+    d->subscriber = (struct alerts_subscriber){.name = "dispatcher",
+                                               .on_alert = on_alert,
+                                               .needs = needs_alert,
+                                               .lacks = rerouted_lacks,
+                                               .owner = d};
     alerts_subscribe(opt->alerts, &d->subscriber);
     if (dispatcher_is_loaded(d))
         on_load_end(d);
@@ -225,6 +228,7 @@ void dispatcher_drain(struct dispatcher *d, void (*on_drained)(void *owner), voi
     stop_flushing(d);
     map_each (struct group, g, &d->groups)
         group_drain(g);
+    d->has_late_outcome = !list_is_empty(&d->flushes);
     report_if_drained(d);
 }
 

@@ -85,6 +85,8 @@ void dispatcher_drain(struct dispatcher *d, void (*on_drained)(void *owner), voi
 // Makes a draining dispatcher release its alerts, over several event loop iterations, once a new
 // dispatcher has taken over. on_drained is delayed until the last alert is released.
 void dispatcher_forget_alerts(struct dispatcher *d);
+// Makes `d` close the incidents that the last requests of a former dispatcher have opened.
+void dispatcher_follow_drained(struct dispatcher *d, const struct dispatcher *drained);
 
 // Returns true once all alerts are loaded and start_at has passed. Until then nothing is flushed,
 // and the metric alertmanager_alerts is absent.

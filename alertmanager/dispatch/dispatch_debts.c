@@ -121,6 +121,7 @@ void dispatcher_share_debts(struct dispatcher *d)
 // ---- from the peers ----------------------------------------------------------------------------
 
 // The debt of a firing alert changes no schedule. It matters if the alert resolves before a flush.
+// No debt shortens group_wait.
 static void adopt(struct group *g, size_t i, const struct alert *a,
                   const struct ledger_episode *debt)
 {
@@ -136,7 +137,7 @@ static void adopt(struct group *g, size_t i, const struct alert *a,
     if (!is_new)
         return;
     ledger_changed(r);
-    if (alert_is_resolved(a, env_now(g->dispatcher->opt.env)))
+    if (g->schedule.state != GROUP_WAITING && alert_is_resolved(a, env_now(g->dispatcher->opt.env)))
         schedule_resume(g, r, &e);
 }
 

@@ -46,28 +46,47 @@ void escalation_init(struct group *g)
 
 struct wait_search {
     struct group_entry *placement;
-    struct wait same_length, any;
+    struct wait own;
+    struct wait same_length, any; // of the levels that the alert does not have
 };
 
 static void consider_level(void *owner, const struct wait *w)
 {
     struct wait_search *s = owner;
-    for (struct group_entry *m = s->placement; m && w->level != s->any.level; m = entry_next(m)) {
+    if (w->level == s->own.level)
+        s->own = *w;
+    for (struct group_entry *m = s->placement; m; m = entry_next(m)) {
         if (m->alert && m->group->escalation && m->group->escalation->level == w->level)
             return;
     }
     wait_merge(&s->any, w);
-    if (w->length == s->same_length.length)
+    if (w->length == s->own.length)
         wait_merge(&s->same_length, w);
 }
 
-// The levels that an edit has removed count for this one: those of its length, or else all.
+static bool is_known(const struct wait *w)
+{
+    return w->expires_at != TIME_MIN;
+}
+
+// A new level continues those that an edit has removed, preferably of its own length. During a
+// rollout it also follows the peers that still have those.
 static struct wait wait_of(const struct group *g, const struct labels *labels)
 {
     struct wait none = wait_none(labels_xxh64(labels), g->escalation->level, g->route->wait);
-    struct wait_search s = {placement_find(g->dispatcher, labels), none, none};
+    struct wait_search s = {placement_find(g->dispatcher, labels), none, none, none};
     waits_visit(g->dispatcher->opt.waits, none.alert, consider_level, &s);
-    return s.same_length.expires_at != TIME_MIN ? s.same_length : s.any;
+    if (!is_known(&s.own))
+        return is_known(&s.same_length) ? s.same_length : s.any;
+    if (s.same_length.expires_at >= now_of(g))
+        wait_merge(&s.own, &s.same_length);
+    return s.own;
+}
+
+// Returns whether the wait runs, and no gap has ended it.
+static bool goes_on(const struct group *g, const struct wait *w)
+{
+    return wait_is_running(w) && w->expires_at >= now_of(g);
 }
 
 static void join(struct wait *w, mono_ns since, mono_ns now)
@@ -133,7 +152,9 @@ static mono_ns first_page_at(const struct group *g, const struct alert *a, uint6
     mono_ns at = MONO_NEVER;
     for (struct group_entry *m = placement_find(g->dispatcher, a->labels); m; m = entry_next(m)) {
         if (m->alert && pages(m->group))
-            at = MIN(at, was_page_due(m->group, a, hash) ? now_of(g) : group_next_tick(m->group));
+            at = MIN(at, group_is_planning(m->group) || was_page_due(m->group, a, hash)
+                             ? now_of(g)
+                             : group_next_tick(m->group));
     }
     return at == MONO_NEVER && !muting_is_on(g->route, env, env_now(env)) ? now_of(g) : at;
 }
@@ -150,7 +171,7 @@ static void flush_for_reminder(const struct group *g, const struct alert *a, uin
 static mono_ns answered_at(const struct group *g, const struct wait *w, time_ns changed_at)
 {
     bool counts =
-        is_answer(w->end) && w->since > w->ended_at && w->ended_at > to_mono(g, changed_at);
+        is_answer(w->end) && w->since > w->ended_at && w->ended_at >= to_mono(g, changed_at);
     return counts ? w->ended_at : TIME_MIN;
 }
 
@@ -201,10 +222,21 @@ static void observe_firing(struct group *g, struct group_entry *m, struct wait *
     } else if (is_answer(m->mark.answer) || !wait_is_running(w)) {
         if (ack && ack->state == ACK_UNDONE && w->end == WAIT_ACKNOWLEDGED)
             join(w, w->since, now_of(g));
-        else if (is_answer(w->end) && w->ended_at > to_mono(g, changed_at))
+        else if (is_answer(w->end) && w->ended_at >= to_mono(g, changed_at))
             flush_for_reminder(g, a, w->alert);
     }
     m->mark.answer = answer;
+}
+
+// A peer may report that a resolution has ended an acknowledgement just before it reports the
+// resolution. The alert has then joined a wait by mistake.
+static bool has_ended_acknowledged(const struct group *g, const struct alert *a,
+                                   const struct wait *w, mono_ns resolved_at)
+{
+    const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
+    return ack && ack->state == ACK_RESOLVED && a->starts_at.t <= ack->started_by &&
+           w->end == WAIT_ACKNOWLEDGED && wait_is_running(w) &&
+           sub_saturated(resolved_at, w->joined_at) < CLOCK_TOLERANCE;
 }
 
 static void observe_resolved(const struct group *g, struct group_entry *m, struct wait *w,
@@ -213,6 +245,8 @@ static void observe_resolved(const struct group *g, struct group_entry *m, struc
     mono_ns resolved_at = MIN(to_mono(g, alert_changed_at(m->alert, now)), now_of(g));
     if (to_mono(g, m->alert->starts_at.t) <= w->expires_at)
         w->expires_at = MAX(w->expires_at, add_saturated(resolved_at, w->length));
+    if (has_ended_acknowledged(g, m->alert, w, resolved_at))
+        leave(w, WAIT_ACKNOWLEDGED, w->joined_at);
     if (!wait_is_running(w))
         w->since = MONO_NEVER;
     m->mark.answer = WAIT_NOT_ENDED;
@@ -227,7 +261,7 @@ static void observe(struct group *g, struct group_entry *m, time_ns now)
         observe_firing(g, m, &w, now);
     else
         observe_resolved(g, m, &w, now);
-    bool is_running = wait_is_running(&w) && w.expires_at >= now_of(g);
+    bool is_running = is_firing ? wait_is_running(&w) : goes_on(g, &w);
     if (!is_firing) {
         c->resolved_since = MIN(c->resolved_since, is_running ? w.since : MONO_NEVER);
     } else if (is_answer(m->mark.answer)) {
@@ -238,7 +272,7 @@ static void observe(struct group *g, struct group_entry *m, time_ns now)
         if (c->since > now_of(g))
             c->since = MIN(c->since, first_page_at(g, m->alert, w.alert));
     }
-    if (w.expires_at != TIME_MIN)
+    if (is_known(&w))
         waits_put(g->dispatcher->opt.waits, &w);
     if (is_running || !alerts_is_over(g->dispatcher->opt.alerts, m->alert, now))
         schedule_waits_check(g, waits_check_interval(g));
@@ -260,8 +294,7 @@ static void share(struct group *g, struct group_entry *m, time_ns now)
     struct wait w = wait_of(g, m->alert->labels);
     mono_ns since = group_since(c);
     if (alerts_is_over(g->dispatcher->opt.alerts, m->alert, now)) {
-        if (wait_is_running(&w) && w.expires_at >= now_of(g) &&
-            (c->unanswered_count > 0 || since == MONO_NEVER))
+        if (goes_on(g, &w) && (c->unanswered_count > 0 || since == MONO_NEVER))
             leave_resolved(g, &w);
     } else if (!alert_is_resolved(m->alert, now) && !is_answer(m->mark.answer) &&
                since != MONO_NEVER) {
@@ -312,7 +345,7 @@ void escalation_check(struct group *g)
         return;
     }
     alerts_follow_clock(g->dispatcher->opt.alerts);
-    if (c->pass == CHECK_IDLE)
+    if (c->pass <= CHECK_IDLE)
         *c = (struct escalation_check){.pass = CHECK_OBSERVING,
                                        .since = MONO_NEVER,
                                        .resolved_since = MONO_NEVER,
@@ -362,19 +395,19 @@ void escalation_apply(const struct group *g, struct notify_alert *a)
 {
     struct wait w = wait_of(g, a->labels);
     dur_ns margin = MIN(w.length / 2, 2 * waits_check_interval(g));
-    bool is_due = is_over(g, g->escalation->since);
+    mono_ns since = g->escalation->since;
+    bool is_due = is_over(g, since);
     a->is_waiting = !is_due && !a->is_resolved;
     a->is_withdrawn = !is_due && is_answer(w.end) && !wait_is_running(&w);
     if (is_due && !a->is_resolved && wait_is_running(&w) &&
         answered_at(g, &w, a->changed_at) != TIME_MIN)
-        a->due_at = add_saturated(g->escalation->since + w.length - margin,
-                                  env_epoch(g->dispatcher->opt.env));
+        a->due_at = add_saturated(since + w.length - margin, env_epoch(g->dispatcher->opt.env));
 }
 
 bool escalation_needs(const struct group *g, const struct labels *labels)
 {
     struct wait w = wait_of(g, labels);
-    return wait_is_running(&w) && w.expires_at >= now_of(g);
+    return goes_on(g, &w);
 }
 
 // A wait has begun even if no check has seen the alert yet.

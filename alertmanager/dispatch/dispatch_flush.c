@@ -150,16 +150,25 @@ static void flush_cancel(struct group_flush *f)
     flush_free(f);
 }
 
+static struct group_flush *last_flush(const struct group *g)
+{
+    return list_is_empty(&g->flushes) ? NULL : list_item(g->flushes.prev, struct group_flush, node);
+}
+
+bool group_is_planning(const struct group *g)
+{
+    const struct group_flush *last = last_flush(g);
+    return last && last->kind != FLUSH_RECORD && pipeline_flush_is_muting(last->flush);
+}
+
 void group_flush(struct group *g, enum group_flush_kind kind, time_ns tick)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;
-    if (!list_is_empty(&g->flushes)) {
-        struct group_flush *last = list_item(g->flushes.prev, struct group_flush, node);
-        if (last->kind == FLUSH_RECORD)
-            flush_cancel(last);
-        else if (pipeline_flush_is_muting(last->flush))
-            return; // the previous flush is still checking silences and inhibitions
-    }
+    struct group_flush *last = last_flush(g);
+    if (group_is_planning(g))
+        return;
+    if (last && last->kind == FLUSH_RECORD)
+        flush_cancel(last);
     struct group_flush *f = mem_new(struct group_flush);
     *f = (struct group_flush){.group = g, .kind = kind, .began_at = env_now(opt->env)};
     list_append(&g->flushes, &f->node);

@@ -59,7 +59,7 @@ enum group_tick {
     // An alert that was held back may now be notified: its sender has resent it after a restart,
     // the wait for senders and peers is over, or its acknowledgement has run out.
     TICK_CONFIRM,
-    TICK_UNMUTE, // a silence or time interval may have ended; flushes only if one has
+    TICK_UNMUTE, // a silence, time interval or hold may have ended; flushes only if one has
     TICK_WAITS,  // checks the waits of an escalation or fallback; flushes nothing itself
     TICK_RECORD, // records what is owed while an old alert waits for group_wait
     TICK_COUNT
@@ -75,7 +75,7 @@ struct group_schedule {
 };
 
 struct escalation_check { // it may span several time slices
-    enum { CHECK_IDLE, CHECK_OBSERVING, CHECK_SHARING } pass;
+    enum { CHECK_NONE_YET, CHECK_IDLE, CHECK_OBSERVING, CHECK_SHARING } pass;
     uint32_t next; // the index in group->entries
     uint32_t unanswered_count;
     mono_ns since,
@@ -170,6 +170,7 @@ struct dispatcher {
     struct list flushes;        // of all groups, in the order in which their debts are shared
     struct timer debts_timer;   // set while there are any
     struct timer drained_timer; // calls on_drained once no flush is left
+    bool has_late_outcome;      // a request was under way when draining began
     size_t forgotten; // while draining: the groups before this cursor have released their alerts
     struct timer forget_timer;
 
@@ -216,6 +217,8 @@ void schedule_reopen(struct group *g, const struct alert *a); // the same in GRO
 void schedule_confirmed(struct group *g); // a sender has resent an alert loaded from disk
 // Flushes an active group after `wait`, besides its regular flushes.
 void schedule_extra_flush(struct group *g, dur_ns wait);
+// Flushes the group when the alert is no longer held, but over.
+void schedule_hold_check(struct group *g, const struct alert *held);
 void schedule_waits_check(struct group *g, dur_ns wait); // DUR_MAX: none is needed
 // Flushes the group for an alert whose wait is over: at once, or at the next regular flush if it
 // has notified a firing alert within group_interval.
@@ -240,7 +243,8 @@ enum group_flush_kind {
 
 // `tick` is that of pipeline_flush_start.
 void group_flush(struct group *g, enum group_flush_kind kind, time_ns tick);
-void group_drain(struct group *g); // see dispatcher_drain
+bool group_is_planning(const struct group *g); // a flush has begun, and not yet read the ledger
+void group_drain(struct group *g);             // see dispatcher_drain
 void group_cancel_flushes(struct group *g);
 void group_import_marks(struct group *g, const struct alert_restored *restored);
 void flushes_init(struct dispatcher *d);
@@ -289,6 +293,8 @@ void group_put_fallback_reason(struct notify_group *n, struct buf *out);
 void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *ret);
 void group_release(struct notify_group *n, struct notify_alerts *alerts);
 bool group_fires_elsewhere(const struct notify_group *n, const struct ledger_record *r);
+struct group *group_active_twin(const struct group *g); // or NULL
+bool group_has_active_twin(const struct notify_group *n);
 struct labels *group_render(struct notify_group *n, const struct notify_alerts *alerts);
 
 // ---- dispatch_rerouted.c, dispatch_rerouted_search.c -------------------------------------------
@@ -300,6 +306,8 @@ void rerouted_done(struct dispatcher *d); // after all groups were dissolved
 // Call when an alert has entered the dispatcher. If it was notified under a group key that it no
 // longer has, it is added to that key's rerouted_incident.
 void rerouted_match(struct dispatcher *d, struct alert *a);
+// Returns whether the last search has found the alert open in the ledger, and not in the store.
+bool rerouted_lacks(void *dispatcher, const struct alert *a);
 bool rerouted_need(const struct dispatcher *d, const struct labels *labels);
 // Call it when a peer has changed a ledger record whose group key no local group has. Returns the
 // group that flushes the record instead, or NULL.

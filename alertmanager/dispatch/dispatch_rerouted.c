@@ -22,7 +22,7 @@ static bool consider(const void *item, const void *inheritance)
 {
     struct rerouted_incident *o = (struct rerouted_incident *)item;
     const struct inheritance *in = inheritance;
-    if (o->heir == in->heir->route && ledger_is_open(o->record) &&
+    if (o->heir && route_is_twin(o->heir, in->heir->route) && ledger_is_open(o->record) &&
         (!*in->best || str_cmp(o->record->key.group_key, (*in->best)->record->key.group_key) < 0))
         *in->best = o;
     return false;

@@ -61,6 +61,18 @@ static const struct route *find_home(struct dispatcher *d, const struct ledger_r
     return home;
 }
 
+static bool is_other_twin(const void *item, const void *route)
+{
+    return item != route && route_is_twin(item, route);
+}
+
+// Returns the route whose time intervals hold for a rerouted incident. Those of one twin do not.
+static const struct route *timing_route(const struct dispatcher *d, const struct route *home)
+{
+    bool is_alone = home && !map_find(&d->rerouted.routes, hash_seeded(d->seed, home->key), is_other_twin, home);
+    return is_alone ? home : d->opt.config->route;
+}
+
 // ---- matching ----------------------------------------------------------------------------------
 
 // Returns the integration that now has the record's type and index in the receiver, or NULL. It is
@@ -114,7 +126,7 @@ static struct rerouted_incident *rerouted_get(struct dispatcher *d, struct ledge
     o->record = r;
     o->integration = find_integration(d->opt.config, r);
     o->home = find_home(d, r);
-    o->group = group_create(d, o->home ? o->home : d->opt.config->route, labels, r->key.group_key);
+    o->group = group_create(d, timing_route(d, o->home), labels, r->key.group_key);
     o->group->rerouted = o;
     o->group->notify.receiver = r->key.receiver;
     o->group->notify.integrations = &o->integration;
@@ -128,7 +140,7 @@ static struct rerouted_incident *rerouted_get(struct dispatcher *d, struct ledge
     ledger_sync(r, NULL);
     if (!o->integration)
         pass_to_replacement(d, o);
-    if (!o->home && r->group_interval > 0)
+    if (o->group->route != o->home && r->group_interval > 0)
         o->group->notify.group_interval = r->group_interval;
     schedule_rerouted(o->group, r);
     return o;
@@ -191,10 +203,12 @@ static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r
         struct ledger_record *own = group_own_record_beside(m->group, o);
         if (own && e->state == EPISODE_SENT && ledger_episode(own, hash)->state == EPISODE_OWED)
             rerouted_cancel_sent(own, r);
-        if (!rerouted_yields_to(o, own) && (!o->heir || m->group->route->index <= o->heir->index)) {
+        if (rerouted_yields_to(o, own))
+            continue;
+        if (!o->heir || m->group->route->index < o->heir->index)
             o->heir = m->group->route;
+        if (route_is_twin(o->heir, m->group->route))
             schedule_resume(m->group, r, e);
-        }
     }
 }
 
@@ -210,6 +224,14 @@ void rerouted_match(struct dispatcher *d, struct alert *a)
     }
     if (unmatched->count == 0)
         map_done(unmatched);
+}
+
+bool rerouted_lacks(void *dispatcher, const struct alert *a)
+{
+    const struct map *unmatched = &((struct dispatcher *)dispatcher)->rerouted.unmatched;
+    uint64_t hash = labels_xxh64(a->labels);
+    const struct ledger_record *r = map_find(unmatched, hash, map_eq_any, NULL);
+    return r && episode_is_open(ledger_episode(r, hash));
 }
 
 // ---- searching ---------------------------------------------------------------------------------
@@ -316,6 +338,12 @@ void rerouted_search_soon(struct dispatcher *d)
     all->is_wanted = true;
     if (!timer_is_set(&all->timer) && alerts_walk_is_done(&all->alerts))
         env_timer_set(d->opt.env, &all->timer, MAX(all->next_at, env_mono(d->opt.env)));
+}
+
+void dispatcher_follow_drained(struct dispatcher *d, const struct dispatcher *drained)
+{
+    if (drained->has_late_outcome)
+        rerouted_search_soon(d);
 }
 
 // Peers report notifications under unknown group keys while new routes are being rolled out, and

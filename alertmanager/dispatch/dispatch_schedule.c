@@ -245,6 +245,32 @@ static bool is_still_acknowledged(struct group *g, const struct alert *a, time_n
     return ack || alert_is_resolved(a, now);
 }
 
+void schedule_hold_check(struct group *g, const struct alert *held)
+{
+    struct alert_mark *mark = group_alert_mark(g, held->labels);
+    if (mark)
+        mark->was_held = true;
+    group_silenced_for(g, 0);
+}
+
+// The flush waits for the last of the held alerts, so that their resolutions are one notification.
+static bool has_hold_ended(struct group *g, time_ns now)
+{
+    const struct alerts *alerts = g->dispatcher->opt.alerts;
+    bool is_any_over = false;
+    for (size_t i = 0; i < g->entry_count; i++) {
+        const struct group_entry *entry = g->entries[i];
+        if (!entry->mark.was_held || !alert_is_resolved(entry->alert, now))
+            continue;
+        if (!alerts_is_over(alerts, entry->alert, now)) {
+            group_silenced_for(g, 0);
+            return false;
+        }
+        is_any_over |= !alert_is_resolution(entry->alert);
+    }
+    return is_any_over;
+}
+
 // Returns whether the group or one of its alerts is no longer muted. As a side effect, the checks
 // schedule the next TICK_UNMUTE for whatever is still muted.
 static bool has_been_unmuted(struct group *g)
@@ -261,7 +287,7 @@ static bool has_been_unmuted(struct group *g)
         if (entry->mark.was_acknowledged && !is_still_acknowledged(g, entry->alert, now))
             return true;
     }
-    return false;
+    return has_hold_ended(g, now);
 }
 
 static void on_silences_slice(void *owner)
@@ -346,8 +372,10 @@ static void run_ticks(struct group *g)
     if (s->state == GROUP_WAITING)
         s->state = GROUP_ACTIVE;
     s->was_time_muted = false;
-    for (size_t i = 0; was_muted && i < g->entry_count; i++)
-        g->entries[i]->mark.was_silenced = g->entries[i]->mark.was_acknowledged = false;
+    for (size_t i = 0; was_muted && i < g->entry_count; i++) {
+        struct alert_mark *mark = &g->entries[i]->mark;
+        mark->was_silenced = mark->was_acknowledged = mark->was_held = false;
+    }
     await_confirmation(g);
     arm(g);
     if (!g->rerouted || rerouted_tick(g->rerouted))

@@ -2,6 +2,7 @@
 // Read access to a group, for the pipeline, the API, markers and metrics.
 #include "alertmanager/dispatch/dispatch_internal.h"
 
+#include "alertmanager/dispatch/muting.h"
 #include "base/core/alloc.h"
 #include "notify/ledger/ledger_wire.h"
 
@@ -66,6 +67,8 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
     const struct alert_restored *r = alert_restored(a);
     if (wait)
         schedule_extra_flush(g, wait);
+    if (is_held)
+        schedule_hold_check(g, a);
     if (is_resolved)
         alerts_record_expiry(alerts, a);
     const struct ack *ack = is_resolved ? NULL : acks_find(g->dispatcher->opt.acks, a->labels);
@@ -84,7 +87,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         .has_expired = is_resolved && !alert_is_resolution(a),
         .is_held = is_held,
         .is_replica = a->is_replica,
-        .has_unreachable_peer = alerts_has_unreachable_peer(alerts),
+        .has_unreachable_peer = alerts_reach(alerts) == REACH_SOME,
         .is_overdue = !is_resolved && r && now >= MAX(r->confirm_by, r->promised_end),
         .is_acknowledged = is_covered,
         .follows_acknowledged = ack && ack_precedes(ack, a),
@@ -111,6 +114,8 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
 {
     struct group *g = group_from_notify(n);
     alerts_follow_clock(g->dispatcher->opt.alerts);
+    if (g->escalation && !g->rerouted && g->escalation->check.pass == CHECK_NONE_YET)
+        escalation_check(g); // the cluster may just have settled
     // Release the memory that is reserved but no longer needed, to make room for a large
     // notification.
     if (g->entry_count >= RECOUNTED_ENTRIES_MIN)
@@ -187,6 +192,25 @@ bool group_fires_elsewhere(const struct notify_group *n, const struct ledger_rec
     struct firing_search s = {.group = container_of(n, const struct group, notify), .record = r};
     route_walk(s.group->dispatcher->opt.config->route, search_route, &s);
     return s.is_found;
+}
+
+static bool is_active_twin(const void *item, const void *group)
+{
+    const struct group *other = item, *g = group;
+    struct env *env = g->dispatcher->opt.env;
+    return other != g && !other->rerouted && other->route->receiver == g->route->receiver &&
+           str_eq(other->notify.group_key, g->notify.group_key) &&
+           !muting_is_on(other->route, env, env_now(env));
+}
+
+struct group *group_active_twin(const struct group *g)
+{
+    return map_find(&g->dispatcher->keys, g->key_hash, is_active_twin, g);
+}
+
+bool group_has_active_twin(const struct notify_group *n)
+{
+    return group_active_twin(container_of(n, const struct group, notify)) != NULL;
 }
 
 struct labels *group_render(struct notify_group *n, const struct notify_alerts *alerts)

@@ -11,7 +11,7 @@ str alert_state_str(enum alert_state s); // "unprocessed", "active", "suppressed
 struct alert_mark {
     bool is_seen : 1, is_inhibited : 1, is_silenced : 1;
     bool is_time_muted : 1;
-    bool was_silenced : 1, was_acknowledged : 1; // at any time since the last flush began
+    bool was_silenced : 1, was_acknowledged : 1, was_held : 1; // since the last flush began
     // At the last check of an escalation or a fallback.
     enum wait_end answer : 2;
     bool is_fallback_due : 1;

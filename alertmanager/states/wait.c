@@ -57,14 +57,16 @@ static const struct wait *first_unexpired(const struct wait *a, const struct wai
 void wait_merge(struct wait *w, const struct wait *other)
 {
     const struct wait *ended = other->ended_at > w->ended_at ? other : w;
-    const struct wait *kept = runs_after(w, ended->ended_at) ? w : ended;
-    if (runs_after(other, ended->ended_at))
-        kept = runs_after(w, ended->ended_at) ? first_unexpired(w, other) : other;
+    bool runs = runs_after(w, ended->ended_at), other_runs = runs_after(other, ended->ended_at);
+    const struct wait *kept = runs && other_runs ? first_unexpired(w, other)
+                              : runs             ? w
+                              : other_runs       ? other
+                                                 : ended;
+    w->expires_at = runs == other_runs ? MAX(w->expires_at, other->expires_at) : kept->expires_at;
     w->since = kept->since;
     w->joined_at = kept->joined_at;
     w->ended_at = ended->ended_at;
     w->end = ended->end;
-    w->expires_at = MAX(w->expires_at, other->expires_at);
 }
 
 // ---- records -----------------------------------------------------------------------------------

@@ -220,6 +220,8 @@ static void on_drained(void *owner)
 {
     struct am_runtime *r = owner;
     struct am *am = r->am;
+    if (am->runtime)
+        dispatcher_follow_drained(am->runtime->dispatcher, r->dispatcher);
     am_runtime_free(r);
     if (am->stop.on_runtime_drained)
         am->stop.on_runtime_drained(am);

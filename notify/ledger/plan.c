@@ -128,7 +128,7 @@ static const struct notify_alert *as_seen_by(const struct plan_input *in,
         copy->mute = MUTE_NONE;
     else if (a->is_acknowledged && in->group->is_escalation)
         copy->mute = MUTE_SILENCED;
-    else if (a->is_waiting && a->mute == MUTE_NONE && !episode_owes_firing(e))
+    else if (a->is_waiting && a->mute == MUTE_NONE && (a->is_withdrawn || !episode_owes_firing(e)))
         copy->mute = MUTE_BY_ROUTE;
     return copy;
 }
@@ -169,20 +169,21 @@ static bool is_repeated(const struct notify_alert *a)
            !a->only_for && !a->is_acknowledged && !a->is_waiting;
 }
 
-// Keeps episode_owed_since. A time interval leaves it as it is, since a route with other intervals
-// may share the record.
+// Keeps episode_owed_since. A time interval leaves it as it is, as it does the retries.
 static void date_page(const struct plan_input *in, const struct notify_alert *a,
                       struct ledger_episode *e)
 {
-    mono_ns now = env_mono(in->record->ledger->opt.env), before = e->owed_since;
+    mono_ns now = env_mono(in->record->ledger->opt.env) ?: -1, before = e->owed_since;
     bool is_reminder = is_repeated(a) && a->due_at > in->record->last.sent_at;
     if (a->mute == MUTE_NONE && (episode_owes_firing(e) || is_reminder))
         e->owed_since = MIN(e->owed_since ?: now, now);
     else if (a->mute != MUTE_BY_ROUTE &&
              (a->mute != MUTE_NONE || a->evidence != EVIDENCE_UNCONFIRMED))
         e->owed_since = 0;
-    if (e->owed_since != before)
-        ledger_changed(in->record);
+    if (e->owed_since == before)
+        return;
+    e->is_shared = false;
+    ledger_changed(in->record);
 }
 
 static void count_alert(const struct plan_input *in, const struct notify_alert *a,
@@ -226,12 +227,26 @@ static struct episode_policy policy_of(const struct plan_input *in)
     };
 }
 
+// A muted route must not cancel or close what its active twin notifies.
+static bool is_left_to_twin(const struct notify_group *group, struct notify_alerts *alerts)
+{
+    const uint32_t *muted = alerts->muted_by;
+    if (muted[SUPPRESSED_ACTIVE_INTERVAL] + muted[SUPPRESSED_MUTE_INTERVAL] == 0 ||
+        !group->has_active_twin || !group->has_active_twin(group))
+        return false;
+    for (size_t i = 0; i < alerts->total; i++)
+        alerts->items[i].role = ROLE_MUTED;
+    return true;
+}
+
 struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
 {
     struct ledger_record *r = in->record;
     const struct episode_policy policy = policy_of(in);
     struct plan plan = {.made_at = env_now(r->ledger->opt.env)};
     plan.sent_at = plan.made_at;
+    if (is_left_to_twin(in->group, alerts))
+        return plan;
     struct ledger_edit edit = {.record = r};
     size_t given_up = 0;
     struct findings found = {.replica_resolved_at = TIME_MAX};

@@ -8,6 +8,7 @@
 //   0:*0..240    peer 0 has restarted, and restores such a post of this moment, held until 1000
 //   0>1          peer 0 sends its replica to peer 1
 //   0?100        peer 0 has asked its peers about expiries up to second 100
+//   0#           a peer of peer 0 is unreachable
 //   0!           a flush of peer 0 sees the expiry
 //   2+3600       the clock of peer 2 is an hour ahead; 2-3600: behind
 //
@@ -68,6 +69,9 @@ static const struct {
     {"F4: a later episode", OUTAGE "0:~95..340", "changed; firing 95..340"},
 
     {"R1", "0:0..8 0>1 1?3 @20 0:0..28 0>1 1:0..12", "ignored; firing 0..28"},
+    {"R1: delayed by the network", "0:0..12 0# @30 0:0..42 @33 0:0..15", "ignored; firing 0..42"},
+    {"R1: the senders were reached", "0:0..12 0# @10 0:0..22 @20 0:0..15", "changed; resolved"},
+    {"R1: dated to the failure", "0:0..12 0# @30 0:0..42 @33 0:0..25", "changed; resolved"},
     {"R1: unknown", "0?3 @20 0:4..12", "ignored; none"},
     {"R1: by its arrival", "0:0..240 @20 0:0..12^10", "ignored; firing 0..240"},
     {"R1: a shorter pause", "0:0..240 0?3 @20 0:0..12", "changed; resolved 0..12"},
@@ -125,6 +129,7 @@ static const struct {
     {"M3: restored and counted", OUTAGE "0:0..300 @101 1:*0..90 0>1", "taken; firing 0..300"},
 
     {"M4", OUTAGE "@120 1:0..360 0>1", "amended; firing 0..360"},
+    {"M4: a resent resolution", OUTAGE "@120 1:0..360 @160 0:0..90 0>1", "amended; firing 0..360"},
     {"M4: the same dates", OUTAGE "@120 1:0..300 0>1", "amended; firing 0..300"},
     {"M4: a clock that is ahead", "0+200 0:0..240 @50 1:0..230 0>1", "amended; firing 0..230"},
     {"M4: a second later", OUTAGE "@101 1:0..300 0>1", "amended; firing 0..300"},
@@ -145,6 +150,10 @@ static const struct {
     {"M5: an older report that waited", "@10 0:10.. @20 0:10.. @40 1:10..^30 1>0 1:10..15^25 1>0",
      "amended; firing 10"},
 
+    {"M5: the same post, read late", "@10 0:.. @40 1:..^30 1>0", "amended; firing 10..310"},
+    {"M5: the same post, back again", "@10 0:.. @40 1:..^30 1>0 0>1", "taken; firing 10..310"},
+    {"M5: the same post, after a replica", "@10 0:.. @40 0>1 1:..^30 1>0",
+     "amended; firing 10..310"},
     {"M5: the same start", "2:0..240 @20 0:0..260 @21 1:0..261 1>0 @30 2:0..10^15 2>0",
      "amended; firing 0..261"},
 
@@ -200,6 +209,8 @@ static void play_step(struct player *p, str step)
         p->effect = EFFECTS[replicate(w, peer, p->last)];
     } else if (step.p[1] == '!') {
         alerts_record_expiry(w->at[peer].alerts, (struct alert *)alert_of(&w->at[peer]));
+    } else if (step.p[1] == '#') {
+        alerts_set_reach(w->at[peer].alerts, REACH_SOME);
     } else if (step.p[1] == '?') {
         alerts_believe_expiries(w->at[peer].alerts, time_at(w, number(str_skip(step, 2))));
     } else {

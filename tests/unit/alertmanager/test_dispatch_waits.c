@@ -410,7 +410,7 @@ static void an_alert_that_has_resolved_since_still_falls_back_once(UNUSED void *
     check_told(&w, "60.0: q 1; 90.0: q -1; ");
     fire_at(&w, "n=1", 1000); // the receiver is known to be down
     run_until(&w, 1040);
-    check_told(&w, "1000.0: q 1; ");
+    check_told(&w, "1010.0: q 1; ");
     end(&w);
 }
 

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/alerts/alert_reach.h"
+
+// The time in which peers exchange their alerts, once they can ask each other.
+#define EXCHANGE_TIME DUR_SECONDS(10)
+// A round of queries begins within a second, and a query that times out renews the hold.
+#define QUERY_TIME_MIN       DUR_SECONDS(4)
+#define QUERY_TIME_PER_ALERT DUR_US(200)
+
+static dur_ns lifetime_of(const struct alert *a)
+{
+    return sub_saturated(alert_promised_end(a), a->updated_at);
+}
+
+void alert_reach_set(struct alert_reach *r, enum peers_reach reach, bool is_replicated,
+                     size_t alert_count)
+{
+    mono_ns now = env_mono(r->env);
+    r->unreachable_until = reach == REACH_SOME ? MONO_NEVER : MIN(r->unreachable_until, now);
+    r->unasked_until = reach != REACH_ALL ? MONO_NEVER : MIN(r->unasked_until, now);
+    if (reach != REACH_ALL)
+        r->query_time =
+            MIN(QUERY_TIME_MIN + (dur_ns)alert_count * QUERY_TIME_PER_ALERT, EXCHANGE_TIME);
+    bool may_agree = reach == REACH_ALL && is_replicated;
+    r->agreed_since = may_agree ? MIN(r->agreed_since, env_now(r->env)) : TIME_MAX;
+}
+
+enum peers_reach alert_reach_get(const struct alert_reach *r)
+{
+    if (r->unreachable_until == MONO_NEVER)
+        return REACH_SOME;
+    return r->unasked_until == MONO_NEVER ? REACH_REPLICATING : REACH_ALL;
+}
+
+bool alert_reach_holds(const struct alert_reach *r, const struct alert *a, time_ns now)
+{
+    if (a->ends_at.t > now || a->ends_at.t <= a->updated_at || a->is_restored)
+        return false;
+    mono_ns until = a->is_replica ? r->unasked_until : r->unreachable_until;
+    return until != 0 && sub_saturated(now, a->ends_at.t) < alert_hold(a) &&
+           env_mono(r->env) - r->query_time < until;
+}
+
+time_ns alert_reach_agreed_until(const struct alert_reach *r, time_ns asked_until)
+{
+    return r->agreed_since < asked_until - EXCHANGE_TIME ? asked_until - EXCHANGE_TIME : TIME_MIN;
+}
+
+void alert_reach_note_post(struct alert_reach *r, const struct alert *known, time_ns previous_at,
+                           time_ns now)
+{
+    dur_ns gap = sub_saturated(now, previous_at), lifetime = lifetime_of(known);
+    if (r->unreachable_until == 0 || lifetime <= 0 || gap < lifetime ||
+        r->unreachable_until < env_mono(r->env) - gap)
+        return;
+    r->cut_off_from = previous_at;
+    r->cut_off_until = now;
+}
+
+// Only a connection from before the failure can have carried the report, so it was the sender's
+// next one.
+bool alert_reach_may_have_delayed(const struct alert_reach *r, const struct alert *known,
+                                  time_ns ends_at)
+{
+    if (ends_at >= r->cut_off_until)
+        return false;
+    dur_ns lifetime = lifetime_of(known), after = sub_saturated(ends_at, r->cut_off_from);
+    return lifetime > 0 && after > lifetime && after - lifetime < lifetime / 2;
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+// alert_reach.h: what the alert store may conclude while it cannot ask all its peers.
+//
+// A peer that cannot be asked may be getting the resends. An alert that expires meanwhile is held,
+// as long as one from the disk: it no longer inhibits, but it is not over.
+//
+// Thread: core.
+#pragma once
+#include "alertmanager/states/alert.h"
+#include "base/env/env.h"
+
+enum peers_reach {
+    REACH_ALL,
+    // A live peer does not replicate, as in safe mode. Only replicas are held.
+    REACH_REPLICATING,
+    REACH_SOME, // a peer is unreachable
+};
+
+struct alert_reach {
+    struct env *env;
+    // Until when a peer was unreachable, and until when one was that or did not replicate.
+    // MONO_NEVER: it still is; 0: never.
+    mono_ns unreachable_until, unasked_until;
+    dur_ns query_time;    // in which the peers can be asked about all alerts
+    time_ns agreed_since; // when all peers began to replicate; TIME_MAX: they do not
+    // The last post before this peer lost its senders together with a peer, and the first after.
+    time_ns cut_off_from, cut_off_until;
+};
+
+void alert_reach_set(struct alert_reach *r, enum peers_reach reach, bool is_replicated,
+                     size_t alert_count);
+enum peers_reach alert_reach_get(const struct alert_reach *r);
+
+bool alert_reach_holds(const struct alert_reach *r, const struct alert *a, time_ns now);
+// Returns until when all peers are known to agree on what fires, or TIME_MIN. `asked_until` is how
+// far they have been asked about expiries.
+time_ns alert_reach_agreed_until(const struct alert_reach *r, time_ns asked_until);
+
+// Call it for a post about `known`; `previous_at` is the time of the request before.
+void alert_reach_note_post(struct alert_reach *r, const struct alert *known, time_ns previous_at,
+                           time_ns now);
+// Returns whether a post with this endsAt may be the firing report that was under way when the
+// network failed. TCP delivers that one when the network is back, and it then looks like a
+// resolution.
+bool alert_reach_may_have_delayed(const struct alert_reach *r, const struct alert *known,
+                                  time_ns ends_at);
