@@ -8,18 +8,15 @@ enum allowance_class {
     DEFECT_A,
     DEFECT_B,
     DEFECT_C,
-    DEFECT_D,
     DEFECT_E,
     DEFECT_LOCAL,
     MODEL_LIMIT,
 };
 
 static const char *const CLASS_NAMES[] = {
-    [INHERENT] = "inherent",       [POLICY] = "policy",
-    [DEFECT_A] = "defect-a",       [DEFECT_B] = "defect-b",
-    [DEFECT_C] = "defect-c",       [DEFECT_D] = "defect-d",
-    [DEFECT_E] = "defect-e",       [DEFECT_LOCAL] = "defect-local",
-    [MODEL_LIMIT] = "model-limit",
+    [INHERENT] = "inherent",         [POLICY] = "policy",           [DEFECT_A] = "defect-a",
+    [DEFECT_B] = "defect-b",         [DEFECT_C] = "defect-c",       [DEFECT_E] = "defect-e",
+    [DEFECT_LOCAL] = "defect-local", [MODEL_LIMIT] = "model-limit",
 };
 
 static const struct {
@@ -121,9 +118,7 @@ static const struct {
     [ALLOW_BACKLOG_DOES_NOT_WAIT] = {"backlog-does-not-wait", POLICY,
         "An escalation or fallback that is owed does not wait again."},
     [ALLOW_ANY_PEER_ESCALATES] = {"any-peer-escalates", POLICY,
-        "Any peer may pay an escalation that another one owes."},
-    [ALLOW_GATHERED_ESCALATION] = {"gathered-escalation", POLICY,
-        "An escalation waits up to 30 s for alerts that arrived just after the first."},
+        "Any peer may pay an escalation or a fallback that another one owes."},
     [ALLOW_UNMUTED_AGAIN] = {"unmuted-again", POLICY,
         "An alert is notified again when it is no longer muted."},
     [ALLOW_REROUTED_AGAIN] = {"rerouted-again", POLICY,
@@ -161,19 +156,6 @@ static const struct {
 
     [ALLOW_EXPIRY_ENDS_ACK] = {"expiry-ends-ack", DEFECT_C,
         "One peer's expiry ends the acknowledgement on all."},
-
-    [ALLOW_MUTED_TIME_COUNTS] = {"muted-time-counts", DEFECT_D,
-        "A peer that was away counts muted time as served."},
-    [ALLOW_WAIT_LOST_IN_EDIT] = {"wait-lost-in-edit", DEFECT_D,
-        "An edit loses the time served."},
-    [ALLOW_WAIT_LOST_WITH_DISK] = {"wait-lost-with-disk", DEFECT_D,
-        "The time served is lost with a disk."},
-    [ALLOW_WAIT_FOLLOWS_CLOCK] = {"wait-follows-clock", DEFECT_D,
-        "A clock that jumps moves the end of a wait."},
-    [ALLOW_FALLBACK_UNDER_NEW_KEY] = {"fallback-under-new-key", DEFECT_D,
-        "A fallback is notified again after an edit of its group key."},
-    [ALLOW_SECOND_POSITION_WAIT] = {"second-position-wait", DEFECT_D,
-        "A fallback is late by a second position wait."},
 
     [ALLOW_ROLLOUT_DUPLICATE] = {"rollout-duplicate", DEFECT_E,
         "Peers with different configurations both notify."},

@@ -52,5 +52,6 @@ void checker_check_storm(struct checker *c);
 bool checker_is_all_acknowledged(const struct inbox *in, const struct notification *n);
 // Whether the first receiver may still have been owed one of the alerts that n lists as firing.
 bool checker_may_repeat_fallback(const struct inbox *in, const struct notification *n);
-// Whether an acknowledgement may have run out within p, and the inbox is then reminded.
-bool checker_may_remind(const struct inbox *in, struct period p);
+// When the inbox may become due for a reminder of the alert, because an answer has run out.
+struct periods checker_reminders(const struct inbox *in, size_t alert);
+bool checker_may_remind(const struct inbox *in, struct period p); // of any alert

@@ -3,6 +3,7 @@
 // checker_arrival.c demands everything else, whether an alert is acknowledged or not.
 #include "tests/sim/alertmanager/checker.h"
 #include "tests/sim/alertmanager/excuse.h"
+#include "tests/sim/alertmanager/waits.h"
 
 static const struct truth_episode *episode_of(const struct inbox *in, const struct notification *n,
                                               size_t alert)
@@ -25,13 +26,26 @@ bool checker_is_all_acknowledged(const struct inbox *in, const struct notificati
     return true;
 }
 
+// An escalation is reminded when the new wait is over.
+struct periods checker_reminders(const struct inbox *in, size_t alert)
+{
+    const struct periods ends = waits_may_remind(in->truth, alert);
+    struct periods due = ends;
+    dur_ns wait = plan_flush_wait_max(in->truth->plan) + in->route->group_wait + REJOIN_TIME;
+    for (size_t i = 0; i < ends.count && in->route->is_escalation; i++)
+        periods_add(&due, (struct period){ends.items[i].from, ends.items[i].until + wait});
+    return due;
+}
+
 bool checker_may_remind(const struct inbox *in, struct period p)
 {
+    bool is_escalation = in->route->is_escalation && !in->is_fallback;
     for (size_t alert = 0; alert < in->truth->plan->alert_count; alert++) {
-        const struct truth_alert *a = &in->truth->alerts[alert];
-        if (inbox_may_have(in, alert) && periods_overlap(&a->may_run_out, p) &&
-            a->has_escalation.possibly.count > 0)
-            return in->is_fallback || !in->route->is_escalation;
+        if (!inbox_may_have(in, alert))
+            continue;
+        struct periods due = checker_reminders(in, alert);
+        if (periods_overlap(&due, p))
+            return !is_escalation || periods_overlap(&in->may_be_over, p);
     }
     return false;
 }

@@ -49,6 +49,18 @@ static void check_firing(struct checker *c, const struct inbox *in, size_t alert
 
 // ---- firing, after a wait ----------------------------------------------------------------------
 
+// An alert that joins an escalated group is notified like a new alert of any group.
+static bool may_have_escalated(const struct inbox *in, size_t alert, struct period p)
+{
+    for (size_t a = 0; a < in->truth->plan->alert_count && !in->is_fallback; a++) {
+        for (size_t e = 0; e < in->truth->alerts[a].episode_count && inbox_may_have(in, a); e++) {
+            if (a != alert && periods_overlap(&in->alerts[a]->waited[e]->possibly, p))
+                return true;
+        }
+    }
+    return false;
+}
+
 // The end of a wait causes a flush, unless the group has notified within group_interval. If the
 // wait may have ended just before an inhibition, the end of that inhibition causes none (G5).
 static mono_ns flush_after_wait(const struct inbox *in, size_t alert, const struct bounds *waited,
@@ -61,6 +73,9 @@ static mono_ns flush_after_wait(const struct inbox *in, size_t alert, const stru
                         (struct period){earliest->from, over}) &&
         allows(in->truth, ALLOW_NO_FLUSH_AFTER_INHIBITION))
         return due_regular_flush(in, over);
+    if (may_have_escalated(in, alert,
+                           (struct period){(earliest ? earliest->from : over) - 1, over}))
+        return over + in->route->group_interval + p->response_time_max;
     struct period recently = {(earliest ? earliest->from : over) - in->route->group_interval, over};
     recently = period_widen(recently, 2 * p->clock_error + TRANSIT_TIME);
     for (size_t i = 0; i < in->accepted_count; i++) {
@@ -82,11 +97,9 @@ static mono_ns peer_due_after_wait(const struct inbox *in, size_t alert, size_t 
         mono_ns flush = state.from == whole.from
                             ? flush_after_wait(in, alert, waited, state.from)
                             : firing_flush(in, alert, *periods_find(&over, state.from), state.from);
-        // The peers before this one may have no failed attempt.
-        if (in->is_fallback && allows(in->truth, ALLOW_SECOND_POSITION_WAIT))
-            flush += plan_peer_wait(in->truth->plan);
         mono_ns due = due_first(in, 1U << peer, state, flush);
-        if (due < FOREVER && periods_cover(&notifiable, (struct period){state.from, due}))
+        if (due < (in->is_fallback ? whole.until : FOREVER) && // an accepted page cancels it
+            periods_cover(&notifiable, (struct period){state.from, due}))
             return due;
     }
     return FOREVER;
@@ -290,6 +303,23 @@ static void check_reminder(struct checker *c, const struct inbox *in, size_t ind
     }
 }
 
+// When the answer to the whole group has run out, a level that has the alert is paged again.
+static void check_escalated_again(struct checker *c, const struct inbox *in, size_t index,
+                                  size_t alert)
+{
+    const struct notification *n = in->accepted[index];
+    size_t episode = n->alerts[alert].episode;
+    struct period rest = {logged_at(in, n),
+                          in->truth->alerts[alert].episodes[episode].surely.until};
+    struct periods over = periods_within(&in->may_be_over, rest);
+    if (over.count < 2 || in->truth->plan->clock_error > 0)
+        return;
+    mono_ns due = due_after_wait(in, alert, episode, over.items[1]);
+    if (due < rest.until)
+        checker_expect(
+            c, in, (struct expectation){"reminder", alert, episode, due, next_arrived(in, index)});
+}
+
 // ---- what follows accepted[index], which lists the alert as resolved ---------------------------
 
 static mono_ns firing_again_arrived(const struct inbox *in, size_t index, size_t alert)
@@ -349,6 +379,8 @@ void checker_check_arrival(struct checker *c, const struct inbox *in)
             check_repeat(c, in, i, alert);
             if (!inbox_has_wait(in))
                 check_reminder(c, in, i, alert);
+            else if (!in->is_fallback)
+                check_escalated_again(c, in, i, alert);
             if (in->webhook->send_resolved)
                 check_resolved(c, in, i, alert);
         }

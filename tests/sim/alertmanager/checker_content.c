@@ -112,6 +112,14 @@ static bool may_hold_resolution(const struct request *r, size_t alert)
            allows(r->inbox->truth, ALLOW_RESOLVED_AFTER_LATE_PAGE);
 }
 
+// A fallback also gets what the alert's group from before an edit is owed.
+static bool has_fired_unmuted(const struct inbox *in, size_t alert, mono_ns until)
+{
+    struct period fired = {in->truth->alerts[alert].episodes[0].possibly.from, until};
+    return in->is_fallback ? !periods_cover(&in->alerts[alert]->muted.surely, fired)
+                           : periods_overlap(&in->alerts[alert]->notifiable.possibly, fired);
+}
+
 // An episode that has resolved is listed as firing only while the destination is owed it.
 static void check_backlog(const struct request *r, size_t alert, size_t episode)
 {
@@ -124,9 +132,7 @@ static void check_backlog(const struct request *r, size_t alert, size_t episode)
         report(r, "false-firing", alert, "has resolved, and was notified as firing before");
     else if (is_surely_silenced(r, alert))
         report(r, "muted", alert, "is in a backlog despite a silence");
-    else if (!periods_overlap(&in->alerts[alert]->notifiable.possibly,
-                              (struct period){in->truth->alerts[alert].episodes[0].possibly.from,
-                                              fired.until}) &&
+    else if (!has_fired_unmuted(in, alert, fired.until) &&
              !(periods_overlap(&in->truth->uninformed[r->n->peer], fired) &&
                allows(in->truth, ALLOW_UNINFORMED_PEER)) &&
              !(in->route->schedule != ALWAYS_ACTIVE && was_attempted(r, alert) &&

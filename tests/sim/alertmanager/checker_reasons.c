@@ -338,7 +338,7 @@ static bool has_only_regular_flushes(const struct inbox *in)
     const struct plan *p = in->truth->plan;
     return p->peer_count == 1 && p->version_count == 1 && p->silence_count == 0 &&
            p->response_time_max == 0 && in->route->schedule == ALWAYS_ACTIVE &&
-           !inbox_has_wait(in) && in->truth->history->fault_count == 0;
+           !in->route->twin_minute && !inbox_has_wait(in) && in->truth->history->fault_count == 0;
 }
 
 static bool lists_current_alert(const struct inbox *in, const struct notification *n)
@@ -387,7 +387,8 @@ static void check_retry_after(struct checker *c, const struct inbox *in, size_t 
 
 void checker_check_reasons(struct checker *c, const struct inbox *in)
 {
-    if (in->request_count > 0)
+    bool may_bring_wait = inbox_has_wait(in) && plan_has(in->truth->plan, WITH_EDITS); // waits.h
+    if (in->request_count > 0 && !may_bring_wait)
         check_group_wait(c, in, in->requests[0]);
     for (size_t i = 0; i < in->request_count; i++)
         check_retry_after(c, in, i);

@@ -31,7 +31,7 @@ static bool may_send_twice(const struct truth *t)
 static void read_notification(struct storm_inbox *in, const struct notification *n)
 {
     const struct truth *t = &in->checker->truth;
-    bool has_change = false;
+    bool has_change = false, was_omitted = false;
     for (size_t a = 0; a < t->plan->storm.alert_count; a++) {
         const struct mention *m = &n->alerts[a];
         if (m->status == NOT_LISTED)
@@ -39,13 +39,16 @@ static void read_notification(struct storm_inbox *in, const struct notification 
         if (m->status == AS_RESOLVED && n->at < t->plan->storm.firing.until)
             report(in, n->at, "false-resolved", "listed as resolved is alert", a);
         has_change |= !in->last[a] || m->status != in->last[a]->alerts[a].status;
+        was_omitted |= m->status == AS_FIRING && in->latest && in->latest->truncated_count == 0 &&
+                       str_eq(in->latest->group_key, n->group_key) && in->last[a] != in->latest;
         in->is_notified[a] |= m->status == AS_FIRING;
         in->last[a] = n;
     }
     if (n->firing_count > 0 && !n->is_firing)
         report(in, n->at, "wrong-status", "resolved, with firing alerts:", n->firing_count);
     in->latest = n;
-    if (!has_change && !(may_send_twice(t) && allows(t, ALLOW_STORM_DUPLICATE)))
+    if (!has_change && !(was_omitted && allows(t, ALLOW_OMITTED_THEN_NEW)) &&
+        !(may_send_twice(t) && allows(t, ALLOW_STORM_DUPLICATE)))
         report(in, n->at, "duplicate", "nothing new comes from peer", n->peer);
 }
 

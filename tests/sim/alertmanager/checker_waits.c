@@ -36,7 +36,7 @@ static bool may_have_backlog(const struct inbox *in)
 }
 
 // A notification that is owed does not wait again, and a later episode stands for it. Any peer may
-// pay an escalation that another one owes.
+// pay what another one owes.
 static bool may_have_waited(const struct inbox *in, const struct notification *n, size_t alert)
 {
     const struct plan *p = in->truth->plan;
@@ -51,7 +51,7 @@ static bool may_have_waited(const struct inbox *in, const struct notification *n
     }
     for (size_t e = 0; e <= episode; e++) {
         for (size_t peer = 0; peer < p->peer_count; peer++) {
-            bool may_owe = peer == n->peer || (may_have_backlog(in) && !in->is_fallback);
+            bool may_owe = peer == n->peer || may_have_backlog(in);
             if (may_owe && periods_overlap(&in->alerts[alert]->waited[e][peer].possibly, flush) &&
                 (peer == n->peer || allows(in->truth, ALLOW_ANY_PEER_ESCALATES)))
                 return true;

@@ -106,6 +106,8 @@ static dur_ns wait_caused_by(const struct inbox *in, const struct fault *f)
     case FAULT_NO_RESPONSE:
         return MAX(position, REQUEST_TIMEOUT) + 3 * SLACK;
     case FAULT_NO_CONNECTION:
+    case FAULT_UNNAMED: // the first peer may lack an alert or a debt
+    case FAULT_SAFE_MODE:
         return position + 3 * SLACK;
     case FAULT_DISK_HANGS:
         return DISK_TIMEOUT;

@@ -201,19 +201,6 @@ static bool resends_unknown(const struct inbox *in, const struct notification *n
     return false;
 }
 
-// While the first receiver is still owed a resolved episode, only the log shows that the fallback
-// has had it, under the group key of that time.
-static bool falls_back_under_new_key(const struct inbox *in, const struct notification *n)
-{
-    for (size_t a = 0; a < in->truth->plan->alert_count && in->is_fallback; a++) {
-        const struct notification *last = inbox_last_listing(in, n, a);
-        if (n->alerts[a].status == AS_FIRING && last && !str_eq(last->group_key, n->group_key) &&
-            n->at >= in->truth->alerts[a].episodes[n->alerts[a].episode].surely.until)
-            return true;
-    }
-    return false;
-}
-
 static bool has_former_start(const struct inbox *in, const struct notification *n, size_t alert)
 {
     for (size_t i = 0; i < in->accepted_count && in->accepted[i]->at < n->at; i++) {
@@ -258,8 +245,6 @@ const char *excuse_find(const struct inbox *in, const struct notification *n)
         return "the alert's last request was interrupted, or beyond a partition";
     if (excuse_misses_reused_start(in, n) && allows(in->truth, ALLOW_REUSED_START_DUPLICATE))
         return "the peer has missed the start of an episode with the former startsAt";
-    if (falls_back_under_new_key(in, n) && allows(in->truth, ALLOW_FALLBACK_UNDER_NEW_KEY))
-        return "an edit has changed the fallback's group key";
     if (excuse_follows_late_response(in, n) && allows(in->truth, ALLOW_LATE_RESPONSE))
         return "the peer was paused inside its last request";
     for (size_t i = in->accepted_count, age = 0; i-- > 0;) {

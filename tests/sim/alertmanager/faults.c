@@ -291,6 +291,27 @@ static void disable_claims(struct run *run)
     run_peer_disable_claims(p);
 }
 
+static void restart_unnamed(struct run *run)
+{
+    unsigned last = 1U << (run->plan.peer_count - 1);
+    begin(run, FAULT_UNNAMED, last);
+    await_any_moment(run);
+    restart(run, FAULT_STOPPED, last, DUR_MINUTES(1));
+}
+
+static void enter_safe_mode(struct run *run)
+{
+    struct run_peer *p = draw_peer(run);
+    await_any_moment(run);
+    struct fault *f = begin(run, FAULT_SAFE_MODE, 1U << p->index);
+    p->is_in_safe_mode = true;
+    restart(run, FAULT_KILLED, f->peers, DUR_SECONDS(20));
+    pass_time(run, DUR_SECONDS(20), 6 * run->plan.pace);
+    p->is_in_safe_mode = false;
+    restart(run, FAULT_STOPPED, f->peers, DUR_SECONDS(20));
+    end(run, f);
+}
+
 // ---- the machines ------------------------------------------------------------------------------
 
 static void hang_disk(struct run_peer *p)
@@ -374,8 +395,9 @@ static void jump_clocks(struct run *run)
 
 // ---- the kinds ---------------------------------------------------------------------------------
 
-#define ISOLATED_ONE_IN 37 // a prime, so that it takes as many seeds from each of the others
-#define EVEN_KINDS      17 // the first ones; the others need replication
+#define ISOLATED_ONE_IN     37  // a prime, so that it takes as many seeds from each of the others
+#define UNREPLICATED_ONE_IN 101 // for each of two kinds
+#define EVEN_KINDS          17  // the first ones; the others need replication
 
 static const struct world_kind KINDS[] = {
     {"healthy", NULL, 9, .cluster_percent = 30},
@@ -411,6 +433,14 @@ const struct world_kind *world_kind_of(uint64_t seed)
 {
     static const struct world_kind ISOLATED = {"isolated", isolate, .cluster_percent = 100,
                                                .disturbs_silences = true};
+    static const struct world_kind UNREPLICATED[] = {
+        {"unnamed", restart_unnamed, .cluster_percent = 100, .interrupts_peers = true,
+         .has_unnamed_peer = true, .needs_all_posts = true},
+        {"safe-mode", enter_safe_mode, .cluster_percent = 100, .interrupts_peers = true,
+         .needs_all_posts = true},
+    };
+    if (seed % UNREPLICATED_ONE_IN < ARRAY_LEN(UNREPLICATED))
+        return &UNREPLICATED[seed % UNREPLICATED_ONE_IN];
     if (seed % ISOLATED_ONE_IN == ISOLATED_ONE_IN - 1)
         return &ISOLATED;
     unsigned total = 0;

@@ -20,6 +20,8 @@ enum fault_kind {
     FAULT_CLOCK_AHEAD, // by more than an alert's lifetime
     FAULT_CLOCK_BEHIND,
     FAULT_NO_CLAIMS, // like an upstream peer, it does not announce its requests
+    FAULT_UNNAMED,   // the others do not name it, and so share no alerts with it
+    FAULT_SAFE_MODE, // it shares no alerts, and has neither its ledger nor acknowledgements
 };
 
 // A 400 is not retried before the next flush. It and a 500 may be about the content.
@@ -117,6 +119,11 @@ static inline bool fault_is_restart(const struct fault *f)
 static inline bool fault_is_interruption(const struct fault *f)
 {
     return fault_is_restart(f) || f->kind == FAULT_PAUSED;
+}
+
+static inline bool fault_stops_replication(const struct fault *f)
+{
+    return f->kind == FAULT_UNNAMED || f->kind == FAULT_SAFE_MODE;
 }
 
 static inline bool fault_is_wrong_clock(const struct fault *f)

@@ -54,6 +54,8 @@ static void add_versions(struct inbox *in, struct arena *mem)
         if (in->is_fallback)
             buf_printf(&key, "/{fallback_of=\"r%zu\"}",
                        p->versions[v].setup.routes[in->route_index].receiver);
+        if (setup_fallback_depth(in->webhook) == 2)
+            buf_printf(&key, "/{fallback_of=\"r%zu\"}", in->route->fallback);
         buf_printf(&key, ":%.*s", STR(in->group_labels));
         in->group_keys[v] = buf_str(&key);
         versions |= (unsigned)setup_has_destination(&p->versions[v].setup, in->destination) << v;
@@ -370,11 +372,14 @@ struct periods inbox_firing_elsewhere(const struct inbox *in, const struct notif
     if (!inbox_is_side_incident(in, n))
         return set;
     for (const struct inbox *other = in->all; other; other = other->next) {
-        if (other->destination != in->destination || !str_eq(other->group_labels, in->group_labels))
+        if (setup_url(other->webhook, other->destination) !=
+                setup_url(in->webhook, in->destination) ||
+            !str_eq(other->group_labels, in->group_labels))
             continue;
         for (size_t i = 0; i < other->request_count; i++) {
             const struct notification *sent = other->requests[i];
-            if (sent->is_firing && !str_eq(sent->group_key, n->group_key))
+            if (sent->is_firing &&
+                (other->destination != in->destination || !str_eq(sent->group_key, n->group_key)))
                 add_firing_under_key(other, sent, &set);
         }
     }

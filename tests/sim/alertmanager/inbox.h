@@ -27,7 +27,8 @@ struct inbox {
     bool is_truncated;        // max_alerts has cut some notification
     struct bounds configured; // the destination is in the configuration
     struct inbox_alert *alerts[PLAN_ALERTS_MAX];
-    mono_ns first_alert_at; // the group cannot exist earlier
+    struct periods may_be_over; // an escalation's wait
+    mono_ns first_alert_at;     // the group cannot exist earlier
 
     const struct notification **requests, **accepted; // all, and those answered with 200
     size_t request_count, accepted_count;

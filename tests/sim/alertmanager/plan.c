@@ -43,6 +43,9 @@ static const struct {
     [WITH_MAX_ALERTS] = {"max-alerts"},
     [WITH_RECEIVER_OUTAGE] = {"receiver-outage"},
     [WITH_LONG_ROLLOUT] = {"long-rollout"},
+    [WITH_TWIN_ROUTES] = {"twin-routes"},
+    [WITH_CHAINS] = {"chains"},
+    [WITH_SHARED_URLS] = {"shared-urls"},
 };
 
 static void draw_features(struct plan *p, struct rand *r)
@@ -55,6 +58,8 @@ static void draw_features(struct plan *p, struct rand *r)
         p->features &= ~(1U << WITH_TIME_INTERVALS | 1U << WITH_SILENCES);
     if (plan_seed_is_odd(p->seed))
         plan_draw_sender_features(p, r);
+    if (p->kind->needs_all_posts)
+        p->features &= ~(1U << WITH_ONE_PEER | 1U << WITH_CHANGING_PEERS | 1U << WITH_BALANCER);
     // Only the scripted sender dates its resolutions back, and no clock decides on an expiry.
     if (p->kind->clock_error_max > 0)
         p->features &= ~(1U << WITH_VMALERT | 1U << WITH_EXPIRY);

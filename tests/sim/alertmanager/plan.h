@@ -64,6 +64,9 @@ enum plan_feature {
 
     WITH_RECEIVER_OUTAGE, // without fallbacks
     WITH_LONG_ROLLOUT,    // of the last edit
+    WITH_TWIN_ROUTES,     // to one receiver, by day and by night
+    WITH_CHAINS,          // of two fallbacks
+    WITH_SHARED_URLS,     // in two receivers
     PLAN_FEATURES
 };
 
@@ -80,6 +83,8 @@ struct world_kind {
     dur_ns response_time_max;        // of the destinations
     dur_ns clock_error_max;          // of every peer
     bool loses_disks;                // a peer restarts with an empty one
+    bool has_unnamed_peer;           // the last one
+    bool needs_all_posts;            // some peer gets no replicas, so senders post to every peer
     bool has_wrong_clock;            // of one peer, by more than an alert's lifetime
 };
 
@@ -139,7 +144,7 @@ struct plan_storm {
 
 struct plan_outage {
     struct period period;
-    unsigned destinations; // never those of a fallback
+    unsigned destinations; // never those of the last fallback
     int status;
 };
 
@@ -204,6 +209,7 @@ void plan_draw_limits(struct plan *p);
 
 // Adds further faults to some plans, after all the above.
 void plan_draw_combined(struct plan *p);
+void plan_draw_chains(struct plan *p);
 void plan_draw_outage(struct plan *p, struct rand *r, size_t webhook_count); // of the first ones
 
 // Parts of plan_draw, in plan_versions.c and plan_senders.c.

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Draws faults that come beside the world's own: an outage of receivers, and a long rollout.
+// Draws what comes beside the world's own fault: an outage of receivers, a long rollout, and routes
+// or receivers that lead to the same place.
 #include "tests/sim/alertmanager/plan.h"
 
 #define OUTAGE_STREAM  ((uint64_t)1 << 54)
 #define ROLLOUT_STREAM ((uint64_t)1 << 53)
+#define TWINS_STREAM   ((uint64_t)1 << 51)
+#define URLS_STREAM    ((uint64_t)1 << 50)
 // Longer than peers with different routes keep all their common alerts up to date.
 #define ROLLOUT_TIME_MAX DUR_MINUTES(20)
 
@@ -32,8 +35,55 @@ static void draw_long_rollout(struct plan *p)
     last->rollout.until += draw_duration(&r, p->pace, ROLLOUT_TIME_MAX);
 }
 
+// Two such routes must notify like one that is always active. Children do not inherit time
+// intervals, and an escalation needs a receiver of its own.
+static void draw_twin_routes(struct plan *p)
+{
+    struct rand r;
+    rand_seed(&r, p->seed | TWINS_STREAM);
+    const struct setup *s = &p->versions[0].setup;
+    unsigned parents = 0;
+    for (size_t i = 0; i < s->route_count; i++)
+        parents |= 1U << s->routes[i].parent;
+    if (!draw_chance(&r, plan_has(p, WITH_FALLBACKS) ? 50 : 10) || p->clock_error > 0)
+        return;
+    int minute = (int)draw_duration(&r, 1, p->busy.until / DUR_MINUTES(1));
+    for (size_t i = 1; i < s->route_count; i++) {
+        if (mask_has(parents, i) || s->routes[i].schedule != ALWAYS_ACTIVE ||
+            s->routes[i].is_escalation)
+            continue;
+        p->features |= (uint64_t)1 << WITH_TWIN_ROUTES;
+        for (size_t v = 0; v < p->version_count; v++)
+            p->versions[v].setup.routes[i].twin_minute = minute;
+    }
+}
+
+// The name of the receiver in a request says which of the two is meant, so no edit changes those.
+static void draw_shared_url(struct plan *p)
+{
+    struct rand r;
+    rand_seed(&r, p->seed | URLS_STREAM);
+    const struct setup *first = &p->versions[0].setup,
+                       *last = &p->versions[p->version_count - 1].setup;
+    const size_t pair[] = {0, rand_below(&r, first->webhook_count)};
+    if (!draw_chance(&r, 20) || first->webhooks[0].receiver == first->webhooks[pair[1]].receiver)
+        return;
+    for (size_t i = 0; i < ARRAY_LEN(pair); i++) {
+        const struct setup_webhook *before = &first->webhooks[pair[i]],
+                                   *after = &last->webhooks[pair[i]];
+        if (before->is_removed || after->is_removed || before->receiver != after->receiver)
+            return;
+    }
+    p->features |= (uint64_t)1 << WITH_SHARED_URLS;
+    for (size_t v = 0; v < p->version_count; v++)
+        p->versions[v].setup.webhooks[pair[1]].has_first_url = true;
+}
+
 void plan_draw_combined(struct plan *p)
 {
     draw_outage(p);
     draw_long_rollout(p);
+    plan_draw_chains(p);
+    draw_twin_routes(p);
+    draw_shared_url(p);
 }

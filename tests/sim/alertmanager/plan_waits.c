@@ -5,6 +5,7 @@
 
 #define FALLBACKS_STREAM  ((uint64_t)1 << 58)
 #define LONG_WAITS_STREAM ((uint64_t)1 << 57)
+#define CHAINS_STREAM     ((uint64_t)1 << 52)
 #define FALLBACKS_PERCENT 20
 
 // Such a wait spans several episodes, mutings and acknowledgements.
@@ -98,6 +99,27 @@ static void draw_fallbacks(struct plan *p)
     for (size_t route = 0; route < s->route_count; route++)
         draw_fallback(p, &r, route);
     plan_draw_outage(p, &r, webhook_count);
+}
+
+// One fallback gets its own, and fails with the first receivers.
+void plan_draw_chains(struct plan *p)
+{
+    struct rand r;
+    rand_seed(&r, p->seed | CHAINS_STREAM);
+    const struct setup *s = &p->versions[0].setup;
+    const struct setup_route *route =
+        &s->routes[__builtin_ctz(setup_routes_of(s, &p->alerts[0].labels))];
+    if (!draw_chance(&r, 40) || route->fallback_after == 0 ||
+        s->webhook_count == SETUP_WEBHOOKS_MAX)
+        return;
+    p->features |= (uint64_t)1 << WITH_CHAINS;
+    for (size_t i = 0; i < s->webhook_count; i++)
+        p->outage.destinations |= (unsigned)(s->webhooks[i].receiver == route->fallback) << i;
+    add_webhook(p, &r, route->fallback + SETUP_CHAIN_STEP);
+    for (size_t v = 0; v < p->version_count; v++) {
+        for (size_t i = 0; i < s->route_count; i++)
+            p->versions[v].setup.routes[i].has_chain = s->routes[i].fallback == route->fallback;
+    }
 }
 
 void plan_draw_waits(struct plan *p)

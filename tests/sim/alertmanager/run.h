@@ -20,7 +20,7 @@ struct run_peer {
     size_t version; // of the configuration on its disk
     bool is_stopping, is_paused;
     bool is_reload_pending; // until the pause ends
-    bool has_wrong_clock, is_isolated;
+    bool has_wrong_clock, is_isolated, is_in_safe_mode;
 };
 
 struct run_sender {   // the scripted one

@@ -20,11 +20,11 @@ static str address_of(const struct run_peer *p, int port)
 
 static void list_peers(struct run *run, struct flag_strs *ret)
 {
-    ret->count = run->plan.has_peer_dns ? 1 : run->plan.peer_count;
+    bool has_dns = run->plan.has_peer_dns && !run->plan.kind->has_unnamed_peer;
+    ret->count = has_dns ? 1 : run->plan.peer_count - run->plan.kind->has_unnamed_peer;
     ret->items = arena_array(&run->mem, str, ret->count);
     for (size_t i = 0; i < ret->count; i++)
-        ret->items[i] =
-            run->plan.has_peer_dns ? S(PEERS_DNS ":9094") : address_of(&run->peers[i], 9094);
+        ret->items[i] = has_dns ? S(PEERS_DNS ":9094") : address_of(&run->peers[i], 9094);
 }
 
 // The heap is shared by all peers and differs between builds, so memory is derived from counts.
@@ -61,6 +61,9 @@ static void start(struct run_peer *p)
     opt.cluster_name = plan->has_peer_names ? p->name : S("");
     opt.cluster_peer_timeout = plan->peer_timeout;
     opt.cluster_probe_interval = plan->probe_interval;
+    opt.safe_mode = p->is_in_safe_mode ? SAFE_MODE_ON : SAFE_MODE_OFF;
+    if (plan->kind->has_unnamed_peer)
+        opt.web_user_header = S("X-User"); // restricts the API
     list_peers(p->run, &opt.cluster_peers);
     struct err err = ERR_INIT;
     p->am = am_new(env, &opt, &err);

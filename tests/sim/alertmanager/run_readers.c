@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What reads from the programs at any site: a scraper, the web UI and amtool. A request may get no
 // response, but a response must be a success, and valid JSON where it is from the API.
+#include "alertmanager/app.h"
 #include "base/env/http_client.h"
 #include "tests/sim/alertmanager/run.h"
 
@@ -14,6 +15,7 @@ static const char *const PATHS[] = {
     "api/v2/troubles",
     "api/v2/receivers",
     "api/v2/decisions",
+    "api/v2/why?filter=team%3Ddb",
     "api/v2/alerts?filter=team%3Ddb&silenced=false&inhibited=false&receiver=r.*",
     "api/v2/alerts/groups",
     "api/v2/alerts/groups?filter=severity%3Dwarning&muted=false&silenced=false",
@@ -51,6 +53,9 @@ static void on_response(void *owner, const struct http_response *response,
 {
     const struct read *r = owner;
     if (!response || (response->status == 503 && r->peer && (r->peer->is_stopping || !r->peer->am)))
+        return;
+    if (r->peer && r->peer->am && r->peer->am->opt.safe_mode &&
+        str_find_str(response->body, S("off in safe mode")) != STR_NONE)
         return;
     defer(arena_done) struct arena scratch = {0};
     bool is_json = str_find_str(r->url, S("/api/")) != STR_NONE;

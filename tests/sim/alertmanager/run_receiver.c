@@ -83,6 +83,11 @@ static struct notification *read_request(struct run *run, const struct http_exch
     };
     if (!is_of_storm(n))
         n->receiver = read_index(json_str(json_get(body, S("receiver"))), S("r"), SIZE_MAX);
+    const struct setup *s = &run->plan.versions[0].setup;
+    for (size_t i = 0; i < s->webhook_count && n->destination == 0; i++) {
+        if (s->webhooks[i].has_first_url && s->webhooks[i].receiver == n->receiver)
+            n->destination = i;
+    }
     n->alerts = arena_array(&run->mem, struct mention,
                             is_of_storm(n) ? run->plan.storm.alert_count : run->plan.alert_count);
     json_each (alert, json_get(body, S("alerts")))

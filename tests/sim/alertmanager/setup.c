@@ -52,7 +52,8 @@ bool setup_delivers(const struct setup *s, size_t route, size_t destination)
     const struct setup_route *r = &s->routes[route];
     size_t receiver = s->webhooks[destination].receiver;
     return setup_has_destination(s, destination) &&
-           (receiver == r->receiver || (r->fallback_after > 0 && receiver == r->fallback));
+           (receiver == r->receiver || (r->fallback_after > 0 && receiver == r->fallback) ||
+            (r->has_chain && receiver == r->fallback + SETUP_CHAIN_STEP));
 }
 
 bool setup_inhibits(const struct setup *s, const struct setup_labels *source,

@@ -12,6 +12,7 @@
 #define SETUP_INSTANCES_MAX   300
 #define SETUP_VALUES          2   // of each label but instance
 #define SETUP_FIRST_FALLBACK  100 // receivers from this number on are fallbacks
+#define SETUP_CHAIN_STEP      100 // from the number of a fallback to that of its own
 #define SETUP_LONG_LIST_BYTES 800 // a log entry with such a key is too large for a datagram
 #define RECEIVER_IP           "10.0.2.1"
 #define RECEIVER_PORT         8080
@@ -40,6 +41,9 @@ struct setup_route {
     bool continues, is_escalation;
     size_t receiver, fallback;
     dur_ns fallback_after; // 0: its receiver has no fallback
+    bool has_chain;        // its fallback has one too, with the same `after`
+    // If not 0, the file has the route twice: one is active before this minute, and one after.
+    int twin_minute;
     unsigned group_by;
     dur_ns group_wait, group_interval, repeat_interval;
     enum { ALWAYS_ACTIVE, MUTED_DURING, ACTIVE_DURING } schedule;
@@ -50,7 +54,8 @@ struct setup_webhook { // its index is the destination; a receiver lists the hig
     size_t receiver;
     bool send_resolved, send_resolved_when_muted;
     bool is_removed;
-    size_t max_alerts; // 0: no limit
+    bool has_first_url; // that of destination 0, which belongs to another receiver
+    size_t max_alerts;  // 0: no limit
 };
 
 struct setup {
@@ -68,6 +73,18 @@ extern const struct setup_route SETUP_ROUTE_DEFAULT; // alertmanager's documente
 static inline bool mask_has(unsigned mask, size_t member)
 {
     return (mask >> member & 1) != 0;
+}
+
+static inline size_t setup_fallback_depth(const struct setup_webhook *w)
+{
+    return w->receiver < SETUP_FIRST_FALLBACK
+               ? 0
+               : 1 + (w->receiver - SETUP_FIRST_FALLBACK) / SETUP_CHAIN_STEP;
+}
+
+static inline size_t setup_url(const struct setup_webhook *w, size_t destination)
+{
+    return w->has_first_url ? 0 : destination;
 }
 
 // ---- setup.c: what a configuration means -------------------------------------------------------

@@ -137,18 +137,27 @@ static void put_route(struct buf *out, const struct setup *s, size_t index, int 
             continue;
         if (children++ == 0)
             buf_printf(out, "%*sroutes:\n", indent, "");
-        buf_printf(out, "%*s- matchers: ['", indent, "");
-        setup_put_matcher(out, &s->routes[i].matcher);
-        buf_printf(out, "'] # route %zu\n", i);
-        put_route(out, s, i, indent + 2);
+        for (int twin = s->routes[i].twin_minute > 0; twin >= 0; twin--) {
+            buf_printf(out, "%*s- matchers: ['", indent, "");
+            setup_put_matcher(out, &s->routes[i].matcher);
+            buf_printf(out, "'] # route %zu\n", i);
+            if (twin && !s->routes[i].continues)
+                buf_printf(out, "%*s  continue: true\n", indent, "");
+            if (s->routes[i].twin_minute > 0)
+                buf_printf(out, "%*s  %s_time_intervals: [t%zu]\n", indent, "",
+                           twin ? "active" : "mute", i);
+            put_route(out, s, i, indent + 2);
+        }
     }
 }
 
 static void put_fallback(struct buf *out, const struct setup *s, size_t receiver)
 {
     for (const struct setup_route *r = s->routes; r < s->routes + s->route_count; r++) {
-        if (r->receiver == receiver && r->fallback_after > 0) {
-            buf_printf(out, "  fallback: {receiver: r%zu, after: %.0fs}\n", r->fallback,
+        bool is_chain = r->has_chain && r->fallback == receiver;
+        if (is_chain || (r->receiver == receiver && r->fallback_after > 0)) {
+            buf_printf(out, "  fallback: {receiver: r%zu, after: %.0fs}\n",
+                       r->fallback + (is_chain ? SETUP_CHAIN_STEP : 0),
                        dur_to_seconds(r->fallback_after));
             return;
         }
@@ -173,8 +182,8 @@ static void put_receiver(struct buf *out, const struct setup *s, size_t receiver
         const struct setup_webhook *w = &s->webhooks[i];
         if (w->receiver != receiver || w->is_removed)
             continue;
-        buf_printf(out, "  - {url: 'http://%s:%d/d%zu'%s%s", RECEIVER_IP, RECEIVER_PORT, i,
-                   w->send_resolved ? "" : ", send_resolved: false",
+        buf_printf(out, "  - {url: 'http://%s:%d/d%zu'%s%s", RECEIVER_IP, RECEIVER_PORT,
+                   setup_url(w, i), w->send_resolved ? "" : ", send_resolved: false",
                    w->send_resolved_when_muted ? ", send_resolved_when_muted: true" : "");
         if (w->max_alerts > 0)
             buf_printf(out, ", max_alerts: %zu", w->max_alerts);
@@ -187,12 +196,12 @@ static void put_time_intervals(struct buf *out, const struct setup *s)
 {
     for (size_t i = 0, written = 0; i < s->route_count; i++) {
         const struct setup_route *r = &s->routes[i];
-        if (r->schedule == ALWAYS_ACTIVE)
+        if (r->schedule == ALWAYS_ACTIVE && !r->twin_minute)
             continue;
         if (written++ == 0)
             buf_put(out, S("time_intervals:\n"));
-        int from = (int)(r->time_interval.from / DUR_MINUTES(1));
-        int until = (int)(r->time_interval.until / DUR_MINUTES(1));
+        int from = r->twin_minute ? 0 : (int)(r->time_interval.from / DUR_MINUTES(1));
+        int until = r->twin_minute ?: (int)(r->time_interval.until / DUR_MINUTES(1));
         buf_printf(
             out,
             "- name: t%zu\n"
@@ -211,6 +220,8 @@ void setup_put_yaml(struct buf *out, const struct setup *s)
     for (size_t i = 0; i < s->route_count; i++) {
         if (s->routes[i].fallback_after > 0 && s->routes[i].fallback == SETUP_FIRST_FALLBACK + i)
             put_receiver(out, s, s->routes[i].fallback);
+        if (s->routes[i].has_chain && s->routes[i].fallback == SETUP_FIRST_FALLBACK + i)
+            put_receiver(out, s, s->routes[i].fallback + SETUP_CHAIN_STEP);
     }
     if (s->storm != NO_STORM)
         put_storm_receiver(out);

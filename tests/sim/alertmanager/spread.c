@@ -178,7 +178,7 @@ static struct periods find_link(const struct spread *s, size_t a, size_t b)
         struct period down = {f->period.from - TRANSIT_TIME, f->period.until};
         if (a != b && fault_is_interruption(f) && (has_a || has_b))
             periods_remove(&link, (struct period){down.from, down.until + CATCH_UP_TIME});
-        if (f->kind == FAULT_PARTITION && has_a != has_b)
+        if ((f->kind == FAULT_PARTITION || fault_stops_replication(f)) && has_a != has_b)
             periods_remove(&link, (struct period){down.from, down.until + REJOIN_TIME});
     }
     return link;
@@ -203,6 +203,9 @@ bool spread_has_witness(const struct spread *s, const struct fault *interruption
         history_each_fault (f, s->history) {
             if (fault_is_interruption(f) && mask_has(f->peers, peer) &&
                 (f == interruption || period_overlaps(f->period, start)))
+                is_witness = false;
+            if (fault_stops_replication(f) && period_overlaps(f->period, start) &&
+                (mask_has(f->peers, peer) || (f->peers & interruption->peers)))
                 is_witness = false;
         }
         if (is_witness)

@@ -135,6 +135,8 @@ static void add_fault(struct timeline *t, const struct fault *f)
         [FAULT_CLOCK_AHEAD] = "clock ahead",
         [FAULT_CLOCK_BEHIND] = "clock behind",
         [FAULT_NO_CLAIMS] = "no claims",
+        [FAULT_UNNAMED] = "unnamed",
+        [FAULT_SAFE_MODE] = "safe mode",
     };
     defer(buf_done) struct buf what = {0};
     buf_printf(&what, "FAULT %s:", NAMES[f->kind]);

@@ -1,112 +1,322 @@
 // SPDX-License-Identifier: Apache-2.0
-// An escalation waits while the alert fires unmuted. The wait begins again when an acknowledgement
-// runs out, and with each episode unless the alert returns in time.
+// The earliest and the latest time at which a group's page has gone unanswered for the wait. The
+// bounds hold for the cluster: no disk, edit or clock of a single peer moves them.
 #include "tests/sim/alertmanager/waits.h"
 
-#define NOTICE_TIME DUR_SECONDS(1) // a peer may overlook an episode or a gap that is shorter
-
-struct progress { // of a wait, at the start or the end of an episode
-    dur_ns least, most;
-    bool is_flapping, may_be_flapping;
+struct level {
+    struct inbox *in;
+    const struct truth *truth;
+    dur_ns length;
+    dur_ns notice;                  // by then every peer has seen an alert or an answer
+    struct periods apart;           // some peers may not share their waits
+    struct periods blind;           // the peers may miss what happens
+    struct periods may_be_answered; // any alert of the group
 };
 
-static const struct truth_alert *truth_of(const struct waiter *w)
+static bool is_on_call(const struct inbox *in, size_t alert)
 {
-    return &w->in->truth->alerts[w->alert];
+    return !inbox_has_wait(in) && inbox_may_have(in, alert);
 }
 
-// When the peer may begin the wait again within an episode.
-static struct periods restarts(const struct waiter *w, const struct truth_episode *e)
+static bool always_pages(const struct inbox *in, size_t alert)
 {
-    const struct truth_alert *a = truth_of(w);
-    struct periods all = w->lost;
-    periods_add_all(&all, &a->may_run_out);
-    periods_add_all(&all, &a->may_expire[w->peer]);
-    if (e->last_start > e->surely.until && e->contested.from < e->contested.until)
-        periods_add(&all, (struct period){e->surely.until, e->contested.from});
-    return all;
+    return is_on_call(in, alert) && in->route->schedule == ALWAYS_ACTIVE &&
+           periods_cover(&in->alerts[alert]->routed.surely,
+                         (struct period){0, in->truth->history->end});
 }
 
-static void serve_least(const struct waiter *w, const struct truth_episode *e, struct progress *p,
-                        struct periods *over)
+// ---- at the earliest ---------------------------------------------------------------------------
+
+static bool may_be_undone(const struct truth *t, size_t alert)
 {
-    struct periods spans = {0}, doubts = restarts(w, e);
-    periods_add(&spans, e->surely);
-    periods_add(&spans, e->contested);
-    periods_remove_all(&spans, &doubts);
-    for (size_t i = 0; i < spans.count; i++) {
-        dur_ns before = spans.items[i].from == e->surely.from ? p->least : 0;
-        p->least = waits_serve_least(w, spans.items[i], before, over);
+    history_each_ack(ack, t->history)
+    {
+        if (ack->has_alert[alert] && ack->undo.outcome != CALL_VOID)
+            return true;
     }
-    if (!periods_overlap(&doubts, e->possibly) && e->last_start <= e->surely.until)
-        return;
-    p->is_flapping = false;
-    p->may_be_flapping = true;
-    if (periods_overlap(&doubts, (struct period){e->surely.until - 1, e->possibly.until}) ||
-        e->last_start > e->surely.until)
-        p->least = 0;
+    return false;
 }
 
-static void serve_most(const struct waiter *w, const struct truth_episode *e, struct progress *p,
-                       struct periods *over)
+// Returns when the episode is part of a wait, which includes the gap after it.
+static struct periods may_wait(const struct level *l, size_t alert, const struct truth_episode *e)
 {
-    struct period span = e->possibly;
-    const struct periods *runs_out = &e->runs_out[w->peer];
-    for (size_t i = 0; i < runs_out->count; i++) {
-        struct period moment = runs_out->items[i];
-        if (periods_overlap(&w->lost, (struct period){moment.from, span.until}))
+    const struct truth *t = l->truth;
+    const struct truth_alert *a = &t->alerts[alert];
+    struct periods waits = {0}, answers = a->silenced.surely;
+    periods_add(&waits,
+                (struct period){e->possibly.from, e->possibly.until + l->length + l->notice +
+                                                      2 * t->plan->clock_error});
+    periods_add_all(&answers, &a->inhibited.surely);
+    for (size_t peer = 0; peer < t->plan->peer_count && !may_be_undone(t, alert); peer++)
+        periods_add_all(&answers, &e->acknowledged[peer]);
+    answers = periods_within(&answers, e->possibly);
+    for (size_t i = 0; i < answers.count; i++) {
+        struct period answer = answers.items[i], seen = {answer.from, answer.from + l->notice};
+        if (seen.until >= MIN(answer.until, e->surely.until) ||
+            ((periods_overlap(&l->blind, answer) || periods_overlap(&l->apart, answer)) &&
+             allows(t, ALLOW_UNINFORMED_PEER)))
             continue;
-        waits_serve_most(w, (struct period){span.from, moment.until}, p->most, over);
-        span.from = moment.from;
-        p->most = 0;
+        bool is_last = answer.until >= e->possibly.until ||
+                       (answer.until >= e->surely.until && e->is_acknowledged_to_end &&
+                        e->last_start <= e->surely.until);
+        periods_remove(&waits, (struct period){seen.until, is_last ? FOREVER : answer.until});
     }
-    p->most = waits_serve_most(w, span, p->most, over);
+    return waits;
 }
 
-static bool ends_acknowledged(const struct waiter *w, const struct truth_episode *e)
+// No page is due before the first flush of its group.
+static mono_ns earliest_page(const struct level *l, size_t alert)
 {
-    return periods_find(&e->acknowledged[w->peer], e->surely.until - 1) &&
-           e->is_acknowledged_to_end && e->last_start <= e->surely.until &&
-           w->in->truth->plan->clock_error == 0;
+    const struct plan *p = l->truth->plan;
+    bool is_paged = false;
+    mono_ns at = FOREVER;
+    for (const struct inbox *other = l->in->all; other; other = other->next) {
+        is_paged |= always_pages(other, alert);
+        if (is_on_call(other, alert))
+            at = MIN(at, other->first_alert_at + other->route->group_wait);
+    }
+    bool is_timed = !p->kind->interrupts_peers && p->clock_error == 0 && p->version_count == 1;
+    return is_paged && is_timed ? at : 0;
 }
 
-// Returns what the episode after `e` keeps of the progress `p`.
-static struct progress keep(const struct waiter *w, const struct truth_episode *e,
-                            struct progress p)
+// The wait has ended if the destination has got "resolved" while no alert fired.
+static void end_with_incidents(const struct level *l, const struct periods *fires,
+                               struct periods *waits)
 {
-    const struct truth *t = w->in->truth;
-    struct period gap = {e->surely.until, e[1].surely.from};
-    dur_ns doubt = 2 * t->plan->clock_error + TRANSIT_TIME;
-    dur_ns shortest = e[1].possibly.from - e->possibly.until - doubt;
-    dur_ns longest = gap.until - gap.from + doubt;
-    bool may_miss_gap = periods_overlap(&w->blind, gap) || e[1].possibly.from < e->possibly.until;
-    p.may_be_flapping |= t->plan->clock_error > 0; // a clock that jumps moves the episode's start
-    bool may_be_in_time = p.least < w->length && !ends_acknowledged(w, e) &&
-                          shortest < w->length - (p.may_be_flapping ? 0 : p.least);
-    bool is_in_time = p.most < w->length &&
-                      !periods_overlap(&e->may_be_acknowledged,
-                                       (struct period){gap.from - NOTICE_TIME, FOREVER}) &&
-                      longest < w->length - (p.is_flapping ? 0 : p.most) &&
-                      e->surely.until - e->surely.from > NOTICE_TIME && !may_miss_gap &&
-                      !periods_overlap(&w->lost, gap) && e->possibly.until <= gap.until;
-    struct progress kept = {is_in_time ? p.least : 0, 0, is_in_time, false};
-    if (may_miss_gap || may_be_in_time) {
-        bool may_count_gap = may_miss_gap || shortest < MAX(w->check_interval, NOTICE_TIME);
-        kept.most = p.most + (may_count_gap ? longest : 0);
-        kept.may_be_flapping = true;
+    const struct plan *p = l->truth->plan;
+    if (l->truth->history->fault_count > 0 || l->may_be_answered.count > 0 ||
+        p->version_count > 1 || plan_is_slow(p) || l->in->route->schedule != ALWAYS_ACTIVE)
+        return;
+    for (size_t i = 1; i < l->in->accepted_count; i++) {
+        const struct notification *n = l->in->accepted[i];
+        struct period flush = {n->at - plan_peer_wait(p) - l->notice, n->at + l->notice};
+        if (n->is_firing || periods_overlap(fires, flush))
+            continue;
+        struct periods later = periods_within(fires, (struct period){n->at, FOREVER});
+        periods_remove(waits, (struct period){n->at, later.count ? later.items[0].from : FOREVER});
+        return; // a later incident may close before its new wait is over
     }
-    return kept;
 }
 
-void waits_add_escalation(const struct waiter *w)
+// After an edit, an alert brings along the wait of its former group.
+static struct periods may_be_over(const struct level *l)
 {
-    const struct truth_alert *a = truth_of(w);
-    struct progress p = {0};
-    for (size_t i = 0; i < a->episode_count; i++) {
-        struct bounds *waited = &w->in->alerts[w->alert]->waited[i][w->peer];
-        if (i > 0)
-            p = keep(w, &a->episodes[i - 1], p);
-        serve_most(w, &a->episodes[i], &p, &waited->possibly);
-        serve_least(w, &a->episodes[i], &p, &waited->surely);
+    const struct truth *t = l->truth;
+    struct periods waits = {0}, fires = {0}, over = {0};
+    mono_ns first_page = FOREVER;
+    for (size_t alert = 0; alert < t->plan->alert_count; alert++) {
+        const struct truth_alert *a = &t->alerts[alert];
+        if (!inbox_may_have(l->in, alert) &&
+            !(plan_has(t->plan, WITH_EDITS) && a->has_escalation.possibly.count > 0))
+            continue;
+        first_page = MIN(first_page, earliest_page(l, alert));
+        for (size_t e = 0; e < a->episode_count; e++) {
+            struct periods own = may_wait(l, alert, &a->episodes[e]);
+            periods_add_all(&waits, &own);
+            periods_add(&fires, a->episodes[e].possibly);
+        }
     }
+    end_with_incidents(l, &fires, &waits);
+    for (size_t i = 0; i < waits.count; i++)
+        periods_add(&over,
+                    (struct period){MAX(waits.items[i].from, first_page) + l->length - TRANSIT_TIME,
+                                    waits.items[i].until});
+    return over;
+}
+
+// ---- at the latest -----------------------------------------------------------------------------
+
+struct stretch { // in which one episode surely fires unanswered in the group
+    size_t alert, episode;
+    struct period period;
+    mono_ns paged_by;
+    mono_ns bridges_until; // an alert that fires by then continues the wait
+};
+
+struct stretches {
+    struct stretch items[PLAN_ALERTS_MAX * PLAN_EPISODES_MAX * 4];
+    size_t count;
+};
+
+// How long after it begins to fire unanswered the alert's page is due at the latest.
+static dur_ns page_delay(const struct level *l, size_t alert)
+{
+    const struct plan *p = l->truth->plan;
+    dur_ns shortest = FOREVER, longest = 0;
+    for (const struct inbox *other = l->in->all; other; other = other->next) {
+        dur_ns wait = MAX(other->route->group_wait, other->route->group_interval);
+        if (always_pages(other, alert))
+            shortest = MIN(shortest, wait);
+        if (is_on_call(other, alert))
+            longest = MAX(longest, wait);
+    }
+    bool may_have_only_chat = p->versions[0].setup.has_chat && plan_has(p, WITH_EDITS);
+    return MIN(shortest, may_have_only_chat ? plan_flush_wait_max(p) : longest);
+}
+
+// When the alert has this route, whatever its matchers, grouping and receiver are.
+static struct periods has_route(const struct level *l, size_t alert)
+{
+    const struct plan *p = l->truth->plan;
+    unsigned versions = 0;
+    for (size_t v = 0; v < p->version_count; v++)
+        versions |=
+            (unsigned)mask_has(setup_routes_of(&p->versions[v].setup, &p->alerts[alert].labels),
+                               l->in->route_index)
+            << v;
+    return truth_versions_loaded(l->truth, versions).surely;
+}
+
+// Returns when a peer has surely seen the alert outside a time interval, or FOREVER.
+static mono_ns seen_at(const struct level *l, size_t alert, struct period unanswered)
+{
+    struct periods visible = {0};
+    periods_add(&visible, unanswered);
+    periods_remove_all(&visible, &l->blind);
+    periods_remove_all(&visible, &l->in->alerts[alert]->muted.possibly);
+    for (size_t i = 0; i < visible.count; i++) {
+        if (visible.items[i].from + l->notice < visible.items[i].until)
+            return visible.items[i].from + l->notice;
+    }
+    return FOREVER;
+}
+
+// Whether only an acknowledgement that was undone lies in p.
+static bool is_undone(const struct level *l, size_t alert, struct period p)
+{
+    const struct truth_alert *a = &l->truth->alerts[alert];
+    struct periods others = waits_may_be_muted(a), routed = has_route(l, alert);
+    periods_add_all(&others, &a->may_run_out);
+    periods_add_all(&others, &a->may_be_held);
+    return !periods_overlap(&others, period_widen(p, l->notice)) && periods_cover(&routed, p);
+}
+
+// The gap after an episode ends the wait if an alert is answered, or an escalated incident closes.
+static mono_ns bridges_until(const struct level *l, const struct truth_episode *e, struct period p)
+{
+    const struct truth *t = l->truth;
+    struct period gap = {p.until, p.until + l->length - l->notice};
+    struct periods over = periods_within(&l->in->may_be_over, gap);
+    if (p.until != e->surely.until || periods_overlap(&l->may_be_answered, gap) ||
+        periods_overlap(&l->blind, gap))
+        return p.until;
+    for (size_t v = 1; v < t->plan->version_count; v++) {
+        if (t->plan->versions[v].edit && period_overlaps(t->rollouts[v], gap))
+            return p.until;
+    }
+    bool may_have_escalated = false;
+    for (size_t a = 0; a < t->plan->alert_count; a++) {
+        for (size_t i = 0; i < t->alerts[a].episode_count && l->in->alerts[a]->is_of_route; i++) {
+            struct period fired = t->alerts[a].episodes[i].possibly;
+            may_have_escalated |=
+                t->alerts[a].episodes[i].surely.until < gap.until && periods_overlap(&l->in->may_be_over, fired);
+        }
+    }
+    return MAX(p.until, may_have_escalated && over.count > 0 ? over.items[0].from : gap.until);
+}
+
+static void add_stretches(const struct level *l, size_t alert, size_t episode,
+                          struct stretches *all)
+{
+    const struct truth_alert *a = &l->truth->alerts[alert];
+    const struct truth_episode *e = &a->episodes[episode];
+    struct periods fires = {0}, routed = has_route(l, alert), muted = waits_may_be_muted(a);
+    periods_add(&fires, e->surely);
+    periods_add(&fires, e->contested);
+    periods_remove_all(&fires, &muted);
+    periods_remove_all(&fires, &e->may_be_acknowledged);
+    for (size_t peer = 0; peer < PLAN_PEERS_MAX; peer++)
+        periods_remove_all(&fires, &a->may_expire[peer]);
+    fires = periods_intersect(&fires, &routed);
+    mono_ns paged_by = FOREVER;
+    for (size_t i = 0; i < fires.count; i++) {
+        struct period p = {seen_at(l, alert, fires.items[i]), fires.items[i].until};
+        if (i == 0 || p.from > e->surely.until ||
+            !is_undone(l, alert, (struct period){fires.items[i - 1].until, fires.items[i].from}))
+            paged_by = FOREVER;
+        paged_by = MIN(paged_by, p.from + page_delay(l, alert));
+        struct periods here = periods_within(&l->in->alerts[alert]->routed.surely, p);
+        for (size_t k = 0; k < here.count && all->count < ARRAY_LEN(all->items); k++)
+            all->items[all->count++] = (struct stretch){alert, episode, here.items[k], paged_by,
+                                                        bridges_until(l, e, here.items[k])};
+    }
+}
+
+static int compare_starts(const void *a, const void *b)
+{
+    const struct stretch *x = a, *y = b;
+    return (x->period.from > y->period.from) - (x->period.from < y->period.from);
+}
+
+static void add_surely(const struct level *l)
+{
+    const struct truth *t = l->truth;
+    UNZEROED struct stretches all;
+    all.count = 0;
+    for (size_t a = 0; a < t->plan->alert_count; a++) {
+        for (size_t e = 0; e < t->alerts[a].episode_count && inbox_may_have(l->in, a); e++)
+            add_stretches(l, a, e, &all);
+    }
+    qsort(all.items, all.count, sizeof(*all.items), compare_starts);
+    mono_ns since = FOREVER, bridged_until = 0;
+    for (const struct stretch *s = all.items; s < all.items + all.count; s++) {
+        since = s->period.from < bridged_until ? MIN(since, s->paged_by) : s->paged_by;
+        bridged_until = MAX(bridged_until, s->bridges_until);
+        for (size_t peer = 0; peer < t->plan->peer_count; peer++)
+            periods_add(&l->in->alerts[s->alert]->waited[s->episode][peer].surely,
+                        (struct period){MAX(s->period.from, since + l->length), s->period.until});
+    }
+}
+
+// ---- both --------------------------------------------------------------------------------------
+
+// One peer that sees is enough, unless the peers are apart.
+static void find_blindness(struct level *l)
+{
+    const struct truth *t = l->truth;
+    history_each_fault (f, t->history) {
+        if (f->kind == FAULT_PARTITION || fault_stops_replication(f))
+            periods_add(&l->apart,
+                        (struct period){f->period.from - l->notice, f->period.until + REJOIN_TIME});
+    }
+    l->blind = waits_blind(t, 0);
+    for (size_t peer = 1; peer < t->plan->peer_count; peer++) {
+        struct periods blind = waits_blind(t, peer);
+        l->blind = periods_intersect(&l->blind, &blind);
+    }
+    for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
+        struct periods blind = waits_blind(t, peer);
+        for (size_t i = 0; i < blind.count; i++) {
+            bool is_in_rollout = !periods_cover(&t->spread.same_routes, blind.items[i]) &&
+                                 !plan_posts_to_every_peer(t->plan);
+            if (periods_overlap(&l->apart, blind.items[i]) || is_in_rollout)
+                periods_add(&l->blind, blind.items[i]);
+        }
+    }
+}
+
+void waits_add_escalation(struct inbox *in)
+{
+    const struct truth *t = in->truth;
+    struct level l = {.in = in, .truth = t, .length = in->route->group_wait};
+    l.notice = waits_check_interval(l.length) +
+               (t->plan->peer_count > 1 ? t->spread.relay_time : 0) + TRANSIT_TIME;
+    find_blindness(&l);
+    for (size_t a = 0; a < t->plan->alert_count; a++) {
+        for (size_t e = 0; e < t->alerts[a].episode_count && inbox_may_have(in, a); e++) {
+            struct periods muted = waits_may_be_muted(&t->alerts[a]);
+            muted = periods_within(&muted, t->alerts[a].episodes[e].possibly);
+            periods_add_all(&l.may_be_answered, &muted);
+            periods_add_all(&l.may_be_answered, &t->alerts[a].episodes[e].may_be_acknowledged);
+        }
+    }
+    in->may_be_over = may_be_over(&l);
+    for (size_t a = 0; a < t->plan->alert_count; a++) {
+        for (size_t e = 0; e < t->alerts[a].episode_count && inbox_may_have(in, a); e++) {
+            for (size_t peer = 0; peer < t->plan->peer_count; peer++)
+                in->alerts[a]->waited[e][peer].possibly =
+                    periods_within(&in->may_be_over, t->alerts[a].episodes[e].possibly);
+        }
+    }
+    add_surely(&l);
 }

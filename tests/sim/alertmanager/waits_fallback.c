@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // A fallback waits while a destination of the first receiver is owed "firing". The requests to that
 // destination show when this begins and ends.
+#include "tests/sim/alertmanager/checker.h"
 #include "tests/sim/alertmanager/due.h"
 #include "tests/sim/alertmanager/excuse.h"
 #include "tests/sim/alertmanager/waits.h"
 
 #define FLUSH_TO_REQUEST DUR_SECONDS(1)
+#define SHARING_TIME     DUR_SECONDS(5) // from a failed request until the peers have the debt
+
+struct waiter { // one alert of one inbox, on one peer
+    const struct inbox *in;
+    size_t alert, peer;
+    dur_ns length;
+};
 
 // Whether nothing but its position keeps a peer from making an attempt when it flushes.
 static bool is_punctual(const struct truth *t)
@@ -51,10 +59,43 @@ static struct period settled_by(const struct waiter *w, const struct inbox *firs
     return p;
 }
 
+// A reminder is a page too.
+static struct period until_reminder(const struct waiter *w, const struct inbox *first, size_t index)
+{
+    struct period p = settled_by(w, first, index);
+    const struct notification *n = first->accepted[index];
+    struct periods ends = checker_reminders(first, w->alert);
+    ends = periods_within(&ends, (struct period){inbox_composed_within(first, n).from, FOREVER});
+    if (ends.count > 0 && n->alerts[w->alert].status == AS_FIRING)
+        p.until = MIN(p.until, ends.items[0].from);
+    return p;
+}
+
+// Returns when a flush has surely found the alert silenced or inhibited, and no page due.
+static struct periods flushed_muted(const struct waiter *w, const struct inbox *first)
+{
+    const struct truth *t = first->truth;
+    struct periods muted = t->alerts[w->alert].silenced.surely, flushed = {0};
+    periods_add_all(&muted, &t->alerts[w->alert].inhibited.surely);
+    for (size_t i = 0; i < muted.count; i++) {
+        struct period p = muted.items[i];
+        bool is_known = true;
+        for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
+            p.from =
+                MAX(p.from, due_flush(first, peer, due_regular_flush(first, muted.items[i].from)));
+            is_known &= !periods_overlap(&t->uninformed[peer], muted.items[i]);
+        }
+        if (is_known)
+            periods_add(&flushed, p);
+    }
+    return flushed;
+}
+
 // While attempts fail, a new alert is owed before the next one lists it.
 static mono_ns first_attempt(const struct waiter *w, const struct inbox *first, struct period p)
 {
-    dur_ns delay = FLUSH_TO_REQUEST + first->truth->plan->response_time_max;
+    dur_ns delay = FLUSH_TO_REQUEST + first->truth->plan->response_time_max +
+                   plan_peer_wait(first->truth->plan);
     mono_ns at = FOREVER;
     for (size_t i = 0; i < first->request_count; i++) {
         const struct notification *n = first->requests[i];
@@ -69,15 +110,16 @@ static mono_ns first_attempt(const struct waiter *w, const struct inbox *first, 
 static void add_possibly(const struct waiter *w, const struct inbox *first)
 {
     const struct truth_alert *a = &first->truth->alerts[w->alert];
-    struct periods owed = {0}, over = {0};
+    struct periods owed = {0}, over = {0}, muted = flushed_muted(w, first);
     periods_add(&owed, (struct period){a->episodes[0].possibly.from, FOREVER});
     for (size_t i = 0; i < first->accepted_count; i++)
-        periods_remove(&owed, settled_by(w, first, i));
+        periods_remove(&owed, until_reminder(w, first, i));
+    periods_remove_all(&owed, &muted);
     for (size_t i = 0; i < owed.count; i++) {
         struct period span = owed.items[i];
         if (is_punctual(first->truth))
             span.from = first_attempt(w, first, span);
-        waits_serve_most(w, span, 0, &over);
+        periods_add(&over, (struct period){span.from + w->length - TRANSIT_TIME, span.until});
     }
     for (size_t e = 0; e < a->episode_count; e++)
         periods_add_all(&w->in->alerts[w->alert]->waited[e][w->peer].possibly, &over);
@@ -101,43 +143,69 @@ static size_t episode_owed(const struct waiter *w, const struct inbox *first,
     return MIN(episode, oldest);
 }
 
-// When nothing cancels the notification, or makes the peer forget its wait.
-static struct periods uncancelled(const struct waiter *w, const struct inbox *first)
+// When nothing cancels the page. A fallback is owed its own only while the one before is.
+static struct periods uncancelled(const struct waiter *w, const struct inbox *first, size_t episode)
 {
     const struct truth_alert *a = &first->truth->alerts[w->alert];
-    struct periods set = first->alerts[w->alert]->routed.surely;
-    periods_remove_all(&set, &a->silenced.possibly);
-    periods_remove_all(&set, &w->lost);
+    struct periods set = first->alerts[w->alert]->routed.surely, muted = waits_may_be_muted(a);
+    periods_remove_all(&set, &muted);
+    if (first->is_fallback)
+        return periods_intersect(&set, &first->alerts[w->alert]->waited[episode][w->peer].surely);
     return first->route->is_escalation ? truth_unacknowledged(a, 0, set) : set;
+}
+
+// Returns until when the peer has the debt that n shows. It has a debt that was shared also if it
+// has not sent n, or loses its disk.
+static mono_ns has_debt_until(const struct waiter *w, const struct notification *n)
+{
+    const struct truth *t = w->in->truth;
+    struct period sharing = {n->at, n->answered_at + SHARING_TIME};
+    bool is_shared = n->response != GOT_200 && n->response != GOT_NOTHING &&
+                     periods_cover(&t->spread.same_routes, sharing);
+    for (size_t peer = 0; peer < t->plan->peer_count; peer++)
+        is_shared &= periods_cover(&t->spread.links[n->peer][peer], sharing);
+    if (n->peer != w->peer && !(is_shared && t->plan->kind->loses_disks))
+        return 0;
+    history_each_fault (f, t->history) {
+        struct period return_time = {f->period.from, f->period.until + CATCH_UP_TIME};
+        bool is_given_back = is_shared && periods_cover(&t->spread.same_routes, return_time) &&
+                             f->kind != FAULT_SAFE_MODE;
+        if ((f->disk != SAME_DISK || f->kind == FAULT_SAFE_MODE) && mask_has(f->peers, w->peer) &&
+            f->period.until > n->at && !is_given_back)
+            return f->period.from;
+    }
+    return FOREVER;
 }
 
 static void add_surely(const struct waiter *w, const struct inbox *first)
 {
-    const struct plan *p = first->truth->plan;
-    struct periods owed = uncancelled(w, first);
-    struct waiter longest = *w;
-    longest.length += plan_peer_wait(p);
-    if (p->peer_count > 1 && !is_punctual(first->truth)) // a former name, and failed probes
-        longest.length += p->peer_timeout + p->peer_timeout / 2;
     for (size_t i = 0; i < first->request_count; i++) {
         const struct notification *n = first->requests[i];
-        const struct period *within = periods_find(&owed, inbox_composed_within(first, n).from);
-        if (n->peer != w->peer || n->alerts[w->alert].status != AS_FIRING || !within)
+        if (n->alerts[w->alert].status != AS_FIRING)
             continue;
         size_t episode = episode_owed(w, first, n);
-        mono_ns arrived = inbox_firing_arrived(first, w->alert, episode);
-        waits_serve_least(&longest, (struct period){n->at, MIN(arrived, within->until)}, 0,
-                          &w->in->alerts[w->alert]->waited[episode][w->peer].surely);
+        struct periods owed = uncancelled(w, first, episode);
+        const struct period *within = periods_find(&owed, inbox_composed_within(first, n).from);
+        if (!within)
+            continue;
+        mono_ns until = MIN(inbox_firing_arrived(first, w->alert, episode), has_debt_until(w, n));
+        periods_add(&w->in->alerts[w->alert]->waited[episode][w->peer].surely,
+                    (struct period){n->at + w->length + TRANSIT_TIME, MIN(until, within->until)});
     }
 }
 
-void waits_add_fallback(const struct waiter *w)
+// After an edit, the page may still be owed in the alert's former group.
+void waits_add_fallback(const struct inbox *in, size_t alert)
 {
-    for (const struct inbox *first = w->in->all; first; first = first->next) {
-        if (first->is_fallback || first->route_index != w->in->route_index ||
-            !str_eq(first->group_labels, w->in->group_labels) || !inbox_may_have(first, w->alert))
+    struct waiter w = {.in = in, .alert = alert, .length = in->route->fallback_after};
+    for (const struct inbox *first = in->all; first; first = first->next) {
+        if (setup_fallback_depth(first->webhook) + 1 != setup_fallback_depth(in->webhook) ||
+            first->route_index != in->route_index || !inbox_may_have(first, alert))
             continue;
-        add_possibly(w, first);
-        add_surely(w, first);
+        for (w.peer = 0; w.peer < in->truth->plan->peer_count; w.peer++) {
+            add_possibly(&w, first);
+            if (str_eq(first->group_labels, in->group_labels))
+                add_surely(&w, first);
+        }
     }
 }
