@@ -254,7 +254,7 @@ class Ui(PageTest):
         page.press("j", "j", "j", "k", "Enter")
         page.wait_text("instance=checkout")
         page.press("a")
-        self.wait_cards(FIRING[0], *FIRING[2:], FIRING[1])
+        page.wait_text("Acknowledged by web-on-call")
         (made,) = self.am.get("/api/v2/acknowledgements").json()
         self.assertAlmostEqual(length({**made, "startsAt": made["createdAt"]}), 3600, delta=60)
         self.assertEqual(self.silences(), [])

@@ -105,7 +105,7 @@ class Live(PageTest):
         page.wait_text("Acknowledged by ann")
         self.assertEqual(page.evaluate(names), "Jam,Urgent,Last")
         mouse("mouseMoved", button="none", y=1)
-        page.wait(f"{names} === 'Urgent,Last,Jam'")
+        page.wait(f"{names} === 'Urgent,Jam,Last'")
 
     def test_a_tap_on_a_card_that_has_just_arrived_is_ignored(self):
         page = self.page

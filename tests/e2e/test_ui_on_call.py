@@ -7,7 +7,7 @@ import time
 import unittest
 
 import browser
-from harness import Process, holds, request, wait_for
+from harness import Process, alert, holds, request, wait_for
 from on_call import FLAGS, OnCall, hosts
 from test_acknowledgements import LOGIN, USERS
 
@@ -147,6 +147,17 @@ class UiOnCall(OnCall):
         self.fire(am, *map(str, range(400)))
         wait_for("a list that is cut", lambda: "lacksGroups" in am.get("/api/v2/pages/failures").text)
         self.open(am, "#/alerts?filter={host=first}").wait_text("team, failing since")
+
+    def test_an_acknowledged_alert_stays_above_less_severe_ones(self):
+        am = self.single()
+        self.firing = {name: alert(name, 3600, starts_in=0, severity=severity)
+                       for name, severity in (("Note", "info"), ("Taken", "critical"), ("Open", "critical"))}
+        am.post_alerts(list(self.firing.values()))
+        self.acknowledge(am, "Taken")
+        for fragment, text in ("", "3 alerts in 3 groups"), ("#/alerts?customGrouping=true&group=none", "3 alerts in 1 group"):
+            page = self.open(am, fragment)
+            page.wait_text(text)
+            self.assertRegex(page.text(".long"), r"(?s)Open.*Taken.*Note")
 
     def test_an_upstream_peer_is_named(self):
         config = json.dumps({"route": {"receiver": "team"}, "receivers": [{"name": "team"}]})

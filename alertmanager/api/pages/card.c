@@ -30,10 +30,10 @@ static int compare_rows(const void *a, const void *b)
     time_ns t = x->alert->starts_at.t, u = y->alert->starts_at.t;
     if (x->is_suppressed != y->is_suppressed)
         return x->is_suppressed ? 1 : -1;
-    if (x->is_acknowledged != y->is_acknowledged)
-        return x->is_acknowledged ? 1 : -1;
     if (x->severity != y->severity)
         return x->severity < y->severity ? -1 : 1;
+    if (x->is_acknowledged != y->is_acknowledged)
+        return x->is_acknowledged ? 1 : -1;
     if (t != u)
         return t < u ? -1 : 1;
     return labels_cmp(x->alert->labels, y->alert->labels);
@@ -114,7 +114,7 @@ void card_add(struct card *c, const struct card_row *row, const struct ack *ack)
 int64_t card_rank(const struct card *c)
 {
     bool is_acknowledged = c->acknowledged > 0 && c->unhandled == 0;
-    return ((int64_t)is_acknowledged << 60) + ((int64_t)c->severity << 56) + c->since / DUR_MS(1);
+    return ((int64_t)c->severity << 57) + ((int64_t)is_acknowledged << 56) + c->since / DUR_MS(1);
 }
 
 // If the requested page of rows has become empty, the last page is shown instead.

@@ -77,7 +77,7 @@ struct card {
     size_t count, suppressed, acknowledged;
     size_t unhandled;      // neither suppressed nor acknowledged
     uint64_t digest;       // a hash of its alerts' label sets, independent of their order
-    struct card_row *rows; // unhandled alerts first, then the worst and oldest
+    struct card_row *rows; // unsuppressed alerts first, then in the order of card_rank
     size_t row_count, row_cap;
     size_t rows_from, rows_to; // the requested range of rows
     struct card_ack *acks;
@@ -91,7 +91,7 @@ struct card {
 void card_init(struct card *c, uint64_t id, const struct route *route,
                struct labels *labels /* takes */, struct alert *first);
 void card_add(struct card *c, const struct card_row *row, const struct ack *ack /* or NULL */);
-// Returns the sort key: unacknowledged cards come first, then the most severe and oldest.
+// Returns the sort key: the most severe cards come first, then the unacknowledged and oldest.
 int64_t card_rank(const struct card *c);
 void card_finish(struct card *c);
 // Routes the next few alerts from `root`, and compares them with the notification log. If `root` is
