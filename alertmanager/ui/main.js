@@ -108,10 +108,12 @@ function view() {
     }, h("div", { key: path, class: server.failure && "stale" }, page.view()));
 }
 
-// A notification's link has its token in the query, which login proxies keep.
-const token = new URLSearchParams(window.location.search).get("ack");
-if (token !== null) {
-    note(`${window.location.pathname}#/ack/${encodeURIComponent(token)}`, false);
+// A notification's links have their target in the query: login proxies keep that, and lose a fragment.
+for (const [name, section] of [["ack", "ack"], ["alert", "alerts"]]) {
+    const id = new URLSearchParams(window.location.search).get(name);
+    if (id !== null) {
+        note(`${window.location.pathname}#/${section}/${encodeURIComponent(id)}`, false);
+    }
 }
 window.addEventListener("hashchange", navigate);
 navigate();

@@ -123,7 +123,7 @@ void tpldata_put_new_first(struct tpldata *d, struct arena *mem)
 
 void tpldata_put_alert_url(const struct tpldata *d, const struct tpldata_alert *a, struct buf *out)
 {
-    buf_printf(out, "%.*s/#/alerts/%.*s", STR(d->external_url), STR(a->fingerprint));
+    buf_printf(out, "%.*s/?alert=%.*s", STR(d->external_url), STR(a->fingerprint));
 }
 
 void tpldata_put_ack_url(const struct tpldata *d, struct buf *out)

@@ -101,7 +101,7 @@ class AckLinks(OnCall):
         shown = self.notified(lambda m: m.body["truncatedAlerts"])
         self.press(am, shown["ackURL"].split("=")[1])
         self.assertEqual(self.acknowledged(am), sorted(a["labels"]["host"] for a in shown["alerts"]))
-        self.assertEqual(shown["alerts"][0]["url"], f"{shown['externalURL']}/#/alerts/{shown['alerts'][0]['fingerprint']}")
+        self.assertEqual(shown["alerts"][0]["url"], f"{shown['externalURL']}/?alert={shown['alerts'][0]['fingerprint']}")
         self.fire(am, "h4")
         later = self.notified(lambda m: hosts(m).keys() == {"h1", "h4"})
         self.assertEqual([a.get("acknowledgedBy") for a in later["alerts"]], ["ann", None])
@@ -124,7 +124,7 @@ class AckLinks(OnCall):
         self.assertIn("more alerts", telegram)
         tokens = [re.search(r'/\?ack=(\w+)(\||")>?Acknowledge', text)[1] for text in (slack, telegram, mail)]
         self.assertEqual([self.view(am, token)["shown"] for token in tokens], [200] * 3)
-        self.assertRegex(mail, r'href="http://[^"]+/#/alerts/[0-9a-f]{16}"')
+        self.assertRegex(mail, r'href="http://[^"]+/\?alert=[0-9a-f]{16}"')
         self.press(am, tokens[1])
         self.fire(am, "new")
         wait_for("the name in Slack and in a mail", lambda: all("acknowledged by ann" in sent[-1] for sent in texts()[::2]))

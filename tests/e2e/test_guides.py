@@ -73,7 +73,7 @@ class Guides(unittest.TestCase):
         am.post_alerts([disk_full()])
         message, = self.sink.wait(1)[0].body["attachments"]
         self.assertEqual(message["title"], "[FIRING] DiskFull")
-        self.assertRegex(message["text"], r"^<http://\S+/#/alerts/\w+\|db-1> 97% full\n")
+        self.assertRegex(message["text"], r"^<http://\S+/\?alert=\w+\|db-1> 97% full\n")
         self.press_acknowledge(am, re.search(r"<(\S+)\|Acknowledge>", message["text"])[1])
         am.post_alerts([disk_full(-0.1)])
         self.assertEqual(self.sink.wait(2)[1].body["attachments"][0]["title"], "[RESOLVED] DiskFull")

@@ -93,6 +93,12 @@ class UiAckLink(OnCall):
         phone.go(link[:-1])
         phone.wait_text("This link is not known here")
 
+    def test_the_link_to_an_alert_needs_no_fragment(self):
+        self.fire(self.start("/am"), "db-1")
+        link = re.search(r'href="([^"]+)">Down', self.mail(1))[1]
+        self.phone.go(urllib.parse.urldefrag(link).url)  # what a login proxy redirects to
+        self.phone.wait_text("db-1 is down", "h1")
+
     def test_behind_a_login_below_a_prefix(self):
         am = self.start("/am", ["--web.config.file=" + self.world.write("web.yml", USERS)])
         am.post_alerts([{"labels": {"alertname": "Down", "host": "db-1"}}], headers=LOGIN)
