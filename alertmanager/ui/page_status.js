@@ -10,9 +10,6 @@ import { counted } from "./words.js";
 
 /** @import { Status, Trouble } from "./api.js" */
 
-const VERSION_FIELDS = [["version", "Version"], ["revision", "Revision"], ["branch", "Branch"],
-    ["buildDate", "Built"], ["buildUser", "Built by"], ["goVersion", "Language"]];
-
 /** By kind: the title of one health problem, and the summary of all.
  * @type {{ [kind: string]: { title: (name: string) => string, summary: (count: number) => string } }} */
 const PROBLEMS = {
@@ -47,7 +44,10 @@ const viewStatus = ({ cluster, config, uptime, versionInfo }, sandbox) => h("div
             ["Cluster", cluster.status],
             ["Peers", cluster.peers.length > 0 &&
                 cluster.peers.map((p) => h("p", null, p.name, " ", h("span.soft", null, p.address)))]])),
-        panel("Version Information", facts(VERSION_FIELDS.map(([name, title]) => [title, versionInfo[name]])))),
+        panel("Version Information", facts([
+            ["Tocsin", server.pulse?.version],
+            ["Revision", versionInfo.revision],
+            ["Compatible with", "Alertmanager " + versionInfo.version]]))),
     panel("Configuration", h("pre", null, config.original)));
 
 export class StatusPage {

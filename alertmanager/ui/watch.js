@@ -4,7 +4,7 @@
 import { request } from "./request.js";
 
 /** @typedef {{
- *     revision: number, edition: string, user: string, hasHistory?: true, problems: { [kind: string]: number },
+ *     revision: number, version: string, edition: string, user: string, hasHistory?: true, problems: { [kind: string]: number },
  *     unsupportedPeers: string[], unreachablePeers: string[],
  * }} Pulse */
 /** @typedef {{ pulse?: Pulse, failure?: "unreachable" | "login" }} Update */

@@ -159,6 +159,11 @@ class UiOnCall(OnCall):
             page.wait_text(text)
             self.assertRegex(page.text(".long"), r"(?s)Open.*Taken.*Note")
 
+    def test_the_status_page_names_the_release(self):
+        am = self.single()
+        version = am.get("/api/v2/pages/members").json()["members"][0]["says"]["version"]
+        self.open(am, "#/status").wait_text("Tocsin\n" + version)
+
     def test_an_upstream_peer_is_named(self):
         config = json.dumps({"route": {"receiver": "team"}, "receivers": [{"name": "team"}]})
         ours = self.world.alertmanager("a", config, flags=FLAGS).start()
