@@ -45,12 +45,33 @@ static time_ns latest_at_clock(struct env *env, dur_ns clock, time_ns limit)
     return time + offset - DUR_SECONDS(env_utc_offset_s(env, time)); // daylight saving time
 }
 
+// Parses "today", "yesterday" or "2026-03-01", with an optional time of day, as a local time.
+static bool parse_day(struct amtool *t, str text, time_ns now, time_ns *ret)
+{
+    str day, rest;
+    dur_ns clock = 0;
+    if (str_cut(text, ' ', &day, &rest) && !parse_clock(t, rest, &clock))
+        return false;
+    time_ns local_now = now + DUR_SECONDS(env_utc_offset_s(t->env, now));
+    struct zoned_time midnight = {.t = local_now - local_now % DUR_DAYS(1)};
+    if (str_eq_nocase(day, S("yesterday")))
+        midnight.t -= DUR_DAYS(1);
+    else if (!str_eq_nocase(day, S("today")) &&
+             !time_parse_rfc3339(arena_printf(&t->mem, "%.*sT00:00:00Z", STR(day)), &midnight))
+        return false;
+    // The offset depends on the result, because of daylight saving time.
+    time_ns local = add_saturated(midnight.t, clock);
+    time_ns guess = sub_saturated(local, DUR_SECONDS(env_utc_offset_s(t->env, local)));
+    *ret = sub_saturated(local, DUR_SECONDS(env_utc_offset_s(t->env, guess)));
+    return true;
+}
+
 bool cmd_history_time(struct amtool *t, const char *flag, str text, time_ns now, time_ns *ret,
                       struct err *err)
 {
     struct zoned_time time;
     dur_ns ago, clock;
-    if (text.n == 0)
+    if (text.n == 0 || parse_day(t, text, now, ret))
         return true;
     if (time_parse_rfc3339(text, &time))
         *ret = time.t;
@@ -60,8 +81,8 @@ bool cmd_history_time(struct amtool *t, const char *flag, str text, time_ns now,
         *ret = sub_saturated(now, ago);
     else
         return err_set(err, ERR_SYNTAX,
-                       "invalid --%s \"%.*s\": expected a time such as 02:00 or "
-                       "2026-03-01T02:00:00Z, or a duration such as 90m",
+                       "invalid --%s \"%.*s\": expected a time such as 02:00, yesterday 22:00, "
+                       "2026-03-01 or 2026-03-01T02:00:00Z, or a duration such as 90m",
                        flag, STR(text));
     return true;
 }
@@ -80,7 +101,9 @@ static bool history_request_open(struct history_request *q, struct amtool *t, st
     if (!cmd_history_time(t, "from", t->history.from, now, &q->from, err))
         return false;
     dur_ns clock; // at 03:00, the range from 02:00 to 04:00 ends in the future
-    if (parse_clock(t, t->history.from, &clock) && parse_clock(t, t->history.to, &clock))
+    bool is_local =
+        parse_clock(t, t->history.from, &clock) || parse_day(t, t->history.from, now, &q->from);
+    if (is_local && parse_clock(t, t->history.to, &clock))
         to = latest_at_clock(t->env, clock, q->from + DUR_DAYS(1));
     if (q->from >= to)
         return err_set(err, ERR_INVALID, "--from must be before %s",

@@ -80,6 +80,22 @@ class AmtoolOnCall(OnCall):
                          [True, False, True, False])
         self.assertIn("such as 02:00", self.run_amtool("history", "--from=25:00", status=1).stderr)
 
+    def test_days_are_local(self):
+        self.am = self.single()
+
+        def range_of(start, end, zone="CET-1CEST,M3.5.0,M10.5.0/3"):
+            run = self.run_amtool("-o", "json", "history", "summary", "--from=" + start, "--to=" + end, TZ=zone)
+            return [json.loads(run.stdout)[name][:16] for name in ("from", "to")]
+
+        self.assertEqual(range_of("2026-03-29", "2026-03-30"), ["2026-03-28T23:00", "2026-03-29T22:00"])
+        self.assertEqual(range_of("2026-03-29 1:30", "08:00"), ["2026-03-29T00:30", "2026-03-29T06:00"])
+        now = time.time()
+        noon = f"XXX{time.gmtime(now).tm_hour - 12:+d}"  # the date cannot change during the test
+        self.assertEqual(range_of("yesterday 22:00", "today", noon),
+                         [time.strftime("%Y-%m-%dT%H:00", time.gmtime(now - hours * 3600)) for hours in (14, 12)])
+        for text in "2026-02-30", "yesterday 25:00", "tomorrow":
+            self.assertIn("invalid --from", self.run_amtool("history", "--from=" + text, status=1).stderr)
+
     def test_more_alerts_than_a_request_or_a_page_takes(self):
         self.am = self.single(self.config(repeat="1h", escalate_after="1h").replace('"0s"', '"1h"'))
         self.fire(self.am, *(f"h{i}" for i in range(2100)))
