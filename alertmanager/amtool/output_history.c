@@ -243,8 +243,11 @@ static void put_noisiest(struct buf *out, const struct output *o, str titles, co
                         seconds > 0 ? DUR_SECONDS(MIN(seconds, dur_to_seconds(TIME_MAX) - 1)) : 0);
             buf_put_c(&text, '\t');
         }
-        buf_printf(&text, "%.0f\t%.0f\n", json_number(member(v, "delivered")),
+        buf_printf(&text, "%.0f\t%.0f", json_number(member(v, "delivered")),
                    json_number(member(v, "failed")));
+        if (member(v, "pages")) // Tocsin 0.2 does not count them
+            buf_printf(&text, "\t%.0f", json_number(member(v, "pages")));
+        buf_put_c(&text, '\n');
     }
     cells_put_table(out, o, buf_str(&text));
 }
@@ -256,8 +259,8 @@ void output_summary(struct buf *out, struct output o, const json *summary)
         return;
     }
     o.escapes_controls = true;
-    put_noisiest(out, &o, S("Alertname\tEpisodes\tFired For\tDelivered\tFailed\n"),
+    put_noisiest(out, &o, S("Alertname\tEpisodes\tFired For\tDelivered\tFailed\tPages\n"),
                  member(summary, "alerts"));
     buf_put_c(out, '\n');
-    put_noisiest(out, &o, S("Receiver\tDelivered\tFailed\n"), member(summary, "receivers"));
+    put_noisiest(out, &o, S("Receiver\tDelivered\tFailed\tPages\n"), member(summary, "receivers"));
 }

@@ -80,6 +80,21 @@ void api_reply_code(struct web_request *r, int code, str message);
 // Checks Content-Type and Accept (api_media.c). Returns false if it has responded with an error.
 bool api_check_media(struct web_request *r);
 
+// ---- a pass over the alerts (api_walk.c) --------------------------------------------------------
+
+// Visits all stored alerts for a request, in slices. Set the first four members and zero the rest.
+// The request's cancel callback must call api_walk_cancel, which also accepts a zeroed walk.
+struct api_walk {
+    struct web_request *r;
+    void (*visit)(void *owner, struct alert *a, time_ns now);
+    void (*on_end)(void *owner); // never called inside api_walk_begin
+    void *owner;
+    size_t cursor;
+    struct timer timer;
+};
+void api_walk_begin(struct api_walk *w);
+void api_walk_cancel(struct api_walk *w);
+
 // ---- bodies (api_decode.c) ---------------------------------------------------------------------
 
 struct api_problem {

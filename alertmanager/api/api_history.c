@@ -21,6 +21,7 @@ struct history_call {
     struct history_query *query;
     size_t top; // names in each list of a summary
     struct timer timer;
+    struct api_walk walk;
 };
 
 // ---- parameters --------------------------------------------------------------------------------
@@ -209,8 +210,8 @@ static int compare_noise(const void *left, const void *right)
 {
     const struct history_name *a = *(const struct history_name *const *)left;
     const struct history_name *b = *(const struct history_name *const *)right;
-    uint64_t noise_a = a->counts.episodes + a->counts.delivered + a->counts.failed;
-    uint64_t noise_b = b->counts.episodes + b->counts.delivered + b->counts.failed;
+    uint64_t noise_a = a->counts.episodes + a->counts.pages + a->counts.failed;
+    uint64_t noise_b = b->counts.episodes + b->counts.pages + b->counts.failed;
     return noise_a != noise_b ? (noise_a < noise_b ? 1 : -1) : str_cmp(a->name, b->name);
 }
 
@@ -234,6 +235,7 @@ static void put_noisiest(struct json_writer *w, const struct history_call *c, co
         }
         json_member_u64(w, "delivered", n->delivered);
         json_member_u64(w, "failed", n->failed);
+        json_member_u64(w, "pages", n->pages);
         json_object_end(w);
     }
     json_array_end(w);
@@ -282,6 +284,7 @@ static void call_free(void *owner)
     struct history_call *c = owner;
     tally_subtract(c->r->am->api->history_query_count, 1);
     env_timer_cancel(c->r->am->env, &c->timer);
+    api_walk_cancel(&c->walk);
     history_query_free(c->query);
     mem_free(c);
 }
@@ -299,14 +302,10 @@ static void on_timeout(void *owner)
     reject(owner, 503, S("the history did not respond in time; its disk may be slow"));
 }
 
-static void on_done(void *owner, const struct err *err)
+static void respond(void *owner)
 {
     struct history_call *c = owner;
     struct web_request *r = c->r;
-    if (err->code != ERR_NONE) {
-        reject(c, 503, err_str(err));
-        return;
-    }
     defer(buf_done) struct buf body = {0};
     struct json_writer w = {.out = &body, .escape = JSON_ESCAPE_GO};
     json_object_begin(&w);
@@ -316,6 +315,26 @@ static void on_done(void *owner, const struct err *err)
     buf_put_c(&body, '\n');
     call_free(c);
     api_reply_json(r, 200, buf_str(&body));
+}
+
+static void add_firing(void *owner, struct alert *a, time_ns now)
+{
+    struct history_call *c = owner;
+    if (!alert_is_resolved(a, now))
+        history_query_add_firing(c->query, a->labels, alert_changed_at(a, now), now);
+}
+
+static void on_done(void *owner, const struct err *err)
+{
+    struct history_call *c = owner;
+    if (err->code != ERR_NONE) {
+        reject(c, 503, err_str(err));
+    } else if (c->query->bucket_count > 0) {
+        c->walk = (struct api_walk){.r = c->r, .visit = add_firing, .on_end = respond, .owner = c};
+        api_walk_begin(&c->walk);
+    } else {
+        respond(c);
+    }
 }
 
 // Returns NULL if it has responded with an error.

@@ -2,6 +2,7 @@
 #include "alertmanager/history/history_query.h"
 
 #include "base/core/alloc.h"
+#include "notify/notify.h"
 
 static struct history_query *query_of(struct history_scan *scan)
 {
@@ -122,10 +123,29 @@ static bool add_to_summary(struct history_scan *scan, UNUSED struct history_db *
     } else {
         struct history_counts *all[] = {bucket, name,
                                         counts_of(q, &q->receivers, e->receiver, &spare)};
-        for (size_t i = 0; i < ARRAY_LEN(all); i++)
+        bool is_page = e->kind == HISTORY_DELIVERED && e->firing_count > 0 &&
+                       !str_eq(e->cause, notify_reason_str(NOTIFY_SOME_RESOLVED));
+        for (size_t i = 0; i < ARRAY_LEN(all); i++) {
             ++*(e->kind == HISTORY_DELIVERED ? &all[i]->delivered : &all[i]->failed);
+            all[i]->pages += is_page;
+        }
     }
     return true;
+}
+
+void history_query_add_firing(struct history_query *q, const struct labels *labels, time_ns since,
+                              time_ns now)
+{
+    const struct history_filter *f = &q->scan.filter;
+    dur_ns length = sub_saturated(MIN(now, f->to), MAX(since, f->from));
+    if (length <= 0 || f->receiver.n > 0 ||
+        (f->has_fingerprint && f->fingerprint != labels->fingerprint) ||
+        !matchers_match(&f->matchers, labels))
+        return;
+    struct history_counts spare = {0};
+    struct history_counts *name =
+        counts_of(q, &q->alert_names, labels_value(labels, S("alertname"), NULL), &spare);
+    name->firing_ns = add_saturated(name->firing_ns, length);
 }
 
 static void finish_summary(struct history_query *q)

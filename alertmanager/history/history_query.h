@@ -24,7 +24,8 @@ struct history_item {
 struct history_counts {
     uint64_t episodes; // how many times an alert began to fire
     uint64_t delivered, failed;
-    // For an alert name: the time in the range for which its resolved alerts fired.
+    uint64_t pages; // the delivered notifications that were not sent for a resolution
+    // For an alert name: the time in the range for which its alerts fired.
     dur_ns firing_ns;
     int64_t resolved; // for a time bucket: the alerts that fired during it and have resolved since
 };
@@ -66,4 +67,8 @@ struct history_query *history_query_new(uint64_t seed);
 // The caller has set scan.filter, perhaps scan.position, one of limit, lists_alerts and
 // bucket_count, on_done and owner. Returns false if the history is closing.
 bool history_query_start(struct history_query *q, struct history *h);
+// Adds the time of an alert that still fires to a finished summary, if the filter selects it. The
+// history cannot distinguish such an alert from one whose resolution it has missed.
+void history_query_add_firing(struct history_query *q, const struct labels *labels, time_ns since,
+                              time_ns now);
 void history_query_free(struct history_query *q); // cancels a running query, without on_done

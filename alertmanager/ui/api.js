@@ -127,7 +127,7 @@ import { iso, setServerTime } from "./time.js";
 /** @typedef {{ prunedUntil?: string, queued: number, dropped: number, writeError?: string, unsharedPeers: string[] }} HistoryStatus */
 /** @typedef {{ matchers?: Matcher[], receiver?: string, fingerprint?: string, kind?: string, cursor?: string }} HistoryFilter */
 /** @typedef {{ from: number, to: number }} Range */
-/** @typedef {{ name: string, episodes?: number, firingSeconds?: number, delivered: number, failed: number }} Noise */
+/** @typedef {{ name: string, episodes?: number, firingSeconds?: number, delivered: number, pages: number, failed: number }} Noise */
 /** @typedef {{
  *     from: string, to: string, gaps: number, status: HistoryStatus, alerts: Noise[], receivers: Noise[],
  *     buckets: { episodes: number, wereFiring: number, delivered: number, failed: number }[],

@@ -102,15 +102,15 @@ export class HistoryPage {
         /** @param {string} name @param {Partial<HistoryQuery>} changes */
         const link = (name, changes) => h("a", { href: historyLink({ ...this.query, view: "", cursor: "", ...changes }) }, name);
         const notifications = (/** @type {Noise} */ n) =>
-            [figure(n.delivered), h("span", { class: n.failed ? "error" : "soft" }, figure(n.failed))];
+            [figure(n.pages), figure(n.delivered - n.pages), h("span", { class: n.failed ? "error" : "soft" }, figure(n.failed))];
         const none = h("p.soft", null, "None in this range.");
         return h("div.columns.noisiest", null,
             panel("Noisiest alerts", !alerts.length ? none
-                : [table(["Name", "Episodes", "Time firing", "Delivered", "Failed"], alerts.map((a) => [
+                : [table(["Name", "Episodes", "Time firing", "Pages", "Resolutions", "Failed"], alerts.map((a) => [
                 link(a.name, { matchers: withMatchers(this.query.matchers, [{ name: "alertname", op: "=", value: a.name }]) }),
                 figure(a.episodes ?? 0), a.firingSeconds ? span(a.firingSeconds * 1000) : "–", ...notifications(a)])),
-            h("p.soft.hint", null, "Time firing is the sum of the episodes that have resolved.")]),
-            panel("Noisiest receivers", !receivers.length ? none : table(["Name", "Delivered", "Failed"],
+            h("p.soft.hint", null, "Pages are the delivered notifications of new alerts, and the repeats.")]),
+            panel("Noisiest receivers", !receivers.length ? none : table(["Name", "Pages", "Resolutions", "Failed"],
                 receivers.map((r) => [link(r.name, { receiver: r.name }), ...notifications(r)]))));
     }
 

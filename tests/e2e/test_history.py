@@ -83,7 +83,7 @@ class History(OnCall):
         failed, delivered = self.events(am, kind="failed,delivered")
         self.assertEqual(failed["deliveredAt"], delivered["time"])
         summary = self.history(am, "/summary")
-        self.assertEqual(summary["receivers"], [{"name": "team", "delivered": 1, "failed": 1}])
+        self.assertEqual(summary["receivers"], [{"name": "team", "delivered": 1, "failed": 1, "pages": 1}])
         self.assertEqual([(a["name"], a["episodes"]) for a in summary["alerts"]], [("Down", 1)])
 
     def test_a_failure_is_in_every_range_that_it_overlaps(self):
@@ -96,7 +96,7 @@ class History(OnCall):
         self.fire(am, "h3", name="Later")
         wait_for("attempts in the range", seconds=60, alive=[am],
                  condition=lambda: kinds(self.events(am, limit=1, **later)) == ["failed", "failed", "firing", "failed"])
-        self.assertEqual(self.history(am, "/summary", **later)["receivers"], [{"name": "team", "delivered": 0, "failed": 3}])
+        self.assertEqual(self.history(am, "/summary", **later)["receivers"], [{"name": "team", "delivered": 0, "failed": 3, "pages": 0}])
         self.assertEqual(kinds(self.events(am, filter="host=h1", **later)), ["failed"])
         self.assertEqual(self.events(am, **{"from": time.time() + 60}), [])
 

@@ -164,6 +164,21 @@ class UiOnCall(OnCall):
         version = am.get("/api/v2/pages/members").json()["members"][0]["says"]["version"]
         self.open(am, "#/status").wait_text("Tocsin\n" + version)
 
+    def test_the_noisiest_have_pages_and_the_time_of_firing_alerts(self):
+        am = self.single(self.config(repeat="1h").replace('"0s"', '"1s"'))
+        self.fire(am, "h0", name="Lasting")
+        self.fire(am, "h1", "h2", name="Brief")
+        for count, host in (2, "h1"), (3, "h2"):
+            self.sink.wait(count)
+            self.resolve(am, host)
+        wait_for("both resolutions", lambda: len(self.events(am, kind="delivered")) == 4)
+        for query in {}, {"from": "2s"}:  # also if it began before the range
+            lasting, = self.history(am, "/summary", filter="host=h0", **query)["alerts"]
+            self.assertGreaterEqual(lasting["firingSeconds"], 1)
+        self.assertEqual(self.history(am, "/summary", to="1h")["alerts"], [])
+        self.assertEqual(self.history(am, "/summary")["receivers"], [{"name": "team", "delivered": 4, "failed": 0, "pages": 2}])
+        self.open(am, "#/history?view=noisiest").wait_text("team\t2\t2\t0")
+
     def test_an_upstream_peer_is_named(self):
         config = json.dumps({"route": {"receiver": "team"}, "receivers": [{"name": "team"}]})
         ours = self.world.alertmanager("a", config, flags=FLAGS).start()

@@ -703,12 +703,13 @@ components:
     HistoryCounts:
       type: object
       description: Counts of one alert name or receiver.
-      required: [name, delivered, failed]
+      required: [name, delivered, failed, pages]
       properties:
         name: {type: string}
         episodes: {type: integer, description: Only for alerts.}
-        firingSeconds: {type: integer, description: Only for alerts.}
+        firingSeconds: {type: integer, description: Only for alerts. It includes those that still fire.}
         delivered: {type: integer}
+        pages: {type: integer, description: Delivered notifications that were not sent for a resolution.}
         failed: {type: integer}
     TestResult:
       type: object
