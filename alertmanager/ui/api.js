@@ -195,7 +195,8 @@ export const undoAck = (id, createdBy, fingerprint) => call("DELETE", "acknowled
 /** What a silence with these matchers touches, in any state, by name. @param {Matcher[]} matchers */
 export const affected = (matchers) => survey({ ...ANY_STATE, matchers, group: ["alertname"] }, { limit: 6 });
 
-/** @type {(f: Filter, state: SilenceState, place: Place) => Promise<Part<Silence> & Record<SilenceState, number>>} */
+/** @type {(f: Filter, state: SilenceState, place: Place) =>
+ *     Promise<Part<Silence> & Record<SilenceState, number> & { silenced: { [id: string]: number } }>} */
 export const silences = (f, state, place) => call("GET", "pages/silences",
     [...filterParams(f), ["state", state], ...Object.entries(place)]);
 /** @type {(id: string) => Promise<Silence>} */

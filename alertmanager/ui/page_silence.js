@@ -6,7 +6,7 @@ import { matcherText } from "./filter_box.js";
 import { alertsLink, ANY_STATE, filterOf, silenceLink } from "./links.js";
 import { Remote } from "./live.js";
 import { fromApi } from "./matchers.js";
-import { nextStep, SHAPES } from "./page_silences.js";
+import { effect, nextStep, SHAPES } from "./page_silences.js";
 import { empty, facts, linked, panel, verdict } from "./pieces.js";
 import { draftLike, silenceActions } from "./silence_actions.js";
 import { affectedList, SilenceForm } from "./silence_form.js";
@@ -37,7 +37,8 @@ export class SilencePage {
         return h("div.stack", null,
             h("div.title", null, h("h1", null, "Silence"), s && h("p.actions", null, silenceActions(s, () => this.load()))),
             !s ? unknown(this.silence.problem) : [
-                verdict(SHAPES[s.status.state], nextStep(s), h("span.prose", null, linked(s.comment))),
+                verdict(SHAPES[s.status.state], nextStep(s), h("span.prose", null, linked(s.comment)),
+                    affected && effect(s, affected.shown)),
                 h("div.columns", null,
                     panel("Details", facts([
                         ["Matchers", h("span.chips", null, matchers.map((m) => h("span.chip", null, matcherText(m))))],

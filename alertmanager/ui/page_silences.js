@@ -25,6 +25,10 @@ export function nextStep({ status: { state }, startsAt, endsAt }) {
         time.relative(Date.parse(state === "pending" ? startsAt : endsAt))];
 }
 
+/** "Active for 3 d, hides 12 alerts" @param {Silence} s @param {number} [count] */
+export const effect = (s, count = 0) => s.status.state === "active" &&
+    h("span.soft", null, "Active for ", time.since(Date.parse(s.startsAt)), ", hides ", count ? counted(count, "alert") : "no alert");
+
 export class SilencesPage {
     title = "Silences";
     /** @type {Filter} */ filter;
@@ -72,7 +76,8 @@ export class SilencesPage {
             h("p.chips", null, s.matchers.map(fromApi).map((m) =>
                 button(matcherText(m), () => this.change({ ...filter, matchers: withMatchers(filter.matchers, [m]) }, state),
                     { class: "chip" })),
-            Object.entries(s.annotations ?? {}).map((pair) => h("span.soft", null, pair.join(": ")))),
+            Object.entries(s.annotations ?? {}).map((pair) => h("span.soft", null, pair.join(": "))),
+            effect(s, this.silences.value?.silenced[s.id])),
             h("p.actions", null, silenceActions(s, () => this.load()))));
     }
 

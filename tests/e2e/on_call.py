@@ -60,6 +60,11 @@ class OnCall(unittest.TestCase):
         self.assertEqual(reply.status, status, reply.text)
         return reply.json()
 
+    def silence(self, am, host):
+        body = {"matchers": [{"name": "host", "value": host, "isRegex": True}], "createdBy": "ann", "comment": "planned",
+                "startsAt": rfc3339(), "endsAt": rfc3339(3600)}
+        return request("POST", am.address, "/api/v2/silences", body).json()["silenceID"]
+
     def acknowledged(self, am):
         return sorted(a["labels"]["host"] for a in am.get("/api/v2/acknowledgements").json())
 

@@ -179,6 +179,18 @@ class UiOnCall(OnCall):
         self.assertEqual(self.history(am, "/summary")["receivers"], [{"name": "team", "delivered": 4, "failed": 0, "pages": 2}])
         self.open(am, "#/history?view=noisiest").wait_text("team\t2\t2\t0")
 
+    def test_a_silence_shows_its_age_and_what_it_hides(self):
+        am = self.single()
+        self.fire(am, "h1", "h2", "h3")
+        self.resolve(am, "h3")
+        for host in "h.", "h2", "h3":
+            self.silence(am, host)
+        page = self.open(am, "#/silences")
+        for text in "Active for", "hides 2 alerts", "hides 1 alert", "hides no alert":
+            page.wait_text(text)
+        page.click("planned", ".card", having="hides 2")
+        page.wait_text("hides 2 alerts", ".verdict")
+
     def test_an_upstream_peer_is_named(self):
         config = json.dumps({"route": {"receiver": "team"}, "receivers": [{"name": "team"}]})
         ours = self.world.alertmanager("a", config, flags=FLAGS).start()
