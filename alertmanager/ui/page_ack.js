@@ -30,13 +30,20 @@ function viewRow(card, row) {
             ...row.suppressions.slice(0, 1).map(suppressionText)]))));
 }
 
+/** @param {Linked["link"]["ended"]} alerts the first ones @param {number} count */
+const viewNamed = (alerts, count) => h("ul.lines", null,
+    alerts.map(({ id, labels }) => h("li", { key: id }, h("a", { href: alertLink(id) }, values(labels)))), more(count - alerts.length));
+
+/** @param {Linked["link"]} link */
+const viewOthers = ({ others, otherCount }) => otherCount > 0 &&
+    verdict("warning", `The group has ${counted(otherCount, "other unacknowledged alert")}`,
+        "Repeats and escalations continue. This link does not cover:", viewNamed(others, otherCount));
+
 /** @param {Linked["link"]} link @param {number} count */
 const viewEnded = ({ ended, refired }, count) => count > 0 && panel(`${counted(count, "alert")} resolved since`,
     refired > 0 && h("p.marked.caveat", null, shape("warning"),
         h("span", null, `${counted(refired, "alert")} began to fire again, which this link does not cover.`)),
-    ended.length > 0 && h("ul.lines", null,
-        ended.map(({ id, labels }) => h("li", { key: id }, h("a", { href: alertLink(id) }, values(labels)))),
-        more(count - ended.length)));
+    ended.length > 0 && viewNamed(ended, count));
 
 export class AckPage {
     title = "Acknowledge";
@@ -70,18 +77,19 @@ export class AckPage {
         return h("form.stack", { onsubmit: (event) => { event.preventDefault(); return this.acknowledge(); } },
             h("button.primary", { type: "submit" }, `Acknowledge ${counted(open, "alert")} for ${span(DURATION)}`),
             this.rejection && error("Failed: " + this.rejection),
-            h("p.soft", null, `Stops repeats and escalations${name && ", in the name of " + name}. `,
+            h("p.soft", null,
+                `Stops repeats and escalations for ${open > 1 ? "these alerts" : "this alert"}${name && ", in the name of " + name}. `,
                 "New alerts and resolutions are still notified."),
             !name && h("label.field", null, h("span", null, "Your name (optional)"), h("input", {
                 value: this.typedName, autocomplete: "name", oninput: (event) => { this.typedName = event.target.value; } })));
     }
 
-    /** @param {Card} card */
-    viewFiring(card) {
+    /** @param {Card} card @param {Linked["link"]} link */
+    viewFiring(card, link) {
         return [
-            card.acknowledged < card.count ? this.viewForm(card)
-                : verdict("good", "Acknowledged", "Repeats and escalations are stopped. The resolution is still notified."),
-            viewPeerWarning(),
+            card.acknowledged < card.count ? this.viewForm(card) : !link.otherCount &&
+                verdict("good", "Acknowledged", "Repeats and escalations are stopped. The resolution is still notified."),
+            viewOthers(link), viewPeerWarning(),
             h("div.lines", null, card.acks.map((ack) =>
                 ackLine(ack, () => this.load(), { what: `${counted(ack.count, "alert")} acknowledged` }))),
             panel(`${counted(card.count, "alert")} firing`,
@@ -98,7 +106,8 @@ export class AckPage {
         return h("div.stack.linked", null,
             h("div", null, h("h1", null, card ? card.annotations.summary?.trim() || card.labels.alertname || headline(card) : this.title),
                 h("p.soft", null, `A notification of ${counted(link.count, "firing alert")}, `, time.relative(link.madeAt))),
-            card ? this.viewFiring(card) : link.refired ? verdict("warning", "This notification is outdated")
+            card ? this.viewFiring(card, link)
+                : link.refired || link.otherCount ? [verdict("warning", "This notification is outdated"), viewOthers(link)]
                 : unknown === 0 && verdict("good", "Nothing to acknowledge", "All alerts of this notification have resolved."),
             unknown > 0 && verdict("warning", `This peer does not know ${counted(unknown, "alert")} of the notification`,
                 "Such an alert may still be firing on another peer, have resolved a while ago, or belong to a test. This page cannot acknowledge it."),

@@ -77,7 +77,7 @@ class UiAckLink(OnCall):
         phone.go(link)
         for text in "Acknowledge 1 alert for", "1 alert acknowledged by bob", "2 alerts resolved since", "1 alert began to fire":
             phone.wait_text(text)
-        self.assertNotIn("db-5", phone.text())
+        self.assertRegex(phone.text(".verdict"), r"(?s)2 other unacknowledged alerts.*db-4.*db-5")
         self.picture("changed")
         if os.path.exists(browser.AXE):
             self.assertEqual(phone.barriers(), [])
@@ -85,6 +85,12 @@ class UiAckLink(OnCall):
         phone.press("Enter")
         phone.wait_text("1 alert acknowledged by ann")
         self.assertEqual(self.acknowledged(am), ["db-1", "db-2"])
+        self.assertNotIn("are stopped", phone.text())
+        self.picture("others")
+        self.fire(am, "db-6", name="OfAnotherGroup")
+        self.silence(am, "db-4")
+        self.acknowledge(am, "db-5")
+        phone.wait_text("Repeats and escalations are stopped")
         self.resolve(am, "db-1", "db-2", "db-4")
         phone.wait_text("Nothing to acknowledge")
         phone.go(link.split("=")[0] + "=" + "01" * 20)  # one alert that this peer never had

@@ -244,18 +244,60 @@ static bool is_after_link(const struct alerts_view *s, const struct alert *a, ti
            alert_changed_at(a, s->now) - LINK_ARRIVAL_MARGIN > MAX(s->link.made_at, starts_at);
 }
 
+// Returns whether the alert's group on its main route or on an escalation is in s->linked_groups.
+// With `adds`, those groups are added. Muted routes are left out.
+static bool visit_groups(struct alerts_view *s, struct labels *labels, bool adds)
+{
+    struct card_row row = {0};
+    bool is_linked = false;
+    s->routes.count = 0;
+    route_match(s->config->route, labels, &s->routes);
+    choose_route(s, &row);
+    for (size_t i = 0; i < s->routes.count; i++) {
+        const struct route *route = s->routes.items[i];
+        if ((route != row.route && !route->is_escalation) ||
+            muting_is_on(route, s->am->env, s->now))
+            continue;
+        defer(labels_unref_p) struct labels *group =
+            route_group_labels(route, &s->am->labels, labels);
+        uint64_t hash = hash_mix(s->labels.seed, pages_group_id(route, group));
+        if (map_find(&s->linked_groups, hash, map_eq_any, NULL))
+            is_linked = true;
+        else if (adds)
+            map_insert(&s->linked_groups, hash, s);
+    }
+    return is_linked;
+}
+
+static void read_other(struct alerts_view *s, const struct alert *a)
+{
+    time_ns starts_at;
+    bool is_covered = ack_link_find(&s->link, a->labels->fingerprint, &starts_at) &&
+                      !is_after_link(s, a, starts_at);
+    if (is_covered || alert_is_resolved(a, s->now) || !visit_groups(s, a->labels, false))
+        return;
+    struct api_alert_status status;
+    api_alert_status(s->am, a, s->now, &status);
+    if (status.ack || status.silenced_by.count || status.inhibited_by)
+        return;
+    if (s->other_count < VIEW_NAMED_MAX)
+        s->others[s->other_count] = labels_ref(a->labels);
+    s->other_count++;
+}
+
 // Returns whether the link covers the alert's current episode, and notes one that has ended.
 static bool read_linked(struct alerts_view *s, const struct alert *a)
 {
     time_ns starts_at;
     if (!ack_link_find(&s->link, a->labels->fingerprint, &starts_at))
         return false;
+    visit_groups(s, a->labels, true);
     bool is_firing = !alert_is_resolved(a, s->now);
     if (is_firing && !is_after_link(s, a, starts_at))
         return true;
     s->resolved++;
     s->refired += is_firing;
-    if (s->ended_count < VIEW_ENDED_MAX)
+    if (s->ended_count < VIEW_NAMED_MAX)
         s->ended[s->ended_count++] = labels_ref(a->labels);
     return false;
 }
@@ -300,10 +342,14 @@ static void read_next(struct alerts_view *s)
 {
     struct alert *a = alerts_next(s->am->alerts, &s->cursor);
     s->read_at = s->now;
-    if (a)
+    if (!a) {
+        s->cursor = 0;
+        s->step = s->step == VIEW_READS && s->linked_groups.count ? VIEW_READS_OTHERS : VIEW_HEAPS;
+    } else if (s->step == VIEW_READS) {
         read_alert(s, a);
-    else
-        s->step = VIEW_HEAPS;
+    } else {
+        read_other(s, a);
+    }
 }
 
 // Adds the next card to the heap that sorts them. Cards of equal rank stay in the order in which
@@ -362,6 +408,7 @@ bool alerts_view_continue(struct alerts_view *s)
     while (slice_has_time(&slice)) {
         switch (s->step) {
         case VIEW_READS:
+        case VIEW_READS_OTHERS:
             read_next(s);
             break;
         case VIEW_HEAPS:
@@ -395,8 +442,11 @@ void alerts_view_done(struct alerts_view *s)
     map_each (struct card, c, &s->cards)
         card_done(c);
     alerts_view_selection_done(&s->selected);
-    for (size_t i = 0; i < s->ended_count; i++)
+    for (size_t i = 0; i < VIEW_NAMED_MAX; i++) {
         labels_unref(s->ended[i]);
+        labels_unref(s->others[i]);
+    }
+    map_done(&s->linked_groups);
     map_done(&s->cards);
     mem_free(s->order);
     route_list_done(&s->routes);

@@ -34,7 +34,7 @@
 
 #define VIEW_PAGED_MAX   32 // the most cards for which a request may ask for a page of rows
 #define VIEW_GROUPED_MAX 32 // the most label names in the parameter `group`
-#define VIEW_ENDED_MAX   5  // the most ended episodes of a link that are named
+#define VIEW_NAMED_MAX   5  // the most ended episodes, or other alerts, that a link's page names
 
 struct alerts_view {
     struct am *am;
@@ -71,8 +71,12 @@ struct alerts_view {
     struct buf selected;
     size_t resolved;                      // episodes of the link that are known to have ended
     size_t refired;                       // those among them whose alerts fire again
-    struct labels *ended[VIEW_ENDED_MAX]; // references; alerts of the link whose episode has ended
+    struct labels *ended[VIEW_NAMED_MAX]; // references; alerts of the link whose episode has ended
     size_t ended_count;
+    // The alerts outside of the link that are neither suppressed nor acknowledged, and share a card
+    // or an escalation's group with one of its alerts.
+    size_t other_count;
+    struct labels *others[VIEW_NAMED_MAX]; // references to the first ones
     struct facets labels, receivers;
     struct map cards;
     struct card **order; // the cards (alert groups) in display order, up to index `to`
@@ -81,6 +85,7 @@ struct alerts_view {
     // The progress.
     enum {
         VIEW_READS,
+        VIEW_READS_OTHERS,
         VIEW_HEAPS,
         VIEW_ORDERS,
         VIEW_CHECKS_DELIVERIES,
@@ -90,6 +95,7 @@ struct alerts_view {
     time_ns now;   // the time of the current slice
     size_t cursor; // the position among the alerts
     struct route_list routes;
+    struct map linked_groups; // a set of pages_group_id
     struct heap heap;
     size_t next;
     const struct card *around; // the card that the user is looking at, until its index is known

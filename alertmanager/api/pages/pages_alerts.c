@@ -174,6 +174,19 @@ static void put_card(struct json_writer *w, struct am *am, const struct card *c)
     json_object_end(w);
 }
 
+static void put_named(struct json_writer *w, const char *key, struct labels *const *alerts)
+{
+    json_member_array(w, key);
+    for (size_t i = 0; i < VIEW_NAMED_MAX && alerts[i]; i++) {
+        json_object_begin(w);
+        pages_put_hash(w, "id", alerts[i]->fingerprint);
+        json_put_key(w, S("labels"));
+        json_put_labels(w, alerts[i]);
+        json_object_end(w);
+    }
+    json_array_end(w);
+}
+
 static void put_link(struct json_writer *w, const struct alerts_view *s)
 {
     json_member_object(w, "link");
@@ -181,15 +194,9 @@ static void put_link(struct json_writer *w, const struct alerts_view *s)
     pages_put_time(w, "madeAt", s->link.made_at);
     json_member_u64(w, "resolved", s->resolved);
     json_member_u64(w, "refired", s->refired);
-    json_member_array(w, "ended");
-    for (size_t i = 0; i < s->ended_count; i++) {
-        json_object_begin(w);
-        pages_put_hash(w, "id", s->ended[i]->fingerprint);
-        json_put_key(w, S("labels"));
-        json_put_labels(w, s->ended[i]);
-        json_object_end(w);
-    }
-    json_array_end(w);
+    put_named(w, "ended", s->ended);
+    json_member_u64(w, "otherCount", s->other_count);
+    put_named(w, "others", s->others);
     json_object_end(w);
 }
 
