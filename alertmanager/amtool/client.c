@@ -38,6 +38,7 @@ static const struct operation OPERATIONS[] = {
     [CLIENT_GET_STATUS] = {"GET", "/status", "getStatus", &MODEL_STATUS, false, .failures = {{0}}},
     [CLIENT_GET_DECISIONS] = {"GET", "/decisions", "getDecisions", &MODEL_DECIDED, true,
                               .failures = {{400, true}, {404, false}}},
+    [CLIENT_GET_WHY] = {"GET", "/why", "getWhy", &MODEL_WHY, .feature = "answers for alerts"},
     [CLIENT_TEST_RECEIVER] = {"POST", "/receivers/test", "testReceiver", &MODEL_TRIAL, true,
                               .failures = {{400, true}, {503, true}}},
     [CLIENT_GET_ACKS] = {"GET", "/acknowledgements", "getAcknowledgements", &MODEL_ACK, true,

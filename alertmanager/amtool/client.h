@@ -24,6 +24,7 @@ enum client_op {
     CLIENT_GET_STATUS,
     // Only Tocsin has the following operations.
     CLIENT_GET_DECISIONS,
+    CLIENT_GET_WHY,
     CLIENT_TEST_RECEIVER,
     CLIENT_GET_ACKS,
     CLIENT_POST_ACKS,

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-// amtool why: shows the server's notification decisions for each group. Only Tocsin records them.
+// amtool why: shows the server's answers for the named alerts, and its decisions about their
+// groups. Only Tocsin has them.
 #include "alertmanager/amtool/args.h"
 #include "alertmanager/amtool/cells.h"
 #include "alertmanager/amtool/client.h"
-
-#define INHIBITED_SHOWN_MAX 10
 
 static struct url_params query_params(struct amtool *t)
 {
@@ -21,48 +20,102 @@ static void put_alert_cell(struct buf *text, const struct output *o, const json 
     cell_put_data(text, o, buf_str(&labels));
 }
 
-static const json *find_inhibitor(const json *alerts, const json *inhibited)
+static void put_time(struct buf *text, const struct output *o, const char *words, const json *v)
 {
-    str fingerprint = json_str(json_first(member(member(inhibited, "status"), "inhibitedBy")));
-    json_each (alert, alerts) {
-        if (str_eq(member_text(alert, "fingerprint"), fingerprint))
-            return alert;
-    }
-    return NULL;
+    if (!v)
+        return;
+    struct gotime time = model_time(v);
+    buf_put(text, str_c(words));
+    buf_put_gotime(text, &time, o->date_format);
 }
 
-// A decision only counts the inhibited alerts, so their inhibitors come from the current alerts.
-// The API names an inhibitor by its fingerprint, and has no filter for that.
-static bool put_inhibitors(struct client *c, struct output o, struct err *err)
+static void put_answer(struct buf *text, const struct output *o, const json *answer)
 {
-    struct amtool *t = c->t;
-    t->alerts.inhibited = t->alerts.silenced = true;
-    struct client_call suppressed = {.op = CLIENT_GET_ALERTS, .query = cmd_alert_params(t)};
-    struct client_call all = {.op = CLIENT_GET_ALERTS};
-    if (!client_do(c, &suppressed, err))
-        return false;
-    defer(buf_done) struct buf text = {0};
-    size_t count = 0;
+    bool is_sent = str_eq(member_text(answer, "state"), S("sent"));
+    cell_put_data(text, o, member_text(answer, "summary"));
+    put_time(text, o, " since ", member(answer, "since"));
+    put_time(text, o, " until ", member(answer, "until"));
+    put_time(text, o, is_sent ? " at " : ", and was last notified at ",
+             member(answer, "notifiedAt"));
+    buf_put(text, member(answer, "detail") ? S(". ") : S(""));
+    cell_put_data(text, o, member_text(answer, "detail"));
+    buf_put_c(text, '\n');
+}
+
+// Prints the worst answer as a headline, and then all of them.
+static void put_answers(struct buf *out, struct output o, const json *why)
+{
+    defer(buf_done) struct buf headline = {0}, text = {0};
+    const json *alerts = member(why, "alerts");
     o.escapes_controls = true;
-    buf_put(&text, S("Inhibited Now\tBy\n"));
-    json_each (alert, suppressed.value) {
-        if (json_count(member(member(alert, "status"), "inhibitedBy")) == 0 ||
-            ++count > INHIBITED_SHOWN_MAX)
-            continue;
-        if (count == 1 && !client_do(c, &all, err))
+    put_alert_cell(&headline, &o, json_first(alerts));
+    buf_put(&headline, S(": "));
+    put_answer(&headline, &o, json_first(member(json_first(alerts), "destinations")));
+    json_each (peer, member(why, "unresponsivePeers")) {
+        buf_put(&headline, S("No response from "));
+        cell_put_data(&headline, &o, json_str(peer));
+        buf_put(&headline, S(", whose failed attempts are not known.\n"));
+    }
+    cells_put_wrapped(out, &o, buf_str(&headline));
+    buf_put(&text, S("Alert\tIntegration\tAnswer\n"));
+    json_each (alert, alerts) {
+        json_each (answer, member(alert, "destinations")) {
+            put_alert_cell(&text, &o, alert);
+            buf_put_c(&text, '\t');
+            cell_put(&text, &o, member_text(answer, "integration"));
+            put_answer(&text, &o, answer);
+        }
+    }
+    double more = json_number(member(why, "total")) - (double)json_count(alerts);
+    if (more > 0)
+        buf_printf(&text, "… and %.0f more, none in a worse state\n", more);
+    buf_put_c(out, '\n');
+    cells_put_wrapped(out, &o, buf_str(&text));
+}
+
+static bool is_in_group(const json *alert, const json *group)
+{
+    json_each (label, member(group, "labels")) {
+        if (!str_eq(json_str(label), json_str(json_get(member(alert, "labels"), json_key(label)))))
             return false;
-        put_alert_cell(&text, &o, alert);
-        buf_put_c(&text, '\t');
-        put_alert_cell(&text, &o, find_inhibitor(all.value, alert));
-        buf_put_c(&text, '\n');
     }
-    if (count > INHIBITED_SHOWN_MAX)
-        buf_printf(&text, "… and %zu more\n", count - INHIBITED_SHOWN_MAX);
-    if (count > 0) {
+    json_each (answer, member(alert, "destinations")) {
+        if (str_eq(member_text(answer, "receiver"), member_text(group, "receiver")))
+            return true;
+    }
+    return false;
+}
+
+static void keep_groups_of(struct json_list *groups, const json *alerts)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < groups->count; i++) {
+        const json *alert = json_first(alerts);
+        while (alert && !is_in_group(alert, groups->items[i]))
+            alert = json_next(alert);
+        if (alert)
+            groups->items[kept++] = groups->items[i];
+    }
+    groups->count = kept;
+}
+
+static void put_why(struct amtool *t, const json *why, struct json_list groups)
+{
+    struct output o = output_of(t);
+    const json *alerts = member(why, "alerts");
+    if (json_count(alerts) > 0)
+        put_answers(&t->out, o, why);
+    else
+        buf_printf(&t->out,
+                   "Unknown: this peer has no such alert%s.\n"
+                   "`amtool history` has the alerts that resolved a while ago.\n",
+                   t->alerts.receiver.n ? " for that receiver" : "");
+    if (t->args.count > 0)
+        keep_groups_of(&groups, alerts);
+    if (groups.count > 0) {
         buf_put_c(&t->out, '\n');
-        cells_put_wrapped(&t->out, &o, buf_str(&text));
+        output_decisions(&t->out, &o, &groups);
     }
-    return true;
 }
 
 bool cmd_why(struct amtool *t, struct err *err)
@@ -80,6 +133,17 @@ bool cmd_why(struct amtool *t, struct err *err)
     }
     struct output o = output_of(t);
     struct json_list groups = json_list_of(call.value, &t->mem);
-    output_decisions(&t->out, &o, &groups);
-    return o.kind == OUTPUT_JSON || put_inhibitors(&client, o, err);
+    struct client_call why = {.op = CLIENT_GET_WHY, .query = call.query};
+    if (o.kind != OUTPUT_JSON && !client_do(&client, &why, err)) {
+        if (why.status != 404)
+            return false;
+        *err = (struct err)ERR_INIT;
+        buf_put(&t->notes, S("Warning: this older Alertmanager only lists the groups that such an "
+                             "alert could be in.\n"));
+    }
+    if (why.value)
+        put_why(t, why.value, groups);
+    else
+        output_decisions(&t->out, &o, &groups);
+    return true;
 }

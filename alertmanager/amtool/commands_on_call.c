@@ -82,8 +82,9 @@ struct flags_command why_command(struct amtool *t, struct arena *mem)
     return (struct flags_command){
         .name = "why",
         .help =
-            "Show this peer's recent decisions about the groups that an alert with these labels "
-            "can be in: which receivers were notified, and why the others were not. " GROUPS_HELP,
+            "Show which receivers were notified of the matching alerts and why the others were "
+            "not, "
+            "the worst first, and this peer's recent decisions about their groups. " GROUPS_HELP,
         FLAGS(F("receiver", FLAG_STR, alerts.receiver, NULL,
                 "Only for receivers that match this regular expression.", .short_name = 'r')),
         ARGS("matcher-groups", "Matchers of the alert's labels.")};

@@ -124,6 +124,9 @@ const struct model MODEL_TRIAL = {"Trial",
                                                                {"leftOut", MODEL_TEXT, NULL},
                                                                {0}}};
 
+const struct model MODEL_WHY = {"Why",
+                                (const struct model_field[]){{"total", MODEL_COUNT, NULL}, {0}}};
+
 const struct model MODEL_ACK = {"Acknowledgement",
                                 (const struct model_field[]){{"id", MODEL_STR, NULL},
                                                              {"labels", MODEL_LABELS, NULL},

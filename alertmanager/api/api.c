@@ -22,6 +22,7 @@ static const struct operation OPERATIONS[] = {
     {"GET", "/api/v2/status", "/api/v2/status", api_get_status},
     {"GET", "/api/v2/troubles", "/api/v2/troubles", api_get_health_problems},
     {"GET", "/api/v2/decisions", "/api/v2/decisions", api_get_decisions},
+    {"GET", WHY_PATH, WHY_PATH, api_get_why},
     {"GET", "/api/v2/receivers", "/api/v2/receivers", api_get_receivers},
     {"POST", "/api/v2/receivers/test", "/api/v2/receivers/test", api_test_receiver},
     {"GET", "/api/v2/silences", "/api/v2/silences", api_get_silences},

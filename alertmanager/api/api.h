@@ -4,7 +4,8 @@
 // Files: api.c (operations, responses), api_media.c (media types of a request), api_decode.c and
 // api_values.c (bodies, with Go's JSON rules and error texts), api_query.c (parameters), api_json.c
 // (objects), api_post.c (posting alerts), api_alerts.c and api_groups.c (listing alerts),
-// api_silences.c, api_status.c, api_decisions.c, api_receiver_test.c, api_acks.c, api_history.c.
+// api_silences.c, api_status.c, api_decisions.c, api_why.c, api_receiver_test.c, api_acks.c,
+// api_history.c.
 //
 // The API keeps no state per alert. A list holds references to its items, and is encoded in pieces
 // as the client reads it. Large bodies are decoded by a worker and stored in slices.
@@ -25,15 +26,16 @@
 #define API_ERRORS_BYTES_MAX ((size_t)64 << 10)
 #define API_MATCHERS_MAX     1000 // matchers per parameter of a request
 
-// Requests to this path have their own concurrency limit, so that a slow history cannot block other
-// GET requests.
+// Requests to these paths have their own concurrency limits, so that a slow history or peer cannot
+// block other GET requests.
 #define HISTORY_PATH "/api/v2/history"
+#define WHY_PATH     "/api/v2/why"
 
 struct api {
     struct am *am;
     time_ns created_at;
     struct list requests; // the open struct web_request (web.h)
-    size_t get_slots, history_query_count;
+    size_t get_slots, history_query_count, why_count;
     struct pages *pages;        // pages/pages.h
     struct regex *cors_origins; // NULL: no cross-origin requests are allowed
     struct log log;             // component=api version=v2
@@ -205,6 +207,7 @@ void api_get_status(struct web_request *r, str id);
 void api_get_sandbox(struct web_request *r, str id);
 void api_get_health_problems(struct web_request *r, str id); // Tocsin only: the status page
 void api_get_decisions(struct web_request *r, str id);       // Tocsin only: `amtool why`
+void api_get_why(struct web_request *r, str id);             // Tocsin only: `amtool why`
 void api_get_receivers(struct web_request *r, str id);
 void api_test_receiver(struct web_request *r, str id); // Tocsin only: `amtool receivers test`
 void api_get_silences(struct web_request *r, str id);

@@ -228,7 +228,8 @@ static bool take_slot(struct web_request *r, str path)
 {
     struct api *api = r->am->api;
     path = str_skip(path, r->am->web.route_prefix.n);
-    bool has_own_limit = str_starts(path, S(PAGES_PATH)) || str_starts(path, S(HISTORY_PATH));
+    bool has_own_limit = str_starts(path, S(PAGES_PATH)) || str_starts(path, S(HISTORY_PATH)) ||
+                         str_eq(path, S(WHY_PATH));
     if (!str_eq(r->x->method, S("GET")) || has_own_limit)
         return true;
     if (r->am->web.counts.gets_open >= api->get_slots) {

@@ -107,6 +107,12 @@ import { iso, setServerTime } from "./time.js";
  *     members: Peer<{ integration: string, decisions: Decision[] }[]>[],
  * }} Why */
 
+/** @typedef {{ state: "failing" | "waiting" | "scheduled" | "suppressed" | "sent" | "unneeded", route: string, summary: string }
+ *     & Partial<Record<"integration" | "detail" | "silencedBy" | "inhibitedBy" | "since" | "until" | "notifiedAt", string>>} Answer */
+/** @typedef {{
+ *     total: number, unresponsivePeers: string[], alerts: { fingerprint: string, labels: Labels, destinations: Answer[] }[],
+ * }} Answers */
+
 /** @typedef {{ alerts: number, texts: { field: string, template: string, text: string, error?: string }[] }} Preview */
 /** @typedef {{ integration: string, delivered: boolean, milliseconds: number, error?: string }} Trial */
 
@@ -210,6 +216,8 @@ export const expireSilence = (id) => call("DELETE", "silence/" + encodeURICompon
 export const routes = (labels) => call("GET", "pages/routes", labelParams(labels));
 /** @type {(g: GroupName) => Promise<Why>} */
 export const why = (g) => call("GET", "pages/why", groupParams(g));
+/** @type {(matchers: Matcher[], more: { group?: string, fingerprint?: string }) => Promise<Answers>} */
+export const answers = (matchers, more) => call("GET", "why", [...filterParams({ matchers, words: [] }), ...Object.entries(more)]);
 /** @type {(g: GroupName, template: string) => Promise<Preview>} */
 export const preview = (g, template) => call("POST", "pages/preview", groupParams(g), { template });
 /** @type {(receiver: string, alert: { labels: Labels, annotations?: Labels, endsAt?: string }) => Promise<Trial[]>} */

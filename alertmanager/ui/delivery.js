@@ -73,7 +73,7 @@ export function statusesOf(route) {
 export const isFailing = (route) => statusesOf(route).some((s) => s.state === "failing");
 
 /** "escalates in 4 min" @param {boolean} isFallback @param {number} dueAt @param {string} [receiver] */
-export const dueText = (isFallback, dueAt, receiver) => [isFallback ? "falls back " : "escalates ",
+const dueText = (isFallback, dueAt, receiver) => [isFallback ? "falls back " : "escalates ",
     isFallback && receiver && `to ${receiver} `, dueAt - time.now() < SOON_MS ? "now" : time.relative(dueAt),
     !isFallback && receiver && ` to ${receiver}`];
 

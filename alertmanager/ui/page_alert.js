@@ -2,9 +2,9 @@
 // One alert, firing or resolved: its state from the alert store, and its episodes and events from the history.
 // Either may be missing.
 import { ackButton, ackLine, offerAck, rowsTarget, viewPeerWarning } from "./acks.js";
-import { suppressionLine, values } from "./alert_words.js";
+import { values } from "./alert_words.js";
+import { answerPanel, answerVerdict } from "./answers.js";
 import * as api from "./api.js";
-import { receiverLines, refreshFailures } from "./delivery.js";
 import { h } from "./dom.js";
 import { copy } from "./frame.js";
 import { absolute, alertLink, ANY_STATE, historyLink } from "./links.js";
@@ -31,6 +31,7 @@ export class AlertPage {
         /** One if it fires, or else none. @type {Remote<Card[]>} */
         this.cards = new Remote(async () =>
             (await api.survey(ANY_STATE, { fingerprint })).items.filter((c) => c.lead.id === fingerprint));
+        this.answers = new Remote(() => api.answers([], { fingerprint }));
         this.history = new Remote(async () => ({
             episodes: (await api.history({ fingerprint, kind: "firing" }, {}, EPISODES_SHOWN)).events,
             ...await api.history({ fingerprint, cursor: this.cursor }, {}, PAGE_EVENTS),
@@ -41,11 +42,12 @@ export class AlertPage {
         if (!this.history.value) { // its queries read the whole index, so they do not follow every change
             this.poll();
         }
+        this.answers.load(); // not awaited: a peer that does not respond takes seconds
         return this.cards.load();
     }
 
     poll() {
-        refreshFailures();
+        this.answers.isLoading || this.answers.load();
         this.history.isLoading || this.history.load();
     }
 
@@ -68,11 +70,6 @@ export class AlertPage {
         return verdict(hasExpired ? "other" : "good", [hasExpired ? "Expired " : "Resolved ", time.relative(ended)],
             ["It fired for ", span(ended - began), ", from ", time.at(began), " to ", time.at(ended), "."],
             hasExpired && "Its sender stopped resending it, and did not report a resolution.");
-    }
-
-    /** @param {Card} card */
-    viewDeliveries(card) {
-        return panel("Delivery", card.lead.suppressions.map((s) => h("p", null, suppressionLine(s))), receiverLines(card));
     }
 
     /** @param {HistoryEvent[]} episodes */
@@ -107,7 +104,7 @@ export class AlertPage {
 
     view() {
         const cards = this.cards.value, card = cards?.[0], { episodes = [], events = [] } = this.history.value ?? {};
-        const episode = episodes.at(0);
+        const episode = episodes.at(0), answers = this.answers.value;
         const labels = card ? { ...card.labels, ...card.lead.labels }
             : (episode ?? events.find((e) => e.fingerprint))?.labels;
         if (!cards || !labels) {
@@ -123,10 +120,11 @@ export class AlertPage {
         return h("div.stack", null,
             h("div.field", null, h("h1", null, title), h("div.title", null, chips(labels), this.viewActions(labels, title, card))),
             card ? this.viewFiring(card) : this.viewResolved(episode),
+            card && answers && answerVerdict(answers),
             h("div.columns.alert", null,
                 h("div.stack", null,
                     texts.length + links.length > 0 && panel("Annotations", texts, links.length > 0 && h("p.actions", null, links)),
-                    card && this.viewDeliveries(card), this.viewEpisodes(episodes)),
+                    error(this.answers.problem), answers && answerPanel(answers), this.viewEpisodes(episodes)),
                 this.viewEvents()));
     }
 }

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // One group: who was notified and by which peer, what suppresses it, what comes next, and a preview of its notification.
 import { ackLine, isAcknowledged, viewPeerWarning } from "./acks.js";
-import { headline, suppressionLine, suppressionsOf, values } from "./alert_words.js";
+import { headline, values } from "./alert_words.js";
+import { answerPanel, answerVerdict } from "./answers.js";
 import * as api from "./api.js";
-import { deliveryLines, dueText, refreshFailures, statusesOf } from "./delivery.js";
+import { statusesOf } from "./delivery.js";
 import { h } from "./dom.js";
 import { ANY_STATE, filterOf, historyLink, labelsLink, routesLink } from "./links.js";
 import { Remote } from "./live.js";
 import { labelsOfMatchers, matchersOfLabels } from "./matchers.js";
-import { chips, empty, error, facts, joined, panel, shape, verdict } from "./pieces.js";
+import { chips, empty, error, facts, joined, panel, shape } from "./pieces.js";
 import { testButton } from "./test_notification.js";
 import * as time from "./time.js";
 import { counted, figure, span } from "./words.js";
 
-/** @import { Card, Decision, Suppression, Preview, Why } from "./api.js" */
+/** @import { Answers, Card, Decision, Preview, Why } from "./api.js" */
 
 /** @typedef {Decision & { moment: number, integration: string, peers: string[] }} Step */
-/** @typedef {{ why: Why, card?: Card, suppressions: Suppression[], steps: Step[] }} Story */
+/** @typedef {{ why: Why, card?: Card, answers: Answers, steps: Step[] }} Story */
 
 const SAME_NOTIFICATION_MS = 5000; // between a peer's delivery and the others' record of it
 const FOLDED_TEXT = 1500;
@@ -47,55 +48,9 @@ function stepsOf(why) {
 }
 
 /** @param {Story} story */
-function viewVerdict({ why, card, suppressions, steps }) {
-    const { receiver, integrations } = why;
-    const notifiedAt = Math.max(0, ...integrations.map((i) => i.notifiedAt ?? 0));
-    const last = notifiedAt > 0 && ["The last notification was delivered ", time.relative(notifiedAt), "."];
-    const statuses = card ? statusesOf(card.routes[0]) : [];
-    const has = (/** @type {string} */ state) => statuses.some((s) => s.state === state);
-    // Without a card, what fails is a resolved notification.
-    const failures = integrations.flatMap((i) => steps.filter((s) => s.integration === i.integration && !s.decision.startsWith("waits"))
-        .slice(0, 1).filter((s) => s.decision === "failed" && s.moment > (i.notifiedAt ?? 0)));
-    if (!integrations.length) {
-        return verdict("held", "Nobody is notified", `The receiver ${receiver} has no integrations.`);
-    }
-    if (card && card.suppressed === card.count) {
-        return verdict("held",
-            `${receiver} is not notified: ${card.count > 1 ? `all ${figure(card.count)} alerts are` : "the alert is"} suppressed`,
-            ...suppressions.map(suppressionLine), last);
-    }
-    if (has("failing") || (failures.length && why.nextAt)) {
-        return verdict("critical", `Notifications to ${receiver} are failing`, ...failures.map((s) => `${s.integration}: ${s.error}`),
-            last);
-    }
-    if (!card) {
-        return verdict("other", "Nothing is firing in this group", last || "The notification log has no entry for it.");
-    }
-    if (why.fallbackOf && !statuses.length) {
-        return verdict("other", `${receiver} is not needed`, `It is notified only if ${why.fallbackOf} does not accept an alert.`, last);
-    }
-    if (has("pending") && why.dueAt) {
-        return verdict("warning", ["The next alert ", dueText(Boolean(why.fallbackOf), why.dueAt, receiver)], last);
-    }
-    if (has("pending")) {
-        return verdict("warning", `${receiver} has not been notified${statuses.some((s) => s.notified) ? " of all alerts" : ""} yet`,
-            steps[0]?.decision.startsWith("waits") ? steps[0].meaning
-                : why.nextAt ? ["The next flush is ", time.relative(why.nextAt), "."] : "");
-    }
-    if (has("withheld")) {
-        return verdict("acknowledged", `The escalation to ${receiver} is withheld by an acknowledgement`, last);
-    }
-    const sent = why.members.length > 1 &&
-        steps.find((s) => s.decision === "told" && Math.abs(s.moment - notifiedAt) < SAME_NOTIFICATION_MS);
-    return verdict("good", [`${receiver} was notified `, time.relative(notifiedAt), sent && ` by ${sent.peers[0]}`],
-        card.suppressed > 0 && `Suppressed: ${figure(card.suppressed)} of its ${counted(card.count, "alert")}.`,
-        ...suppressions.map(suppressionLine));
-}
-
-/** @param {Story} story */
 function viewSteps({ why, steps }) {
     const unresponsive = why.members.filter((peer) => !peer.says).map((peer) => peer.name);
-    return panel("What happened",
+    return panel("What happened at " + why.receiver,
         !steps.length ? h("p.soft", null, "Nothing was decided since the peers started.")
             : h("ol.steps", null, steps.map((s) => h("li", null,
             shape(SHAPES[s.decision] ?? "other"), h("p", null, s.meaning), s.error && h("p.error", null, s.error),
@@ -117,30 +72,27 @@ function nextRepeat({ why, card }) {
 
 /** @param {Story} story */
 function viewNext(story) {
-    const { why, card, suppressions } = story;
-    const silencedUntil = Math.max(0, ...suppressions.map((s) => (s.kind === "silence" ? s.until : 0)));
+    const { why, card } = story;
     const due = why.dueAt ? time.relative(why.dueAt) : "no alert is waiting";
     const ackEnds = card?.acks.map((ack) => Date.parse(ack.endsAt)) ?? [];
-    return panel("What comes next", facts([
+    return panel("What comes next for " + why.receiver, facts([
         ["Next flush", why.nextAt ? [time.relative(why.nextAt), h("p.soft", null, "Changes in the group are notified then.")]
             : "when an alert arrives"],
         ["Repeat", nextRepeat(story)],
         ["Escalation", why.isEscalation && [due, h("p.soft", null,
-            `Each alert waits ${span(why.wait ?? 0)}. This route is not notified of acknowledged alerts.`)]],
+            `After ${span(why.wait ?? 0)} without an acknowledgement. This route is not notified of acknowledged alerts.`)]],
         ["Fallback", why.fallbackOf && [due, h("p.soft", null,
             `For alerts that ${why.fallbackOf} has not accepted within ${span(why.wait ?? 0)}.`)]],
         ["Acknowledgement expires", ackEnds.length > 0 && time.relative(Math.min(...ackEnds))],
-        ["Silence expires", silencedUntil > 0 && time.relative(silencedUntil)],
     ]));
 }
 
 /** @param {Story} story */
-const viewLog = ({ why, card }) => why.integrations.length > 0 && panel("Last notification",
+const viewLog = ({ why }) => why.integrations.length > 0 && panel("Last notification to " + why.receiver,
     facts(why.integrations.map((i) => [i.integration, i.notifiedAt
         ? [`${figure(i.firing ?? 0)} firing, ${figure(i.resolved ?? 0)} resolved`,
             h("p.soft", null, "Delivered ", time.at(i.notifiedAt), ".")]
-        : "none"])),
-    card && deliveryLines(statusesOf(card.routes[0]).filter((s) => s.state !== "delivered")));
+        : "none"])));
 
 /** @param {Preview["texts"][0]} t */
 function viewText(t) {
@@ -163,15 +115,13 @@ export class WhyPage {
         /** @type {Remote<Story>} */
         this.story = new Remote(async () => {
             const why = await api.why(group);
-            const cardOf = async (/** @type {boolean} */ active) =>
-                (await api.survey({ ...ANY_STATE, matchers, active }, { only: why.id, route: group.route })).items.at(0);
-            const card = await cardOf(true), suppressed = card?.suppressed ? await cardOf(false) : undefined;
-            return { why, card, suppressions: suppressed ? suppressionsOf(suppressed) : [], steps: stepsOf(why) };
+            const [answers, survey] = await Promise.all([api.answers(matchers, { group: why.id }),
+                api.survey({ ...ANY_STATE, matchers }, { only: why.id, route: group.route })]);
+            return { why, card: survey.items.at(0), answers, steps: stepsOf(why) };
         });
     }
 
     async load() {
-        refreshFailures();
         await this.story.load();
         if (this.story.value?.card) {
             await this.preview.load();
@@ -185,8 +135,8 @@ export class WhyPage {
             annotations: { ...card.annotations, ...card.lead.annotations } };
         return panel("Notification preview", error(problem),
             value && [h("p.soft", null, value.texts.length
-                ? `The receiver's templates, with ${counted(value.alerts, "alert")} of this group.`
-                : "This receiver has no templates."), value.texts.map(viewText)],
+                ? `The templates of ${why.receiver}, with ${counted(value.alerts, "alert")} of this group.`
+                : `${why.receiver} has no templates.`), value.texts.map(viewText)],
             !why.mayTest ? h("p.soft", null, "Trying other templates and sending tests needs ",
                 h("code", null, "--web.enable-receiver-tests"), ".") : [
                 h("label.field", null, h("span", null, "Try a template"), h("textarea.code", {
@@ -208,11 +158,11 @@ export class WhyPage {
                     story && h("a", { href: historyLink({ matchers: matchersOfLabels(labels), receiver: story.why.receiver }) },
                         "History")))),
             problem ? empty("other", "This group cannot be found", `Server response: ${problem}.`) : story &&
-                [viewVerdict(story), card && card.acks.length > 0 && h("div.lines", null,
+                [answerVerdict(story.answers), card && card.acks.length > 0 && h("div.lines", null,
                     card.acks.map((ack) => ackLine(ack, () => this.load(), { what: `${counted(ack.count, "alert")} acknowledged` })),
                     viewPeerWarning()),
                 h("div.columns.halves", null,
-                h("div.stack", null, viewSteps(story), viewNext(story), viewLog(story)),
+                h("div.stack", null, answerPanel(story.answers), viewSteps(story), viewNext(story), viewLog(story)),
                 card && this.viewPreview(story.why, card))]);
     }
 }

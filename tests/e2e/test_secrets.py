@@ -190,6 +190,7 @@ class Secrets(unittest.TestCase):
     def responses(am):
         paths = routes("alertmanager/api/*.c", r'\{"GET", "([^"*:]+)"')
         paths += ["/api/v2/pages/" + name for name in routes("alertmanager/api/api.c", r'"GET", PAGES_PATH "(\w+)"')]
+        paths.append("/api/v2/why")
         paths.append("/api/v2/pages/why?fingerprint=" + am.alerts()[0]["fingerprint"])
         return {path: am.get(path).text for path in [*paths, "/metrics"]}
 

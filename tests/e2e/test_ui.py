@@ -265,7 +265,7 @@ class Ui(PageTest):
         self.wait_cards("Disk")
         self.assertEqual(page.evaluate("localStorage.groupExpandAll"), "true")
         page.press("Escape", "Escape", "j", "w")
-        page.wait_text("Notifications to Storage (24x7) are failing")
+        page.wait_text("Storage (24x7) has been failing since")
         page.press("6")
         page.wait_text("Notifications to Storage (24x7) are being retried: 1 group waits.")
         page.wait_text("unexpected status code 503")

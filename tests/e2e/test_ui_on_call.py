@@ -99,6 +99,9 @@ class UiOnCall(OnCall):
         page.wait_text("webhook[1] notified", ".body")
         self.assertRegex(page.text(".body"), r"webhook\[0\] failing since .* on a: .*status code 400")
         self.assertEqual(b.get("/api/v2/troubles").json(), [])
+        page.click("Details")
+        page.wait_text("team was notified", ".answers")
+        self.assertRegex(page.text(".answers"), r"(?s)team has been failing since.*status code 400.*team was notified")
 
     def test_an_alert_on_several_routes_is_in_one_card(self):
         self.sink.answers["/hook/chat"] = lambda m: 400 if "h2" in hosts(m) else 200
@@ -120,7 +123,10 @@ class UiOnCall(OnCall):
         page.click("Down")
         page.wait_text("chat, 2 of 3 alerts", ".body")
         page.click("boss", ".body")
-        page.wait_text("escalates in 4 min to boss", ".verdict")
+        page.wait_text("boss (escalation) is waiting until", ".verdict")
+        page.click("Alerts", "nav")
+        page.click("Why")  # of the group at team, which was notified
+        page.wait_text("chat has been failing since", ".verdict")
 
     def test_a_coming_fallback_is_shown(self):
         self.sink.answers["/hook/team"] = 400
@@ -131,9 +137,9 @@ class UiOnCall(OnCall):
         self.fire(am, "h1")
         page.wait_text("falls back to sms in 3 min", ".details")
         page.click("sms", ".body")
-        page.wait_text("falls back to sms in 3 min", ".verdict")
+        page.wait_text("sms (fallback) is waiting until", ".answers")
         self.sink.answers["/hook/team"] = 200
-        page.wait_text("sms is not needed", ".verdict")
+        page.wait_text("sms (fallback) is not needed", ".answers")
         page.click("Alerts", "nav")
         page.wait_text("team, notified")
         self.assertNotIn("sms", page.text(".card"))
@@ -147,6 +153,7 @@ class UiOnCall(OnCall):
         self.fire(am, *map(str, range(400)))
         wait_for("a list that is cut", lambda: "lacksGroups" in am.get("/api/v2/pages/failures").text)
         self.open(am, "#/alerts?filter={host=first}").wait_text("team, failing since")
+        self.assertIn('"state":"failing"', am.get("/api/v2/why?filter=host=first").text)
 
     def test_an_acknowledged_alert_stays_above_less_severe_ones(self):
         am = self.single()
@@ -177,7 +184,7 @@ class UiOnCall(OnCall):
             self.assertGreaterEqual(lasting["firingSeconds"], 1)
         self.assertEqual(self.history(am, "/summary", to="1h")["alerts"], [])
         self.assertEqual(self.history(am, "/summary")["receivers"], [{"name": "team", "delivered": 4, "failed": 0, "pages": 2}])
-        self.open(am, "#/history?view=noisiest").wait_text("team\t2\t2\t0")
+        self.open(am, "#/history?view=noisiest").wait(r"/team\s+2\s+2\s+0/.test(document.body.innerText)")
 
     def test_a_silence_shows_its_age_and_what_it_hides(self):
         am = self.single()
@@ -200,6 +207,9 @@ class UiOnCall(OnCall):
         self.acknowledge(ours, "h1")
         page, name = self.open(ours), theirs.status()["cluster"]["name"]
         page.wait_text(f"may still come from {name} (upstream")
+        page.click("Why")
+        for text in "team has no integrations", "No response from " + name:
+            page.wait_text(text, ".verdict")
         page.click("History", "nav")
         page.wait_text("No history is shared with " + name)
 

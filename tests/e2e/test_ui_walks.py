@@ -73,7 +73,7 @@ class Walks(PageTest):
         page = self.page
         page.click("18 suppressed: show")
         page.click("Why", ".card", having="Node is rebooting")
-        page.wait_text("ops is not notified: all 9 alerts are suppressed", ".verdict")
+        page.wait_text("ops is not notified until", ".verdict")
         page.wait_text("Kernel upgrade, rack 12", ".verdict")
         page.wait_text("Muted: 9 by silence", ".steps")
         self.assertEqual(page.clicks, 2)
@@ -83,7 +83,8 @@ class Walks(PageTest):
         page.go(f"http://{self.night.members[2].address}/am/")
         page.wait_text("21 alerts")
         page.click("Why")
-        page.wait_text("by am-1", ".verdict")
+        page.wait_text("was notified", ".answers")
+        page.wait_text("am-1", ".steps")
         page.wait_text("[FIRING] PostgreSQL does not answer")
         page.fill("textarea", "{{ len .Alerts }} of {{ .CommonLabels.team }}")
         page.wait_text("3 of db")

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What somebody hears who asks why he was told, or was not: GET /api/v2/decisions and `amtool why`."""
+"""What somebody hears who asks why he was told, or was not: GET /api/v2/why, /api/v2/decisions and `amtool why`."""
 
 import json
 import subprocess
 import unittest
 
 from harness import World, alert, request, wait_for
+from on_call import OnCall
 
 CONFIG = """\
 route: {{receiver: team, group_by: [alertname], group_wait: 200ms, group_interval: 1s, repeat_interval: 4h}}
@@ -87,6 +88,76 @@ class Why(unittest.TestCase):
         self.assertRegex(table, r'team +alertname="Disk" +Notified \(first notification\): 1 firing; it took \d+ attempts\.')
         self.assertEqual(request("GET", am.address, "/api/v2/decisions?filter=x").status, 400)
         self.world.stop_all()
+
+
+class Answers(OnCall):
+    amtool = Why.amtool
+
+    def slow(self, **more):
+        """Each group is flushed only once."""
+        return self.config(repeat="4h", escalate_after="1h", **more).replace('"1s"', '"1h"')
+
+    def headline(self, am, text, *args):
+        return wait_for(text, lambda: text in (out := self.amtool(am, "why", *args)).splitlines()[0] and out, alive=[am])
+
+    def test_alerts_of_one_group_are_told_apart_on_each_peer(self):
+        a, *_ = peers = self.cluster("abc", self.slow())
+        self.fire(a, "h1", name="Disk")
+        self.fire(a, "h0", name="Load")
+        for am in peers:
+            self.assertNotIn("Load", self.headline(am, 'Disk{host="h1"}: team was notified at 2', "host=h1"))
+        self.silence(a, "h3")
+        self.fire(a, "h2", "h3", name="Disk")
+        for am in peers:
+            self.headline(am, 'Disk{host="h2"}: team is waiting until 2', "Disk")
+            self.headline(am, "Silenced by ann: planned", "host=h3")
+            self.assertNotIn("otified", self.headline(am, "Unknown", "Disk", "host=h9"))
+        self.resolve(a, "h1", "h2")
+        self.headline(a, "The alert has resolved, which", "host=h1")
+        self.headline(a, "team has nothing pending", "host=h2")
+
+    def test_the_worst_alerts_are_listed(self):
+        am = self.single(self.slow())
+        self.silence(am, "h.*")
+        self.fire(am, *(f"h{i}" for i in range(2500)), name="Disk")
+        self.sink.answers["/hook/team"] = 503
+        self.fire(am, "last", name="Load")
+        self.assertIn("and 2481 more", self.headline(am, 'Load{host="last"}: team has been failing since 2'))
+        self.sink.answers["/hook/team"] = 200
+        self.headline(am, "team was notified", "Load")
+        for query in "filter=x", "fingerprint=x":
+            self.assertEqual(am.get("/api/v2/why?" + query).status, 400)
+
+    def test_an_escalation_waits_until_it_is_acknowledged(self):
+        am = self.single(self.slow())
+        self.fire(am, "h1")
+        self.headline(am, "boss (escalation) is waiting until 2", "Down")
+        self.headline(am, "team was notified", "Down", "-r", "team")
+        self.acknowledge(am, "h1")
+        self.assertRegex(self.headline(am, "team was notified", "Down"), r"is not needed until .* Acknowledged by on-call")
+
+    def test_a_muted_route_counts_unless_another_has_its_receiver(self):
+        am = self.single(self.slow(routes=[{"mute_time_intervals": ["always"], "continue": True}, {"matchers": ["host=h1"]}],
+                                   time_intervals=[{"name": "always", "time_intervals": [{"weekdays": ["sunday:saturday"]}]}]))
+        self.fire(am, "h1", "h2", name="Disk")
+        self.headline(am, "team was notified", "host=h1")
+        self.headline(am, "team is not notified. Muted during always", "host=h2")
+
+    def test_a_resolved_alert_that_is_still_owed(self):
+        config = json.loads(self.config())
+        config["receivers"][0]["fallback"] = {"receiver": "boss", "after": "1h"}
+        am = self.single(json.dumps(config))
+        self.sink.answers["/hook/team"] = 503
+        self.fire(am, "h1", name="Disk")
+        self.headline(am, "boss (fallback) is waiting until", "-r", "boss")
+        self.resolve(am, "h1")
+        self.assertIn("boss (fallback) is waiting until", self.headline(am, "team has been failing"))
+
+    def test_an_alert_that_was_only_counted(self):
+        am = self.single(self.slow().replace('"url"', '"max_alerts": 1, "url"'))
+        self.fire(am, "h1", "h2", name="Disk")
+        self.headline(am, "only counted this alert", "host=h2")
+        self.assertNotIn("only counted", self.headline(am, "was notified", "host=h1"))
 
 
 if __name__ == "__main__":

@@ -127,6 +127,7 @@ class OpenApi(unittest.TestCase):
         wait_for("each kind of event", lambda: {e["kind"] for e in api.call("GET", "/api/v2/history")["events"]} >= kinds)
         for name in ("alerts", "alerts/groups", "silences", "acknowledgements", "decisions", "troubles", "receivers"):
             wait_for(f"an item in {name}", lambda name=name: api.call("GET", f"/api/v2/{name}"))
+        self.assertTrue(api.call("GET", "/api/v2/why")["alerts"])
         self.assertIn("next", api.call("GET", "/api/v2/history", limit=1))
         self.assertEqual(len(api.call("GET", "/api/v2/history/alerts")["alerts"]), 4)
         self.assertEqual(len(api.call("POST", "/api/v2/receivers/test", [alert("T")], receiver="r")), 2)

@@ -11,14 +11,6 @@
 
 // ---- the request --------------------------------------------------------------------------------
 
-static uint64_t read_id(str digits)
-{
-    uint64_t id = 0;
-    for (size_t i = 0; i < digits.n; i++)
-        id = id << 4 | ((unsigned)char_hex(digits.p[i]) & 0xf);
-    return id;
-}
-
 static void read_pages(struct alerts_view *s, const struct url_params *p)
 {
     for (size_t i = 0; i < p->count && s->paged_count < VIEW_PAGED_MAX; i++) {
@@ -27,7 +19,7 @@ static void read_pages(struct alerts_view *s, const struct url_params *p)
         str_cut(p->items[i].value, ':', &id, &number);
         if (!str_eq(p->items[i].name, S("rows")) || !str_to_u64(number, &from))
             continue;
-        s->paged[s->paged_count].id = read_id(id);
+        s->paged[s->paged_count].id = pages_hash_read(id);
         s->paged[s->paged_count++].from = MIN(from, (uint64_t)CARD_ROW_FROM_MAX);
     }
 }
@@ -58,8 +50,8 @@ void alerts_view_init(struct alerts_view *s, struct am *am, const struct api_que
     while (names.n && s->group_by_count < VIEW_GROUPED_MAX)
         str_cut(names, ',', &s->group_by[s->group_by_count++], &names);
     s->route_id = url_param_first(p, S("route"), NULL);
-    s->only = read_id(url_param_first(p, S("only"), NULL));
-    s->fingerprint = read_id(url_param_first(p, S("fingerprint"), NULL));
+    s->only = pages_hash_read(url_param_first(p, S("only"), NULL));
+    s->fingerprint = pages_hash_read(url_param_first(p, S("fingerprint"), NULL));
     uint64_t ms;
     if (str_to_u64(url_param_first(p, S("asOf"), NULL), &ms) && ms < TIME_MAX / DUR_MS(1))
         s->as_of = DUR_MS((int64_t)ms);
@@ -362,7 +354,7 @@ static void heap_next(struct alerts_view *s)
         return;
     }
     s->order = mem_array(struct card *, s->cards.count + 1);
-    s->around = find_card(s, read_id(s->window.around));
+    s->around = find_card(s, pages_hash_read(s->window.around));
     s->next = 0;
     s->step = VIEW_ORDERS;
 }

@@ -55,10 +55,16 @@ void pages_free(struct pages *p)
 
 // ---- responses ----------------------------------------------------------------------------------
 
-struct json_writer pages_response_begin(struct web_request *r)
+struct json_writer pages_writer(struct web_request *r)
 {
     struct json_writer w = {.out = arena_new(r->x->mem, struct buf), .escape = JSON_ESCAPE_HTML};
     *w.out = (struct buf){.mem = r->x->mem, .max = PAGES_RESPONSE_BYTES_MAX};
+    return w;
+}
+
+struct json_writer pages_response_begin(struct web_request *r)
+{
+    struct json_writer w = pages_writer(r);
     json_object_begin(&w);
     pages_put_time(&w, "now", env_now(r->am->env));
     json_member_str(&w, "user", web_user(r));
@@ -162,6 +168,14 @@ void pages_put_suppressions(struct json_writer *w, struct am *am, struct labels 
 }
 
 // ---- parameters --------------------------------------------------------------------------------
+
+uint64_t pages_hash_read(str digits)
+{
+    uint64_t id = 0;
+    for (size_t i = 0; i < digits.n; i++)
+        id = id << 4 | ((unsigned)char_hex(digits.p[i]) & 0xf);
+    return id;
+}
 
 static size_t read_count(const struct url_params *p, str name, size_t missing, size_t max)
 {

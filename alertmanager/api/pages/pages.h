@@ -54,6 +54,7 @@ void pages_get_members(struct web_request *r, str id);
 
 // ---- shared helpers -----------------------------------------------------------------------------
 
+struct json_writer pages_writer(struct web_request *r); // limited to PAGES_RESPONSE_BYTES_MAX
 // These two begin and end a response, which is one JSON object. It includes the authenticated user,
 // and the current time because a browser's clock may be wrong.
 struct json_writer pages_response_begin(struct web_request *r);
@@ -70,6 +71,8 @@ void pages_put_suppressions(struct json_writer *w, struct am *am, struct labels 
                             const struct route *route);
 // Writes the member "intervals": only the time intervals among those.
 void pages_put_intervals(struct json_writer *w, const struct route *route, struct env *env);
+
+uint64_t pages_hash_read(str digits); // the inverse of pages_put_hash
 
 // The requested part of a list: `limit` items, a third of them before the item that the user is
 // looking at. That item has the ID `around` or, if that has gone, the index `at`.
@@ -121,9 +124,27 @@ void pages_put_integration(struct json_writer *w, str kind, uint32_t idx); // "w
 #define PAGES_QUERY_DECISIONS 'd'
 #define PAGES_QUERY_FAILURES  'f'
 
+#define PAGES_PEERS_BUSY_TEXT "too many queries to the peers are under way; retry later"
+
 // Queries all peers, this one included, and ends the response with their results as "members".
 void pages_query_peers(struct web_request *r, const struct json_writer *begun, str request);
 void pages_on_peer_request(void *owner, struct peer_request *q);
 void pages_put_decisions(struct json_writer *w, struct am *am, str request); // pages_why.c
-void pages_put_failures(struct json_writer *w,
-                        const struct am_delivery *delivery); // pages_failures.c
+
+// ---- failing notifications (pages_failures.c) --------------------------------------------------
+
+struct peer_failure {
+    time_ns since, at; // the first and the latest attempt, by any peer
+    str error;
+};
+
+struct peer_failures {
+    struct map by_key; // the owner calls map_done
+};
+
+void pages_put_failures(struct json_writer *w, const struct am_delivery *delivery);
+// Merges the responses to PAGES_QUERY_FAILURES. The items are in `mem`.
+void peer_failures_read(struct peer_failures *all, const struct peer_query *q, struct arena *mem);
+// Returns NULL if there is none. An empty key stands for the groups that did not fit in a response.
+const struct peer_failure *peer_failures_find(const struct peer_failures *all, str group_key,
+                                              const struct integration *in);

@@ -6,6 +6,7 @@
 #include "alertmanager/api/pages/pages.h"
 
 #define ITEM_ROOM_BYTES 4096 // enough for one more fully escaped item, and the response's end
+#define TIME_MS_MAX     9e12 // fits in time_ns
 #define NAME_BYTES_MAX  256
 
 static bool has_room(const struct json_writer *w, size_t bytes_max)
@@ -75,6 +76,52 @@ void pages_put_failures(struct json_writer *w, const struct am_delivery *deliver
     json_array_end(w);
     pages_put_flag(w, "lacksGroups", !is_complete);
     json_object_end(w);
+}
+
+static time_ns read_time(const json *item, str name)
+{
+    return DUR_MS((int64_t)CLAMP(json_number(json_get(item, name)), 0, TIME_MS_MAX));
+}
+
+static void read_failure(struct peer_failures *all, uint64_t subject, const json *item,
+                         struct arena *mem)
+{
+    uint64_t key = hash_mix(subject, xxh64(json_str(json_get(item, S("integration")))));
+    struct peer_failure *known = map_find(&all->by_key, key, map_eq_any, NULL);
+    if (!known) {
+        known = arena_new(mem, struct peer_failure);
+        known->since = TIME_MAX;
+        map_insert(&all->by_key, key, known);
+    }
+    known->since = MIN(known->since, read_time(item, S("since")));
+    if (read_time(item, S("at")) >= known->at) {
+        known->at = read_time(item, S("at"));
+        known->error = arena_str(mem, json_str(json_get(item, S("error"))));
+    }
+}
+
+void peer_failures_read(struct peer_failures *all, const struct peer_query *q, struct arena *mem)
+{
+    for (size_t i = 0; i < q->response_count; i++) {
+        defer(arena_done) struct arena tree = {0};
+        const json *says = json_parse(q->responses[i].text, false, &tree, NULL);
+        json_each (item, json_get(says, S("groups")))
+            read_failure(all, pages_hash_read(json_str(json_get(item, S("subject")))), item, mem);
+        if (!json_get(says, S("lacksGroups")))
+            continue;
+        json_each (item, json_get(says, S("integrations")))
+            read_failure(all, pages_subject_id(S(""), json_str(json_get(item, S("receiver")))),
+                         item, mem);
+    }
+}
+
+const struct peer_failure *peer_failures_find(const struct peer_failures *all, str group_key,
+                                              const struct integration *in)
+{
+    defer(buf_done) struct buf name = {0};
+    buf_printf(&name, "%.*s[%u]", STR(in->ops->name), in->idx);
+    uint64_t key = hash_mix(pages_subject_id(group_key, in->receiver), xxh64(buf_str(&name)));
+    return map_find(&all->by_key, key, map_eq_any, NULL);
 }
 
 void pages_get_failures(struct web_request *r, UNUSED str id)

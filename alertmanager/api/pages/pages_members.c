@@ -145,7 +145,7 @@ void pages_query_peers(struct web_request *r, const struct json_writer *begun, s
     if (a->query)
         web_on_cancel(r, end_query, a);
     else
-        api_reply_text(r, 503, S("too many queries to the peers are under way; retry later"));
+        api_reply_text(r, 503, S(PAGES_PEERS_BUSY_TEXT));
 }
 
 static void put_lag(struct json_writer *w, str peer, const struct cluster_lag *lag)

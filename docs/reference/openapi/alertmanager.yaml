@@ -140,6 +140,16 @@ paths:
         '200': {description: The acknowledgement is undone.}
         '400': {description: A parameter is invalid., content: {application/json: {schema: {type: string}}}}
         '404': {description: No current acknowledgement matches., content: {application/json: {schema: {type: string}}}}
+  /api/v2/why:
+    get:
+      operationId: getWhy
+      summary: Say who was notified of the matching alerts, and why the others were not (Tocsin only)
+      parameters: [{$ref: '#/components/parameters/filter'}, {$ref: '#/components/parameters/fingerprint'}, {$ref: '#/components/parameters/receiver'}]
+      responses:
+        '200': {description: The answers., content: {application/json: {schema: {$ref: '#/components/schemas/Why'}}}}
+        '400': {description: A parameter is invalid., content: {application/json: {schema: {type: string}}}}
+        '422': {description: The response would exceed 32 MiB., content: {application/json: {schema: {type: string}}}}
+        '503': {description: Too many such requests are under way., content: {application/json: {schema: {type: string}}}}
   /api/v2/decisions:
     get:
       operationId: getDecisions
@@ -564,6 +574,39 @@ components:
         labels: {type: object, additionalProperties: {type: string}}
         fingerprint: {type: string}
         startsAt: {type: string, format: date-time, description: When the alert began.}
+    Why:
+      type: object
+      description: The answers for the alerts that match.
+      required: [unresponsivePeers, total, alerts]
+      properties:
+        unresponsivePeers: {type: array, items: {type: string}, description: Peers whose failed attempts are not known.}
+        total: {type: integer, description: Number of alerts that match.}
+        alerts:
+          type: array
+          description: At most 20. The worst comes first.
+          items:
+            type: object
+            required: [fingerprint, labels, destinations]
+            properties:
+              fingerprint: {type: string}
+              labels: {type: object, additionalProperties: {type: string}}
+              destinations: {type: array, items: {$ref: '#/components/schemas/Answer'}, description: The worst comes first.}
+    Answer:
+      type: object
+      description: The state of one alert at one integration of a route.
+      required: [route, receiver, state, summary]
+      properties:
+        route: {type: string, description: The route's ID.}
+        receiver: {type: string}
+        integration: {type: string, description: 'Kind and index, such as webhook[0]. Absent if the receiver has none.'}
+        state: {type: string, enum: [failing, waiting, scheduled, suppressed, sent, unneeded]}
+        summary: {type: string, description: The state in words. They may change.}
+        detail: {type: string, description: The cause or the error in words. They may change.}
+        silencedBy: {type: string, description: ID of the silence that ends last.}
+        inhibitedBy: {type: string, description: Fingerprint of the inhibiting alert.}
+        since: {type: string, format: date-time, description: When the failures began.}
+        until: {type: string, format: date-time, description: 'When the wait, the silence or the acknowledgement ends.'}
+        notifiedAt: {type: string, format: date-time, description: 'The latest accepted notification, if it had the alert as firing.'}
     GroupDecisions:
       type: object
       description: The recent decisions about one group and integration.

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "alertmanager/api/alert_answer.h"
+
+struct facts { // about an alert on a route
+    struct am *am;
+    struct arena *mem;
+    time_ns now;
+    const struct alert *alert;
+    struct api_alert_status status;
+    const struct group *live; // may be NULL
+    time_ns due_at;           // of an escalation or a fallback; 0: no wait runs
+
+    // The remaining members are about one integration.
+    bool is_owed;      // it lacks the alert's current state
+    bool is_under_way; // a flush has seen that
+    const struct peer_failure *failure;
+};
+
+static void say(struct alert_answer *answer, enum answer_state state, const char *predicate,
+                str detail)
+{
+    answer->state = state;
+    answer->predicate = predicate;
+    answer->detail = detail;
+}
+
+// Returns false if the alert is not suppressed. Of several silences, it names the last to end.
+static bool explain_suppression(const struct facts *f, struct alert_answer *answer)
+{
+    const struct route *route = answer->route;
+    struct buf text = {.mem = f->mem};
+    for (size_t i = 0; i < f->status.silenced_by.count; i++) {
+        const struct silence *s = silences_find(f->am->silences, f->status.silenced_by.items[i]);
+        if (s->ends_at <= answer->until)
+            continue;
+        answer->until = s->ends_at;
+        answer->silence_id = s->id;
+        text.n = 0;
+        buf_printf(&text, "Silenced by %.*s: %.*s", STR(s->created_by), STR(s->comment));
+    }
+    answer->inhibitor = f->status.inhibited_by;
+    if (answer->inhibitor) {
+        buf_put(&text, text.n ? S("; inhibited by ") : S("Inhibited by "));
+        buf_put_labels(&text, answer->inhibitor->labels);
+    }
+    if (muting_is_on(route, f->am->env, f->now)) {
+        str name = muting_intervals(route, f->am->env, f->now, f->mem).items[0];
+        buf_printf(&text, "%s %s %.*s", text.n ? "; muted" : "Muted",
+                   muting_is_inactive(route, f->am->env, f->now) ? "outside" : "during", STR(name));
+    }
+    if (text.n)
+        say(answer, ANSWER_SUPPRESSED, "is not notified", buf_str(&text));
+    return text.n > 0;
+}
+
+// Returns false if the escalation or fallback is due.
+static bool explain_wait(const struct facts *f, struct alert_answer *answer)
+{
+    const struct route *primary = answer->route->primary;
+    const struct ack *ack = primary ? NULL : f->status.ack;
+    time_ns due_at = f->due_at;
+    if (!ack && due_at && due_at <= f->now)
+        return false;
+    answer->until = ack ? ack->ends_at : due_at;
+    if (ack)
+        say(answer, ANSWER_UNNEEDED, "is not needed",
+            arena_printf(f->mem, "Acknowledged by %.*s",
+                         STR(ack->author.name.n ? ack->author.name : ack->author.user)));
+    else if (!primary)
+        say(answer, ANSWER_SCHEDULED, "is waiting",
+            S("It is notified unless the alert is acknowledged"));
+    else
+        say(answer, due_at ? ANSWER_SCHEDULED : ANSWER_UNNEEDED,
+            due_at ? "is waiting" : "is not needed",
+            arena_printf(f->mem, "It is notified only if %.*s does not accept the alert",
+                         STR(primary->receiver->name)));
+    return true;
+}
+
+static void explain(const struct facts *f, struct alert_answer *answer)
+{
+    bool is_resolved = alert_is_resolved(f->alert, f->now);
+    // A fallback also gets an alert that resolves before its first receiver has accepted it.
+    bool may_wait = is_resolved ? answer->route->primary && f->due_at > f->now
+                                : route_has_wait(answer->route) && f->is_owed;
+    bool ignores_muting = is_resolved && answer->integration->send_resolved_when_muted;
+    if (is_resolved && !f->is_owed && !may_wait) {
+        say(answer, ANSWER_UNNEEDED, "has nothing pending",
+            S("The alert has resolved; the history has its notifications"));
+        return;
+    }
+    if ((!ignores_muting && explain_suppression(f, answer)) ||
+        (may_wait && explain_wait(f, answer)))
+        return;
+    if (f->failure) {
+        say(answer, ANSWER_FAILING, "has been failing", f->failure->error);
+        answer->since = f->failure->since;
+    } else if (!f->is_owed) {
+        say(answer, ANSWER_SENT, "was notified", answer->detail);
+    } else if (f->is_under_way) {
+        say(answer, ANSWER_WAITING, "is waiting", S("A notification is due, and not accepted yet"));
+    } else {
+        dur_ns left = f->live ? group_next_tick(f->live) - env_mono(f->am->env) : 0;
+        say(answer, ANSWER_WAITING, "is waiting",
+            is_resolved ? S("The alert has resolved, which its group's next flush sends")
+                        : S("The alert is sent with its group's next flush"));
+        answer->until = left > 0 ? add_saturated(f->now, left) : 0;
+    }
+}
+
+// Reads what the receiver's i-th integration has got. The log stands in for the ledger until a
+// flush of this peer has seen the alert.
+static void read_delivery(struct facts *f, size_t i, struct pages_notification last,
+                          struct alert_answer *answer)
+{
+    uint64_t hash = labels_xxh64(f->alert->labels);
+    const struct ledger_record *r = f->live ? group_record(f->live, i) : NULL;
+    struct ledger_episode e = r ? *ledger_episode(r, hash) : (struct ledger_episode){0};
+    if (e.state == EPISODE_NONE && f->live && last.entry &&
+        nflog_entry_has_firing(last.entry, &hash, 1))
+        e = (struct ledger_episode){.state = EPISODE_SENT, .starts_at = TIME_UNSET};
+    const struct ack *ack = acks_find(f->am->acks, f->alert->labels);
+    const struct notify_alert current = {.starts_at = f->alert->starts_at,
+                                         .follows_acknowledged =
+                                             ack && ack_precedes(ack, f->alert)};
+    bool is_sent = episode_is_sent(&e, &current);
+    f->is_owed = !is_sent;
+    if (alert_is_resolved(f->alert, f->now))
+        f->is_owed =
+            answer->integration->send_resolved ? episode_is_open(&e) : episode_owes_firing(&e);
+    f->is_under_way =
+        e.state == EPISODE_RESOLVING || (episode_owes_firing(&e) && !episode_awaits_flush(&e));
+    answer->notified_at = is_sent ? last.sent_at : 0;
+    if (is_sent && e.is_unlisted)
+        answer->detail = S("The notification was shortened, and only counted this alert");
+}
+
+void alert_answers_add(struct alert_answers *all, struct am *am, const struct alert *a,
+                       const struct route *route, const struct peer_failures *failures,
+                       struct arena *mem)
+{
+    defer(labels_unref_p) struct labels *group = route_group_labels(route, &am->labels, a->labels);
+    struct facts f = {.am = am,
+                      .mem = mem,
+                      .now = env_now(am->env),
+                      .alert = a,
+                      .live = dispatcher_find(am->runtime->dispatcher, route, group)};
+    struct buf key = {.mem = mem};
+    buf_put_group_key(&key, route, group);
+    if (f.live && route_has_wait(route))
+        f.due_at = group_due_at(f.live, a->labels);
+    api_alert_status(am, a, f.now, &f.status);
+    if (route->receiver->integration_count == 0)
+        vec_push_in(all, mem,
+                    (struct alert_answer){.route = route,
+                                          .state = ANSWER_UNNEEDED,
+                                          .predicate = "has no integrations"});
+    for (size_t i = 0; i < route->receiver->integration_count; i++) {
+        struct alert_answer answer = {.route = route,
+                                      .integration = route->receiver->integrations[i]};
+        struct pages_notification last = pages_last_notification(am, route, group, i);
+        read_delivery(&f, i, last, &answer);
+        f.failure = peer_failures_find(failures, buf_str(&key), answer.integration);
+        if (!f.failure || f.failure->at <= last.sent_at)
+            f.failure =
+                f.is_under_way ? peer_failures_find(failures, S(""), answer.integration) : NULL;
+        explain(&f, &answer);
+        vec_push_in(all, mem, answer);
+    }
+}

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+// GET /api/v2/why: the answers (alert_answer.h) for the alerts that a filter names, the worst
+// first. `amtool why` and the web UI both show this response.
+//
+//   ask the peers for their failures ─► rank each matching alert ─► write the worst ones
+//
+// Only for the web UI, the parameter `group` (a pages_group_id) selects the alerts of one group.
+#include "alertmanager/api/alert_answer.h"
+#include "base/core/invariant.h"
+
+#define WHY_ALERTS_MAX 20 // in a response
+#define WHY_CALLS_MAX  16 // at once
+
+struct why_call { // in the request's arena
+    struct web_request *r;
+    struct api_query query;
+    bool has_fingerprint;
+    uint64_t fingerprint, group;
+    struct peer_query *peers; // NULL once they have responded
+    struct peer_failures failures;
+    struct api_walk walk;
+    struct json_writer w;
+    struct arena scratch;
+    size_t total;
+    struct ranked_alert {
+        struct alert *alert; // a reference, or NULL
+        unsigned rank;
+    } worst[WHY_ALERTS_MAX + 1]; // the last one is only used while inserting
+};
+
+static void call_done(void *owner)
+{
+    struct why_call *c = owner;
+    tally_subtract(c->r->am->api->why_count, 1);
+    if (c->peers)
+        peer_query_free(c->peers);
+    api_walk_cancel(&c->walk);
+    for (size_t i = 0; i < WHY_ALERTS_MAX; i++)
+        alert_unref(c->worst[i].alert);
+    map_done(&c->failures.by_key);
+    arena_done(&c->scratch);
+    api_query_done(&c->query);
+}
+
+// ---- ranking -----------------------------------------------------------------------------------
+
+// Within a state, it is worse if the alert has never arrived.
+static unsigned rank_of(const struct alert_answer *answer)
+{
+    return 2 * answer->state + (answer->notified_at != 0);
+}
+
+// Returns whether the route is muted while another one serves its receiver, as a night route is by
+// day. It would be wrong to say that this receiver is not notified.
+static bool has_unmuted_twin(const struct route *route, const struct route_list *all,
+                             struct env *env)
+{
+    bool is_muted = muting_is_on(route, env, env_now(env));
+    for (size_t i = 0; is_muted && i < all->count; i++) {
+        const struct route *other = all->items[i];
+        if (other->receiver == route->receiver && route_has_wait(other) == route_has_wait(route) &&
+            !muting_is_on(other, env, env_now(env)))
+            return true;
+    }
+    return false;
+}
+
+// Returns the alert's answers, the worst first. They are valid until the next call.
+static struct alert_answers answers_of(struct why_call *c, const struct alert *a)
+{
+    struct am *am = c->r->am;
+    struct alert_answers all = {0}, sorted = {0};
+    defer(route_list_done) struct route_list routes = {0};
+    bool is_selected = !c->group;
+    arena_clear(&c->scratch);
+    route_match_with_fallbacks(am->runtime->config->route, a->labels, &routes);
+    for (size_t i = 0; !is_selected && i < routes.count; i++) {
+        defer(labels_unref_p) struct labels *group =
+            route_group_labels(routes.items[i], &am->labels, a->labels);
+        is_selected = pages_group_id(routes.items[i], group) == c->group;
+    }
+    for (size_t i = 0; is_selected && i < routes.count; i++) {
+        const struct route *route = routes.items[i];
+        if (api_query_has_receiver(&c->query, route->receiver) &&
+            !has_unmuted_twin(route, &routes, am->env))
+            alert_answers_add(&all, am, a, route, &c->failures, &c->scratch);
+    }
+    for (unsigned rank = 0; sorted.count < all.count; rank++) {
+        for (size_t i = 0; i < all.count; i++) {
+            if (rank_of(&all.items[i]) == rank)
+                vec_push_in(&sorted, &c->scratch, all.items[i]);
+        }
+    }
+    return sorted;
+}
+
+static void rank_alert(void *owner, struct alert *a, UNUSED time_ns now)
+{
+    struct why_call *c = owner;
+    if ((c->has_fingerprint && a->labels->fingerprint != c->fingerprint) ||
+        !api_query_has_labels(&c->query, a->labels))
+        return;
+    struct alert_answers answers = answers_of(c, a);
+    if (answers.count == 0)
+        return;
+    struct ranked_alert added = {alert_ref(a), rank_of(&answers.items[0])};
+    size_t i = MIN(c->total, (size_t)WHY_ALERTS_MAX);
+    for (; i > 0 && c->worst[i - 1].rank > added.rank; i--)
+        c->worst[i] = c->worst[i - 1];
+    c->worst[i] = added;
+    c->total++;
+    alert_unref(take(&c->worst[WHY_ALERTS_MAX].alert));
+}
+
+// ---- the response ------------------------------------------------------------------------------
+
+static void put_answer(struct json_writer *w, const struct alert_answer *a, struct arena *mem)
+{
+    static const char *const STATES[] = {"failing",    "waiting", "scheduled",
+                                         "suppressed", "sent",    "unneeded"};
+    const char *role = a->route->primary         ? " (fallback)"
+                       : a->route->is_escalation ? " (escalation)"
+                                                 : "";
+    str receiver = a->route->receiver->name;
+    json_object_begin(w);
+    json_member_str(w, "route", a->route->id);
+    json_member_str(w, "receiver", receiver);
+    if (a->integration)
+        pages_put_integration(w, a->integration->ops->name, a->integration->idx);
+    json_member_str(w, "state", str_c(STATES[a->state]));
+    json_member_str(w, "summary",
+                    arena_printf(mem, "%.*s%s %s", STR(receiver), role, a->predicate));
+    json_member_nonempty(w, "detail", a->detail);
+    json_member_nonempty(w, "silencedBy", a->silence_id);
+    if (a->inhibitor)
+        pages_put_hash(w, "inhibitedBy", a->inhibitor->labels->fingerprint);
+    if (a->since)
+        json_member_time(w, "since", a->since, 0);
+    if (a->until)
+        json_member_time(w, "until", a->until, 0);
+    if (a->notified_at)
+        json_member_time(w, "notifiedAt", a->notified_at, 0);
+    json_object_end(w);
+}
+
+static void respond(void *owner)
+{
+    struct why_call *c = owner;
+    struct json_writer *w = &c->w;
+    json_member_u64(w, "total", c->total);
+    json_member_array(w, "alerts");
+    for (const struct ranked_alert *item = c->worst; item->alert; item++) {
+        struct alert_answers answers = answers_of(c, item->alert);
+        if (answers.count == 0) // a reload has changed its routes
+            continue;
+        json_object_begin(w);
+        pages_put_hash(w, "fingerprint", item->alert->labels->fingerprint);
+        json_put_key(w, S("labels"));
+        json_put_labels(w, item->alert->labels);
+        json_member_array(w, "destinations");
+        for (size_t i = 0; i < answers.count; i++)
+            put_answer(w, &answers.items[i], &c->scratch);
+        json_array_end(w);
+        json_object_end(w);
+    }
+    json_array_end(w);
+    call_done(c);
+    pages_response_end(c->r, w);
+}
+
+static void on_failures(void *owner)
+{
+    struct why_call *c = owner;
+    struct cluster *cluster = c->r->am->cluster;
+    size_t count = 0;
+    const struct cluster_member *members = cluster ? cluster_members(cluster, &count) : NULL;
+    json_object_begin(&c->w);
+    json_member_array(&c->w, "unresponsivePeers");
+    for (size_t i = 0; i < count; i++) {
+        if (peer_query_response(c->peers, members[i].name).n == 0)
+            json_put_str(&c->w, members[i].name);
+    }
+    json_array_end(&c->w);
+    peer_failures_read(&c->failures, c->peers, &c->query.mem);
+    peer_query_free(take(&c->peers));
+    c->walk = (struct api_walk){.r = c->r, .visit = rank_alert, .on_end = respond, .owner = c};
+    api_walk_begin(&c->walk);
+}
+
+void api_get_why(struct web_request *r, UNUSED str id)
+{
+    struct err err = ERR_INIT;
+    struct why_call *c = arena_new(r->x->mem, struct why_call);
+    if (!api_query_read(r, &c->query))
+        return;
+    c->r = r;
+    c->w = pages_writer(r);
+    c->group = pages_hash_read(url_param_first(&c->query.params, S("group"), NULL));
+    bool is_valid =
+        api_param_fingerprint(&c->query.params, &c->has_fingerprint, &c->fingerprint, &err);
+    if (++r->am->api->why_count <= WHY_CALLS_MAX && is_valid)
+        c->peers = peer_query_new(&r->am->api->pages->queries,
+                                  str_from(&(char){PAGES_QUERY_FAILURES}, 1), on_failures, c);
+    if (c->peers) {
+        web_on_cancel(r, call_done, c);
+        return;
+    }
+    call_done(c);
+    api_reply_text(r, is_valid ? 503 : 400, is_valid ? S(PAGES_PEERS_BUSY_TEXT) : err_str(&err));
+}
