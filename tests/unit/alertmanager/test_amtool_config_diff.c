@@ -81,7 +81,8 @@ static void changes_have_their_kind(void **state)
         {"", TO("a"), "ADDED: 1 alert: none (no integrations) => a"},
     };
     struct tool_world *w = *state;
-    w->data = (const struct reply[]){{200, CURRENT}, {200, "{}"}};
+    static const struct reply REPLIES[] = {{200, CURRENT}, {200, "{}"}};
+    w->data = REPLIES;
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
         str expected = str_c(CASES[i].first_line), line, rest;
         set_routes(w, "old.yml", CASES[i].before);
