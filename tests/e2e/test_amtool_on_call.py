@@ -62,7 +62,8 @@ class AmtoolOnCall(OnCall):
             {"source_matchers": ["alertname=Power"], "target_matchers": ["alertname=Down"]}]))
         self.fire(self.am, "rack", name="Power")
         self.fire(self.am, "h1")
-        self.assertRegex(self.wait_for_line("by inhibition", "why", "Down"), '^Down.* Inhibited by {alertname="Power", host="rack"}')
+        self.assertRegex(self.wait_for_line("by inhibition", "why", "Down"),
+                         '^Down.* Inhibited by {alertname="Power", host="rack"}')
         self.assertNotIn("Inhibited", self.amtool("why", "Power"))
         self.wait_for_line('by Power{host="rack"}', "history", "Down")
 

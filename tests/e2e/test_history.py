@@ -96,7 +96,8 @@ class History(OnCall):
         self.fire(am, "h3", name="Later")
         wait_for("attempts in the range", seconds=60, alive=[am],
                  condition=lambda: kinds(self.events(am, limit=1, **later)) == ["failed", "failed", "firing", "failed"])
-        self.assertEqual(self.history(am, "/summary", **later)["receivers"], [{"name": "team", "delivered": 0, "failed": 3, "pages": 0}])
+        self.assertEqual(self.history(am, "/summary", **later)["receivers"],
+                         [{"name": "team", "delivered": 0, "failed": 3, "pages": 0}])
         self.assertEqual(kinds(self.events(am, filter="host=h1", **later)), ["failed"])
         self.assertEqual(self.events(am, **{"from": time.time() + 60}), [])
 
