@@ -24,12 +24,17 @@ function cause({ detail, silencedBy, inhibitedBy }) {
     return href ? h("a", { href }, detail) : detail;
 }
 
+/** The values that distinguish an alert from the others. @param {Answers["alerts"][0]} alert @param {Answers["alerts"]} all */
+const nameAmong = ({ labels }, all) => values(Object.fromEntries(Object.entries(labels).filter(([name, value]) =>
+    all.some((other) => other.labels[name] !== value)))) || values(labels);
+
 /** The worst destination of the worst alert. @param {Answers} answers */
 export function answerVerdict({ alerts, total, unresponsivePeers }) {
     const worst = alerts.at(0)?.destinations[0];
     return !worst ? verdict("other", "Unknown: this peer has no such alert", "It never arrived, or it resolved a while ago.")
         : verdict(SHAPES[worst.state], sentence(worst), cause(worst),
-            total > 1 && h("span.soft", null, `This is about ${values(alerts[0].labels)}, one of ${counted(total, "alert")}.`),
+            total > 1 && h("span.soft", null,
+                `For ${nameAmong(alerts[0], alerts)}. None of the ${counted(total, "alert")} is in a worse state.`),
             unresponsivePeers.length > 0 && `No response from ${unresponsivePeers.join(", ")}, whose failed attempts are not known.`);
 }
 
@@ -38,7 +43,7 @@ export function answerPanel({ alerts, total }) {
     const keys = alerts.map((alert) => JSON.stringify(alert.destinations.map((a) => ({ ...a, until: a.until?.slice(0, 16) }))));
     const sets = [...new Set(keys)].map((key) => alerts.filter((_, i) => keys[i] === key));
     return alerts.length > 0 && panel("Delivery", h("div.stack.answers", null, sets.map((same) => h("div.lines", null,
-        total > 1 && h("p", null, joined(same.map((a) => h("a", { href: alertLink(a.fingerprint) }, values(a.labels))), ", ")),
+        total > 1 && h("p", null, joined(same.map((a) => h("a", { href: alertLink(a.fingerprint) }, nameAmong(a, alerts))), ", ")),
         same[0].destinations.map((a) => h("div.marked", null, shape(SHAPES[a.state]), h("div", null, h("p", null, sentence(a)),
             h("p.soft", null, joined([
                 a.integration && h("a", { href: whyLink({ route: a.route, labels: same[0].labels }) }, a.integration), cause(a)]))))))),
