@@ -63,9 +63,9 @@ import { iso, setServerTime } from "./time.js";
  * }} Survey */
 
 /** A notification's link. Its one card has the episodes that still fire. `count` is that of all its episodes, and 0 if the link is
- * unknown; `ended` names the first few that have ended.
+ * unknown; `ended` names the first few that have ended, and `others` the first few unacknowledged alerts of its groups.
  * @typedef {Part<Card> & { link: { count: number, madeAt: number, resolved: number, refired: number,
- *     ended: { id: string, labels: Labels }[] } }} Linked */
+ *     ended: { id: string, labels: Labels }[], otherCount: number, others: { id: string, labels: Labels }[] } }} Linked */
 
 /** @typedef {{
  *     id?: string, matchers: ApiMatcher[], startsAt: string, endsAt: string, createdBy: string, comment: string, annotations?: Labels,
@@ -107,6 +107,12 @@ import { iso, setServerTime } from "./time.js";
  *     members: Peer<{ integration: string, decisions: Decision[] }[]>[],
  * }} Why */
 
+/** @typedef {{ state: "failing" | "waiting" | "scheduled" | "suppressed" | "sent" | "unneeded", route: string, summary: string }
+ *     & Partial<Record<"integration" | "detail" | "silencedBy" | "inhibitedBy" | "since" | "until" | "notifiedAt", string>>} Answer */
+/** @typedef {{
+ *     total: number, unresponsivePeers: string[], alerts: { fingerprint: string, labels: Labels, destinations: Answer[] }[],
+ * }} Answers */
+
 /** @typedef {{ alerts: number, texts: { field: string, template: string, text: string, error?: string }[] }} Preview */
 /** @typedef {{ integration: string, delivered: boolean, milliseconds: number, error?: string }} Trial */
 
@@ -127,7 +133,7 @@ import { iso, setServerTime } from "./time.js";
 /** @typedef {{ prunedUntil?: string, queued: number, dropped: number, writeError?: string, unsharedPeers: string[] }} HistoryStatus */
 /** @typedef {{ matchers?: Matcher[], receiver?: string, fingerprint?: string, kind?: string, cursor?: string }} HistoryFilter */
 /** @typedef {{ from: number, to: number }} Range */
-/** @typedef {{ name: string, episodes?: number, firingSeconds?: number, delivered: number, failed: number }} Noise */
+/** @typedef {{ name: string, episodes?: number, firingSeconds?: number, delivered: number, pages: number, failed: number }} Noise */
 /** @typedef {{
  *     from: string, to: string, gaps: number, status: HistoryStatus, alerts: Noise[], receivers: Noise[],
  *     buckets: { episodes: number, wereFiring: number, delivered: number, failed: number }[],
@@ -195,7 +201,8 @@ export const undoAck = (id, createdBy, fingerprint) => call("DELETE", "acknowled
 /** What a silence with these matchers touches, in any state, by name. @param {Matcher[]} matchers */
 export const affected = (matchers) => survey({ ...ANY_STATE, matchers, group: ["alertname"] }, { limit: 6 });
 
-/** @type {(f: Filter, state: SilenceState, place: Place) => Promise<Part<Silence> & Record<SilenceState, number>>} */
+/** @type {(f: Filter, state: SilenceState, place: Place) =>
+ *     Promise<Part<Silence> & Record<SilenceState, number> & { silenced: { [id: string]: number } }>} */
 export const silences = (f, state, place) => call("GET", "pages/silences",
     [...filterParams(f), ["state", state], ...Object.entries(place)]);
 /** @type {(id: string) => Promise<Silence>} */
@@ -209,6 +216,8 @@ export const expireSilence = (id) => call("DELETE", "silence/" + encodeURICompon
 export const routes = (labels) => call("GET", "pages/routes", labelParams(labels));
 /** @type {(g: GroupName) => Promise<Why>} */
 export const why = (g) => call("GET", "pages/why", groupParams(g));
+/** @type {(matchers: Matcher[], more: { group?: string, fingerprint?: string }) => Promise<Answers>} */
+export const answers = (matchers, more) => call("GET", "why", [...filterParams({ matchers, words: [] }), ...Object.entries(more)]);
 /** @type {(g: GroupName, template: string) => Promise<Preview>} */
 export const preview = (g, template) => call("POST", "pages/preview", groupParams(g), { template });
 /** @type {(receiver: string, alert: { labels: Labels, annotations?: Labels, endsAt?: string }) => Promise<Trial[]>} */

@@ -7,7 +7,7 @@ import time
 import unittest
 
 import browser
-from harness import Process, holds, request, wait_for
+from harness import Process, alert, holds, request, wait_for
 from on_call import FLAGS, OnCall, hosts
 from test_acknowledgements import LOGIN, USERS
 
@@ -99,6 +99,9 @@ class UiOnCall(OnCall):
         page.wait_text("webhook[1] notified", ".body")
         self.assertRegex(page.text(".body"), r"webhook\[0\] failing since .* on a: .*status code 400")
         self.assertEqual(b.get("/api/v2/troubles").json(), [])
+        page.click("Details")
+        page.wait_text("team was notified", ".answers")
+        self.assertRegex(page.text(".answers"), r"(?s)team has been failing since.*status code 400.*team was notified")
 
     def test_an_alert_on_several_routes_is_in_one_card(self):
         self.sink.answers["/hook/chat"] = lambda m: 400 if "h2" in hosts(m) else 200
@@ -120,7 +123,10 @@ class UiOnCall(OnCall):
         page.click("Down")
         page.wait_text("chat, 2 of 3 alerts", ".body")
         page.click("boss", ".body")
-        page.wait_text("escalates in 4 min to boss", ".verdict")
+        page.wait_text("boss (escalation) is waiting until", ".verdict")
+        page.click("Alerts", "nav")
+        page.click("Why")  # of the group at team, which was notified
+        page.wait_text("chat has been failing since", ".verdict")
 
     def test_a_coming_fallback_is_shown(self):
         self.sink.answers["/hook/team"] = 400
@@ -131,9 +137,9 @@ class UiOnCall(OnCall):
         self.fire(am, "h1")
         page.wait_text("falls back to sms in 3 min", ".details")
         page.click("sms", ".body")
-        page.wait_text("falls back to sms in 3 min", ".verdict")
+        page.wait_text("sms (fallback) is waiting until", ".answers")
         self.sink.answers["/hook/team"] = 200
-        page.wait_text("sms is not needed", ".verdict")
+        page.wait_text("sms (fallback) is not needed", ".answers")
         page.click("Alerts", "nav")
         page.wait_text("team, notified")
         self.assertNotIn("sms", page.text(".card"))
@@ -147,6 +153,50 @@ class UiOnCall(OnCall):
         self.fire(am, *map(str, range(400)))
         wait_for("a list that is cut", lambda: "lacksGroups" in am.get("/api/v2/pages/failures").text)
         self.open(am, "#/alerts?filter={host=first}").wait_text("team, failing since")
+        self.assertIn('"state":"failing"', am.get("/api/v2/why?filter=host=first").text)
+
+    def test_an_acknowledged_alert_stays_above_less_severe_ones(self):
+        am = self.single()
+        self.firing = {name: alert(name, 3600, starts_in=0, severity=severity)
+                       for name, severity in (("Note", "info"), ("Taken", "critical"), ("Open", "critical"))}
+        am.post_alerts(list(self.firing.values()))
+        self.acknowledge(am, "Taken")
+        for fragment, text in ("", "3 alerts in 3 groups"), ("#/alerts?customGrouping=true&group=none", "3 alerts in 1 group"):
+            page = self.open(am, fragment)
+            page.wait_text(text)
+            self.assertRegex(page.text(".long"), r"(?s)Open.*Taken.*Note")
+
+    def test_the_status_page_names_the_release(self):
+        am = self.single()
+        version = am.get("/api/v2/pages/members").json()["members"][0]["says"]["version"]
+        self.open(am, "#/status").wait_text("Tocsin\n" + version)
+
+    def test_the_noisiest_have_pages_and_the_time_of_firing_alerts(self):
+        am = self.single(self.config(repeat="1h").replace('"0s"', '"1s"'))
+        self.fire(am, "h0", name="Lasting")
+        self.fire(am, "h1", "h2", name="Brief")
+        for count, host in (2, "h1"), (3, "h2"):
+            self.sink.wait(count)
+            self.resolve(am, host)
+        wait_for("both resolutions", lambda: len(self.events(am, kind="delivered")) == 4)
+        for query in {}, {"from": "2s"}:  # also if it began before the range
+            lasting, = self.history(am, "/summary", filter="host=h0", **query)["alerts"]
+            self.assertGreaterEqual(lasting["firingSeconds"], 1)
+        self.assertEqual(self.history(am, "/summary", to="1h")["alerts"], [])
+        self.assertEqual(self.history(am, "/summary")["receivers"], [{"name": "team", "delivered": 4, "failed": 0, "pages": 2}])
+        self.open(am, "#/history?view=noisiest").wait(r"/team\s+2\s+2\s+0/.test(document.body.innerText)")
+
+    def test_a_silence_shows_its_age_and_what_it_hides(self):
+        am = self.single()
+        self.fire(am, "h1", "h2", "h3")
+        self.resolve(am, "h3")
+        for host in "h.", "h2", "h3":
+            self.silence(am, host)
+        page = self.open(am, "#/silences")
+        for text in "Active for", "hides 2 alerts", "hides 1 alert", "hides no alert":
+            page.wait_text(text)
+        page.click("planned", ".card", having="hides 2")
+        page.wait_text("hides 2 alerts", ".verdict")
 
     def test_an_upstream_peer_is_named(self):
         config = json.dumps({"route": {"receiver": "team"}, "receivers": [{"name": "team"}]})
@@ -157,6 +207,9 @@ class UiOnCall(OnCall):
         self.acknowledge(ours, "h1")
         page, name = self.open(ours), theirs.status()["cluster"]["name"]
         page.wait_text(f"may still come from {name} (upstream")
+        page.click("Why")
+        for text in "team has no integrations", "No response from " + name:
+            page.wait_text(text, ".verdict")
         page.click("History", "nav")
         page.wait_text("No history is shared with " + name)
 
