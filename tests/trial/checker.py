@@ -148,7 +148,7 @@ class Checker(Truth):
             yield Finding("acknowledged-escalation", at, "is acknowledged", destination, firing)
         elif any(self.is_change(notification, listed) for listed in notification.alerts) or self.may_duplicate(notification):
             return
-        elif not (firing and self.is_repeat_due(notification)):
+        elif not (firing and (self.is_repeat_due(notification) or self.is_reminder(notification, firing))):
             alerts = tuple(listed.alert for listed in notification.alerts)
             yield Finding("duplicate", at, "has not changed", destination, alerts)
         elif is_acknowledged:
@@ -167,18 +167,18 @@ class Checker(Truth):
         return None
 
     def served_at_most(self, alert: Alert, at: float) -> float:
-        """The unsuppressed time of the latest episodes that count as flapping. Each change reaches the peers late."""
-        served, until, lag = 0.0, at, self.timers.detection
+        """The time since the last answer, or the last gap as long as the wait. Each change reaches the peers late."""
+        since, lag = at, self.timers.detection
         for episode in reversed([episode for episode in self.episodes(alert) if episode.start <= at]):
-            if served and until - episode.end > self.timers.escalation + lag:
+            if since < at and since - episode.end > self.timers.escalation + lag:
                 break
-            start, end, until = episode.start, min(episode.end + lag, at), episode.start
-            is_exact = not (overlap(self.record.interruptions, start, at) or any(start < t < at for t in self.record.starts))
-            mutings = [Span(None, span.start + lag if span.start > start - lag else start, span.end)
-                       for span in self.suppressions(alert) if is_exact]
-            edges = sorted({start, end, *(t for span in mutings for t in (span.start, span.end) if start < t < end)})
-            served += sum(b - a for a, b in zip(edges, edges[1:]) if not cover(mutings, a, a))
-        return served
+            answers = [min(span.end, episode.end) for span in self.suppressions(alert)
+                       if max(span.start, episode.start) + 2 * lag < min(span.end, episode.end) and span.end < at]
+            if answers and not (overlap(self.record.interruptions, episode.start, at) or
+                                any(episode.start < t < at for t in self.record.starts)):
+                return at - max(answers)
+            since = episode.start
+        return at - since
 
     def may_have_waited(self, destination: str, alert: Alert, at: float) -> bool:
         """Whether the destination accepted no "firing" for a whole wait after the alert began or was unsuppressed."""
@@ -238,6 +238,12 @@ class Checker(Truth):
         previous = self.previous(notification)
         return bool(notification.destination in routes.REPEATING and previous and
                     notification.at - previous.at >= self.timers.repeat - TRANSIT_SECONDS)
+
+    def is_reminder(self, notification: Notification, firing: tuple[Alert, ...]) -> bool:
+        """G7: an alert that has an escalation is paged again when it is no longer suppressed."""
+        previous = self.previous(notification)
+        return bool(previous and any(alert.severity == "page" and overlap(self.suppressions(alert), previous.at, notification.at)
+                                     for alert in firing))
 
     def may_duplicate(self, notification: Notification) -> bool:
         """G6's exceptions: a stall, a network fault, or a request under way when its peer died or paused.
