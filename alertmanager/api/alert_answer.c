@@ -80,9 +80,10 @@ static bool explain_wait(const struct facts *f, struct alert_answer *answer)
 static void explain(const struct facts *f, struct alert_answer *answer)
 {
     bool is_resolved = alert_is_resolved(f->alert, f->now);
+    bool is_paged_again = f->due_at > f->now && !f->status.ack;
     // A fallback also gets an alert that resolves before its first receiver has accepted it.
     bool may_wait = is_resolved ? answer->route->primary && f->due_at > f->now
-                                : route_has_wait(answer->route) && f->is_owed;
+                                : route_has_wait(answer->route) && (f->is_owed || is_paged_again);
     bool ignores_muting = is_resolved && answer->integration->send_resolved_when_muted;
     if (is_resolved && !f->is_owed && !may_wait) {
         say(answer, ANSWER_UNNEEDED, "has nothing pending",
