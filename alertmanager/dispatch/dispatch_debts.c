@@ -4,7 +4,7 @@
 //
 // Debts are only ever added. The notification log says which are paid, and each peer's own flush
 // cancels those that are silenced or too old.
-#include "alertmanager/dispatch/dispatch_internal.h"
+#include "alertmanager/dispatch/dispatch_rerouted.h"
 #include "notify/ledger/ledger_log.h"
 #include "notify/ledger/ledger_wire.h"
 
@@ -16,6 +16,17 @@ static uint64_t creditor_id(const struct group *g, const struct integration *in)
     struct notify_log_key key = notify_log_key_of(&g->notify, in);
     key.idx = ledger_tag(in->destination);
     return notify_log_key_id(&key);
+}
+
+// Names the creditor to a peer whose routes differ.
+static uint64_t destination_id(const struct group *g, const struct integration *in)
+{
+    return hash_mix(ledger_tag(in->destination), g->notify.has_wait) ?: 1;
+}
+
+static bool is_leaving(const struct group *g)
+{
+    return g->dispatcher->state == DISPATCHER_DRAINING;
 }
 
 // ---- to the peers ------------------------------------------------------------------------------
@@ -30,12 +41,17 @@ static bool is_shareable(const struct group *g, const struct ledger_record *r,
 }
 
 // The debt's time is sent by the monotonic clock, as a replica's are, since wall clocks may differ.
+// Peers with other routes cannot see that this peer pays it, so they get it only from one that
+// leaves while the destination fails.
 static void put_debt(const struct group *g, size_t i, const struct ledger_episode *e,
                      struct buf *out)
 {
     struct ledger_episode base = ledger_episode_first(&TIME_BASE), debt = *e;
     debt.at = sub_saturated(e->at, env_epoch(g->dispatcher->opt.env));
-    buf_put_be(out, creditor_id(g, g->notify.integrations[i]), sizeof(uint64_t));
+    const struct integration *in = g->notify.integrations[i];
+    bool is_for_all = is_leaving(g) && pipeline_last_error(g->dispatcher->opt.pipeline, in);
+    buf_put_be(out, creditor_id(g, in), sizeof(uint64_t));
+    buf_put_be(out, is_for_all ? destination_id(g, in) : 0, sizeof(uint64_t));
     ledger_episode_put(out, &base, &debt);
     ledger_owed_since_put(out, e, 0);
 }
@@ -62,7 +78,7 @@ void dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, str
 // A peer may have joined since a debt was shared, so a shutdown shares all of them.
 static bool is_unshared(const struct group *g, const struct ledger_episode *e)
 {
-    return episode_is_debt(e) && (!e->is_shared || g->dispatcher->state == DISPATCHER_DRAINING);
+    return episode_is_debt(e) && (!e->is_shared || is_leaving(g));
 }
 
 static bool has_unshared_debt(const struct group *g, const struct ledger_record *r)
@@ -74,6 +90,20 @@ static bool has_unshared_debt(const struct group *g, const struct ledger_record 
     return false;
 }
 
+// Returns whether there was a debt to share.
+static bool share_debt(struct group *g, size_t i, struct ledger_edit *edit, const struct alert *a)
+{
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    struct ledger_episode *e = ledger_edit(edit, labels_xxh64(a->labels));
+    if (!is_shareable(g, edit->record, e) || !is_unshared(g, e))
+        return false;
+    e->is_shared = true;
+    defer(buf_done) struct buf debt = {0};
+    put_debt(g, i, e, &debt);
+    opt->share_debts(opt->owner, a, buf_str(&debt));
+    return true;
+}
+
 // The flushes of the peers find a firing alert by themselves. Its debt is therefore not sent while
 // it merely waits, as all do in a storm.
 static void share_with(struct group *g, size_t i, struct slice *slice)
@@ -82,23 +112,21 @@ static void share_with(struct group *g, size_t i, struct slice *slice)
     struct ledger_edit edit = {.record = group_record(g, i)};
     if (!has_unshared_debt(g, edit.record))
         return;
-    bool shares_firing = g->dispatcher->state == DISPATCHER_DRAINING ||
-                         pipeline_last_error(opt->pipeline, g->notify.integrations[i]);
+    bool shares_firing =
+        is_leaving(g) || pipeline_last_error(opt->pipeline, g->notify.integrations[i]);
     time_ns now = env_now(opt->env);
-    defer(buf_done) struct buf debt = {0};
     for (size_t k = 0; k < g->entry_count; k++) {
         const struct alert *a = g->entries[k]->alert;
-        if (!shares_firing && !alert_is_resolved(a, now))
-            continue;
-        struct ledger_episode *e = ledger_edit(&edit, labels_xxh64(a->labels));
-        if (!is_shareable(g, edit.record, e) || !is_unshared(g, e))
-            continue;
-        e->is_shared = true;
-        buf_clear(&debt);
-        put_debt(g, i, e, &debt);
-        opt->share_debts(opt->owner, a, buf_str(&debt));
-        if (slice && !slice_has_time(slice))
+        if ((shares_firing || alert_is_resolved(a, now)) && share_debt(g, i, &edit, a) && slice &&
+            !slice_has_time(slice))
             break;
+    }
+    if (g->rerouted && is_leaving(g)) {
+        map_each (struct labels, labels, &g->rerouted->alerts) {
+            const struct alert *a = alerts_find(opt->alerts, labels);
+            if (a)
+                share_debt(g, i, &edit, a);
+        }
     }
     ledger_edit_end(&edit);
 }
@@ -141,15 +169,20 @@ static void adopt(struct group *g, size_t i, const struct alert *a,
         schedule_resume(g, r, &e);
 }
 
-static void merge_debt(struct dispatcher *d, const struct alert *a, uint64_t creditor,
-                       const struct ledger_episode *debt)
+// Returns whether one of the alert's groups has a destination with that id.
+static bool adopt_by(struct dispatcher *d, const struct alert *a, typeof(creditor_id) *id_of,
+                     uint64_t id, const struct ledger_episode *debt)
 {
+    bool is_found = false;
     for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
         for (size_t i = 0; i < m->group->notify.integration_count; i++) {
-            if (creditor_id(m->group, m->group->notify.integrations[i]) == creditor)
-                adopt(m->group, i, a, debt);
+            if (id_of(m->group, m->group->notify.integrations[i]) != id)
+                continue;
+            adopt(m->group, i, a, debt);
+            is_found = true;
         }
     }
+    return is_found;
 }
 
 bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts, time_ns epoch)
@@ -162,6 +195,7 @@ bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts, ti
     dispatcher_place(d, a);
     for (struct cursor c = cursor_from(debts); cursor_left(&c) > 0;) {
         uint64_t creditor = cursor_be(&c, sizeof(creditor));
+        uint64_t destination = cursor_be(&c, sizeof(destination));
         struct ledger_episode debt = ledger_episode_first(&TIME_BASE);
         if (!ledger_episode_read(&c, &debt) ||
             !ledger_owed_since_read(&c, &debt, sub_saturated(epoch, env_epoch(d->opt.env))) ||
@@ -169,7 +203,9 @@ bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts, ti
             return false;
         debt.at = MIN(add_saturated(debt.at, epoch), now);
         debt.seen_s = ledger_seconds(now);
-        merge_debt(d, a, creditor, &debt);
+        // A rerouted incident has this peer's own copy of the debt.
+        if (!adopt_by(d, a, creditor_id, creditor, &debt) && !rerouted_need(d, a->labels))
+            adopt_by(d, a, destination_id, destination, &debt);
     }
     return true;
 }
