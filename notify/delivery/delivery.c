@@ -551,7 +551,8 @@ struct delivery *delivery_start(const struct delivery_options *opt, struct notif
 
 bool delivery_may_overtake(const struct ledger_record *r, const struct ledger_episode *e)
 {
-    return r->sender && r->sender->attempt.request && r->sender->attempt.plan.made_at < e->at;
+    return r->sender && r->sender->attempt.request &&
+           (r->sender->attempt.plan.made_at < e->at || e->state == EPISODE_UNSENT);
 }
 
 void delivery_move_record(struct ledger_record *to, struct ledger_record *from)

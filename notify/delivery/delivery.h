@@ -47,7 +47,8 @@ bool delivery_drain(struct delivery *d);
 
 void delivery_wake(void *delivery); // makes a waiting delivery check its condition again
 
-// Returns whether a request is under way that was planned before the episode's last change.
+// Returns whether a request is under way that was planned before the episode's last change, or
+// that may list a "firing" which was cancelled since.
 bool delivery_may_overtake(const struct ledger_record *r, const struct ledger_episode *e);
 
 // Like ledger_move, but also moves the deliveries under way. At most one of the two records may

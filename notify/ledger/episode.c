@@ -162,13 +162,18 @@ static enum episode_state state_after_resolution(const struct ledger_episode *e,
     return is_postponed ? EPISODE_RESOLVING : EPISODE_SUPPRESSED;
 }
 
+void episode_resolve_owed(struct ledger_episode *e)
+{
+    e->state = EPISODE_OWED_RESOLVED;
+    e->is_shared = false; // a peer that has joined since got only the firing alert
+}
+
 static void observe_resolved(struct ledger_episode *e, const struct notify_alert *a,
                              const struct episode_policy *policy, time_ns now)
 {
     switch (e->state) {
     case EPISODE_OWED:
-        e->state = EPISODE_OWED_RESOLVED;
-        e->is_shared = false; // a peer that has joined since got only the firing alert
+        episode_resolve_owed(e);
         return;
     case EPISODE_OWED_RESOLVED:
     case EPISODE_CLOSED:
@@ -308,8 +313,8 @@ static void firing_delivered(struct ledger_episode *e, const struct notify_alert
     case EPISODE_OPEN:
         enter(e, a->role == ROLE_LATE_FIRING ? EPISODE_OPEN : EPISODE_SENT, a, planned_at);
         return;
-    case EPISODE_UNSENT:
-        enter(e, EPISODE_SUPPRESSED, a, planned_at);
+    case EPISODE_UNSENT: // the next flush decides whether "resolved" is owed
+        enter(e, EPISODE_OPEN, a, planned_at);
         return;
     case EPISODE_CLOSED: // a peer has sent "resolved", which may have arrived before this "firing"
         enter(e, EPISODE_RESOLVING, a, planned_at);
@@ -326,7 +331,8 @@ static void resolved_delivered(struct ledger_episode *e, const struct notify_ale
                                time_ns planned_at)
 {
     if (e->state != EPISODE_SENT || e->at <= planned_at) {
-        e->is_unlisted = a->role == ROLE_RESOLVED && !episode_is_shown(e);
+        bool is_unseen_start = e->starts_at != TIME_UNSET && a->starts_at.t > e->starts_at;
+        e->is_unlisted = episode_is_shown(e) ? is_unseen_start : a->role == ROLE_RESOLVED;
         enter(e, EPISODE_CLOSED, a, planned_at);
         return;
     }
@@ -350,7 +356,8 @@ void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, t
         if (e->state == EPISODE_SENT ||
             ((a->starts_at.t > e->starts_at || awaits_resend(e, a)) && e->at <= planned_at))
             enter(e, EPISODE_SENT, a, planned_at);
-        else if (e->state == EPISODE_CLOSED)
+        else if (e->state == EPISODE_CLOSED || // or has shared a debt for the listed one
+                 (episode_owes_firing(e) && a->starts_at.t == e->starts_at && !a->is_resolved))
             firing_delivered(e, a, planned_at);
         return;
     case ROLE_NEW_RESOLVED:

@@ -135,6 +135,7 @@ void episode_owe_early(struct ledger_episode *e, const struct notify_alert *a, t
 bool episode_awaits_flush(const struct ledger_episode *e);
 
 void episode_cancel_firing(struct ledger_episode *e); // requires episode_owes_firing
+void episode_resolve_owed(struct ledger_episode *e);  // likewise
 
 // Returns how the next notification lists an alert that has just been observed. A muted alert is
 // never listed as firing.
