@@ -2,7 +2,8 @@
 #include "alertmanager/alerts/alert_reach.h"
 
 // The time in which peers exchange their alerts, once they can ask each other.
-#define EXCHANGE_TIME DUR_SECONDS(10)
+#define EXCHANGE_TIME  DUR_SECONDS(10)
+#define DETECTION_TIME DUR_SECONDS(10) // until a peer counts as unreachable
 // A round of queries begins within a second, and a query that times out renews the hold.
 #define QUERY_TIME_MIN       DUR_SECONDS(4)
 #define QUERY_TIME_PER_ALERT DUR_US(200)
@@ -16,6 +17,8 @@ void alert_reach_set(struct alert_reach *r, enum peers_reach reach, bool is_repl
                      size_t alert_count)
 {
     mono_ns now = env_mono(r->env);
+    if (reach == REACH_SOME && r->unreachable_until != MONO_NEVER)
+        r->unreachable_since = now;
     r->unreachable_until = reach == REACH_SOME ? MONO_NEVER : MIN(r->unreachable_until, now);
     r->unasked_until = reach != REACH_ALL ? MONO_NEVER : MIN(r->unasked_until, now);
     if (reach != REACH_ALL)
@@ -52,6 +55,9 @@ void alert_reach_note_post(struct alert_reach *r, const struct alert *known, tim
     dur_ns gap = sub_saturated(now, previous_at), lifetime = lifetime_of(known);
     if (r->unreachable_until == 0 || lifetime <= 0 || gap < lifetime ||
         r->unreachable_until < env_mono(r->env) - gap)
+        return;
+    dur_ns failure = MIN(r->unreachable_until, env_mono(r->env)) - r->unreachable_since;
+    if (2 * (failure + DETECTION_TIME) < lifetime) // TCP's backoff at most doubles a delay
         return;
     r->cut_off_from = previous_at;
     r->cut_off_until = now;

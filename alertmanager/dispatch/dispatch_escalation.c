@@ -11,7 +11,8 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
-#define CHECK_SLICE 4096
+#define CHECK_SLICE        4096
+#define RESOLUTION_LAG_MAX DUR_SECONDS(2)
 
 static mono_ns now_of(const struct group *g)
 {
@@ -56,7 +57,8 @@ static void consider_level(void *owner, const struct wait *w)
     if (w->level == s->own.level)
         s->own = *w;
     for (struct group_entry *m = s->placement; m; m = entry_next(m)) {
-        if (m->alert && m->group->escalation && m->group->escalation->level == w->level)
+        if (m->alert ? m->group->escalation && m->group->escalation->level == w->level
+                     : m->route->is_escalation && m->route->wait == w->length)
             return;
     }
     wait_merge(&s->any, w);
@@ -193,6 +195,15 @@ time_ns escalation_reminder_at(const struct dispatcher *d, const struct ack *ack
 
 // ---- the first pass ----------------------------------------------------------------------------
 
+// A peer may report that a resolution has ended an acknowledgement before it reports the
+// resolution.
+static bool is_resolution_under_way(const struct group *g, const struct ack *ack,
+                                    const struct alert *a)
+{
+    return ack && ack->state == ACK_RESOLVED && a->starts_at.t <= ack->started_by &&
+           now_of(g) - g->escalation->ack_changed_at < RESOLUTION_LAG_MAX;
+}
+
 static enum wait_end answer_of(struct group *g, const struct alert *a, time_ns now)
 {
     const struct notify_muters *m = pipeline_muters(g->dispatcher->opt.pipeline);
@@ -212,6 +223,8 @@ static void observe_firing(struct group *g, struct group_entry *m, struct wait *
     const struct alert *a = m->alert;
     const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
     enum wait_end answer = answer_of(g, a, now);
+    if (m->mark.answer == WAIT_ACKNOWLEDGED && is_resolution_under_way(g, ack, a))
+        answer = WAIT_ACKNOWLEDGED;
     time_ns changed_at = alert_changed_at(a, TIME_MIN);
     if (MIN(to_mono(g, changed_at), now_of(g)) > w->expires_at)
         w->since = MONO_NEVER;
@@ -228,25 +241,15 @@ static void observe_firing(struct group *g, struct group_entry *m, struct wait *
     m->mark.answer = answer;
 }
 
-// A peer may report that a resolution has ended an acknowledgement just before it reports the
-// resolution. The alert has then joined a wait by mistake.
-static bool has_ended_acknowledged(const struct group *g, const struct alert *a,
-                                   const struct wait *w, mono_ns resolved_at)
-{
-    const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
-    return ack && ack->state == ACK_RESOLVED && a->starts_at.t <= ack->started_by &&
-           w->end == WAIT_ACKNOWLEDGED && wait_is_running(w) &&
-           sub_saturated(resolved_at, w->joined_at) < CLOCK_TOLERANCE;
-}
-
+// A resent resolution looks new if the alert was dropped meanwhile, so its endsAt counts too.
 static void observe_resolved(const struct group *g, struct group_entry *m, struct wait *w,
                              time_ns now)
 {
     mono_ns resolved_at = MIN(to_mono(g, alert_changed_at(m->alert, now)), now_of(g));
+    if (resolved_at > w->expires_at && !m->alert->is_restored)
+        resolved_at = MIN(resolved_at, to_mono(g, m->alert->ends_at.t));
     if (to_mono(g, m->alert->starts_at.t) <= w->expires_at)
         w->expires_at = MAX(w->expires_at, add_saturated(resolved_at, w->length));
-    if (has_ended_acknowledged(g, m->alert, w, resolved_at))
-        leave(w, WAIT_ACKNOWLEDGED, w->joined_at);
     if (!wait_is_running(w))
         w->since = MONO_NEVER;
     m->mark.answer = WAIT_NOT_ENDED;
@@ -315,7 +318,7 @@ static void finish_check(struct group *g)
     if (is_waiting)
         schedule_waits_check(g, due_at - now_of(g));
     if (e->is_due && !was_due)
-        schedule_wait_over(g);
+        schedule_wait_over(g, add_saturated(due_at, env_epoch(opt->env)));
     pipeline_report_waits(opt->pipeline, &g->notify, is_waiting ? e->check.unanswered_count : 0,
                           add_saturated(due_at, env_epoch(opt->env)));
     e->check.pass = CHECK_IDLE;
@@ -365,7 +368,8 @@ static bool is_closing(const struct group *g)
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     time_ns now = env_now(opt->env);
     for (size_t i = 0; i < g->entry_count; i++) {
-        if (!alerts_is_over(opt->alerts, g->entries[i]->alert, now))
+        const struct group_entry *m = g->entries[i];
+        if (!is_answer(m->mark.answer) && !alerts_is_over(opt->alerts, m->alert, now))
             return false;
     }
     for (size_t i = 0; i < g->notify.integration_count; i++) {

@@ -52,7 +52,7 @@ static bool add_rerouted(const void *incident, const void *debt)
 {
     const struct rerouted_incident *o = incident;
     const struct route *primary = ((const struct debt *)debt)->fallback->route->primary;
-    if (o->integration && str_eq(o->record->key.receiver, primary->receiver->name))
+    if (o->integration && integration_in(primary->receiver, o->record))
         add_record((struct debt *)debt, o->record);
     return false;
 }
@@ -75,6 +75,22 @@ mono_ns fallback_due_at(const struct group *g, const struct labels *labels)
     return add_saturated(debt_of(g, labels).since, g->route->wait);
 }
 
+// A primary group that waits for its next retry may not see the resolution. It would then take the
+// next episode for the one that the fallback has got.
+static void end_primary_episode(const struct group *g, uint64_t hash)
+{
+    const struct group *primary = primary_of(g);
+    for (size_t i = 0; primary && i < primary->notify.integration_count; i++) {
+        struct ledger_record *r = group_record(primary, i);
+        struct ledger_episode e = r ? *ledger_episode(r, hash) : (struct ledger_episode){0};
+        if (e.state != EPISODE_OWED || !e.has_fallen_back)
+            continue;
+        episode_resolve_owed(&e);
+        ledger_set_episode(r, &e);
+        ledger_changed(r);
+    }
+}
+
 void fallback_apply(const struct group *g, struct notify_alert *a)
 {
     struct debt debt = debt_of(g, a->labels);
@@ -83,7 +99,8 @@ void fallback_apply(const struct group *g, struct notify_alert *a)
     a->is_withdrawn = !debt.exists;
     if (is_due && a->is_resolved) {
         a->due_at = debt.changed_at;
-    } else if (is_due && a->evidence == EVIDENCE_UNCONFIRMED) {
+        end_primary_episode(g, a->hash);
+    } else if (is_due && debt.changed_at && a->evidence == EVIDENCE_UNCONFIRMED) {
         a->evidence = EVIDENCE_RESTORED; // what is owed does not wait for a sender
         a->is_overdue = false;
     }
@@ -135,7 +152,7 @@ void fallback_check(struct group *g)
     if (may_owe || (primary && !list_is_empty(&primary->flushes))) // each retry may add a debt
         schedule_waits_check(g, MIN(waits_check_interval(g), next - now));
     if (is_any_newly_due)
-        schedule_wait_over(g);
+        schedule_wait_over(g, TIME_MIN);
     pipeline_report_waits(opt->pipeline, &g->notify, waiting_count,
                           add_saturated(next, env_epoch(opt->env)));
 }

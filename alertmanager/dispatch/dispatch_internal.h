@@ -84,9 +84,10 @@ struct escalation_check { // it may span several time slices
 };
 
 struct escalation {
-    uint64_t level; // wait.level
-    mono_ns since;  // of the group's wait at the last check; MONO_NEVER: none
-    bool is_due;    // the wait was over then, and an alert unanswered
+    mono_ns ack_changed_at; // of any of the group's alerts
+    uint64_t level;         // wait.level
+    mono_ns since;          // of the group's wait at the last check; MONO_NEVER: none
+    bool is_due;            // the wait was over then, and an alert unanswered
     struct escalation_check check;
 };
 
@@ -221,8 +222,8 @@ void schedule_extra_flush(struct group *g, dur_ns wait);
 void schedule_hold_check(struct group *g, const struct alert *held);
 void schedule_waits_check(struct group *g, dur_ns wait); // DUR_MAX: none is needed
 // Flushes the group for an alert whose wait is over: at once, or at the next regular flush if it
-// has notified a firing alert within group_interval.
-void schedule_wait_over(struct group *g);
+// has notified a firing alert within group_interval and after `since`.
+void schedule_wait_over(struct group *g, time_ns since);
 // Schedules the group without group_wait if the ledger shows the alert as notified, or as due to be
 // notified: before a reload or restart, or by a peer.
 void schedule_resume(struct group *g, const struct ledger_record *r,

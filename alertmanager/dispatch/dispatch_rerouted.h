@@ -43,6 +43,9 @@ struct group *rerouted_find_host(const struct rerouted_incident *o);
 // Cancels each "firing" that `r` owes and `other` has sent. The two records are one incident's,
 // under different group keys. `other` may be NULL.
 void rerouted_cancel_sent(struct ledger_record *r, const struct ledger_record *other);
+// Returns the receiver's integration with the record's destination, or NULL.
+const struct integration *integration_in(const struct config_receiver *receiver,
+                                         const struct ledger_record *r);
 void rerouted_add_alert(struct rerouted_incident *o, struct labels *labels);
 void rerouted_search_soon(struct dispatcher *d);
 

@@ -14,8 +14,8 @@
 
 // ---- finding a record's route and integration ---------------------------------------------------
 
-static const struct integration *integration_in(const struct config_receiver *receiver,
-                                                const struct ledger_record *r)
+const struct integration *integration_in(const struct config_receiver *receiver,
+                                         const struct ledger_record *r)
 {
     for (size_t i = 0; receiver && i < receiver->integration_count; i++) {
         if (ledger_identity(receiver->integrations[i]->destination) ==
@@ -69,7 +69,8 @@ static bool is_other_twin(const void *item, const void *route)
 // Returns the route whose time intervals hold for a rerouted incident. Those of one twin do not.
 static const struct route *timing_route(const struct dispatcher *d, const struct route *home)
 {
-    bool is_alone = home && !map_find(&d->rerouted.routes, hash_seeded(d->seed, home->key), is_other_twin, home);
+    bool is_alone = home && !map_find(&d->rerouted.routes, hash_seeded(d->seed, home->key),
+                                      is_other_twin, home);
     return is_alone ? home : d->opt.config->route;
 }
 

@@ -210,9 +210,9 @@ void schedule_waits_check(struct group *g, dur_ns wait)
     tick_within(g, TICK_WAITS, wait);
 }
 
-void schedule_wait_over(struct group *g)
+void schedule_wait_over(struct group *g, time_ns since)
 {
-    time_ns recently = sub_saturated(env_now(env_of(g)), g->notify.group_interval);
+    time_ns recently = MAX(sub_saturated(env_now(env_of(g)), g->notify.group_interval), since);
     size_t notified = 0;
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_record(g, i);

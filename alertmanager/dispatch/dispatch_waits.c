@@ -32,8 +32,11 @@ void waits_check_fallback_of(const struct group *g)
 
 void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels)
 {
-    for (struct group_entry *m = placement_find(d, labels); m; m = entry_next(m))
+    for (struct group_entry *m = placement_find(d, labels); m; m = entry_next(m)) {
+        if (m->alert && m->group->escalation)
+            m->group->escalation->ack_changed_at = env_mono(d->opt.env);
         waits_check_soon(m->alert ? m->group : NULL);
+    }
     dispatcher_muting_changed(d);
 }
 
