@@ -3,9 +3,11 @@
 
 import json
 import re
+import shutil
 import subprocess
 import time
 import unittest
+from datetime import datetime
 
 from harness import holds, request, rfc3339, wait_for
 from on_call import OnCall, hosts
@@ -43,6 +45,30 @@ class Waits(OnCall):
         del self.pager.answers["/hook/pager"]
         wait_for("the pager's backlog", lambda: [m.body["status"] for m in self.pager.messages] == ["firing", "resolved"])
         self.assertEqual(self.statuses("sms"), ["firing", "resolved"])
+
+    def test_both_waits_outlast_the_replacement_of_all_peers(self):
+        config = json.loads(self.with_fallback("1h"))
+        config["route"]["routes"] = [{"continue": True}, {"receiver": "boss", "escalation": True, "group_wait": "2h"}]
+        config["receivers"].append({"name": "boss", "webhook_configs": [{"url": self.sink.url("boss")}]})
+        a, b = self.cluster("ab", json.dumps(config))
+        a.argv.append(f"--cluster.peer={b.gossip}")
+
+        def ends(am):
+            return {answer["receiver"]: datetime.fromisoformat(answer["until"]).timestamp()
+                    for found in am.get("/api/v2/why").json()["alerts"] for answer in found["destinations"]
+                    if answer["state"] == "scheduled"}
+
+        self.fire(a, "h1")
+        wait_for("both waits", lambda: all(ends(am).keys() == {"sms", "boss"} for am in (a, b)))
+        holds("only the chat", lambda: not self.statuses("sms") + self.statuses("boss"), 3)
+        first = ends(a)
+        for am in (a, b):
+            am.stop()
+            shutil.rmtree(am.data)
+            am.start()
+            self.settle([a, b])
+            wait_for("the same ends", lambda: all(abs(ends(am).get(name, 0) - at) < 2 for name, at in first.items()),
+                     seen=lambda: (first, ends(am)))
 
     def test_an_alert_that_resolved_falls_back_after_a_kill(self):
         am = self.single(self.with_fallback("4s"))

@@ -19,6 +19,9 @@ format 1. Both were written by peer() below, stopped/ ending with SIGTERM (snaps
 
 data/tokens-1 is from commit c927118, written by peer_with_tokens() in the same two ways. Its one alert, Notified, was
 notified to the tokens a and b.
+
+data/waits-1 is from commit 9431a57, written by peer_with_waits() in the same two ways. The pager has rejected its one alert,
+Unanswered, whose escalation and fallback have waited for a few seconds.
 """
 
 import json
@@ -41,6 +44,20 @@ def peer(world, sink):
     am = world.alertmanager("am", config.replace("- url:", "- url_file:"), cluster=False,
                             flags=[f"--data.retention={CENTURY}", f"--dispatch.give-up-after={CENTURY}"])
     am.argv = [arg.replace(am.config_path, "am.yml") for arg in am.argv]
+    return am
+
+
+def peer_with_waits(world, sink):
+    def receiver(name, **settings):
+        world.write(name, sink.url(name))
+        return {"name": name, "webhook_configs": [{"url_file": name}], **settings}
+
+    sink.answers["/hook/pager"] = 503
+    am = peer(world, sink)
+    world.write("am.yml", json.dumps({
+        "route": {"receiver": "pager", "group_by": ["alertname"], "group_wait": "0s", "group_interval": "1s",
+                  "routes": [{"continue": True}, {"receiver": "lead", "escalation": True, "group_wait": "10m"}]},
+        "receivers": [receiver("pager", fallback={"receiver": "sms", "after": "10m"}), receiver("lead"), receiver("sms")]}))
     return am
 
 
@@ -87,6 +104,17 @@ class Formats(unittest.TestCase):
 
     def test_ledger_killed(self):
         self.check_delivery_continues("ledger-1/killed", Missed=["firing", "resolved"])
+
+    def test_waits_that_ended_during_the_downtime_are_over(self):
+        for folder in ("waits-1/stopped", "waits-1/killed"):
+            with self.subTest(folder), World() as world:
+                sink = world.sink()
+                am = peer_with_waits(world, sink)
+                shutil.copytree(DATA / folder, am.data)
+                am.start()
+                am.post_alerts(am.get("/api/v2/alerts").json())
+                sink.wait(1, peer="lead", alive=[am])
+                sink.wait(1, peer="sms", alive=[am])
 
     def test_tokens_stopped(self):
         self.check_tokens_continue("tokens-1/stopped")

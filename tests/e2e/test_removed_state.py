@@ -39,7 +39,7 @@ class Removed(unittest.TestCase):
     def test_removed_files(self):
         for path in [path for directory in self.directories for path in directory.iterdir()]:
             path.unlink(missing_ok=True)
-        expected = {"silences", "nflog", "alerts.state", "acks.state", "ledger.state", "vmalert.state"}
+        expected = {"silences", "nflog", "alerts.state", "acks.state", "ledger.state", "waits.state", "vmalert.state"}
         wait_for("new files", lambda: expected <= {name for directory in self.directories for name in os.listdir(directory)})
         self.expect_state_after_a_kill()
 

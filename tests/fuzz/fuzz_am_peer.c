@@ -26,7 +26,8 @@ static const struct {
 } CHANNELS[] = {
     {'s', "sil", CHANNEL_ANY_PEER}, {'n', "nfl", CHANNEL_ANY_PEER}, {'a', "alr", CHANNEL_ALERTS},
     {'k', "ack", CHANNEL_ACKS},     {'h', "his", CHANNEL_HISTORY},  {'c', "clm", CHANNEL_CLAIMS},
-    {'d', "dbt", CHANNEL_DEBTS},    {'o', "rts", CHANNEL_DEBTS},    {'q', "qry", CHANNEL_CLAIMS},
+    {'d', "dbt", CHANNEL_DEBTS},    {'w', "wts", CHANNEL_WAITS},    {'o', "rts", CHANNEL_DEBTS},
+    {'q', "qry", CHANNEL_CLAIMS},
 };
 
 static const char CONFIG[] = "route: {receiver: r, group_by: [alertname], group_wait: 0s}\n"

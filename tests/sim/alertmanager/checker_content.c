@@ -93,12 +93,17 @@ static bool is_surely_muted(const struct request *r, size_t alert)
     return periods_cover(&a->muted.surely, r->composed);
 }
 
-// A retry during a time interval also lists the alerts that began after its flush.
+// A retry during a time interval also lists the alerts that began after its flush. The fallback
+// gets those too.
 static bool was_attempted(const struct request *r, size_t alert)
 {
-    for (size_t i = 0; r->inbox->requests[i] != r->n; i++) {
-        if (r->inbox->requests[i]->alerts[alert].status == AS_FIRING)
-            return true;
+    for (const struct inbox *in = r->inbox->all; in; in = in->next) {
+        bool counts =
+            r->inbox->is_fallback ? in->route_index == r->inbox->route_index : in == r->inbox;
+        for (size_t i = 0; counts && i < in->request_count && in->requests[i]->at < r->n->at; i++) {
+            if (in->requests[i]->alerts[alert].status == AS_FIRING)
+                return true;
+        }
     }
     return false;
 }

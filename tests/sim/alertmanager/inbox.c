@@ -363,6 +363,12 @@ static void add_firing_under_key(const struct inbox *in, const struct notificati
 bool inbox_is_side_incident(const struct inbox *in, const struct notification *n)
 {
     const struct notification at_end = {.at = FOREVER, .group_key = n->group_key};
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
+        struct period later = {n->at, in->truth->history->end};
+        if (n->alerts[a].status == AS_FIRING &&
+            !periods_cover(&in->alerts[a]->routed.surely, later))
+            return true;
+    }
     return in->is_fallback || inbox_is_former_incident(in, &at_end);
 }
 

@@ -171,6 +171,10 @@ static void add_surely(const struct subject *s)
     spread_stored(&t->spread, &ack->post, holds);
     for (size_t peer = 0; peer < t->plan->peer_count; peer++) {
         struct periods covered = periods_within(&holds[peer], (struct period){0, until});
+        history_each_fault (f, t->history) {
+            if (f->kind == FAULT_SAFE_MODE && mask_has(f->peers, peer)) // acknowledgements are off
+                periods_remove(&covered, f->period);
+        }
         if (periods_cover(&covered, noticed))
             periods_add(&e->runs_out[peer], end);
         periods_remove(&covered, (struct period){end.from, FOREVER});

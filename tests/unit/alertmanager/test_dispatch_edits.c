@@ -37,6 +37,15 @@ static void an_incident_keeps_its_key_when_the_matchers_change(UNUSED void **sta
                "r " OLD_KEY "; r " OLD_KEY "; r {}/{a!=\"2\"}:{}; ");
 }
 
+static void both_twin_routes_continue_the_incident(UNUSED void **state)
+{
+    check_edit(
+        ROUTES("{receiver: r, matchers: [a!=2], mute_time_intervals: [always], continue: true},"
+               "{receiver: r, matchers: [a!=2]}") RECEIVERS
+        "time_intervals: [{name: always, time_intervals: [{}]}]",
+        "11.0: -1 2; 19.0: -2; 32.0: 1; ", "r " OLD_KEY "; r " OLD_KEY "; r {}/{a!=\"2\"}:{}; ");
+}
+
 // A peer with an empty disk may flush before it has found the incident in the notification log.
 static void a_page_under_a_former_key_pays_the_debt_under_the_new_one(UNUSED void **state)
 {
@@ -168,6 +177,7 @@ int test_dispatch_edits(void)
         cmocka_unit_test(a_receiver_with_another_name_is_notified_again),
         cmocka_unit_test(each_change_of_the_name_pages_and_passes_resolutions_on),
         cmocka_unit_test(a_former_key_resolves_only_when_the_same_labels_no_longer_fire),
+        cmocka_unit_test(both_twin_routes_continue_the_incident),
     };
     return run_group("dispatch_edits", tests);
 }

@@ -150,6 +150,20 @@ static void news_of_others_does_not_make_it_news(void **state)
     world_done(&w);
 }
 
+static void the_end_of_a_hold_causes_a_flush(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, "route: {receiver: r, group_wait: 0s, group_interval: 60s}\n" RECEIVERS, 0);
+    put(&w, "n=1", 0, 50);
+    run_until(&w, 10);
+    alerts_set_reach(w.alerts, REACH_SOME);
+    run_until(&w, 70);
+    alerts_set_reach(w.alerts, REACH_ALL);
+    run_until(&w, 100);
+    check_told(&w, "0.0: 1; 75.0: -1; ");
+    world_done(&w);
+}
+
 int test_dispatch_restored(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -161,6 +175,7 @@ int test_dispatch_restored(void)
         cmocka_unit_test(is_notified_soon_after_its_sender_has_confirmed_it),
         cmocka_unit_test(each_has_its_own_time),
         cmocka_unit_test(news_of_others_does_not_make_it_news),
+        cmocka_unit_test(the_end_of_a_hold_causes_a_flush),
     };
     return run_group("dispatch_restored", tests);
 }

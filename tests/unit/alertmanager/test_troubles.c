@@ -115,11 +115,8 @@ static bool has_problem(struct api_world *w, const char *kind, const char *name)
 
 static const struct {
     const char *name, *file;
-} STATES[] = {{"silences", "silences"},
-              {"nflog", "nflog"},
-              {"alerts", "alerts.state"},
-              {"ledger", "ledger.state"},
-              {"acks", "acks.state"}};
+} STATES[] = {{"silences", "silences"},   {"nflog", "nflog"},       {"alerts", "alerts.state"},
+              {"ledger", "ledger.state"}, {"waits", "waits.state"}, {"acks", "acks.state"}};
 
 static void a_damaged_file_is_a_problem_for_a_day(UNUSED void **state)
 {

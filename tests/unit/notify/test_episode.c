@@ -185,7 +185,7 @@ static struct ledger_episode episode_of(const char *text)
 static struct notify_alert alert_of(const char *text)
 {
     static const char *const EVIDENCE[] = {"", "restored", "unconfirmed", "local"};
-    static const char *const MUTES[] = {"", "inhibited", "silenced"};
+    static const char *const MUTES[] = {"", "routed", "inhibited", "silenced"};
     return (struct notify_alert){.starts_at.t = time_named(text, 's', TIME_UNSET),
                                  .ends_at.t = time_named(text, 'e', TIME_UNSET),
                                  .changed_at = time_named(text, 't', 0),
