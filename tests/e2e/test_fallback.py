@@ -70,6 +70,25 @@ class Waits(OnCall):
             wait_for("the same ends", lambda: all(abs(ends(am).get(name, 0) - at) < 2 for name, at in first.items()),
                      seen=lambda: (first, ends(am)))
 
+    def test_an_owed_page_outlasts_a_rollout_of_other_routes_without_disks(self):
+        config = json.loads(self.with_fallback("1h"))
+        a, b = self.cluster("ab", json.dumps(config))
+        a.argv.append(f"--cluster.peer={b.gossip}")
+        self.fire(a, "h1")
+        self.sink.wait(1, peer="chat")
+        self.resolve(a, "h1")
+        self.sink.wait(1, peer="chat", status="resolved")
+        config["route"]["group_by"] = ["alertname", "host"]
+        for am in (b, a):
+            am.stop()
+            shutil.rmtree(am.data)
+            self.world.write(am.name + ".yml", json.dumps(config))
+            am.start()
+            self.settle([a, b])
+        del self.pager.answers["/hook/pager"]
+        wait_for("the pager's backlog", lambda: [m.body["status"] for m in self.pager.messages] == ["firing", "resolved"])
+        self.assertEqual(self.statuses("chat"), ["firing", "resolved"])
+
     def test_an_alert_that_resolved_falls_back_after_a_kill(self):
         am = self.single(self.with_fallback("4s"))
         self.fire(am, "h1")

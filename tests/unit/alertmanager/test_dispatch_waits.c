@@ -262,6 +262,35 @@ static void an_alert_that_flaps_beside_an_acknowledged_one_escalates(UNUSED void
     end(&w);
 }
 
+static void an_acknowledged_alert_keeps_no_wait_of_a_closed_incident(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    acknowledge_until(&w, 1000);
+    fire_at(&w, "n=2", 25);
+    resolve_at(&w, "n=2", 110);
+    fire_at(&w, "n=3", 125);
+    run_until(&w, 300);
+    check_lead(&w, "90.0: q 2; 120.0: q -2; 210.0: q 3; ");
+    end(&w);
+}
+
+static void a_second_escalation_does_not_wait_for_group_interval(UNUSED void **state)
+{
+    struct world w;
+    begin(&w,
+          "route: {receiver: r, " SLOW_TIMERS ", routes: [{continue: true},\n"
+          "  {receiver: q, escalation: true, group_wait: 5s}]}\n" RECEIVERS,
+          "", 0);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 7);
+    acknowledge_until(&w, 10);
+    run_until(&w, 100);
+    check_told(&w, "0.0: r 1; 5.0: q 1; 10.0: r 1; 15.0: q 1; ");
+    end(&w);
+}
+
 static void an_inhibition_answers_only_its_target(UNUSED void **state)
 {
     struct world w;
@@ -579,6 +608,8 @@ int test_dispatch_waits(void)
         cmocka_unit_test(an_alert_that_is_mostly_resolved_escalates_if_it_keeps_flapping),
         cmocka_unit_test(the_end_of_a_silence_reminds_first_and_waits_again),
         cmocka_unit_test(an_alert_that_flaps_beside_an_acknowledged_one_escalates),
+        cmocka_unit_test(an_acknowledged_alert_keeps_no_wait_of_a_closed_incident),
+        cmocka_unit_test(a_second_escalation_does_not_wait_for_group_interval),
         cmocka_unit_test(an_inhibition_answers_only_its_target),
         cmocka_unit_test(an_acknowledgement_that_runs_out_reminds_first_and_waits_again),
         cmocka_unit_test(without_an_escalation_no_reminder_is_sent),
