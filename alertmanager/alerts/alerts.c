@@ -288,8 +288,11 @@ struct alert_merge_state alerts_merge_state_of(const struct alerts *s, const str
                               : alert_merge_state_implied(a);
 }
 
+// A resolution must not seem to have arrived after a report that a peer is forwarding right now.
 static void follow_clock_back(struct alert *a, time_ns now)
 {
+    if (alert_is_resolution(a))
+        now -= LATE_POST_MAX;
     if (alert_is_resolved(a, now))
         a->ends_at.t = MIN(a->ends_at.t, now);
     a->updated_at = now;
