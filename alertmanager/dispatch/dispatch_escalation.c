@@ -372,12 +372,7 @@ static bool is_closing(const struct group *g)
         if (!is_answer(m->mark.answer) && !alerts_is_over(opt->alerts, m->alert, now))
             return false;
     }
-    for (size_t i = 0; i < g->notify.integration_count; i++) {
-        const struct ledger_record *r = group_record(g, i);
-        if (r && ledger_has_open_episode(r))
-            return true;
-    }
-    return false;
+    return group_has_open_episode(g);
 }
 
 // The wait ends with the escalated incident.

@@ -123,6 +123,16 @@ struct ledger_record *group_own_record(const struct group *g, size_t i)
     return ledger_find(g->dispatcher->opt.ledger, &key, in->destination);
 }
 
+bool group_has_open_episode(const struct group *g)
+{
+    for (size_t i = 0; i < g->notify.integration_count; i++) {
+        const struct ledger_record *r = group_record(g, i);
+        if (r && ledger_has_open_episode(r))
+            return true;
+    }
+    return false;
+}
+
 // ---- entries -----------------------------------------------------------------------------------
 
 static void forget_rendered(struct group *g)

@@ -206,6 +206,7 @@ void group_sort(struct group *g); // sorts the entries into the order of a notif
 struct group_entry *group_find_entry(const struct group *g, const struct labels *labels);
 // Returns the ledger record under the group's own key for its i-th integration, or NULL.
 struct ledger_record *group_own_record(const struct group *g, size_t i);
+bool group_has_open_episode(const struct group *g); // at any destination
 
 // ---- dispatch_schedule.c -----------------------------------------------------------------------
 

@@ -322,7 +322,9 @@ void dispatcher_muting_changed(struct dispatcher *d)
 static time_ns flush_tick(const struct group *g)
 {
     time_ns now = env_now(env_of(g)), arrived_at = g->schedule.old_alert_at;
-    return arrived_at && muting_is_on(g->route, env_of(g), now) ? arrived_at : now;
+    return arrived_at && muting_is_on(g->route, env_of(g), now) && group_has_open_episode(g)
+               ? arrived_at
+               : now;
 }
 
 // Schedules the next regular tick, and returns the kind of the current one's flush. After an old
