@@ -424,7 +424,8 @@ static bool is_later(const struct ledger_episode *logged, const struct ledger_ep
 static bool replaces(const struct ledger_episode *logged, const struct ledger_episode *e)
 {
     bool is_sent = logged->state == EPISODE_SENT, is_open = logged->state == EPISODE_OPEN;
-    if (logged->state == EPISODE_CLOSED && logged->is_unlisted && episode_is_shown(e))
+    bool is_over = e->state == EPISODE_RESOLVING && logged->starts_at > e->starts_at;
+    if (logged->state == EPISODE_CLOSED && logged->is_unlisted && episode_is_shown(e) && !is_over)
         return !episode_owes_firing(e) && logged->at >= e->at;
     switch (e->state) {
     case EPISODE_NONE:
@@ -513,6 +514,8 @@ bool episode_adopt(struct ledger_episode *e, struct ledger_episode debt, time_ns
 {
     if (episode_owes_firing(e)) {
         e->is_shared |= e->starts_at <= debt.starts_at;
+        e->has_fallen_back |= debt.has_fallen_back && e->starts_at == debt.starts_at &&
+                              e->at < add_saturated(debt.at, SAME_POST_WITHIN);
         if (debt.owed_since && (sent_at < debt.at || e->starts_at == debt.starts_at))
             e->owed_since = MIN(e->owed_since ?: MONO_NEVER, debt.owed_since);
         return false;
