@@ -306,7 +306,7 @@ static bool may_get_old_alert(const struct inbox *in, struct period p)
     return false;
 }
 
-// An edit may send at once what is owed for an old alert.
+// An edit may send at once what is owed for an old alert. A fallback counts from any peer's flush.
 static void check_group_wait(struct checker *c, const struct inbox *in,
                              const struct notification *first)
 {
@@ -316,7 +316,8 @@ static void check_group_wait(struct checker *c, const struct inbox *in,
         return;
     history_each_fault (f, in->truth->history) {
         if ((fault_is_restart(f) || f->kind == FAULT_CLOCK_AHEAD) &&
-            mask_has(f->peers, first->peer) && period_has(waited, f->period.from) &&
+            (mask_has(f->peers, first->peer) || in->is_fallback) &&
+            period_has(waited, f->period.from) &&
             allows(in->truth, fault_is_restart(f) ? ALLOW_RESTART_ENDS_GROUP_WAIT
                                                   : ALLOW_GROUP_WAIT_CUT_BY_CLOCK))
             return;
