@@ -50,6 +50,8 @@ static void drop_resolved(struct group *g, const struct group_flush *f)
     time_ns seen_at = MIN(f->began_at, env_now(opt->env)); // the wall clock may have been set back
     for (size_t i = 0; i < g->entry_count; i++) {
         const struct alert *a = g->entries[i]->alert;
+        if (!alert_is_resolved(a, seen_at))
+            continue;
         resolved_count += alerts_is_held(opt->alerts, a, seen_at); // as upstream sees it
         if (!alerts_is_over(opt->alerts, a, seen_at) || alert_changed_at(a, seen_at) > seen_at)
             continue;

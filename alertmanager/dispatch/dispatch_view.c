@@ -62,8 +62,9 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
 {
     struct alerts *alerts = g->dispatcher->opt.alerts;
     dur_ns wait = alerts_awaits_peers(alerts, a, now);
-    bool is_resolved = alerts_is_over(alerts, a, now);
-    bool is_held = alerts_is_held(alerts, a, now);
+    bool has_ended = alert_is_resolved(a, now);
+    bool is_resolved = has_ended && alerts_is_over(alerts, a, now);
+    bool is_held = has_ended && alerts_is_held(alerts, a, now);
     const struct alert_restored *r = alert_restored(a);
     if (wait)
         schedule_extra_flush(g, wait);
@@ -134,7 +135,8 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
     if (!g->hashes)
         g->hashes = hashes_of(refs->alerts, g->entry_count);
     for (size_t i = 0; i < g->entry_count; i++) {
-        alert_prefetch(refs->alerts, g->entry_count, i);
+        __builtin_prefetch(refs->alerts[MIN(i + 8, g->entry_count - 1)]);
+        __builtin_prefetch(refs->alerts[MIN(i + 4, g->entry_count - 1)]->generator_url);
         ret->items[i] = show(g, alert_ref(refs->alerts[i]), g->hashes[i], now, &ret->mem);
     }
     for (size_t i = g->entry_count; i < count; i++, rerouted++) {

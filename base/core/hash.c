@@ -105,7 +105,7 @@ void xxh64_update(struct xxh64 *x, str s)
         xxh64_stripe(x, x->tail);
         s = str_skip(s, fill);
     }
-    for (; s.n >= sizeof(x->tail); s = str_skip(s, sizeof(x->tail)))
+    for (; s.n >= sizeof(x->tail); s.p += sizeof(x->tail), s.n -= sizeof(x->tail))
         xxh64_stripe(x, s.p);
     if (s.n)
         memcpy(x->tail, s.p, s.n);
