@@ -7,7 +7,7 @@
 #define RECORD_VERSION    1
 #define SUMMARY_VERSION   2 // version 1 lacks ledger_summary.follows
 #define EPISODE_BYTES_MIN 12
-#define OWED_MEMO         S("tocsin_owed")
+#define OWED_MEMO         S("tocsin.owed")
 
 enum { HAS_INTENT = 1, IS_FIRING = 2 };
 enum {
