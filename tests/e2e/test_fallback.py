@@ -67,8 +67,7 @@ class Waits(OnCall):
             shutil.rmtree(am.data)
             am.start()
             self.settle([a, b])
-            wait_for("the same ends", lambda: all(abs(ends(am).get(name, 0) - at) < 2 for name, at in first.items()),
-                     seen=lambda: (first, ends(am)))
+            wait_for("the same ends", lambda: all(abs(ends(am).get(name, 0) - at) < 2 for name, at in first.items()))
 
     def test_an_owed_page_outlasts_a_rollout_of_other_routes_without_disks(self):
         config = json.loads(self.with_fallback("1h"))
@@ -76,7 +75,8 @@ class Waits(OnCall):
         a.argv.append(f"--cluster.peer={b.gossip}")
         self.fire(a, "h1")
         self.sink.wait(1, peer="chat")
-        self.resolve(a, "h1")
+        resolution = {**self.firing["h1"], "endsAt": rfc3339()}
+        a.post_alerts([resolution])
         self.sink.wait(1, peer="chat", status="resolved")
         config["route"]["group_by"] = ["alertname", "host"]
         for am in (b, a):
@@ -85,6 +85,7 @@ class Waits(OnCall):
             self.world.write(am.name + ".yml", json.dumps(config))
             am.start()
             self.settle([a, b])
+            am.post_alerts([resolution])  # Peers with other routes for an alert do not replicate it.
         del self.pager.answers["/hook/pager"]
         wait_for("the pager's backlog", lambda: [m.body["status"] for m in self.pager.messages] == ["firing", "resolved"])
         self.assertEqual(self.statuses("chat"), ["firing", "resolved"])

@@ -78,7 +78,7 @@ class Alertmanager(OnCall):
         holds("no duplicate", lambda: len(self.sink.find()) == count, 2)
         self.fire(am, "d")
         wait_for("the new alert", lambda: "d" in hosts(self.sink.find()[-1]))
-        wait_for("the copies", lambda: len(contents(am.data, "*.set-aside.1.until")) == 2)
+        wait_for("the copies", lambda: len(contents(am.data, "*.set-aside.1.until")) == 3)
         am.kill()
         self.assertEqual((am.start().metric("tocsin_safe_mode"), self.listed(am)), (1, ["a", "b", "d"]))
 

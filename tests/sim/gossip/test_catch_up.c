@@ -102,9 +102,10 @@ static void who_was_paused_asks_everybody_once(void **state)
     uint64_t record = add_unheard_record(lab, 2);
     sim_node_thaw(first->machine);
     assert_true(ask(&a, first, record));
-    sim_run(lab->world, DUR_MS(500));
+    sim_run(lab->world, DUR_SECONDS(2));
     assert_true(a.told_at > 0 && a.had_record);
-    assert_in_range(cluster_woke_at(first->cluster), a.told_at - DUR_MS(500), a.told_at);
+    // Within a second, the peers repeat their claims for the requests that are under way.
+    assert_in_range(a.told_at - cluster_woke_at(first->cluster), DUR_SECONDS(1), DUR_SECONDS(2));
     assert_false(ask(&a, first, record));
     lab_free(lab);
 }

@@ -46,9 +46,9 @@ static void timers_fire_in_order_of_deadline_then_of_setting(void **state)
         timer_init(&shots.shot[i].timer, on_shot, &shots.shot[i]);
     }
     mono_ns now = env_mono(l.env);
-    env_timer_set(l.env, &shots.shot[4].timer, now + DUR_MS(20));
-    env_timer_set(l.env, &shots.shot[3].timer, now + DUR_MS(5));
-    env_timer_set(l.env, &shots.shot[2].timer, now + DUR_MS(5));
+    env_timer_set(l.env, &shots.shot[4].timer, now + DUR_MS(520));
+    env_timer_set(l.env, &shots.shot[3].timer, now + DUR_MS(500));
+    env_timer_set(l.env, &shots.shot[2].timer, now + DUR_MS(500));
     env_timer_set(l.env, &shots.shot[0].timer, now);
     env_timer_set(l.env, &shots.shot[1].timer, now);
     env_timer_set(l.env, &shots.shot[6].timer, now + DUR_MS(1));
