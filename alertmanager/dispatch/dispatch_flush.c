@@ -166,11 +166,10 @@ bool group_is_planning(const struct group *g)
 void group_flush(struct group *g, enum group_flush_kind kind, time_ns tick)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;
-    struct group_flush *last = last_flush(g);
     if (group_is_planning(g))
         return;
-    if (last && last->kind == FLUSH_RECORD)
-        flush_cancel(last);
+    if (!list_is_empty(&g->flushes) && last_flush(g)->kind == FLUSH_RECORD)
+        flush_cancel(last_flush(g));
     struct group_flush *f = mem_new(struct group_flush);
     *f = (struct group_flush){.group = g, .kind = kind, .began_at = env_now(opt->env)};
     list_append(&g->flushes, &f->node);

@@ -207,9 +207,9 @@ static mono_ns bridges_until(const struct level *l, const struct truth_episode *
     bool may_have_escalated = false;
     for (size_t a = 0; a < t->plan->alert_count; a++) {
         for (size_t i = 0; i < t->alerts[a].episode_count && l->in->alerts[a]->is_of_route; i++) {
-            struct period fired = t->alerts[a].episodes[i].possibly;
-            may_have_escalated |=
-                t->alerts[a].episodes[i].surely.until < gap.until && periods_overlap(&l->in->may_be_over, fired);
+            const struct truth_episode *other = &t->alerts[a].episodes[i];
+            may_have_escalated |= other->surely.until < gap.until &&
+                                  periods_overlap(&l->in->may_be_over, other->possibly);
         }
     }
     return MAX(p.until, may_have_escalated && over.count > 0 ? over.items[0].from : gap.until);
