@@ -134,8 +134,9 @@ bool alert_replica_decode(const struct alert_replica_reader *reader, str record,
     a->is_remembered = (flags & FLAG_REMEMBERED) != 0;
     a->has_expired = (flags & FLAG_EXPIRED) != 0;
     a->age_ms = (uint32_t)MIN(age_ms, (uint64_t)ALERT_AGE_MS_MAX);
+    time_ns changed_at = alert_changed_at(a, TIME_MIN);
     move_to_our_clock(a, &h, skew, reader->now);
     *ret = (struct alert_replica){
-        a, h, routes, flags & FLAG_ONLY_COMPARED, flags & FLAG_ROLLOUT, r.number};
+        a, h, routes, flags & FLAG_ONLY_COMPARED, flags & FLAG_ROLLOUT, r.number, changed_at};
     return true;
 }

@@ -24,6 +24,7 @@ struct alert_replica {
     // A hash of the sending peer's receiver settings that determine who is notified. It is a slow
     // hash, because the settings include secrets.
     uint64_t recipients;
+    time_ns changed_at; // set by decoding: alert_changed_at, by the sending peer's clock
 };
 
 #define RECIPIENTS_NOT_SENT 0 // `recipients` in records from releases that lack this hash

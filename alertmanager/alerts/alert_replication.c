@@ -232,11 +232,18 @@ static bool may_take(const struct alert_replica *replica, const struct alert *kn
            alert_is_resolution(replica->alert) && replica->alert->updated_at > known->updated_at;
 }
 
+static bool is_same_episode(const struct alert_replication *r, const struct alert_replica *replica,
+                            const struct alert *a)
+{
+    return !replica->is_only_compared && !alert_is_resolved(replica->alert, a->updated_at) &&
+           replica->merge_state.resolved_at == alerts_merge_state_of(r->opt.alerts, a).resolved_at;
+}
+
 static void merge_replica(struct alert_replication *r, struct incoming *in,
                           const struct alert_replica *replica, str debts)
 {
-    defer(labels_unref_p) struct labels *labels = labels_ref(replica->alert->labels);
-    const struct alert *known = alerts_find(r->opt.alerts, labels);
+    defer(alert_unref_p) struct alert *copy = alert_ref(replica->alert);
+    const struct alert *known = alerts_find(r->opt.alerts, copy->labels);
     bool is_alike = is_routed_alike(r, replica, known) || (!known && is_owed_here(r, replica));
     if (!is_alike && may_log(r, &r->other_routes_logged_at))
         log_info(&r->opt.env->log,
@@ -250,9 +257,11 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
     }
     bool is_taken = effect == REPLICA_TAKEN || effect == REPLICA_AMENDED;
     ++*(is_taken ? &r->stats.taken : is_alike ? &r->stats.known : &r->stats.other_routes);
-    struct alert *a = alerts_find(r->opt.alerts, labels);
+    struct alert *a = alerts_find(r->opt.alerts, copy->labels);
     if (!a)
         return;
+    if (is_alike && is_same_episode(r, replica, a))
+        r->opt.on_peer_episode(r->opt.owner, copy, replica->changed_at);
     if (is_alike && debts.n > 0 && !r->opt.merge_debts(r->opt.owner, a, debts, epoch_of(r, in)))
         r->stats.malformed++;
     if (is_taken) {

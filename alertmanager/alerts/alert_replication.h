@@ -28,6 +28,9 @@ struct alert_replication_options {
     // Encode and merge what is owed for a stored alert. merge_debts returns false for bad input.
     void (*put_debts)(void *owner, const struct alert *a, struct buf *out);
     bool (*merge_debts)(void *owner, struct alert *a, str debts, time_ns epoch);
+    // Called for a peer's copy of the stored alert's current episode, with its start by that peer's
+    // clock.
+    void (*on_peer_episode)(void *owner, struct alert *copy, time_ns began_at);
     void *owner;
 };
 

@@ -24,6 +24,9 @@
 #define BATCH_QUEUE_SHARE  8
 #define BACKLOG_EVENTS_MIN 10000
 
+#define RECENT_EPISODES   16384
+#define SAME_START_WITHIN DUR_SECONDS(1)
+
 enum history_state { HISTORY_OPEN, HISTORY_DRAINING, HISTORY_CLOSING, HISTORY_CLOSED };
 
 struct episode_entry {
@@ -53,7 +56,8 @@ struct history {
 
     struct list events, episodes; // chunks, oldest first
     uint64_t event_bytes, episode_count;
-    struct history_event gap; // the gap event that is not queued yet, if lost_count > 0
+    struct episode_entry **recent; // [RECENT_EPISODES]; see recent_slot
+    struct history_event gap;      // the gap event that is not queued yet, if lost_count > 0
 
     mono_ns batch_taken_at;
     size_t backlog_count; // events written since the queues were last empty
@@ -178,10 +182,20 @@ static void event_chunk_free(struct event_chunk *chunk)
     mem_free(chunk);
 }
 
+// The slot has the newest queued entry of the alerts that share it, or NULL.
+static struct episode_entry **recent_slot(struct history *h, const struct alert *a)
+{
+    return &h->recent[labels_number(a->labels) % RECENT_EPISODES];
+}
+
 static void episode_chunk_free(struct history *h, struct episode_chunk *chunk)
 {
-    for (size_t i = 0; i < chunk->count; i++)
+    for (size_t i = 0; i < chunk->count; i++) {
+        struct episode_entry **slot = recent_slot(h, chunk->items[i].alert);
+        if (*slot == &chunk->items[i])
+            *slot = NULL;
         alert_unref(chunk->items[i].alert);
+    }
     tally_subtract(h->episode_count, chunk->count);
     list_remove(&chunk->node);
     mem_free(chunk);
@@ -214,9 +228,23 @@ void history_put_episode(struct history *h, struct alert *a, struct alert_episod
         list_item(h->episodes.prev, struct episode_chunk, node)->count == CHUNK_EPISODES)
         list_append(&h->episodes, &mem_new(struct episode_chunk)->node);
     struct episode_chunk *chunk = list_item(h->episodes.prev, struct episode_chunk, node);
+    *recent_slot(h, a) = &chunk->items[chunk->count];
     chunk->items[chunk->count++] = (struct episode_entry){alert_ref(a), episode};
     h->episode_count++;
     write_soon(h);
+}
+
+void history_merge_start(struct history *h, struct alert *copy, time_ns began_at)
+{
+    struct episode_entry *entry = *recent_slot(h, copy);
+    if (!entry || entry->alert->labels != copy->labels || entry->episode.outcome != OUTCOME_FIRING)
+        return;
+    dur_ns earlier_by = sub_saturated(entry->episode.began_at, began_at);
+    if (earlier_by <= 0 || earlier_by >= SAME_START_WITHIN)
+        return;
+    alert_unref(entry->alert);
+    entry->alert = alert_ref(copy);
+    entry->episode.began_at = began_at;
 }
 
 static void drop_queues(struct history *h)
@@ -355,12 +383,16 @@ static void on_written(struct history_task *task, const struct err *err)
                                                            : 0);
 }
 
+void history_flush(struct history *h)
+{
+    if (h->state == HISTORY_OPEN && !h->batch && h->stats.queued > 0)
+        start_write(h);
+}
+
 bool history_submit(struct history *h, struct history_task *task)
 {
     if (h->state != HISTORY_OPEN)
         return false;
-    if (!h->batch && h->stats.queued > 0)
-        start_write(h);
     enqueue(h, task);
     return true;
 }
@@ -445,6 +477,7 @@ struct history *history_new(const struct history_options *opt)
         .opt = *opt,
         .log = log_with(&opt->env->log, LOG_C("component", "history")),
         .gap = {.kind = HISTORY_GAP, .subject = opt->db.seed, .peer = opt->db.peer},
+        .recent = mem_zalloc(RECENT_EPISODES * sizeof(struct episode_entry *)),
         .db = history_db_new(&opt->db),
         .write = {.run = run_write, .on_done = on_written},
         .release = {.run = run_release, .on_done = on_released},
@@ -496,6 +529,7 @@ void history_free(struct history *h)
     history_db_free(h->db);
     arena_done(&h->scratch);
     buf_done(&h->record);
+    mem_free((void *)h->recent);
     mem_free(h);
 }
 

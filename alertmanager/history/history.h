@@ -57,6 +57,9 @@ void history_put(struct history *h, const struct history_event *e); // copies th
 // Records that an alert has begun to fire, or has resolved. The queue references the alert, and
 // builds the event later.
 void history_put_episode(struct history *h, struct alert *a, struct alert_episode episode);
+// A peer has recorded the same start. If its time is slightly earlier, it replaces the start that
+// is still queued here. Both then write equal rows, which need no merging in their databases.
+void history_merge_start(struct history *h, struct alert *copy, time_ns began_at);
 
 // ---- tasks, for the other files of this directory ----------------------------------------------
 
@@ -67,8 +70,9 @@ struct history_task {
     void (*on_done)(struct history_task *, const struct err *);
 };
 
-// Tasks run in order, after the events that were put before them unless there is a backlog. Returns
-// false, without a callback, if the history is closing.
+// Writes the queued events before the next task that is submitted, unless there is a backlog.
+void history_flush(struct history *h);
+// Tasks run in order. Returns false, without a callback, if the history is closing.
 bool history_submit(struct history *h, struct history_task *task);
 // Cancels a task that has not called back yet. Returns false if it is already running; its callback
 // then follows.

@@ -81,6 +81,18 @@ void history_db_set_cursor(struct history_db *db, uint64_t source, uint64_t seq)
 // has covered.
 uint64_t history_db_export(struct history_db *db, uint64_t after, uint64_t reader, struct buf *out);
 
+// Like history_db_export, but appends only keys, as long as the events are episodes, which the
+// reader has usually recorded itself. Returns `after`, with nothing appended, if those are few.
+uint64_t history_db_export_keys(struct history_db *db, uint64_t after, uint64_t reader,
+                                struct buf *out);
+
+struct history_key_match {  // sequence numbers of the exporting database; 0: none
+    uint64_t known_through; // the last block before the first that has an unknown episode
+    uint64_t last_unknown;  // the last block that has one
+};
+
+struct history_key_match history_db_match_keys(struct history_db *db, str keys);
+
 // ---- history_db_scan.c, history_db_alerts.c ----------------------------------------------------
 
 #define HISTORY_ALERTS_EXAMINED_MAX 5000

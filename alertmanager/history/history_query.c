@@ -204,6 +204,7 @@ bool history_query_start(struct history_query *q, struct history *h)
         filter->kinds = HISTORY_KIND_BIT(HISTORY_FIRING) | HISTORY_KIND_BIT(HISTORY_RESOLVED) |
                         HISTORY_KINDS_NOTIFICATION | HISTORY_KIND_BIT(HISTORY_GAP);
     }
+    history_flush(h);
     q->history = history_submit(h, &q->task) ? h : NULL;
     return q->history != NULL;
 }

@@ -5,6 +5,9 @@
 //   peer ◄── WANT: the rows after my cursor ── a peer that is behind
 //   peer ── EVENTS: some of them ──►           imports them, moves its cursor, and wants more
 //
+// Each peer records a burst of new alerts itself. The response to a WANT then has only the rows'
+// KEYS, and the reader asks again for the blocks with a row that it lacks.
+//
 // Rows that a peer has imported are offered too, so the cluster keeps the events of a peer that is
 // gone, and a new peer gets them all. One message per pair of peers is under way at a time.
 //

@@ -151,6 +151,7 @@ static void join_replication(struct am *am)
         .cluster = am->cluster,
         .put_debts = put_debts,
         .merge_debts = merge_debts,
+        .on_peer_episode = am_history_peer_episode,
         .owner = am,
     });
 }

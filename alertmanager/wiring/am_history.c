@@ -107,6 +107,13 @@ void am_history_episode(struct am *am, struct alert *a, struct alert_episode epi
         history_put_episode(am->history->store, a, episode);
 }
 
+void am_history_peer_episode(void *owner, struct alert *copy, time_ns began_at)
+{
+    const struct am *am = owner;
+    if (am->history)
+        history_merge_start(am->history->store, copy, began_at);
+}
+
 void am_history_ack(struct am *am, const struct ack *ack)
 {
     struct arena *mem = ack->state == ACK_RESOLVED ? NULL : begin_event(am, HISTORY_ACK);

@@ -19,6 +19,8 @@ void am_history_join(struct am *am);  // before cluster_join
 void am_history_free(struct am *am);
 
 void am_history_episode(struct am *am, struct alert *a, struct alert_episode episode);
+// Implements alert_replication_options.on_peer_episode. `owner` is the struct am.
+void am_history_peer_episode(void *owner, struct alert *copy, time_ns began_at);
 void am_history_attempt(struct am *am, const struct attempt_report *report);
 void am_history_ack(struct am *am, const struct ack *ack);
 // `expired_by` is the user whose request has expired the silence, or empty.

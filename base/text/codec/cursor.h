@@ -5,6 +5,8 @@
 // codec can thus read all its fields and check once at the end. Returned slices point into the
 // input. Nothing is allocated based on a length that the input merely declares.
 #pragma once
+#include <endian.h>
+
 #include "base/core/buf.h"
 
 struct cursor {
@@ -111,8 +113,8 @@ static inline uint64_t cursor_uvarint(struct cursor *c)
 
 static inline void buf_put_be(struct buf *b, uint64_t x, size_t width)
 {
-    for (size_t i = width; i-- > 0;)
-        buf_put_c(b, (char)(uint8_t)(x >> (8 * i)));
+    uint64_t bytes = htobe64(x);
+    buf_put(b, str_from((const char *)&bytes + sizeof(bytes) - width, width));
 }
 
 static inline void buf_put_u32le(struct buf *b, uint32_t x)
