@@ -42,7 +42,7 @@ time_ns group_query_ts(const struct group_conf *conf, dur_ns default_delay, time
 
 time_ns group_ts_at(const struct group *g, time_ns eval_ts)
 {
-    if (rules_are_prompt(g->shared, g->conf))
+    if (g->is_prompt)
         return prompt_query_ts(g, eval_ts);
     return group_query_ts(g->conf, g->shared->eval_delay, eval_ts);
 }
@@ -232,6 +232,7 @@ void group_rest(struct group *g)
                         .conf = g->conf,
                         .file = g->file,
                         .phase = g->phase,
+                        .is_prompt = g->is_prompt,
                         .is_resting = true};
 }
 
@@ -252,9 +253,9 @@ void group_update(struct group *g, struct rule_files *files, const struct group_
     struct any_rule *old = g->rules;
     struct rule_files *old_files = g->files;
     size_t old_count = g->rule_count;
+    g->is_prompt &= rules_are_prompt(g->shared, conf);
     // Rules that wait for recorded samples would otherwise lose their turn.
-    bool goes_on = g->iteration && g->prompt_shift == 0 && rules_are_prompt(g->shared, g->conf) &&
-                   rules_are_prompt(g->shared, conf);
+    bool goes_on = g->iteration && g->prompt_shift == 0 && g->is_prompt;
 
     cancel_work(g);
     g->files = rule_files_ref(files);
@@ -333,7 +334,7 @@ static void follow_prompt_plan(struct group *g)
 
 static void start_iteration(struct group *g)
 {
-    if (rules_are_prompt(g->shared, g->conf))
+    if (g->is_prompt)
         follow_prompt_plan(g);
     time_ns ts = group_ts_at(g, g->eval_ts);
     g->stats.iterations++;
@@ -511,7 +512,7 @@ void group_start(struct group *g)
     const dur_ns *offset = g->conf->has_eval_offset ? &g->conf->eval_offset : NULL;
     dur_ns delay =
         group_start_delay(g->phase, g->conf->interval, offset, g->shared->max_start_delay, now);
-    if (rules_are_prompt(g->shared, g->conf)) {
+    if (g->is_prompt) {
         dur_ns planned = prompt_plan(g, now) - now;
         planned += planned < 0 ? g->conf->interval : 0;
         delay = planned <= g->shared->max_start_delay ? planned : delay;

@@ -85,6 +85,7 @@ struct group {
     time_ns eval_ts;
     dur_ns prompt_shift; // of query timestamps from the multiples of the interval (prompt.h)
     dur_ns start_lag;    // how overdue the first evaluation was at the start
+    bool is_prompt;      // set by prompt_set_groups
     bool is_started;     // the start delay is over
     bool has_pending_tick;
     bool is_taken_over;   // no alert is in question (takeover.h), and no evaluation can add one

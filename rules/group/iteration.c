@@ -360,7 +360,7 @@ struct iteration *iteration_start(struct group *g, time_ns ts, void (*on_done)(v
     memset(it->slots, 0, it->slot_count * sizeof(*it->slots));
     for (size_t i = 0; i < it->slot_count; i++)
         it->slots[i].iteration = it;
-    if (rules_are_prompt(g->shared, g->conf))
+    if (g->is_prompt)
         it->prompt = prompt_round_new(g, ts, on_begin, it);
     timer_init(&it->timer, on_begin, it);
     env_timer_after(g->shared->env, &it->timer, 0);

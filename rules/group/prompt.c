@@ -76,6 +76,53 @@ static const uint64_t *read_metrics(struct rule *r)
     return r->read_metrics = r->read_metrics ?: rule_expr_metric_hashes(r->conf->expr);
 }
 
+// Only the name counts, since what a log rule records is read from another datasource.
+static void add_delayed_metrics(struct map *delayed, struct group *g)
+{
+    const struct group_conf *conf = g->conf;
+    dur_ns delay = conf->has_eval_delay ? conf->eval_delay : g->shared->eval_delay;
+    if (g->shared->prompt_delay <= 0 || conf->has_eval_offset || delay <= g->shared->prompt_delay)
+        return;
+    for (size_t i = 0; i < conf->rule_count; i++) {
+        uint64_t hash = xxh64(conf->rules[i].name);
+        if (conf->rules[i].is_recording && !map_find(delayed, hash, map_eq_any, NULL))
+            map_insert(delayed, hash, g);
+    }
+}
+
+static bool reads_any(const struct group *g, const struct map *metrics)
+{
+    bool is_found = false;
+    for (size_t i = 0; i < g->conf->rule_count && !is_found; i++) {
+        uint64_t *parsed = g->is_resting ? rule_expr_metric_hashes(g->conf->rules[i].expr) : NULL;
+        for (const uint64_t *h = parsed ?: read_metrics(any_rule_base(&g->rules[i])); *h; h++)
+            is_found |= map_find(metrics, *h, map_eq_any, NULL) != NULL;
+        mem_free(parsed);
+    }
+    return is_found;
+}
+
+// A group that reads what is recorded with a longer delay is not prompt. It would run ahead of the
+// samples, and a short range would always be empty.
+static void choose_prompt_groups(struct group *const *groups, size_t count)
+{
+    defer(map_done) struct map delayed = {0};
+    for (size_t i = 0; i < count; i++) {
+        groups[i]->is_prompt = rules_are_prompt(groups[i]->shared, groups[i]->conf);
+        if (!groups[i]->is_prompt)
+            add_delayed_metrics(&delayed, groups[i]);
+    }
+    for (size_t known = 0; known < delayed.count;) {
+        known = delayed.count;
+        for (size_t i = 0; i < count; i++) {
+            if (groups[i]->is_prompt && reads_any(groups[i], &delayed)) {
+                groups[i]->is_prompt = false;
+                add_delayed_metrics(&delayed, groups[i]);
+            }
+        }
+    }
+}
+
 void prompt_set_groups(struct map *recorders, struct group *const *groups, size_t count)
 {
     map_each (struct recorder, first, recorders) {
@@ -85,9 +132,10 @@ void prompt_set_groups(struct map *recorders, struct group *const *groups, size_
         }
     }
     map_done(recorders);
+    choose_prompt_groups(groups, count);
     for (size_t i = 0; i < count; i++) {
         const struct group_conf *conf = groups[i]->conf;
-        for (size_t j = 0; j < conf->rule_count && rules_are_prompt(groups[i]->shared, conf); j++) {
+        for (size_t j = 0; j < conf->rule_count && groups[i]->is_prompt; j++) {
             if (!conf->rules[j].is_recording)
                 continue;
             uint64_t key = metric_key(conf, xxh64(conf->rules[j].name));

@@ -14,7 +14,8 @@
 #pragma once
 #include "rules/group/group.h"
 
-// Fills rules_shared.recorders. Call it whenever the groups change, and with none to free it.
+// Decides which groups are prompt, and fills rules_shared.recorders. Call it whenever the groups
+// change, and with none to free the map.
 void prompt_set_groups(struct map *recorders, struct group *const *groups, size_t count);
 
 // Updates g->prompt_shift, and returns when the newest timestamp that is complete at `now` is due.

@@ -86,7 +86,7 @@ static inline void rules_note_alerts_changed(const struct rules_shared *shared)
         shared->on_alerts_changed(shared->alerts_owner);
 }
 
-// Returns whether the group is evaluated promptly. One that sets its own timing keeps it.
+// Returns whether the group may be evaluated promptly. One that sets its own timing keeps it.
 static inline bool rules_are_prompt(const struct rules_shared *shared, const struct group_conf *g)
 {
     return shared->prompt_delay > 0 && g->type == RULE_PROMETHEUS && !g->has_eval_offset &&

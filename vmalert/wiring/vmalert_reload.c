@@ -76,20 +76,17 @@ static struct group *add_group(struct vmalert *v, const struct group_conf *conf)
         group_add_file_suffix(g, S("#"));
         group_add_file_suffix(g, conf->scope);
     }
-    if (!v->shares) {
+    if (!v->shares)
         group_wake(g);
-        if (!rules_are_prompt(&v->shared, conf))
-            group_start(g);
-    }
     return g;
 }
 
 // The schedule of a prompt group depends on what all groups record.
-static void start_prompt_groups(struct vmalert *v)
+static void start_new_groups(struct vmalert *v)
 {
     prompt_set_groups(&v->recorders, v->groups, v->group_count);
     for (size_t i = 0; i < v->group_count && !v->shares; i++) {
-        if (rules_are_prompt(&v->shared, v->groups[i]->conf) && !timer_is_set(&v->groups[i]->tick))
+        if (!timer_is_set(&v->groups[i]->tick))
             group_start(v->groups[i]);
     }
 }
@@ -128,7 +125,7 @@ static void apply_files(struct vmalert *v, struct rule_files *files /* takes */,
     mem_free(v->groups);
     v->groups = groups;
     v->group_count = files->group_count;
-    start_prompt_groups(v);
+    start_new_groups(v);
     findings_set_groups(&v->findings, v->groups, v->group_count);
     if (v->notifier_restore)
         notifier_restore_set_groups(v->notifier_restore, v->groups, v->group_count);

@@ -26,8 +26,10 @@ static const char RULES[] =
     " {record: z, expr: 'z #z'}, {alert: Nothing, expr: 'z #N'}]}\n"
     "- {name: ends, rules: [{record: e, expr: 'odd #e'}, {alert: Ends, expr: 'e #E'}]}\n"
     "- {name: raw, rules: [{alert: Raw, expr: 'raw #R'}, {alert: Young, expr: 'young #Y'}]}\n"
-    "- {name: delay, eval_delay: 40s, rules: [{alert: Delay, expr: 'raw #D'}]}\n"
-    "- {name: offset, interval: 1m, eval_offset: 7s, rules: [{alert: Offset, expr: 'raw #O'}]}\n"
+    "- {name: indirect, rules: [{alert: Indirect, expr: 'h #I'}]}\n"
+    "- {name: held back, rules: [{record: h, expr: 'd #h'}]}\n"
+    "- {name: delay, eval_delay: 40s, rules: [{record: d, expr: 'raw #D'}]}\n"
+    "- {name: offset, interval: 1m, eval_offset: 7s, rules: [{record: raw, expr: 'raw #O'}]}\n"
     "- {name: logs, type: vlogs, rules: [{alert: Logs, expr: 'panic | stats count() L'}]}\n";
 
 struct stored {
@@ -244,6 +246,7 @@ static void check_round(struct lab *l)
     assert_in_range(q['R'].age, DUR_SECONDS(5), DUR_MS(6500));
     assert_true(q['R'].is_prompt && !q['D'].is_prompt && !q['L'].is_prompt);
     assert_true(q['D'].age >= DUR_SECONDS(40) && q['L'].age >= DUR_SECONDS(30));
+    assert_true(q['h'].age >= DUR_SECONDS(30) && q['I'].age >= DUR_SECONDS(30));
     assert_int_equal(q['O'].ts_s % 60, 7);
 }
 
