@@ -338,6 +338,14 @@ static bool is_held(struct rule_alert *a, dur_ns hold, time_ns ts)
     return sub_saturated(ts, a->missing_since) < hold;
 }
 
+// Query times go back when a group stops being prompt, and say nothing about an alert that began
+// later. The limit keeps a clock that was far ahead from holding the alert.
+static bool fires_after(const struct rule *r, const struct rule_alert *a, time_ns ts)
+{
+    return a->state == ALERT_FIRING && ts < a->start &&
+           sub_saturated(a->start, ts) <= add_saturated(r->shared->eval_delay, r->group->interval);
+}
+
 static void end_series(const struct rule_alert *a, enum stale_kind state, struct stale_list *stale)
 {
     stale_list_add(stale, a->labels, state);
@@ -402,7 +410,7 @@ static void move_alert(struct alerting_rule *r, struct rule_alert *a, const stru
     bool is_kept = m->is_late || a->is_late; // a late alert fires for at least one whole interval
     a->is_late &= m->is_late;
     if (!a->is_seen) {
-        if (!is_kept && !is_held(a, m->hold, ts))
+        if (!is_kept && !fires_after(&r->rule, a, ts) && !is_held(a, m->hold, ts))
             move_absent(r, a, ts, stale);
     } else if (a->state == ALERT_PENDING &&
                sub_saturated(ts, a->active_at) >= r->rule.conf->for_ns) {

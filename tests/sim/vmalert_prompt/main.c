@@ -25,7 +25,7 @@ static const char RULES[] =
     "- {name: cycle, rules: [{record: x, expr: 'y #x'}, {record: y, expr: 'x #y'},"
     " {record: z, expr: 'z #z'}, {alert: Nothing, expr: 'z #N'}]}\n"
     "- {name: ends, rules: [{record: e, expr: 'odd #e'}, {alert: Ends, expr: 'e #E'}]}\n"
-    "- {name: raw, rules: [{alert: Raw, expr: 'raw #R'}, {alert: Young, expr: 'young #Y'}]}\n"
+    "- {name: raw, rules: [{alert: Raw, expr: 'raw #R'}]}\n"
     "- {name: indirect, rules: [{alert: Indirect, expr: 'h #I'}]}\n"
     "- {name: held back, rules: [{record: h, expr: 'd #h'}]}\n"
     "- {name: delay, eval_delay: 40s, rules: [{record: d, expr: 'raw #D'}]}\n"
@@ -61,6 +61,7 @@ struct lab {
     bool do_writes_fail, do_probes_hang, has_many_recorders;
     int edit_count;
     size_t probe_count;
+    const char *young_timing; // keys of the group of the alert Young; NULL: no such group
     int64_t young_from_s;
     time_ns young_ends_at;
     struct asked asked[128];
@@ -161,6 +162,9 @@ static void put_rules(struct lab *l, const struct instance *v)
 {
     struct buf text = {.mem = &l->mem};
     buf_printf(&text, RULES, l->edit_count);
+    if (l->young_timing)
+        buf_printf(&text, "- {name: young, %s, rules: [{alert: Young, expr: 'young #Y'}]}\n",
+                   l->young_timing);
     if (l->has_many_recorders) {
         buf_put(&text, S("- {name: many, rules: ["));
         for (int i = 0; i < 32; i++)
@@ -343,13 +347,17 @@ static void step_clock(struct lab *l)
 // The alert is younger than the first timestamps of the new process.
 static void turn_off(struct lab *l)
 {
+    l->young_timing = sim_random_below(l->world, 2) ? "interval: 5s" : "interval: 1m";
+    restart(l, PROMPT);
     l->young_from_s = sim_true_time(l->world) / DUR_SECONDS(1);
     sim_on_event(l->world, check_young_fires, l);
     while (!l->young_ends_at)
         sim_run(l->world, DUR_SECONDS(1));
-    restart(l, "");
+    stop(l, 0);
+    start(l, 0, "");
     run_to_minute(l, 5);
     stop(l, 0);
+    l->young_timing = "interval: 1m";
 }
 
 // The members have the rules under different paths.
