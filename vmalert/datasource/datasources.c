@@ -58,8 +58,9 @@ bool datasources_add(struct datasources *all, struct env *env, const struct data
         if (!s->client)
             return i > 0 && err_wrap(err, "replica %zu", i);
         if (check.expr.n)
-            s->freshness = freshness_new(&(struct freshness_options){
-                env, datasources_interface(all), check, delay, shown_name(d), i + 1});
+            s->freshness = freshness_new(
+                &(struct freshness_options){env, datasources_interface(all), check, delay,
+                                            opt->eval_delay - delay, shown_name(d), i + 1});
     }
     return true;
 }

@@ -25,7 +25,8 @@ static void conclude(struct freshness *f, str failure)
         return;
     if (was_stale)
         f->recovers_until =
-            MAX(f->recovers_until, now + MIN(now - f->stale_since, DATASOURCE_RECOVERY_MAX));
+            MAX(f->recovers_until, now + MIN(add_saturated(now - f->stale_since, f->opt.lead),
+                                             DATASOURCE_RECOVERY_MAX));
     f->stale_since = was_stale ? MONO_NEVER : now;
     log_printf(&env->log, was_stale ? LOG_INFO : LOG_WARN, LOG_WHERE,
                "datasource \"%.*s\": the freshness check of server %zu %s%.*s",

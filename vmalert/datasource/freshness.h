@@ -20,6 +20,7 @@ struct freshness_options {
     struct datasource server;   // the `requester` of each query is the struct freshness
     struct query_request query; // its strings are borrowed
     dur_ns eval_delay;
+    dur_ns lead;         // over the groups that are not prompt, which reach a gap that much later
     str datasource_name; // borrowed; for the log, as is server_number
     size_t server_number;
 };

@@ -62,7 +62,7 @@ struct lab {
     int edit_count;
     size_t probe_count;
     const char *young_timing; // keys of the group of the alert Young; NULL: no such group
-    int64_t young_from_s;
+    int64_t young_from_s, gap_from_s;
     time_ns young_ends_at;
     struct asked asked[128];
 };
@@ -95,6 +95,8 @@ static double rule_value(const struct lab *l, str query, int64_t ts_s)
 {
     if (query.p[1] == ' ')
         return newest(l, query.p[0], ts_s).value;
+    if (ts_s >= l->gap_from_s && ts_s < l->gap_from_s + 10)
+        return NAN;
     bool has_series = str_starts(query, S("raw")) ||
                       (str_starts(query, S("odd")) && ts_s / 60 % 2) ||
                       (str_starts(query, S("young")) && ts_s >= l->young_from_s);
@@ -357,6 +359,16 @@ static void turn_off(struct lab *l)
     start(l, 0, "");
     run_to_minute(l, 5);
     stop(l, 0);
+}
+
+// The freshness check has passed the gap long before a group with the usual delay reaches it.
+static void cross_gap(struct lab *l)
+{
+    l->young_timing = "interval: 5s, eval_delay: 30s";
+    start(l, 0, PROMPT " -datasource.freshnessQuery=raw");
+    l->gap_from_s = sim_true_time(l->world) / DUR_SECONDS(1) + 10;
+    sim_run(l->world, DUR_MINUTES(1));
+    stop(l, 0);
     l->young_timing = "interval: 1m";
 }
 
@@ -394,6 +406,7 @@ static void run_seed(uint64_t seed, UNUSED void *ctx)
     end_waits_in_time(&l);
     step_clock(&l);
     turn_off(&l);
+    cross_gap(&l);
     hand_over(&l, second);
     skip_many_recorders(&l);
     sim_run(l.world, DUR_SECONDS(40));
