@@ -25,9 +25,11 @@ static const char RULES[] =
     "- {name: cycle, rules: [{record: x, expr: 'y #x'}, {record: y, expr: 'x #y'},"
     " {record: z, expr: 'z #z'}, {alert: Nothing, expr: 'z #N'}]}\n"
     "- {name: ends, rules: [{record: e, expr: 'odd #e'}, {alert: Ends, expr: 'e #E'}]}\n"
-    "- {name: raw, rules: [{alert: Raw, expr: 'raw #R'}, {alert: Young, expr: 'young #Y'}]}\n"
-    "- {name: delay, eval_delay: 40s, rules: [{alert: Delay, expr: 'raw #D'}]}\n"
-    "- {name: offset, interval: 1m, eval_offset: 7s, rules: [{alert: Offset, expr: 'raw #O'}]}\n"
+    "- {name: raw, rules: [{alert: Raw, expr: 'raw #R'}]}\n"
+    "- {name: indirect, rules: [{alert: Indirect, expr: 'h #I'}]}\n"
+    "- {name: held back, rules: [{record: h, expr: 'd #h'}]}\n"
+    "- {name: delay, eval_delay: 40s, rules: [{record: d, expr: 'raw #D'}]}\n"
+    "- {name: offset, interval: 1m, eval_offset: 7s, rules: [{record: raw, expr: 'raw #O'}]}\n"
     "- {name: logs, type: vlogs, rules: [{alert: Logs, expr: 'panic | stats count() L'}]}\n";
 
 struct stored {
@@ -59,7 +61,8 @@ struct lab {
     bool do_writes_fail, do_probes_hang, has_many_recorders;
     int edit_count;
     size_t probe_count;
-    int64_t young_from_s;
+    const char *young_timing; // keys of the group of the alert Young; NULL: no such group
+    int64_t young_from_s, gap_from_s;
     time_ns young_ends_at;
     struct asked asked[128];
 };
@@ -92,6 +95,8 @@ static double rule_value(const struct lab *l, str query, int64_t ts_s)
 {
     if (query.p[1] == ' ')
         return newest(l, query.p[0], ts_s).value;
+    if (ts_s >= l->gap_from_s && ts_s < l->gap_from_s + 10)
+        return NAN;
     bool has_series = str_starts(query, S("raw")) ||
                       (str_starts(query, S("odd")) && ts_s / 60 % 2) ||
                       (str_starts(query, S("young")) && ts_s >= l->young_from_s);
@@ -159,6 +164,9 @@ static void put_rules(struct lab *l, const struct instance *v)
 {
     struct buf text = {.mem = &l->mem};
     buf_printf(&text, RULES, l->edit_count);
+    if (l->young_timing)
+        buf_printf(&text, "- {name: young, %s, rules: [{alert: Young, expr: 'young #Y'}]}\n",
+                   l->young_timing);
     if (l->has_many_recorders) {
         buf_put(&text, S("- {name: many, rules: ["));
         for (int i = 0; i < 32; i++)
@@ -244,6 +252,7 @@ static void check_round(struct lab *l)
     assert_in_range(q['R'].age, DUR_SECONDS(5), DUR_MS(6500));
     assert_true(q['R'].is_prompt && !q['D'].is_prompt && !q['L'].is_prompt);
     assert_true(q['D'].age >= DUR_SECONDS(40) && q['L'].age >= DUR_SECONDS(30));
+    assert_true(q['h'].age >= DUR_SECONDS(30) && q['I'].age >= DUR_SECONDS(30));
     assert_int_equal(q['O'].ts_s % 60, 7);
 }
 
@@ -340,13 +349,27 @@ static void step_clock(struct lab *l)
 // The alert is younger than the first timestamps of the new process.
 static void turn_off(struct lab *l)
 {
+    l->young_timing = sim_random_below(l->world, 2) ? "interval: 5s" : "interval: 1m";
+    restart(l, PROMPT);
     l->young_from_s = sim_true_time(l->world) / DUR_SECONDS(1);
     sim_on_event(l->world, check_young_fires, l);
     while (!l->young_ends_at)
         sim_run(l->world, DUR_SECONDS(1));
-    restart(l, "");
+    stop(l, 0);
+    start(l, 0, "");
     run_to_minute(l, 5);
     stop(l, 0);
+}
+
+// The freshness check has passed the gap long before a group with the usual delay reaches it.
+static void cross_gap(struct lab *l)
+{
+    l->young_timing = "interval: 5s, eval_delay: 30s";
+    start(l, 0, PROMPT " -datasource.freshnessQuery=raw");
+    l->gap_from_s = sim_true_time(l->world) / DUR_SECONDS(1) + 10;
+    sim_run(l->world, DUR_MINUTES(1));
+    stop(l, 0);
+    l->young_timing = "interval: 1m";
 }
 
 // The members have the rules under different paths.
@@ -383,6 +406,7 @@ static void run_seed(uint64_t seed, UNUSED void *ctx)
     end_waits_in_time(&l);
     step_clock(&l);
     turn_off(&l);
+    cross_gap(&l);
     hand_over(&l, second);
     skip_many_recorders(&l);
     sim_run(l.world, DUR_SECONDS(40));
