@@ -36,13 +36,12 @@ static str plain_origin(str s)
     size_t i = str_starts(s, S("http://")) ? 7 : str_starts(s, S("https://")) ? 8 : 0, from = i;
     if (i == 0)
         return S("");
-    while (i < s.n && (((s.p[i] | 0x20) >= 'a' && (s.p[i] | 0x20) <= 'z') ||
-                       (s.p[i] >= '0' && s.p[i] <= '9') || s.p[i] == '.' || s.p[i] == '-'))
+    while (i < s.n && (char_is_alnum(s.p[i]) || s.p[i] == '.' || s.p[i] == '-'))
         i++;
     if (i == from)
         return S("");
     if (i < s.n && s.p[i] == ':')
-        for (i++; i < s.n && s.p[i] >= '0' && s.p[i] <= '9';)
+        for (i++; i < s.n && char_is_digit(s.p[i]);)
             i++;
     return str_slice(s, 0, i);
 }

@@ -8,7 +8,7 @@
 
 static bool is_word_char(char c)
 {
-    return c == '_' || char_is_digit(c) || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
+    return c == '_' || char_is_alnum(c);
 }
 
 static bool has_word(str text, str word)

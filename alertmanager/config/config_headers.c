@@ -113,9 +113,9 @@ static str canonical_header(struct arena *mem, str name)
     char *p = (char *)copy.p;
     bool is_start = true;
     for (size_t i = 0; i < copy.n; i++) {
-        if (is_start && p[i] >= 'a' && p[i] <= 'z')
+        if (is_start && char_is_lower(p[i]))
             p[i] = (char)(p[i] - 'a' + 'A');
-        else if (!is_start && p[i] >= 'A' && p[i] <= 'Z')
+        else if (!is_start && char_is_upper(p[i]))
             p[i] = (char)(p[i] - 'A' + 'a');
         is_start = p[i] == '-';
     }

@@ -167,16 +167,6 @@ static const struct yaml_struct WEBHOOK_YAML = {.type_name = "eventrecorder.plai
 
 // ---- event recorder: kafka ---------------------------------------------------------------------
 
-static bool is_one_of(str s, const char *words) // `words` is separated by spaces
-{
-    str rest = str_c(words), word;
-    while (str_cut(rest, ' ', &word, &rest)) {
-        if (str_eq(word, s))
-            return true;
-    }
-    return str_eq(word, s);
-}
-
 static str join_sorted(const struct str_list *list, struct arena *mem)
 {
     struct buf joined = {.mem = mem};
@@ -207,15 +197,15 @@ static bool check_kafka_output(struct yaml_binder *b, const struct yaml_node *no
     }
     if (k->topic.n == 0)
         return yaml_fail(b, "event_recorder kafka output requires a topic");
-    if (!is_one_of(k->acks, "none leader all"))
+    if (!str_is_one_of(k->acks, "none leader all"))
         return yaml_fail(b,
                          "event_recorder kafka: unknown acks %.*s, must be \"none\", \"leader\", "
                          "or \"all\"",
                          STR(quoted(b->mem, k->acks)));
-    if (k->compression.n && !is_one_of(k->compression, "none gzip snappy lz4 zstd"))
+    if (k->compression.n && !str_is_one_of(k->compression, "none gzip snappy lz4 zstd"))
         return yaml_fail(b, "event_recorder kafka: unknown compression %.*s",
                          STR(quoted(b->mem, k->compression)));
-    if (!is_one_of(k->format, "json protobuf"))
+    if (!str_is_one_of(k->format, "json protobuf"))
         return yaml_fail(
             b, "event_recorder kafka: unknown format %.*s, must be \"json\" or \"protobuf\"",
             STR(quoted(b->mem, k->format)));

@@ -45,7 +45,7 @@ static bool read_number(struct yaml_binder *b, str text, int64_t *ret) // Go's s
     bool has_sign = text.n && (text.p[0] == '-' || text.p[0] == '+');
     bool is_number = text.n > has_sign;
     for (size_t i = has_sign; i < text.n; i++)
-        is_number &= text.p[i] >= '0' && text.p[i] <= '9';
+        is_number &= char_is_digit(text.p[i]);
     return fail_number(b, text, is_number ? "value out of range" : "invalid syntax");
 }
 
@@ -193,7 +193,7 @@ static bool read_time(struct yaml_binder *b, str text, int64_t *ret)
     const char *p = text.p;
     bool is_time = text.n == 5 && p[2] == ':';
     for (size_t i = 0; is_time && i < 5; i++)
-        is_time = i == 2 || (p[i] >= '0' && p[i] <= '9');
+        is_time = i == 2 || char_is_digit(p[i]);
     if (is_time) {
         int hour = (p[0] - '0') * 10 + p[1] - '0', minute = (p[3] - '0') * 10 + p[4] - '0';
         *ret = hour * 60 + minute;

@@ -50,7 +50,7 @@ static const struct slip {
 static bool is_word(str text)
 {
     for (size_t i = 0; i < text.n; i++) {
-        if (!char_is_digit(text.p[i]) && ((text.p[i] | 0x20) < 'a' || (text.p[i] | 0x20) > 'z'))
+        if (!char_is_alnum(text.p[i]))
             return false;
     }
     return true;

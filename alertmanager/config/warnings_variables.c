@@ -15,7 +15,7 @@ struct dollar { // a "$" that is followed by a name
 
 static bool is_name_char(char c)
 {
-    return c == '_' || char_is_digit(c) || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
+    return c == '_' || char_is_alnum(c);
 }
 
 static char char_at(str text, size_t at)

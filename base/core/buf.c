@@ -166,12 +166,8 @@ void buf_put_hex64(struct buf *b, uint64_t x)
 
 void buf_put_lower(struct buf *b, str s)
 {
-    for (size_t i = 0; i < s.n; i++) {
-        char c = s.p[i];
-        if (c >= 'A' && c <= 'Z')
-            c = (char)(c + 32);
-        buf_put_c(b, c);
-    }
+    for (size_t i = 0; i < s.n; i++)
+        buf_put_c(b, char_to_lower(s.p[i]));
 }
 
 void buf_insert(struct buf *b, size_t at, str s)

@@ -62,15 +62,6 @@ bool rune_is_visible(uint32_t rune)
 
 // ---- unquoting ----------------------------------------------------------------------------------
 
-static int digit_value(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    if ((c | 0x20) >= 'a' && (c | 0x20) <= 'f')
-        return (c | 0x20) - 'a' + 10;
-    return 16;
-}
-
 // Reads exactly `count` digits from the front of s.
 static bool take_digits(str *s, size_t count, uint32_t base, uint32_t *ret)
 {
@@ -78,7 +69,7 @@ static bool take_digits(str *s, size_t count, uint32_t base, uint32_t *ret)
         return false;
     uint32_t x = 0;
     for (size_t i = 0; i < count; i++) {
-        uint32_t digit = (uint32_t)digit_value(s->p[i]);
+        uint32_t digit = (uint32_t)char_hex(s->p[i]);
         if (digit >= base)
             return false;
         x = x * base + digit;

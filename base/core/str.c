@@ -15,13 +15,6 @@ int str_cmp(str a, str b)
     return a.n < b.n ? -1 : a.n > b.n;
 }
 
-static char to_lower(char c)
-{
-    if (c < 'A' || c > 'Z')
-        return c;
-    return (char)(c + ('a' - 'A'));
-}
-
 int str_cmp_items(const void *a, const void *b)
 {
     return str_cmp(*(const str *)a, *(const str *)b);
@@ -32,7 +25,7 @@ bool str_eq_nocase(str a, str b)
     if (a.n != b.n)
         return false;
     for (size_t i = 0; i < a.n; i++) {
-        if (to_lower(a.p[i]) != to_lower(b.p[i]))
+        if (char_to_lower(a.p[i]) != char_to_lower(b.p[i]))
             return false;
     }
     return true;
@@ -73,6 +66,32 @@ size_t str_find_str(str s, str needle)
         return 0;
     const char *at = s.n ? memmem(s.p, s.n, needle.p, needle.n) : NULL;
     return at ? (size_t)(at - s.p) : STR_NONE;
+}
+
+size_t str_find_any(str s, size_t from, const char *set)
+{
+    for (size_t i = from; i < s.n; i++) {
+        if (char_is_one_of(s.p[i], set))
+            return i;
+    }
+    return STR_NONE;
+}
+
+size_t str_count_digits(str s, size_t from)
+{
+    size_t n = 0;
+    while (from + n < s.n && char_is_digit(s.p[from + n]))
+        n++;
+    return n;
+}
+
+bool str_is_ascii(str s)
+{
+    for (size_t i = 0; i < s.n; i++) {
+        if ((uint8_t)s.p[i] >= 0x80)
+            return false;
+    }
+    return true;
 }
 
 bool str_is_one_of(str s, const char *words)
@@ -171,7 +190,7 @@ bool str_to_f64(str s, double *ret)
         return digits.n == s.n; // Go rejects a signed NaN
     }
     // Go requires an exponent in a hexadecimal number.
-    bool is_hex = digits.n > 1 && digits.p[0] == '0' && to_lower(digits.p[1]) == 'x';
+    bool is_hex = digits.n > 1 && digits.p[0] == '0' && char_to_lower(digits.p[1]) == 'x';
     if (is_hex && str_find(digits, 'p') == STR_NONE && str_find(digits, 'P') == STR_NONE)
         return false;
 

@@ -39,6 +39,11 @@ bool str_eq_nocase(str a, str b);                // ASCII letters only
 bool str_starts(str s, str prefix);
 bool str_ends(str s, str suffix);
 
+static inline char str_at(str s, size_t i) // NUL past the end
+{
+    return (char)(i < s.n ? s.p[i] : '\0');
+}
+
 // Returns the bytes in [from, to). Both bounds are clamped to s.n.
 str str_slice(str s, size_t from, size_t to);
 static inline str str_skip(str s, size_t n)
@@ -51,6 +56,7 @@ static inline str str_skip(str s, size_t n)
 size_t str_find(str s, char c);
 size_t str_find_last(str s, char c);
 size_t str_find_str(str s, str needle); // 0 for the empty needle
+size_t str_find_any(str s, size_t from, const char *set);
 
 static inline bool str_contains(str s, str part)
 {
@@ -71,6 +77,31 @@ static inline bool char_is_digit(char c)
     return c >= '0' && c <= '9';
 }
 
+static inline bool char_is_lower(char c)
+{
+    return c >= 'a' && c <= 'z';
+}
+
+static inline bool char_is_upper(char c)
+{
+    return c >= 'A' && c <= 'Z';
+}
+
+static inline bool char_is_letter(char c)
+{
+    return char_is_lower((char)(c | 0x20));
+}
+
+static inline bool char_is_alnum(char c)
+{
+    return char_is_letter(c) || char_is_digit(c);
+}
+
+static inline bool char_is_one_of(char c, const char *set) // NUL is in no set
+{
+    return c && strchr(set, c);
+}
+
 static inline bool char_is_space(char c) // space, \t \n \v \f \r
 {
     return c == ' ' || (c >= '\t' && c <= '\r');
@@ -83,6 +114,19 @@ static inline int char_hex(char c) // the value of a hexadecimal digit, or -1
     c |= 0x20;
     return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
+
+static inline bool char_is_hex(char c)
+{
+    return char_hex(c) >= 0;
+}
+
+static inline char char_to_lower(char c)
+{
+    return (char)(char_is_upper(c) ? c | 0x20 : c);
+}
+
+bool str_is_ascii(str s);
+size_t str_count_digits(str s, size_t from); // the length of the run that begins at `from`
 
 // ---- trimming, numbers -------------------------------------------------------------------------
 

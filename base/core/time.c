@@ -129,8 +129,7 @@ bool time_parse_rfc3339(str s, struct zoned_time *ret)
         return false;
     if (s.n && (s.p[0] == '.' || s.p[0] == ',')) {
         size_t digits = 0;
-        for (s = str_skip(s, 1); digits < s.n && s.p[digits] >= '0' && s.p[digits] <= '9';
-             digits++) {
+        for (s = str_skip(s, 1); digits < s.n && char_is_digit(s.p[digits]); digits++) {
             if (digits < 9)
                 nanos = nanos * 10 + (s.p[digits] - '0');
         }

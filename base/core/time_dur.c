@@ -4,14 +4,6 @@
 
 #include "base/core/time.h"
 
-static size_t count_digits(str s)
-{
-    size_t n = 0;
-    while (n < s.n && char_is_digit(s.p[n]))
-        n++;
-    return n;
-}
-
 // ---- Go ------------------------------------------------------------------------------------
 
 // Writes ns / unit_ns as a decimal number without trailing zeros.
@@ -111,7 +103,7 @@ static bool fail_go(struct err *err, const char *what, str unit, str whole)
 // nanoseconds and at most 2^63.
 static bool take_go_part(str *s, size_t unit_count, str whole, uint64_t *total, struct err *err)
 {
-    size_t digits = count_digits(*s);
+    size_t digits = str_count_digits(*s, 0);
     uint64_t number = 0;
     double fraction = 0;
     bool has_number = digits > 0;
@@ -120,7 +112,7 @@ static bool take_go_part(str *s, size_t unit_count, str whole, uint64_t *total, 
     *s = str_skip(*s, digits);
     if (s->n && s->p[0] == '.') {
         *s = str_skip(*s, 1);
-        digits = count_digits(*s);
+        digits = str_count_digits(*s, 0);
         double scale = 0.1;
         for (size_t i = 0; i < digits; i++, scale /= 10)
             fraction += (s->p[i] - '0') * scale;
@@ -200,7 +192,7 @@ bool dur_parse_prometheus(str s, dur_ns *ret, struct err *err)
     uint64_t total = 0;
     const struct unit *previous = NULL;
     while (s.n > 0) {
-        size_t digits = count_digits(s);
+        size_t digits = str_count_digits(s, 0);
         size_t end = digits;
         while (end < s.n && !char_is_digit(s.p[end]))
             end++;
@@ -252,11 +244,11 @@ void buf_put_dur_prometheus(struct buf *b, dur_ns d)
 static size_t vm_part_bytes(str s)
 {
     size_t i = s.n && s.p[0] == '-';
-    i += count_digits(str_skip(s, i));
+    i += str_count_digits(s, i);
     if (i == 0)
         return 0;
     if (i < s.n && s.p[i] == '.')
-        i += 1 + count_digits(str_skip(s, i + 1));
+        i += 1 + str_count_digits(s, i + 1);
     if (i >= s.n)
         return 0;
     char unit = (char)(s.p[i] | 0x20);
@@ -267,7 +259,7 @@ static size_t vm_part_bytes(str s)
         return i + 2;
     if (unit == 'm')
         return s.p[i] == 'M' || next == 'i' || next == 'b' ? 0 : i + 1;
-    return unit && strchr("shdwyi", unit) ? i + 1 : 0;
+    return char_is_one_of(unit, "shdwyi") ? i + 1 : 0;
 }
 
 static double vm_unit_ms(str part, int64_t step_ms)

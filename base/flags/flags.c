@@ -46,7 +46,7 @@ static void put_items(const struct flag_strs *list, struct buf *out)
         str item = list->items[i];
         bool needs_quotes = false;
         for (size_t k = 0; k < item.n; k++)
-            needs_quotes |= item.p[k] && strchr(",'\"{[(\n", item.p[k]);
+            needs_quotes |= char_is_one_of(item.p[k], ",'\"{[(\n");
         if (i)
             buf_put_c(out, ',');
         if (needs_quotes)

@@ -3,14 +3,6 @@
 #include "base/core/utf8.h"
 #include "base/flags/flags_internal.h"
 
-unsigned flag_digit_value(char c)
-{
-    if (c >= '0' && c <= '9')
-        return (unsigned)(c - '0');
-    char lower = (char)(c | 0x20);
-    return lower >= 'a' && lower <= 'z' ? (unsigned)(lower - 'a') + 10 : 99;
-}
-
 // No capacity is stored: the array is full whenever its count is a power of two.
 void *flag_list_grown(void *items, size_t count, size_t item_bytes, struct arena *mem)
 {
@@ -102,7 +94,7 @@ static bool escape_number(str s, size_t at, size_t digits, unsigned base, uint32
         return false;
     uint32_t x = 0;
     for (size_t i = 0; i < digits; i++) {
-        unsigned d = flag_digit_value(s.p[at + i]);
+        unsigned d = (unsigned)char_hex(s.p[at + i]);
         if (d >= base)
             return false;
         x = x * base + d;

@@ -99,7 +99,7 @@ static void put_placeholder(struct buf *out, const struct flag *flag)
             buf_put(out, str_c(flag->default_text));
     } else {
         for (const char *c = flag->name; *c; c++)
-            buf_put_c(out, (char)(*c >= 'a' && *c <= 'z' ? *c - 'a' + 'A' : *c));
+            buf_put_c(out, (char)(char_is_lower(*c) ? *c - 'a' + 'A' : *c));
     }
 }
 

@@ -40,7 +40,6 @@ void flag_strs_add(struct flag_strs *list, str item, struct arena *mem);
 // Returns `items`, or a larger copy of it, with room for one item after the first `count`.
 void *flag_list_grown(void *items, size_t count, size_t item_bytes, struct arena *mem);
 struct flag_strs flag_split_items(str value, struct arena *mem); // an array flag's value
-unsigned flag_digit_value(char c); // 0 … 35, or more if c is not a digit or letter
 
 // Cuts an unknown flag after its name. As one argument, "-token abc" would show the value.
 str flag_shown_name(str text, struct arena *mem);

@@ -63,7 +63,7 @@ static enum number_fault parse_base0(str s, uint64_t *ret)
             may_underscore = false;
             continue;
         }
-        unsigned d = flag_digit_value(s.p[i]);
+        unsigned d = (unsigned)char_hex(s.p[i]);
         if (d >= base)
             return FAULT_SYNTAX;
         is_over |= __builtin_mul_overflow(x, base, &x) || __builtin_add_overflow(x, d, &x);

@@ -74,7 +74,7 @@ void graphite_expand(str template, const struct graphite_matches *matches, struc
             }
             end = to + 1;
         } else {
-            while (to < template.n && template.p[to] >= '0' && template.p[to] <= '9')
+            while (to < template.n && char_is_digit(template.p[to]))
                 to++;
             end = to;
         }

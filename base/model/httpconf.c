@@ -13,22 +13,11 @@ bool httpconf_parse_tls_version(str text, enum httpconf_tls_version *ret)
     return false;
 }
 
-static bool is_lower(char c)
-{
-    return c >= 'a' && c <= 'z';
-}
-
-static bool is_upper(char c)
-{
-    return c >= 'A' && c <= 'Z';
-}
-
 static bool is_token(str name)
 {
     for (size_t i = 0; i < name.n; i++) {
         char c = name.p[i];
-        bool is_fine = is_lower(c) || is_upper(c) || (c >= '0' && c <= '9') ||
-                       (c && strchr("!#$%&'*+-.^_`|~", c));
+        bool is_fine = char_is_alnum(c) || char_is_one_of(c, "!#$%&'*+-.^_`|~");
         if (!is_fine)
             return false;
     }
@@ -42,7 +31,7 @@ str httpconf_canonical_name(str name, struct arena *mem)
     char *copy = arena_c(mem, name);
     bool is_start = true;
     for (size_t i = 0; i < name.n; i++) {
-        if (is_start ? is_lower(copy[i]) : is_upper(copy[i]))
+        if (is_start ? char_is_lower(copy[i]) : char_is_upper(copy[i]))
             copy[i] ^= 'a' ^ 'A';
         is_start = copy[i] == '-';
     }

@@ -114,8 +114,7 @@ void buf_put_label_list(struct buf *b, const struct label_list *l)
 
 static bool is_name_char(char c, bool with_colon)
 {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
-           (with_colon && c == ':');
+    return char_is_alnum(c) || c == '_' || (with_colon && c == ':');
 }
 
 static str sanitized(str name, bool with_colon, struct arena *mem)

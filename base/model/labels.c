@@ -410,12 +410,12 @@ void buf_put_labels(struct buf *b, const struct labels *l)
 
 static bool label_name_is_classic(str name)
 {
-    if (name.n == 0 || (name.p[0] >= '0' && name.p[0] <= '9'))
+    if (name.n == 0 || char_is_digit(name.p[0]))
         return false;
     for (size_t i = 0; i < name.n; i++) {
         char c = name.p[i];
-        bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-        if (!is_letter && c != '_' && !(c >= '0' && c <= '9'))
+        bool is_letter = char_is_letter(c);
+        if (!is_letter && c != '_' && !char_is_digit(c))
             return false;
     }
     return true;

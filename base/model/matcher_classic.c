@@ -20,7 +20,7 @@ static size_t name_bytes(str s)
     size_t n = 0;
     for (; n < s.n; n++) {
         char c = s.p[n];
-        bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == ':';
+        bool is_letter = char_is_letter(c) || c == '_' || c == ':';
         if (!is_letter && (n == 0 || c < '0' || c > '9'))
             break;
     }

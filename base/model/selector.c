@@ -68,7 +68,7 @@ static size_t read_name(str s, struct buf *out)
         if (c == '\\') {
             n = read_escape(str_skip(s, at), &rune);
         } else {
-            bool is_inner = at && ((c >= '0' && c <= '9') || c == '.');
+            bool is_inner = at && (char_is_digit(c) || c == '.');
             rune = utf8_decode(str_skip(s, at), &n);
             if (c != '_' && c != ':' && !is_inner && !rune_is_letter(rune))
                 n = 0;

@@ -28,17 +28,6 @@ const struct tls_suite TLS_SUITES[TLS_SUITE_COUNT] = {
     {"TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256", 0xcca9},
 };
 
-static const char *const CURVES[] = {"CurveP256", "CurveP384", "CurveP521", "X25519"};
-
-static bool is_one_of(str name, const char *const *names, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (str_eq(name, str_c(names[i])))
-            return true;
-    }
-    return false;
-}
-
 static bool is_suite(str name)
 {
     for (size_t i = 0; i < TLS_SUITE_COUNT; i++) {
@@ -58,7 +47,7 @@ static bool check_server_names(struct yaml_binder *b, UNUSED const struct yaml_n
     }
     for (size_t i = 0; i < t->curves.count; i++) {
         str name = t->curves.items[i];
-        if (!is_one_of(name, CURVES, ARRAY_LEN(CURVES)))
+        if (!str_is_one_of(name, "CurveP256 CurveP384 CurveP521 X25519"))
             return yaml_fail(b, "unknown curve: %.*s", STR(name));
     }
     return true;

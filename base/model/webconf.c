@@ -73,8 +73,7 @@ bool webconf_is_bcrypt(str h)
         return false;
     for (size_t i = 7; i < h.n; i++) {
         char c = h.p[i];
-        if (!char_is_digit(c) && !(c >= 'a' && c <= 'z') && !(c >= 'A' && c <= 'Z') && c != '.' &&
-            c != '/')
+        if (!char_is_alnum(c) && c != '.' && c != '/')
             return false;
     }
     return true;

@@ -76,7 +76,7 @@ static bool parse_version(str text, struct arena *mem, enum httpconf_tls_version
 {
     char *upper = arena_c(mem, text);
     for (size_t i = 0; i < text.n; i++) {
-        if (upper[i] >= 'a' && upper[i] <= 'z')
+        if (char_is_lower(upper[i]))
             upper[i] ^= 'a' ^ 'A';
     }
     if (httpconf_parse_tls_version(str_c(upper), ret))

@@ -18,11 +18,11 @@ void buf_put_base64(struct buf *b, str bytes)
 
 static int base64_value(char c)
 {
-    if (c >= 'A' && c <= 'Z')
+    if (char_is_upper(c))
         return c - 'A';
-    if (c >= 'a' && c <= 'z')
+    if (char_is_lower(c))
         return c - 'a' + 26;
-    if (c >= '0' && c <= '9')
+    if (char_is_digit(c))
         return c - '0' + 52;
     return c == '+' ? 62 : c == '/' ? 63 : -1;
 }

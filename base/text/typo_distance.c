@@ -4,12 +4,6 @@
 // The longest names that are compared, not counting their common prefix and suffix.
 #define DIFFERING_BYTES_MAX 64
 
-static int fold(char c)
-{
-    uint8_t byte = (uint8_t)c;
-    return byte >= 'A' && byte <= 'Z' ? byte | 0x20 : byte;
-}
-
 // Returns the case-insensitive edit distance with swaps of neighbors (optimal string alignment), or
 // TYPO_TOO_FAR if it exceeds `max`.
 static size_t align(str a, str b, size_t max)
@@ -22,9 +16,9 @@ static size_t align(str a, str b, size_t max)
             row[k] = k;
             if (i == 0)
                 continue;
-            int x = fold(a.p[i - 1]), y = fold(b.p[k - 1]);
+            char x = char_to_lower(a.p[i - 1]), y = char_to_lower(b.p[k - 1]);
             row[k] = MIN(MIN(above[k], row[k - 1]) + 1, above[k - 1] + (x != y));
-            if (i > 1 && k > 1 && x == fold(b.p[k - 2]) && y == fold(a.p[i - 2]))
+            if (i > 1 && k > 1 && x == char_to_lower(b.p[k - 2]) && y == char_to_lower(a.p[i - 2]))
                 row[k] = MIN(row[k], two_above[k - 2] + 1);
             least = MIN(least, row[k]);
         }
@@ -47,11 +41,11 @@ size_t typo_distance(str a, str b, size_t max)
 {
     if (MAX(a.n, b.n) - MIN(a.n, b.n) > max)
         return TYPO_TOO_FAR;
-    while (a.n && b.n && fold(a.p[0]) == fold(b.p[0])) {
+    while (a.n && b.n && char_to_lower(a.p[0]) == char_to_lower(b.p[0])) {
         a = str_skip(a, 1);
         b = str_skip(b, 1);
     }
-    for (; a.n && b.n && fold(a.p[a.n - 1]) == fold(b.p[b.n - 1]); b.n--)
+    for (; a.n && b.n && char_to_lower(a.p[a.n - 1]) == char_to_lower(b.p[b.n - 1]); b.n--)
         a.n--;
     // Names that differ only in a number are not typos: 500 and 200, or node-2 and node-1.
     if (MAX(a.n, b.n) > DIFFERING_BYTES_MAX || (is_number(a) && is_number(b)))

@@ -103,11 +103,6 @@ static str json_of_name(struct notify_attempt *a, str name)
     return name.n ? json_of_member(a, "name", name) : S("{}");
 }
 
-static int compare_texts(const void *x, const void *y)
-{
-    return str_cmp(*(const str *)x, *(const str *)y);
-}
-
 static str json_of_labels(struct notify_attempt *a, const struct str_list *labels)
 {
     struct buf list = {.mem = a->mem};
@@ -141,7 +136,7 @@ static str render_labels(struct notify_attempt *a)
             labels.items[labels.count++] = label;
     }
     labels.items[labels.count++] = jira_group_label(a);
-    qsort(labels.items, labels.count, sizeof(*labels.items), compare_texts);
+    qsort(labels.items, labels.count, sizeof(*labels.items), str_cmp_items);
     return json_of_labels(a, &labels);
 }
 

@@ -56,7 +56,7 @@ str tpldata_quote_receiver(str name, struct arena *mem)
     char *text = arena_alloc_raw(mem, 2 * name.n + 1);
     size_t n = 0;
     for (size_t i = 0; i < name.n; i++) {
-        if (name.p[i] && strchr("\\.+*?()|[]{}^$", name.p[i]))
+        if (char_is_one_of(name.p[i], "\\.+*?()|[]{}^$"))
             text[n++] = '\\';
         text[n++] = name.p[i];
     }

@@ -94,17 +94,11 @@ static bool fn_safe_url(TPL_ARGS)
     return true;
 }
 
-static bool is_hex(str s, size_t i)
-{
-    return i < s.n &&
-           ((s.p[i] >= '0' && s.p[i] <= '9') || ((s.p[i] | 0x20) >= 'a' && (s.p[i] | 0x20) <= 'f'));
-}
-
 static bool fn_url_unescape(TPL_ARGS)
 {
     str s = args[0].s;
     for (size_t i = 0; i < s.n; i++) {
-        if (s.p[i] == '%' && !(is_hex(s, i + 1) && is_hex(s, i + 2))) {
+        if (s.p[i] == '%' && !(char_is_hex(str_at(s, i + 1)) && char_is_hex(str_at(s, i + 2)))) {
             defer(buf_done) struct buf shown = {0};
             buf_put_quoted(&shown, str_slice(s, i, i + 3));
             return err_set(err, ERR_INVALID, "invalid URL escape %.*s", STR(buf_str(&shown)));

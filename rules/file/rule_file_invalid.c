@@ -19,8 +19,7 @@ const struct invalid_file *rule_files_find_invalid(const struct rule_files *f, s
 
 static bool is_word_byte(char c)
 {
-    return ((c | ' ') >= 'a' && (c | ' ') <= 'z') || char_is_digit(c) || c == '_' ||
-           (unsigned char)c >= 0x80;
+    return char_is_alnum(c) || c == '_' || (unsigned char)c >= 0x80;
 }
 
 // Consumes the next word of *text and hashes it. Returns false if there is none.

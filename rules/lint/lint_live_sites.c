@@ -127,7 +127,7 @@ static bool is_plain_name(str name, bool may_have_colons)
 {
     for (size_t i = 0; i < name.n; i++) {
         char c = name.p[i];
-        bool is_letter = (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
+        bool is_letter = char_is_letter(c);
         if (!is_letter && c != '_' && !(c == ':' && may_have_colons) && !(i && char_is_digit(c)))
             return false;
     }

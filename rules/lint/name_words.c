@@ -4,7 +4,7 @@
 bool name_has_word(str name, const char *stems)
 {
     for (size_t at = 0; at < name.n; at++) {
-        bool follows_letter = at > 0 && name.p[at - 1] >= 'a' && name.p[at - 1] <= 'z';
+        bool follows_letter = at > 0 && char_is_lower(name.p[at - 1]);
         if (follows_letter && name.p[at] >= 'a')
             continue;
         for (str stem, rest = str_c(stems); rest.n;) {

@@ -4,14 +4,9 @@
 #include "base/text/unicode.h"
 #include "rules/logsql/parser.h"
 
-static bool is_one_of(char c, const char *set)
-{
-    return c && strchr(set, c);
-}
-
 static bool is_sign(const struct logsql_token *t, const char *set)
 {
-    return t->kind == LOGSQL_SIGN && t->text.n == 1 && is_one_of(t->text.p[0], set);
+    return t->kind == LOGSQL_SIGN && t->text.n == 1 && char_is_one_of(t->text.p[0], set);
 }
 
 // ---- splitting ---------------------------------------------------------------------------------
@@ -55,7 +50,7 @@ static struct logsql_token first_token(str s)
     size_t n = run_bytes(s, is_word_rune);
     if (n > 0) {
         kind = LOGSQL_WORD;
-    } else if (is_one_of(s.p[0], "\"'`")) {
+    } else if (char_is_one_of(s.p[0], "\"'`")) {
         kind = LOGSQL_STRING;
         n = string_bytes(s);
     } else if (str_starts(s, S("=~")) || str_starts(s, S("!~")) || str_starts(s, S("!="))) {

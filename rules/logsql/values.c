@@ -12,7 +12,7 @@
 static size_t take_run(str *s, const char *set)
 {
     size_t n = 0;
-    while (n < s->n && s->p[n] && strchr(set, s->p[n]))
+    while (n < s->n && char_is_one_of(s->p[n], set))
         n++;
     *s = str_skip(*s, n);
     return n;

@@ -264,11 +264,8 @@ const struct mql_func *mql_func_find(str name)
     char text[FUNC_BYTES_MAX];
     if (name.n > sizeof(text))
         return NULL;
-    for (size_t i = 0; i < name.n; i++) {
-        text[i] = name.p[i];
-        if (text[i] >= 'A' && text[i] <= 'Z')
-            text[i] = (char)(text[i] | 0x20);
-    }
+    for (size_t i = 0; i < name.n; i++)
+        text[i] = char_to_lower(name.p[i]);
     size_t low = 0, high = ARRAY_LEN(FUNCS);
     while (low < high) {
         size_t middle = (low + high) / 2;

@@ -64,7 +64,7 @@ size_t mql_string_scan(str s, struct err *err)
 
 static size_t scan_sign(str s, enum mql_op *op)
 {
-    bool is_single = s.p[0] && strchr("{}[](),@", s.p[0]);
+    bool is_single = char_is_one_of(s.p[0], "{}[](),@");
     size_t n = is_single ? 1 : mql_op_scan_sign(s, op);
     if (n > 0)
         return n;

@@ -7,24 +7,9 @@
 #include "base/text/go/gofmt.h"
 #include "base/text/unicode.h"
 
-static bool is_hex_digit(char c)
-{
-    return char_is_digit(c) || ((c | 0x20) >= 'a' && (c | 0x20) <= 'f');
-}
-
-static char at(str s, size_t i) // Returns the byte at index i, or NUL past the end.
-{
-    if (i < s.n)
-        return s.p[i];
-    return '\0';
-}
-
 static char lower_at(str s, size_t i)
 {
-    char c = at(s, i);
-    if (c >= 'A' && c <= 'Z')
-        c = (char)(c | 0x20);
-    return c;
+    return char_to_lower(str_at(s, i));
 }
 
 static bool fail_quoted(struct err *err, const char *before, str s, const char *after)
@@ -41,7 +26,7 @@ static bool fail_quoted(struct err *err, const char *before, str s, const char *
 // Returns the length of the base prefix of an integer (0x, 0o, 0b or 0), or 0.
 static size_t special_prefix(str s)
 {
-    if (at(s, 0) != '0')
+    if (str_at(s, 0) != '0')
         return 0;
     char next = lower_at(s, 1);
     if (char_is_digit(next))
@@ -56,7 +41,7 @@ bool mql_number_is_special(str s)
 
 bool mql_number_starts(str s)
 {
-    return char_is_digit(at(s, 0)) || (at(s, 0) == '.' && char_is_digit(at(s, 1)));
+    return char_is_digit(str_at(s, 0)) || (str_at(s, 0) == '.' && char_is_digit(str_at(s, 1)));
 }
 
 size_t mql_number_scan_suffix(str s)
@@ -71,17 +56,17 @@ size_t mql_number_scan_suffix(str s)
 
 static size_t skip_digits(str s, size_t i) // also skips underscores
 {
-    while (char_is_digit(at(s, i)) || at(s, i) == '_')
+    while (char_is_digit(str_at(s, i)) || str_at(s, i) == '_')
         i++;
     return i;
 }
 
 static size_t scan_exponent(str s, size_t i, struct err *err) // i is just after the "e"
 {
-    if (at(s, i) == '-' || at(s, i) == '+')
+    if (str_at(s, i) == '-' || str_at(s, i) == '+')
         i++;
     size_t digits = i;
-    while (char_is_digit(at(s, i)))
+    while (char_is_digit(str_at(s, i)))
         i++;
     if (i > digits)
         return i;
@@ -93,7 +78,7 @@ size_t mql_number_scan(str s, struct err *err)
 {
     size_t i = special_prefix(s);
     if (i == 2 && lower_at(s, 1) == 'x') {
-        while (is_hex_digit(at(s, i)))
+        while (char_is_hex(str_at(s, i)))
             i++;
         return i;
     }
@@ -101,7 +86,7 @@ size_t mql_number_scan(str s, struct err *err)
     size_t suffix = mql_number_scan_suffix(str_skip(s, i));
     if (suffix > 0)
         return i + suffix;
-    if (at(s, i) == '.') {
+    if (str_at(s, i) == '.') {
         i = skip_digits(s, i + 1);
         suffix = mql_number_scan_suffix(str_skip(s, i));
     }
@@ -147,7 +132,7 @@ static bool has_only_digits(str s)
 {
     char kind = lower_at(s, 1);
     for (size_t i = special_prefix(s); i < s.n; i++) {
-        bool is_good = kind == 'x'   ? is_hex_digit(s.p[i])
+        bool is_good = kind == 'x'   ? char_is_hex(s.p[i])
                        : kind == 'b' ? s.p[i] == '0' || s.p[i] == '1'
                                      : s.p[i] >= '0' && s.p[i] <= '7';
         if (!is_good)
@@ -193,14 +178,14 @@ bool mql_number_parse(str s, double *ret, struct err *err)
 // unit without digits also form a part ("5m-m"); such a literal is rejected later.
 static size_t scan_part(str s, bool may_be_negative)
 {
-    size_t i = may_be_negative && at(s, 0) == '-';
-    while (char_is_digit(at(s, i)))
+    size_t i = may_be_negative && str_at(s, 0) == '-';
+    while (char_is_digit(str_at(s, i)))
         i++;
     if (i == 0)
         return 0;
-    if (at(s, i) == '.') {
+    if (str_at(s, i) == '.') {
         i++;
-        while (char_is_digit(at(s, i)))
+        while (char_is_digit(str_at(s, i)))
             i++;
     }
     switch (lower_at(s, i)) {

@@ -72,7 +72,7 @@ static bool parse_limit(struct mql_parser *p, int64_t *ret)
         return mql_next(p);
     bool is_number = text.n > 0;
     for (size_t i = 0; i < text.n; i++)
-        is_number &= text.p[i] >= '0' && text.p[i] <= '9';
+        is_number &= char_is_digit(text.p[i]);
     str quoted = mql_quote(p->mem, text);
     return err_set(p->err, ERR_SYNTAX, "cannot parse limit %.*s: strconv.Atoi: parsing %.*s: %s",
                    STR(quoted), STR(quoted), is_number ? "value out of range" : "invalid syntax");

@@ -29,11 +29,6 @@ static const struct op_info OPS[] = {
 
 #define OP_BYTES_MAX 7
 
-static bool is_letter(char c)
-{
-    return (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
-}
-
 enum mql_op mql_op_find(str text)
 {
     if (text.n == 0 || text.n > OP_BYTES_MAX)
@@ -48,7 +43,7 @@ enum mql_op mql_op_find(str text)
 size_t mql_op_scan_sign(str s, enum mql_op *ret)
 {
     for (size_t n = MIN(s.n, 2); n > 0; n--) {
-        *ret = is_letter(s.p[0]) ? MQL_OP_NONE : mql_op_find(str_slice(s, 0, n));
+        *ret = char_is_letter(s.p[0]) ? MQL_OP_NONE : mql_op_find(str_slice(s, 0, n));
         if (*ret != MQL_OP_NONE)
             return n;
     }
@@ -72,7 +67,7 @@ bool mql_op_is_right_associative(enum mql_op op)
 
 bool mql_op_is_word(enum mql_op op)
 {
-    return OPS[op].text.n > 0 && is_letter(OPS[op].text.p[0]);
+    return OPS[op].text.n > 0 && char_is_letter(OPS[op].text.p[0]);
 }
 
 bool mql_op_is_comparison(enum mql_op op)

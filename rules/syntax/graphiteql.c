@@ -23,8 +23,7 @@ struct graphite_parser {
 
 static bool is_ident_char(char c)
 {
-    return ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || char_is_digit(c) ||
-           (c && strchr("-_$:*{[", c));
+    return char_is_alnum(c) || char_is_one_of(c, "-_$:*{[");
 }
 
 static bool starts_ident(str token)
@@ -54,14 +53,6 @@ static str quote_out(struct graphite_parser *p, size_t from)
     return quote(p, str_skip(buf_str(&p->out), from));
 }
 
-static size_t count_digits(str s, size_t from)
-{
-    size_t n = 0;
-    while (from + n < s.n && char_is_digit(s.p[from + n]))
-        n++;
-    return n;
-}
-
 static size_t fail_scan(struct graphite_parser *p, const char *what, str s)
 {
     err_set(p->err, ERR_SYNTAX, "%s in %.*s", what, STR(quote(p, s)));
@@ -87,9 +78,9 @@ static size_t scan_number(struct graphite_parser *p, str s)
 {
     if (mql_number_is_special(s) && !char_is_digit(s.p[1]))
         return scan_special(p, s);
-    size_t i = count_digits(s, 0);
+    size_t i = str_count_digits(s, 0);
     if (i < s.n && s.p[i] == '.') {
-        size_t digits = count_digits(s, ++i);
+        size_t digits = str_count_digits(s, ++i);
         if (digits == 0)
             return fail_scan(p, "missing fractional part", s);
         i += digits;
@@ -98,7 +89,7 @@ static size_t scan_number(struct graphite_parser *p, str s)
         return i;
     i++;
     i += i < s.n && (s.p[i] == '-' || s.p[i] == '+');
-    size_t digits = count_digits(s, i);
+    size_t digits = str_count_digits(s, i);
     return digits ? i + digits : fail_scan(p, "missing exponent part", s);
 }
 
@@ -140,7 +131,7 @@ static bool next(struct graphite_parser *p)
     str s = p->rest;
     size_t n = 0;
     if (s.n) {
-        if (s.p[0] && strchr("(),|=+-", s.p[0]))
+        if (char_is_one_of(s.p[0], "(),|=+-"))
             n = 1;
         else if (is_quoted(s))
             n = mql_string_scan(s, p->err);
@@ -160,7 +151,7 @@ static void put_name(struct graphite_parser *p, str name)
 {
     for (size_t i = 0; i < name.n; i++) {
         char c = name.p[i];
-        bool is_plain = is_ident_char(c) || (c && strchr(".*[]{},", c));
+        bool is_plain = is_ident_char(c) || char_is_one_of(c, ".*[]{},");
         bool is_first = is_ident_char(c) && !char_is_digit(c);
         if (is_plain && (i > 0 || is_first))
             buf_put_c(&p->out, c);

@@ -53,8 +53,7 @@ static bool check_name(str name, struct err *err)
     bool is_valid = name.n > 0 && name.n <= DATASOURCE_NAME_BYTES_MAX;
     for (size_t i = 0; i < name.n; i++) {
         char c = name.p[i];
-        is_valid &= char_is_digit(c) || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '-' ||
-                    c == '_' || c == '.';
+        is_valid &= char_is_alnum(c) || c == '-' || c == '_' || c == '.';
     }
     if (!is_valid)
         return err_set(err, ERR_INVALID,

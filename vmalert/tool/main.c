@@ -354,15 +354,6 @@ static int compare_main(int argc, char **argv)
 
 // ---- the program -------------------------------------------------------------------------------
 
-static bool is_one_of(str arg, const char *const *names, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (str_eq(arg, str_c(names[i])))
-            return true;
-    }
-    return false;
-}
-
 // Prints the manual page or a shell completion script. Returns false if arg requests neither.
 static bool describe(str arg)
 {
@@ -384,8 +375,6 @@ static bool describe(str arg)
 
 int main(int argc, char **argv)
 {
-    static const char *const help[] = {"help", "h", "-h", "-help", "--help"};
-    static const char *const version[] = {"-v", "-version", "--version"};
     str arg = str_c(argc > 1 ? argv[1] : "help");
     if (str_eq(arg, S("unittest")))
         return unittest_main(argc - 1, argv + 1);
@@ -393,7 +382,7 @@ int main(int argc, char **argv)
         return lint_main(argc - 1, argv + 1);
     if (str_eq(arg, S("compare")))
         return compare_main(argc - 1, argv + 1);
-    if (is_one_of(arg, help, ARRAY_LEN(help))) {
+    if (str_is_one_of(arg, "help h -h -help --help")) {
         if (argc > 2 && str_eq(str_c(argv[2]), S("compare")))
             return compare_main(2, (char *[]){argv[2], (char[]){"-help"}});
         if (argc > 2 && str_eq(str_c(argv[2]), S("lint")))
@@ -402,7 +391,7 @@ int main(int argc, char **argv)
         fputs(is_of_unittest ? UNITTEST_HELP : HELP, stdout);
         return 0;
     }
-    if (is_one_of(arg, version, ARRAY_LEN(version))) {
+    if (str_is_one_of(arg, "-v -version --version")) {
         printf("vmalert-tool version %s\ncommit %s\n", TOOL_VERSION, TOCSIN_COMMIT);
         return 0;
     }

@@ -8,18 +8,9 @@
 
 // ---- the authority -----------------------------------------------------------------------------
 
-static bool is_ascii(str s)
-{
-    for (size_t i = 0; i < s.n; i++) {
-        if ((uint8_t)s.p[i] >= 0x80)
-            return false;
-    }
-    return true;
-}
-
 str http_host_to_ascii(str host, struct arena *mem)
 {
-    if (is_ascii(host))
+    if (str_is_ascii(host))
         return host;
     const char *name = arena_c(mem, host);
     char *ascii = NULL;

@@ -15,7 +15,7 @@ const char *os_text(int errnum, char text[static OS_TEXT_BYTES])
     const char *said = strerror_r(errnum, words, sizeof(words)) == 0 ? words : "unknown error";
 #endif
     snprintf(text, OS_TEXT_BYTES, "%s", said);
-    if (text[0] >= 'A' && text[0] <= 'Z' && text[1] >= 'a' && text[1] <= 'z')
+    if (char_is_upper(text[0]) && char_is_lower(text[1]))
         text[0] += 'a' - 'A';
     return text;
 }

@@ -243,7 +243,7 @@ static bool underscores_are_placed_well(str s)
     }
     for (size_t i = 0; i < s.n; i++) {
         char lower = (char)(s.p[i] | 0x20);
-        if ((s.p[i] >= '0' && s.p[i] <= '9') || (is_hex && lower >= 'a' && lower <= 'f')) {
+        if (char_is_digit(s.p[i]) || (is_hex && lower >= 'a' && lower <= 'f')) {
             before = '0';
         } else if (s.p[i] == '_') {
             if (before != '0')
@@ -304,18 +304,11 @@ bool gofmt_parse_u64(str s, uint64_t *ret)
     bool has_underscore = false;
     for (size_t i = 0; i < digits.n; i++) {
         char c = digits.p[i];
-        char lower = (char)(c | 0x20);
-        unsigned digit;
         if (c == '_') {
             has_underscore = true;
             continue;
         }
-        if (c >= '0' && c <= '9')
-            digit = (unsigned)(c - '0');
-        else if (lower >= 'a' && lower <= 'f')
-            digit = (unsigned)(lower - 'a') + 10;
-        else
-            return false;
+        unsigned digit = (unsigned)char_hex(c);
         if (digit >= base || __builtin_mul_overflow(value, base, &value) ||
             __builtin_add_overflow(value, digit, &value))
             return false;

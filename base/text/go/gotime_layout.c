@@ -18,16 +18,6 @@ const char *weekday_name(int day)
     return LAYOUT_WEEKDAYS[day];
 }
 
-static bool is_digit_at(str s, size_t i)
-{
-    return i < s.n && s.p[i] >= '0' && s.p[i] <= '9';
-}
-
-static bool is_lower_at(str s, size_t i)
-{
-    return i < s.n && s.p[i] >= 'a' && s.p[i] <= 'z';
-}
-
 // Recognizes a zone offset element at the start of s, and sets *ret_n to its length.
 static enum element offset_at(str s, struct chunk *c, size_t *ret_n)
 {
@@ -57,7 +47,7 @@ static enum element fraction_at(str s, size_t *ret_n)
     size_t n = 1;
     while (n < s.n && s.p[n] == s.p[1])
         n++;
-    if (is_digit_at(s, n))
+    if (char_is_digit(str_at(s, n)))
         return EL_NONE;
     *ret_n = n;
     return s.p[1] == '0' ? EL_FRACTION_0 : EL_FRACTION_9;
@@ -104,7 +94,7 @@ static enum element element_at(str s, struct chunk *c, size_t *ret_n)
     for (size_t i = 0; i < ARRAY_LEN(PLAIN); i++) {
         str text = str_c(PLAIN[i].text);
         bool is_short_name = PLAIN[i].element == EL_MONTH || PLAIN[i].element == EL_WEEKDAY;
-        if (!str_starts(s, text) || (is_short_name && is_lower_at(s, text.n)))
+        if (!str_starts(s, text) || (is_short_name && char_is_lower(str_at(s, text.n))))
             continue;
         *ret_n = text.n;
         return PLAIN[i].element;

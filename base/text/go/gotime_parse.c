@@ -2,11 +2,6 @@
 // Parses a time according to a layout (upstream: time/format.go).
 #include "base/text/go/gotime_layout.h"
 
-static bool is_digit_at(str s, size_t i)
-{
-    return i < s.n && s.p[i] >= '0' && s.p[i] <= '9';
-}
-
 struct parsed {
     int64_t year;
     int month, day, year_day; // -1: not given
@@ -21,7 +16,7 @@ static bool take_digits(str *s, size_t min, size_t max, int *ret)
 {
     size_t n = 0;
     int value = 0;
-    for (; n < max && is_digit_at(*s, n); n++)
+    for (; n < max && char_is_digit(str_at(*s, n)); n++)
         value = value * 10 + (s->p[n] - '0');
     if (n < min)
         return false;
@@ -55,7 +50,7 @@ static bool take_fraction(str *s, size_t bytes, int *ret_nanos)
         return false;
     int nanos = 0;
     for (size_t i = 1; i < 10; i++) {
-        if (i < bytes && !is_digit_at(*s, i))
+        if (i < bytes && !char_is_digit(str_at(*s, i)))
             return false;
         nanos = nanos * 10 + (i < bytes ? s->p[i] - '0' : 0);
     }
@@ -66,10 +61,10 @@ static bool take_fraction(str *s, size_t bytes, int *ret_nanos)
 
 static size_t fraction_bytes(str s) // the length of a leading ".123" or ",123", or 0
 {
-    if (s.n < 2 || (s.p[0] != '.' && s.p[0] != ',') || !is_digit_at(s, 1))
+    if (s.n < 2 || (s.p[0] != '.' && s.p[0] != ',') || !char_is_digit(str_at(s, 1)))
         return 0;
     size_t n = 2;
-    while (is_digit_at(s, n))
+    while (char_is_digit(str_at(s, n)))
         n++;
     return n;
 }
@@ -125,7 +120,7 @@ static size_t signed_hours_bytes(str s)
     str rest = str_skip(s, 1);
     int hours;
     size_t n = 0;
-    while (is_digit_at(rest, n))
+    while (char_is_digit(str_at(rest, n)))
         n++;
     str digits = str_slice(rest, 0, n);
     while (digits.n > 1 && digits.p[0] == '0')
@@ -146,7 +141,7 @@ static size_t zone_bytes(str s)
     if (s.p[0] == '+' || s.p[0] == '-')
         return signed_hours_bytes(s);
     size_t upper = 0;
-    while (upper < 6 && upper < s.n && s.p[upper] >= 'A' && s.p[upper] <= 'Z')
+    while (upper < 6 && upper < s.n && char_is_upper(s.p[upper]))
         upper++;
     if (upper == 5)
         return s.p[4] == 'T' ? 5 : 0;
@@ -174,7 +169,7 @@ static bool take_year(str *s, size_t digits, struct parsed *p)
     str text = str_slice(*s, 0, digits);
     if (text.n && text.p[0] == '+' && digits == 2)
         text = str_skip(text, 1);
-    if (s->n < digits || (digits == 4 && !is_digit_at(*s, 0)) || !str_to_i64(text, &year))
+    if (s->n < digits || (digits == 4 && !char_is_digit(str_at(*s, 0))) || !str_to_i64(text, &year))
         return false;
     *s = str_skip(*s, digits);
     p->year = digits == 4 ? year : year >= 69 ? year + 1900 : year + 2000;

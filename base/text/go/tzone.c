@@ -59,7 +59,7 @@ static bool take_name(str *s, struct arena *mem, str *ret)
         *s = str_skip(*s, end + 1);
         return true;
     }
-    while (n < s->n && ((s->p[n] | 0x20) >= 'a' && (s->p[n] | 0x20) <= 'z'))
+    while (n < s->n && char_is_letter(s->p[n]))
         n++;
     if (n < 3)
         return false;
@@ -72,7 +72,7 @@ static bool take_number(str *s, int max, int *ret)
 {
     int value = 0;
     size_t n = 0;
-    for (; n < s->n && n < 5 && s->p[n] >= '0' && s->p[n] <= '9'; n++)
+    for (; n < s->n && n < 5 && char_is_digit(s->p[n]); n++)
         value = value * 10 + (s->p[n] - '0');
     if (n == 0 || value > max)
         return false;

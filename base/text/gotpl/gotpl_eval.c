@@ -40,7 +40,7 @@ static bool ideal_constant(struct tpl_exec *e, const struct node *n, struct tpl_
                   str_find(literal, 'p') == STR_NONE && str_find(literal, 'P') == STR_NONE;
     bool looks_float = false;
     for (size_t i = 0; i < literal.n; i++)
-        looks_float |= literal.p[i] && strchr(".eEpP", literal.p[i]) != NULL;
+        looks_float |= char_is_one_of(literal.p[i], ".eEpP");
     if (x->is_complex)
         *ret = (struct tpl_value){.type = &TPL_COMPLEX, .c = {x->re, x->im}};
     else if (x->is_float && !is_hex && !is_char && looks_float)

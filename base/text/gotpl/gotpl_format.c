@@ -25,7 +25,7 @@ static bool take_number(str s, size_t *at, size_t end, int *ret)
     int n = 0;
     bool is_number = false;
     *ret = 0;
-    for (; *at < end && s.p[*at] >= '0' && s.p[*at] <= '9'; (*at)++) {
+    for (; *at < end && char_is_digit(s.p[*at]); (*at)++) {
         if (is_too_large(n)) {
             *at = end;
             return false;

@@ -125,8 +125,7 @@ static bool esc_html_name(TPL_ARGS)
     buf_put_lower(&lower, s);
     bool is_plain = s.n > 0;
     for (size_t i = 0; i < lower.n && is_plain; i++)
-        is_plain =
-            (lower.p[i] >= 'a' && lower.p[i] <= 'z') || (lower.p[i] >= '0' && lower.p[i] <= '9');
+        is_plain = char_is_lower(lower.p[i]) || char_is_digit(lower.p[i]);
     if (is_plain && html_attr_type(buf_str(&lower)) == CONTENT_PLAIN)
         return tpl_return(&lower, ret, err);
     return return_str(FAILSAFE, ret);
@@ -144,25 +143,15 @@ static bool esc_join(TPL_ARGS)
 
 // ---- URLs -------------------------------------------------------------------------------------
 
-static bool is_hex(str s, size_t i)
-{
-    return i < s.n &&
-           ((s.p[i] >= '0' && s.p[i] <= '9') || ((s.p[i] | 0x20) >= 'a' && (s.p[i] | 0x20) <= 'f'));
-}
-
-static bool is_alnum(char c)
-{
-    return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
-}
-
 // Percent-encodes s. Normalizing keeps reserved characters and existing escapes.
 static void put_url(struct buf *b, str s, bool is_normalizing)
 {
     for (size_t i = 0; i < s.n; i++) {
         char c = s.p[i];
-        bool is_kept = is_alnum(c) || (c && strchr("-._~", c)) ||
-                       (is_normalizing && c && strchr("!#$&*+,/:;=?@[]", c)) ||
-                       (is_normalizing && c == '%' && is_hex(s, i + 1) && is_hex(s, i + 2));
+        bool is_kept = char_is_alnum(c) || char_is_one_of(c, "-._~") ||
+                       (is_normalizing && char_is_one_of(c, "!#$&*+,/:;=?@[]")) ||
+                       (is_normalizing && c == '%' && char_is_hex(str_at(s, i + 1)) &&
+                        char_is_hex(str_at(s, i + 2)));
         if (is_kept)
             buf_put_c(b, c);
         else
@@ -221,7 +210,7 @@ static void put_srcset_part(struct buf *b, str s)
     str url = str_slice(s, start, end);
     bool is_good = is_safe_url(url);
     for (size_t i = end; i < s.n && is_good; i++)
-        is_good = is_html_space(s.p[i]) || is_alnum(s.p[i]);
+        is_good = is_html_space(s.p[i]) || char_is_alnum(s.p[i]);
     if (!is_good) {
         buf_put(b, S("#ZgotmplZ"));
         return;
@@ -331,7 +320,7 @@ static bool esc_js_regexp(TPL_ARGS)
 static bool is_js_identifier(str s, bool at_end)
 {
     char c = s.p[at_end ? s.n - 1 : 0];
-    return is_alnum(c) || c == '_' || c == '$';
+    return char_is_alnum(c) || c == '_' || c == '$';
 }
 
 // Writes an error as a JavaScript comment, escaping whatever would end the comment or the script.
@@ -414,7 +403,7 @@ static bool esc_css(TPL_ARGS)
         }
         buf_printf(&text, "\\%x", (uint8_t)c);
         // A space ends the escape.
-        if (i + 1 == s.n || is_hex(s, i + 1) || is_html_space(s.p[i + 1]))
+        if (i + 1 == s.n || char_is_hex(str_at(s, i + 1)) || is_html_space(s.p[i + 1]))
             buf_put_c(&text, ' ');
     }
     return tpl_return(&text, ret, err);
@@ -430,7 +419,7 @@ static bool css_value_is_safe(str s, struct arena *mem)
             is_safe = false;
         else if (c == '-')
             is_safe = i == 0 || s.p[i - 1] != '-';
-        else if (is_alnum(c) || c == '_')
+        else if (char_is_alnum(c) || c == '_')
             buf_put_lower(&id, str_from(&s.p[i], 1));
     }
     return is_safe && !str_contains(buf_str(&id), S("expression")) &&

@@ -4,15 +4,6 @@
 #include "base/text/gotpl/gotpl_html.h"
 #include "base/text/unicode.h"
 
-static size_t find_any(str s, size_t from, const char *set)
-{
-    for (size_t i = from; i < s.n; i++) {
-        if (s.p[i] && strchr(set, s.p[i]))
-            return i;
-    }
-    return STR_NONE;
-}
-
 static struct html_context fail(struct arena *mem, const char *what, str shown, size_t runes_max)
 {
     size_t n = 0;
@@ -25,8 +16,7 @@ static struct html_context fail(struct arena *mem, const char *what, str shown, 
 
 static bool is_identifier(char c)
 {
-    return c == '$' || c == '_' || (c >= '0' && c <= '9') ||
-           ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
+    return c == '$' || c == '_' || char_is_alnum(c);
 }
 
 // ---- JavaScript: does a slash divide or start a regular expression? ----------------------------
@@ -68,8 +58,8 @@ enum js_place html_js_place_after(str s, enum js_place before)
         return (s.n - start) % 2 == 1 ? JS_REGEXP : JS_DIV_OP;
     }
     if (last == '.')
-        return s.n > 1 && s.p[s.n - 2] >= '0' && s.p[s.n - 2] <= '9' ? JS_DIV_OP : JS_REGEXP;
-    if (last && strchr(",<>=*%&|^?!~([:;{}", last))
+        return s.n > 1 && char_is_digit(s.p[s.n - 2]) ? JS_DIV_OP : JS_REGEXP;
+    if (char_is_one_of(last, ",<>=*%&|^?!~([:;{}"))
         return JS_REGEXP;
     size_t from = s.n;
     while (from > 0 && is_identifier(s.p[from - 1]))
@@ -118,7 +108,7 @@ static struct html_context js_brace(struct html_context c, str s, size_t i)
 
 static struct html_context js_code(struct html_context c, str s, size_t *ret_n, struct arena *mem)
 {
-    size_t i = find_any(s, 0, "\"`'/{}<-#");
+    size_t i = str_find_any(s, 0, "\"`'/{}<-#");
     if (i == STR_NONE) {
         *ret_n = s.n;
         c.js = html_js_place_after(s, c.js);
@@ -167,7 +157,7 @@ static struct html_context js_template(struct html_context c, str s, size_t *ret
                                        struct arena *mem)
 {
     *ret_n = s.n;
-    for (size_t i = 0; (i = find_any(s, i, "`\\$")) != STR_NONE; i++) {
+    for (size_t i = 0; (i = str_find_any(s, i, "`\\$")) != STR_NONE; i++) {
         if (s.p[i] == '\\') {
             if (++i == s.n)
                 return fail(mem, "unfinished escape sequence in JS string: ", s, s.n);
@@ -194,7 +184,7 @@ static struct html_context js_quoted(struct html_context c, str s, size_t *ret_n
     const char *specials = c.state == ST_JS_DQ ? "\\\"" : c.state == ST_JS_SQ ? "\\'" : "\\/[]";
     bool is_in_set = false;
     *ret_n = s.n;
-    for (size_t i = 0; (i = find_any(s, i, specials)) != STR_NONE; i++) {
+    for (size_t i = 0; (i = str_find_any(s, i, specials)) != STR_NONE; i++) {
         char at = s.p[i];
         if (at == '\\') {
             if (++i == s.n)
@@ -229,7 +219,7 @@ static struct html_context block_comment(struct html_context c, str s, size_t *r
 static struct html_context line_comment(struct html_context c, str s, size_t *ret_n)
 {
     bool is_css = c.state == ST_CSS_LINE_CMT;
-    size_t end = find_any(s, 0, is_css ? "\n\f\r" : "\n\r");
+    size_t end = str_find_any(s, 0, is_css ? "\n\f\r" : "\n\r");
     if (!is_css) {
         end = MIN(end, str_find_str(s, S("\u2028")));
         end = MIN(end, str_find_str(s, S("\u2029")));
@@ -254,17 +244,11 @@ struct html_context html_transition_js(struct html_context c, str s, size_t *ret
 
 // ---- CSS --------------------------------------------------------------------------------------
 
-static bool is_hex(str s, size_t i)
-{
-    return i < s.n &&
-           ((s.p[i] >= '0' && s.p[i] <= '9') || ((s.p[i] | 0x20) >= 'a' && (s.p[i] | 0x20) <= 'f'));
-}
-
 static size_t skip_one_space(str s)
 {
     if (str_starts(s, S("\r\n")))
         return 2;
-    return s.n && s.p[0] && strchr(" \t\n\f\r", s.p[0]) ? 1 : 0;
+    return s.n && char_is_one_of(s.p[0], " \t\n\f\r") ? 1 : 0;
 }
 
 void html_css_decode(str s, struct buf *out)
@@ -275,13 +259,11 @@ void html_css_decode(str s, struct buf *out)
         s = str_skip(s, i);
         if (s.n < 2)
             return;
-        if (is_hex(s, 1)) {
+        if (char_is_hex(str_at(s, 1))) {
             size_t n = 1;
             uint32_t rune = 0;
-            for (; n < 7 && is_hex(s, n); n++) {
-                char c = (char)(s.p[n] | 0x20);
-                rune = rune * 16 + (uint32_t)(c >= 'a' ? c - 'a' + 10 : s.p[n] - '0');
-            }
+            for (; n < 7 && char_is_hex(str_at(s, n)); n++)
+                rune = rune * 16 + (uint32_t)char_hex(s.p[n]);
             if (rune > 0x10ffff) {
                 rune /= 16;
                 n--;
@@ -306,7 +288,7 @@ static bool is_css_name(uint32_t c)
 
 static bool ends_with_url(str s)
 {
-    while (s.n && s.p[s.n - 1] && strchr(" \t\n\f\r", s.p[s.n - 1]))
+    while (s.n && char_is_one_of(s.p[s.n - 1], " \t\n\f\r"))
         s.n--;
     if (s.n < 3 || !str_eq_nocase(str_skip(s, s.n - 3), S("url")))
         return false;
@@ -318,7 +300,7 @@ static bool ends_with_url(str s)
 static struct html_context css_code(struct html_context c, str s, size_t *ret_n)
 {
     *ret_n = s.n;
-    for (size_t i = 0; (i = find_any(s, i, "(\"'/")) != STR_NONE; i++) {
+    for (size_t i = 0; (i = str_find_any(s, i, "(\"'/")) != STR_NONE; i++) {
         char next = (char)(i + 1 < s.n ? s.p[i + 1] : '\0');
         if (s.p[i] == '"' || s.p[i] == '\'') {
             c.state = s.p[i] == '"' ? ST_CSS_DQ : ST_CSS_SQ;
@@ -332,7 +314,7 @@ static struct html_context css_code(struct html_context c, str s, size_t *ret_n)
         }
         if (s.p[i] == '(' && ends_with_url(str_slice(s, 0, i))) {
             size_t at = i + 1;
-            while (at < s.n && s.p[at] && strchr(" \t\n\f\r", s.p[at]))
+            while (at < s.n && char_is_one_of(s.p[at], " \t\n\f\r"))
                 at++;
             char quote = (char)(at < s.n ? s.p[at] : '\0');
             c.state = quote == '"' ? ST_CSS_DQ_URL : quote == '\'' ? ST_CSS_SQ_URL : ST_CSS_URL;
@@ -359,7 +341,7 @@ static struct html_context css_string(struct html_context c, str s, size_t *ret_
                                                                           : "\\\t\n\f\r )";
     *ret_n = s.n;
     size_t from = 0;
-    for (size_t i; (i = find_any(s, from, ends)) != STR_NONE; from = i + 1) {
+    for (size_t i; (i = str_find_any(s, from, ends)) != STR_NONE; from = i + 1) {
         if (s.p[i] != '\\') {
             c.state = ST_CSS;
             *ret_n = i + 1;

@@ -11,30 +11,11 @@ static bool is_space(char c)
     return c == ' ' || c == '\t' || c == '\n' || c == '\f' || c == '\r';
 }
 
-static bool is_alpha(char c)
-{
-    return (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
-}
-
-static bool is_alnum(char c)
-{
-    return is_alpha(c) || (c >= '0' && c <= '9');
-}
-
 static size_t skip_space(str s, size_t i)
 {
     while (i < s.n && is_space(s.p[i]))
         i++;
     return i;
-}
-
-static size_t find_any(str s, size_t from, const char *set)
-{
-    for (size_t i = from; i < s.n; i++) {
-        if (s.p[i] && strchr(set, s.p[i]))
-            return i;
-    }
-    return STR_NONE;
 }
 
 static struct html_context fail(struct arena *mem, const char *before, str shown, size_t runes_max)
@@ -68,13 +49,13 @@ static const char *const ELEMENT_NAMES[] = {[EL_SCRIPT] = "script",
 size_t html_tag_name_end(str s, size_t from, enum html_element *ret)
 {
     *ret = EL_NONE;
-    if (from >= s.n || !is_alpha(s.p[from]))
+    if (from >= s.n || !char_is_letter(s.p[from]))
         return from;
     size_t i = from + 1;
     while (i < s.n) {
-        if (is_alnum(s.p[i]))
+        if (char_is_alnum(s.p[i]))
             i++;
-        else if ((s.p[i] == ':' || s.p[i] == '-') && i + 1 < s.n && is_alnum(s.p[i + 1]))
+        else if ((s.p[i] == ':' || s.p[i] == '-') && i + 1 < s.n && char_is_alnum(s.p[i + 1]))
             i += 2;
         else
             break;
@@ -255,7 +236,7 @@ static struct html_context raw_element(struct html_context c, str s, size_t *ret
 struct html_context html_transition_url(struct html_context c, str s, size_t *ret_n)
 {
     *ret_n = s.n;
-    if (find_any(s, 0, "#?") != STR_NONE)
+    if (str_find_any(s, 0, "#?") != STR_NONE)
         c.url = URL_QUERY_OR_FRAG;
     else if (skip_space(s, 0) != s.n && c.url == URL_NONE)
         c.url = URL_PRE_QUERY;
@@ -365,11 +346,11 @@ struct html_context html_context_after(struct html_context c, str s, size_t *ret
         }
         return html_transition(c, str_slice(s, 0, n), ret_n, mem);
     }
-    size_t end = find_any(s, 0, delim_ends(c.delim));
+    size_t end = str_find_any(s, 0, delim_ends(c.delim));
     end = MIN(end, s.n);
     *ret_n = s.n;
     if (c.delim == DELIM_SPACE_OR_TAG_END) {
-        size_t bad = find_any(str_slice(s, 0, end), 0, "\"'<=`");
+        size_t bad = str_find_any(str_slice(s, 0, end), 0, "\"'<=`");
         if (bad != STR_NONE)
             return fail_char(mem, s.p[bad], "unquoted attr", str_slice(s, 0, end), s.n);
     }
@@ -418,11 +399,9 @@ static size_t entity_at(str s, uint32_t *ret)
         str digits = str_skip(name, is_hex ? 2 : 1);
         uint32_t value = 0;
         for (size_t i = 0; i < digits.n; i++) {
-            char c = (char)(digits.p[i] | 0x20);
-            bool is_digit = digits.p[i] >= '0' && digits.p[i] <= '9';
-            if (!is_digit && !(is_hex && c >= 'a' && c <= 'f'))
+            uint32_t digit = (uint32_t)char_hex(digits.p[i]);
+            if (digit >= (is_hex ? 16 : 10))
                 return 0;
-            uint32_t digit = (uint32_t)(is_digit ? digits.p[i] - '0' : c - 'a' + 10);
             value = MIN(value * (is_hex ? 16 : 10) + digit, 0x110000u);
         }
         *ret = value;
@@ -470,7 +449,7 @@ void html_strip_tags(struct buf *b, str s, struct arena *mem)
     while (i < s.n) {
         size_t n;
         if (c.delim != DELIM_NONE) {
-            size_t end = find_any(s, i, delim_ends(c.delim));
+            size_t end = str_find_any(s, i, delim_ends(c.delim));
             if (end == STR_NONE)
                 break;
             i = end + (c.delim != DELIM_SPACE_OR_TAG_END);

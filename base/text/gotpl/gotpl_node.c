@@ -29,7 +29,7 @@ static bool parse_char(str literal, struct number *ret, struct buf *ret_why)
     } else if (is_good) {
         static const char DIGITS[] = "xuU01234567";
         char c = (char)(body.n > 1 ? body.p[1] : '\0');
-        width = c == 'x' ? 4 : c == 'u' ? 6 : c == 'U' ? 10 : c && strchr(DIGITS, c) ? 4 : 2;
+        width = c == 'x' ? 4 : c == 'u' ? 6 : c == 'U' ? 10 : char_is_one_of(c, DIGITS) ? 4 : 2;
         defer(buf_done) struct buf quoted = {0};
         defer(buf_done) struct buf text = {0};
         buf_put_c(&quoted, '"');
@@ -111,11 +111,7 @@ static bool parse_complex(str s, struct number *ret, struct buf *ret_why)
 
 static bool has_any(str s, const char *set)
 {
-    for (size_t i = 0; i < s.n; i++) {
-        if (s.p[i] && strchr(set, s.p[i]))
-            return true;
-    }
-    return false;
+    return str_find_any(s, 0, set) != STR_NONE;
 }
 
 bool number_parse(enum token_kind kind, str s, struct number *ret, struct buf *ret_why)

@@ -42,17 +42,12 @@ static void walk_space(struct walk *w)
         w->p++;
 }
 
-static bool is_hex(char c)
-{
-    return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'f');
-}
-
 // Checks the digits of a \uXXXX. Possible surrogates are left for json_rewrite to pair up.
 static bool walk_unicode_escape(struct walk *w)
 {
     const char *digits = w->p;
     for (int i = 0; i < 4; i++, w->p++) {
-        if (w->p == w->end || !is_hex(*w->p))
+        if (w->p == w->end || !char_is_hex(*w->p))
             return walk_fail(w, "in \\u hexadecimal character escape");
     }
     str four = str_from(digits, 4);
@@ -121,7 +116,7 @@ static bool walk_digits(struct walk *w, const char *where)
 {
     if (w->p == w->end || *w->p < '0' || *w->p > '9')
         return walk_fail(w, where);
-    while (w->p < w->end && *w->p >= '0' && *w->p <= '9')
+    while (w->p < w->end && char_is_digit(*w->p))
         w->p++;
     return true;
 }
@@ -209,7 +204,7 @@ static bool walk_value(struct walk *w, size_t depth)
     case 'n':
         return walk_literal(w, "ull", "null");
     default:
-        if (*w->p == '-' || (*w->p >= '0' && *w->p <= '9'))
+        if (*w->p == '-' || char_is_digit(*w->p))
             return walk_number(w);
         return walk_fail(w, "looking for beginning of value");
     }
@@ -279,7 +274,7 @@ static size_t rewrite_in_string(str s, struct buf *out)
 static size_t rewrite_number(str s, struct buf *out)
 {
     size_t n = 0;
-    while (n < s.n && s.p[n] && strchr("+-.0123456789eE", s.p[n]))
+    while (n < s.n && char_is_one_of(s.p[n], "+-.0123456789eE"))
         n++;
     double x;
     if (n > JSON_NUMBER_BYTES_MAX && str_to_f64(str_slice(s, 0, n), &x))
@@ -301,7 +296,7 @@ str json_rewrite(str value, struct arena *mem)
             buf_put_c(&out, c);
         } else if (in_string) {
             width = rewrite_in_string(value, &out);
-        } else if (c == '-' || (c >= '0' && c <= '9')) {
+        } else if (c == '-' || char_is_digit(c)) {
             width = rewrite_number(value, &out);
         } else {
             buf_put_c(&out, c);

@@ -11,18 +11,17 @@
 
 static bool is_meta(char c)
 {
-    return c && strchr("\\.+*?()|[]{}^$", c);
+    return char_is_one_of(c, "\\.+*?()|[]{}^$");
 }
 
 static bool is_quantifier(char c)
 {
-    return c && strchr("*+?{", c);
+    return char_is_one_of(c, "*+?{");
 }
 
 static bool is_escapable(char c) // true if a backslash makes c a literal
 {
-    return c > ' ' && c < 0x7f && c != '_' && !(c >= '0' && c <= '9') &&
-           !((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
+    return c > ' ' && c < 0x7f && c != '_' && !char_is_alnum(c);
 }
 
 static char front(str s)

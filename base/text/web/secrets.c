@@ -219,7 +219,7 @@ static bool looks_random(str text)
 {
     bool is_word = text.n < PREFIX_BYTES;
     for (size_t i = 1; i < text.n; i++)
-        is_word &= text.p[i] >= 'a' && text.p[i] <= 'z';
+        is_word &= char_is_lower(text.p[i]);
     return text.n > WORD_BYTES_MAX && !is_word;
 }
 
@@ -305,16 +305,9 @@ static void put_item(struct buf *patterns, const struct item *item)
 
 // ---- masking -----------------------------------------------------------------------------------
 
-// These two return false for an index outside the text, including (size_t)-1.
-static bool is_alphanumeric_at(str text, size_t at)
-{
-    return at < text.n && (char_is_digit(text.p[at]) ||
-                           ((text.p[at] | 0x20) >= 'a' && (text.p[at] | 0x20) <= 'z'));
-}
-
 static bool is_token_at(str text, size_t at)
 {
-    return is_alphanumeric_at(text, at) ||
+    return char_is_alnum(str_at(text, at)) ||
            (at < text.n && str_find(S("-_+/="), text.p[at]) != STR_NONE);
 }
 
@@ -340,8 +333,8 @@ static void mark_pattern(const struct layer *l, const struct pattern *p, bool *i
         while ((p->is_base64 || p->text.n > PREFIX_BYTES) && is_token_at(text, end))
             end++;
         bool is_in_word =
-            (is_alphanumeric_at(text, start) && is_alphanumeric_at(text, start - 1)) ||
-            is_alphanumeric_at(text, end);
+            (char_is_alnum(str_at(text, start)) && char_is_alnum(str_at(text, start - 1))) ||
+            char_is_alnum(str_at(text, end));
         if (p->text.n > WORD_BYTES_MAX || !is_in_word)
             mark(l, start, end, is_secret);
     }
@@ -465,7 +458,7 @@ static bool is_word_of(str secret, str word, struct arena *mem)
         return false;
     bool is_lower = true;
     for (size_t i = 0; i < word.n; i++)
-        is_lower &= word.p[i] >= 'a' && word.p[i] <= 'z';
+        is_lower &= char_is_lower(word.p[i]);
     return word.n >= SECRET_BYTES_MIN && str_contains(secret, word) &&
            (!is_lower || str_contains(secret, arena_printf(mem, ".%.*s", STR(word))) ||
             str_contains(secret, arena_printf(mem, "$%.*s", STR(word))));
@@ -484,7 +477,7 @@ void secret_mask_err(str secret, struct err *err)
             n = MIN(inner.n + 2, rest.n);
             buf_put(&out, inner.n <= 2 || is_scheme ? str_slice(rest, 0, n) : mask);
         } else {
-            while (is_alphanumeric_at(rest, n) ||
+            while (char_is_alnum(str_at(rest, n)) ||
                    (n < rest.n && (rest.p[n] == '_' || (uint8_t)rest.p[n] >= 0x80)))
                 n++;
             n = MAX(n, (size_t)1);

@@ -66,7 +66,7 @@ str shown_target(str text, struct arena *mem)
 
 static bool is_name_byte(char c)
 {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-';
+    return char_is_letter(c) || c == '-';
 }
 
 str path_without_secret(str path, bool may_be_url)

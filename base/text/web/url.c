@@ -31,8 +31,8 @@ static bool take_scheme(str *s, str *ret, struct err *err)
     *ret = S("");
     for (size_t i = 0; i < s->n; i++) {
         char c = s->p[i];
-        bool is_letter = (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
-        bool is_other = (c >= '0' && c <= '9') || c == '+' || c == '-' || c == '.';
+        bool is_letter = char_is_letter(c);
+        bool is_other = char_is_digit(c) || c == '+' || c == '-' || c == '.';
         if (c == ':' && i == 0)
             return err_set(err, ERR_SYNTAX, "missing protocol scheme");
         if (c == ':') {
@@ -99,8 +99,8 @@ static bool userinfo_is_valid(str s) // RFC 3986 §3.2.1
 {
     for (size_t i = 0; i < s.n; i++) {
         char c = s.p[i];
-        bool is_letter = (c | 0x20) >= 'a' && (c | 0x20) <= 'z';
-        if (!is_letter && !(c >= '0' && c <= '9') && !(c && strchr("-._:~!$&'()*+,;=%@", c)))
+        bool is_letter = char_is_letter(c);
+        if (!is_letter && !char_is_digit(c) && !char_is_one_of(c, "-._:~!$&'()*+,;=%@"))
             return false;
     }
     return true;

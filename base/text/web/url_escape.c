@@ -1,35 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/text/web/url_escape.h"
 
-static bool is_alnum(char c)
-{
-    return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z');
-}
-
-static bool is_one_of(char c, const char *set)
-{
-    return c && strchr(set, c);
-}
-
 // RFC 3986 §2.2 and §2.3, following Go where the RFC allows a choice.
 static bool must_escape(char c, enum url_part part)
 {
-    if (is_alnum(c) || is_one_of(c, "-_.~"))
+    if (char_is_alnum(c) || char_is_one_of(c, "-_.~"))
         return false;
     switch (part) {
     case URL_PART_HOST:
     case URL_PART_ZONE:
-        return !is_one_of(c, "!$&'()*+,;=:[]<>\"");
+        return !char_is_one_of(c, "!$&'()*+,;=:[]<>\"");
     case URL_PART_PATH:
-        return !is_one_of(c, "$&+,/:;=@");
+        return !char_is_one_of(c, "$&+,/:;=@");
     case URL_PART_PATH_SEGMENT:
-        return !is_one_of(c, "$&+:=@");
+        return !char_is_one_of(c, "$&+:=@");
     case URL_PART_USER:
-        return !is_one_of(c, "$&+,;=");
+        return !char_is_one_of(c, "$&+,;=");
     case URL_PART_QUERY:
         return true;
     case URL_PART_FRAGMENT:
-        return !is_one_of(c, "$&+,/:;=?@!()*");
+        return !char_is_one_of(c, "$&+,/:;=?@!()*");
     }
     return true;
 }
@@ -40,7 +30,7 @@ void buf_put_url_escaped(struct buf *b, str s, enum url_part part)
     size_t plain_from = 0;
     for (size_t i = 0; i < s.n; i++) {
         char c = s.p[i];
-        if (is_alnum(c) || !must_escape(c, part))
+        if (char_is_alnum(c) || !must_escape(c, part))
             continue;
         const char escape[] = {'%', HEX[(uint8_t)c >> 4], HEX[(uint8_t)c & 15]};
         buf_put(b, str_slice(s, plain_from, i));
@@ -98,7 +88,7 @@ bool url_unescape(str s, enum url_part part, struct buf *out, struct err *err)
 bool url_is_encoded(str s, enum url_part part)
 {
     for (size_t i = 0; i < s.n; i++) {
-        if (!is_one_of(s.p[i], "!$&'()*+,;=:@[]%") && must_escape(s.p[i], part))
+        if (!char_is_one_of(s.p[i], "!$&'()*+,;=:@[]%") && must_escape(s.p[i], part))
             return false;
     }
     return true;

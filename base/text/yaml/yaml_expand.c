@@ -11,8 +11,7 @@ static str name_at(str text)
 {
     size_t n = 0;
     for (; n < text.n; n++) {
-        int lower = text.p[n] | 0x20;
-        if (!(lower >= 'a' && lower <= 'z') && text.p[n] != '_' && !(n && char_is_digit(text.p[n])))
+        if (!char_is_letter(text.p[n]) && text.p[n] != '_' && !(n && char_is_digit(text.p[n])))
             break;
     }
     return str_slice(text, 0, n);

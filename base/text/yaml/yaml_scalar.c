@@ -78,23 +78,12 @@ static const struct word WORDS[] = {
 
 // ---- numbers -------------------------------------------------------------------------------
 
-static int digit_value(char c)
-{
-    if (char_is_digit(c))
-        return c - '0';
-    if (c >= 'a' && c <= 'z')
-        return c - 'a' + 10;
-    if (c >= 'A' && c <= 'Z')
-        return c - 'A' + 10;
-    return 99;
-}
-
 // Parses digits in a base. Fails on an empty text, another character or an overflow.
 static bool parse_digits(str s, unsigned base, uint64_t *ret)
 {
     uint64_t x = 0;
     for (size_t i = 0; i < s.n; i++) {
-        unsigned d = (unsigned)digit_value(s.p[i]);
+        unsigned d = (unsigned)char_hex(s.p[i]);
         if (d >= base || __builtin_mul_overflow(x, base, &x) || __builtin_add_overflow(x, d, &x))
             return false;
     }
@@ -136,22 +125,14 @@ static bool resolve_int(str s, struct scalar *ret)
     return true;
 }
 
-static size_t count_digits(str s, size_t from)
-{
-    size_t n = 0;
-    while (from + n < s.n && char_is_digit(s.p[from + n]))
-        n++;
-    return n;
-}
-
 // [-+]?(\.[0-9]+|[0-9]+(\.[0-9]*)?)([eE][-+]?[0-9]+)?
 static bool looks_like_float(str s)
 {
     size_t at = s.n > 0 && (s.p[0] == '-' || s.p[0] == '+');
-    size_t whole = count_digits(s, at);
+    size_t whole = str_count_digits(s, at);
     at += whole;
     if (at < s.n && s.p[at] == '.') {
-        size_t fraction = count_digits(s, ++at);
+        size_t fraction = str_count_digits(s, ++at);
         if (whole + fraction == 0)
             return false;
         at += fraction;
@@ -165,7 +146,7 @@ static bool looks_like_float(str s)
     at++;
     if (at < s.n && (s.p[at] == '-' || s.p[at] == '+'))
         at++;
-    size_t exponent = count_digits(s, at);
+    size_t exponent = str_count_digits(s, at);
     return exponent > 0 && at + exponent == s.n;
 }
 
@@ -183,7 +164,7 @@ static bool resolve_float(str s, struct scalar *ret)
 // Consumes a number of one or two digits at *at, which must be in [min, max].
 static bool short_number(str s, size_t *at, unsigned min, unsigned max)
 {
-    size_t n = count_digits(s, *at);
+    size_t n = str_count_digits(s, *at);
     if (n == 0 || n > 2)
         return false;
     unsigned x = 0;
@@ -207,14 +188,14 @@ static bool zone_ends(str s, size_t at)
         return true;
     if (at + 6 != s.n || (s.p[at] != '+' && s.p[at] != '-') || s.p[at + 3] != ':')
         return false;
-    return count_digits(s, at + 1) == 2 && count_digits(s, at + 4) == 2;
+    return str_count_digits(s, at + 1) == 2 && str_count_digits(s, at + 4) == 2;
 }
 
 // Accepts a date, optionally followed by a time: after T or t with a zone, or after a space without
 // one. Numbers may lack a leading zero.
 static bool looks_like_timestamp(str s)
 {
-    if (count_digits(s, 0) != 4)
+    if (str_count_digits(s, 0) != 4)
         return false;
     size_t at = 4;
     if (!skip_char(s, &at, '-') || !short_number(s, &at, 1, 12) || !skip_char(s, &at, '-') ||
@@ -229,7 +210,7 @@ static bool looks_like_timestamp(str s)
         !skip_char(s, &at, ':') || !short_number(s, &at, 0, 59))
         return false;
     if (at < s.n && s.p[at] == '.') {
-        size_t fraction = count_digits(s, at + 1);
+        size_t fraction = str_count_digits(s, at + 1);
         if (fraction == 0)
             return false;
         at += 1 + fraction;
@@ -422,7 +403,7 @@ static bool is_base60(str s)
         at++;
     size_t groups = 0;
     for (; at < s.n && s.p[at] == ':'; groups++) {
-        size_t n = count_digits(s, at + 1);
+        size_t n = str_count_digits(s, at + 1);
         if (n == 0 || n > 2 || (n == 2 && s.p[at + 1] > '5'))
             return false;
         at += 1 + n;

@@ -293,7 +293,7 @@ static bool is_region(str name) // checked because the region goes into a host n
 {
     for (size_t i = 0; i < name.n; i++) {
         char c = name.p[i];
-        bool is_alnum = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+        bool is_alnum = char_is_alnum(c);
         if (!is_alnum && c != '-')
             return false;
     }

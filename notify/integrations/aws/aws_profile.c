@@ -29,11 +29,6 @@ static const struct {
 #undef SETTING
 };
 
-static bool is_one_of(char c, str set)
-{
-    return str_find(set, c) != STR_NONE;
-}
-
 static str *setting_of(struct aws_profile *p, size_t idx)
 {
     return (str *)((char *)p + SETTINGS[idx].offset);
@@ -54,14 +49,14 @@ static bool is_section_of(str section, str name, bool is_config)
 static str clean_value(str value)
 {
     for (size_t i = 1; i < value.n; i++) {
-        if (is_one_of(value.p[i], S("#;")) && is_one_of(value.p[i - 1], S(" \t"))) {
+        if (char_is_one_of(value.p[i], "#;") && char_is_one_of(value.p[i - 1], " \t")) {
             value = str_slice(value, 0, i);
             break;
         }
     }
     value = str_trim(value);
     bool is_quoted =
-        value.n >= 2 && is_one_of(value.p[0], S("\"'")) && value.p[0] == value.p[value.n - 1];
+        value.n >= 2 && char_is_one_of(value.p[0], "\"'") && value.p[0] == value.p[value.n - 1];
     return is_quoted ? str_slice(value, 1, value.n - 1) : value;
 }
 
@@ -81,9 +76,9 @@ static void read_text(str text, str name, bool is_config, struct aws_profile *p)
     bool is_inside = false;
     for (str line; text.n;) {
         str_cut(text, '\n', &line, &text);
-        bool is_indented = line.n && is_one_of(line.p[0], S(" \t"));
+        bool is_indented = line.n && char_is_one_of(line.p[0], " \t");
         str trimmed = str_trim(line);
-        if (trimmed.n == 0 || is_indented || is_one_of(trimmed.p[0], S("#;")))
+        if (trimmed.n == 0 || is_indented || char_is_one_of(trimmed.p[0], "#;"))
             continue;
         if (trimmed.p[0] == '[') {
             is_inside =

@@ -37,11 +37,7 @@ static bool decode_number(str digits, uint32_t *ret) // "65" or "x41"
     bool is_hex = str_starts(digits, S("x"));
     uint32_t value = 0;
     for (size_t i = is_hex; i < digits.n; i++) {
-        char c = digits.p[i];
-        uint32_t digit = c >= '0' && c <= '9'   ? (uint32_t)(c - '0')
-                         : c >= 'a' && c <= 'f' ? (uint32_t)(c - 'a' + 10)
-                         : c >= 'A' && c <= 'F' ? (uint32_t)(c - 'A' + 10)
-                                                : 16;
+        uint32_t digit = (uint32_t)char_hex(digits.p[i]);
         if (digit >= (is_hex ? 16 : 10))
             return false;
         value = value * (is_hex ? 16 : 10) + digit;

@@ -12,8 +12,7 @@
 
 static bool is_unreserved(char c) // RFC 3986 §2.3
 {
-    return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') ||
-           str_find(S("-._~"), c) != STR_NONE;
+    return char_is_alnum(c) || str_find(S("-._~"), c) != STR_NONE;
 }
 
 static void put_path(struct buf *out, str path)

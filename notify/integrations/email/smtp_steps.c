@@ -107,23 +107,14 @@ static void send_message(struct smtp *c)
         env_stream_write(c->opt.env, c->stream, buf_str(&data));
 }
 
-static bool is_ascii(str s)
-{
-    for (size_t i = 0; i < s.n; i++) {
-        if ((uint8_t)s.p[i] >= 0x80)
-            return false;
-    }
-    return true;
-}
-
 // Returns true if the mail needs SMTPUTF8 (RFC 6531). Only an address, in the envelope
 // or a header, can need it. If a mail requests it needlessly, any later relay without SMTPUTF8
 // rejects the mail.
 static bool needs_utf8(const struct smtp_mail *mail)
 {
-    bool is_plain = is_ascii(mail->from) && is_ascii(mail->message);
+    bool is_plain = str_is_ascii(mail->from) && str_is_ascii(mail->message);
     for (size_t i = 0; i < mail->to_count && is_plain; i++)
-        is_plain = is_ascii(mail->to[i]);
+        is_plain = str_is_ascii(mail->to[i]);
     return !is_plain;
 }
 

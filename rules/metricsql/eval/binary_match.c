@@ -293,7 +293,7 @@ bool binary_match(struct operation *o, struct matches *ret)
 static void put_quoted_meta(struct buf *b, str s)
 {
     for (size_t i = 0; i < s.n; i++) {
-        if (s.p[i] && strchr("\\.+*?()|[]{}^$", s.p[i]))
+        if (char_is_one_of(s.p[i], "\\.+*?()|[]{}^$"))
             buf_put_c(b, '\\');
         buf_put_c(b, s.p[i]);
     }
