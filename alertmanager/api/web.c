@@ -6,6 +6,7 @@
 #include "alertmanager/api/pages/pages.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
+#include "base/core/path.h"
 #include "base/core/utf8.h"
 #include "base/text/encode.h"
 #include "notify/truncate.h"
@@ -177,25 +178,11 @@ void web_redirect(struct web_request *r, int status, str path)
 // Go's cleanPath: no empty, "." or ".." segments; a trailing slash stays.
 static str clean_path(str path, struct arena *mem)
 {
-    char *to = arena_alloc_raw(mem, path.n + 2);
-    size_t n = 0;
-    str segment;
-    for (bool has_more = true; has_more;) {
-        has_more = str_cut(path, '/', &segment, &path);
-        bool is_last = !has_more;
-        if (str_eq(segment, S("..")))
-            while (n > 0 && to[--n] != '/')
-                continue;
-        bool is_kept = segment.n && !str_eq(segment, S(".")) && !str_eq(segment, S(".."));
-        if (is_kept) {
-            to[n++] = '/';
-            memcpy(to + n, segment.p, segment.n);
-            n += segment.n;
-        }
-        if (is_last && (segment.n == 0 || n == 0))
-            to[n++] = '/';
-    }
-    return str_from(to, n);
+    struct buf clean = {.mem = mem};
+    buf_put_clean_path(&clean, path);
+    if (clean.n == 0 || str_ends(path, S("/")))
+        buf_put_c(&clean, '/');
+    return buf_str(&clean);
 }
 
 // ---- incoming requests --------------------------------------------------------------------------

@@ -7,6 +7,7 @@
 #include "alertmanager/config/overlay.h"
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/path.h"
 #include "base/env/files.h"
 #include "base/text/unicode.h"
 
@@ -152,23 +153,6 @@ bool check_at_most_one(struct yaml_binder *b, str one, str other, const char *na
 {
     return one.n == 0 || other.n == 0 ||
            yaml_fail(b, "at most one of %s must be configured", names);
-}
-
-str path_join(str dir, str path, struct arena *mem)
-{
-    if (path.n == 0 || path.p[0] == '/' || dir.n == 0 || str_eq(dir, S(".")))
-        return path;
-    if (str_eq(dir, S("/")))
-        return arena_printf(mem, "/%.*s", STR(path));
-    return arena_printf(mem, "%.*s/%.*s", STR(dir), STR(path));
-}
-
-str path_dir(str path)
-{
-    size_t slash = str_find_last(path, '/');
-    if (slash == STR_NONE)
-        return S(".");
-    return slash == 0 ? S("/") : str_slice(path, 0, slash);
 }
 
 enum name_mode config_name_mode(enum matcher_mode m)

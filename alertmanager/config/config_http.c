@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // http_config and its parts: authentication, TLS, proxy, headers (upstream: common/config).
 #include "alertmanager/config/config_internal.h"
+#include "base/core/path.h"
 
 #define OMIT .is_omitted_when_empty = true
 

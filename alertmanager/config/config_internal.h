@@ -60,9 +60,6 @@ uint64_t config_name_hash(str name); // for receivers_by_name and intervals_by_n
 // Fails with "at most one of <names> must be configured" if both strings are non-empty.
 bool check_at_most_one(struct yaml_binder *b, str one, str other, const char *names);
 
-str path_dir(str path); // "." if the path has no directory
-// Resolves a relative path against `dir`. An empty path stays empty.
-str path_join(str dir, str path, struct arena *mem);
 // Resolves the file paths in `t` against `dir`. NULL is fine.
 void tls_conf_join_dir(struct tls_conf *t, str dir, struct arena *mem);
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Parses and checks the sections `tracing` and `event_recorder`.
 #include "alertmanager/config/config_internal.h"
+#include "base/core/path.h"
 #include "base/core/utf8.h"
 #include "base/text/web/url.h"
 

@@ -3,6 +3,7 @@
 #include "alertmanager/config/config_httpconf.h"
 #include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/receivers/kinds.h"
+#include "base/core/path.h"
 
 #define KIND_ADDRESS(id, ...) &RECEIVER_##id,
 const struct receiver_kind *const RECEIVER_KIND_BY_ID[] = {RECEIVER_KINDS(KIND_ADDRESS)};

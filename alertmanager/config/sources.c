@@ -5,6 +5,7 @@
 #include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/overlay.h"
 #include "base/core/hash.h"
+#include "base/core/path.h"
 #include "base/env/files.h"
 #include "base/text/yaml/yaml_expand.h"
 

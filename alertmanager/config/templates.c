@@ -3,6 +3,7 @@
 
 #include "alertmanager/config/sources.h"
 #include "base/core/alloc.h"
+#include "base/core/path.h"
 #include "base/env/files.h"
 #include "notify/templates/tpldefaults.h"
 #include "notify/templates/tplfuncs.h"
@@ -22,16 +23,10 @@ void templates_done(struct templates *t)
     *t = (struct templates){0};
 }
 
-static str base_name(str path)
-{
-    str folder, base;
-    return str_cut_last(path, '/', &folder, &base) ? base : path;
-}
-
 static bool parse_file(struct templates *t, struct env *env, str path, struct err *err)
 {
     defer(buf_done) struct buf text = {0};
-    str name = base_name(path);
+    str name = path_base(path);
     if (!env_file_read(env, path, TPL_TEXT_BYTES_MAX, &text, err))
         return false;
     t->digest += config_file_digest(path, buf_str(&text));

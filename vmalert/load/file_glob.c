@@ -2,6 +2,7 @@
 #include "vmalert/load/file_glob.h"
 
 #include "base/core/alloc.h"
+#include "base/core/path.h"
 #include "base/core/vec.h"
 
 struct paths {
@@ -117,34 +118,6 @@ static str respell(struct arena *mem, str s)
             text[i + 1] = '^';
     }
     return str_from(text, s.n);
-}
-
-// Like Go's filepath.Clean: removes empty names, "." and "name/..". A slash separates names even if
-// it is escaped or in a class; env_glob then rejects the fragments.
-static str clean(struct arena *mem, str path)
-{
-    bool is_absolute = str_starts(path, S("/"));
-    struct paths names = {0};
-    struct buf out = {0};
-    str name, rest = path;
-    for (bool more = true; more;) {
-        more = str_cut(rest, '/', &name, &rest);
-        bool goes_up = str_eq(name, S(".."));
-        if (name.n == 0 || str_eq(name, S(".")))
-            continue;
-        if (goes_up && names.count && !str_eq(names.items[names.count - 1], S("..")))
-            names.count--;
-        else if (!goes_up || !is_absolute)
-            vec_push(&names, name);
-    }
-    for (size_t i = 0; i < names.count; i++)
-        buf_printf(&out, "%s%.*s", i || is_absolute ? "/" : "", STR(names.items[i]));
-    if (out.n == 0)
-        buf_put(&out, is_absolute ? S("/") : S("."));
-    str result = arena_str(mem, buf_str(&out));
-    mem_free(names.items);
-    buf_done(&out);
-    return result;
 }
 
 static str join(struct arena *mem, str a, str b)
@@ -284,7 +257,7 @@ bool file_glob_all(struct env *env, str pattern, struct arena *mem, struct glob_
         return err_set(err, ERR_SYNTAX, "syntax error in pattern");
     bool ok = expand_braces(&q, pattern, err);
     for (size_t i = 0; i < q.patterns.count && ok; i++)
-        ok = find_files(&q, clean(mem, respell(mem, q.patterns.items[i])), err);
+        ok = find_files(&q, path_clean(respell(mem, q.patterns.items[i]), mem), err);
     if (ok) {
         q.found.count = q.found.items ? sort_unique(q.found.items, q.found.count) : 0;
         *ret =

@@ -2,6 +2,7 @@
 #include "vmalert/load/loader.h"
 
 #include "base/core/hash.h"
+#include "base/core/path.h"
 #include "base/env/files.h"
 #include "base/text/unicode.h"
 #include "rules/file/err_list.h"
@@ -377,18 +378,12 @@ struct rule_files *load_rules_to_run(struct env *env, const struct vmalert_optio
 
 // ---- templates ---------------------------------------------------------------------------------
 
-static str base_name(str path)
-{
-    str directory, base;
-    return str_cut_last(path, '/', &directory, &base) ? base : path;
-}
-
 static bool parse_template_file(struct env *env, str path, struct tpl_set *set, struct xxh64 *sum,
                                 struct err *err)
 {
     struct buf text = {0};
     bool ok = env_file_read(env, path, TPL_TEXT_BYTES_MAX, &text, err) &&
-              tpl_parse(set, base_name(path), buf_str(&text), err);
+              tpl_parse(set, path_base(path), buf_str(&text), err);
     xxh64_update(sum, path);
     xxh64_update(sum, buf_str(&text));
     buf_done(&text);

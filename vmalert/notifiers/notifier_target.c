@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/notifiers/notifier_target.h"
 
+#include "base/core/path.h"
 #include "base/model/target_url.h"
 #include "base/text/web/shown_url.h"
 #include "base/text/web/url.h"
@@ -10,20 +11,10 @@
 // Returns "/<prefix>/api/v2/alerts", cleaned as by Go's path.Join.
 static str joined_path(str prefix, struct arena *mem)
 {
-    struct buf path = {0};
-    for (bool more = true; more;) {
-        str piece;
-        more = str_cut(prefix, '/', &piece, &prefix);
-        size_t slash = str_find_last(buf_str(&path), '/');
-        if (str_eq(piece, S("..")))
-            path.n = slash == STR_NONE ? 0 : slash;
-        else if (piece.n && !str_eq(piece, S(".")))
-            buf_printf(&path, "/%.*s", STR(piece));
-    }
+    struct buf path = {.mem = mem};
+    buf_put_clean_path(&path, prefix);
     buf_put(&path, S("/" ALERTS_PATH));
-    str s = arena_str(mem, buf_str(&path));
-    buf_done(&path);
-    return s;
+    return buf_str(&path);
 }
 
 static void merge_labels(const struct notifier_target_rules *rules, str target,

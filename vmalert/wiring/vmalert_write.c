@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Creates the remote write targets from their flags, and applies operations to all of them.
+#include "base/core/path.h"
 #include "base/env/files.h"
 #include "base/service/discovery/balancer.h"
 #include "base/service/disk/spool.h"
@@ -144,7 +145,7 @@ static void warn_of_strays(struct vmalert *v)
                                       &mem, &paths, &count, NULL))
         return;
     for (size_t i = 0; i < count; i++) {
-        str name = str_skip(paths[i], str_find_last(paths[i], '/') + 1);
+        str name = path_base(paths[i]);
         bool is_used = false;
         for (size_t j = 0; j < v->write.count; j++)
             is_used |= str_ends(v->write.items[j].opt.directory, name);

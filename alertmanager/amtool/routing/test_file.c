@@ -2,6 +2,7 @@
 #include "alertmanager/amtool/routing/test_file.h"
 
 #include "alertmanager/config/config_internal.h"
+#include "base/core/path.h"
 
 #define EXTERNAL_URL_DEFAULT "http://localhost:9093"
 #define YEAR_MIN             1971
@@ -316,9 +317,6 @@ bool test_file_parse(str text, str path, struct arena *mem, struct test_file *re
         return false;
     if (ret->tests.count == 0)
         return test_file_error(errors, path, 1, S("the file has no tests"));
-    size_t slash = str_find_last(path, '/');
-    if (slash != STR_NONE)
-        ret->config_file =
-            path_join(str_slice(path, 0, MAX(slash, (size_t)1)), ret->config_file, mem);
+    ret->config_file = path_join(path_dir(path), ret->config_file, mem);
     return true;
 }

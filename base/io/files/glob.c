@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/core/alloc.h"
+#include "base/core/path.h"
 #include "base/core/utf8.h"
 #include "base/core/vec.h"
 #include "base/io/files/files.h"
@@ -165,41 +166,12 @@ static bool has_meta(str s)
     return false;
 }
 
-// The part of Go's filepath.Clean that Join needs: removes "." elements and repeated slashes, and
-// resolves "..".
-static str path_clean(struct arena *mem, str path)
-{
-    struct buf out = {0};
-    bool is_rooted = str_starts(path, S("/"));
-    size_t floor = 0; // ".." cannot remove anything before this offset
-    while (path.n) {
-        str element, rest;
-        str_cut(path, '/', &element, &rest);
-        path = rest;
-        if (element.n == 0 || str_eq(element, S(".")))
-            continue;
-        if (str_eq(element, S("..")) && (out.n > floor || is_rooted)) {
-            size_t slash = str_find_last(buf_str(&out), '/');
-            out.n = slash == STR_NONE || slash < floor ? floor : slash;
-            continue;
-        }
-        if (out.n)
-            buf_put_c(&out, '/');
-        buf_put(&out, element);
-        if (str_eq(element, S("..")))
-            floor = out.n;
-    }
-    str clean = arena_printf(mem, "%s%.*s", is_rooted ? "/" : out.n ? "" : ".", STR(buf_str(&out)));
-    buf_done(&out);
-    return clean;
-}
-
 // Call it when an access to `dir`, or to a name in it, has failed.
 static void note_failure(struct names *found, str dir)
 {
     if (errno != ENOENT && errno != ENOTDIR)
         vec_push(found,
-                 arena_printf(found->mem, "%.*s" GLOB_UNLISTED, STR(path_clean(found->mem, dir))));
+                 arena_printf(found->mem, "%.*s" GLOB_UNLISTED, STR(path_clean(dir, found->mem))));
 }
 
 // Appends the matching entries of one directory, sorted. Returns false for a bad pattern.
@@ -231,9 +203,9 @@ static bool glob_dir(struct names *found, str dir, str pattern)
         return is_fine;
     qsort(found->items + first, found->count - first, sizeof(str), str_cmp_items);
     for (size_t i = first; i < found->count; i++)
-        found->items[i] =
-            path_clean(found->mem, arena_printf(found->mem, "%.*s%s%.*s", STR(dir),
-                                                dir.n ? "/" : "", STR(found->items[i])));
+        found->items[i] = path_clean(arena_printf(found->mem, "%.*s%s%.*s", STR(dir),
+                                                  dir.n ? "/" : "", STR(found->items[i])),
+                                     found->mem);
     return is_fine;
 }
 

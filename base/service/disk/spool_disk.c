@@ -2,6 +2,7 @@
 // The spool's disk I/O: removes, loads and writes segment files, one operation at a time.
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
+#include "base/core/path.h"
 #include "base/env/files.h"
 #include "base/service/disk/spool_internal.h"
 
@@ -227,7 +228,7 @@ static bool add_file(struct spool *s, str path, struct err *err)
 {
     struct segment *before = list_is_empty(&s->segments) ? NULL : spool_last(s);
     struct segment *g = spool_add_segment(s);
-    if (!segment_parse_name(g, str_skip(path, str_find_last(path, '/') + 1)))
+    if (!segment_parse_name(g, path_base(path)))
         return reject_newer(path, err);
     g->may_have_file = true;
     g->end_row = SEGMENT_NUMBER_MAX;

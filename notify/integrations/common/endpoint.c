@@ -2,6 +2,7 @@
 #include "notify/integrations/common/endpoint.h"
 
 #include "base/core/invariant.h"
+#include "base/core/path.h"
 #include "base/text/web/url.h"
 
 static struct url parse(str base, struct arena *mem)
@@ -88,27 +89,12 @@ static struct parts split(str base)
                           str_skip(base, tail)};
 }
 
-static void put_clean(struct buf *out, str path)
-{
-    size_t from = out->n;
-    for (str piece; path.n;) {
-        str_cut(path, '/', &piece, &path);
-        if (str_eq(piece, S(".."))) {
-            size_t slash = str_find_last(str_skip(buf_str(out), from), '/');
-            out->n = from + (slash == STR_NONE ? 0 : slash);
-        } else if (piece.n && !str_eq(piece, S("."))) {
-            buf_put_c(out, '/');
-            buf_put(out, piece);
-        }
-    }
-}
-
 str endpoint_join(str base, str path, struct arena *mem)
 {
     struct parts parts = split(base);
     struct buf joined = {.mem = mem};
     buf_put(&joined, parts.origin);
-    put_clean(&joined, parts.path);
+    buf_put_clean_path(&joined, parts.path);
     buf_put_c(&joined, '/');
     buf_put(&joined, path);
     buf_put(&joined, parts.tail);
