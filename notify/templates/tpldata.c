@@ -237,16 +237,9 @@ static bool pairs_values(TPL_ARGS)
     return true;
 }
 
-static bool self_string(TPL_ARGS)
-{
-    struct buf text = TPL_RESULT(call);
-    call->self->type->put_text(call->self, &text);
-    return tpl_return(&text, ret, err);
-}
-
 static const struct tpl_func PAIRS_METHODS[] = {
     {NAME("Names"), .call = pairs_names},
-    {NAME("String"), .call = self_string},
+    {NAME("String"), .call = tpl_fn_string},
     {NAME("Values"), .call = pairs_values},
 };
 
@@ -342,7 +335,7 @@ static const struct tpl_func KV_METHODS[] = {
     {NAME("Names"), .call = kv_names},
     {NAME("Remove"), .params = {&TPL_STRINGS}, .call = kv_remove},
     {NAME("SortedPairs"), .call = kv_sorted_pairs},
-    {NAME("String"), .call = self_string},
+    {NAME("String"), .call = tpl_fn_string},
     {NAME("Values"), .call = kv_values},
 };
 

@@ -5,7 +5,6 @@
 #include "base/text/go/gofmt.h"
 #include "base/text/go/humanize.h"
 #include "base/text/go/titlecase.h"
-#include "base/text/regex/regex.h"
 #include "base/text/unicode.h"
 #include "base/text/web/url.h"
 #include "notify/templates/tpldata.h"
@@ -19,16 +18,6 @@ static const struct tplfuncs_context *context_of(const struct tpl_call *call)
 }
 
 // ---- strings ----------------------------------------------------------------------------------
-
-static bool fn_to_upper(TPL_ARGS)
-{
-    return tpl_return_mapped(call, buf_put_upper_unicode, args[0].s, ret, err);
-}
-
-static bool fn_to_lower(TPL_ARGS)
-{
-    return tpl_return_mapped(call, buf_put_lower_unicode, args[0].s, ret, err);
-}
 
 static bool fn_title(TPL_ARGS)
 {
@@ -56,36 +45,6 @@ static bool fn_join(TPL_ARGS)
         tpl_put_value(&text, &item);
     }
     return tpl_return(&text, ret, err);
-}
-
-static bool fn_match(TPL_ARGS)
-{
-    struct regex *r = regex_new(args[0].s, REGEX_SEARCH, err);
-    if (!r)
-        return false;
-    *ret = tpl_bool(regex_matches(r, args[1].s));
-    regex_free(r);
-    return true;
-}
-
-static bool fn_re_replace_all(TPL_ARGS)
-{
-    struct regex *r = regex_new(args[0].s, REGEX_SEARCH, err);
-    if (!r) {
-        defer(buf_done) struct buf pattern = {0};
-        gofmt_quoted(&pattern, &(struct gofmt){.sharp = true}, args[0].s);
-        return err_wrap(err, "regexp: Compile(%.*s)", STR(buf_str(&pattern)));
-    }
-    struct buf text = TPL_RESULT(call);
-    regex_replace_all(r, args[2].s, args[1].s, &text);
-    regex_free(r);
-    return tpl_return(&text, ret, err);
-}
-
-static bool fn_safe_html(TPL_ARGS)
-{
-    *ret = tpl_str_of(&TPL_HTML, args[0].s);
-    return true;
 }
 
 static bool fn_safe_url(TPL_ARGS)
@@ -261,14 +220,6 @@ static bool fn_dict(TPL_ARGS)
 
 // ---- times ------------------------------------------------------------------------------------
 
-static bool return_time(struct tpl_call *call, struct gotime t, struct tpl_value *ret)
-{
-    struct gotime *kept = arena_new(call->mem, struct gotime);
-    *kept = t;
-    *ret = tpl_time(kept);
-    return true;
-}
-
 struct gotime tplfuncs_now(const struct tplfuncs_context *c)
 {
     struct gotime t = gotime_in(gotime_from_ns(c->now), c->local);
@@ -280,7 +231,7 @@ struct gotime tplfuncs_now(const struct tplfuncs_context *c)
 
 static bool fn_now(TPL_ARGS)
 {
-    return return_time(call, tplfuncs_now(context_of(call)), ret);
+    return tpl_return_time(call, tplfuncs_now(context_of(call)), ret);
 }
 
 static bool fn_since(TPL_ARGS)
@@ -314,24 +265,24 @@ static bool fn_tz(TPL_ARGS)
     str name = args[0].s;
     const struct gotime *t = args[1].obj;
     if (name.n == 0 || str_eq(name, S("UTC")))
-        return return_time(call, gotime_in(*t, NULL), ret);
+        return tpl_return_time(call, gotime_in(*t, NULL), ret);
     if (str_eq(name, S("Local"))) {
         struct gotime local = gotime_in(*t, c->local);
         local.is_local = true;
-        return return_time(call, local, ret);
+        return tpl_return_time(call, local, ret);
     }
     if (!tzone_name_is_valid(name))
         return err_set(err, ERR_INVALID, "time: invalid location name");
     const struct tzone *zone = c->find_zone ? c->find_zone(c->owner, name) : NULL;
     if (!zone)
         return err_set(err, ERR_NOT_FOUND, "unknown time zone %.*s", STR(name));
-    return return_time(call, gotime_in(*t, zone), ret);
+    return tpl_return_time(call, gotime_in(*t, zone), ret);
 }
 
 static bool fn_must_to_date(TPL_ARGS)
 {
     struct gotime t;
-    return gotime_parse(args[0].s, args[1].s, call->mem, &t, err) && return_time(call, t, ret);
+    return gotime_parse(args[0].s, args[1].s, call->mem, &t, err) && tpl_return_time(call, t, ret);
 }
 
 static bool fn_to_date(TPL_ARGS)
@@ -339,7 +290,7 @@ static bool fn_to_date(TPL_ARGS)
     struct gotime t;
     if (!gotime_parse(args[0].s, args[1].s, call->mem, &t, NULL))
         t = gotime_zero();
-    return return_time(call, t, ret);
+    return tpl_return_time(call, t, ret);
 }
 
 static bool to_seconds(const struct tpl_value *v, double *ret, struct err *err)
@@ -446,20 +397,20 @@ static const struct tpl_func FUNCS[] = {
     {NAME("humanizeDuration"), .params = {&TPL_ANY}, .call = fn_humanize_duration},
     {NAME("join"), .params = {TEXT, &TPL_ANY}, .call = fn_join},
     {NAME("list"), .variadic = &TPL_ANY, .call = fn_list},
-    {NAME("match"), .params = {TEXT, TEXT}, .call = fn_match},
+    {NAME("match"), .params = {TEXT, TEXT}, .call = tpl_fn_match},
     {NAME("mustToDate"), .params = {TEXT, TEXT}, .call = fn_must_to_date},
     {NAME("now"), .call = fn_now},
-    {NAME("reReplaceAll"), .params = {TEXT, TEXT, TEXT}, .call = fn_re_replace_all},
+    {NAME("reReplaceAll"), .params = {TEXT, TEXT, TEXT}, .call = tpl_fn_re_replace_all},
     {NAME("routeLabels"), .params = {TEXT}, .call = fn_route_labels},
-    {NAME("safeHtml"), .params = {TEXT}, .call = fn_safe_html},
+    {NAME("safeHtml"), .params = {TEXT}, .call = tpl_fn_safe_html},
     {NAME("safeUrl"), .params = {TEXT}, .call = fn_safe_url},
     {NAME("since"), .params = {&TPL_TIME}, .call = fn_since},
     {NAME("stringSlice"), .variadic = TEXT, .call = fn_string_slice},
     {NAME("title"), .params = {TEXT}, .call = fn_title},
     {NAME("toDate"), .params = {TEXT, TEXT}, .call = fn_to_date},
     {NAME("toJson"), .params = {&TPL_ANY}, .call = fn_to_json},
-    {NAME("toLower"), .params = {TEXT}, .call = fn_to_lower},
-    {NAME("toUpper"), .params = {TEXT}, .call = fn_to_upper},
+    {NAME("toLower"), .params = {TEXT}, .call = tpl_fn_to_lower},
+    {NAME("toUpper"), .params = {TEXT}, .call = tpl_fn_to_upper},
     {NAME("trimSpace"), .params = {TEXT}, .call = fn_trim_space},
     {NAME("tz"), .params = {TEXT, &TPL_TIME}, .call = fn_tz},
     {NAME("urlUnescape"), .params = {TEXT}, .call = fn_url_unescape},

@@ -9,7 +9,6 @@
 #include "base/text/go/humanize.h"
 #include "base/text/go/titlecase.h"
 #include "base/text/json/json_writer.h"
-#include "base/text/regex/regex.h"
 #include "base/text/web/url.h"
 #include "rules/templates/tpldata.h"
 
@@ -239,43 +238,9 @@ static bool fn_strip_domain(TPL_ARGS)
 
 // ---- strings ----------------------------------------------------------------------------------
 
-static bool fn_to_upper(TPL_ARGS)
-{
-    return tpl_return_mapped(call, buf_put_upper_unicode, args[0].s, ret, err);
-}
-
-static bool fn_to_lower(TPL_ARGS)
-{
-    return tpl_return_mapped(call, buf_put_lower_unicode, args[0].s, ret, err);
-}
-
 static bool fn_title(TPL_ARGS)
 {
     return tpl_return_mapped(call, buf_put_title_letters, args[0].s, ret, err);
-}
-
-static bool fn_match(TPL_ARGS)
-{
-    struct regex *r = regex_new(args[0].s, REGEX_SEARCH, err);
-    if (!r)
-        return false;
-    *ret = tpl_bool(regex_matches(r, args[1].s));
-    regex_free(r);
-    return true;
-}
-
-static bool fn_re_replace_all(TPL_ARGS)
-{
-    struct regex *r = regex_new(args[0].s, REGEX_SEARCH, err);
-    if (!r) {
-        defer(buf_done) struct buf pattern = {0};
-        gofmt_quoted(&pattern, &(struct gofmt){.sharp = true}, args[0].s);
-        return err_wrap(err, "regexp: Compile(%.*s)", STR(buf_str(&pattern)));
-    }
-    struct buf text = TPL_RESULT(call);
-    regex_replace_all(r, args[2].s, args[1].s, &text);
-    regex_free(r);
-    return tpl_return(&text, ret, err);
 }
 
 static void put_crlf_escaped(struct buf *b, str s)
@@ -341,12 +306,6 @@ static void put_html_escaped(struct buf *b, str s) // like `html`, but " becomes
 static bool fn_html_escape(TPL_ARGS)
 {
     return tpl_return_mapped(call, put_html_escaped, args[0].s, ret, err);
-}
-
-static bool fn_safe_html(TPL_ARGS)
-{
-    *ret = tpl_str_of(&TPL_HTML, args[0].s);
-    return true;
 }
 
 static bool fn_path_escape(TPL_ARGS)
@@ -512,7 +471,7 @@ static const struct tpl_func FUNCS[] = {
     {NAME("humanizeTimestamp"), .params = {&TPL_ANY}, .call = fn_humanize_timestamp},
     {NAME("jsonEscape"), .params = {TEXT}, .call = fn_json_escape},
     {NAME("label"), .params = {TEXT, &RULE_TPL_METRIC}, .call = fn_label},
-    {NAME("match"), .params = {TEXT, TEXT}, .call = fn_match},
+    {NAME("match"), .params = {TEXT, TEXT}, .call = tpl_fn_match},
     {NAME("now"), .call = fn_now},
     {NAME("parseDuration"), .params = {TEXT}, .call = fn_parse_duration},
     {NAME("parseDurationTime"), .params = {TEXT}, .call = fn_parse_duration_time},
@@ -521,8 +480,8 @@ static const struct tpl_func FUNCS[] = {
     {NAME("query"), .params = {TEXT}, .call = fn_query},
     {NAME("queryEscape"), .params = {TEXT}, .call = fn_query_escape},
     {NAME("quotesEscape"), .params = {TEXT}, .call = fn_quotes_escape},
-    {NAME("reReplaceAll"), .params = {TEXT, TEXT, TEXT}, .call = fn_re_replace_all},
-    {NAME("safeHtml"), .params = {TEXT}, .call = fn_safe_html},
+    {NAME("reReplaceAll"), .params = {TEXT, TEXT, TEXT}, .call = tpl_fn_re_replace_all},
+    {NAME("safeHtml"), .params = {TEXT}, .call = tpl_fn_safe_html},
     {NAME("sortByLabel"), .params = {TEXT, &RULE_TPL_METRICS}, .call = fn_sort_by_label},
     {NAME("stripDomain"), .params = {TEXT}, .call = fn_strip_domain},
     {NAME("stripPort"), .params = {TEXT}, .call = fn_strip_port},
@@ -530,9 +489,9 @@ static const struct tpl_func FUNCS[] = {
     {NAME("tableLink"), .params = {TEXT}, .call = fn_table_link},
     {NAME("title"), .params = {TEXT}, .call = fn_title},
     {NAME("toDuration"), .params = {&TPL_ANY}, .call = fn_to_duration},
-    {NAME("toLower"), .params = {TEXT}, .call = fn_to_lower},
+    {NAME("toLower"), .params = {TEXT}, .call = tpl_fn_to_lower},
     {NAME("toTime"), .params = {&TPL_ANY}, .call = fn_to_time},
-    {NAME("toUpper"), .params = {TEXT}, .call = fn_to_upper},
+    {NAME("toUpper"), .params = {TEXT}, .call = tpl_fn_to_upper},
     {NAME("urlQueryEscape"), .params = {TEXT}, .call = fn_query_escape},
     {NAME("value"), .params = {&RULE_TPL_METRIC}, .call = fn_value},
 };

@@ -22,7 +22,7 @@ BELOW: dict[str, str] = {
     "base/text/regex": "base/text",
     "base/text/json": "base/text/go",
     "base/text/web": "base/text/go",
-    "base/text/gotpl": "base/text/json base/text/web",
+    "base/text/gotpl": "base/text/json base/text/regex base/text/web",
     "base/text/yaml": "base/text/regex base/text/web",
     "base/manual": "base/text/web",
     "base/model": "base/text/json base/text/yaml",

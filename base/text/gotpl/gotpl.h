@@ -272,6 +272,13 @@ bool tpl_return(const struct buf *result, struct tpl_value *ret, struct err *err
 // Makes the output of put(s) the function's string result.
 bool tpl_return_mapped(struct tpl_call *call, void (*put)(struct buf *, str), str s,
                        struct tpl_value *ret, struct err *err);
+bool tpl_return_time(struct tpl_call *call, struct gotime t, struct tpl_value *ret); // never fails
+
+// Functions that several tables list. All of their parameters are strings.
+tpl_call_fn tpl_fn_to_upper, tpl_fn_to_lower, tpl_fn_safe_html; // text
+tpl_call_fn tpl_fn_match;                                       // pattern, text
+tpl_call_fn tpl_fn_re_replace_all;                              // pattern, replacement, text
+tpl_call_fn tpl_fn_string; // the method String of a type with put_text
 
 // Returns the data of the outermost execution, which is its `$`.
 const struct tpl_value *tpl_call_data(const struct tpl_call *call);

@@ -20,13 +20,6 @@ static str static_type_name(struct tpl_exec *e, const struct tpl_value *v)
     return tpl_type_name(e->mem, v);
 }
 
-static str node_text(struct tpl_exec *e, const struct node *n)
-{
-    struct buf text = {.max = ERR_TEXT_BYTES, .mem = e->mem};
-    node_put(&text, n);
-    return buf_str(&text);
-}
-
 // ---- literals ---------------------------------------------------------------------------------
 
 // Evaluates an untyped numeric constant. Its spelling decides the type.
@@ -167,11 +160,12 @@ static bool literal_for(struct tpl_exec *e, const struct node *n, const struct t
     case TPL_KIND_MAP:
     case TPL_KIND_STRUCT:
         return exec_fail(e, ERR_INVALID, "can't handle %.*s for arg of type %.*s",
-                         STR(node_text(e, n)), STR(type->name));
+                         STR(exec_node_text(e, n)), STR(type->name));
     }
     if (!expected)
         return true;
-    return exec_fail(e, ERR_INVALID, "expected %s; found %.*s", expected, STR(node_text(e, n)));
+    return exec_fail(e, ERR_INVALID, "expected %s; found %.*s", expected,
+                     STR(exec_node_text(e, n)));
 }
 
 static bool eval_arg(struct tpl_exec *e, const struct node *n, const struct tpl_type *type,
@@ -221,7 +215,7 @@ static bool eval_arg(struct tpl_exec *e, const struct node *n, const struct tpl_
     case NODE_COMMAND:
     case NODE_END:
     case NODE_ELSE:
-        return exec_fail(e, ERR_INVALID, "can't handle %.*s", STR(node_text(e, n)));
+        return exec_fail(e, ERR_INVALID, "can't handle %.*s", STR(exec_node_text(e, n)));
     }
     return is_good && check_type(e, ret, type);
 }
@@ -260,7 +254,7 @@ static bool eval_call(struct tpl_exec *e, const struct node *at, const struct ex
         return err_refine(e->err, ERR_DETAIL_FUNCTION);
     }
     str type = static_type_name(e, &callee);
-    str name = args->count ? node_text(e, args->nodes[0])
+    str name = args->count ? exec_node_text(e, args->nodes[0])
                            : arena_printf(e->mem, "<%.*s Value>", STR(type));
     if (!args->count && callee.type->kind == TPL_KIND_STRING)
         name = callee.s;
@@ -477,7 +471,7 @@ bool exec_chain(struct tpl_exec *e, const struct node *n, const struct exec_args
     } else if (n->kind == NODE_CHAIN) {
         if (n->chain.base->kind == NODE_NIL)
             return exec_fail(e, ERR_INVALID, "indirection through explicit nil in %.*s",
-                             STR(node_text(e, n)));
+                             STR(exec_node_text(e, n)));
         if (!eval_arg(e, n->chain.base, &TPL_RAW, &receiver))
             return false;
     }

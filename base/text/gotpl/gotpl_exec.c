@@ -101,7 +101,7 @@ bool exec_variable(struct tpl_exec *e, str name, struct tpl_value *ret)
 
 // ---- pipelines --------------------------------------------------------------------------------
 
-static str node_text(struct tpl_exec *e, const struct node *n)
+str exec_node_text(struct tpl_exec *e, const struct node *n)
 {
     struct buf text = {.max = ERR_TEXT_BYTES, .mem = e->mem};
     node_put(&text, n);
@@ -114,7 +114,7 @@ static bool reject_arguments(struct tpl_exec *e, const struct node *command,
     if (command->command.arg_count == 1 && !final)
         return true;
     return exec_fail(e, ERR_INVALID, "can't give argument to non-function %.*s",
-                     STR(node_text(e, command->command.args[0])));
+                     STR(exec_node_text(e, command->command.args[0])));
 }
 
 static bool eval_command(struct tpl_exec *e, const struct node *command,

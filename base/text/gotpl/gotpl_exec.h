@@ -44,6 +44,7 @@ struct exec_args {
 
 // Sets the error for the current node, and returns false.
 bool exec_fail(struct tpl_exec *e, enum err_code code, const char *fmt, ...) PRINTF(3, 4);
+str exec_node_text(struct tpl_exec *e, const struct node *n); // for an error
 bool exec_step(struct tpl_exec *e);
 
 void exec_push(struct tpl_exec *e, str name, struct tpl_value value);

@@ -81,6 +81,9 @@ void html_context_mangle(struct buf *b, const struct html_context *c, str name);
 struct html_context html_nudge(struct html_context c);
 struct html_context html_error_at(struct arena *mem, const struct node *node, uint32_t line,
                                   const char *fmt, ...) PRINTF(4, 5);
+// The error is `before`, followed by the start of `shown` in quotes.
+struct html_context html_error_quoting(struct arena *mem, const char *before, str shown,
+                                       size_t runes_max);
 // Returns the context at the first byte of an attribute value.
 struct html_context html_begin_value(struct html_context c, enum html_delim delim);
 bool html_is_comment(enum html_state s);

@@ -4,16 +4,6 @@
 #include "base/text/gotpl/gotpl_html.h"
 #include "base/text/unicode.h"
 
-static struct html_context fail(struct arena *mem, const char *what, str shown, size_t runes_max)
-{
-    size_t n = 0;
-    for (size_t width; runes_max && n < shown.n; runes_max--, n += width)
-        utf8_decode(str_skip(shown, n), &width);
-    defer(buf_done) struct buf quoted = {0};
-    buf_put_quoted(&quoted, str_slice(shown, 0, n));
-    return html_error_at(mem, NULL, 0, "%s%.*s", what, STR(buf_str(&quoted)));
-}
-
 static bool is_identifier(char c)
 {
     return c == '$' || c == '_' || char_is_alnum(c);
@@ -83,7 +73,8 @@ static struct html_context js_slash(struct html_context c, str s, size_t i, size
         c.js = JS_REGEXP;
     } else {
         *ret_n = s.n;
-        return fail(mem, "'/' could start a division or regexp: ", str_skip(s, i), 32);
+        return html_error_quoting(mem, "'/' could start a division or regexp: ", str_skip(s, i),
+                                  32);
     }
     return c;
 }
@@ -160,7 +151,7 @@ static struct html_context js_template(struct html_context c, str s, size_t *ret
     for (size_t i = 0; (i = str_find_any(s, i, "`\\$")) != STR_NONE; i++) {
         if (s.p[i] == '\\') {
             if (++i == s.n)
-                return fail(mem, "unfinished escape sequence in JS string: ", s, s.n);
+                return html_error_quoting(mem, "unfinished escape sequence in JS string: ", s, s.n);
         } else if (s.p[i] == '`') {
             c.state = ST_JS;
             *ret_n = i + 1;
@@ -188,7 +179,7 @@ static struct html_context js_quoted(struct html_context c, str s, size_t *ret_n
         char at = s.p[i];
         if (at == '\\') {
             if (++i == s.n)
-                return fail(mem, "unfinished escape sequence in JS string: ", s, s.n);
+                return html_error_quoting(mem, "unfinished escape sequence in JS string: ", s, s.n);
         } else if (at == '[' || at == ']') {
             is_in_set = at == '[';
         } else if (at == '/' && i > 0 && i + 7 <= s.n &&
@@ -202,7 +193,7 @@ static struct html_context js_quoted(struct html_context c, str s, size_t *ret_n
         }
     }
     if (is_in_set)
-        return fail(mem, "unfinished JS regexp charset: ", s, s.n);
+        return html_error_quoting(mem, "unfinished JS regexp charset: ", s, s.n);
     return c;
 }
 
@@ -348,7 +339,7 @@ static struct html_context css_string(struct html_context c, str s, size_t *ret_
             return c;
         }
         if (++i == s.n)
-            return fail(mem, "unfinished escape sequence in CSS string: ", s, s.n);
+            return html_error_quoting(mem, "unfinished escape sequence in CSS string: ", s, s.n);
         c = css_url_seen(c, str_slice(s, 0, i + 1));
     }
     return css_url_seen(c, str_skip(s, from));

@@ -18,7 +18,8 @@ static size_t skip_space(str s, size_t i)
     return i;
 }
 
-static struct html_context fail(struct arena *mem, const char *before, str shown, size_t runes_max)
+struct html_context html_error_quoting(struct arena *mem, const char *before, str shown,
+                                       size_t runes_max)
 {
     size_t n = 0;
     for (size_t width; runes_max && n < shown.n; runes_max--, n += width)
@@ -35,7 +36,7 @@ static struct html_context fail_char(struct arena *mem, char c, const char *wher
     buf_put_quoted(&before, str_from(&c, 1));
     buf_printf(&before, " in %s: ", where);
     buf_put_c(&before, '\0');
-    return fail(mem, before.p, shown, runes_max);
+    return html_error_quoting(mem, before.p, shown, runes_max);
 }
 
 // ---- tags -------------------------------------------------------------------------------------
@@ -151,7 +152,8 @@ static struct html_context tag(struct html_context c, str s, size_t *ret_n, stru
     if (end == STR_NONE)
         return error;
     if (end == i)
-        return fail(mem, "expected space, attr name, or end of tag, but got ", str_skip(s, i), s.n);
+        return html_error_quoting(mem, "expected space, attr name, or end of tag, but got ",
+                                  str_skip(s, i), s.n);
     defer(buf_done) struct buf name = {0};
     buf_put_lower(&name, str_slice(s, i, end));
     *ret_n = end;

@@ -15,25 +15,17 @@ static const struct gotime *self_time(const struct tpl_call *call)
     return time_of(call->self);
 }
 
-static bool return_time(struct tpl_call *call, struct gotime t, struct tpl_value *ret)
-{
-    struct gotime *kept = arena_new(call->mem, struct gotime);
-    *kept = t;
-    *ret = tpl_time(kept);
-    return true;
-}
-
 // ---- time.Time --------------------------------------------------------------------------------
 
 static bool time_add(TPL_ARGS)
 {
-    return return_time(call, gotime_add(*self_time(call), args[0].i), ret);
+    return tpl_return_time(call, gotime_add(*self_time(call), args[0].i), ret);
 }
 
 static bool time_add_date(TPL_ARGS)
 {
-    return return_time(call, gotime_add_date(*self_time(call), args[0].i, args[1].i, args[2].i),
-                       ret);
+    return tpl_return_time(call, gotime_add_date(*self_time(call), args[0].i, args[1].i, args[2].i),
+                           ret);
 }
 
 static bool time_after(TPL_ARGS)
@@ -165,29 +157,29 @@ static bool time_in(TPL_ARGS)
         t.zone = there->zone;
     }
     t.is_local = there->is_local;
-    return return_time(call, t, ret);
+    return tpl_return_time(call, t, ret);
 }
 
 static bool time_utc(TPL_ARGS)
 {
-    return return_time(call, gotime_in(*self_time(call), NULL), ret);
+    return tpl_return_time(call, gotime_in(*self_time(call), NULL), ret);
 }
 
 static bool time_local(TPL_ARGS)
 {
     struct gotime t = gotime_in(*self_time(call), call->local);
     t.is_local = true;
-    return return_time(call, t, ret);
+    return tpl_return_time(call, t, ret);
 }
 
 static bool time_round(TPL_ARGS)
 {
-    return return_time(call, gotime_round(*self_time(call), args[0].i), ret);
+    return tpl_return_time(call, gotime_round(*self_time(call), args[0].i), ret);
 }
 
 static bool time_truncate_to(TPL_ARGS)
 {
-    return return_time(call, gotime_truncate(*self_time(call), args[0].i), ret);
+    return tpl_return_time(call, gotime_truncate(*self_time(call), args[0].i), ret);
 }
 
 static bool time_sub(TPL_ARGS)
@@ -455,13 +447,6 @@ static void dur_put_text(const struct tpl_value *v, struct buf *out)
     buf_put_dur_go(out, v->i);
 }
 
-static bool put_self_text(TPL_ARGS)
-{
-    struct buf text = TPL_RESULT(call);
-    call->self->type->put_text(call->self, &text);
-    return tpl_return(&text, ret, err);
-}
-
 static const struct tpl_func DURATION_METHODS[] = {
     METHOD("Abs", dur_abs),
     METHOD("Hours", dur_hours),
@@ -471,7 +456,7 @@ static const struct tpl_func DURATION_METHODS[] = {
     METHOD("Nanoseconds", dur_nanoseconds),
     METHOD1("Round", &TPL_DURATION, dur_round),
     METHOD("Seconds", dur_seconds),
-    METHOD("String", put_self_text),
+    METHOD("String", tpl_fn_string),
     METHOD1("Truncate", &TPL_DURATION, dur_truncate),
 };
 
@@ -502,7 +487,7 @@ static void weekday_put_text(const struct tpl_value *v, struct buf *out)
         buf_printf(out, "%%!Weekday(%lld)", (long long)v->i);
 }
 
-static const struct tpl_func TEXT_METHODS[] = {METHOD("String", put_self_text)};
+static const struct tpl_func TEXT_METHODS[] = {METHOD("String", tpl_fn_string)};
 
 const struct tpl_type TPL_MONTH = {
     NAME("time.Month"),      .kind = TPL_KIND_INT, .is_named = true,

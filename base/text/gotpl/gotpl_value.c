@@ -229,6 +229,21 @@ bool tpl_return_mapped(struct tpl_call *call, void (*put)(struct buf *, str), st
     return tpl_return(&text, ret, err);
 }
 
+bool tpl_return_time(struct tpl_call *call, struct gotime t, struct tpl_value *ret)
+{
+    struct gotime *kept = arena_new(call->mem, struct gotime);
+    *kept = t;
+    *ret = tpl_time(kept);
+    return true;
+}
+
+bool tpl_fn_string(TPL_ARGS)
+{
+    struct buf text = TPL_RESULT(call);
+    call->self->type->put_text(call->self, &text);
+    return tpl_return(&text, ret, err);
+}
+
 str tpl_type_name(struct arena *mem, const struct tpl_value *v)
 {
     struct buf name = {.mem = mem};
