@@ -14,6 +14,7 @@
 #include "alertmanager/config/route.h"
 #include "alertmanager/config/sources.h"
 #include "alertmanager/config/timeinterval.h"
+#include "base/model/tlsconf.h"
 #include "base/text/yaml/yaml_types.h"
 #include "notify/integrations/common/integrations.h"
 
@@ -22,15 +23,6 @@
 #define CONFIG_OUTPUTS_MAX   64    // the most outputs of the event recorder
 
 // ---- http_config (config_http.c) ---------------------------------------------------------------
-
-struct tls_conf {
-    str ca, ca_file, ca_ref;
-    str cert, cert_file, cert_ref;
-    str key, key_file, key_ref;
-    str server_name;
-    bool insecure_skip_verify;
-    str min_version, max_version; // "TLS12", …, or empty
-};
 
 struct basic_auth_conf {
     str username, username_file, username_ref;
@@ -78,7 +70,7 @@ struct oauth2_conf {
     struct str_list scopes;
     str token_url;
     struct yaml_str_map endpoint_params;
-    struct tls_conf tls;
+    struct tlsconf tls;
     struct proxy_conf proxy;
 };
 
@@ -87,13 +79,13 @@ struct http_conf {
     struct authorization_conf *authorization; // NULL: none; also set from bearer_token
     struct oauth2_conf *oauth2;               // NULL: none
     str bearer_token, bearer_token_file;      // as written
-    struct tls_conf tls;
+    struct tlsconf tls;
     bool follow_redirects, enable_http2; // true by default
     struct proxy_conf proxy;
     struct headers_conf headers;
 };
 
-extern const struct yaml_struct HTTP_CONF_YAML, TLS_CONF_YAML, OAUTH2_CONF_YAML;
+extern const struct yaml_struct HTTP_CONF_YAML, OAUTH2_CONF_YAML;
 struct http_conf *http_conf_default(struct arena *mem);
 bool oauth2_conf_check(struct yaml_binder *b, const struct oauth2_conf *o);
 // Resolves relative file paths against `dir`, the directory of the configuration file.
@@ -115,7 +107,7 @@ struct config_global {
     str smtp_auth_secret, smtp_auth_secret_file, smtp_auth_identity;
     struct oauth2_conf *smtp_auth_oauth2; // Tocsin only; NULL: none
     bool smtp_require_tls;
-    struct tls_conf smtp_tls;
+    struct tlsconf smtp_tls;
     struct opt_bool smtp_force_implicit_tls; // if not set, the port decides
     struct yaml_url slack_api_url;
     str slack_api_url_file, slack_app_token, slack_app_token_file;
@@ -247,7 +239,7 @@ struct tracing_conf {
     str endpoint;
     double sampling_fraction;
     bool insecure;
-    struct tls_conf *tls; // NULL: none
+    struct tlsconf *tls; // NULL: none
     struct headers_conf headers;
     str compression;
     dur_ns timeout; // 0: the exporter's default
@@ -290,7 +282,7 @@ struct event_kafka_conf {
     str broker_list; // the brokers, sorted and joined by commas
     str topic, client_id, format, acks, compression;
     int64_t buffer_size;
-    struct tls_conf *tls; // NULL: none
+    struct tlsconf *tls; // NULL: none
 };
 
 struct event_recorder_conf {

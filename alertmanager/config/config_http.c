@@ -18,63 +18,13 @@ static size_t count_given(const str *items, size_t count)
 
 // ---- tls_config --------------------------------------------------------------------------------
 
-static bool is_tls_version(str s)
-{
-    return s.n == 0 || str_eq(s, S("TLS10")) || str_eq(s, S("TLS11")) || str_eq(s, S("TLS12")) ||
-           str_eq(s, S("TLS13"));
-}
-
-static bool check_tls(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
-{
-    const struct tls_conf *t = to;
-    str version = is_tls_version(t->min_version) ? t->max_version : t->min_version;
-    if (!is_tls_version(version))
-        return yaml_fail(b, "unknown TLS version: %.*s", STR(version));
-    if (COUNT_GIVEN(t->ca, t->ca_file, t->ca_ref) > 1)
-        return yaml_fail(b, "at most one of ca, ca_file & ca_ref must be configured");
-    size_t certs = COUNT_GIVEN(t->cert, t->cert_file, t->cert_ref);
-    size_t keys = COUNT_GIVEN(t->key, t->key_file, t->key_ref);
-    if (certs > 1)
-        return yaml_fail(b, "at most one of cert, cert_file & cert_ref must be configured");
-    if (keys > 1)
-        return yaml_fail(b, "at most one of key and key_file must be configured");
-    if (certs && !keys)
-        return yaml_fail(b, "exactly one of key or key_file must be configured when a client "
-                            "certificate is configured");
-    if (keys && !certs)
-        return yaml_fail(b, "exactly one of cert or cert_file must be configured when a client "
-                            "key is configured");
-    return true;
-}
-
-static const struct yaml_field TLS_FIELDS[] = {
-    YAML_FIELD(struct tls_conf, ca, "ca", YAML_T_STR, OMIT),
-    YAML_FIELD(struct tls_conf, cert, "cert", YAML_T_STR, OMIT),
-    YAML_FIELD(struct tls_conf, key, "key", YAML_T_SECRET, OMIT),
-    YAML_FIELD(struct tls_conf, ca_file, "ca_file", YAML_T_STR, OMIT),
-    YAML_FIELD(struct tls_conf, cert_file, "cert_file", YAML_T_STR, OMIT),
-    YAML_FIELD(struct tls_conf, key_file, "key_file", YAML_T_STR, OMIT),
-    YAML_FIELD(struct tls_conf, ca_ref, "ca_ref", YAML_T_STR, OMIT),
-    YAML_FIELD(struct tls_conf, cert_ref, "cert_ref", YAML_T_STR, OMIT),
-    YAML_FIELD(struct tls_conf, key_ref, "key_ref", YAML_T_STR, OMIT),
-    YAML_FIELD(struct tls_conf, server_name, "server_name", YAML_T_STR, OMIT),
-    YAML_FIELD(struct tls_conf, insecure_skip_verify, "insecure_skip_verify", YAML_T_BOOL),
-    YAML_FIELD(struct tls_conf, min_version, "min_version", YAML_T_STR, OMIT),
-    YAML_FIELD(struct tls_conf, max_version, "max_version", YAML_T_STR, OMIT),
-    {0},
-};
-const struct yaml_struct TLS_CONF_YAML = {.type_name = "config.plain",
-                                          .bytes = sizeof(struct tls_conf),
-                                          .fields = TLS_FIELDS,
-                                          .check = check_tls};
-
-void tls_conf_join_dir(struct tls_conf *t, str dir, struct arena *mem)
+void tls_conf_join_dir(struct tlsconf *t, str dir, struct arena *mem)
 {
     if (!t)
         return;
-    t->ca_file = path_join(dir, t->ca_file, mem);
-    t->cert_file = path_join(dir, t->cert_file, mem);
-    t->key_file = path_join(dir, t->key_file, mem);
+    t->ca.file = path_join(dir, t->ca.file, mem);
+    t->cert.file = path_join(dir, t->cert.file, mem);
+    t->key.file = path_join(dir, t->key.file, mem);
 }
 
 // ---- authentication ----------------------------------------------------------------------------

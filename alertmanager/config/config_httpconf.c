@@ -12,19 +12,17 @@ static struct httpconf_secret secret(str text, str file)
     return (struct httpconf_secret){.text = file.n ? (str){0} : text, .file = file};
 }
 
-struct httpconf_tls config_httpconf_tls(const struct tls_conf *t)
+struct httpconf_tls config_httpconf_tls(const struct tlsconf *t)
 {
-    struct httpconf_tls tls = {
-        .ca = secret(t->ca, t->ca_file),
-        .cert = secret(t->cert, t->cert_file),
-        .key = secret(t->key, t->key_file),
+    return (struct httpconf_tls){
+        .ca = t->ca,
+        .cert = t->cert,
+        .key = t->key,
         .server_name = t->server_name,
         .insecure_skip_verify = t->insecure_skip_verify,
+        .min_version = t->min_version,
+        .max_version = t->max_version,
     };
-    // The versions were validated when the configuration was loaded.
-    httpconf_parse_tls_version(t->min_version, &tls.min_version);
-    httpconf_parse_tls_version(t->max_version, &tls.max_version);
-    return tls;
 }
 
 static struct httpconf_proxy make_proxy(const struct proxy_conf *p, struct arena *mem)
@@ -173,12 +171,12 @@ static const struct httpconf_oauth2 *make_oauth2(const struct oauth2_conf *o, st
 // Returns the error for the first *_ref setting. Those need a secret manager, and there is none.
 static str find_unsupported_ref(const struct http_conf *c)
 {
-    static const struct tls_conf NO_TLS;
+    static const struct tlsconf NO_TLS;
     const struct basic_auth_conf *b = c->basic_auth;
     const struct authorization_conf *a = c->authorization;
     const struct oauth2_conf *o = c->oauth2;
     bool is_jwt = o && str_eq(o->grant_type, GRANT_JWT);
-    const struct tls_conf *token_tls = o ? &o->tls : &NO_TLS;
+    const struct tlsconf *token_tls = o ? &o->tls : &NO_TLS;
     const struct {
         str ref;
         str rejection;
@@ -232,7 +230,7 @@ const struct httpconf *config_httpconf(const struct http_conf *c, struct arena *
     return to;
 }
 
-const struct httpconf *config_httpconf_of_tls(const struct tls_conf *t,
+const struct httpconf *config_httpconf_of_tls(const struct tlsconf *t,
                                               const struct headers_conf *headers, struct arena *mem)
 {
     struct http_conf *c = http_conf_default(mem);

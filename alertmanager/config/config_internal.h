@@ -61,7 +61,7 @@ uint64_t config_name_hash(str name); // for receivers_by_name and intervals_by_n
 bool check_at_most_one(struct yaml_binder *b, str one, str other, const char *names);
 
 // Resolves the file paths in `t` against `dir`. NULL is fine.
-void tls_conf_join_dir(struct tls_conf *t, str dir, struct arena *mem);
+void tls_conf_join_dir(struct tlsconf *t, str dir, struct arena *mem);
 
 // ---- config_errors.c
 // Gives opt->findings all errors of a configuration that failed to load with *err, from which it

@@ -18,7 +18,7 @@ static void add_integration(struct file_checks *all, enum receiver_kind_id kind,
         return;
     }
     const struct email_conf *email = (const struct email_conf *)conf;
-    const struct httpconf smtp = {.tls = config_httpconf_tls(email->written_tls)};
+    const struct httpconf smtp = {.tls = config_httpconf_tls(email->tls)};
     file_checks_add_tls(all, &smtp, S(""), FILE_REPORTED);
     file_checks_add_http(all, email->oauth2, S(""), FILE_REPORTED);
 }

@@ -3,13 +3,18 @@
 
 // ---- readers -------------------------------------------------------------------------------
 
+static bool parse_version(struct yaml_binder *b, str text, enum httpconf_tls_version *to)
+{
+    return httpconf_parse_tls_version(text, to) ||
+           yaml_fail(b, "unknown TLS version: %.*s", STR(text));
+}
+
 static bool bind_version(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
     str text;
     if (!yaml_to_str(node, &text))
         return yaml_problem_type(b, node, "string");
-    return httpconf_parse_tls_version(text, to) ||
-           yaml_fail(b, "unknown TLS version: %.*s", STR(text));
+    return parse_version(b, text, to);
 }
 
 const struct tls_suite TLS_SUITES[TLS_SUITE_COUNT] = {
@@ -60,7 +65,10 @@ static unsigned given(const struct httpconf_secret *s, str ref)
 
 static bool check_client(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
-    const struct tlsconf *t = to;
+    struct tlsconf *t = to;
+    if (!parse_version(b, t->min_version_name, &t->min_version) ||
+        !parse_version(b, t->max_version_name, &t->max_version))
+        return false;
     unsigned certs = given(&t->cert, t->cert_ref);
     unsigned keys = given(&t->key, t->key_ref);
     if (given(&t->ca, t->ca_ref) > 1)
@@ -75,6 +83,14 @@ static bool check_client(struct yaml_binder *b, UNUSED const struct yaml_node *n
     if (keys && !certs)
         return yaml_fail(b, "exactly one of cert or cert_file must be configured when a client "
                             "key is configured");
+    return true;
+}
+
+static bool check_cluster_client(struct yaml_binder *b, const struct yaml_node *node, void *to)
+{
+    const struct tlsconf *t = to;
+    if (!check_client(b, node, to))
+        return false;
     if (t->ca_ref.n || t->cert_ref.n || t->key_ref.n)
         return yaml_fail(b, "cannot use secret ref without manager");
     return true;
@@ -82,6 +98,7 @@ static bool check_client(struct yaml_binder *b, UNUSED const struct yaml_node *n
 
 // ---- tables --------------------------------------------------------------------------------
 
+#define OMIT    .is_omitted_when_empty = true
 #define VERSION .bind = bind_version, .go_type = "string"
 
 static const struct yaml_field SERVER_FIELDS[] = {
@@ -107,26 +124,30 @@ const struct yaml_struct TLS_SERVER_YAML = {.type_name = "web.TLSConfig",
                                             .check = check_server_names};
 
 static const struct yaml_field CLIENT_FIELDS[] = {
-    YAML_FIELD(struct tlsconf, ca.text, "ca", YAML_T_STR),
-    YAML_FIELD(struct tlsconf, cert.text, "cert", YAML_T_STR),
-    YAML_FIELD(struct tlsconf, key.text, "key", YAML_T_SECRET),
-    YAML_FIELD(struct tlsconf, ca.file, "ca_file", YAML_T_STR),
-    YAML_FIELD(struct tlsconf, cert.file, "cert_file", YAML_T_STR),
-    YAML_FIELD(struct tlsconf, key.file, "key_file", YAML_T_STR),
-    YAML_FIELD(struct tlsconf, ca_ref, "ca_ref", YAML_T_STR),
-    YAML_FIELD(struct tlsconf, cert_ref, "cert_ref", YAML_T_STR),
-    YAML_FIELD(struct tlsconf, key_ref, "key_ref", YAML_T_STR),
-    YAML_FIELD(struct tlsconf, server_name, "server_name", YAML_T_STR),
+    YAML_FIELD(struct tlsconf, ca.text, "ca", YAML_T_STR, OMIT),
+    YAML_FIELD(struct tlsconf, cert.text, "cert", YAML_T_STR, OMIT),
+    YAML_FIELD(struct tlsconf, key.text, "key", YAML_T_SECRET, OMIT),
+    YAML_FIELD(struct tlsconf, ca.file, "ca_file", YAML_T_STR, OMIT),
+    YAML_FIELD(struct tlsconf, cert.file, "cert_file", YAML_T_STR, OMIT),
+    YAML_FIELD(struct tlsconf, key.file, "key_file", YAML_T_STR, OMIT),
+    YAML_FIELD(struct tlsconf, ca_ref, "ca_ref", YAML_T_STR, OMIT),
+    YAML_FIELD(struct tlsconf, cert_ref, "cert_ref", YAML_T_STR, OMIT),
+    YAML_FIELD(struct tlsconf, key_ref, "key_ref", YAML_T_STR, OMIT),
+    YAML_FIELD(struct tlsconf, server_name, "server_name", YAML_T_STR, OMIT),
     YAML_FIELD(struct tlsconf, insecure_skip_verify, "insecure_skip_verify", YAML_T_BOOL),
-    YAML_FIELD(struct tlsconf, min_version, "min_version", YAML_T_CUSTOM, VERSION),
-    YAML_FIELD(struct tlsconf, max_version, "max_version", YAML_T_CUSTOM, VERSION),
+    YAML_FIELD(struct tlsconf, min_version_name, "min_version", YAML_T_STR, OMIT),
+    YAML_FIELD(struct tlsconf, max_version_name, "max_version", YAML_T_STR, OMIT),
     {0},
 };
 
+const struct yaml_struct TLS_CONF_YAML = {.type_name = "config.plain",
+                                          .bytes = sizeof(struct tlsconf),
+                                          .fields = CLIENT_FIELDS,
+                                          .check = check_client};
 const struct yaml_struct TLS_CLIENT_YAML = {.type_name = "config.plain",
                                             .bytes = sizeof(struct tlsconf),
                                             .fields = CLIENT_FIELDS,
-                                            .check = check_client};
+                                            .check = check_cluster_client};
 
 // ---- checks --------------------------------------------------------------------------------
 

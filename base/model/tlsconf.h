@@ -2,8 +2,8 @@
 // tlsconf.h: the configuration of a TLS server or client: its certificate, its trusted CAs and its
 // requirements. env_tls_new makes a `struct tls` from it.
 //
-// The tables bind the two blocks that upstream's files have: tls_server_config (the web
-// configuration file, the cluster's TLS file) and tls_client_config.
+// The tables bind the blocks that upstream's files have: tls_server_config (the web configuration
+// file, the cluster's TLS file), tls_client_config (the latter) and tls_config (alertmanager.yml).
 #pragma once
 #include "base/model/httpconf.h"
 #include "base/text/yaml/yaml_bind.h"
@@ -45,12 +45,14 @@ struct tlsconf {
     // Also accept certificates that only OpenSSL accepts (tls_policy.accepts_legacy); no YAML key
     // sets this.
     bool accepts_legacy;
-    str ca_ref, cert_ref, key_ref; // secret manager references, which are always rejected
+    str ca_ref, cert_ref, key_ref;          // secret manager references, which are always rejected
+    str min_version_name, max_version_name; // as in the file: "TLS12", …, or empty
 };
 
 // Errors: those of upstream's parsers ("unknown TLS version: TLS9", "unknown cipher: x").
 extern const struct yaml_struct TLS_SERVER_YAML; // struct tlsconf
 extern const struct yaml_struct TLS_CLIENT_YAML; // struct tlsconf
+extern const struct yaml_struct TLS_CONF_YAML;   // the same, but references fail only when used
 
 // Validates a server's settings as a whole, and sets client_auth. Errors: "missing one of cert or
 // cert_file", "invalid ClientAuth: x", "client CA's have been configured without a Client Auth

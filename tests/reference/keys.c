@@ -117,10 +117,16 @@ static struct shape shape_of(const struct yaml_field *f, struct arena *mem)
 
 // ---- output ------------------------------------------------------------------------------------
 
+// Tables with the same keys are described once. The cluster's TLS client has a section of its own.
+static const void *identity_of(const struct yaml_struct *table)
+{
+    return table == &TLS_CLIENT_YAML ? (const void *)table : table->fields;
+}
+
 static void put_index(struct walk *walk, const char *key, const struct yaml_struct *table)
 {
     size_t i = 0;
-    while (i < walk->count && walk->tables[i]->fields != table->fields)
+    while (i < walk->count && identity_of(walk->tables[i]) != identity_of(table))
         i++;
     if (i == walk->count) {
         assert(i < TABLES_MAX);

@@ -30,6 +30,7 @@ CHECKS = "::check|_check$|_defaults$|join_dir$"  # functions; in the files that 
 IN_EFFECT = [
     # A check makes of it what is used.
     *(("alertmanager/config", name) for name in ("*match", "*match_re", "*matchers", "*_time", "*_outputs", "brokers")),
+    ("base/model/tlsconf.h", "m??_version"),
     # The lists of an included file are merged by their offsets, and the patterns are read from the YAML tree.
     *(("alertmanager/config/config_internal.h", name) for name in ("inhibit_rules", "receivers", "mute_time_intervals")),
     ("alertmanager/config", "include"),

@@ -82,24 +82,6 @@ static void take_text(str *to, str global)
         *to = global;
 }
 
-// File paths are left as they are, so relative ones start at the working directory.
-static const struct tlsconf *make_tls(const struct tls_conf *t, struct arena *mem)
-{
-    struct httpconf_tls tls = config_httpconf_tls(t);
-    struct tlsconf *conf = arena_new(mem, struct tlsconf);
-    *conf = (struct tlsconf){.cert = tls.cert,
-                             .key = tls.key,
-                             .ca = tls.ca,
-                             .min_version = tls.min_version,
-                             .max_version = tls.max_version,
-                             .server_name = tls.server_name,
-                             .insecure_skip_verify = tls.insecure_skip_verify,
-                             .ca_ref = t->ca_ref,
-                             .cert_ref = t->cert_ref,
-                             .key_ref = t->key_ref};
-    return conf;
-}
-
 // A receiver's own login method overrides the global ones, and OAuth2 overrides passwords and
 // secrets.
 static void inherit_login(struct email_conf *c, const struct config_global *g)
@@ -131,10 +113,8 @@ static bool make_oauth2(struct yaml_binder *b, struct email_conf *c)
 static bool inherit(struct yaml_binder *b, const struct config_global *g, void *conf)
 {
     struct email_conf *c = conf;
-    if (!c->written_tls) {
-        c->written_tls = arena_new(b->mem, struct tls_conf);
-        *c->written_tls = g->smtp_tls;
-    }
+    if (!c->tls)
+        c->tls = &g->smtp_tls;
     if (c->smarthost.port.n == 0)
         c->smarthost = g->smtp_smarthost;
     if (c->smarthost.port.n == 0)
@@ -148,7 +128,6 @@ static bool inherit(struct yaml_binder *b, const struct config_global *g, void *
         c->require_tls = (struct opt_bool){g->smtp_require_tls, true};
     if (!c->force_implicit_tls.is_set)
         c->force_implicit_tls = g->smtp_force_implicit_tls;
-    c->tls = make_tls(c->written_tls, b->mem);
     return make_oauth2(b, c);
 }
 
@@ -185,8 +164,7 @@ static const struct yaml_field FIELDS[] = {
     FIELD(html, YAML_T_STR, HTML_TEMPLATE),
     FIELD(text, YAML_T_STR, TEMPLATE),
     FIELD(require_tls, YAML_T_CUSTOM, YAML_OPT_BOOL),
-    YAML_FIELD(struct email_conf, written_tls, "tls_config", YAML_T_PTR, .sub = &TLS_CONF_YAML,
-               OMIT),
+    YAML_FIELD(struct email_conf, tls, "tls_config", YAML_T_PTR, .sub = &TLS_CONF_YAML, OMIT),
     FIELD(force_implicit_tls, YAML_T_CUSTOM, YAML_OPT_BOOL),
     FIELD(threading, YAML_T_STRUCT, .sub = &THREADING_YAML),
     {0},

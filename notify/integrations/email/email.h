@@ -9,7 +9,6 @@
 
 struct httpconf;
 struct oauth2_conf;
-struct tls_conf;
 struct tlsconf;
 
 #define EMAIL_BYTES_MAX        ((size_t)64 << 20) // a larger message is not sent
@@ -35,8 +34,8 @@ struct email_conf {
         bool is_enabled;
         str by_date; // "none", "daily"
     } threading;
-    struct tls_conf *written_tls; // the integration's or the global tls_config, as parsed
-    const struct tlsconf *tls;    // compiled from written_tls
+    // The integration's or the global tls_config. Relative paths start at the working directory.
+    const struct tlsconf *tls;
 };
 
 extern const struct integration_ops EMAIL_OPS;

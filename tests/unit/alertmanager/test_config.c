@@ -377,7 +377,7 @@ static void paths_begin_at_the_files_folder(void **state)
     const struct integration_conf *first = c->receivers[0].integrations[0]->conf;
     const struct integration_conf *second = c->receivers[0].integrations[1]->conf;
     assert_ptr_equal(first->written_http, c->global->http);
-    check_str(second->written_http->tls.ca_file, S("/etc/am/ca.pem"));
+    check_str(second->written_http->tls.ca.file, S("/etc/am/ca.pem"));
     config_unref(c);
 }
 
