@@ -79,8 +79,7 @@ static bool take_digits(str *s, size_t count, uint32_t base, uint32_t *ret)
     return true;
 }
 
-// Decodes one escape sequence; s starts after the backslash.
-static bool unquote_escape(str *s, struct buf *out)
+bool unquote_escape(str *s, struct buf *out)
 {
     if (s->n == 0)
         return false;

@@ -14,6 +14,8 @@ void buf_put_quoted_by(struct buf *b, str s, rune_test_fn *is_print);
 
 // Go's strconv.Unquote of a "…" or `…` literal, quotes included. False if it is not one.
 bool unquote_go(str literal, struct buf *out);
+// Decodes and skips one escape sequence of a "…" literal. *s starts after the backslash.
+bool unquote_escape(str *s, struct buf *out);
 
 // An approximation of Go's IsPrint: false for controls, non-ASCII spaces, directional marks and
 // private-use characters. base/text/unicode.h has the exact test.

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Splits the value of a Go-style array flag into items, and unquotes them.
-#include "base/core/utf8.h"
+#include "base/core/quote.h"
 #include "base/flags/flags_internal.h"
 
 // No capacity is stored: the array is full whenever its count is a power of two.
@@ -87,66 +87,18 @@ static size_t item_bytes(str s)
     return at;
 }
 
-// Parses exactly `digits` hexadecimal or octal digits of an escape sequence.
-static bool escape_number(str s, size_t at, size_t digits, unsigned base, uint32_t *ret)
-{
-    if (at + digits > s.n)
-        return false;
-    uint32_t x = 0;
-    for (size_t i = 0; i < digits; i++) {
-        unsigned d = (unsigned)char_hex(s.p[at + i]);
-        if (d >= base)
-            return false;
-        x = x * base + d;
-    }
-    *ret = x;
-    return true;
-}
-
-// Decodes one escape of a Go string literal; `at` is just after the backslash. Returns the number
-// of bytes read, or 0 if the escape is invalid.
-static size_t unquote_escape(str s, size_t at, struct buf *out)
-{
-    static const char NAMES[] = "abfnrtv\\\"", VALUES[] = "\a\b\f\n\r\t\v\\\"";
-    char c = s.p[at];
-    const char *name = c ? strchr(NAMES, c) : NULL;
-    if (name) {
-        buf_put_c(out, VALUES[name - NAMES]);
-        return 1;
-    }
-    uint32_t x;
-    if (c == 'x' && escape_number(s, at + 1, 2, 16, &x)) {
-        buf_put_c(out, (char)x);
-        return 3;
-    }
-    if (c >= '0' && c <= '7' && escape_number(s, at, 3, 8, &x) && x <= 0xff) {
-        buf_put_c(out, (char)x);
-        return 3;
-    }
-    size_t digits = c == 'u' ? 4 : c == 'U' ? 8 : 0;
-    bool is_rune = digits && escape_number(s, at + 1, digits, 16, &x) && x <= 0x10ffff &&
-                   !(x >= 0xd800 && x <= 0xdfff);
-    if (!is_rune)
-        return 0;
-    buf_put_rune(out, x);
-    return 1 + digits;
-}
-
-// Decodes the inside of a "…" literal. Returns false where Go's Unquote fails.
+// Decodes the inside of a "…" literal like unquote_go, but keeps bytes that are not UTF-8.
 static bool unquote(str inside, struct buf *out)
 {
-    for (size_t at = 0; at < inside.n;) {
-        char c = inside.p[at++];
+    while (inside.n) {
+        char c = inside.p[0];
+        inside = str_skip(inside, 1);
         if (c == '"' || c == '\n')
             return false;
-        if (c != '\\') {
+        if (c != '\\')
             buf_put_c(out, c);
-            continue;
-        }
-        size_t used = at < inside.n ? unquote_escape(inside, at, out) : 0;
-        if (!used)
+        else if (!unquote_escape(&inside, out))
             return false;
-        at += used;
     }
     return true;
 }
