@@ -2,19 +2,16 @@
 // Chooses the grammar for an input, and warns where the classic and UTF-8 parsers disagree.
 #include "base/model/matcher_parse.h"
 
+#include "base/core/vec.h"
 #include "base/model/matcher_lex.h"
 
 bool matcher_list_add(struct matcher_list *list, enum matcher_op op, str name, str value,
                       struct arena *mem, struct err *err)
 {
     struct matchers *all = &list->all;
-    if (all->count == list->cap) {
-        list->cap = list->cap ? 2 * list->cap : 4;
-        struct matcher *grown = arena_array(mem, struct matcher, list->cap);
-        if (all->count)
-            memcpy(grown, all->items, all->count * sizeof(*grown));
-        all->items = grown;
-    }
+    if (all->count == list->cap)
+        all->items =
+            vec_grow(mem, all->items, all->count, &list->cap, all->count + 1, sizeof(*all->items));
     if (!matcher_init(&all->items[all->count], op, name, value, mem, err))
         return false;
     all->count++;

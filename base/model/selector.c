@@ -17,7 +17,6 @@ struct selector_parser {
     size_t token_bytes;
     struct selector *out;
     size_t alternative_cap;
-    size_t *caps; // the capacity of each alternative's array of conditions
 };
 
 static void skip_space(str *s)
@@ -179,33 +178,17 @@ static bool unexpected(const struct selector_parser *p, const char *want, struct
 static void add_alternative(struct selector_parser *p)
 {
     struct selector *s = p->out;
-    if (s->count == p->alternative_cap) {
-        size_t cap = p->alternative_cap ? 2 * p->alternative_cap : 4;
-        struct selector_conditions *grown = arena_array(p->mem, struct selector_conditions, cap);
-        size_t *caps = arena_array(p->mem, size_t, cap);
-        if (s->count) {
-            memcpy(grown, s->alternatives, s->count * sizeof(*grown));
-            memcpy(caps, p->caps, s->count * sizeof(*caps));
-        }
-        s->alternatives = grown;
-        p->caps = caps;
-        p->alternative_cap = cap;
-    }
-    s->count++;
+    if (s->count == p->alternative_cap)
+        s->alternatives = vec_grow(p->mem, s->alternatives, s->count, &p->alternative_cap,
+                                   s->count + 1, sizeof(*s->alternatives));
+    s->alternatives[s->count++] = (struct selector_conditions){0};
 }
 
 static bool add_condition(struct selector_parser *p, size_t at, enum matcher_op op, str name,
                           str value, struct err *err)
 {
     struct selector_conditions *list = &p->out->alternatives[at];
-    if (list->count == p->caps[at]) {
-        p->caps[at] = p->caps[at] ? 2 * p->caps[at] : 4;
-        struct selector_condition *grown =
-            arena_array(p->mem, struct selector_condition, p->caps[at]);
-        if (list->count)
-            memcpy(grown, list->items, list->count * sizeof(*grown));
-        list->items = grown;
-    }
+    vec_reserve_in(list, p->mem, list->count + 1);
     struct selector_condition *c = &list->items[list->count];
     *c = (struct selector_condition){.op = op, .name = name, .value = value};
     if ((op == MATCH_RE || op == MATCH_NRE) && !vm_regex_init(&c->regex, value, err))

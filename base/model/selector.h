@@ -5,6 +5,7 @@
 // metric name is a condition on __name__. An absent label has the empty value. Regular expressions
 // match the whole value.
 #pragma once
+#include "base/core/vec.h"
 #include "base/model/matcher.h"
 #include "base/model/vm_regex.h"
 
@@ -17,8 +18,7 @@ struct selector_condition {
 };
 
 struct selector_conditions {
-    struct selector_condition *items; // all must hold
-    size_t count;
+    VEC_MEMBERS(struct selector_condition); // all must hold
 };
 
 struct selector {
