@@ -72,7 +72,7 @@ static bool test_routes_json(struct amtool *t, const struct config *config,
     t->style = STYLE_TEXT;
     json_object_begin(&w);
     json_put_key(&w, S("labels"));
-    route_report_put_labels_json(&w, labels);
+    json_put_labels(&w, labels);
     json_member_array(&w, "receivers");
     for (size_t i = 0; i < routes.count && !routes.items[i]->primary; i++)
         json_put_str(&w, routes.items[i]->receiver->name);

@@ -120,18 +120,10 @@ bool template_data_parse(str text, struct arena *mem, struct tpldata *ret, struc
 
 // ---- the sample --------------------------------------------------------------------------------
 
-#define L(name, value)                                                                             \
-    {                                                                                              \
-        {(name), sizeof(name) - 1},                                                                \
-        {                                                                                          \
-            (value), sizeof(value) - 1                                                             \
-        }                                                                                          \
-    }
-#define KV(items)                                                                                  \
-    (struct tplkv)                                                                                 \
-    {                                                                                              \
-        (items), ARRAY_LEN(items)                                                                  \
-    }
+// clang-format off
+#define L(name, value) {S_INIT(name), S_INIT(value)}
+// clang-format on
+#define KV(items) ((struct tplkv){(items), ARRAY_LEN(items)})
 #define COMMON_LABELS                                                                              \
     L("commonlabelkey1", "commonlabelvalue1"), L("commonlabelkey2", "commonlabelvalue2")
 #define COMMON_ANNOTATIONS                                                                         \

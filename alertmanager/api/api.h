@@ -183,7 +183,6 @@ bool api_query_has_status(const struct api_query *q, const struct api_alert_stat
 void json_put_api_alert(struct json_writer *w, struct am *am, const struct alert *a,
                         const struct config_receiver *const *receivers, size_t receiver_count,
                         const struct api_alert_status *status);
-void json_put_labels(struct json_writer *w, const struct labels *l);
 void json_put_strs(struct json_writer *w, const str *items, size_t count);
 void json_put_fingerprint(struct json_writer *w, uint64_t fingerprint);
 void json_put_ack_members(struct json_writer *w, const struct ack *ack); // into an open object

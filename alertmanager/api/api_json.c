@@ -14,16 +14,6 @@ void api_alert_status(struct am *am, const struct alert *a, time_ns now,
     silences_mutes(am->silences, a->labels, &ret->silenced_by);
 }
 
-void json_put_labels(struct json_writer *w, const struct labels *l)
-{
-    json_object_begin(w);
-    for (size_t i = 0; i < l->count; i++) {
-        json_put_key(w, labels_name_at(l, i));
-        json_put_str(w, labels_value_at(l, i));
-    }
-    json_object_end(w);
-}
-
 void json_put_str_map(struct json_writer *w, const struct yaml_str_map *map)
 {
     json_object_begin(w);

@@ -269,8 +269,7 @@ static bool is_uuid(str id)
     for (size_t i = 0; i < id.n; i++) {
         char c = id.p[i];
         bool is_dash = has_dashes && (i == 8 || i == 13 || i == 18 || i == 23);
-        bool is_hex = char_is_hex(c);
-        if (is_dash ? c != '-' : !is_hex)
+        if (is_dash ? c != '-' : !char_is_hex(c))
             return false;
     }
     return true;

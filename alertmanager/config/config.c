@@ -137,11 +137,6 @@ void config_own_matchers(struct config_loader *l, struct matchers m)
     l->config->owned = owned;
 }
 
-bool yaml_fail_err(struct yaml_binder *b, const struct err *err)
-{
-    return yaml_fail(b, "%.*s", STR(err_str(err)));
-}
-
 str quoted(struct arena *mem, str s)
 {
     defer(buf_done) struct buf text = {.max = ERR_TEXT_BYTES};

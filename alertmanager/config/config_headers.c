@@ -106,22 +106,6 @@ static int compare_headers(const void *a, const void *b)
     return str_cmp(((const struct header_conf *)a)->name, ((const struct header_conf *)b)->name);
 }
 
-// Go's textproto.CanonicalMIMEHeaderKey for names of letters, digits and '-'.
-static str canonical_header(struct arena *mem, str name)
-{
-    str copy = arena_str(mem, name);
-    char *p = (char *)copy.p;
-    bool is_start = true;
-    for (size_t i = 0; i < copy.n; i++) {
-        if (is_start && char_is_lower(p[i]))
-            p[i] = (char)(p[i] - 'a' + 'A');
-        else if (!is_start && char_is_upper(p[i]))
-            p[i] = (char)(p[i] - 'A' + 'a');
-        is_start = p[i] == '-';
-    }
-    return copy;
-}
-
 static bool is_reserved(str canonical)
 {
     static const char *const reserved[] = {
@@ -187,7 +171,7 @@ void print_headers(struct yaml_printer *p, const void *from)
 bool check_headers(struct yaml_binder *b, const struct headers_conf *headers)
 {
     for (size_t i = 0; i < headers->count; i++) {
-        str name = canonical_header(b->mem, headers->items[i].name);
+        str name = httpconf_canonical_name(headers->items[i].name, b->mem);
         if (is_reserved(name))
             return yaml_fail(b, "setting header %.*s is not allowed", STR(quoted(b->mem, name)));
     }

@@ -50,8 +50,6 @@ bool config_routes_compile(struct config_loader *l, struct err *err);
 // Makes the configuration free the matchers' regular expressions.
 void config_own_matchers(struct config_loader *l, struct matchers m);
 
-// yaml_fail with err's text; returns false.
-bool yaml_fail_err(struct yaml_binder *b, const struct err *err);
 // Returns `s` quoted as by Go's %q, allocated in `mem`.
 str quoted(struct arena *mem, str s);
 

@@ -4,18 +4,10 @@
 #include "notify/templates/tpldata.h"
 #include "notify/templates/tplfuncs.h"
 
-#define L(name, value)                                                                             \
-    {                                                                                              \
-        {(name), sizeof(name) - 1},                                                                \
-        {                                                                                          \
-            (value), sizeof(value) - 1                                                             \
-        }                                                                                          \
-    }
-#define KV(items)                                                                                  \
-    (struct tplkv)                                                                                 \
-    {                                                                                              \
-        (items), ARRAY_LEN(items)                                                                  \
-    }
+// clang-format off
+#define L(name, value) {S_INIT(name), S_INIT(value)}
+// clang-format on
+#define KV(items) ((struct tplkv){(items), ARRAY_LEN(items)})
 #define LABELS(instance)                                                                           \
     L("alertname", "InstanceDown"), L("cluster", "main"), L("environment", "production"),          \
         L("instance", instance), L("job", "node"), L("namespace", "default"),                      \

@@ -269,7 +269,7 @@ static const struct tzone *load_zone(struct yaml_binder *b, str name)
     struct err err = ERR_INIT;
     const struct tzone *rules = zoneinfo_load(l->env, name, b->mem, &err);
     if (!rules) {
-        yaml_fail(b, "%.*s", STR(err_str(&err)));
+        yaml_fail_err(b, &err);
         return NULL;
     }
     known = arena_new(b->mem, struct zone_file);

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/core/path.h"
 
+bool path_is_url(str path)
+{
+    return str_starts(path, S("http://")) || str_starts(path, S("https://"));
+}
+
 str path_base(str path)
 {
     str directory, base;

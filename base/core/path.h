@@ -4,8 +4,9 @@
 #include "base/core/arena.h"
 #include "base/core/buf.h"
 
-str path_base(str path); // what follows the last slash
-str path_dir(str path);  // "." if the path has no directory
+bool path_is_url(str path); // true if it begins with "http://" or "https://"
+str path_base(str path);    // what follows the last slash
+str path_dir(str path);     // "." if the path has no directory
 
 // Resolves a relative path against `dir`. An empty path stays empty.
 str path_join(str dir, str path, struct arena *mem);

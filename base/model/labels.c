@@ -5,6 +5,7 @@
 #include "base/core/hash.h"
 #include "base/core/invariant.h"
 #include "base/core/utf8.h"
+#include "base/text/json/json_writer.h"
 #include "base/text/unicode.h"
 
 #define INSERTION_SORT_MAX 32
@@ -406,6 +407,16 @@ void buf_put_labels(struct buf *b, const struct labels *l)
     buf_put_c(b, '}');
 }
 
+void json_put_labels(struct json_writer *w, const struct labels *l)
+{
+    json_object_begin(w);
+    for (size_t i = 0; i < l->count; i++) {
+        json_put_key(w, labels_name_at(l, i));
+        json_put_str(w, labels_value_at(l, i));
+    }
+    json_object_end(w);
+}
+
 // ---- names --------------------------------------------------------------------------------------
 
 static bool label_name_is_classic(str name)
@@ -414,8 +425,7 @@ static bool label_name_is_classic(str name)
         return false;
     for (size_t i = 0; i < name.n; i++) {
         char c = name.p[i];
-        bool is_letter = char_is_letter(c);
-        if (!is_letter && c != '_' && !char_is_digit(c))
+        if (!char_is_letter(c) && c != '_' && !char_is_digit(c))
             return false;
     }
     return true;

@@ -11,6 +11,8 @@
 #include "base/core/hash.h"
 #include "base/model/symbol.h"
 
+struct json_writer;
+
 struct label {
     str name, value;
 };
@@ -124,6 +126,7 @@ int labels_cmp(const struct labels *a, const struct labels *b);
 
 // Writes {name="value", other="…"}. Values are quoted as in Go; names are not quoted.
 void buf_put_labels(struct buf *b, const struct labels *l);
+void json_put_labels(struct json_writer *w, const struct labels *l); // as an object
 
 // ---- names --------------------------------------------------------------------------------------
 

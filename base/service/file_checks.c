@@ -6,6 +6,7 @@
 
 #include "base/core/hash.h"
 #include "base/core/map.h"
+#include "base/core/path.h"
 #include "base/core/vec.h"
 #include "base/env/files.h"
 #include "base/env/net.h"
@@ -180,8 +181,7 @@ void file_checks_add_tls(struct file_checks *all, const struct httpconf *conf, s
 static void add_credential(struct file_checks *all, str path, enum file_effect unreadable,
                            enum file_effect empty)
 {
-    if (!str_starts(path, S("http://")) &&
-        !str_starts(path, S("https://"))) // vmalert fetches these
+    if (!path_is_url(path)) // vmalert fetches these
         add(all, (struct subject){.first.file = path},
             (struct effects){.unreadable = unreadable, .empty = empty});
 }

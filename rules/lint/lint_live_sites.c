@@ -127,8 +127,8 @@ static bool is_plain_name(str name, bool may_have_colons)
 {
     for (size_t i = 0; i < name.n; i++) {
         char c = name.p[i];
-        bool is_letter = char_is_letter(c);
-        if (!is_letter && c != '_' && !(c == ':' && may_have_colons) && !(i && char_is_digit(c)))
+        if (!char_is_letter(c) && c != '_' && !(c == ':' && may_have_colons) &&
+            !(i && char_is_digit(c)))
             return false;
     }
     return name.n > 0;

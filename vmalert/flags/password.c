@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/flags/password.h"
 
+#include "base/core/path.h"
 #include "base/env/files.h"
 #include "base/env/http_client.h"
 #include "base/text/unicode.h"
@@ -8,11 +9,6 @@
 static bool is_file(str source)
 {
     return str_starts(source, S("file://"));
-}
-
-static bool is_url(str source)
-{
-    return str_starts(source, S("http://")) || str_starts(source, S("https://"));
 }
 
 static void take_value(struct password *p, str text)
@@ -80,7 +76,7 @@ void password_init(struct password *p, struct env *env, const char *flag, str so
     *p = (struct password){.env = env, .flag = flag, .source = source};
     for (size_t i = 0; i < PASSWORD_UNKNOWN_WORDS; i++)
         p->unknown[i] = env_random(env);
-    if (is_url(source))
+    if (path_is_url(source))
         refresh(p);
 }
 
@@ -94,7 +90,7 @@ void password_done(struct password *p)
 
 static str current(struct password *p)
 {
-    if (!is_file(p->source) && !is_url(p->source))
+    if (!is_file(p->source) && !path_is_url(p->source))
         return p->source;
     refresh(p);
     return p->is_known ? buf_str(&p->value) : str_from(p->unknown, sizeof(p->unknown));

@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/flags/rule_flag.h"
 
+#include "base/core/path.h"
 #include "base/text/web/shown_url.h"
-
-bool rule_url_is_one(str source)
-{
-    return str_starts(source, S("http://")) || str_starts(source, S("https://"));
-}
 
 void buf_put_rule_url(struct buf *b, str source)
 {
@@ -18,7 +14,7 @@ void buf_put_rule_url(struct buf *b, str source)
 
 void buf_put_rule_url_number(struct buf *b, const struct flag_strs *rule, str source)
 {
-    if (!rule_url_is_one(source))
+    if (!path_is_url(source))
         return;
     defer(buf_done) struct buf shown = {0}, other = {0};
     buf_put_rule_url(&shown, source);

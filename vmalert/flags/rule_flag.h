@@ -3,8 +3,6 @@
 #pragma once
 #include "base/flags/flags.h"
 
-bool rule_url_is_one(str source); // true if it begins with "http://" or "https://"
-
 // Appends the item without its secrets (shown_url.h).
 void buf_put_rule_url(struct buf *b, str source);
 // If several items differ only in their secrets, appends "#2" for the second of them, and so on.

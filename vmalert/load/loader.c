@@ -66,7 +66,7 @@ bool rule_source_parse(str source, struct rule_source *ret, struct err *err)
     size_t at = str_find_str(source, S("://"));
     str scheme = at == STR_NONE ? S("fs") : str_slice(source, 0, at);
     str path = at == STR_NONE ? source : str_skip(source, at + 3);
-    *ret = (struct rule_source){source, path, rule_url_is_one(source)};
+    *ret = (struct rule_source){source, path, path_is_url(source)};
     if (path.n == 0)
         return err_set(err, ERR_INVALID, "error while parsing path \"%.*s\": path cannot be empty",
                        STR(source));
@@ -134,7 +134,7 @@ static void add_file(struct rule_reader *r, uint64_t hash, str name, str raw, st
 // *ret points into `raw` or into the fetched URLs.
 static bool read_text(struct rule_reader *r, str path, struct buf *raw, str *ret, struct err *err)
 {
-    if (rule_url_is_one(path))
+    if (path_is_url(path))
         return rule_urls_text(r->urls, path, ret, err);
     if (!env_file_read(r->env, path, RULE_FILE_BYTES_MAX, raw, err))
         return err_wrap(err, "error while reading file \"%.*s\"", STR(path));
@@ -156,7 +156,7 @@ static bool read_file(struct rule_reader *r, str path, str source, struct err *e
         return true;
     }
     // On a volume that hangs, each further file would take as long.
-    if (!r->skips_invalid || (err->code == ERR_TIMEOUT && !rule_url_is_one(path)))
+    if (!r->skips_invalid || (err->code == ERR_TIMEOUT && !path_is_url(path)))
         return err_wrap(err, "error while reading files from %.*s", STR(source));
     add_file(r, hash, path, S(""), err_str(err));
     err_clear(err);

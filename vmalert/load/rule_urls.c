@@ -2,6 +2,7 @@
 #include "vmalert/load/rule_urls.h"
 
 #include "base/core/alloc.h"
+#include "base/core/path.h"
 #include "base/env/http_client.h"
 #include "base/model/httpconf.h"
 #include "base/text/unicode.h"
@@ -61,7 +62,7 @@ struct rule_urls *rule_urls_new(struct env *env, const struct flag_strs *rule,
 {
     size_t count = 0;
     for (size_t i = 0; i < rule->count; i++)
-        count += rule_url_is_one(rule->items[i]);
+        count += path_is_url(rule->items[i]);
     if (count == 0)
         return NULL;
     struct rule_urls *all = mem_new(struct rule_urls);
@@ -74,7 +75,7 @@ struct rule_urls *rule_urls_new(struct env *env, const struct flag_strs *rule,
         .owner = owner,
     };
     for (size_t i = 0; i < rule->count; i++) {
-        if (!rule_url_is_one(rule->items[i]))
+        if (!path_is_url(rule->items[i]))
             continue;
         struct rule_url *u = &all->items[all->count++];
         struct http_request request = {.url = rule->items[i],

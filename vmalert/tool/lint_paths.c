@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/tool/lint_paths.h"
 
+#include "base/core/path.h"
 #include "base/env/files.h"
 #include "base/text/yaml/yaml.h"
 #include "vmalert/load/file_glob.h"
@@ -145,7 +146,7 @@ struct flag_strs lint_paths_sources(const struct lint_paths *p)
 {
     struct flag_strs sources = {.items = arena_array(p->mem, str, p->seen.count + 1)};
     map_each (const str, path, &p->seen)
-        sources.items[sources.count++] = rule_url_is_one(*path) ? *path : escaped(p->mem, *path);
+        sources.items[sources.count++] = path_is_url(*path) ? *path : escaped(p->mem, *path);
     return sources;
 }
 

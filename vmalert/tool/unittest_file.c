@@ -8,7 +8,7 @@ static bool bind_duration(struct yaml_binder *b, const struct yaml_node *node, v
     if (!yaml_to_str(node, &text))
         return yaml_problem_type(b, node, "string");
     if (!dur_parse_vm(text, to, &err))
-        return yaml_fail(b, "%.*s", STR(err_str(&err)));
+        return yaml_fail_err(b, &err);
     return true;
 }
 

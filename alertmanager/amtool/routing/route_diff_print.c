@@ -119,7 +119,7 @@ static void put_details_json(struct json_writer *w, const struct change_details 
         json_member_str(w, "text", detail->text);
         if (detail->source) {
             json_put_key(w, S("source"));
-            route_report_put_labels_json(w, detail->source);
+            json_put_labels(w, detail->source);
         }
         json_object_end(w);
     }
@@ -142,7 +142,7 @@ void route_diff_put_json(const struct route_diff *d, struct json_writer *w)
         put_details_json(w, &c->details);
         json_member_array(w, "examples");
         for (size_t k = 0; k < count_examples(c); k++)
-            route_report_put_labels_json(w, c->examples[k]);
+            json_put_labels(w, c->examples[k]);
         json_array_end(w);
         json_object_end(w);
     }

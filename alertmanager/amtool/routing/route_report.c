@@ -58,13 +58,3 @@ void route_report_put_list_json(struct json_writer *w, const char *key,
     }
     json_array_end(w);
 }
-
-void route_report_put_labels_json(struct json_writer *w, const struct labels *labels)
-{
-    json_object_begin(w);
-    for (size_t i = 0; i < labels->count; i++) {
-        json_put_key(w, labels_name_at(labels, i));
-        json_put_str(w, labels_value_at(labels, i));
-    }
-    json_object_end(w);
-}

@@ -39,4 +39,3 @@ void route_report_put_receiver_json(struct json_writer *w, const struct route *r
 void route_report_put_list_json(struct json_writer *w, const char *key,
                                 const struct route_list *routes);
 // Writes an alert's labels as an object.
-void route_report_put_labels_json(struct json_writer *w, const struct labels *labels);

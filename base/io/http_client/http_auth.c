@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/path.h"
 #include "base/io/http_client/http_client_internal.h"
 #include "base/text/unicode.h"
 #include "base/text/web/shown_url.h"
@@ -172,11 +173,6 @@ static enum auth_status fetch_secret(struct http_call *call, str url, const char
     return auth_fetch_wait(f, call);
 }
 
-static bool is_url(str file)
-{
-    return str_starts(file, S("http://")) || str_starts(file, S("https://"));
-}
-
 enum auth_status auth_secret(struct http_call *call, const struct httpconf_secret *secret,
                              const char *what, str *ret)
 {
@@ -184,7 +180,7 @@ enum auth_status auth_secret(struct http_call *call, const struct httpconf_secre
     *ret = secret->text;
     if (secret->file.n == 0)
         return AUTH_READY;
-    if (is_vm && is_url(secret->file)) {
+    if (is_vm && path_is_url(secret->file)) {
         enum auth_status status = fetch_secret(call, secret->file, what, ret);
         *ret = str_trim_right_unicode(*ret);
         return status;
@@ -212,7 +208,7 @@ static const char *reading(struct http_call *call, const char *prometheus, const
 {
     if (call->conf->dialect == HTTPCONF_PROMETHEUS)
         return prometheus;
-    str source = is_url(secret->file) ? shown_target(secret->file, &call->mem) : secret->file;
+    str source = path_is_url(secret->file) ? shown_target(secret->file, &call->mem) : secret->file;
     return arena_printf(&call->mem, "cannot read %s=\"%.*s\"", vm, STR(source)).p;
 }
 

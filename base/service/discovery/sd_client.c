@@ -2,6 +2,7 @@
 #include "base/service/discovery/sd_client.h"
 
 #include "base/core/hash.h"
+#include "base/core/path.h"
 #include "base/text/encode.h"
 #include "base/text/unicode.h"
 #include "base/text/web/shown_url.h"
@@ -38,8 +39,7 @@ str sd_dir_of(str path)
 
 void sd_join_dir(str *file, str dir, struct arena *mem)
 {
-    bool is_url = str_starts(*file, S("http://")) || str_starts(*file, S("https://"));
-    if (file->n && dir.n && !str_starts(*file, S("/")) && !is_url)
+    if (file->n && dir.n && !str_starts(*file, S("/")) && !path_is_url(*file))
         *file = arena_printf(mem, "%.*s/%.*s", STR(dir), STR(*file));
 }
 

@@ -31,7 +31,6 @@ static bool take_scheme(str *s, str *ret, struct err *err)
     *ret = S("");
     for (size_t i = 0; i < s->n; i++) {
         char c = s->p[i];
-        bool is_letter = char_is_letter(c);
         bool is_other = char_is_digit(c) || c == '+' || c == '-' || c == '.';
         if (c == ':' && i == 0)
             return err_set(err, ERR_SYNTAX, "missing protocol scheme");
@@ -40,7 +39,7 @@ static bool take_scheme(str *s, str *ret, struct err *err)
             *s = str_skip(*s, i + 1);
             return true;
         }
-        if (!is_letter && !(is_other && i > 0))
+        if (!char_is_letter(c) && !(is_other && i > 0))
             return true;
     }
     return true;
@@ -99,8 +98,7 @@ static bool userinfo_is_valid(str s) // RFC 3986 §3.2.1
 {
     for (size_t i = 0; i < s.n; i++) {
         char c = s.p[i];
-        bool is_letter = char_is_letter(c);
-        if (!is_letter && !char_is_digit(c) && !char_is_one_of(c, "-._:~!$&'()*+,;=%@"))
+        if (!char_is_letter(c) && !char_is_digit(c) && !char_is_one_of(c, "-._:~!$&'()*+,;=%@"))
             return false;
     }
     return true;

@@ -63,6 +63,11 @@ bool yaml_fail(struct yaml_binder *b, const char *fmt, ...)
     return err_set(&b->error, ERR_INVALID, "%s", text);
 }
 
+bool yaml_fail_err(struct yaml_binder *b, const struct err *err)
+{
+    return yaml_fail(b, "%.*s", STR(err_str(err)));
+}
+
 bool yaml_recover(struct yaml_binder *b)
 {
     if (is_stopped(b) && b->on_error) {

@@ -151,6 +151,7 @@ bool yaml_problem(struct yaml_binder *b, const struct yaml_node *node, const cha
     PRINTF(3, 4);
 // Sets the error that stops the binding, for use in checks. Always returns false.
 bool yaml_fail(struct yaml_binder *b, const char *fmt, ...) PRINTF(2, 3);
+bool yaml_fail_err(struct yaml_binder *b, const struct err *err); // with err's text
 // Returns whether the binding goes on: there is no error, or on_error has now been given it. A
 // reader or check calls it after each of several independent parts.
 bool yaml_recover(struct yaml_binder *b);

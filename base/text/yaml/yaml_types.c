@@ -12,11 +12,6 @@ static bool read_text(struct yaml_binder *b, const struct yaml_node *node, str *
     return yaml_to_str(node, ret) || yaml_problem_type(b, node, "string");
 }
 
-static bool fail_with(struct yaml_binder *b, const struct err *err)
-{
-    return yaml_fail(b, "%.*s", STR(err_str(err)));
-}
-
 // ---- durations -----------------------------------------------------------------------------
 
 bool yaml_bind_dur_prometheus(struct yaml_binder *b, const struct yaml_node *node, void *to)
@@ -25,7 +20,7 @@ bool yaml_bind_dur_prometheus(struct yaml_binder *b, const struct yaml_node *nod
     struct err err = ERR_INIT;
     if (!read_text(b, node, &text))
         return false;
-    return dur_parse_prometheus(text, to, &err) || fail_with(b, &err);
+    return dur_parse_prometheus(text, to, &err) || yaml_fail_err(b, &err);
 }
 
 bool yaml_bind_dur_vm(struct yaml_binder *b, const struct yaml_node *node, void *to)
@@ -34,7 +29,7 @@ bool yaml_bind_dur_vm(struct yaml_binder *b, const struct yaml_node *node, void 
     struct err err = ERR_INIT;
     if (!read_text(b, node, &text))
         return false;
-    return dur_parse_vm(text, to, &err) || fail_with(b, &err);
+    return dur_parse_vm(text, to, &err) || yaml_fail_err(b, &err);
 }
 
 bool yaml_bind_dur_go(struct yaml_binder *b, const struct yaml_node *node, void *to)
@@ -92,7 +87,7 @@ static bool bind_url(struct yaml_binder *b, const struct yaml_node *node, bool a
     if (!read_text(b, node, &text))
         return false;
     if (!yaml_url_check(text, any_scheme, b->mem, &to->text, &err))
-        return fail_with(b, &err);
+        return yaml_fail_err(b, &err);
     to->is_set = true;
     return true;
 }
@@ -162,7 +157,7 @@ bool yaml_bind_regex(struct yaml_binder *b, const struct yaml_node *node, void *
         return false;
     struct regex *compiled = regex_new(text, REGEX_WHOLE, &err);
     if (!compiled)
-        return fail_with(b, &err);
+        return yaml_fail_err(b, &err);
     regex_free(compiled);
     *(str *)to = text;
     return true;

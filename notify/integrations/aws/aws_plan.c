@@ -293,8 +293,7 @@ static bool is_region(str name) // checked because the region goes into a host n
 {
     for (size_t i = 0; i < name.n; i++) {
         char c = name.p[i];
-        bool is_alnum = char_is_alnum(c);
-        if (!is_alnum && c != '-')
+        if (!char_is_alnum(c) && c != '-')
             return false;
     }
     return name.n > 0 && name.n <= 63 && name.p[0] != '-' && name.p[name.n - 1] != '-';
