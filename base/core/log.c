@@ -103,9 +103,6 @@ static void put_value(struct buf *b, bool is_json, const struct log_attr *a)
     case LOG_ATTR_INT:
         buf_put_i64(b, a->i);
         return;
-    case LOG_ATTR_FLOAT:
-        buf_printf(b, "%g", a->f);
-        return;
     case LOG_ATTR_BOOL:
         buf_put(b, a->i ? S("true") : S("false"));
         return;

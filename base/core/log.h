@@ -36,7 +36,7 @@ struct log_sink {
     uint64_t lines_by_level[4]; // all lines, written or not
 };
 
-enum log_attr_kind { LOG_ATTR_STR = 1, LOG_ATTR_INT, LOG_ATTR_FLOAT, LOG_ATTR_BOOL, LOG_ATTR_DUR };
+enum log_attr_kind { LOG_ATTR_STR = 1, LOG_ATTR_INT, LOG_ATTR_BOOL, LOG_ATTR_DUR };
 
 struct log_attr {
     const char *key;
@@ -44,18 +44,16 @@ struct log_attr {
     union {
         str s;
         int64_t i;
-        double f;
         dur_ns d;
     };
 };
 
-#define LOG_STR(k, v)   ((struct log_attr){.key = (k), .kind = LOG_ATTR_STR, .s = (v)})
-#define LOG_C(k, v)     LOG_STR(k, str_c(v))
-#define LOG_INT(k, v)   ((struct log_attr){.key = (k), .kind = LOG_ATTR_INT, .i = (int64_t)(v)})
-#define LOG_FLOAT(k, v) ((struct log_attr){.key = (k), .kind = LOG_ATTR_FLOAT, .f = (v)})
-#define LOG_BOOL(k, v)  ((struct log_attr){.key = (k), .kind = LOG_ATTR_BOOL, .i = (v)})
-#define LOG_DUR(k, v)   ((struct log_attr){.key = (k), .kind = LOG_ATTR_DUR, .d = (v)})
-#define LOG_ERR(e)      LOG_STR("err", err_str(e))
+#define LOG_STR(k, v)  ((struct log_attr){.key = (k), .kind = LOG_ATTR_STR, .s = (v)})
+#define LOG_C(k, v)    LOG_STR(k, str_c(v))
+#define LOG_INT(k, v)  ((struct log_attr){.key = (k), .kind = LOG_ATTR_INT, .i = (int64_t)(v)})
+#define LOG_BOOL(k, v) ((struct log_attr){.key = (k), .kind = LOG_ATTR_BOOL, .i = (v)})
+#define LOG_DUR(k, v)  ((struct log_attr){.key = (k), .kind = LOG_ATTR_DUR, .d = (v)})
+#define LOG_ERR(e)     LOG_STR("err", err_str(e))
 
 #define LOG_BOUND_MAX 4
 

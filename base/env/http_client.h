@@ -103,10 +103,6 @@ struct http_response {
     struct buf *text; // holds the body, and the callback may take it; may be NULL
 };
 
-// Returns the whole body, long or not, allocated in `mem`. It is meant for implementations that do
-// not send in pieces.
-str http_request_body(const struct http_request *r, void *owner, struct arena *mem);
-
 // Starts a request. At most 64 requests of one requester to one origin (scheme, host, port) are in
 // flight at once, and 4,096 in total, of which a quarter is reserved for requesters with none in
 // flight. The limits shrink when the memory budget is short. Paced requests obey only the total.

@@ -377,8 +377,3 @@ void env_uv_free(struct env *env)
     env_uv_free_bare(e);
     ares_library_cleanup();
 }
-
-const struct env_uv_counts *env_uv_counts(const struct env *env)
-{
-    return &((const struct env_uv *)(const void *)env)->counts;
-}

@@ -63,11 +63,6 @@ struct symbol *symbol_get_loose(struct symbol_table *t, str text)
     return r->symbol;
 }
 
-struct symbol *symbol_find(const struct symbol_table *t, str text)
-{
-    return intern_find(&t->table, hash_seeded(t->seed, text), symbol_has_text, &text);
-}
-
 void symbol_unref(struct symbol_table *t, struct symbol *s)
 {
     if (!s)

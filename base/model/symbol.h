@@ -30,9 +30,8 @@ struct symbol_table {
 
 void symbol_table_done(struct symbol_table *t);              // all symbols must have been released
 struct symbol *symbol_get(struct symbol_table *t, str text); // returns a new reference
-struct symbol *symbol_get_loose(struct symbol_table *t, str text);  // returns a new reference
-struct symbol *symbol_find(const struct symbol_table *t, str text); // borrowed, or NULL
-void symbol_unref(struct symbol_table *t, struct symbol *s);        // NULL is fine
+struct symbol *symbol_get_loose(struct symbol_table *t, str text); // returns a new reference
+void symbol_unref(struct symbol_table *t, struct symbol *s);       // NULL is fine
 
 static inline struct symbol *symbol_ref(struct symbol *s)
 {

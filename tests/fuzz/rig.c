@@ -6,6 +6,7 @@
 #include "base/env/http_client.h"
 #include "base/text/codec/gzip.h"
 #include "base/text/json/json.h"
+#include "tests/support/request_body.h"
 
 #define WAIT_MAX       DUR_MINUTES(10)
 #define BODY_BYTES_MAX ((size_t)64 << 20)

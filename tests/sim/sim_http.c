@@ -2,6 +2,7 @@
 // The HTTP client: name, connection, request, response; one connection per call.
 #include "base/core/alloc.h"
 #include "tests/sim/sim_internal.h"
+#include "tests/support/request_body.h"
 
 #define ADDRESSES_MAX   16 // of one host that are tried in turn
 #define CONNECT_TIMEOUT DUR_SECONDS(30)

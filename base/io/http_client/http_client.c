@@ -295,7 +295,6 @@ static void on_body_overdue(void *owner)
 // has returned, because the owner's callback may start and cancel calls.
 static void call_finish(struct http_call *call)
 {
-    struct http_client *c = call->client;
     bool is_whole =
         call->transfer.result == CURLE_OK && call->err.code == ERR_NONE && call->response.status;
     if (is_whole || http_response_suffices(call)) {
@@ -307,7 +306,6 @@ static void call_finish(struct http_call *call)
     dns_expire(&call->env->env, http_dial_host(call));
     if (http_transfer_may_retry(call)) {
         call->transfer.is_retry = true;
-        c->env->counts.http_retries++;
         call_stop_transfer(call);
         http_transfer_clear(call);
         call_dial_first(call);
@@ -436,7 +434,6 @@ struct http_call *http_client_start(struct env *env, const struct http_request *
     list_append(&c->calls, &call->in_client);
     c->call_count++;
     env_timer_cancel(env, &c->idle_timer);
-    c->env->counts.http_requests++;
     call->pool = request->pool;
     if (call->pool)
         call->pool->call_count++;

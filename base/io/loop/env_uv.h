@@ -54,14 +54,3 @@ void env_uv_log_sink_init(struct log_sink *sink, struct env *env);
 
 // Registers tocsin_dns_*. The environment must outlive the registry's last exposition.
 void env_uv_expose_dns(struct env *env, struct metrics *m);
-
-// Counters since the environment was created, for metrics.
-struct env_uv_counts {
-    uint64_t udp_sent;
-    uint64_t udp_dropped; // the socket's buffer was full, or there was no route
-    uint64_t udp_received;
-    uint64_t http_requests;
-    uint64_t http_retries; // after a kept-alive connection turned out to be closed
-};
-
-const struct env_uv_counts *env_uv_counts(const struct env *env);

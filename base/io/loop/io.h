@@ -75,7 +75,6 @@ struct env_uv {
     struct dns *dns;
     struct http_client *http;
     struct tls_trusts *trusts; // NULL until first used
-    struct env_uv_counts counts;
 
     uint64_t idle_ns_seen; // for on_iteration
     mono_ns iteration_began;

@@ -29,7 +29,6 @@ static void on_udp_read(uv_udp_t *handle, ssize_t n, const uv_buf_t *data,
     // n < 0 is a transient socket error. A NULL address means that there was nothing to read.
     if (n < 0 || !from_os || (flags & UV_UDP_PARTIAL) || !addr_from_os(from_os, &from))
         return;
-    u->env->counts.udp_received++;
     u->fn(u->owner, &from, str_from(data->base, (size_t)n));
 }
 
@@ -97,10 +96,7 @@ void net_udp_send(struct udp *u, const struct addr *to, str datagram)
     addr_to_os(&target, &sa);
     uv_buf_t data = uv_buf_init((char *)(uintptr_t)datagram.p, (unsigned)datagram.n);
     // Never queue: a datagram that the kernel does not accept at once is dropped.
-    if (uv_udp_try_send(&u->handle, &data, 1, (struct sockaddr *)&sa) < 0)
-        u->env->counts.udp_dropped++;
-    else
-        u->env->counts.udp_sent++;
+    (void)uv_udp_try_send(&u->handle, &data, 1, (struct sockaddr *)&sa);
 }
 
 void net_udp_close(struct udp *u)

@@ -58,4 +58,3 @@ struct opt_bool {
 yaml_bind_fn yaml_bind_regex;
 void yaml_print_text(struct yaml_printer *p, const void *from);
 bool yaml_text_is_empty(const void *from);
-#define YAML_REGEX .bind = yaml_bind_regex, .print = yaml_print_text, .is_empty = yaml_text_is_empty

@@ -18,6 +18,7 @@
 #include "base/text/encode.h"
 #include "base/text/json/json.h"
 #include "base/text/web/url.h"
+#include "tests/support/request_body.h"
 #include "tests/unit/alertmanager/api_world.h"
 
 #define RECEIVER_REQUESTS_MAX 256

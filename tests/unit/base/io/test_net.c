@@ -68,13 +68,12 @@ static void datagrams_are_echoed(void **state)
     env_udp_send(l.env, a.udp, &to_b, S(""));
     loop_wait(&l, &a.count, 102);
     assert_int_equal(a.last.n, 0);
-    assert_int_equal(env_uv_counts(l.env)->udp_dropped, 0);
     peer_close(&a);
     peer_close(&b);
     loop_done(&l);
 }
 
-static void what_cannot_be_sent_is_counted_not_queued(void **state)
+static void what_cannot_be_sent_holds_nothing_up(void **state)
 {
     (void)state;
     struct loop l;
@@ -83,7 +82,9 @@ static void what_cannot_be_sent_is_counted_not_queued(void **state)
     peer_open(&a, l.env, &(struct addr){.ip = {127, 0, 0, 1}, .ip_bytes = 4});
     struct addr six = {.ip = {[15] = 1}, .ip_bytes = 16, .port = 9};
     env_udp_send(l.env, a.udp, &six, S("x"));
-    assert_int_equal(env_uv_counts(l.env)->udp_dropped, 1);
+    env_udp_send(l.env, a.udp, &a.addr, S("next"));
+    loop_wait(&l, &a.count, 1);
+    check_str(buf_str(&a.last), S("next"));
     peer_close(&a);
     loop_done(&l);
 }
@@ -420,7 +421,7 @@ int test_net(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(datagrams_are_echoed),
-        cmocka_unit_test(what_cannot_be_sent_is_counted_not_queued),
+        cmocka_unit_test(what_cannot_be_sent_holds_nothing_up),
         cmocka_unit_test(a_used_port_is_an_error_in_gos_words),
         cmocka_unit_test(ten_megabytes_go_both_ways),
         cmocka_unit_test(closing_flushes_what_was_written),

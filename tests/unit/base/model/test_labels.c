@@ -13,6 +13,14 @@ static struct label_store store_with_seed(uint64_t seed)
     return s;
 }
 
+static struct symbol *symbol_find(struct symbol_table *t, str text)
+{
+    struct symbol *s = symbol_get(t, text);
+    bool is_known = s->refs > 1;
+    symbol_unref(t, s);
+    return is_known ? s : NULL;
+}
+
 static void symbols_are_kept_once(void **state)
 {
     (void)state;

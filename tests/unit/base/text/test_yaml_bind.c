@@ -101,7 +101,7 @@ static const struct yaml_struct OUTER = {
             YAML_FIELD(struct outer, vm, "vm", YAML_T_CUSTOM, YAML_DUR_VM),
             YAML_FIELD(struct outer, url, "url", YAML_T_CUSTOM, YAML_URL),
             YAML_FIELD(struct outer, secret_url, "secret_url", YAML_T_CUSTOM, YAML_SECRET_URL),
-            YAML_FIELD(struct outer, regex, "regex", YAML_T_CUSTOM, YAML_REGEX),
+            YAML_FIELD(struct outer, regex, "regex", YAML_T_CUSTOM, .bind = yaml_bind_regex),
             YAML_FIELD(struct outer, any, "any", YAML_T_NODE),
             {0},
         },
