@@ -35,6 +35,7 @@ class SkipReportingResult(unittest.TextTestResult):
 
 if __name__ == "__main__":
     del sys.argv[0]
-    sys.path.insert(0, os.path.dirname(os.path.abspath(sys.argv[0])))
+    sys.argv[0] = os.path.abspath(sys.argv[0])  # tests pass paths beside __file__ to programs that run elsewhere
+    sys.path.insert(0, os.path.dirname(sys.argv[0]))
     unittest.TextTestRunner.resultclass = SkipReportingResult
     runpy.run_path(sys.argv[0], run_name="__main__")
