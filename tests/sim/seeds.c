@@ -162,7 +162,7 @@ static int run_all(const char *program, const struct seeds *s, const struct opti
     }
     for (uint64_t i = 0; i < opt->jobs; i++)
         passed += slots[i].done;
-    printf("%s: %llu of %llu seeds passed, %llu failed, %.1f s\n", program,
+    printf("%s: %llu of %llu seeds ran to the end, %llu aborted, %.1f s\n", program,
            (unsigned long long)passed, (unsigned long long)opt->count, (unsigned long long)failures,
            seconds_now() - start);
     munmap(slots, bytes);
