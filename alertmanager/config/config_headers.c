@@ -47,7 +47,7 @@ bool bind_proxy_headers(struct yaml_binder *b, const struct yaml_node *node, voi
 
 static void put_secrets(struct yaml_printer *p, const struct str_list *list)
 {
-    yaml_put_seq_begin(p, list->count);
+    yaml_put_seq_begin(p);
     for (size_t i = 0; i < list->count; i++)
         yaml_put_secret(p, list->items[i]);
     yaml_put_seq_end(p);
@@ -66,7 +66,7 @@ static void put_name(struct yaml_printer *p, str name)
 void print_proxy_headers(struct yaml_printer *p, const void *from)
 {
     const struct proxy_headers *headers = from;
-    yaml_put_map_begin(p, headers->count);
+    yaml_put_map_begin(p);
     for (size_t i = 0; i < headers->count; i++) {
         put_name(p, headers->items[i].name);
         put_secrets(p, &headers->items[i].values);
@@ -160,7 +160,7 @@ bool bind_headers(struct yaml_binder *b, const struct yaml_node *node, void *to)
 void print_headers(struct yaml_printer *p, const void *from)
 {
     const struct headers_conf *headers = from;
-    yaml_put_map_begin(p, headers->count);
+    yaml_put_map_begin(p);
     for (size_t i = 0; i < headers->count; i++) {
         put_name(p, headers->items[i].name);
         yaml_put_struct(p, &HEADER_YAML, &headers->items[i]);

@@ -50,7 +50,7 @@ bool bind_matchers(struct yaml_binder *b, const struct yaml_node *node, void *to
 void print_matchers(struct yaml_printer *p, const void *from)
 {
     const struct matchers_conf *conf = from;
-    yaml_put_seq_begin(p, conf->parsed.count);
+    yaml_put_seq_begin(p);
     for (size_t i = 0; i < conf->parsed.count; i++) {
         defer(buf_done) struct buf text = {0};
         buf_put_matcher(&text, &conf->parsed.items[i]);

@@ -48,11 +48,11 @@ static void print_option(struct yaml_printer *p, const struct yaml_struct *type,
 static void print_options(struct yaml_printer *p, const void *from)
 {
     const struct yaml_node *node = *(const struct yaml_node *const *)from;
-    yaml_put_map_begin(p, node->count);
+    yaml_put_map_begin(p);
     yaml_each (i, node) {
         const struct yaml_member *kind = &node->members[i];
         yaml_put_str(p, kind->key->text);
-        yaml_put_map_begin(p, kind->value->count);
+        yaml_put_map_begin(p);
         yaml_each (k, kind->value)
             print_option(p, integration_type(kind->key->text), &kind->value->members[k]);
         yaml_put_map_end(p);

@@ -305,7 +305,7 @@ static bool bind_location(struct yaml_binder *b, const struct yaml_node *node, v
 static void print_times(struct yaml_printer *p, const void *from)
 {
     const struct int_ranges *times = from;
-    yaml_put_seq_begin(p, times->count);
+    yaml_put_seq_begin(p);
     for (size_t i = 0; i < times->count; i++) {
         const struct int_range r = times->items[i];
         defer(buf_done) struct buf start = {0}, end = {0};
@@ -327,7 +327,7 @@ static void put_end(struct buf *b, int64_t x, const str *names)
 
 static void print_ranges(struct yaml_printer *p, const struct int_ranges *ranges, const str *names)
 {
-    yaml_put_seq_begin(p, ranges->count);
+    yaml_put_seq_begin(p);
     for (size_t i = 0; i < ranges->count; i++) {
         const struct int_range r = ranges->items[i];
         defer(buf_done) struct buf text = {0};

@@ -121,10 +121,7 @@ void relabel_print_regex(struct yaml_printer *p, const void *from)
         yaml_put_str(p, rest);
         return;
     }
-    size_t count = 1;
-    for (size_t i = 0; i < rest.n; i++)
-        count += rest.p[i] == '|';
-    yaml_put_seq_begin(p, count);
+    yaml_put_seq_begin(p);
     for (bool more = true; more;) {
         more = str_cut(rest, '|', &one, &rest);
         yaml_put_str(p, one);

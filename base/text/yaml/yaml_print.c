@@ -121,7 +121,7 @@ void yaml_put_str_map(struct yaml_printer *p, const struct yaml_str_map *map)
         memcpy(sorted, map->items, map->count * sizeof(*sorted));
         qsort(sorted, map->count, sizeof(*sorted), compare_pairs);
     }
-    yaml_put_map_begin(p, map->count);
+    yaml_put_map_begin(p);
     for (size_t i = 0; i < map->count; i++) {
         yaml_put_str(p, sorted[i].key);
         yaml_put_str(p, sorted[i].value);
@@ -132,7 +132,7 @@ void yaml_put_str_map(struct yaml_printer *p, const struct yaml_str_map *map)
 
 void yaml_put_strs(struct yaml_printer *p, const struct str_list *list)
 {
-    yaml_put_seq_begin(p, list->count);
+    yaml_put_seq_begin(p);
     for (size_t i = 0; i < list->count; i++)
         yaml_put_str(p, list->items[i]);
     yaml_put_seq_end(p);
@@ -153,7 +153,7 @@ static void put_mapping(struct yaml_printer *p, const struct yaml_node *node)
         sorted[i] = &node->members[i];
     if (node->count)
         qsort(sorted, node->count, sizeof(*sorted), compare_members);
-    yaml_put_map_begin(p, node->count);
+    yaml_put_map_begin(p);
     yaml_each (i, node) {
         yaml_put_node(p, sorted[i]->key);
         yaml_put_node(p, sorted[i]->value);
@@ -175,7 +175,7 @@ void yaml_put_node(struct yaml_printer *p, const struct yaml_node *node)
             yaml_put_plain(p, node->text);
         return;
     case YAML_SEQUENCE:
-        yaml_put_seq_begin(p, node->count);
+        yaml_put_seq_begin(p);
         yaml_each (i, node)
             yaml_put_node(p, node->items[i]);
         yaml_put_seq_end(p);
@@ -242,7 +242,7 @@ static bool struct_is_empty(const struct yaml_struct *type, const void *from)
 static void put_list(struct yaml_printer *p, const struct yaml_field *f,
                      const struct yaml_list *list)
 {
-    yaml_put_seq_begin(p, list->count);
+    yaml_put_seq_begin(p);
     for (size_t i = 0; i < list->count; i++) {
         const void *item = f->type == YAML_T_PTR_LIST
                                ? ((void *const *)list->items)[i]
@@ -312,14 +312,6 @@ static bool is_printed(const struct yaml_field *f, const char *owner)
     return !f->is_hidden && !(f->is_omitted_when_empty && field_is_empty(f, owner + f->offset));
 }
 
-static size_t count_printed(const struct yaml_struct *type, const char *from)
-{
-    size_t count = 0;
-    for (const struct yaml_field *f = type->fields; f->name; f++)
-        count += f->is_inline ? count_printed(f->sub, from + f->offset) : is_printed(f, from);
-    return count;
-}
-
 static void put_fields(struct yaml_printer *p, const struct yaml_struct *type, const char *from)
 {
     for (const struct yaml_field *f = type->fields; f->name; f++) {
@@ -335,7 +327,7 @@ static void put_fields(struct yaml_printer *p, const struct yaml_struct *type, c
 
 void yaml_put_struct(struct yaml_printer *p, const struct yaml_struct *type, const void *from)
 {
-    yaml_put_map_begin(p, count_printed(type, from));
+    yaml_put_map_begin(p);
     put_fields(p, type, from);
     yaml_put_map_end(p);
 }

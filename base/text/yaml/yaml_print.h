@@ -13,22 +13,10 @@ void yaml_print(struct buf *out, const struct yaml_struct *type, const void *fro
 
 // ---- for the print functions of custom fields, and for printing without a table -----------------
 
-// The writer's state. Nothing else may write to the buffer between yaml_printer_init and _done.
-#define YAML_PRINT_DEPTH_MAX 64
-
+// The output is complete only after yaml_printer_done. Nothing else may write to it until then.
 struct yaml_printer {
-    struct buf *out;
-    struct {
-        bool is_map, is_flow, is_empty, is_value_next;
-        bool is_complex_key; // the key was written after "? "
-        int indent;          // the indent of the enclosing container
-    } levels[YAML_PRINT_DEPTH_MAX];
-    int depth;
-    int flow_depth;
-    int indent, column; // indent is -1 at the top level
-    bool at_whitespace; // the last thing written was white space or an indicator like "- "
-    bool at_indention;  // the current line has only indentation so far
-    bool is_flow_next;  // the next container is written in one line
+    struct yaml_emitter_s *emitter;
+    bool is_flow_next; // the next container is written in one line
 };
 
 void yaml_printer_init(struct yaml_printer *p, struct buf *out);
@@ -49,10 +37,10 @@ void yaml_put_str_map(struct yaml_printer *p, const struct yaml_str_map *map);
 void yaml_put_node(struct yaml_printer *p, const struct yaml_node *node); // sorts mapping keys
 void yaml_put_struct(struct yaml_printer *p, const struct yaml_struct *type, const void *from);
 
-// Containers. count: how many items or members follow; an empty one is written [] or {}.
-void yaml_put_seq_begin(struct yaml_printer *p, size_t count);
+// An empty container is written [] or {}.
+void yaml_put_seq_begin(struct yaml_printer *p);
 void yaml_put_seq_end(struct yaml_printer *p);
-void yaml_put_map_begin(struct yaml_printer *p, size_t count);
+void yaml_put_map_begin(struct yaml_printer *p);
 void yaml_put_map_end(struct yaml_printer *p);
 
 // yaml.v2's order of map keys: digit runs compare as numbers, and letters sort after other runes.

@@ -37,7 +37,7 @@ static inline void relabel_confs_print(struct buf *out, const struct yaml_list *
 {
     struct yaml_printer printer;
     yaml_printer_init(&printer, out);
-    yaml_put_seq_begin(&printer, confs->count);
+    yaml_put_seq_begin(&printer);
     for (size_t i = 0; i < confs->count; i++)
         yaml_put_struct(&printer, &RELABEL_CONF_YAML, YAML_LIST_AT(confs, struct relabel_conf, i));
     yaml_put_seq_end(&printer);

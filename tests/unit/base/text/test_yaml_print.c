@@ -12,7 +12,7 @@ static void check_value(str value, const char *want)
     defer(buf_done) struct buf out = {0}, expected = {0};
     struct yaml_printer p;
     yaml_printer_init(&p, &out);
-    yaml_put_map_begin(&p, 1);
+    yaml_put_map_begin(&p);
     yaml_put_str(&p, S("k"));
     yaml_put_str(&p, value);
     yaml_put_map_end(&p);
@@ -182,23 +182,23 @@ static void containers_nest(void **state)
     defer(buf_done) struct buf out = {0};
     struct yaml_printer p;
     yaml_printer_init(&p, &out);
-    yaml_put_seq_begin(&p, 3);
-    yaml_put_seq_begin(&p, 2);
+    yaml_put_seq_begin(&p);
+    yaml_put_seq_begin(&p);
     yaml_put_f64(&p, NAN);
     yaml_put_f64(&p, -INFINITY);
     yaml_put_seq_end(&p);
-    yaml_put_map_begin(&p, 2);
+    yaml_put_map_begin(&p);
     yaml_put_str(&p, S("two\nlines"));
-    yaml_put_seq_begin(&p, 1);
+    yaml_put_seq_begin(&p);
     yaml_put_bool(&p, true);
     yaml_put_seq_end(&p);
     yaml_put_u64(&p, UINT64_MAX);
     yaml_put_i64(&p, INT64_MIN);
     yaml_put_map_end(&p);
     p.is_flow_next = true;
-    yaml_put_map_begin(&p, 1);
+    yaml_put_map_begin(&p);
     yaml_put_str(&p, S("k"));
-    yaml_put_seq_begin(&p, 1);
+    yaml_put_seq_begin(&p);
     yaml_put_str(&p, S("a: b"));
     yaml_put_seq_end(&p);
     yaml_put_map_end(&p);
@@ -208,6 +208,30 @@ static void containers_nest(void **state)
                                "- ? |-\n    two\n    lines\n  : - true\n"
                                "  18446744073709551615: -9223372036854775808\n"
                                "- {k: ['a: b']}\n"));
+}
+
+static void check_tree(str text, str want)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct yaml_node *node;
+    assert_true(yaml_parse(text, NULL, &mem, &node, NULL));
+    struct buf out = {.mem = &mem};
+    struct yaml_printer p;
+    yaml_printer_init(&p, &out);
+    yaml_put_node(&p, node);
+    yaml_printer_done(&p);
+    check_str(buf_str(&out), want);
+}
+
+static void whatever_parses_can_be_printed(void **state)
+{
+    (void)state;
+    defer(buf_done) struct buf deepest = {0};
+    for (int i = 0; i < YAML_DEPTH_MAX; i++)
+        buf_put(&deepest, S("- "));
+    buf_put(&deepest, S("x\n"));
+    check_tree(buf_str(&deepest), buf_str(&deepest));
+    check_tree(S("[!!binary /w==, [], {}]"), S("- !!binary /w==\n- []\n- {}\n"));
 }
 
 static void keys_sort_as_in_go(void **state)
@@ -230,6 +254,7 @@ int test_yaml_print(void)
         cmocka_unit_test(structs_print_by_their_tables),
         cmocka_unit_test(empty_structs_print_their_fixed_fields),
         cmocka_unit_test(containers_nest),
+        cmocka_unit_test(whatever_parses_can_be_printed),
         cmocka_unit_test(keys_sort_as_in_go),
     };
     return run_group("yaml_print", tests);
