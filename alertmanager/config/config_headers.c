@@ -47,7 +47,7 @@ bool bind_proxy_headers(struct yaml_binder *b, const struct yaml_node *node, voi
 
 static void put_secrets(struct yaml_printer *p, const struct str_list *list)
 {
-    yaml_put_seq_begin(p, list->count);
+    yaml_put_seq_begin(p);
     for (size_t i = 0; i < list->count; i++)
         yaml_put_secret(p, list->items[i]);
     yaml_put_seq_end(p);
@@ -66,7 +66,7 @@ static void put_name(struct yaml_printer *p, str name)
 void print_proxy_headers(struct yaml_printer *p, const void *from)
 {
     const struct proxy_headers *headers = from;
-    yaml_put_map_begin(p, headers->count);
+    yaml_put_map_begin(p);
     for (size_t i = 0; i < headers->count; i++) {
         put_name(p, headers->items[i].name);
         put_secrets(p, &headers->items[i].values);
@@ -104,22 +104,6 @@ static const struct yaml_struct HEADER_YAML = {
 static int compare_headers(const void *a, const void *b)
 {
     return str_cmp(((const struct header_conf *)a)->name, ((const struct header_conf *)b)->name);
-}
-
-// Go's textproto.CanonicalMIMEHeaderKey for names of letters, digits and '-'.
-static str canonical_header(struct arena *mem, str name)
-{
-    str copy = arena_str(mem, name);
-    char *p = (char *)copy.p;
-    bool is_start = true;
-    for (size_t i = 0; i < copy.n; i++) {
-        if (is_start && p[i] >= 'a' && p[i] <= 'z')
-            p[i] = (char)(p[i] - 'a' + 'A');
-        else if (!is_start && p[i] >= 'A' && p[i] <= 'Z')
-            p[i] = (char)(p[i] - 'A' + 'a');
-        is_start = p[i] == '-';
-    }
-    return copy;
 }
 
 static bool is_reserved(str canonical)
@@ -176,7 +160,7 @@ bool bind_headers(struct yaml_binder *b, const struct yaml_node *node, void *to)
 void print_headers(struct yaml_printer *p, const void *from)
 {
     const struct headers_conf *headers = from;
-    yaml_put_map_begin(p, headers->count);
+    yaml_put_map_begin(p);
     for (size_t i = 0; i < headers->count; i++) {
         put_name(p, headers->items[i].name);
         yaml_put_struct(p, &HEADER_YAML, &headers->items[i]);
@@ -187,7 +171,7 @@ void print_headers(struct yaml_printer *p, const void *from)
 bool check_headers(struct yaml_binder *b, const struct headers_conf *headers)
 {
     for (size_t i = 0; i < headers->count; i++) {
-        str name = canonical_header(b->mem, headers->items[i].name);
+        str name = httpconf_canonical_name(headers->items[i].name, b->mem);
         if (is_reserved(name))
             return yaml_fail(b, "setting header %.*s is not allowed", STR(quoted(b->mem, name)));
     }

@@ -50,8 +50,6 @@ bool config_routes_compile(struct config_loader *l, struct err *err);
 // Makes the configuration free the matchers' regular expressions.
 void config_own_matchers(struct config_loader *l, struct matchers m);
 
-// yaml_fail with err's text; returns false.
-bool yaml_fail_err(struct yaml_binder *b, const struct err *err);
 // Returns `s` quoted as by Go's %q, allocated in `mem`.
 str quoted(struct arena *mem, str s);
 
@@ -60,11 +58,8 @@ uint64_t config_name_hash(str name); // for receivers_by_name and intervals_by_n
 // Fails with "at most one of <names> must be configured" if both strings are non-empty.
 bool check_at_most_one(struct yaml_binder *b, str one, str other, const char *names);
 
-str path_dir(str path); // "." if the path has no directory
-// Resolves a relative path against `dir`. An empty path stays empty.
-str path_join(str dir, str path, struct arena *mem);
 // Resolves the file paths in `t` against `dir`. NULL is fine.
-void tls_conf_join_dir(struct tls_conf *t, str dir, struct arena *mem);
+void tls_conf_join_dir(struct tlsconf *t, str dir, struct arena *mem);
 
 // ---- config_errors.c
 // Gives opt->findings all errors of a configuration that failed to load with *err, from which it

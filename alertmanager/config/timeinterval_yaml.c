@@ -45,7 +45,7 @@ static bool read_number(struct yaml_binder *b, str text, int64_t *ret) // Go's s
     bool has_sign = text.n && (text.p[0] == '-' || text.p[0] == '+');
     bool is_number = text.n > has_sign;
     for (size_t i = has_sign; i < text.n; i++)
-        is_number &= text.p[i] >= '0' && text.p[i] <= '9';
+        is_number &= char_is_digit(text.p[i]);
     return fail_number(b, text, is_number ? "value out of range" : "invalid syntax");
 }
 
@@ -193,7 +193,7 @@ static bool read_time(struct yaml_binder *b, str text, int64_t *ret)
     const char *p = text.p;
     bool is_time = text.n == 5 && p[2] == ':';
     for (size_t i = 0; is_time && i < 5; i++)
-        is_time = i == 2 || (p[i] >= '0' && p[i] <= '9');
+        is_time = i == 2 || char_is_digit(p[i]);
     if (is_time) {
         int hour = (p[0] - '0') * 10 + p[1] - '0', minute = (p[3] - '0') * 10 + p[4] - '0';
         *ret = hour * 60 + minute;
@@ -269,7 +269,7 @@ static const struct tzone *load_zone(struct yaml_binder *b, str name)
     struct err err = ERR_INIT;
     const struct tzone *rules = zoneinfo_load(l->env, name, b->mem, &err);
     if (!rules) {
-        yaml_fail(b, "%.*s", STR(err_str(&err)));
+        yaml_fail_err(b, &err);
         return NULL;
     }
     known = arena_new(b->mem, struct zone_file);
@@ -305,7 +305,7 @@ static bool bind_location(struct yaml_binder *b, const struct yaml_node *node, v
 static void print_times(struct yaml_printer *p, const void *from)
 {
     const struct int_ranges *times = from;
-    yaml_put_seq_begin(p, times->count);
+    yaml_put_seq_begin(p);
     for (size_t i = 0; i < times->count; i++) {
         const struct int_range r = times->items[i];
         defer(buf_done) struct buf start = {0}, end = {0};
@@ -327,7 +327,7 @@ static void put_end(struct buf *b, int64_t x, const str *names)
 
 static void print_ranges(struct yaml_printer *p, const struct int_ranges *ranges, const str *names)
 {
-    yaml_put_seq_begin(p, ranges->count);
+    yaml_put_seq_begin(p);
     for (size_t i = 0; i < ranges->count; i++) {
         const struct int_range r = ranges->items[i];
         defer(buf_done) struct buf text = {0};

@@ -2,6 +2,7 @@
 #include "vmalert/load/loader.h"
 
 #include "base/core/hash.h"
+#include "base/core/path.h"
 #include "base/env/files.h"
 #include "base/text/unicode.h"
 #include "rules/file/err_list.h"
@@ -65,7 +66,7 @@ bool rule_source_parse(str source, struct rule_source *ret, struct err *err)
     size_t at = str_find_str(source, S("://"));
     str scheme = at == STR_NONE ? S("fs") : str_slice(source, 0, at);
     str path = at == STR_NONE ? source : str_skip(source, at + 3);
-    *ret = (struct rule_source){source, path, rule_url_is_one(source)};
+    *ret = (struct rule_source){source, path, path_is_url(source)};
     if (path.n == 0)
         return err_set(err, ERR_INVALID, "error while parsing path \"%.*s\": path cannot be empty",
                        STR(source));
@@ -133,7 +134,7 @@ static void add_file(struct rule_reader *r, uint64_t hash, str name, str raw, st
 // *ret points into `raw` or into the fetched URLs.
 static bool read_text(struct rule_reader *r, str path, struct buf *raw, str *ret, struct err *err)
 {
-    if (rule_url_is_one(path))
+    if (path_is_url(path))
         return rule_urls_text(r->urls, path, ret, err);
     if (!env_file_read(r->env, path, RULE_FILE_BYTES_MAX, raw, err))
         return err_wrap(err, "error while reading file \"%.*s\"", STR(path));
@@ -155,7 +156,7 @@ static bool read_file(struct rule_reader *r, str path, str source, struct err *e
         return true;
     }
     // On a volume that hangs, each further file would take as long.
-    if (!r->skips_invalid || (err->code == ERR_TIMEOUT && !rule_url_is_one(path)))
+    if (!r->skips_invalid || (err->code == ERR_TIMEOUT && !path_is_url(path)))
         return err_wrap(err, "error while reading files from %.*s", STR(source));
     add_file(r, hash, path, S(""), err_str(err));
     err_clear(err);
@@ -377,18 +378,12 @@ struct rule_files *load_rules_to_run(struct env *env, const struct vmalert_optio
 
 // ---- templates ---------------------------------------------------------------------------------
 
-static str base_name(str path)
-{
-    str directory, base;
-    return str_cut_last(path, '/', &directory, &base) ? base : path;
-}
-
 static bool parse_template_file(struct env *env, str path, struct tpl_set *set, struct xxh64 *sum,
                                 struct err *err)
 {
     struct buf text = {0};
     bool ok = env_file_read(env, path, TPL_TEXT_BYTES_MAX, &text, err) &&
-              tpl_parse(set, base_name(path), buf_str(&text), err);
+              tpl_parse(set, path_base(path), buf_str(&text), err);
     xxh64_update(sum, path);
     xxh64_update(sum, buf_str(&text));
     buf_done(&text);
