@@ -150,8 +150,13 @@ static void answer(gnutls_session_t session, str head)
     put_client_name(session, &body);
     buf_put_c(&body, '\n');
     buf_put(&body, head);
-    buf_printf(&text, "HTTP/1.1 200 OK\r\nContent-Length: %zu\r\nConnection: close\r\n\r\n",
-               body.n);
+    str target, rest;
+    if (str_starts(head, S("GET /to?")) &&
+        str_cut(str_skip(head, strlen("GET /to?")), ' ', &target, &rest))
+        buf_printf(&text, "HTTP/1.1 302 Found\r\nLocation: %.*s\r\n", STR(target));
+    else
+        buf_put(&text, S("HTTP/1.1 200 OK\r\n"));
+    buf_printf(&text, "Content-Length: %zu\r\nConnection: close\r\n\r\n", body.n);
     buf_put(&text, buf_str(&body));
     gnutls_record_send(session, text.p, text.n);
     buf_done(&body);

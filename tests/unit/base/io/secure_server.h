@@ -31,6 +31,7 @@ struct secure_server_options {
 };
 
 // Answers every request with "name=<SNI> client=<common name>\n" and the request's head.
+// "/to?<URL>" redirects to the URL.
 struct secure_server *secure_server_start(const struct secure_server_options *opt);
 uint16_t secure_server_port(const struct secure_server *s);
 void secure_server_stop(struct secure_server *s);

@@ -305,6 +305,33 @@ static void a_plain_server_is_no_tls_server(void **state)
     loop_done(&l);
 }
 
+static bool has_referer_after_redirect(struct rig *r, const char *scheme, uint16_t port)
+{
+    char url[128];
+    snprintf(url, sizeof(url), "https://127.0.0.1:%u/to?/to?%s://127.0.0.1:%u/headers",
+             secure_server_port(r->server), scheme, port);
+    const struct httpconf conf = {.tls.ca.text = str_c(r->ca.cert)};
+    struct http_request request = {.url = str_c(url), .timeout = DUR_SECONDS(50), .conf = &conf};
+    int before = r->a.count;
+    env_http(r->l.env, &request, on_answer, &r->a);
+    loop_wait(&r->l, &r->a.count, before + 1);
+    assert_int_equal(r->a.status, 200);
+    return str_find_str(buf_str(&r->a.body), S("Referer: ")) != STR_NONE;
+}
+
+static void no_referer_goes_from_https_to_http(void **state)
+{
+    (void)state;
+    struct rig r;
+    struct web plain;
+    rig_init(&r, (struct pem_options){.has_loopback_ip = true});
+    web_init(&plain, &r.l);
+    assert_true(has_referer_after_redirect(&r, "https", secure_server_port(r.server)));
+    assert_false(has_referer_after_redirect(&r, "http", plain.addr.port));
+    web_done(&plain);
+    rig_done(&r);
+}
+
 int test_http_tls(void)
 {
     const struct CMUnitTest tests[] = {
@@ -317,6 +344,7 @@ int test_http_tls(void)
         cmocka_unit_test(clients_show_their_certificate),
         cmocka_unit_test(versions_are_agreed_on),
         cmocka_unit_test(a_plain_server_is_no_tls_server),
+        cmocka_unit_test(no_referer_goes_from_https_to_http),
     };
     return run_group("base/io/http_tls", tests);
 }
