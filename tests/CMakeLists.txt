@@ -54,7 +54,7 @@ tocsin_unit(unit/notify LABELS unit LINK notify)
 tocsin_unit(unit/alertmanager LABELS unit LINK amtool_core)
 tocsin_unit(unit/vmalert LABELS unit LINK vmalert_tool_core)
 
-# Golden runners: tests/golden/<area>/test_<topic>.c read the case files under CASES_DIR.
+# Golden runners: tests/golden/<area>/test_<topic>.c read tests/golden/cases, and then CASES_DIR.
 tocsin_unit(golden/base LABELS golden LINK base_model base_env)
 tocsin_unit(golden/templates LABELS golden templates LINK notify rules)
 tocsin_unit(golden/gossip LABELS golden gossip LINK gossip)

@@ -4,7 +4,7 @@
 
 The commands are run against alertmanagers, ours and the packaged one, and their output is compared
 with that of the packaged amtool (UPSTREAM_AMTOOL names another one) where versions agree. The cases
-of am-amtool.json (CASES_DIR) are run against a server of canned answers."""
+of am-amtool.json (tests/golden/cases and CASES_DIR) are run against a server of canned answers."""
 import http.server
 import json
 import os
@@ -395,11 +395,14 @@ def run_case(a, canned, case, always):
             all(map(is_asked, case["requests"], canned.requests))), run
 
 
-def case_file(a):
-    path = os.path.join(os.environ.get("CASES_DIR", "../shared/cases"), "am-amtool.json")
-    if not os.path.exists(path):
-        print("SKIPPED: %s is not there" % path)
-        return
+def case_files(a):
+    case_file(a, os.path.join(os.path.dirname(__file__), "../golden/cases/am-amtool.json"))
+    outside = os.path.join(os.environ.get("CASES_DIR") or "../shared/cases", "am-amtool.json")
+    if os.path.exists(outside):
+        case_file(a, outside)
+
+
+def case_file(a, path):
     with open(path, encoding="utf-8") as f:
         file = json.load(f)
     canned, failed = Canned(), 0
@@ -418,7 +421,7 @@ def main():
     folder = tempfile.mkdtemp(prefix="amtool-")
     a = Amtool(folder)
     try:
-        for part in [check_config, template_render, command_line, servers, secured, case_file]:
+        for part in [check_config, template_render, command_line, servers, secured, case_files]:
             part(a)
     except Failure as failure:
         print("FAILED:", failure)

@@ -10,31 +10,42 @@
 
 #define FAILURES_PRINTED_MAX 20
 
-static bool is_file_missing;
+// The topics without cases in the project, because no upstream program shows their results. Each
+// comment has the reason, and then what tests that code, below tests/unit.
+static const char *const UNRECORDED[] = {
+    "am-matcher-lexer",    // tokens stay inside the parser; base/model/test_matcher.c
+    "am-route-ids",        // the ids are only keys of a map; alertmanager/test_route.c
+    "metricsql-rollup",    // calls Go functions with raw windows; rules/recorded/rollup.cases
+    "metricsql-transform", // calls the helpers of functions; rules/recorded/transform.cases
+    "ml-crypto",           // Alertmanager never enables encryption; gossip/test_keyring.c
+    "ml-queue",            // sets the queue's own counters; gossip/test_broadcast.c
+    "operator-args",       // is the output of Kubernetes operators; base/core/test_flags.c
+    "vm-labels",           // calls the methods of a Go type; base/model/test_label_list.c
+};
+
+static const char *outside_dir; // NULL while the project's cases run
+static bool has_used_cases;
+
+bool cases_switch_to_outside(void)
+{
+    if (outside_dir || !has_used_cases)
+        return false;
+    const char *dir = getenv("CASES_DIR");
+    outside_dir = dir && *dir ? dir : "../shared/cases";
+    if (access(outside_dir, F_OK) != 0)
+        return false;
+    print_message("Running the additional cases in %s\n", outside_dir);
+    return true;
+}
 
 static const char *cases_dir(void)
 {
-    const char *dir = getenv("CASES_DIR");
-    return dir && *dir ? dir : "../shared/cases";
+    return outside_dir ? outside_dir : "tests/golden/cases";
 }
 
 const char *case_path(struct arena *mem, const char *name)
 {
     return arena_printf(mem, "%s/%s", cases_dir(), name).p;
-}
-
-void case_file_report_missing(const char *path)
-{
-    is_file_missing = true;
-    if (access(cases_dir(), F_OK) == 0)
-        print_message("SKIPPED: no case file %s\n", path);
-    else
-        print_message("SKIPPED: no case directory %s (set CASES_DIR)\n", cases_dir());
-}
-
-bool case_files_are_missing(void)
-{
-    return is_file_missing;
 }
 
 void case_report_skipped(const char *topic, size_t count, const char *reason)
@@ -43,31 +54,48 @@ void case_report_skipped(const char *topic, size_t count, const char *reason)
         print_message("SKIPPED: %zu case(s) of %s: %s\n", count, topic, reason);
 }
 
-static char *read_whole(const char *path)
+str case_read(const char *path, struct arena *mem)
 {
     FILE *f = fopen(path, "rb");
-    if (!f)
-        return NULL;
-    struct buf text = {0};
+    if (!f) {
+        fail_msg("cannot read %s", path);
+        return S("");
+    }
+    defer(buf_done) struct buf text = {0};
     char piece[65536];
     for (size_t n; (n = fread(piece, 1, sizeof(piece), f)) > 0;)
         buf_put(&text, str_from(piece, n));
-    buf_put_c(&text, '\0');
     fclose(f);
-    return text.p;
+    return arena_str(mem, buf_str(&text));
+}
+
+str case_input(const cJSON *c, struct arena *mem)
+{
+    if (case_get(c, "text"))
+        return case_get_text(c, "text", mem);
+    return case_read(case_path(mem, case_get_text(c, "file", mem).p), mem);
+}
+
+static bool is_unrecorded(const char *topic)
+{
+    for (size_t i = 0; i < ARRAY_LEN(UNRECORDED); i++) {
+        if (strcmp(topic, UNRECORDED[i]) == 0)
+            return true;
+    }
+    return false;
 }
 
 struct case_file case_file_open(const char *topic)
 {
     struct case_file f = {0};
+    has_used_cases = true;
     snprintf(f.path, sizeof(f.path), "%s/%s.json", cases_dir(), topic);
-    char *text = read_whole(f.path);
-    if (!text) {
-        case_file_report_missing(f.path);
+    if ((outside_dir || is_unrecorded(topic)) && access(f.path, F_OK) != 0) {
+        print_message("%s: no cases in %s\n", topic, cases_dir());
         return f;
     }
-    f.root = cJSON_Parse(text);
-    mem_free(text);
+    defer(arena_done) struct arena mem = {0};
+    f.root = cJSON_Parse(case_read(f.path, &mem).p);
     if (!f.root)
         fail_msg("%s is not JSON", f.path);
     const cJSON *cases = cJSON_GetObjectItemCaseSensitive(f.root, "cases");
@@ -91,15 +119,15 @@ const char *case_not_applicable(UNUSED const cJSON *c, UNUSED struct arena *mem)
 void case_file_run(const char *topic, const char *(*run)(const cJSON *c, struct arena *mem))
 {
     struct case_file f = case_file_open(topic);
-    if (!f.root) {
-        skip();
+    if (!f.root)
         return;
-    }
     struct arena mem = {0};
     size_t count = 0, failed = 0, not_applicable = 0;
     for (const cJSON *c = f.first; c; c = c->next) {
         arena_clear(&mem);
         const char *why = run(c, &mem);
+        if (case_get(c, "differs")) // tests/golden/record/differences.py
+            why = why ? NULL : "is listed as a difference, but has upstream's result";
         *(why == CASE_NOT_APPLICABLE ? &not_applicable : &count) += 1;
         if (!why || why == CASE_NOT_APPLICABLE)
             continue;

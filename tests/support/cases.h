@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// cases.h: conformance cases: JSON files in the folder that CASES_DIR names (default
-// ../shared/cases). A golden runner loops over one topic, prints how many cases it ran and which
-// failed; if a file is missing and nothing fails, the program exits with 77 (skipped).
+// cases.h: conformance cases, one JSON file for each topic. A golden program runs its tests on
+// tests/golden/cases, where a missing file is a failure. It runs them again on the topics in
+// CASES_DIR (default ../shared/cases), if that folder exists.
 #pragma once
 #include <cjson/cJSON.h>
 
@@ -9,7 +9,7 @@
 #include "tests/support/check.h"
 
 struct case_file {
-    cJSON *root;  // the whole file, or NULL: skipped (said so already)
+    cJSON *root;  // the whole file, or NULL if the folder may lack the topic and does
     cJSON *first; // first case; walk with ->next
     char path[1024];
 };
@@ -18,10 +18,12 @@ struct case_file case_file_open(const char *topic); // "am-fingerprint"
 void case_file_close(struct case_file *f);
 // The path of a file or folder beside the topics ("am-config/x.yml"), in mem.
 const char *case_path(struct arena *mem, const char *name);
+str case_read(const char *path, struct arena *mem); // fails the test if the file is unreadable
+str case_input(const cJSON *c,
+               struct arena *mem); // the case's "text", or the content of its "file"
 
-// Reports the skip for a file that cannot be read. case_file_open calls it.
-void case_file_report_missing(const char *path);
-bool case_files_are_missing(void);
+// For main, after all tests. Returns true if they must run again, now on CASES_DIR.
+bool cases_switch_to_outside(void);
 // Reports cases of a topic that the runner leaves out. Prints nothing if count is 0.
 void case_report_skipped(const char *topic, size_t count, const char *reason);
 
@@ -42,8 +44,8 @@ double case_get_f64(const cJSON *object, const char *key); // "NaN", "+Inf", "-I
 bool case_get_bool(const cJSON *object, const char *key);
 const char *case_fail(struct arena *mem, const char *fmt, ...) PRINTF(2, 3);
 
-// Alertmanager's cases are those of 0.34. Where 0.35 has changed the outcome, a runner demands the
-// new one, and says so with this. Returns `is_changed`.
+// Alertmanager's cases are those of 0.33 or 0.34. Where 0.35 has changed the outcome, a runner
+// demands the new one, and says so with this. Returns `is_changed`.
 static inline bool case_is_outdated(bool is_changed, const char *change)
 {
     if (is_changed)

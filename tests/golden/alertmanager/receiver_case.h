@@ -322,7 +322,7 @@ static inline bool receiver_case_is_retried(struct receiver_case *c,
     return !is_final && n->requests > before->requests + 1;
 }
 
-// What was "other" up to 0.34, by the error's text.
+// What was "other" up to 0.33 or 0.34, by the error's text.
 static inline str receiver_finer_reason(str errors)
 {
     static const char *const FINER[][3] = {
@@ -336,6 +336,10 @@ static inline str receiver_finer_reason(str errors)
         {"pagerduty", "status code 429", "rateLimited"},
         {"pagerduty", "status code 4", "clientError"},
         {"pagerduty", "status code 5", "serverError"},
+        {"discord", "status code 4", "clientError"},
+        {"discord", "status code 5", "serverError"},
+        {"webex", "status code 4", "clientError"},
+        {"webex", "status code 5", "serverError"},
         {"wechat", "templating error", "templateError"},
     };
     for (size_t i = 0; i < ARRAY_LEN(FINER); i++) {

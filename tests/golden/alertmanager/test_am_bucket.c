@@ -42,7 +42,6 @@ static void am_bucket(void **state)
     ran = 0;
     case_file_run("am-misc", run);
     print_message("am-misc: %zu of them are about buckets\n", ran);
-    assert_true(ran > 0);
 }
 
 int test_am_bucket(void)

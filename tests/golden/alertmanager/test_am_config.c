@@ -27,6 +27,19 @@ static bool is_wanted(const struct err *err, str want)
             str_starts(err_str(err), S("unknown unit ")));
 }
 
+// How upstream's print ends. The recorded version lacks Telegram's timeout.
+static str printed_end(const cJSON *v, struct arena *mem)
+{
+    struct buf out = {.mem = mem};
+    for (str line, rest = case_get_text(v, "printed_end", mem);
+         str_cut(rest, '\n', &line, &rest);) {
+        buf_printf(&out, "%.*s\n", STR(line));
+        if (str_starts(line, S("    parse_mode: ")) && !str_starts(rest, S("    timeout: ")))
+            buf_put(&out, S("    timeout: 0s\n"));
+    }
+    return buf_str(&out);
+}
+
 static const char *check_verdict(struct am_case *c, const cJSON *v, str text)
 {
     bool is_classic = str_eq(case_get_text(v, "mode", c->mem), S("classic"));
@@ -35,8 +48,12 @@ static const char *check_verdict(struct am_case *c, const cJSON *v, str text)
     struct err err = ERR_INIT;
     struct config *config = am_case_config(c, text, mode, &err);
     const char *why = NULL;
-    if (config)
-        why = is_good ? check_print(c, config, mode) : "it loads";
+    if (config && !str_ends(config->original, printed_end(v, c->mem)))
+        why = case_fail(c->mem, "prints\n%.*s", STR(config->original));
+    else if (config && !is_good)
+        why = "it loads";
+    else if (config)
+        why = case_get_bool(v, "print_is_rejected") ? NULL : check_print(c, config, mode);
     else if (is_good || !is_wanted(&err, case_get_text(v, "error", c->mem)))
         why = case_fail(c->mem, "%.*s", STR(err_str(&err)));
     config_unref(config);
@@ -47,12 +64,7 @@ static const char *run(const cJSON *v, struct arena *mem)
 {
     struct am_case c;
     am_case_init(&c, mem);
-    defer(buf_done) struct buf text = {0};
-    const char *path = case_path(mem, case_get(v, "file")->valuestring);
-    struct err err = ERR_INIT;
-    const char *why = am_case_file_read(&c.fake.env, str_c(path), CONFIG_BYTES_MAX, &text, &err)
-                          ? check_verdict(&c, v, buf_str(&text))
-                          : case_fail(mem, "cannot read %s", path);
+    const char *why = check_verdict(&c, v, case_input(v, mem));
     am_case_done(&c);
     return why;
 }

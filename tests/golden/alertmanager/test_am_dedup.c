@@ -74,6 +74,12 @@ static enum notify_reason decide(const cJSON *c, const cJSON *resolved, struct a
     struct notify_alerts alerts = {.items = arena_array(mem, struct notify_alert, count)};
     add_alerts(&alerts, firing, false, fake.now);
     add_alerts(&alerts, resolved, true, fake.now);
+    for (size_t i = 0; i < count; i++) { // a resolution that the entry lists is older than it
+        const cJSON hash = {.valuedouble = (double)alerts.items[i].hash};
+        if (alerts.items[i].is_resolved && has(case_get(case_get(c, "entry"), "resolved"), &hash) &&
+            !has(case_get(case_get(c, "entry"), "firing"), &hash))
+            alerts.items[i].changed_at = r->last.sent_at - 1;
+    }
     struct plan plan = plan_make(&(struct plan_input){r, &group, &in, .tick = fake.now}, &alerts);
     ledger_done(&ledger);
     fake_env_done(&fake);

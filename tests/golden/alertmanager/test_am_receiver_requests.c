@@ -77,6 +77,8 @@ static const char *check_form(struct receiver_case *c, const cJSON *want, str bo
 static const char *check_json(struct receiver_case *c, const cJSON *want, str body)
 {
     cJSON *wanted = receiver_case_value(c, want);
+    if (case_get(wanted, "notification_reason") && !case_get(wanted, "routeLabels"))
+        cJSON_AddObjectToObject(wanted, "routeLabels"); // new in 0.34
     cJSON *got = cJSON_ParseWithLength(body.p, body.n);
     bool is_same = got && cJSON_Compare(got, wanted, true);
     cJSON_Delete(wanted);

@@ -1,30 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Real state files, written by another implementation at its shutdown: what they hold, and that
 // what we write in their place is the same records.
-#define BANNED_ALLOW_IMPURE
 #include "alertmanager/states/nflog.h"
 #include "alertmanager/states/silence_wire.h"
 #include "base/text/codec/pb.h"
 #include "tests/golden/alertmanager/state_cases.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/state_records.h"
-
-static bool read_binary(const char *name, struct buf *out)
-{
-    struct arena mem = {0};
-    const char *path = case_path(&mem, name);
-    FILE *f = fopen(path, "rb");
-    if (!f)
-        case_file_report_missing(path);
-    arena_done(&mem);
-    if (!f)
-        return false;
-    char piece[4096];
-    for (size_t n; (n = fread(piece, 1, sizeof(piece), f)) > 0;)
-        buf_put(out, str_from(piece, n));
-    fclose(f);
-    return true;
-}
 
 static time_ns time_of(const cJSON *object, const char *key)
 {
@@ -71,20 +53,17 @@ static void the_log_is_read_and_written_back(void **state)
 {
     (void)state;
     struct case_file f = case_file_open("nflog-0.25");
-    struct buf file = {0};
-    if (!f.root || !read_binary("nflog-0.25.bin", &file)) {
-        case_file_close(&f);
-        skip();
+    if (!f.root)
         return;
-    }
+    struct arena mem = {0};
+    str file = case_read(case_path(&mem, "nflog-0.25.bin"), &mem);
     struct fake_env fake;
     fake_env_init(&fake);
-    fake_file_set(&fake, "nflog", buf_str(&file));
+    fake_file_set(&fake, "nflog", file);
     struct journal_report report;
     struct nflog_options opt = {.path = S("nflog"), .retention = DUR_HOURS(120)};
     struct nflog *log = nflog_new(&fake.env, &opt, &report, NULL);
     assert_int_equal(report.damage.code, ERR_NONE);
-    struct arena mem = {0};
     size_t count = 0;
     for (const cJSON *r = case_get(f.root, "entries")->child; r; r = r->next, count++)
         check_entry(log, r, &mem);
@@ -95,11 +74,10 @@ static void the_log_is_read_and_written_back(void **state)
     nflog_close(log, closed, &is_closed);
     fake_env_settle(&fake);
     assert_true(is_closed);
-    check_str(buf_str(fake_file(&fake, "nflog")), buf_str(&file));
+    check_str(buf_str(fake_file(&fake, "nflog")), file);
     nflog_free(log);
     arena_done(&mem);
     fake_env_done(&fake);
-    buf_done(&file);
     case_file_close(&f);
 }
 
@@ -124,8 +102,10 @@ static void check_silence(struct silences *s, const cJSON *record, time_ns now, 
     assert_int_equal(got->expires_at, time_of(decoded, "expires_at"));
     check_str(got->created_by, case_get_text(want, "created_by", mem));
     check_str(got->comment, case_get_text(want, "comment", mem));
-    check_str(silence_state_str(silence_state(got, now)),
-              case_get_text(record, "state_on_2026-11-23", mem));
+    bool has_time = case_get(record, "at") != NULL;
+    time_ns at = has_time ? DUR_SECONDS(case_get_i64(record, "at")) : now;
+    check_str(silence_state_str(silence_state(got, at)),
+              case_get_text(record, has_time ? "state" : "state_on_2026-11-23", mem));
     assert_false(got->is_inert);
     assert_int_equal(got->set_count, 1);
     size_t i = 0;
@@ -141,21 +121,18 @@ static void the_silences_are_read_and_written_back(void **state)
 {
     (void)state;
     struct case_file f = case_file_open("silences-0.25");
-    struct buf file = {0};
-    if (!f.root || !read_binary("silences-0.25.bin", &file)) {
-        case_file_close(&f);
-        skip();
+    if (!f.root)
         return;
-    }
+    struct arena mem = {0};
+    str file = case_read(case_path(&mem, "silences-0.25.bin"), &mem);
     struct fake_env fake;
     fake_env_init(&fake);
     fake.now = DUR_SECONDS(1795392000); // 2026-11-23T00:00:00Z
-    fake_file_set(&fake, "silences", buf_str(&file));
+    fake_file_set(&fake, "silences", file);
     struct journal_report report;
     struct silences_options opt = {.path = S("silences"), .retention = DUR_HOURS(120)};
     struct silences *s = silences_new(&fake.env, &opt, &report, NULL);
     assert_int_equal(report.damage.code, ERR_NONE);
-    struct arena mem = {0};
     size_t count = 0;
     for (const cJSON *r = case_get(f.root, "silences")->child; r; r = r->next, count++)
         check_silence(s, r, fake.now, &mem);
@@ -178,7 +155,6 @@ static void the_silences_are_read_and_written_back(void **state)
     buf_done(&written);
     arena_done(&mem);
     fake_env_done(&fake);
-    buf_done(&file);
     case_file_close(&f);
 }
 

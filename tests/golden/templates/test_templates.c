@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// All cases of templates.json: both engines, the language alone and with either program's
+// The template cases: both engines, the language alone and with either program's
 // functions. Output is compared byte for byte; of a failure only that it is one counts, differing
 // texts are listed when TEMPLATE_ERRORS is set in the environment.
 #define BANNED_ALLOW_IMPURE
@@ -452,23 +452,14 @@ static void run_case(const struct sets *s, const struct jnode *c, struct tally *
                 STR(j_text(c, "template")), STR(buf_str(&out)), STR(j_text(c, "expect")));
 }
 
-static void all_cases_render_as_upstream(void **state)
+static void run_topic(const char *topic)
 {
-    (void)state;
-    struct arena mem = {0};
-    const char *path = case_path(&mem, "templates.json");
-    FILE *f = fopen(path, "rb");
-    if (!f) {
-        case_file_report_missing(path);
-        arena_done(&mem);
-        skip();
+    struct case_file f = case_file_open(topic);
+    if (!f.root)
         return;
-    }
-    struct buf text = {0};
-    static char piece[1 << 16];
-    for (size_t n; (n = fread(piece, 1, sizeof(piece), f)) > 0;)
-        buf_put(&text, str_from(piece, n));
-    fclose(f);
+    struct arena mem = {0};
+    str text = case_read(f.path, &mem);
+    case_file_close(&f);
     struct jreader reader = {text.p, text.p + text.n, &mem};
     const struct jnode *root = j_value(&reader);
 
@@ -478,13 +469,19 @@ static void all_cases_render_as_upstream(void **state)
     for (const struct jnode *c = j_get(root, "cases")->first; c; c = c->next)
         run_case(&sets, c, &tally);
     sets_done(&sets);
-    print_message("templates: %zu cases, %zu failed, %zu error texts differ\n", tally.count,
+    print_message("%s: %zu cases, %zu failed, %zu error texts differ\n", topic, tally.count,
                   tally.failed, tally.differing_errors);
-    buf_done(&text);
     arena_done(&mem);
     arena_done(&case_mem);
     assert_true(tally.count > 0);
     assert_int_equal(tally.failed, 0);
+}
+
+static void all_cases_render_as_upstream(void **state)
+{
+    (void)state;
+    run_topic("templates");
+    run_topic("vm-templates");
 }
 
 int test_templates(void);

@@ -21,6 +21,8 @@ static const char *run_parse(const cJSON *c, str q, struct arena *mem)
     const struct mql_expr *e = mql_parse(q, mem, &err);
     if (case_get_bool(c, "error"))
         return e ? case_fail(mem, "accepted: %.*s", STR(print(e, mem))) : NULL;
+    if (e && case_get_bool(c, "is_optimized")) // as a server prints it
+        e = mql_optimize(e, mem);
     return e ? compare(print(e, mem), case_get_text(c, "canonical", mem), mem)
              : case_fail(mem, "refused: %.*s", STR(err_str(&err)));
 }

@@ -1,29 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // Files of -notifier.config that do and do not load, and the URLs of targets.
-#define BANNED_ALLOW_IMPURE
 #include "tests/support/cases.h"
 #include "vmalert/notifiers/notifier_config.h"
-
-static str read_file(const char *path, struct arena *mem)
-{
-    struct buf text = {0};
-    char piece[4096];
-    FILE *f = fopen(path, "rb");
-    if (!f)
-        fail_msg("cannot read %s", path);
-    for (size_t n; (n = fread(piece, 1, sizeof(piece), f)) > 0;)
-        buf_put(&text, str_from(piece, n));
-    fclose(f);
-    str copy = arena_str(mem, buf_str(&text));
-    buf_done(&text);
-    return copy;
-}
 
 static const char *run_file(const cJSON *c, struct arena *mem)
 {
     struct err err = ERR_INIT;
-    const char *path = case_path(mem, case_get_text(c, "file", mem).p);
-    struct notifier_config *config = notifier_config_parse(read_file(path, mem), &err);
+    struct notifier_config *config = notifier_config_parse(case_input(c, mem), &err);
     bool is_good = config;
     notifier_config_unref(config);
     if (is_good != str_eq(case_get_text(c, "verdict", mem), S("good")))
@@ -52,7 +35,7 @@ static const char *run_target(const cJSON *c, struct arena *mem)
 
 static const char *run_case(const cJSON *c, struct arena *mem)
 {
-    return case_get(c, "file") ? run_file(c, mem) : run_target(c, mem);
+    return case_get(c, "verdict") ? run_file(c, mem) : run_target(c, mem);
 }
 
 static void files_and_targets(void **state)

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#define BANNED_ALLOW_IMPURE
 #include "base/core/alloc.h"
 #include "rules/group/group.h"
 #include "rules/syntax/expr_check.h"
@@ -142,25 +141,10 @@ static bool check_template(void *owner, str text, struct err *err)
     return rule_template_check(templates, text, err);
 }
 
-static str read_file(const char *path, struct arena *mem)
-{
-    struct buf text = {0};
-    char piece[4096];
-    FILE *f = fopen(path, "rb");
-    if (!f)
-        fail_msg("cannot read %s", path);
-    for (size_t n; (n = fread(piece, 1, sizeof(piece), f)) > 0;)
-        buf_put(&text, str_from(piece, n));
-    fclose(f);
-    str copy = arena_str(mem, buf_str(&text));
-    buf_done(&text);
-    return copy;
-}
-
 static const char *run_file(const cJSON *c, struct arena *mem)
 {
     str name = case_get_text(c, "file", mem), want = case_get_text(c, "error", mem);
-    struct rule_file_text file = {.name = name, .text = read_file(case_path(mem, name.p), mem)};
+    struct rule_file_text file = {.name = name, .text = case_input(c, mem)};
     struct rule_file_options opt = {
         .default_interval = DUR_MINUTES(1),
         .check_expr = case_get_bool(c, "validate_expressions") ? check_expr : NULL,

@@ -213,6 +213,10 @@ static const char *run_request(const cJSON *c, struct arena *mem)
         return NULL;
     }
     world_init(&w, case_get_text(c, "setup", mem));
+    for (const cJSON *file = case_get(c, "setup")->child; file; file = file->next) { // if a list
+        add_group(&w, case_text(file, mem));
+        fire(&w, w.groups[w.v.group_count - 1]);
+    }
     ask(&w, target, &a);
     const char *why = check_reply(c, &a, mem);
     world_done(&w);

@@ -19,6 +19,8 @@ static void handle(void *owner, struct http_exchange *x)
                                              arena_str(&w->mem, x->headers[i].value)};
     struct http_reply reply = {.status = w->status, .body = w->body};
     x->reply(x, &reply);
+    if (w->wakes)
+        wire_wake(w);
 }
 
 int wire_setup(void **state)

@@ -16,6 +16,7 @@ struct wire {
     // The next answer.
     int status;
     str body;
+    bool wakes; // a request ends wire_wait
 
     // The last request; texts in `mem`, which wire_forget empties.
     struct arena mem;
