@@ -84,7 +84,8 @@ class Settings:
     @staticmethod
     def flags(program):
         section = (REFERENCE / "flags.md").read_text().split(f"\n## {program}\n")[1].split("\n## ")[0]
-        return re.findall(r"^\| `(-[\w.-]+)[^|]*\| (?:Configuration file|File)\b", section, re.MULTILINE)
+        cells = re.findall(r"^\| (`-[^|]*)\| (?:Configuration file|File)\b", section, re.MULTILINE)
+        return re.findall(r"`(-[\w.-]+)", "".join(cells))
 
     def heir(self, global_key):
         """A receiver that inherits this key."""

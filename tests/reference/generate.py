@@ -3,8 +3,8 @@
 
     cmake --build build/dev --target reference
 
-In a page, `@keys` becomes a table of keys (key_tables.py), `@flags COMMAND` that command's help, `@metrics PROGRAM` a
-table of metrics, and `@{NAME}` the value of a C constant (sources.py).
+In a page, `@keys` becomes a table of keys (key_tables.py), `@flags COMMAND` that command's help, `@client-flags` the flags
+that vmalert's clients share, `@metrics PROGRAM` a table of metrics, and `@{NAME}` the value of a C constant (sources.py).
 """
 import os
 import pathlib
@@ -36,6 +36,7 @@ def files() -> dict:
     for name, text in pages.items():
         text = re.sub(r"@\{(.*?)\}", lambda match: sources.constant(match[1]), tables.expand(name, text))
         text = re.sub(r"^@flags (.*)", lambda match: flags_page.section(match[1]), text, flags=re.MULTILINE)
+        text = text.replace("@client-flags", flags_page.clients_table())
         text = re.sub(r"^@metrics (.*)", lambda match: metrics[match[1]], text, flags=re.MULTILINE)
         made[name] = f"<!-- Generated from tests/reference/pages/{name} by: {COMMAND} -->\n{text.rstrip()}\n"
     return made

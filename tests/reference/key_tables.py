@@ -10,6 +10,9 @@ The path leads from a file to the table. A table whose keys are merged into its 
 its first key. `like` takes the lines for missing keys from an earlier block, and a block `@shared`, which prints
 nothing, has lines for all later blocks of its page.
 
+A row is printed once. A line `@common PATH KEY...` prints those rows of a table under its own heading. The page's tables only
+name a key whose row is there, or in the table that they are `like`. A key `x_file` shares the row of `x`.
+
 Attributes add what the parser's table does not know: `required`, `secret`, `templated`, `plain` (not templated),
 `type T` (of a custom binder), `one of A B` and `default TEXT` (applied after parsing).
 """
@@ -62,6 +65,7 @@ NESTED_TYPES = {
     "strings-or-table": ("list of strings, or {}", lambda table: {"anyOf": [STRINGS, table]}),
 }
 BLOCK = re.compile(r"^@(keys|shared) ?(\S*)(?: like (\S+))?\n((?:.+\n)*)\n?", re.MULTILINE)
+COMMON = re.compile(r"^@common (\S+) (.*)\n\n", re.MULTILINE)
 LINE = re.compile(r"([\w, ]+?)(?: \[(.*?)\])?: (.+\.)")
 ATTRIBUTE = re.compile(r"(required|secret|templated|plain|type|one of|default) ?(.*)")
 
@@ -111,12 +115,19 @@ class Table:
     def anchor(self) -> str:
         return sources.anchor(self.title)
 
+    def link(self, from_page: str) -> str:
+        return f"[{self.title}]({'' if self.page == from_page else self.page}#{self.anchor})"
+
 
 def read_key(printed: dict) -> Key:
     printed["default"] = yaml.safe_load(printed.get("default", "{}")).get(printed["name"])
     if printed["type"] == "string-or-table" and printed["default"]:
         printed["default"], = printed["default"].values()  # printed as the table
     return Key(**printed)
+
+
+def heading_above(match: re.Match) -> str:
+    return re.findall(r"^#+ (.*)", match.string[:match.start()], re.MULTILINE)[-1]
 
 
 def read_lines(block: str) -> dict:
@@ -166,7 +177,7 @@ class KeyTables:
                 shared |= own
                 continue
             table, is_in_template = self.find(block[2])
-            table.page, table.title = page, re.findall(r"^#+ (.*)", text[:block.start()], re.MULTILINE)[-1]
+            table.page, table.title = page, heading_above(block)
             table.lines = (self.find(block[3])[0].lines if block[3] else {}) | own
             lines, names = shared | table.lines, {key.name for key in table.keys if key.name}
             if missing := names - set(lines):
@@ -183,23 +194,48 @@ class KeyTables:
     # ---- Markdown ------------------------------------------------------------------------------
 
     def expand(self, page: str, text: str) -> str:
-        return BLOCK.sub(lambda block: self._markdown(page, self.find(block[2])[0]) if block[2] else "", text)
+        common = [self._common(page, line) for line in COMMON.finditer(text)]
 
-    def _link(self, page: str, key: Key) -> str:
-        table = self.tables[key.table]
-        return f"[{table.title}]({'' if table.page == page else table.page}#{table.anchor})"
+        def expand_block(block: re.Match) -> str:
+            like = [self.find(block[3])[0]] if block[3] else []
+            return self._markdown(page, self.find(block[2])[0], common + like) if block[2] else ""
 
-    def _row(self, page: str, key: Key) -> str:
-        kind = TYPES[key.type][0] if key.table is None else NESTED_TYPES[key.type][0].format(self._link(page, key))
+        return COMMON.sub(lambda line: self._markdown(page, self._common(page, line), []), BLOCK.sub(expand_block, text))
+
+    def _common(self, page: str, line: re.Match) -> Table:
+        keys = {key.name: key for key in self.find(line[1])[0].keys}
+        return Table([keys[name] for name in line[2].split()], page, heading_above(line))
+
+    def _cells(self, page: str, key: Key) -> tuple:
+        kind = TYPES[key.type][0] if key.table is None else NESTED_TYPES[key.type][0].format(self.tables[key.table].link(page))
         kind += "".join(f", {mark}" for mark in ("templated", "secret") if getattr(key, mark))
-        cells = (f"`{key.name}`", kind, "**required**" if key.required else default_text(key), full_sentence(key))
-        return "| " + " | ".join(cell.replace("|", "\\|") for cell in cells) + " |\n"
+        return kind, "**required**" if key.required else default_text(key), full_sentence(key)
 
-    def _markdown(self, page: str, table: Table) -> str:
-        rows = "".join(self._row(page, key) for key in table.keys if key.name)
-        merged = "".join(f"The keys of {self._link(page, key)} are accepted at the same level.\n\n"
+    def _rows(self, page: str, table: Table) -> dict:
+        """{first cell: the others}"""
+        cells = {key.name: self._cells(page, key) for key in table.keys if key.name}
+        files = {name + "_file" for name in cells if cells.get(name + "_file") == ("string", "", f"File to read `{name}` from.")}
+        return {f"`{name}` or `{name}_file`" if name + "_file" in files else f"`{name}`": its
+                for name, its in cells.items() if name not in files}
+
+    def _markdown(self, page: str, table: Table, printed_elsewhere: list) -> str:
+        rows, notes = self._rows(page, table), ""
+        for other in printed_elsewhere:
+            if same := [name for name, cells in self._rows(page, other).items() if rows.get(name) == cells]:
+                rows = {name: cells for name, cells in rows.items() if name not in same}
+                notes += f"As in {other.link(page)}: {', '.join(same)}.\n\n"
+        notes += "".join(f"The keys of {self.tables[key.table].link(page)} are accepted at the same level.\n\n"
                          for key in table.keys if not key.name)
-        return f"| Key | Type | Default | Description |\n| --- | --- | --- | --- |\n{rows}\n{merged}"
+        return (markdown_table(rows) if rows else "") + notes
+
+
+def markdown_table(rows: dict) -> str:
+    """Keys that differ only in their name share a row."""
+    names = {}
+    for name, cells in rows.items():
+        names.setdefault(cells, []).append(name)
+    lines = (" | ".join(cell.replace("|", "\\|") for cell in (", ".join(its), *cells)) for cells, its in names.items())
+    return "| Key | Type | Default | Description |\n| --- | --- | --- | --- |\n" + "".join(f"| {line} |\n" for line in lines) + "\n"
 
 
 def default_text(key: Key) -> str:

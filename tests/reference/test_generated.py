@@ -43,6 +43,12 @@ class Generated(unittest.TestCase):
         declared = sum(len(re.findall(r"struct yaml_field \w+\[\] =", text)) for text in sources.product().values())
         self.assertEqual(len(generate.key_tables(generate.read_pages()).tables), declared, "add the file to ROOTS in keys.c")
 
+    def test_every_key_is_named_in_its_section(self):
+        for table in generate.key_tables(generate.read_pages()).tables:
+            section = re.search(rf"^#+ {re.escape(table.title)}\n((?:(?!##).*\n)*)", page(table.page), re.MULTILINE)[1]
+            named = "".join(re.findall(r"^\| `[^|]*|^As in .*", section, re.MULTILINE))
+            self.assertCountEqual(re.findall(r"`(\w+)`", named), [key.name for key in table.keys if key.name], table.title)
+
     def test_every_metric_is_listed(self):
         declared = set().union(*map(metric_names, sources.product().values())) - NOT_FAMILIES
         self.assertGreater(len(declared), 200)
