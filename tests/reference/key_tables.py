@@ -234,8 +234,9 @@ def markdown_table(rows: dict) -> str:
     names = {}
     for name, cells in rows.items():
         names.setdefault(cells, []).append(name)
-    lines = (" | ".join(cell.replace("|", "\\|") for cell in (", ".join(its), *cells)) for cells, its in names.items())
-    return "| Key | Type | Default | Description |\n| --- | --- | --- | --- |\n" + "".join(f"| {line} |\n" for line in lines) + "\n"
+    lines = ("| " + " | ".join(cell.replace("|", "\\|") for cell in (", ".join(its), *cells)) + " |\n"
+             for cells, its in names.items())
+    return "| Key | Type | Default | Description |\n| --- | --- | --- | --- |\n" + "".join(lines) + "\n"
 
 
 def default_text(key: Key) -> str:

@@ -46,7 +46,7 @@ class Generated(unittest.TestCase):
     def test_every_key_is_named_in_its_section(self):
         for table in generate.key_tables(generate.read_pages()).tables:
             section = re.search(rf"^#+ {re.escape(table.title)}\n((?:(?!##).*\n)*)", page(table.page), re.MULTILINE)[1]
-            named = "".join(re.findall(r"^\| `[^|]*|^As in .*", section, re.MULTILINE))
+            named = "".join(re.findall(r"^\| `[^|]*(?=(?:\|.*){4})|^As in .*", section, re.MULTILINE))  # rows of four cells
             self.assertCountEqual(re.findall(r"`(\w+)`", named), [key.name for key in table.keys if key.name], table.title)
 
     def test_every_metric_is_listed(self):
