@@ -41,6 +41,7 @@ class Generated(unittest.TestCase):
 
     def test_every_table_of_keys_is_reached(self):
         declared = sum(len(re.findall(r"struct yaml_field \w+\[\] =", text)) for text in sources.product().values())
+        declared += 1  # The client's TLS keys have two sections: see identity_of in keys.c.
         self.assertEqual(len(generate.key_tables(generate.read_pages()).tables), declared, "add the file to ROOTS in keys.c")
 
     def test_every_key_is_named_in_its_section(self):
