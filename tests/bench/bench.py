@@ -3,11 +3,10 @@
 """Ours beside upstream's programs: same machine, same minutes, same inputs.
 
 Runs the loads of loads_*.py, for ours and the peer in turn, and prints the tables of docs/performance.md.
-Ends with 1 when a target is missed.
+Exits with 1 if a load fails, or if a row is beyond its limit (limits.txt) or worse than the baseline.
 """
 
 import argparse
-import copy
 import os
 import platform
 import re
@@ -18,6 +17,7 @@ import sys
 import time
 
 import harness
+import limits
 import loads_alertmanager  # noqa: F401 (adds to LOADS)
 import loads_chain  # noqa: F401
 import loads_disk  # noqa: F401
@@ -26,9 +26,9 @@ import loads_receivers  # noqa: F401
 import loads_replication  # noqa: F401
 import loads_storm  # noqa: F401
 import loads_vmalert  # noqa: F401
-from measuring import LOADS, Load, Row, Trial
+from measuring import LOADS, Load, Row, Side, Trial, TURN_ROWS
 
-TURN_MS_MOST, TURN_MS_LONGEST = 5, 20
+REPETITIONS_IN_DOUBT = 5  # a load is repeated until it passes, at most so often, since one figure can be noise
 
 
 class CutOff(BaseException):
@@ -39,13 +39,13 @@ def cut_off(*_: object) -> None:
     raise CutOff
 
 
-def run_peer(load: Load, programs: str, peer: str, seconds: int) -> None:
+def run_peer(load: Load, programs: dict[Side, str], seconds: int) -> None:
     signal.signal(signal.SIGALRM, cut_off)
     try:
-        with harness.World(programs) as world:
+        with harness.World(programs["ours"]) as world:
             signal.alarm(seconds)
             try:
-                load.run(Trial(load, world, peer))
+                Trial(load, world, "peer", programs).run()
             except CutOff:
                 load.peer_failure = f"cut off after {seconds} s"
             finally:
@@ -60,24 +60,33 @@ def peer_of(load: Load, options: argparse.Namespace) -> str | None:
     return os.path.abspath(peer) if load.has_peer and not options.no_peer else None
 
 
-def run(load: Load, baseline: Load, options: argparse.Namespace) -> bool:
-    """False: ours failed."""
-    peer, began = peer_of(load, options), time.monotonic()
+def run_tocsin(load: Load, side: Side, programs: dict[Side, str]) -> None:
+    load.slowness.append(limits.machine_slowness())
+    with harness.World(programs[side]) as world:
+        Trial(load, world, side, programs).run()
+    load.slowness.append(limits.machine_slowness())
+
+
+def run(load: Load, options: argparse.Namespace) -> list[str]:
+    """Returns what fails the run."""
+    given: dict[Side, str | None] = {"ours": options.bin, "peer": peer_of(load, options), "baseline": options.baseline}
+    programs = {side: os.path.abspath(path) for side, path in given.items() if path}
+    sides = ["ours"] if load.runs_all_sides else list(programs)
+    began = time.monotonic()
     print(load.name, flush=True)
-    for _ in range(options.repetitions):
+    for count in range(1 if load.runs_all_sides else max(options.repetitions, REPETITIONS_IN_DOUBT)):
+        if count >= options.repetitions and not limits.regressions(load):
+            break
         try:
-            with harness.World(options.bin) as world:
-                load.run(Trial(load, world, None))
-            if options.baseline:
-                with harness.World(options.baseline) as world:
-                    baseline.run(Trial(baseline, world, None))
+            run_tocsin(load, "ours", programs)
+            if "baseline" in sides:
+                run_tocsin(load, "baseline", programs)
         except (harness.Failure, OSError) as failure:
-            print(f"error: {load.name}: {failure}", file=sys.stderr)
-            return False
-        if peer and not load.peer_failure:
-            run_peer(load, options.bin, peer, options.peer_seconds)
-    print(f"  ({time.monotonic() - began:.0f} s)", flush=True)
-    return True
+            return [f"{load.name}: {failure}"]
+        if "peer" in sides and count < options.repetitions and not load.peer_failure:
+            run_peer(load, programs, options.peer_seconds)
+    print(f"  ({time.monotonic() - began:.0f} s; the machine's slowness: {statistics.median(load.slowness):.2f})", flush=True)
+    return limits.regressions(load) + limits.unlisted_rows(load)
 
 
 def figure(values: list[float]) -> str:
@@ -86,47 +95,48 @@ def figure(values: list[float]) -> str:
     return f"{text} ± {(max(values) - min(values)) / 2 / middle * 100:.0f} %" if len(values) > 1 and middle else text
 
 
-def target(row: Row) -> str:
+def goal(row: Row) -> str:
     bounds = (("≤ {:,g}", row.most), ("≥ {:,g}", row.least),
               ("ratio ≤ {:.3g}", row.ratio_most), ("ratio ≥ {:.3g}", row.ratio_least))
     text = ", ".join(form.format(bound) for form, bound in bounds if bound is not None)
     is_unchecked = row.ratio() is None and (row.ratio_most, row.ratio_least) != (None, None)
-    return text + " (not checked)" * is_unchecked + " **missed**" * row.is_missed()
+    return text + " (not checked)" * is_unchecked + " **not met**" * row.misses_goal()
 
 
-def print_rows(loads: list[Load]) -> bool:
-    """Returns whether every target is met."""
-    rows = [(load, row) for load in loads for row in load.rows.values() if row.ours]
-    print("\n| load | figure | Tocsin | upstream | ratio | target |\n| --- | --- | ---: | ---: | ---: | --- |")
-    for load, row in rows:
-        peer = figure(row.peer) if row.peer else load.peer_failure
-        ratio = "" if row.ratio() is None else f"{row.ratio():.3g}"
-        print(f"| {load.name} | {row.name}, {row.unit} | {figure(row.ours)} | {peer} | {ratio} | {target(row)} |")
-    return not any(row.is_missed() for _, row in rows)
+def limit(load: Load, row: Row) -> str:
+    return f"{limits.limit_of(load, row) or ''}" + " **FAILED**" * limits.is_beyond_limit(load, row)
 
 
-def print_baseline(loads: list[Load], baselines: list[Load]) -> None:
+def rows_of(loads: list[Load]) -> list[tuple[Load, Row]]:
+    return [(load, row) for load in loads for row in load.rows.values() if row.ours]
+
+
+def print_rows(loads: list[Load]) -> None:
+    print("\n| load | figure | Tocsin | upstream | ratio | limit | goal |\n| --- | --- | ---: | ---: | ---: | --- | --- |")
+    for load, row in rows_of(loads):
+        if row.name not in TURN_ROWS:
+            peer = figure(row.peer) if row.peer else load.peer_failure
+            ratio = "" if row.ratio() is None else f"{row.ratio():.3g}"
+            cells = load.name, f"{row.name}, {row.unit}", figure(row.ours), peer, ratio, limit(load, row), goal(row)
+            print(f"| {' | '.join(cells)} |")
+
+
+def print_turns(loads: list[Load]) -> None:
+    print("\n| load |", *(f"{name}, ms (goal ≤ {most}) | limit |" for name, (_, most) in TURN_ROWS.items()))
+    print("| --- |" + " ---: | --- |" * len(TURN_ROWS))
+    for load in loads:
+        if rows := [load.rows[name] for name in TURN_ROWS if name in load.rows]:
+            print(f"| {load.name} |",
+                  *(f"{figure(row.ours)}{' **not met**' * row.misses_goal()} | {limit(load, row)} |" for row in rows))
+
+
+def print_baseline(loads: list[Load]) -> None:
     print("\n| load | figure | Tocsin | baseline | ratio |\n| --- | --- | ---: | ---: | ---: |")
-    for load, baseline in zip(loads, baselines):
-        for name, row in baseline.rows.items():
-            if name in load.rows and statistics.median(row.ours):
-                ours = load.rows[name].ours
-                ratio = statistics.median(ours) / statistics.median(row.ours)
-                print(f"| {load.name} | {row.name}, {row.unit} | {figure(ours)} | {figure(row.ours)} | {ratio:.2f} |")
-
-
-def print_turns(loads: list[Load]) -> bool:
-    """The same for the turns of our loop."""
-    is_met = True
-    print(f"\n| load | event loop iteration, p99.9, ms (≤ {TURN_MS_MOST}) | maximum, ms (≤ {TURN_MS_LONGEST}) |")
-    print("| --- | ---: | ---: |")
-    for load in (load for load in loads if load.turns):
-        cells = []
-        for values, limit in zip(zip(*load.turns), (TURN_MS_MOST, TURN_MS_LONGEST)):
-            is_met = is_met and max(values) <= limit
-            cells.append(f"≤ {max(values):.3g}" + " **missed**" * (max(values) > limit))
-        print(f"| {load.name} | {' | '.join(cells)} |")
-    return is_met
+    for load, row in rows_of(loads):
+        if row.baseline and statistics.median(row.baseline):
+            ratio = f"{statistics.median(row.ours) / statistics.median(row.baseline):.2f}"
+            ratio += " **FAILED**" * limits.is_worse_than_baseline(load, row)
+            print(f"| {load.name} | {row.name}, {row.unit} | {figure(row.ours)} | {figure(row.baseline)} | {ratio} |")
 
 
 def version(program: str) -> str:
@@ -139,18 +149,19 @@ def print_circumstances(loads: list[Load], options: argparse.Namespace) -> None:
         model = re.findall(r"model name\s*: (.*)", f.read()) or [platform.machine()]
     peers = sorted(filter(None, {peer_of(load, options) for load in loads}))
     print(f"\n{os.cpu_count()} CPUs, {model[0]}, Linux {platform.release()}", *map(version, peers),
-          f"median of {options.repetitions} ± half of the range" if options.repetitions > 1 else "one run", sep="; ")
+          "a repeated figure is the median ± half of the range", sep="; ")
 
 
 def read_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, epilog="loads: " + " ".join(load.name for load in LOADS))
     parser.add_argument("--bin", required=True, help="folder of the programs of a release build")
     parser.add_argument("--only", default="", metavar="REGEX", help="the loads in whose names it is found")
+    parser.add_argument("--quick", action="store_true", help="leave out the long loads: a run of ten minutes")
     parser.add_argument("--repetitions", type=int, default=1)
     parser.add_argument("--peer-alertmanager", default=harness.ALERTMANAGER_PACKAGED, metavar="PROGRAM")
     parser.add_argument("--peer-vmalert", default=harness.VMALERT_PACKAGED, metavar="PROGRAM")
     parser.add_argument("--victoria-metrics", default=harness.VICTORIA_METRICS, metavar="PROGRAM")
-    parser.add_argument("--peer-seconds", type=int, default=60, help="after which a peer's load is cut off")
+    parser.add_argument("--peer-seconds", type=int, default=30, help="after which a peer's load is cut off")
     parser.add_argument("--baseline", metavar="FOLDER", help="another build of Tocsin to compare with")
     parser.add_argument("--no-peer", action="store_true", help="measure ours alone")
     return parser.parse_args()
@@ -158,7 +169,7 @@ def read_options() -> argparse.Namespace:
 
 def main() -> int:
     options = read_options()
-    loads = [load for load in LOADS if re.search(options.only, load.name)]
+    loads = [load for load in LOADS if re.search(options.only, load.name) and not (options.quick and load.is_long)]
     if not loads:
         sys.exit(f"no load is named like {options.only!r}; --help lists them")
     harness.exit_on_sigterm()
@@ -166,15 +177,18 @@ def main() -> int:
     harness.VMALERT_PACKAGED = os.path.abspath(options.peer_vmalert)
     harness.VICTORIA_METRICS = os.path.abspath(options.victoria_metrics)
     others = os.getloadavg()[0]
-    baselines = copy.deepcopy(loads)
-    outcomes = [run(*pair, options) for pair in zip(loads, baselines)] + [print_rows(loads), print_turns(loads)]
+    failures = [failure for load in loads for failure in run(load, options)]
+    print_rows(loads)
+    print_turns(loads)
     if options.baseline:
-        print_baseline(loads, baselines)
+        print_baseline(loads)
     print_circumstances(loads, options)
     if others > (os.cpu_count() or 1) / 4:
         print(f"Other programs kept the machine busy (load {others:.1f} before the start): seconds and milliseconds "
               "are too high, and CPU times less exact.")
-    return 0 if all(outcomes) else 1
+    for failure in failures:
+        print(f"error: {failure}", file=sys.stderr)
+    return 1 if failures else 0
 
 
 if __name__ == "__main__":

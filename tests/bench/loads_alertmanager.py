@@ -114,7 +114,7 @@ def many(t: Trial) -> None:
     expect("alerts listed", listed(am), 100_000)
 
 
-@load("alertmanager/1m")
+@load("alertmanager/1m", is_long=True)
 def million(t: Trial) -> None:
     am = alertmanager(t, sites.config()).start()
     first = post_us(am, 1_000_000)

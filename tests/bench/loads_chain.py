@@ -52,7 +52,7 @@ def start_vmalerts(t: Trial, source: Datasource, peers: list[harness.Alertmanage
     return [v.start() for v in vmalerts]
 
 
-@load("vmalert/chain")
+@load("vmalert/chain", is_long=True)
 def chain(t: Trial) -> None:
     if t.peer:  # the load takes longer than the default of --peer-seconds
         signal.alarm(max(signal.alarm(0), PEER_SECONDS_MIN))

@@ -89,7 +89,7 @@ def megabytes_a_day(t: Trial, has_values: bool) -> float:
     return written * (24 * 60 / MINUTES) / 2**20
 
 
-@load("alertmanager/written", has_peer=False)
+@load("alertmanager/written", has_peer=False, is_long=True)
 def written(t: Trial) -> None:
     history = int(run_tool(t.world, "month", t.world.folder)) / 2**20
     t.add("written a day with 500 firing alerts and two new ones a minute", "MB", megabytes_a_day(t, False) + history,

@@ -5,6 +5,7 @@ All sides run at once, because they mostly wait. Series go bad one after the oth
 of rule is in many groups, so the medians cover all phases of both.
 """
 
+import dataclasses
 import datetime
 import http.server
 import json
@@ -18,9 +19,9 @@ import harness
 from measuring import Trial, load
 
 INTERVAL_SECONDS, WARM_SECONDS, COPIES, SERIES = 60, 130, 16, 20
-SIDES = ("prompt", "default", "upstream", "prometheus")
+SIDES = {"ours": ["prompt", "default"], "peer": ["upstream", "prometheus"], "baseline": ["baseline"]}
 KINDS = {"raw": ("a rule on raw series", 45), "chain": ("through 3 recording rules", 60),
-         "spread": ("through 3 recording rules in separate groups", None)}  # with the target, in seconds
+         "spread": ("through 3 recording rules in separate groups", None)}  # with the goal, in seconds
 
 
 class Witness(http.server.ThreadingHTTPServer):
@@ -109,16 +110,22 @@ def start_storage(world: harness.World, witness: Witness) -> harness.VictoriaMet
     return storage.start()
 
 
-def start_side(world: harness.World, side: str, witness: Witness, storage: str) -> None:
+def start_side(t: Trial, side: str, witness: Witness, storage: str) -> None:
+    world = t.world
+    folder = t.programs["baseline" if side == "baseline" else "ours"]
     config = harness.am_config(f"http://{witness.address}/page", "alertname, 'n'", "30s", "5m")
-    am = world.alertmanager(f"{side}-am", config, packaged=side in ("upstream", "prometheus"), cluster=False).start()
-    notifiers = [am.address, witness.address]
+    am = world.alertmanager(f"{side}-am", config, packaged=side in ("upstream", "prometheus"), cluster=False)
+    am.argv[0] = am.argv[0] if am.packaged else f"{folder}/alertmanager"
+    notifiers = [am.start().address, witness.address]
     if side != "prometheus":
         flags = [f"-remoteWrite.url=http://{storage}"] + ["-rule.promptDelay=5s"] * (side == "prompt")
         if side == "upstream" and "rule.evalDelay" not in usage(harness.VMALERT_PACKAGED):
             flags += ["-datasource.lookback=30s", "-datasource.queryStep=5m"]  # as later releases have by default
-        world.vmalert(side, rules(side), storage, notifiers, flags,
-                      harness.VMALERT_PACKAGED if side == "upstream" else None).start()
+        program = harness.VMALERT_PACKAGED if side == "upstream" else f"{folder}/vmalert"
+        v = world.vmalert(side, "", storage, notifiers, flags, program if side == "upstream" else None)
+        # The file's path decides the groups' phases, so it is the same for all sides and runs.
+        v.argv[:2] = ["env", f"SIDE={side}", program, "-rule=shared.yml"]
+        v.start()
         return
     config = json.dumps({**scraping(witness, "/prometheus"), "rule_files": [world.write("rules.yml", rules(side))],
                          "alerting": {"alertmanagers": [{"static_configs": [{"targets": notifiers}]}]}})
@@ -127,31 +134,33 @@ def start_side(world: harness.World, side: str, witness: Witness, storage: str) 
                                   f"--web.listen-address=127.0.0.1:{harness.free_port()}"], ours=False).start()
 
 
-def add_rows(t: Trial, witness: Witness) -> None:
-    upstream = Trial(t.load, t.world, harness.VMALERT_PACKAGED)
+def add_rows(t: Trial, witness: Witness, sides: list[str]) -> None:
     figures = ("sample to post", "sample to page", "part: sample to startsAt", "part: startsAt to post", "part: post to page")
+    upstream, baseline = dataclasses.replace(t, side="peer"), dataclasses.replace(t, side="baseline")
     for kind, (title, most) in KINDS.items():
-        for side in ("prompt", "default", "prometheus"):
-            targets = {figures[0]: {"most": most}, figures[1]: {"ratio_most": 1}} if side == "prompt" else {}
+        for side in (side for side in sides if side not in ("upstream", "baseline")):
+            goals = {figures[0]: {"most": most}, figures[1]: {"ratio_most": 1}} if side == "prompt" else {}
             shown = figures[:2] if side == "prometheus" or kind == "spread" else figures
-            for figure, value, theirs in zip(shown, witness.medians(side, kind), witness.medians("upstream", kind)):
-                name = f"{title}, {'Prometheus instead' if side == 'prometheus' else side}: {figure}"
-                t.add(name, "s", value, **targets.get(figure, {}))
-                upstream.add(name, "s", theirs)
+            for column, measured in [(t, side), (upstream, "upstream")] + [(baseline, "baseline")] * (side == "default"):
+                for figure, value in zip(shown, witness.medians(measured, kind)):
+                    column.add(f"{title}, {'Prometheus instead' if side == 'prometheus' else side}: {figure}", "s", value,
+                               **goals.get(figure, {}))
 
 
-@load("vmalert/page", has_peer=False)  # it starts the peers itself
+@load("vmalert/page", is_long=True, runs_all_sides=True)
 def page(t: Trial) -> None:
+    sides = [side for column in t.programs for side in SIDES[column]]
+    t.world.write("shared.yml", rules("%{SIDE}"))
     with Witness() as witness:
         threading.Thread(target=witness.serve_forever, daemon=True).start()
         try:
             storage = start_storage(t.world, witness)
-            for side in SIDES:
-                start_side(t.world, side, witness, storage.address)
+            for side in sides:
+                start_side(t, side, witness, storage.address)
             witness.bad_from = time.time() + WARM_SECONDS
-            count = len(SIDES) * len(KINDS) * COPIES * SERIES
+            count = len(sides) * len(KINDS) * COPIES * SERIES
             harness.wait_for("all pages", lambda: len(witness.paged) == len(witness.posted) == count,
                              seconds=WARM_SECONDS + 10 * INTERVAL_SECONDS, every=1, alive=t.world.running)
         finally:
             witness.shutdown()
-        add_rows(t, witness)
+        add_rows(t, witness, sides)

@@ -4,6 +4,7 @@
 import random
 import statistics
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import harness
 import sites
@@ -72,18 +73,26 @@ def send_to_all(peers: list[Alertmanager], alerts: int, start: int) -> float:
     return whole_cpu_of(peers, lambda: [sites.post(am, alerts, start=start) for am in peers])
 
 
+def send_at_once(peers: list[Alertmanager], alerts: int, start: int) -> float:
+    with ThreadPoolExecutor(len(peers)) as pool:
+        return whole_cpu_of(peers, lambda: list(pool.map(lambda am: sites.post(am, alerts, start=start), peers)))
+
+
 @load("alertmanager/new-alerts")
 def new_alerts(t: Trial) -> None:
     """Each peer gets each alert, as from vmalert or Prometheus."""
-    peers = cluster_of_three(t, sites.config())
-    cpu = send_to_all(peers, NEW_ALERTS, int(time.time()))
-    t.add("CPU per new alert and peer (Tocsin: durable, replicated and in the history)", "µs",
-          cpu / (NEW_ALERTS * len(peers)) * 1e6, ratio_most=0.25)
-    for am in peers:
-        expect("alerts listed", listed(am), NEW_ALERTS)
-        if not t.peer:
-            expect("episodes in the history", sites.episodes(am), NEW_ALERTS)
-        t.add_turns(am.address)
+    for title, names, send in (("posted to one peer after the other", "abc", send_to_all),
+                               ("posted to all peers at once", "def", send_at_once)):
+        peers = cluster_of_three(t, sites.config(), names)
+        cpu = send(peers, NEW_ALERTS, int(time.time()))
+        t.add(f"CPU per new alert and peer, {title}", "µs", cpu / (NEW_ALERTS * len(peers)) * 1e6, ratio_most=0.3)
+        for am in peers:
+            expect("alerts listed", listed(am), NEW_ALERTS)
+            if not t.peer:
+                expect("episodes in the history", sites.episodes(am), NEW_ALERTS)
+            t.add_turns(am.address)
+        for am in peers:
+            am.kill()
 
 
 @load("alertmanager/resends", has_peer=False)

@@ -101,11 +101,11 @@ def storm_if_possible(t: Trial, group_by: str) -> None:
         print(f"  skipped: no cgroup can be made: {error}")
 
 
-@load("alertmanager/limit-one-group", has_peer=False)
+@load("alertmanager/limit-one-group", has_peer=False, is_long=True)
 def one_group(t: Trial) -> None:
     storm_if_possible(t, "alertname")
 
 
-@load("alertmanager/limit-many-groups", has_peer=False)
+@load("alertmanager/limit-many-groups", has_peer=False, is_long=True)
 def many_groups(t: Trial) -> None:
     storm_if_possible(t, "...")

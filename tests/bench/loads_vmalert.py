@@ -146,7 +146,7 @@ def failing_rules(v: harness.Vmalert) -> list[str]:
     return [rule["name"] for group in groups for rule in group["rules"] if rule["lastError"]]
 
 
-@load("vmalert/explosion", has_peer=False)
+@load("vmalert/explosion", has_peer=False, is_long=True)
 def explosion(t: Trial) -> None:
     alerting = "{alert: Wide, expr: wide, annotations: {summary: '{{ $labels.path }}'}}"
     recording = "{record: wide:sum, expr: wide}"
@@ -210,7 +210,7 @@ def many_groups(t: Trial) -> None:
     t.add_turns(v.address)
 
 
-@load("vmalert/tenants", has_peer=False)
+@load("vmalert/tenants", has_peer=False, is_long=True)
 def many_tenants(t: Trial) -> None:
     """Six rounds: an alert that is not resent expires after four."""
     groups = "".join(f"- name: group{n}\n  interval: 10s\n  notifier_headers: ['X-Scope-OrgID: t{n % TENANTS}']\n"

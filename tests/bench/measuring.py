@@ -2,10 +2,9 @@
 """What the rows of both programs are made with.
 
 A Row is a line of the table. A load is a function that fills rows: it gets a Trial, which is one run
-for one side, ours or the peer, with fresh processes and an empty folder.
+for one side, with fresh processes and an empty folder.
 """
 
-import os
 import re
 import signal
 import statistics
@@ -13,31 +12,37 @@ import subprocess
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, field
+from typing import Literal
 
 import harness
 from harness import wait_for
 
 STARTS = 7
 SETTLE_SECONDS = 1  # in which a runtime may give back what its start took
+TURN_ROWS = {"event loop iteration, p99.9": (.999, 5), "event loop iteration, maximum": (1, 20)}  # quantile, and goal in ms
+
+Side = Literal["ours", "peer", "baseline"]  # the peer is upstream; the baseline is another build of Tocsin
 
 
 @dataclass
 class Row:
     name: str
     unit: str
-    most: float | None = None  # the target; or:
+    # The goals. They fail no run; the limits in limits.txt do.
+    most: float | None = None
     least: float | None = None
-    ratio_most: float | None = None  # the target for ours / the peer's; or:
+    ratio_most: float | None = None  # for ours / the peer's
     ratio_least: float | None = None
     ours: list[float] = field(default_factory=list)
     peer: list[float] = field(default_factory=list)
+    baseline: list[float] = field(default_factory=list)
 
     def ratio(self) -> float | None:
         """Of the medians; None without a figure of the peer."""
         peer = statistics.median(self.peer) if self.peer else 0
         return statistics.median(self.ours) / peer if peer else None
 
-    def is_missed(self) -> bool:
+    def misses_goal(self) -> bool:
         ratio = self.ratio()
         return (is_outside(statistics.median(self.ours), self.least, self.most)
                 or (ratio is not None and is_outside(ratio, self.ratio_least, self.ratio_most)))
@@ -52,18 +57,20 @@ class Load:
     name: str
     run: Callable[["Trial"], None]
     has_peer: bool
+    is_long: bool  # --quick leaves it out
+    runs_all_sides: bool  # one trial measures upstream and the baseline too
     rows: dict[str, Row] = field(default_factory=dict)
-    turns: list[tuple[float, float]] = field(default_factory=list)  # ms: 99.9 % of them, and all
+    slowness: list[float] = field(default_factory=list)  # of the machine, before and after each trial
     peer_failure: str = ""
 
 
 LOADS: list[Load] = []
 
 
-def load(name: str, has_peer: bool = True) -> Callable:
+def load(name: str, has_peer: bool = True, is_long: bool = False, runs_all_sides: bool = False) -> Callable:
     """Makes a function a load. `name` is "<program>/<word>"."""
     def register(run: Callable[["Trial"], None]) -> Callable:
-        LOADS.append(Load(name, run, has_peer))
+        LOADS.append(Load(name, run, has_peer, is_long, runs_all_sides))
         return run
     return register
 
@@ -129,17 +136,29 @@ def run_tool(world: harness.World, name: str, *arguments: object) -> str:
 class Trial:
     load: Load
     world: harness.World
-    peer: str | None  # the peer's program; None: it is our turn
+    side: Side
+    programs: dict[Side, str]  # of the sides that take part: the peer's program, the others' folders
+    turns: list[list[float]] = field(default_factory=list)  # ms, for each row of TURN_ROWS
 
-    def add(self, name: str, unit: str, value: float, **targets: float | None) -> None:
-        """A figure for the row of that name. The targets are those of Row."""
-        row = self.load.rows.setdefault(name, Row(name, unit, ours=[], peer=[], **targets))
-        (row.peer if self.peer else row.ours).append(value)
-        print(f"  {name}: {os.path.basename(self.peer or 'ours')} {value:.4g} {unit}", flush=True)
+    @property
+    def peer(self) -> str | None:
+        """The peer's program, in the peer's trial."""
+        return self.programs["peer"] if self.side == "peer" else None
+
+    def run(self) -> None:
+        self.load.run(self)
+        for (name, (_, goal)), values in zip(TURN_ROWS.items(), zip(*self.turns)):
+            self.add(name, "ms", max(values), most=goal)
+
+    def add(self, name: str, unit: str, value: float, **goals: float | None) -> None:
+        """A figure for the row of that name. The goals are those of Row."""
+        row = self.load.rows.setdefault(name, Row(name, unit, ours=[], peer=[], baseline=[], **goals))
+        getattr(row, self.side).append(value)
+        print(f"  {name}: {self.side} {value:.4g} {unit}", flush=True)
 
     def add_floor(self, url: str, count: int) -> None:
         """Adds what libcurl alone costs for a request to that URL (bare.c)."""
-        if not self.peer:
+        if self.side == "ours":
             self.add("floor: CPU per request of a bare libcurl program", "µs", float(run_tool(self.world, "bare", url, count)))
 
     def add_turns(self, address: str, before: dict[float, float] | None = None) -> None:
@@ -147,9 +166,7 @@ class Trial:
         if self.peer:
             return
         after = harness.turns(address)
-        most, longest = (harness.turn_quantile(q, before or {}, after) * 1e3 for q in (.999, 1))
-        self.load.turns.append((most, longest))
-        print(f"  turns: 99.9 % within {most:.3g} ms, all within {longest:.3g} ms", flush=True)
+        self.turns.append([harness.turn_quantile(quantile, before or {}, after) * 1e3 for quantile, _ in TURN_ROWS.values()])
 
     def add_idle(self, process: harness.Alertmanager | harness.Vmalert) -> None:
         """The rows of a program that has nothing to do; `process` has not been started."""

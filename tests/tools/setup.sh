@@ -156,8 +156,8 @@ build_preset() {
     [ $# -eq 0 ] || targets=(--target "$@")
     run_logged "$log" cmake --build --preset "$preset" "${targets[@]}" ||
         { tail -n 60 "$log" >&2; fail "cannot build preset $preset (whole output: $log)"; }
-    if grep -q 'warning:' "$log"; then
-        grep 'warning:' "$log" >&2
+    # base/static/toolchain.cmake explains the linker's warnings about static programs.
+    if grep 'warning:' "$log" | grep -v 'in statically linked applications' >&2; then
         fail "the compiler warned"
     fi
     echo "built in $((SECONDS - began)) s"
