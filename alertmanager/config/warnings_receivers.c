@@ -38,15 +38,15 @@ static void warn_if_empty(struct warner *w, const struct config_receiver *r)
 {
     const struct yaml_node *key = find_empty_list(r);
     enum warning_check check = key ? WARNING_EMPTY_RECEIVER : WARNING_DOUBTFUL_RECEIVER;
-    if (!r->is_routed || (!key && r->integration_count) ||
-        warner_has_shape(w, check, r->name, DROPS))
+    bool is_doubtful = !r->integration_count && w->config->routed_integrations;
+    if (!r->is_routed || (!key && !is_doubtful) || warner_has_shape(w, check, r->name, DROPS))
         return;
     if (key)
         warner_add(
             w, (struct warning){check, key, NULL,
                                 S("this key has no integration under it, so it notifies nobody"),
                                 S("add one; if none is meant, remove the key or write []")});
-    else if (w->config->routed_integrations && warner_has_shape(w, check, r->name, DELIVERS))
+    else if (warner_has_shape(w, check, r->name, DELIVERS))
         warner_add(
             w, (struct warning){check, r->node, NULL,
                                 S("this receiver has no integrations, so its alerts are dropped"),

@@ -15,6 +15,9 @@
 #include <yaml.h>
 #include <zlib.h>
 #include <zstd.h>
+#ifdef TOCSIN_STATIC
+#include <nghttp2/nghttp2ver.h>
+#endif
 #ifdef __GLIBC__
 #include <gnu/libc-version.h>
 #endif
@@ -26,25 +29,37 @@
 
 extern const char PACKAGES_BUILT_IN[] __attribute__((weak)); // base/static/start.c
 
+// For libraries that an idle server does not use. The headers of a static program have the right
+// version, and a call would only make more of its code resident.
+#ifdef TOCSIN_STATIC
+#define VERSION_OF(header, library) (header)
+#else
+#define VERSION_OF(header, library) (library)
+#endif
+
 static void add_libraries(struct metrics *m)
 {
     library_metrics_add(m, "c-ares", ares_version(NULL));
     library_metrics_add(m, "cjson", cJSON_Version());
-    library_metrics_add(m, "curl", curl_version_info(CURLVERSION_NOW)->version);
+    library_metrics_add(m, "curl",
+                        VERSION_OF(LIBCURL_VERSION, curl_version_info(CURLVERSION_NOW)->version));
 #ifdef __GLIBC__
     library_metrics_add(m, "glibc", gnu_get_libc_version());
 #endif
     library_metrics_add(m, "gnutls", gnutls_check_version(NULL));
-    library_metrics_add(m, "libidn2", idn2_check_version(NULL));
+    library_metrics_add(m, "libidn2", VERSION_OF(IDN2_VERSION, idn2_check_version(NULL)));
     library_metrics_add(m, "libmicrohttpd", MHD_get_version());
     library_metrics_add(m, "libsodium", sodium_version_string());
     library_metrics_add(m, "libuv", uv_version_string());
     library_metrics_add(m, "libyaml", yaml_get_version_string());
-    library_metrics_add(m, "nghttp2", curl_version_info(CURLVERSION_NOW)->nghttp2_version);
-    library_metrics_add(m, "openssl", OpenSSL_version(OPENSSL_VERSION_STRING));
+    library_metrics_add(
+        m, "nghttp2",
+        VERSION_OF(NGHTTP2_VERSION, curl_version_info(CURLVERSION_NOW)->nghttp2_version));
+    library_metrics_add(m, "openssl",
+                        VERSION_OF(OPENSSL_VERSION_STR, OpenSSL_version(OPENSSL_VERSION_STRING)));
     library_metrics_add(m, "protobuf-c", protobuf_c_version());
-    library_metrics_add(m, "zlib", zlibVersion());
-    library_metrics_add(m, "zstd", ZSTD_versionString());
+    library_metrics_add(m, "zlib", VERSION_OF(ZLIB_VERSION, zlibVersion()));
+    library_metrics_add(m, "zstd", VERSION_OF(ZSTD_VERSION_STRING, ZSTD_versionString()));
 }
 
 static void add_packages(struct metrics *m, str list)
