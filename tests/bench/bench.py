@@ -144,6 +144,17 @@ def version(program: str) -> str:
     return " ".join([os.path.basename(program), *re.findall(r"\d+\.\d+\.\d+", done.stdout.partition("\n")[0])[:1]])
 
 
+def busy_cpus() -> float:
+    """During the next second. The load average would still count the build."""
+    def idle_seconds() -> float:
+        with open("/proc/uptime", encoding="utf-8") as f:
+            return float(f.read().split()[1])
+
+    before = idle_seconds()
+    time.sleep(1)
+    return (os.cpu_count() or 1) - (idle_seconds() - before)
+
+
 def print_circumstances(loads: list[Load], options: argparse.Namespace) -> None:
     with open("/proc/cpuinfo", encoding="utf-8") as f:
         model = re.findall(r"model name\s*: (.*)", f.read()) or [platform.machine()]
@@ -176,7 +187,7 @@ def main() -> int:
     harness.ALERTMANAGER_PACKAGED = os.path.abspath(options.peer_alertmanager)  # for loads with both programs
     harness.VMALERT_PACKAGED = os.path.abspath(options.peer_vmalert)
     harness.VICTORIA_METRICS = os.path.abspath(options.victoria_metrics)
-    others = os.getloadavg()[0]
+    others = busy_cpus()
     failures = [failure for load in loads for failure in run(load, options)]
     print_rows(loads)
     print_turns(loads)
@@ -184,7 +195,7 @@ def main() -> int:
         print_baseline(loads)
     print_circumstances(loads, options)
     if others > (os.cpu_count() or 1) / 4:
-        print(f"Other programs kept the machine busy (load {others:.1f} before the start): seconds and milliseconds "
+        print(f"Other programs kept the machine busy ({others:.1f} CPUs before the start): seconds and milliseconds "
               "are too high, and CPU times less exact.")
     for failure in failures:
         print(f"error: {failure}", file=sys.stderr)
