@@ -6,6 +6,7 @@ for one side, with fresh processes and an empty folder.
 """
 
 import re
+import shutil
 import signal
 import statistics
 import subprocess
@@ -171,6 +172,8 @@ class Trial:
     def add_idle(self, process: harness.Alertmanager | harness.Vmalert) -> None:
         """The rows of a program that has nothing to do; `process` has not been started."""
         memory_ratio, start_ratio = (0.38, 0.25) if isinstance(process, harness.Alertmanager) else (0.83, 1.9)
+        # How much code is resident depends on the state of the page cache, so each side runs a new copy.
+        process.argv[0] = shutil.copy(process.argv[0], self.world.folder + "/program")
         starts = [start_seconds(process)]
         time.sleep(SETTLE_SECONDS)
         self.add("memory when idle", "MB", memory_mb(process), ratio_most=memory_ratio)
