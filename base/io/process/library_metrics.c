@@ -29,7 +29,7 @@
 
 extern const char PACKAGES_BUILT_IN[] __attribute__((weak)); // base/static/start.c
 
-// For libraries that an idle server does not use. The headers of a static program have the right
+// For libraries that an idle server hardly uses. The headers of a static program have the right
 // version, and a call would only make more of its code resident.
 #ifdef TOCSIN_STATIC
 #define VERSION_OF(header, library) (header)
@@ -39,7 +39,7 @@ extern const char PACKAGES_BUILT_IN[] __attribute__((weak)); // base/static/star
 
 static void add_libraries(struct metrics *m)
 {
-    library_metrics_add(m, "c-ares", ares_version(NULL));
+    library_metrics_add(m, "c-ares", VERSION_OF(ARES_VERSION_STR, ares_version(NULL)));
     library_metrics_add(m, "cjson", cJSON_Version());
     library_metrics_add(m, "curl",
                         VERSION_OF(LIBCURL_VERSION, curl_version_info(CURLVERSION_NOW)->version));
@@ -57,7 +57,7 @@ static void add_libraries(struct metrics *m)
         VERSION_OF(NGHTTP2_VERSION, curl_version_info(CURLVERSION_NOW)->nghttp2_version));
     library_metrics_add(m, "openssl",
                         VERSION_OF(OPENSSL_VERSION_STR, OpenSSL_version(OPENSSL_VERSION_STRING)));
-    library_metrics_add(m, "protobuf-c", protobuf_c_version());
+    library_metrics_add(m, "protobuf-c", VERSION_OF(PROTOBUF_C_VERSION, protobuf_c_version()));
     library_metrics_add(m, "zlib", VERSION_OF(ZLIB_VERSION, zlibVersion()));
     library_metrics_add(m, "zstd", VERSION_OF(ZSTD_VERSION_STRING, ZSTD_versionString()));
 }
