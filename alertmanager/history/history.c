@@ -237,7 +237,8 @@ void history_put_episode(struct history *h, struct alert *a, struct alert_episod
 void history_merge_start(struct history *h, struct alert *copy, time_ns began_at)
 {
     struct episode_entry *entry = *recent_slot(h, copy);
-    if (!entry || entry->alert->labels != copy->labels || entry->episode.outcome != OUTCOME_FIRING)
+    if (!entry || entry->alert->labels != copy->labels ||
+        entry->alert->annotations != copy->annotations || entry->episode.outcome != OUTCOME_FIRING)
         return;
     dur_ns earlier_by = sub_saturated(entry->episode.began_at, began_at);
     if (earlier_by <= 0 || earlier_by >= SAME_START_WITHIN)

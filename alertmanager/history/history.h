@@ -57,8 +57,9 @@ void history_put(struct history *h, const struct history_event *e); // copies th
 // Records that an alert has begun to fire, or has resolved. The queue references the alert, and
 // builds the event later.
 void history_put_episode(struct history *h, struct alert *a, struct alert_episode episode);
-// A peer has recorded the same start. If its time is slightly earlier, it replaces the start that
-// is still queued here. Both then write equal rows, which need no merging in their databases.
+// A peer has recorded the same start, with the same annotations. If its time is slightly earlier,
+// it replaces the start that is still queued here. Both then write equal rows, which need no
+// merging in their databases.
 void history_merge_start(struct history *h, struct alert *copy, time_ns began_at);
 
 // ---- tasks, for the other files of this directory ----------------------------------------------

@@ -186,6 +186,22 @@ static void an_earlier_release_gets_whole_events(UNUSED void **state)
     assert_in_range(bytes_per_shared_alert(true), 200, 600);
 }
 
+// An update's start is rounded, so it can seem earlier than the post that began the episode.
+static void an_update_does_not_replace_the_start(UNUSED void **state)
+{
+    struct pair w = {0};
+    pair_init(&w);
+    for (int i = 0; i < ALERTS; i++) {
+        defer(alert_unref_p) struct alert *a = fire(&w, &w.a, i, 0);
+        struct label name = {S("alertname"), alert_name(a)}, value = {S("value"), S("2")};
+        struct alert_draft draft = {
+            .labels = &name, .label_count = 1, .annotations = &value, .annotation_count = 1};
+        defer(alert_unref_p) struct alert *update = alert_new(&w.labels, &draft, w.a.epoch);
+        history_merge_start(w.a.history, update, w.a.epoch - DUR_MS(1));
+    }
+    pair_finish(&w);
+}
+
 static void missing_and_later_episodes_are_found_among_shared_ones(UNUSED void **state)
 {
     for (uint64_t one_in = 4; one_in < 5000; one_in *= 4) {
@@ -208,6 +224,7 @@ int test_history_sync(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(peers_exchange_only_the_keys_of_shared_episodes),
         cmocka_unit_test(an_earlier_release_gets_whole_events),
+        cmocka_unit_test(an_update_does_not_replace_the_start),
         cmocka_unit_test(missing_and_later_episodes_are_found_among_shared_ones),
     };
     return run_group("history_sync", tests);
