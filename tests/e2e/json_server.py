@@ -14,7 +14,7 @@ class Server(http.server.ThreadingHTTPServer):
         pass  # clients are killed
 
 
-def serve(test, respond, methods=("GET", "POST"), keeps_alive=False):
+def serve(test, respond, methods=("GET", "POST"), keeps_alive=False, tls=None):
     """Serves respond(url, headers, body) -> (status, value) until the test ends. Returns the address."""
     class Handler(http.server.BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1" if keeps_alive else "HTTP/1.0"
@@ -35,6 +35,8 @@ def serve(test, respond, methods=("GET", "POST"), keeps_alive=False):
     for method in methods:
         setattr(Handler, f"do_{method}", Handler.reply)
     server = Server(("127.0.0.1", 0), Handler)
+    if tls:
+        server.socket = tls.wrap_socket(server.socket, server_side=True, do_handshake_on_connect=False)
     threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
     test.addCleanup(server.server_close)
     test.addCleanup(server.shutdown)

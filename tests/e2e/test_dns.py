@@ -222,5 +222,14 @@ class NotifierNames(Case):
         self.world.stop_all()
 
 
+class Lint(Case):
+    def test_ipv6_addresses_are_used_on_request(self):
+        nodes = self.enterContext(Nodes("::1"))
+        self.respond = lambda question: Response([address("127.0.0.1"), address("::1")])
+        self.world.run("lint", [*with_files(self.world), self.world.program("vmalert-tool"), "lint", "-enableTCP6",
+                                f"-datasource.url=http://dns+source.test:{nodes.port}", self.world.write("rules.yml", RULES)])
+        self.assertTrue(nodes.requests)
+
+
 if __name__ == "__main__":
     private_network.main()
