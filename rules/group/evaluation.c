@@ -225,6 +225,7 @@ static void on_query(void *owner, const struct query_outcome *outcome, const str
     e->mem = *outcome->mem;
     *outcome->mem = (struct arena){0};
     e->result = *outcome->result;
+    rule_debug_result(base_rule(e), e->ts, e->duration, &e->result);
     assess(e);
     e->quota =
         (struct quota){.budget = base_rule(e)->shared->env->budget, .bytes = e->mem.used_bytes};

@@ -318,6 +318,7 @@ static void take_input(struct alerting_rule *r, const struct alert_input *in, do
     if (a->state == ALERT_INACTIVE) {
         a->state = ALERT_PENDING;
         a->active_at = ts;
+        rule_debug_alert(&r->rule, ts, a->id, a->labels, "INACTIVE => PENDING");
     }
     a->value = value;
     a->keep_firing_since = TIME_UNSET;
@@ -355,6 +356,7 @@ static void end_series(const struct rule_alert *a, enum stale_kind state, struct
 static void resolve(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
                     struct stale_list *stale)
 {
+    rule_debug_alert(&r->rule, ts, a->id, a->labels, "FIRING => INACTIVE");
     a->state = ALERT_INACTIVE;
     a->resolved_at = ts;
     a->owed_to = ALERT_TO_ALL;
@@ -377,12 +379,14 @@ static void move_absent(struct alerting_rule *r, struct rule_alert *a, time_ns t
         return;
     case ALERT_PENDING:
         end_series(a, STALE_ALERTS_PENDING, stale);
+        rule_debug_alert(&r->rule, ts, a->id, a->labels, "PENDING => DELETED");
         alerting_delete(r, a);
         rules_note_alerts_changed(r->rule.shared);
         return;
     case ALERT_FIRING:
         if (keep > 0 && a->keep_firing_since == TIME_UNSET) {
             a->keep_firing_since = ts;
+            rule_debug_alert(&r->rule, ts, a->id, a->labels, "KEEP_FIRING");
             rules_note_alerts_changed(r->rule.shared);
         }
         if (keep <= 0 || sub_saturated(ts, a->keep_firing_since) >= keep)
@@ -394,6 +398,7 @@ static void move_absent(struct alerting_rule *r, struct rule_alert *a, time_ns t
 static void fire(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
                  struct stale_list *stale)
 {
+    rule_debug_alert(&r->rule, ts, a->id, a->labels, "PENDING => FIRING");
     a->state = ALERT_FIRING;
     a->start = ts;
     a->episode++;

@@ -291,3 +291,43 @@ void rule_log_success(struct rule *r, enum rule_step step)
                    s->count == 1 ? "" : "s");
     s->count = 0;
 }
+
+// The lines begin like upstream's, so that the same searches find them. They omit the file, whose
+// name may be a URL with secrets.
+static void log_debug_line(const struct rule *r, time_ns ts, str text)
+{
+    defer(buf_done) struct buf at = {0};
+    buf_put_time(&at, ts, 0, 0);
+    log_printf(&r->shared->env->log, LOG_INFO, LOG_WHERE,
+               "DEBUG %s rule \"%.*s\":\"%.*s\" (%llu) at %.*s: %.*s",
+               r->conf->is_recording ? "recording" : "alerting", STR(r->group->name),
+               STR(r->conf->name), (unsigned long long)r->conf->id, STR(buf_str(&at)), STR(text));
+}
+
+void rule_debug_result(const struct rule *r, time_ns ts, dur_ns duration,
+                       const struct query_result *result)
+{
+    if (!r->conf->debug)
+        return;
+    defer(buf_done) struct buf text = {0};
+    buf_printf(&text, "query returned %zu %s (", result->count + result->skipped_count,
+               r->conf->is_recording ? "samples" : "series");
+    if (result->has_series_fetched)
+        buf_printf(&text, "series_fetched: %lld, ", (long long)result->series_fetched);
+    buf_put(&text, S("elapsed: "));
+    buf_put_dur_go(&text, duration);
+    buf_printf(&text, ", isPartial: %s)", result->is_partial ? "true" : "false");
+    log_debug_line(r, ts, buf_str(&text));
+}
+
+void rule_debug_alert(const struct rule *r, time_ns ts, uint64_t id, const struct labels *labels,
+                      const char *change)
+{
+    if (!r->conf->debug)
+        return;
+    defer(buf_done) struct buf text = {0};
+    buf_printf(&text, "alert %llu ", (unsigned long long)id);
+    buf_put_labels(&text, labels);
+    buf_printf(&text, " %s", change);
+    log_debug_line(r, ts, buf_str(&text));
+}

@@ -169,3 +169,9 @@ void rule_record_update(struct rule *r, time_ns time, time_ns at, dur_ns duratio
 // hour, and a success only after a failure.
 void rule_log_failure(struct rule *r, enum rule_step step, str line);
 void rule_log_success(struct rule *r, enum rule_step step);
+
+// These log only for a rule with `debug: true`. `ts` is the time of the query.
+void rule_debug_result(const struct rule *r, time_ns ts, dur_ns duration,
+                       const struct query_result *result);
+void rule_debug_alert(const struct rule *r, time_ns ts, uint64_t id, const struct labels *labels,
+                      const char *change);
