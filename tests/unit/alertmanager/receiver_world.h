@@ -29,6 +29,9 @@ struct receiver_request { // in receiver_world.mem
     const struct http_header *headers; // with those of http_config
     size_t header_count;
     str body;
+    mono_ns sent_at;
+    dur_ns timeout;
+    enum http_redirect_policy redirect_policy;
 };
 
 // False: there is no answer, for the reason given.
@@ -157,7 +160,10 @@ static inline struct http_call *receiver_http(struct env *e, const struct http_r
     struct receiver_request *kept = &w->requests[w->request_count];
     *kept = (struct receiver_request){.method = arena_str(&w->mem, r->method),
                                       .url = arena_str(&w->mem, r->url),
-                                      .body = http_request_body(r, owner, &w->mem)};
+                                      .body = http_request_body(r, owner, &w->mem),
+                                      .sent_at = env_mono(e),
+                                      .timeout = r->timeout,
+                                      .redirect_policy = r->redirect_policy};
     struct url url;
     if (r->conf && r->conf->rejection.n)
         err_set(&call->rejection, ERR_INVALID, "%.*s", STR(r->conf->rejection));

@@ -105,6 +105,32 @@ static void true_expectations_pass(void **state)
     }
 }
 
+static void templates_see_the_settings_of_the_file(void **state)
+{
+    assert_true(
+        run_file(*state,
+                 S("config_file: am.yml\ntime: 2031-01-01T12:00:00Z\nexternal_url: http://own\n"
+                   "tests: [{name: n, annotations: {a: b}, " TEXT(
+                       "template: '{{ now.Year }} {{ .ExternalURL }} {{ .CommonAnnotations.a }}', "
+                       "equals: '2031 http://own b'") "}]"),
+                 ""));
+}
+
+static void intervals_mute_under_their_old_key_too(void **state)
+{
+    struct tool_world *w = *state;
+    fake_file_set(&w->fake, "d/part.yml",
+                  S("mute_time_intervals: [{name: b, time_intervals: [years: ['2031']]}]"));
+    fake_file_set(&w->fake, "d/am.yml",
+                  S("mute_time_intervals: [{name: a, time_intervals: [years: ['2030']]}]\n"
+                    "route: {receiver: r, routes: [mute_time_intervals: [a, b]]}\n"
+                    "receivers: [{name: r, webhook_configs: [url: 'http://a.test']}]\n"
+                    "include: [part.yml]"));
+    assert_true(run_test_with(w, "time: 2030-06-01T00:00:00Z, " PAGE "muted: [r]", ""));
+    assert_true(run_test_with(w, "time: 2031-06-01T00:00:00Z, " PAGE "muted: [r]", ""));
+    assert_true(run_test_with(w, "time: 2032-06-01T00:00:00Z, " PAGE "muted: []", ""));
+}
+
 struct bad_test {
     const char *test, *output;
 };
@@ -233,6 +259,8 @@ int test_amtool_config_test(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(true_expectations_pass, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(templates_see_the_settings_of_the_file, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(intervals_mute_under_their_old_key_too, set_up, tear_down),
         cmocka_unit_test_setup_teardown(false_expectations_fail, set_up, tear_down),
         cmocka_unit_test_setup_teardown(mistakes_in_a_test_are_errors, set_up, tear_down),
         cmocka_unit_test_setup_teardown(mistakes_in_a_file_are_errors, set_up, tear_down),

@@ -74,6 +74,12 @@ static void credentials_come_through(void **state)
     check_str(l.http->type, S("Bearer"));
     check_secret(l.http->credentials, "c", "");
     unload(&l);
+    load(&l, "      basic_auth: {username_file: /user}\n");
+    check_secret(l.http->username, "", "/user");
+    unload(&l);
+    load(&l, "      authorization: {credentials_file: /token}\n");
+    check_secret(l.http->credentials, "", "/token");
+    unload(&l);
     load(&l, "      bearer_token_file: /abs/token\n");
     assert_int_equal(l.http->auth, HTTPCONF_AUTHORIZATION);
     check_secret(l.http->credentials, "", "/abs/token");
@@ -180,6 +186,22 @@ static void oauth2_comes_through(void **state)
     unload(&l);
 }
 
+#define JWT                                                                                        \
+    "      oauth2: {client_id: i, token_url: 'http://t', "                                         \
+    "grant_type: 'urn:ietf:params:oauth:grant-type:jwt-bearer', "
+
+static void the_parts_of_a_jwt_come_through(UNUSED void **state)
+{
+    struct loaded l;
+    load(&l, JWT
+         "client_certificate_key_file: /k, client_certificate_key_id: id, iss: me, audience: you}");
+    check_secret(l.http->oauth2->key, "", "/k");
+    check_str(l.http->oauth2->key_id, S("id"));
+    check_str(l.http->oauth2->issuer, S("me"));
+    check_str(l.http->oauth2->audience, S("you"));
+    unload(&l);
+}
+
 static void references_need_a_manager(void **state)
 {
     (void)state;
@@ -190,6 +212,9 @@ static void references_need_a_manager(void **state)
         {"      basic_auth: {username_ref: x}\n", "unable to use username"},
         {"      basic_auth: {username: u, password_ref: x}\n", "unable to use password"},
         {"      tls_config: {ca_ref: x}\n", "unable to use CA cert"},
+        {"      tls_config: {cert_ref: x, key: k}\n", "unable to use client cert"},
+        {"      tls_config: {cert: c, key_ref: x}\n", "unable to use client key"},
+        {JWT "client_certificate_key_ref: x}", "unable to use client certificate"},
         {"      oauth2: {client_id: i, token_url: 'http://t', client_secret_ref: x}\n",
          "unable to use client secret"},
     };
@@ -212,6 +237,7 @@ int test_config_httpconf(void)
         cmocka_unit_test(tls_and_proxy_come_through),
         cmocka_unit_test(headers_are_flattened_in_order),
         cmocka_unit_test(oauth2_comes_through),
+        cmocka_unit_test(the_parts_of_a_jwt_come_through),
         cmocka_unit_test(references_need_a_manager),
     };
     return run_group("alertmanager/config_httpconf", tests);

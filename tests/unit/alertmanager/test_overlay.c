@@ -264,6 +264,21 @@ static void every_alert_keeps_its_receivers_and_keys(UNUSED void **state)
     }
 }
 
+static void entries_apply_to_their_patterns_with_their_delays(UNUSED void **state)
+{
+    defer(config_unref_p) struct config *c =
+        load(S(MAIN),
+             S(OWN "integrations: [{for_re: b, add: {webhook_configs: {include_links: true}}}]\n"
+                   "fallbacks: [{for_re: b, receiver: sms, after: 7m}]\n"
+                   "escalations: [{for_re: a, receiver: sms, after: 1m}]"),
+             NULL);
+    const struct webhook_conf *a = c->receivers[0].integrations[0]->conf;
+    const struct webhook_conf *b = c->receivers[1].integrations[0]->conf;
+    assert_true(b->include_links && !a->include_links);
+    assert_int_equal(c->receivers[1].fallback->after.value, DUR_MINUTES(7));
+    assert_int_equal(c->overlay->problems.count, 0); // an entry that adds nothing would be one
+}
+
 int test_overlay(void)
 {
     const struct CMUnitTest tests[] = {
@@ -272,6 +287,7 @@ int test_overlay(void)
         cmocka_unit_test(a_mistake_costs_only_its_entry),
         cmocka_unit_test(an_invalid_file_removes_nothing),
         cmocka_unit_test(every_alert_keeps_its_receivers_and_keys),
+        cmocka_unit_test(entries_apply_to_their_patterns_with_their_delays),
     };
     return run_group("overlay", tests);
 }

@@ -76,6 +76,11 @@ static void the_global_section_fills_what_is_not_said(void **state)
     check_str(header(c, "To"), S("a@b"));
     check_str(header(c, "From"), S("g@x"));
     unload(&l);
+    c = load_good(&l, "{smtp_auth_password_file: gpw, smtp_auth_secret: gs}",
+                  "{to: a@b, from: a@b, smarthost: 'a:25'}");
+    check_str(c->auth_password_file, S("gpw"));
+    check_str(c->auth_secret, S("gs"));
+    unload(&l);
 }
 
 static void what_is_said_stays(void **state)
@@ -87,8 +92,9 @@ static void what_is_said_stays(void **state)
         "{to: a@b, from: l@x, smarthost: '[fd00::1]:465', hello: lhello, auth_username: lu, "
         "auth_password_file: lpw, auth_secret: ls, require_tls: true, force_implicit_tls: false, "
         "tls_config: {insecure_skip_verify: true, ca_file: ca.pem, min_version: TLS13}, "
-        "html: '', text: t, headers: {subject: s, x-a: b, to: c}, send_resolved: true}");
-    assert_true(c->base.send_resolved);
+        "html: '', text: t, headers: {subject: s, x-a: b, to: c}, send_resolved: true, "
+        "send_resolved_when_muted: true}");
+    assert_true(c->base.send_resolved && c->base.send_resolved_when_muted);
     check_str(c->from, S("l@x"));
     check_str(c->smarthost.host, S("fd00::1"));
     check_str(c->smarthost.port, S("465"));

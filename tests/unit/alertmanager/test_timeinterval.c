@@ -106,6 +106,7 @@ static void parts_are_all_needed_and_ranges_are_alternatives(void **state)
     check_contains(*state, office, "2026-01-04T13:00:00Z", false);
     check_contains(*state, "- {}", "2026-01-04T13:00:00Z", true);
     check_contains(*state, "- times: []", "2026-01-04T13:00:00Z", false);
+    check_contains(*state, "- years: ['2030']", "2026-01-04T13:00:00Z", false);
     check_contains(*state, "- months: [january]\n- years: ['2030']", "2026-01-04T13:00:00Z", true);
     check_contains(*state, "- months: [13]", "2026-01-04T13:00:00Z", false);
     check_contains(*state, "[]", "2026-01-04T13:00:00Z", false);

@@ -50,6 +50,12 @@ static void everything_is_read(void **state)
     assert_true(t.client.insecure_skip_verify);
     assert_int_equal(t.client.min_version, HTTPCONF_TLS13);
 
+    text = S("tls_server_config: {cert: CERT, key_file: k.pem, client_ca: CA}");
+    assert_true(cluster_tls_parse(text, S("/dir"), &mem, &t, &err));
+    check_str(t.server.cert.text, S("CERT"));
+    check_str(t.server.key.file, S("/dir/k.pem"));
+    check_str(t.server.ca.text, S("CA"));
+
     assert_true(cluster_tls_parse(S(SERVER), S(""), &mem, &t, &err)); // nothing about clients
     check_str(t.server.cert.file, S("c.pem"));
     assert_int_equal(t.client.ca.text.n + t.client.ca.file.n, 0);

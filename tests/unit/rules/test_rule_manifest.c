@@ -143,6 +143,8 @@ static void keys_of_other_rulers_become_settings(void **state)
     check_str(http_header_find(g->headers, g->header_count, S("X-Scope-OrgID")), S("a|b"));
     check_str(g->params.items[0].name, S("partial_response"));
     check_str(g->params.items[0].value, S("false"));
+    defer(rule_files_unref_p) struct rule_files *alone = parse(GROUP("evaluation_delay: 3m"), &err);
+    assert_int_equal(group_query_ts(alone->groups, 0, DUR_MINUTES(10)), DUR_MINUTES(7));
 
     static const char *const WRONG[][2] = {
         {GROUP("query_offset: 1m, eval_delay: 2m"), "query_offset cannot be used with eval_delay"},

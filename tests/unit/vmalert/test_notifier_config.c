@@ -95,7 +95,9 @@ static void consul_is_prepared(void **state)
              "  follow_redirects: false\n"
              "  proxy_url: http://proxy\n"
              "  proxy_basic_auth: {username: u, password: p}\n"
-             "- {allow_stale: false, token: ''}\n");
+             "- {allow_stale: false, token: ''}\n"
+             "- {scheme: https, token: '', username: u, password: p,\n"
+             "   proxy_url: 'http://proxy', proxy_headers: ['X-A: 1'], proxy_bearer_token: t}\n");
     check_err(&w.err, "");
     const struct consul_sd_conf *c =
         YAML_LIST_AT(&w.config->sd[SD_CONSUL], struct consul_sd_conf, 0);
@@ -110,6 +112,49 @@ static void consul_is_prepared(void **state)
     check_str(c[1].client.url, S("http://localhost:8500"));
     check_str(c[1].nodes_args, S("&ns=the+space"));
     assert_int_equal(c[1].client.conf.auth, HTTPCONF_NO_AUTH);
+    check_str(c[2].client.url, S("https://localhost:8500"));
+    check_str(c[2].client.conf.username.text, S("u"));
+    check_str(c[2].client.conf.password.text, S("p"));
+    check_str(c[2].client.conf.proxy.connect_headers[0].name, S("X-A"));
+    check_str(c[2].client.conf.proxy.connect_headers[1].value.text, S("Bearer t"));
+    world_done(&w);
+}
+
+static void tls_and_credentials_reach_the_client(UNUSED void **state)
+{
+    struct world w;
+    load(&w, "authorization: {type: Own, credentials_file: /token}\n"
+             "tls_config: {ca: A, cert: C, key: K, server_name: s, insecure_skip_verify: true,\n"
+             "  min_version: TLS13}\n");
+    check_err(&w.err, "");
+    const struct httpconf *c = &w.config->client.conf;
+    check_str(c->type, S("Own"));
+    check_str(c->credentials.file, S("/token"));
+    check_str(c->tls.ca.text, S("A"));
+    check_str(c->tls.cert.text, S("C"));
+    check_str(c->tls.key.text, S("K"));
+    check_str(c->tls.server_name, S("s"));
+    assert_true(c->tls.insecure_skip_verify);
+    assert_int_equal(c->tls.min_version, HTTPCONF_TLS13);
+    world_done(&w);
+}
+
+static void oauth2_reaches_the_client(UNUSED void **state)
+{
+    struct world w;
+    load(&w, "oauth2: {client_id: i, client_secret: s, token_url: 'http://t', scopes: [a],\n"
+             "  endpoint_params: {k: v}, headers: ['X-A: 1'], proxy_url: 'http://p',\n"
+             "  tls_config: {cert_file: /c, key_file: /k}}\n");
+    check_err(&w.err, "");
+    const struct httpconf_oauth2 *o = w.config->client.conf.oauth2;
+    assert_true(o->scope_count == 1 && o->param_count == 1 && o->header_count == 1);
+    check_str(o->client_secret.text, S("s"));
+    check_str(o->scopes[0], S("a"));
+    check_str(o->params[0].value, S("v"));
+    check_str(o->headers[0].value.text, S("1"));
+    check_str(o->proxy.url, S("http://p"));
+    check_str(o->tls.cert.file, S("/c"));
+    check_str(o->tls.key.file, S("/k"));
     world_done(&w);
 }
 
@@ -157,6 +202,10 @@ static void discovery_is_checked(void **state)
     check_refused("consul_sd_configs: [{server: 'unix:///x'}]",
                   CONSUL "cannot create HTTP client for \"unix:///x\": Unix sockets are not "
                          "supported");
+    check_refused("consul_sd_configs: [{proxy_url: 'http://p', proxy_oauth2: {}}]",
+                  CONSUL "cannot parse proxy auth config: `proxy_oauth2` is not supported");
+    check_refused("consul_sd_configs: [{proxy_url: 'http://p', proxy_tls_config: {}}]",
+                  CONSUL "cannot parse proxy auth config: `proxy_tls_config` is not supported");
     check_refused("consul_sd_configs: [{proxy_url: 'http://p', proxy_bearer_token_file: x}]",
                   CONSUL "cannot parse proxy auth config: `proxy_bearer_token_file` is not "
                          "supported");
@@ -286,11 +335,18 @@ static void nodes_have_labels(void **state)
 int test_notifier_config(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(defaults_are_filled_in), cmocka_unit_test(sections_inherit_the_client),
-        cmocka_unit_test(consul_is_prepared),     cmocka_unit_test(files_are_checked),
-        cmocka_unit_test(discovery_is_checked),   cmocka_unit_test(targets_become_urls),
-        cmocka_unit_test(targets_are_relabeled),  cmocka_unit_test(a_target_must_give_a_url),
-        cmocka_unit_test(services_are_chosen),    cmocka_unit_test(nodes_have_labels),
+        cmocka_unit_test(defaults_are_filled_in),
+        cmocka_unit_test(sections_inherit_the_client),
+        cmocka_unit_test(consul_is_prepared),
+        cmocka_unit_test(tls_and_credentials_reach_the_client),
+        cmocka_unit_test(oauth2_reaches_the_client),
+        cmocka_unit_test(files_are_checked),
+        cmocka_unit_test(discovery_is_checked),
+        cmocka_unit_test(targets_become_urls),
+        cmocka_unit_test(targets_are_relabeled),
+        cmocka_unit_test(a_target_must_give_a_url),
+        cmocka_unit_test(services_are_chosen),
+        cmocka_unit_test(nodes_have_labels),
     };
     return run_group("notifier_config", tests);
 }

@@ -432,6 +432,15 @@ static void the_start_time_applies_unless_a_test_has_its_own(void **state)
     world_done(&w);
 }
 
+static void the_interval_of_a_test_spaces_its_samples(UNUSED void **state)
+{
+    check_output(TEST_HEAD "  interval: 3m\n"
+                           "  metricsql_expr_test:\n"
+                           "  - {expr: sum(up), eval_time: 2m, exp_samples: [value: 1]}\n"
+                           "  - {expr: sum(up), eval_time: 3m, exp_samples: [value: 0]}\n",
+                 UNITTEST_PASSED, TITLE "SUCCESS\n");
+}
+
 int test_unittest(void)
 {
     const struct CMUnitTest tests[] = {
@@ -446,6 +455,7 @@ int test_unittest(void)
         cmocka_unit_test(a_failure_names_where_promtool_differs),
         cmocka_unit_test(a_series_may_lack_values_and_a_subquery_gives_absent_no_labels),
         cmocka_unit_test(the_start_time_applies_unless_a_test_has_its_own),
+        cmocka_unit_test(the_interval_of_a_test_spaces_its_samples),
     };
     return run_group("unittest", tests);
 }

@@ -283,6 +283,8 @@ static void headers_are_on_every_reply_of_a_good_file(void **state)
     expect(&lab, "a:x", 500, NULL);
     put_file(lab.path, "{}\n");
     expect(&lab, NULL, 200, NULL);
+    put_file(lab.path, "http_server_config: {http2: true}\n"); // accepted, and without effect
+    expect(&lab, NULL, 200, NULL);
     put_file(lab.path, "http_server_config: {headers: {Content-Security-Policy: ''}}\n");
     expect(&lab, NULL, 200, "Content-Security-Policy: \n"); // sent, and empty
     put_file(lab.path, "http_server_config: {headers: {X-Frame-Options: }}\n");
