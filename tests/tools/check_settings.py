@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """No setting only pretends to be there: each row of a table of flags or of YAML fields fills a member that
 the programs read, or docs/reference/compatibility.md lists it. To check a value, or to give it a default, is not to read it.
+A test must also name each key.
 
     check_settings.py <build folder>
 """
@@ -19,7 +20,7 @@ HEADING = "## Accepted, and without effect"
 ROWS_MIN = 700  # fewer: the tables are not found any more
 
 ROW = 'hasType(hasUnqualifiedDesugaredType(recordType(hasDeclaration(recordDecl(matchesName("(yaml_field|flag)$"))))))'
-ROWS = (f'initListExpr({ROW}, hasDescendant(stringLiteral().bind("name")),'
+ROWS = (f'initListExpr({ROW}, hasType(qualType().bind("type")), hasDescendant(stringLiteral().bind("name")),'
         'hasDescendant(memberExpr(member(fieldDecl().bind("field")))))')
 READS = ('memberExpr(member(fieldDecl(hasAnyName({names})).bind("field")), expr().bind("read"),'
          'unless(hasParent(binaryOperator(hasOperatorName("="), hasLHS(expr(equalsBoundNode("read")))))),'
@@ -85,17 +86,34 @@ def find_unread(rows, sources, tables):
     return sorted(row for row in rows if row[1] in unread)
 
 
+def find_untested(keys):
+    """A reminder, not a proof: tables share names. The cases in am-config.json only print the configuration back."""
+    patterns = ("unit/**/*.[ch]", "sim/**/*.[ch]", "e2e/*.py", "interop/*.py", "golden/cases/**/*.json", "golden/cases/**/*.y*ml")
+    text = "".join(path.read_text() for pattern in patterns for path in (ROOT / "tests").glob(pattern)
+                   if path.name != "am-config.json")
+    words = {"", *re.findall(r"\w+", text.replace("\\n", " "))}
+    return sorted(row for row in keys if row[0] not in words)
+
+
+def rows_named(rows, names):
+    return {row for part, name in names for row in rows if part in row[1][0] and fnmatch.fnmatchcase(row[0], name)}
+
+
 def main():
     sources = {path: path.read_text() for folder in FOLDERS for path in sorted((ROOT / folder).rglob("*.c"))}
     tables = [path for path, text in sources.items() if re.search(r"YAML_FIELD|yaml_field \w+\[|FLAG_(STR|BOOL)\b", text)]
-    rows = {(re.search(r'^StringLiteral .* "(.*)"', m, re.MULTILINE)[1], field_of(m)) for m in matches(ROWS, tables)}
-    known = {row for part, name in IN_EFFECT + listed() for row in rows
-             if part in row[1][0] and fnmatch.fnmatchcase(row[0], name)}
+    is_key = {(re.search(r'^StringLiteral .* "(.*)"', m, re.MULTILINE)[1], field_of(m)): "yaml_field" in m
+              for m in matches(ROWS, tables)}
+    rows = set(is_key)
+    known = rows_named(rows, IN_EFFECT + listed())
     bad = find_unread(rows - known, sources, tables)
     for name, (where, member) in bad:
         print(f"{where}: nothing reads {member}, which the setting {name} fills")
+    untested = find_untested(filter(is_key.get, rows - rows_named(rows, listed())))
+    for name, (where, _) in untested:
+        print(f"{where}: no test names the key {name}")
     print(f"settings: {len(rows)} rows, {len(known)} listed, {len(bad)} that nothing reads")
-    return 1 if bad or len(rows) < ROWS_MIN else 0
+    return 1 if bad or untested or len(rows) < ROWS_MIN else 0
 
 
 if __name__ == "__main__":
