@@ -21,6 +21,11 @@ class SkipReportingResult(unittest.TextTestResult):
         super().addSuccess(test)
         self.has_passed_test = True
 
+    def stopTest(self, test: unittest.TestCase) -> None:
+        super().stopTest(test)
+        if "MUTATIONS" in os.environ and not self.wasSuccessful():  # one failure catches a planted bug
+            self.stop()
+
     def stopTestRun(self) -> None:
         super().stopTestRun()
         is_all_skipped = self.skipped and self.wasSuccessful() and not self.has_passed_test
