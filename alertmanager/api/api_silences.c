@@ -109,7 +109,8 @@ void api_get_silences(struct web_request *r, UNUSED str id)
     l->now = env_now(r->am->env);
     url_params_parse(r->x->query, &l->mem, &params);
     if (!api_param_matchers(r->am, &params, S("filter"), &l->mem, &filter, &err)) {
-        log_failure(r, "Failed to parse matchers", &err);
+        log_debug(&r->am->api->log, "Failed to parse matchers", LOG_STR("path", r->path),
+                  LOG_STR("method", r->x->method), LOG_ERR(&err));
         list_free(l);
         api_reply_text(r, 400, err_str(&err));
         return;
