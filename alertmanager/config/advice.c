@@ -65,6 +65,7 @@ static const struct {
     {"no route", "add \"route:\" with a \"receiver:\", and that receiver under \"receivers:\""},
     {"missing route in", "remove the empty item"},
     {"wildcard group_by", "keep either '...' or the label names"},
+    {"a receiver of its own", "copy the receiver under another name for the escalation"},
     {"duplicate", "remove one of the two"},
     {"start time cannot",
      "split a range across midnight in two: one until 24:00 and one from 00:00"},
