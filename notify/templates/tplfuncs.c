@@ -121,7 +121,7 @@ static bool decode_quantum(str s, size_t *at, struct buf *out)
             return false;
         i = skip_line_ends(s, i + 1);
         if (digits == 2) {
-            *at = i;
+            *at = i == s.n ? i : i - 1; // Go reports the byte before a wrong one
             if (i == s.n || s.p[i] != '=')
                 return false;
             i = skip_line_ends(s, i + 1);

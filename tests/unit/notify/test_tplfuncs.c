@@ -114,6 +114,7 @@ static void functions_are_upstreams(void **state)
                  "Mar 5");
     check_failure("{{tz \"Nope/Zone\" now}}", "unknown time zone Nope/Zone");
     check_failure("{{base64decode \"aGk\"}}", "illegal base64 data at input byte 0");
+    check_failure("{{base64decode \"YQ=a\"}}", "illegal base64 data at input byte 2");
     check_failure("{{dict 1}}", "dict requires an even number of arguments");
 }
 
