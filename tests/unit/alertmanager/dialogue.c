@@ -20,9 +20,11 @@ struct dialogue {
     struct arena mem;
     struct test_budget budget;
     struct buf *out;
-    str input;         // of the current command
-    str shown;         // the words of the last `show`
-    struct buf traces; // the OTLP requests since the last `spans`
+    str input;           // of the current command
+    str shown;           // the words of the last `show`
+    str denied;          // the prefix of unreadable files
+    struct env_ops disk; // without `denied`
+    struct buf traces;   // the OTLP requests since the last `spans`
     VEC(struct mock) mocks;
 };
 
@@ -137,6 +139,20 @@ static bool try_file(struct env *env, str path, UNUSED dur_ns wait, struct buf *
     return env_file_read_bytes(env, path, SIZE_MAX, out, err);
 }
 
+static bool read_unless_denied(struct env *env, str path, uint64_t offset, size_t bytes,
+                               struct buf *out, struct err *err)
+{
+    const struct dialogue *d = container_of(receiver_world_of(env), struct dialogue, w);
+    if (d->denied.n && str_starts(path, d->denied))
+        return err_set(err, ERR_IO, "open %.*s: permission denied", STR(path));
+    return d->disk.file_read_at(env, path, offset, bytes, out, err);
+}
+
+static bool deny_rename(UNUSED struct env *env, str from, UNUSED str to, struct err *err)
+{
+    return err_set(err, ERR_IO, "rename %.*s: permission denied", STR(from));
+}
+
 static void run_until(struct dialogue *d, const bool *is_done, dur_ns limit)
 {
     struct fake_env *f = &d->w.api.fake;
@@ -181,6 +197,48 @@ static void run_request(struct dialogue *d, str method, str rest)
     bool has_newline = r.body.n == 0 || str_ends(r.body, S("\n"));
     buf_printf(d->out, "%d %.*s%s\n", r.status, STR(str_trim(r.body)), has_newline ? "" : "∎");
     put_headers(d, r.headers, r.header_count);
+}
+
+struct client {
+    struct http_exchange x;
+    str reply;
+    bool has_reply;
+};
+
+static void on_reply(struct http_exchange *x, const struct http_reply *reply)
+{
+    struct client *c = container_of(x, struct client, x);
+    assert_false(c->has_reply || reply->next);
+    c->has_reply = true;
+    c->reply = arena_printf(x->mem, "%d %.*s", reply->status,
+                            STR(reply->status == 200 ? S("") : str_trim(reply->body)));
+}
+
+static void run_clients(struct dialogue *d, str rest)
+{
+    static const struct http_header JSON = {S_INIT("Content-Type"), S_INIT("application/json")};
+    uint64_t count = 0;
+    assert_true(str_to_u64(take_word(&rest), &count));
+    str method = take_word(&rest), target = take_word(&rest);
+    struct http_exchange x = {.method = method,
+                              .target = target,
+                              .headers = &JSON,
+                              .header_count = 1,
+                              .body = rest,
+                              .has_body = rest.n > 0,
+                              .mem = &d->mem,
+                              .reply = on_reply};
+    str_cut(target, '?', &x.path, &x.query);
+    struct client *all = arena_array(&d->mem, struct client, count);
+    for (size_t i = 0; i < count; i++) {
+        all[i].x = x;
+        am_serve(d->w.api.am, &all[i].x);
+    }
+    for (size_t i = 0; i < count; i++) {
+        run_until(d, &all[i].has_reply, WAIT_MAX);
+        if (i == 0 || !str_eq(all[i].reply, all[i - 1].reply))
+            buf_printf(d->out, "from client %zu: %.*s\n", i + 1, STR(all[i].reply));
+    }
 }
 
 static void run_stop(struct dialogue *d, UNUSED str rest)
@@ -247,6 +305,11 @@ static void run_file(struct dialogue *d, str rest)
 static void run_remove(struct dialogue *d, str path)
 {
     fake_file_remove(&d->w.api.fake, arena_c(&d->mem, path));
+}
+
+static void run_deny(struct dialogue *d, str prefix)
+{
+    d->denied = prefix;
 }
 
 static void run_mock(struct dialogue *d, str rest)
@@ -319,10 +382,12 @@ static const struct {
     const char *name;
     void (*run)(struct dialogue *, str rest);
 } COMMANDS[] = {
-    {"start", run_start}, {"stop", run_stop},     {"kill", run_kill},     {"crashes", run_crashes},
-    {"load", run_load},   {"file", run_file},     {"remove", run_remove}, {"mock", run_mock},
-    {"once", run_once},   {"pass", run_pass},     {"delay", run_delay},   {"metrics", run_metrics},
-    {"disk", run_disk},   {"memory", run_memory}, {"show", run_show},     {"spans", run_spans},
+    {"start", run_start},     {"stop", run_stop},     {"kill", run_kill},
+    {"crashes", run_crashes}, {"load", run_load},     {"file", run_file},
+    {"remove", run_remove},   {"mock", run_mock},     {"once", run_once},
+    {"pass", run_pass},       {"delay", run_delay},   {"metrics", run_metrics},
+    {"disk", run_disk},       {"memory", run_memory}, {"show", run_show},
+    {"spans", run_spans},     {"deny", run_deny},     {"clients", run_clients},
 };
 
 void dialogue_run(struct dialogue *d, str command, str input)
@@ -354,6 +419,9 @@ struct dialogue *dialogue_new(struct buf *out)
     d->out = out;
     d->traces.mem = &d->mem;
     receiver_world_init(&d->w, WORLD_CONFIG, respond_to_server, d);
+    d->disk = d->w.api.ops;
+    d->w.api.ops.file_read_at = read_unless_denied;
+    d->w.api.ops.file_rename = deny_rename;
     d->w.api.ops.file_try = try_file;
     d->w.sink.format = LOG_LOGFMT;
     d->w.sink.write = put_log_line;

@@ -249,6 +249,8 @@ static inline void receiver_world_init(struct receiver_world *w, const char *con
 static inline bool receiver_world_run(struct receiver_world *w, struct err *err)
 {
     w->api.am = am_new(&w->api.fake.env, &w->api.opt, err);
+    if (!w->api.am)
+        fake_env_reboot(&w->api.fake); // the program exits, so pending writes never complete
     fake_env_settle(&w->api.fake);
     return w->api.am != NULL;
 }

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/text/json/json.h"
 #include "tests/unit/alertmanager/api_world.h"
 
 #define ALERTS   "/api/v2/alerts"
@@ -783,6 +784,37 @@ static void status_and_receivers(void **state)
     api_world_stop(&w);
 }
 
+static void decisions_in_a_cluster_are_explained(UNUSED void **state)
+{
+    struct {
+        struct decision decision;
+        const char *meaning;
+    } cases[] = {
+        {{.kind = DECISION_NOTIFIED_BY_PEER, .firing = 2}, "Notified by another peer: 2 firing."},
+        {{.kind = DECISION_NOTIFIED_BY_PEER}, "Notified by another peer: all resolved."},
+        {{.kind = DECISION_WAITS_FOR_CLUSTER}, "Waiting for the cluster to settle."},
+        {{.kind = DECISION_WAITS_FOR_TURN, .turn = 2},
+         "Waiting for the peer timeout: 2 peers go first."},
+        {{.kind = DECISION_WAITS_FOR_MEMBER},
+         "Waiting for another peer, which is sending the notification."},
+        {{.kind = DECISION_WAITS_FOR_RESPONSE},
+         "Waiting for the response to an earlier notification."},
+    };
+    struct label_store store;
+    label_store_init(&store, 1);
+    struct labels *labels = labels_get(&store, &(struct label){S("a"), S("b")}, 1);
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        defer(arena_done) struct arena mem = {0};
+        struct buf text = {.mem = &mem};
+        struct decided d = {.group_labels = labels, .count = 1, .items = &cases[i].decision};
+        json_put_decided(&(struct json_writer){.out = &text}, NULL, &d);
+        const json *all = json_get(json_parse(buf_str(&text), false, &mem, NULL), S("decisions"));
+        check_str(json_str(json_get(json_first(all), S("meaning"))), str_c(cases[i].meaning));
+    }
+    labels_unref(labels);
+    label_store_done(&store);
+}
+
 int test_api(void)
 {
     const struct CMUnitTest tests[] = {
@@ -809,6 +841,7 @@ int test_api(void)
         cmocka_unit_test(silences_are_logged_when_asked_for),
         cmocka_unit_test(a_full_disk_is_told),
         cmocka_unit_test(status_and_receivers),
+        cmocka_unit_test(decisions_in_a_cluster_are_explained),
     };
     return run_group("api", tests);
 }

@@ -10,8 +10,9 @@
 //   a state                 a peer's log entry has that episode
 //   debt, and a state       a peer shares that debt; the last notification was at n
 //
-// An alert has startsAt s, endsAt e, the time of its change t, and its arrival u.
+// An alert has startsAt s, endsAt e, the time of its change t, its arrival u, and due_at d.
 #include "notify/ledger/episode.h"
+#include "notify/ledger/ledger.h"
 #include "tests/support/check.h"
 
 #define NOW        100
@@ -26,6 +27,8 @@ static const struct {
     {"E1: too old", "OWED s10 t20", "resolved s10 t30", "UNSENT s10 t30 RESOLVED given-up"},
     {"E1: sent before", "OWED s10 t20 relisted open", "resolved s10 t90",
      "RESOLVING s10 t90 relisted open NEW_RESOLVED"},
+    {"E1: too old, and muted anyway", "OWED s10 t20", "resolved s10 t30 inhibited",
+     "UNSENT s10 t30 MUTED"},
     {"E2", "CLOSED s10 t30", "fires s10 t20 u25", "CLOSED s10 t30 OMITTED"},
     {"E3", "SENT s10 t20", "fires s40 t45 follows", "OWED s40 t45 new open NEW_FIRING"},
     {"E3: held", "SENT s10 t20 held", "fires s40 t45", "OWED s40 t45 new open NEW_FIRING"},
@@ -38,6 +41,8 @@ static const struct {
     {"E5: unconfirmed", "NONE", "fires s10 t20 unconfirmed", "NONE OMITTED"},
     {"E5: the resolution is void", "RESOLVING s10 t30", "fires s40 t45 silenced",
      "OPEN s10 t30 new MUTED"},
+    {"E5: unconfirmed, rerouted", "OPEN s10 t20", "fires s10 t15 unconfirmed rerouted",
+     "OPEN s10 t20 OMITTED"},
     {"E6", "NONE", "fires s10 t20", "OWED s10 t20 NEW_FIRING"},
     {"E6: a later start", "CLOSED s10 t30", "fires s40 t45", "OWED s40 t45 new NEW_FIRING"},
     {"E6: the same start", "CLOSED s10 t30", "fires s10 t45", "OWED s10 t44 same NEW_FIRING"},
@@ -49,6 +54,12 @@ static const struct {
     {"E6: still owed", "OWED_RESOLVED s10 t20", "fires s40 t45 inhibited",
      "OWED s40 t45 new MUTED"},
     {"E7", "OWED s10 t20", "resolved s10 t90", "OWED_RESOLVED s10 t20 LATE_FIRING"},
+    {"E7: due", "NONE", "resolved s10 t90 d80", "OWED_RESOLVED s10 t80 LATE_FIRING"},
+    {"E7: due, but too old", "NONE", "resolved s10 t30 d20", "UNSENT s10 t30 RESOLVED"},
+    {"E7: due after an earlier episode", "CLOSED s10 t30", "resolved s40 t90 d80",
+     "OWED_RESOLVED s40 t80 new LATE_FIRING"},
+    {"E7: due, and closed since", "CLOSED s10 t95", "resolved s10 t90 d80",
+     "CLOSED s10 t95 OMITTED"},
     {"E8", "NONE", "resolved s10 t90 unconfirmed", "NONE OMITTED"},
     {"E8: sent", "SENT s10 t20", "resolved s10 t90 unconfirmed", "SENT s10 t20 OMITTED"},
     {"E8: a later episode", "SENT s40 t45", "resolved s10 e30 t30", "SENT s40 t45 OMITTED"},
@@ -75,12 +86,18 @@ static const struct {
      "CLOSED s10 t30 OMITTED"},
     {"E12: not resent", "CLOSED s10 t30", "resolved s10 e20 t20 u20 webhook",
      "CLOSED s10 t30 OMITTED"},
+    {"E12: restored, not resent", "CLOSED s10 t30", "resolved s10 e20 t20 u90 webhook restored",
+     "CLOSED s10 t30 OMITTED"},
+    {"E12: resent to another group", "CLOSED s10 t30", "resolved s10 e20 t20 u90 webhook rerouted",
+     "CLOSED s10 t30 OMITTED"},
     {"E13", "OWED s10 t20", "delivered NEW_FIRING s10", "SENT s10 t50"},
     {"E13: resolved meanwhile", "OWED_RESOLVED s10 t20", "delivered LATE_FIRING s10",
      "RESOLVING s10 t50"},
     {"E13: a later episode", "OWED s55 t60", "delivered NEW_FIRING s10", "OWED s55 t60 open"},
     {"E13: closed by a peer", "CLOSED s10 t40", "delivered NEW_FIRING s10", "RESOLVING s10 t50"},
     {"E13: cancelled and resolved", "UNSENT s10 t40", "delivered NEW_FIRING s10", "OPEN s10 t50"},
+    {"E13: silenced meanwhile", "NONE", "delivered NEW_FIRING s10", "SENT s10 t50"},
+    {"E13: over, and silenced meanwhile", "NONE", "delivered LATE_FIRING s10", "OPEN s10 t50"},
     {"E14: a peer's debt", "OWED s10 t20", "delivered FIRING s10", "SENT s10 t50"},
     {"E14", "SENT s10 t20", "delivered FIRING s40", "SENT s40 t50"},
     {"E14: unconfirmed", "OPEN s10 t20", "delivered FIRING s10 unconfirmed", "SENT s10 t50"},
@@ -98,12 +115,21 @@ static const struct {
     {"E15: resent", "CLOSED s10 t30", "delivered RESENT s10", "CLOSED s10 t30"},
     {"E15: resent, and a peer sent firing", "SENT s55 t60", "delivered RESENT s10",
      "OPEN s55 t60 relisted"},
+    {"E15: a peer sent firing before", "SENT s10 t40", "delivered NEW_RESOLVED s10",
+     "CLOSED s10 t50"},
+    {"E15: resent, and firing was earlier", "SENT s10 t40", "delivered RESENT s10", "SENT s10 t40"},
+    {"E15: resent, but only counted", "SENT s55 t60", "delivered RESENT s10 cut", "SENT s55 t60"},
     {"E16", "SENT s10 t20", "delivered MUTED s10", "OPEN s10 t50 relisted"},
     {"E16: overdue", "SENT s10 t20", "delivered OMITTED s10 overdue", "OPEN s10 t50 relisted"},
     {"E16: for another reason", "SENT s10 t20", "delivered OMITTED s10", "SENT s10 t20"},
+    {"E16: a peer has listed it since", "SENT s10 t60", "delivered MUTED s10", "SENT s10 t60"},
     {"E17", "OWED s10 t20", "unanswered NEW_FIRING s10", "OWED s10 t20 open"},
     {"E17: silenced meanwhile", "NONE", "unanswered NEW_FIRING s10", "OPEN s10 t50"},
     {"E17: not listed as firing", "UNSENT s10 t20", "unanswered RESOLVED s10", "UNSENT s10 t20"},
+    {"E17: cancelled and resolved", "UNSENT s10 t20", "unanswered NEW_FIRING s10", "OPEN s10 t50"},
+    {"E17: listed at last", "SENT s10 t20 unlisted", "unanswered FIRING s10", "SENT s10 t20"},
+    {"E17: only counted", "SENT s10 t20 unlisted", "unanswered FIRING s10 cut",
+     "SENT s10 t20 unlisted"},
     {"E18", "CLOSED s10 t30", "SENT s- t25", "SENT s- t31 same"},
     {"E18: the start stays", "SENT s10 t20", "CLOSED s- t30", "CLOSED s10 t30"},
     {"E18: a later one is owed", "OWED s40 t45 new", "SENT s- t20", "OWED s40 t45 new open"},
@@ -116,6 +142,7 @@ static const struct {
     {"E19: closed", "RESOLVING s10 t30", "CLOSED s10 t25", "CLOSED s10 t25"},
     {"E19: a later one was delivered late", "RESOLVING s10 t30", "RESOLVING s40 t60",
      "RESOLVING s40 t60"},
+    {"E19: later, by a slow clock", "CLOSED s10 t50", "SENT s40 t45", "SENT s40 t45 new"},
     {"E20", "SENT s40 t45", "CLOSED s10 t30", "SENT s40 t45"},
     {"E20: closed here", "CLOSED s10 t30", "OPEN s10 t40", "CLOSED s10 t30"},
     {"E20: listed since", "RESOLVING s10 t45 unlisted", "RESOLVING s10 t45", "RESOLVING s10 t45"},
@@ -127,6 +154,12 @@ static const struct {
     {"E20: a mention", "OWED_RESOLVED s10 t20", "CLOSED s10 t40 unlisted", "OWED_RESOLVED s10 t20"},
     {"E20: a mention before the page", "RESOLVING s10 t45", "CLOSED s10 t40 unlisted",
      "RESOLVING s10 t45"},
+    {"E20: resolved here", "RESOLVING s10 t30", "SENT s10 t20", "RESOLVING s10 t30"},
+    {"E20: closed here, muted there", "CLOSED s10 t30", "SUPPRESSED s10 t40", "CLOSED s10 t30"},
+    {"E20: an earlier one was left out", "OWED s40 t45 new", "OPEN s10 t30 relisted",
+     "OWED s40 t45 new open"},
+    {"E20: likewise, with the same start", "OWED s10 t45 same", "OPEN s10 t30 relisted",
+     "OWED s10 t45 same open"},
     {"E21", "OWED s10 t20 open", "logged", "OPEN s10 t20 open"},
     {"E21: closed while muted", "OWED_RESOLVED s10 t50", "logged", "CLOSED s10 t50 unlisted"},
     {"E21: never listed", "OWED s10 t20 new unlisted", "logged", "NONE"},
@@ -196,6 +229,7 @@ static struct ledger_episode episode_of(const char *text)
 
 static struct notify_alert alert_of(const char *text)
 {
+    static struct ledger_record record;
     static const char *const EVIDENCE[] = {"", "restored", "unconfirmed", "local"};
     static const char *const MUTES[] = {"", "routed", "inhibited", "silenced"};
     return (struct notify_alert){.starts_at.t = time_named(text, 's', TIME_UNSET),
@@ -203,6 +237,9 @@ static struct notify_alert alert_of(const char *text)
                                  .changed_at = time_named(text, 't', 0),
                                  .updated_at = time_named(text, 'u', DUR_SECONDS(NOW)),
                                  .is_resolved = has_word(text, "resolved"),
+                                 .due_at = time_named(text, 'd', 0),
+                                 .only_for = has_word(text, "rerouted") ? &record : NULL,
+                                 .is_cut = has_word(text, "cut"),
                                  .is_overdue = has_word(text, "overdue"),
                                  .follows_acknowledged = has_word(text, "follows"),
                                  .evidence = choice(text, EVIDENCE, ARRAY_LEN(EVIDENCE)),

@@ -402,6 +402,60 @@ static void a_shortened_message_keeps_its_news_and_its_status(UNUSED void **stat
     rig_done(&r);
 }
 
+static void a_damaged_or_older_record_is_not_loaded(UNUSED void **state)
+{
+    static const struct {
+        struct ledger_episode second;
+        const char *tail, *error;
+    } CASES[] = {
+        {{.hash = 2, .state = EPISODE_NONE}, "", "malformed ledger record"},
+        {{.hash = 2, .state = EPISODE_UNSENT + 1}, "", "malformed ledger record"},
+        {{.hash = 2, .state = EPISODE_SENT, .at = TIME_MAX}, "", "malformed ledger record"},
+        {{.hash = 1, .state = EPISODE_SENT}, "", "malformed ledger record"},
+        {{.hash = 2, .state = EPISODE_SENT}, "x", "malformed ledger record"},
+        {{.hash = 2, .state = EPISODE_SENT}, "", ""},
+    };
+    struct rig r;
+    rig_init(&r);
+    struct peer *p = &r.peers[0];
+    struct ledger_record older = *p->input.record;
+    p->input.record->number = older.number + 1;
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        struct ledger_episode episodes[] = {{.hash = 1, .state = EPISODE_SENT}, CASES[i].second};
+        struct buf stored = {.mem = &p->mem};
+        struct err err = ERR_INIT;
+        older.episodes = episodes;
+        older.count = ARRAY_LEN(episodes);
+        ledger_record_put(&stored, &older);
+        buf_put(&stored, str_c(CASES[i].tail));
+        assert_int_equal(ledger_record_load(&p->ledger, buf_str(&stored), &err), !*CASES[i].error);
+        check_err(&err, CASES[i].error);
+        assert_int_equal(p->input.record->count, 0);
+    }
+    rig_done(&r);
+}
+
+static void a_summary_of_a_later_release_is_not_read(UNUSED void **state)
+{
+    struct ledger_summary summary = {0};
+    defer(buf_done) struct buf bytes = {0};
+    ledger_summary_put(&bytes, &summary);
+    bytes.p[0]++;
+    struct cursor c = cursor_from(buf_str(&bytes));
+    assert_false(ledger_summary_read(&c, &summary));
+}
+
+static void keys_differ_in_any_of_their_parts(UNUSED void **state)
+{
+    const struct notify_log_key keys[] = {{.idx = 0},
+                                          {.idx = 1},
+                                          {.group_key = S("a")},
+                                          {.receiver = S("a")},
+                                          {.integration = S("a")}};
+    for (size_t i = 0; i < ARRAY_LEN(keys); i++)
+        assert_int_equal(notify_log_key_eq(&keys[0], &keys[i]), i == 0);
+}
+
 int test_ledger(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -418,6 +472,9 @@ int test_ledger(void)
         cmocka_unit_test(a_closed_record_is_logged_at_its_new_position),
         cmocka_unit_test(an_entry_without_episodes_covers_the_current_one),
         cmocka_unit_test(a_shortened_message_keeps_its_news_and_its_status),
+        cmocka_unit_test(a_damaged_or_older_record_is_not_loaded),
+        cmocka_unit_test(a_summary_of_a_later_release_is_not_read),
+        cmocka_unit_test(keys_differ_in_any_of_their_parts),
     };
     return run_group("ledger", tests);
 }

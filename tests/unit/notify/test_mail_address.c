@@ -33,6 +33,13 @@ static void lists_are_read(void **state)
         {"Ann (comment) Other <a@b>", "Ann Other<a@b>"},
         {"team: a@b, Ann <c@d>;, e@f", "<a@b>, Ann<c@d>, <e@f>"},
         {"nobody:;", ""},
+        {"a@b (x \\) y)", "x ) y<a@b>"},
+        {"Ann =?utf-8?q?b?= =?utf-8?q?c?= <a@b>", "Ann bc<a@b>"},
+        {"Ann =?utf-8?q?"
+         "?= <a@b>",
+         "Ann<a@b>"},
+        {"=?utf-8?q?b?= <a@b>", "b<a@b>"},
+        {"\"\uFFFD\" <\uFFFD@b>", "\uFFFD<\uFFFD@b>"},
         {"\xc3\xbc@\xc3\xa9.example", "<\xc3\xbc@\xc3\xa9.example>"},
         {"a@[127.0.0.1], b@[fd00::1]", "<a@[127.0.0.1]>, <b@[fd00::1]>"},
     };
@@ -83,6 +90,13 @@ static void mistakes_are_named(void **state)
         {"\"a <a@b>", "mail: missing word in phrase: mail: unclosed quoted-string"},
         {"=?koi8-r?q?a?= <a@b>", "mail: missing word in phrase: charset not supported: \"koi8-r\""},
         {"a@b (=?koi8-r?q?a?=)", "charset not supported: \"koi8-r\""},
+        {"\"\xff\" <a@b>", "mail: missing word in phrase: mail: invalid utf-8 in quoted-string: "
+                           "\"\\\"\\xff\\\" <a@b>\""},
+        {"<a@[[]>", "mail: bad character in domain-literal: '['"},
+        {"<a@[\\]>", "mail: bad character in domain-literal: '\\\\'"},
+        {"Ann (x <a@b>", "mail: misformatted parenthetical comment"},
+        {"a@b (x\\", "mail: misformatted parenthetical comment"},
+        {"team: <a@b> (x;", "mail: misformatted parenthetical comment"},
         {"team: a@b", "mail: expected comma"},
         {"team: x: a@b;;", "mail: missing '@' or angle-addr"},
         {"team: a@b; c@d", "mail: expected comma"},
@@ -115,6 +129,25 @@ static void lists_have_a_limit(void **state)
     arena_done(&mem);
 }
 
+static void headers_encode_only_the_names(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *list, *want;
+    } CASES[] = {
+        {"é <\"a\\\"\\\\\"@b>", "=?utf-8?q?=C3=A9?= <\"a\\\"\\\\\"@b>"},
+        {"é <\"a.\"@b>", "=?utf-8?q?=C3=A9?= <\"a.\"@b>"},
+        {"é:;", "=?utf-8?q?=C3=A9?= :;"},
+        {"é", "=?utf-8?q?=C3=A9?="},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        defer(arena_done) struct arena mem = {0};
+        struct buf got = {.mem = &mem};
+        buf_put_mail_addresses(&got, str_c(CASES[i].list), &mem);
+        check_str(buf_str(&got), str_c(CASES[i].want));
+    }
+}
+
 int test_mail_address(void);
 int test_mail_address(void)
 {
@@ -122,6 +155,7 @@ int test_mail_address(void)
         cmocka_unit_test(lists_are_read),
         cmocka_unit_test(mistakes_are_named),
         cmocka_unit_test(lists_have_a_limit),
+        cmocka_unit_test(headers_encode_only_the_names),
     };
     return run_group("mail_address", tests);
 }
