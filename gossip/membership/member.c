@@ -100,7 +100,6 @@ struct member *members_add(struct members *m, struct env *env, str name)
     member->meta = str_from(mem_dup(S("")), 0);
     member->state = MEMBER_DEAD;
     member->state_change = env_mono(env);
-    member->stats.name = member->name;
     member->bit = ~m->bits_used & (m->bits_used + 1); // the lowest free bit, or 0
     m->bits_used |= member->bit;
     map_insert(&m->by_name, hash_seeded(m->seed, name), member);
