@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Compares templates with the output and errors that recorded/record.go got from Go.
 #define BANNED_ALLOW_IMPURE // recorded.h reads files
+#include "base/text/go/gofmt.h"
 #include "base/text/gotpl/gotpl.h"
 #include "tests/unit/recorded.h"
 
@@ -59,6 +60,12 @@ static bool identity(TPL_ARGS)
     return true;
 }
 
+static bool parse_float(TPL_ARGS)
+{
+    *ret = tpl_f64(0);
+    return gofmt_parse_f64(args[0].s, &ret->f, err);
+}
+
 static const struct tpl_func FUNCS[] = {
     {NAME("asAttr"), .params = {&TPL_STRING}, .call = as_attr},
     {NAME("asCSS"), .params = {&TPL_STRING}, .call = as_css},
@@ -72,6 +79,7 @@ static const struct tpl_func FUNCS[] = {
     {NAME("needInt"), .params = {&TPL_INT}, .call = identity},
     {NAME("needList"), .params = {&TPL_STRINGS}, .call = identity},
     {NAME("needUint"), .params = {&TPL_UINT}, .call = identity},
+    {NAME("parseFloat"), .params = {&TPL_STRING}, .call = parse_float},
 };
 static const struct tpl_funcs TABLE = {FUNCS, ARRAY_LEN(FUNCS)};
 
