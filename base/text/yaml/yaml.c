@@ -461,6 +461,14 @@ static bool merge_size(const struct yaml_node *value, size_t *ret)
     return true;
 }
 
+static bool merge_failed(struct builder *b, const struct yaml_node *key)
+{
+    b->start =
+        (yaml_mark_t){.line = key->line - b->opt->line_offset - 1, .column = key->column - 1};
+    return err_set(b->err, ERR_SYNTAX,
+                   "yaml: map merge requires map or sequence of maps as the value");
+}
+
 static bool close_mapping(struct builder *b)
 {
     struct frame *f = &b->frames[b->depth - 1];
@@ -471,8 +479,7 @@ static bool close_mapping(struct builder *b)
         size_t merged = 1;
         if (is_merge_key(children[i])) {
             if (!merge_size(children[i + 1], &merged))
-                return err_set(b->err, ERR_SYNTAX,
-                               "yaml: map merge requires map or sequence of maps as the value");
+                return merge_failed(b, children[i]);
             if (!spend(b, merged, children[i]->line))
                 return false;
             f->weight += merged;
