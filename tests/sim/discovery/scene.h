@@ -40,6 +40,7 @@ void check_set_at(const struct scene *s, const char *want, const char *file, int
 
 #define URL(address) "http://" address "/api/v2/alerts"
 
+int test_dialogues(void);
 int test_keys(void);
 int test_kubernetes(void);
 int test_lists(void);
