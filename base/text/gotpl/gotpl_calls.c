@@ -48,8 +48,6 @@ static void look_into(struct calls *c, const struct node *list)
     for (const struct node *n = list ? list->list.first : NULL; n; n = n->next) {
         if (n->kind == NODE_TEMPLATE) {
             note_called(c, n->branch.name, n);
-        } else if (n->kind == NODE_LIST) {
-            look_into(c, n);
         } else if (n->kind == NODE_IF || n->kind == NODE_WITH || n->kind == NODE_RANGE) {
             look_into(c, n->branch.list);
             look_into(c, n->branch.otherwise);
