@@ -25,7 +25,7 @@ static str *words_of(str text, struct arena *mem, size_t *ret_count)
     return words;
 }
 
-// Replaces peer 0: listen address | advertised address | peers | interfaces, or "search".
+// Replaces peer 0: listen address | advertised address | peers | interfaces, "search" or "tls".
 static void call_new(const struct call *c)
 {
     struct rig *r = c->state;
@@ -40,6 +40,10 @@ static void call_new(const struct call *c)
     o.peers = words_of(c->args[2], c->mem, &o.peer_count);
     o.searches = &c->args[3];
     o.search_count = str_eq(c->args[3], S("search"));
+    const struct tlsconf side = {.cert.text = S("ca: 10.0.0.1"), .key.text = S("key")};
+    struct cluster_tls tls = {side, side};
+    tls.server.is_server = true;
+    o.tls = str_eq(c->args[3], S("tls")) ? &tls : NULL;
     o.interfaces = interfaces;
     const str *words = words_of(c->args[3], c->mem, &o.interface_count);
     for (size_t i = 0; i < o.interface_count; i++) {

@@ -4,12 +4,15 @@
 // A message is hexadecimal bytes and msgpack maps such as {Node=a,SeqNo=1,Addr=#0a000001}.
 #define BANNED_ALLOW_IMPURE // calls.h reads files
 #include "base/text/codec/cursor.h"
+#include "base/text/codec/pb.h"
 #include "base/text/encode.h"
+#include "gossip/cluster.pb-c.h"
 #include "tests/unit/base/calls.h"
 #include "tests/unit/gossip/still.h"
 
 struct rig {
     struct still *w;
+    struct keyring *keys;
     struct log_sink sink;
     struct buf *out;
 };
@@ -80,6 +83,10 @@ static void show(const struct call *c, str message)
     if (message.p[0] == MSG_COMPRESS &&
         decompress(body, STREAM_BYTES_MAX, c->mem, &plain, c->err)) {
         show(c, buf_str(&plain));
+    } else if (message.p[0] == MSG_ENCRYPT && keyring_open_stream(((struct rig *)c->state)->keys,
+                                                                  message, S(""), &plain, c->err)) {
+        buf_put(c->out, S(" sealed"));
+        show(c, buf_str(&plain));
     } else if (message.p[0] == MSG_CRC && crc_remove(message, &body, c->err)) {
         show(c, body);
     } else if (message.p[0] == MSG_COMPOUND && compound_open(body, &compound, c->err)) {
@@ -126,10 +133,16 @@ static void report(const struct call *c, struct still *w)
 
 static const struct addr OTHER = {.ip = {10, 0, 0, 2}, .ip_bytes = 4, .port = 2};
 
-static void call_packet(const struct call *c)
+static void call_packet(const struct call *c) // message | how often it is compressed
 {
     struct still *w = begin(c);
-    swim_on_packet(w->swim, &OTHER, encoded(c->args[0], c->mem));
+    str message = encoded(c->args[0], c->mem);
+    for (int64_t i = call_number(c->args[1]); i > 0; i--) {
+        struct buf packed = {.mem = c->mem};
+        compress_put(&packed, message);
+        message = buf_str(&packed);
+    }
+    swim_on_packet(w->swim, &OTHER, message);
     report(c, w);
 }
 
@@ -175,6 +188,45 @@ static void call_wait(const struct call *c) // milliseconds
     report(c, w);
 }
 
+static void call_protobuf(const struct call *c)
+{
+    struct buf again = {.mem = c->mem};
+    const void *state =
+        pb_unpack(&clusterpb__full_state__descriptor, encoded(c->args[0], c->mem), c->mem, c->err);
+    if (state)
+        pb_pack(state, &again);
+    buf_put_hex(c->out, buf_str(&again));
+}
+
+static void call_keys(const struct call *c)
+{
+    struct rig *r = c->state;
+    r->w->swim->keyring = r->keys = keyring_parse(S("MDEyMzQ1Njc4OWFiY2RlZg=="), c->err);
+}
+
+// Opens a packet in memberlist's first format, whose plain text has PKCS #7 padding.
+static void call_padded(const struct call *c)
+{
+    struct aead_key *key = aead_key_new(S("0123456789abcdef"), c->err);
+    struct buf sealed = {.mem = c->mem}, plain = {.mem = c->mem};
+    buf_put_fill(&sealed, '\0', 1 + AEAD_NONCE_BYTES);
+    aead_seal(key, (uint8_t[AEAD_NONCE_BYTES]){0}, S(""), encoded(c->args[0], c->mem), &sealed);
+    if (keyring_open_packet(((struct rig *)c->state)->keys, buf_str(&sealed), S(""), &plain,
+                            c->err))
+        buf_put_hex(c->out, buf_str(&plain));
+    aead_key_free(key);
+}
+
+static void call_sealed_stream(const struct call *c)
+{
+    struct still *w = begin(c);
+    struct buf sealed = {.mem = c->mem};
+    keyring_seal_stream(w->swim->keyring, nonce_new(&w->env), encoded(c->args[0], c->mem), S(""),
+                        &sealed);
+    still_stream(w, buf_str(&sealed), 1);
+    report(c, w);
+}
+
 static void call_member(const struct call *c)
 {
     static const char *const STATES[] = {"alive", "suspect", "dead", "left"};
@@ -187,8 +239,11 @@ static void call_member(const struct call *c)
 }
 
 static const struct callee CALLEES[] = {
-    {"packet", call_packet}, {"stream", call_stream}, {"dial", call_dial},
-    {"wait", call_wait},     {"member", call_member}, {0},
+    {"packet", call_packet},     {"stream", call_stream},
+    {"dial", call_dial},         {"wait", call_wait},
+    {"protobuf", call_protobuf}, {"keys", call_keys},
+    {"padded", call_padded},     {"sealed-stream", call_sealed_stream},
+    {"member", call_member},     {0},
 };
 
 static void messages_are_answered_or_rejected_with_a_reason(UNUSED void **state)
@@ -197,6 +252,7 @@ static void messages_are_answered_or_rejected_with_a_reason(UNUSED void **state)
     r.w->swim->log = log_root(&r.sink);
     calls_check("tests/unit/gossip/cases/wire.cases", CALLEES, &r);
     still_free(r.w);
+    keyring_unref(r.keys);
 }
 
 int test_wire(void)

@@ -10,6 +10,7 @@
 #include "base/text/web/shown_url.h"
 #include "base/text/web/url.h"
 #include "base/text/yaml/yaml_bind.h"
+#include "base/text/yaml/yaml_expand.h"
 #include "base/text/yaml/yaml_print.h"
 #include "tests/unit/base/calls.h"
 
@@ -118,6 +119,29 @@ static void call_place(const struct call *c)
     buf_printf(c->out, "%u:%u, begun in line %u\n", at.line, at.column, at.context_line);
 }
 
+static const char *find_variable(UNUSED void *owner, const char *name)
+{
+    return !strcmp(name, "A") ? "1" : !strcmp(name, "EMPTY") ? "" : NULL;
+}
+
+static void on_expand_error(void *owner, UNUSED const struct yaml_node *node, const struct err *err)
+{
+    *(struct err *)owner = *err;
+}
+
+static void call_expand(const struct call *c)
+{
+    struct yaml_node node = {.kind = YAML_SCALAR, .text = c->args[0]};
+    yaml_expand(&(struct yaml_expander){.mem = c->mem,
+                                        .find = find_variable,
+                                        .bytes_left = 3,
+                                        .on_error = on_expand_error,
+                                        .owner = c->err},
+                &node);
+    if (node.is_expanded)
+        buf_put(c->out, node.text);
+}
+
 struct record {
     int64_t i;
     uint64_t u;
@@ -173,6 +197,7 @@ static const struct callee CALLEES[] = {
     {"diagnostic", call_diagnostic},
     {"type", call_type},
     {"place", call_place},
+    {"expand", call_expand},
     {"bind", call_bind},
     {0},
 };
