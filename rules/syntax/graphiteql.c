@@ -102,7 +102,7 @@ static size_t scan_ident(struct graphite_parser *p, str s)
         switch (s.p[i]) {
         case '\\':
             if (rest.n == 0)
-                return fail_scan(p, "missing escaped char in the end of", s);
+                return fail_scan(p, "missing escaped char", s);
             i += 2;
             break;
         case '[':
