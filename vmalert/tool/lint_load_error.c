@@ -19,7 +19,7 @@ static str without(struct arena *mem, str text, str part)
                         STR(str_skip(text, at + part.n)));
 }
 
-// Moves the first "line N: " that begins a clause from the message to error->line.
+// Moves the first clause "line N" from the message to error->line.
 static void take_line(struct load_error *error, struct arena *mem)
 {
     str text = error->message;
@@ -28,11 +28,13 @@ static void take_line(struct load_error *error, struct arena *mem)
         str before = str_slice(text, 0, at), digits, after;
         at += strlen("line ");
         uint64_t line = 0;
-        if ((before.n == 0 || str_ends(before, S(": "))) &&
-            str_cut(str_skip(text, at), ':', &digits, &after) && str_to_u64(digits, &line) &&
+        bool has_more = str_cut(str_skip(text, at), ':', &digits, &after);
+        if ((before.n == 0 || str_ends(before, S(": "))) && str_to_u64(digits, &line) &&
             line <= UINT32_MAX) {
             error->line = (uint32_t)line;
-            error->message = arena_printf(mem, "%.*s%.*s", STR(before), STR(str_trim(after)));
+            error->message = has_more
+                                 ? arena_printf(mem, "%.*s%.*s", STR(before), STR(str_trim(after)))
+                                 : str_trim_right(str_trim(before), ':');
             return;
         }
     }
