@@ -4,7 +4,7 @@
 #include <math.h>
 
 #include "rules/metricsql/eval/eval.h"
-#include "tests/unit/recorded.h"
+#include "tests/unit/rules/expected.h"
 
 #define DIRECTORY         "tests/unit/rules/recorded/"
 #define SERIES_LABELS_MAX 8
@@ -69,7 +69,8 @@ static void put_series(struct buf *out, const struct mql_series *s)
     buf_put_c(out, '\n');
 }
 
-static void evaluate(const void *store, str input, struct arena *mem, struct buf *out)
+static bool put_result(const struct memstore *store, str input, struct arena *mem, struct buf *out,
+                       struct err *err)
 {
     const struct mql_query query = {
         .store = store,
@@ -78,16 +79,27 @@ static void evaluate(const void *store, str input, struct arena *mem, struct buf
         .step_ms = STEP_MS,
     };
     struct mql_result result;
-    struct err err = ERR_INIT;
-    const struct mql_expr *e = mql_parse(input, mem, &err);
-    if (!e || !mql_eval(mql_optimize(e, mem), &query, mem, &result, &err)) {
-        buf_put(out, S("  error\n"));
-        return;
-    }
+    const struct mql_expr *e = mql_parse(input, mem, err);
+    if (!e || !mql_eval(mql_optimize(e, mem), &query, mem, &result, err))
+        return false;
     if (result.count == 0)
         buf_put(out, S("  empty\n"));
     for (size_t i = 0; i < result.count; i++)
         put_series(out, result.series[i]);
+    return true;
+}
+
+static void evaluate(const void *store, str input, struct arena *mem, struct buf *out)
+{
+    if (!put_result(store, input, mem, out, &(struct err)ERR_INIT))
+        buf_put(out, S("  error\n"));
+}
+
+static void explain(const void *store, str input, struct arena *mem, struct buf *out)
+{
+    struct err err = ERR_INIT;
+    if (!put_result(store, input, mem, out, &err))
+        expected_put(out, err_str(&err));
 }
 
 static void expand(UNUSED const void *context, str input, struct arena *mem, struct buf *out)
@@ -98,7 +110,7 @@ static void expand(UNUSED const void *context, str input, struct arena *mem, str
     if (e)
         buf_put_mql(out, e);
     else
-        buf_put(out, S("error"));
+        buf_printf(out, "error: %.*s", STR(err_str(&err)));
     buf_put_c(out, '\n');
 }
 
@@ -127,11 +139,17 @@ static void operators(void **state)
     recorded_check(DIRECTORY "operator.cases", evaluate, *state);
 }
 
+// The texts of these errors are not VictoriaMetrics'.
+static void errors_say_why(void **state)
+{
+    recorded_check(RULES_EXPECTED "evaluation_errors.cases", explain, *state);
+}
+
 int test_metricsql_recorded(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(syntax),     cmocka_unit_test(rollups),   cmocka_unit_test(transforms),
-        cmocka_unit_test(aggregates), cmocka_unit_test(operators),
+        cmocka_unit_test(aggregates), cmocka_unit_test(operators), cmocka_unit_test(errors_say_why),
     };
     return cmocka_run_group_tests_name("metricsql_recorded", tests, load_store, free_store);
 }

@@ -77,7 +77,8 @@ def evaluate(url: str, query: str) -> list[str]:
 
 def expand(url: str, query: str) -> list[str]:
     arguments = urllib.parse.urlencode({"query": query, "format": "json"})
-    return [json.loads(request(f"{url}/expand-with-exprs?{arguments}")).get("expr", "error")]
+    response = json.loads(request(f"{url}/expand-with-exprs?{arguments}"))
+    return [response.get("expr") or "error: " + response["error"].removeprefix("Cannot parse query: ")]
 
 
 def record(url: str, path: Path) -> None:
