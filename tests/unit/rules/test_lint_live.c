@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#define BANNED_ALLOW_IMPURE // recorded.h reads files
 #include "rules/lint/lint_live.h"
 
 #include "rules/lint/lint_live_internal.h"
+#include "tests/unit/rules/expected.h"
 #include "tests/unit/rules/live_source.h"
 
 #define ALL_CHECKS LINT_CHECK_COUNT
@@ -170,6 +172,36 @@ static str lint_alert(struct scene *s, const char *expr, const char *more, enum 
         for (size_t i = 0; i < ARRAY_LEN(cases); i++)                                              \
             check_str(lint_alert((s), cases[i].expr, "", (check)), str_c(cases[i].findings));      \
     } while (0)
+
+static void lint_case(const void *scene, str input, struct arena *mem, struct buf *out)
+{
+    struct scene *s = *(struct scene *const *)scene;
+    enum lint_check check = ALL_CHECKS;
+    s->source.affected = expected_split(&input, S(" REJECTING "));
+    s->source.status = s->source.affected.n ? 422 : 0;
+    str keys = expected_split(&input, S(" KEYS ")), expr = expected_split(&input, S(": "));
+    assert_true(lint_check_find(input, &check));
+    expected_put(out, lint_alert(s, arena_c(mem, expr), arena_c(mem, keys), check));
+    buf_printf(out, "  queries: %zu\n", s->source.query_count);
+    clear_run(s);
+    arena_clear(&s->mem);
+}
+
+static void findings_and_their_cost(void **state)
+{
+    struct scene *s = *state;
+    add_recent(s, "temp{job='node',room='attic'}", WAVY);
+    add_recent(s, "temp{job='node',room='hall'}", WAVY);
+    add_recent(s, "heater{job='node',room='shed'}", ONE);
+    add_recent(s, "queue_count{job='api'}", WAVY);
+    add_recent(s, "bare", ONE);
+    add(s, "heater{job='node',room='cellar'}", ONE, DUR_HOURS(5), DUR_HOURS(4), DUR_MINUTES(5));
+    add(s, "retired{job='node'}", ONE, DUR_HOURS(5), DUR_HOURS(4), DUR_MINUTES(5));
+    add(s, "errors{job='node'}", ONE, DUR_HOURS(5), DUR_HOURS(4), DUR_MINUTES(5));
+    s->source.gauges = S("|heater|queue_count|");
+    s->source.counters = S("|bare|");
+    recorded_check(RULES_EXPECTED "lint_live.cases", lint_case, &s);
+}
 
 static str many_rules(struct scene *s, const char *group, size_t count)
 {
@@ -698,6 +730,7 @@ int test_lint_live(void)
         TEST(a_datasource_without_listings),
         cmocka_unit_test(near_names),
         TEST(joins),
+        TEST(findings_and_their_cost),
         TEST(duplicates_below_a_threshold),
         TEST(sides_without_a_match),
         TEST(sides_that_only_do_not_match_now),

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // vmalert's template functions and data.
+#define BANNED_ALLOW_IMPURE // recorded.h reads files
 #include "rules/templates/tplfuncs.h"
 
-#include "tests/support/check.h"
+#include "tests/unit/rules/expected.h"
 
 static struct arena mem;
 
@@ -109,6 +110,22 @@ static void functions_are_upstreams(void **state)
                  "http://vm/x/x2A B");
 }
 
+static void render_case(UNUSED const void *context, str input, struct arena *scratch,
+                        struct buf *out)
+{
+    struct buf text = {.mem = scratch};
+    struct err err = ERR_INIT;
+    bool ok = render(arena_printf(scratch, "{{ %.*s }}", STR(input)).p, &text, &err);
+    str place = err_str(&err);
+    expected_put(out, ok ? buf_str(&text) : expected_split(&place, S(">: ")));
+    arena_done(&mem);
+}
+
+static void odd_arguments(UNUSED void **state)
+{
+    recorded_check(RULES_EXPECTED "template_functions.cases", render_case, NULL);
+}
+
 int test_tplfuncs(void);
 static void the_functions_of_prometheus_are_there(void **state)
 {
@@ -122,6 +139,7 @@ static void the_functions_of_prometheus_are_there(void **state)
 int test_tplfuncs(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(odd_arguments),
         cmocka_unit_test(data_is_predefined),
         cmocka_unit_test(queries_answer_lists),
         cmocka_unit_test(functions_are_upstreams),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tests/support/check.h"
+#define BANNED_ALLOW_IMPURE // recorded.h reads files
 #include "tests/support/fake_env.h"
+#include "tests/unit/rules/expected.h"
 #include "vmalert/load/rule_urls.h"
 #include "vmalert/tool/unittest.h"
 
@@ -441,9 +442,37 @@ static void the_interval_of_a_test_spaces_its_samples(UNUSED void **state)
                  UNITTEST_PASSED, TITLE "SUCCESS\n");
 }
 
+static void run_case(UNUSED const void *context, str input, struct arena *mem, struct buf *out)
+{
+    struct world w;
+    struct err err = ERR_INIT;
+    str label = expected_split(&input, S(" LABEL ")), rules = expected_split(&input, S(" RULES "));
+    str file = expected_lines(input, mem);
+    if (str_starts(input, S("{")))
+        file = arena_printf(
+            mem, "{rule_files: [rules.yml], evaluation_interval: 1m, tests: [%.*s]}", STR(input));
+    world_init(&w, arena_c(mem, file));
+    if (rules.n)
+        fake_file_set(&w.fake, "/t/rules.yml", arena_printf(mem, "groups: [%.*s]", STR(rules)));
+    w.opt.external_labels = (struct flag_strs){&label, 1};
+    unittest_run(&w.fake.env, &w.opt, &err);
+    str all = str_skip(buf_str(&w.out), strlen(TITLE));
+    str failures =
+        expected_split(&all, S("FAILED\nfailed to run unit test for file \"/t/test.yml\": "));
+    expected_put(out, all);
+    expected_put(out, failures);
+    world_done(&w);
+}
+
+static void failures_are_explained(UNUSED void **state)
+{
+    recorded_check("tests/unit/vmalert/expected/unittest.cases", run_case, NULL);
+}
+
 int test_unittest(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(failures_are_explained),
         cmocka_unit_test(what_holds_passes),
         cmocka_unit_test(the_storage_is_as_victoria_metrics_is),
         cmocka_unit_test(differences_are_shown),

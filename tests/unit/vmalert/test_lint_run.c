@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+// The report of `vmalert-tool lint` for a command line and a file.
+#define BANNED_ALLOW_IMPURE // recorded.h reads files
+#include "vmalert/tool/lint_run.h"
+
+#include "tests/support/fake_env.h"
+#include "tests/unit/rules/expected.h"
+#include "vmalert/app.h"
+
+#define ARGUMENTS_MAX 8
+
+// The only file is d/f.yml.
+static bool glob(UNUSED struct env *env, str pattern, struct arena *mem, str **ret,
+                 size_t *ret_count, UNUSED struct err *err)
+{
+    *ret = arena_new(mem, str);
+    **ret = str_eq(pattern, S("d")) ? S("d") : S("d/f.yml");
+    *ret_count = str_is_one_of(pattern, "d d/f.yml d/[^.]*");
+    return true;
+}
+
+static void lint(UNUSED const void *context, str input, struct arena *mem, struct buf *out)
+{
+    struct fake_env fake;
+    fake_env_init(&fake);
+    struct env_ops ops = *fake.env.ops;
+    ops.glob = glob;
+    fake.env.ops = &ops;
+    fake_file_set(&fake, "d/f.yml", expected_lines(expected_split(&input, S(" < ")), mem));
+    char *argv[ARGUMENTS_MAX];
+    int argc = 0;
+    for (str word; input.n && argc < ARGUMENTS_MAX;) {
+        str_cut(input, ' ', &word, &input);
+        argv[argc++] = arena_c(mem, word);
+    }
+    struct err err = ERR_INIT;
+    struct buf report = {.mem = mem};
+    struct lint_options opt = {.vmalert.mem = mem};
+    struct vmalert *v = lint_options_parse(&opt, argc, argv, mem, &err)
+                            ? vmalert_new_for_lint(&fake.env, &opt.vmalert, &err)
+                            : NULL;
+    struct lint_run *run = v ? lint_run_new(v, &opt, NULL, &err) : NULL;
+    if (run)
+        lint_run_finish(run, false, &report);
+    expected_put(out, run ? buf_str(&report) : err_str(&err));
+    lint_run_free(run);
+    vmalert_free(v);
+    fake_env_done(&fake);
+}
+
+static void reports_point_into_the_file(UNUSED void **state)
+{
+    recorded_check("tests/unit/vmalert/expected/lint.cases", lint, NULL);
+}
+
+int test_lint_run(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(reports_point_into_the_file),
+    };
+    return run_group("lint_run", tests);
+}
