@@ -16,7 +16,6 @@
 struct stored {
     struct label *labels; // one heap block that also holds the strings
     size_t label_count;
-    uint64_t hash;
     double *values;
     int64_t *timestamps;
     size_t count, cap;
@@ -100,7 +99,7 @@ static str copy_text(char **to, str s)
     return str_from(p, s.n);
 }
 
-static struct stored *stored_new(const struct label *labels, size_t count, uint64_t hash)
+static struct stored *stored_new(const struct label *labels, size_t count)
 {
     size_t bytes = (count + 1) * sizeof(*labels);
     for (size_t i = 0; i < count; i++)
@@ -108,7 +107,6 @@ static struct stored *stored_new(const struct label *labels, size_t count, uint6
     struct stored *s = mem_new(struct stored);
     s->labels = mem_zalloc(bytes);
     s->label_count = count;
-    s->hash = hash;
     char *text = (char *)(s->labels + count + 1);
     for (size_t i = 0; i < count; i++) {
         s->labels[i].name = copy_text(&text, labels[i].name);
@@ -170,7 +168,7 @@ bool memstore_add(struct memstore *m, const struct label *labels, size_t label_c
     if (!s) {
         if (m->series.count >= m->limits.series_max)
             return err_set(err, ERR_LIMIT, "more than %zu series", m->limits.series_max);
-        s = stored_new(sorted, count, hash);
+        s = stored_new(sorted, count);
         map_insert(&m->series, hash, s);
     }
     for (size_t i = 0; i < sample_count; i++) {
