@@ -17,6 +17,7 @@ struct source {
 
     // Queries that contain `affected` take `delay`, or fail.
     str affected;
+    uint64_t spared; // except for so many queries at the start
     dur_ns delay;
     int status;
     enum err_code error;
@@ -147,7 +148,8 @@ static inline struct query *source_start(void *owner, const struct query_request
     *q = (struct query){.source = s, .request = *request, .on_done = on_done, .owner = done_owner};
     q->request.expr = arena_str(&q->mem, request->expr);
     q->request.label = arena_str(&q->mem, request->label);
-    q->is_affected = str_find_str(request->expr, s->affected) != STR_NONE;
+    q->is_affected =
+        s->query_count >= s->spared && str_find_str(request->expr, s->affected) != STR_NONE;
     q->delay = q->is_affected ? s->delay : 0;
     buf_printf(&s->log, "tenant=%.*s params=%zu headers=%zu kind=%d label=%.*s start=%lld %.*s\n",
                STR(request->tenant), request->params->count, request->header_count, request->kind,

@@ -5,10 +5,13 @@
 //   L  a late result has it       l  it lacks it      c  another rule gets a copy, and it is absent
 //
 // The result has the alert's state after each: pending, firing, remembered, inactive or none (.).
+#define BANNED_ALLOW_IMPURE // recorded.h reads files
 #include "rules/rule/alerting.h"
 
+#include "rules/rule/alerting_state.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
+#include "tests/unit/rules/expected.h"
 
 static const struct {
     const char *row;
@@ -106,8 +109,118 @@ static void each_row_decides_as_the_table_says(UNUSED void **state)
     fake_env_done(&fake);
 }
 
+// ---- several rules -----------------------------------------------------------------------------
+
+struct trio {
+    struct alerting_rule *rules[3];
+    struct fake_env fake;
+};
+
+static void hand_over(const struct alerting_rule *from, struct alerting_rule *to, bool is_cut)
+{
+    defer(buf_done) struct buf state = {0};
+    alerting_state_put(from, 1000, &state);
+    assert_int_equal(alerting_state_take(to, str_from(state.p, state.n - is_cut)), !is_cut);
+}
+
+static void run_step(struct trio *t, str step)
+{
+    if (str_eq(step, S("link"))) {
+        defer(map_done) struct map seen = {0};
+        for (size_t i = 0; i < ARRAY_LEN(t->rules); i++)
+            alerting_link_copies(t->rules[i], 0, &seen);
+        return;
+    }
+    if (str_eq(step, S("hour"))) {
+        t->fake.now += DUR_HOURS(1);
+        return;
+    }
+    struct alerting_rule *r = t->rules[step.p[0] - 'a'];
+    char verb = step.p[1];
+    if (verb == '>' || verb == '/') {
+        hand_over(r, t->rules[step.p[2] - 'a'], verb == '/');
+    } else if (verb == '=') {
+        map_each (struct rule_alert, a, &r->alerts)
+            alerting_adopt(&t->rules[step.p[2] - 'a'], step.n - 2, r, a);
+    } else if (verb == '!') {
+        alerting_drop_copies(r);
+    } else {
+        for (size_t i = 1; i < step.n; i++) {
+            t->fake.now += DUR_MINUTES(1);
+            evaluate(r, step.p[i], t->fake.now);
+            r->rule.good_at = t->fake.now;
+        }
+    }
+}
+
+static void put_minute(struct buf *out, const char *name, time_ns at)
+{
+    if (at != TIME_UNSET)
+        buf_printf(out, " %s=%g", name, dur_to_seconds(at) / 60);
+}
+
+static void run_steps(UNUSED const void *context, str steps, UNUSED struct arena *mem,
+                      struct buf *out)
+{
+    struct trio t;
+    struct label_store labels;
+    fake_env_init(&t.fake);
+    t.fake.now = 0;
+    label_store_init(&labels, 1);
+    const struct rules_shared shared = {
+        .env = &t.fake.env, .labels = &labels, .counters = &(struct rules_counters){0}};
+    struct rule_files files = {.refs = 1};
+    const struct group_conf group = {.interval = DUR_MINUTES(1)};
+    struct rule_conf conf = {.name = S("Hot"), .expr = S("temp"), .for_ns = DUR_MINUTES(1)};
+    str keep = expected_split(&steps, S(" KEEP "));
+    assert_true(keep.n == 0 || dur_parse_go(keep, &conf.keep_firing_for_ns, NULL));
+    for (size_t i = 0; i < ARRAY_LEN(t.rules); i++)
+        t.rules[i] = alerting_new(&shared, &files, &group, &conf);
+    for (str step; steps.n;) {
+        str_cut(steps, ' ', &step, &steps);
+        run_step(&t, step);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(t.rules); i++) {
+        map_each (const struct rule_alert, a, &t.rules[i]->alerts) {
+            buf_printf(out, "  %c %.*s", "abc"[i], STR(rule_alert_state_str(a->state)));
+            put_minute(out, "active", a->active_at);
+            put_minute(out, "start", a->start);
+            put_minute(out, "kept", a->keep_firing_since);
+            put_minute(out, "resolved", a->resolved_at);
+            buf_put_c(out, '\n');
+        }
+        alerting_free(t.rules[i]);
+    }
+    label_store_done(&labels);
+    fake_env_done(&t.fake);
+}
+
+static void alerts_move_between_rules(UNUSED void **state)
+{
+    recorded_check(RULES_EXPECTED "alert_moves.cases", run_steps, NULL);
+}
+
+// Stale data may have gone unnoticed for a while, but not before the rule's first evaluation.
+static void stale_logs_put_earlier_intervals_in_doubt(UNUSED void **state)
+{
+    const struct rules_shared shared = {.counters = &(struct rules_counters){0}};
+    const struct group_conf group = {.interval = DUR_MINUTES(1)};
+    for (int first = 9; first <= 10; first++) {
+        struct alerting_rule r = {.rule = {.shared = &shared, .group = &group},
+                                  .complete_at = DUR_MINUTES(first)};
+        log_position_advance(&r, DUR_MINUTES(10), 0);
+        log_position_mark_read(&r, DUR_MINUTES(10), &(struct query_result){.freshness = DATA_STALE},
+                               false);
+        assert_int_equal(r.log_position.doubted, first == 10 ? 0x1 : 0x7);
+    }
+}
+
 int test_alerting(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_row_decides_as_the_table_says)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(each_row_decides_as_the_table_says),
+        cmocka_unit_test(alerts_move_between_rules),
+        cmocka_unit_test(stale_logs_put_earlier_intervals_in_doubt),
+    };
     return run_group("alerting", tests);
 }

@@ -118,6 +118,7 @@ static void every_setting_is_in_the_checksum(UNUSED void **state)
                                            "params: {b: [b]}",
                                            "headers: ['a: b']",
                                            "headers: ['a: c']",
+                                           "headers: ['b: c']",
                                            "notifier_headers: ['a: b']",
                                            "headers: ['X-Scope-OrgID: b']",
                                            "source_tenants: [b]",

@@ -173,12 +173,31 @@ static str lint_alert(struct scene *s, const char *expr, const char *more, enum 
             check_str(lint_alert((s), cases[i].expr, "", (check)), str_c(cases[i].findings));      \
     } while (0)
 
+// text: "FAULT AFTER COUNT", or nothing
+static void set_fault(struct source *s, str text)
+{
+    uint64_t status;
+    if (!str_to_u64(expected_split(&text, S(" AFTER ")), &s->spared))
+        s->spared = 0;
+    s->status = str_to_u64(text, &status) ? (int)status : 0;
+    s->error = str_eq(text, S("unreachable")) ? ERR_NETWORK
+               : str_eq(text, S("timeout"))   ? ERR_TIMEOUT
+               : str_eq(text, S("large"))     ? ERR_LIMIT
+                                              : ERR_NONE;
+    s->is_partial = str_eq(text, S("partial"));
+    s->delay = str_eq(text, S("slow"))     ? DUR_SECONDS(20)
+               : str_eq(text, S("silent")) ? DUR_HOURS(1)
+                                           : 0;
+}
+
 static void lint_case(const void *scene, str input, struct arena *mem, struct buf *out)
 {
     struct scene *s = *(struct scene *const *)scene;
     enum lint_check check = ALL_CHECKS;
+    set_fault(&s->source, expected_split(&input, S(" FAULT ")));
     s->source.affected = expected_split(&input, S(" REJECTING "));
-    s->source.status = s->source.affected.n ? 422 : 0;
+    if (s->source.affected.n)
+        s->source.status = 422;
     str keys = expected_split(&input, S(" KEYS ")), expr = expected_split(&input, S(": "));
     assert_true(lint_check_find(input, &check));
     expected_put(out, lint_alert(s, arena_c(mem, expr), arena_c(mem, keys), check));

@@ -69,11 +69,12 @@ static void put_series(struct buf *out, const struct mql_series *s)
     buf_put_c(out, '\n');
 }
 
-static bool put_result(const struct memstore *store, str input, struct arena *mem, struct buf *out,
-                       struct err *err)
+static bool put_result(const struct memstore *store, struct mql_limits limits, str input,
+                       struct arena *mem, struct buf *out, struct err *err)
 {
     const struct mql_query query = {
         .store = store,
+        .limits = &limits,
         .start_ms = FIRST_SAMPLE_MS + STEP_MS,
         .end_ms = FIRST_SAMPLE_MS + POINTS * STEP_MS,
         .step_ms = STEP_MS,
@@ -91,15 +92,39 @@ static bool put_result(const struct memstore *store, str input, struct arena *me
 
 static void evaluate(const void *store, str input, struct arena *mem, struct buf *out)
 {
-    if (!put_result(store, input, mem, out, &(struct err)ERR_INIT))
+    if (!put_result(store, (struct mql_limits){0}, input, mem, out, &(struct err)ERR_INIT))
         buf_put(out, S("  error\n"));
 }
 
 static void explain(const void *store, str input, struct arena *mem, struct buf *out)
 {
     struct err err = ERR_INIT;
-    if (!put_result(store, input, mem, out, &err))
+    if (!put_result(store, (struct mql_limits){0}, input, mem, out, &err))
         expected_put(out, err_str(&err));
+}
+
+// A limit either stops the query, or changes nothing.
+static bool fits(const void *store, struct mql_limits limits, str input, str whole)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct buf result = {.mem = &mem};
+    struct err err = ERR_INIT;
+    bool ok = put_result(store, limits, input, &mem, &result, &err);
+    assert_int_equal(err.code, ok ? ERR_NONE : ERR_LIMIT);
+    check_str(buf_str(&result), ok ? whole : S(""));
+    return ok;
+}
+
+static void raise_limits(const void *store, str input, struct arena *mem, struct buf *out)
+{
+    struct buf whole = {.mem = mem};
+    evaluate(store, input, mem, &whole);
+    struct mql_limits memory = {.bytes_max = 1}, work = {.samples_max = 1};
+    while (!fits(store, memory, input, buf_str(&whole)))
+        memory.bytes_max += sizeof(struct mql_series);
+    while (!fits(store, work, input, buf_str(&whole)))
+        work.samples_max++;
+    buf_printf(out, "  %llu\n", (unsigned long long)work.samples_max);
 }
 
 static void expand(UNUSED const void *context, str input, struct arena *mem, struct buf *out)
@@ -145,11 +170,21 @@ static void errors_say_why(void **state)
     recorded_check(RULES_EXPECTED "evaluation_errors.cases", explain, *state);
 }
 
+static void limits_stop_a_query_anywhere(void **state)
+{
+    recorded_check(RULES_EXPECTED "evaluation_limits.cases", raise_limits, *state);
+}
+
 int test_metricsql_recorded(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(syntax),     cmocka_unit_test(rollups),   cmocka_unit_test(transforms),
-        cmocka_unit_test(aggregates), cmocka_unit_test(operators), cmocka_unit_test(errors_say_why),
+        cmocka_unit_test(syntax),
+        cmocka_unit_test(rollups),
+        cmocka_unit_test(transforms),
+        cmocka_unit_test(aggregates),
+        cmocka_unit_test(operators),
+        cmocka_unit_test(errors_say_why),
+        cmocka_unit_test(limits_stop_a_query_anywhere),
     };
     return cmocka_run_group_tests_name("metricsql_recorded", tests, load_store, free_store);
 }

@@ -6,6 +6,7 @@
 #include "tests/support/fake_env.h"
 #include "tests/unit/rules/expected.h"
 #include "vmalert/app.h"
+#include "vmalert/tool/lint_report.h"
 
 #define ARGUMENTS_MAX 8
 
@@ -53,10 +54,38 @@ static void reports_point_into_the_file(UNUSED void **state)
     recorded_check("tests/unit/vmalert/expected/lint.cases", lint, NULL);
 }
 
+static void quiet_alerts_share_a_line(UNUSED void **state)
+{
+    static const struct {
+        int hours[2];
+        const char *end;
+    } CASES[] = {
+        {{2, 2}, " in the last 2h with data."},
+        {{24, 2}, " in the last 2h to 1d with data."},
+        {{2, 0}, " in the last 2h with data; 1 of them had no data."},
+        {{0, 0}, "; 2 of them had no data."},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        defer(lint_report_done) struct lint_report report = {0};
+        defer(buf_done) struct buf out = {0};
+        struct lint_finding findings[2];
+        for (size_t j = 0; j < 2; j++) {
+            findings[j] = (struct lint_finding){.is_quiet = true,
+                                                .quiet_period = DUR_HOURS(CASES[i].hours[j])};
+            lint_report_add(&report, (struct lint_entry){.finding = &findings[j]});
+        }
+        lint_report_put_text(&report, false, &out);
+        str line = buf_str(&out);
+        expected_split(&line, S("\n"));
+        check_str(expected_split(&line, S("2 alerts would not have fired")), str_c(CASES[i].end));
+    }
+}
+
 int test_lint_run(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(reports_point_into_the_file),
+        cmocka_unit_test(quiet_alerts_share_a_line),
     };
     return run_group("lint_run", tests);
 }

@@ -19,10 +19,23 @@ static void a_replica_without_datasource_does_not_hide_the_others(void **state)
     web_merge_done(&m);
 }
 
+static void a_broken_response_adds_nothing(UNUSED void **state)
+{
+    const str bodies[] = {S("{}"), S("{\"data\":{}}"), LISTING(GROUP("1", "ok") ",1")};
+    for (size_t i = 0; i < ARRAY_LEN(bodies); i++) {
+        defer(web_merge_done) struct web_merge m = {.of_groups = true};
+        struct err err = ERR_INIT;
+        assert_false(web_merge_add(&m, bodies[i], &err));
+        check_err(&err, "its response is not a list of groups");
+        assert_int_equal(m.count, 0);
+    }
+}
+
 int test_web_merge(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_replica_without_datasource_does_not_hide_the_others),
+        cmocka_unit_test(a_broken_response_adds_nothing),
     };
     return run_group("web_merge", tests);
 }
