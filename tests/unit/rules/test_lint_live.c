@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#define BANNED_ALLOW_IMPURE // recorded.h reads files
 #include "rules/lint/lint_live.h"
 
 #include "rules/lint/lint_live_internal.h"
+#include "tests/unit/rules/expected.h"
 #include "tests/unit/rules/live_source.h"
 
 #define ALL_CHECKS LINT_CHECK_COUNT
@@ -170,6 +172,55 @@ static str lint_alert(struct scene *s, const char *expr, const char *more, enum 
         for (size_t i = 0; i < ARRAY_LEN(cases); i++)                                              \
             check_str(lint_alert((s), cases[i].expr, "", (check)), str_c(cases[i].findings));      \
     } while (0)
+
+// text: "FAULT AFTER COUNT", or nothing
+static void set_fault(struct source *s, str text)
+{
+    uint64_t status;
+    if (!str_to_u64(expected_split(&text, S(" AFTER ")), &s->spared))
+        s->spared = 0;
+    s->status = str_to_u64(text, &status) ? (int)status : 0;
+    s->error = str_eq(text, S("unreachable")) ? ERR_NETWORK
+               : str_eq(text, S("timeout"))   ? ERR_TIMEOUT
+               : str_eq(text, S("large"))     ? ERR_LIMIT
+                                              : ERR_NONE;
+    s->is_partial = str_eq(text, S("partial"));
+    s->delay = str_eq(text, S("slow"))     ? DUR_SECONDS(20)
+               : str_eq(text, S("silent")) ? DUR_HOURS(1)
+                                           : 0;
+}
+
+static void lint_case(const void *scene, str input, struct arena *mem, struct buf *out)
+{
+    struct scene *s = *(struct scene *const *)scene;
+    enum lint_check check = ALL_CHECKS;
+    set_fault(&s->source, expected_split(&input, S(" FAULT ")));
+    s->source.affected = expected_split(&input, S(" REJECTING "));
+    if (s->source.affected.n)
+        s->source.status = 422;
+    str keys = expected_split(&input, S(" KEYS ")), expr = expected_split(&input, S(": "));
+    assert_true(lint_check_find(input, &check));
+    expected_put(out, lint_alert(s, arena_c(mem, expr), arena_c(mem, keys), check));
+    buf_printf(out, "  queries: %zu\n", s->source.query_count);
+    clear_run(s);
+    arena_clear(&s->mem);
+}
+
+static void findings_and_their_cost(void **state)
+{
+    struct scene *s = *state;
+    add_recent(s, "temp{job='node',room='attic'}", WAVY);
+    add_recent(s, "temp{job='node',room='hall'}", WAVY);
+    add_recent(s, "heater{job='node',room='shed'}", ONE);
+    add_recent(s, "queue_count{job='api'}", WAVY);
+    add_recent(s, "bare", ONE);
+    add(s, "heater{job='node',room='cellar'}", ONE, DUR_HOURS(5), DUR_HOURS(4), DUR_MINUTES(5));
+    add(s, "retired{job='node'}", ONE, DUR_HOURS(5), DUR_HOURS(4), DUR_MINUTES(5));
+    add(s, "errors{job='node'}", ONE, DUR_HOURS(5), DUR_HOURS(4), DUR_MINUTES(5));
+    s->source.gauges = S("|heater|queue_count|");
+    s->source.counters = S("|bare|");
+    recorded_check(RULES_EXPECTED "lint_live.cases", lint_case, &s);
+}
 
 static str many_rules(struct scene *s, const char *group, size_t count)
 {
@@ -698,6 +749,7 @@ int test_lint_live(void)
         TEST(a_datasource_without_listings),
         cmocka_unit_test(near_names),
         TEST(joins),
+        TEST(findings_and_their_cost),
         TEST(duplicates_below_a_threshold),
         TEST(sides_without_a_match),
         TEST(sides_that_only_do_not_match_now),

@@ -4,7 +4,7 @@
 #include <math.h>
 
 #include "rules/metricsql/eval/eval.h"
-#include "tests/unit/recorded.h"
+#include "tests/unit/rules/expected.h"
 
 #define DIRECTORY         "tests/unit/rules/recorded/"
 #define SERIES_LABELS_MAX 8
@@ -69,25 +69,62 @@ static void put_series(struct buf *out, const struct mql_series *s)
     buf_put_c(out, '\n');
 }
 
-static void evaluate(const void *store, str input, struct arena *mem, struct buf *out)
+static bool put_result(const struct memstore *store, struct mql_limits limits, str input,
+                       struct arena *mem, struct buf *out, struct err *err)
 {
     const struct mql_query query = {
         .store = store,
+        .limits = &limits,
         .start_ms = FIRST_SAMPLE_MS + STEP_MS,
         .end_ms = FIRST_SAMPLE_MS + POINTS * STEP_MS,
         .step_ms = STEP_MS,
     };
     struct mql_result result;
-    struct err err = ERR_INIT;
-    const struct mql_expr *e = mql_parse(input, mem, &err);
-    if (!e || !mql_eval(mql_optimize(e, mem), &query, mem, &result, &err)) {
-        buf_put(out, S("  error\n"));
-        return;
-    }
+    const struct mql_expr *e = mql_parse(input, mem, err);
+    if (!e || !mql_eval(mql_optimize(e, mem), &query, mem, &result, err))
+        return false;
     if (result.count == 0)
         buf_put(out, S("  empty\n"));
     for (size_t i = 0; i < result.count; i++)
         put_series(out, result.series[i]);
+    return true;
+}
+
+static void evaluate(const void *store, str input, struct arena *mem, struct buf *out)
+{
+    if (!put_result(store, (struct mql_limits){0}, input, mem, out, &(struct err)ERR_INIT))
+        buf_put(out, S("  error\n"));
+}
+
+static void explain(const void *store, str input, struct arena *mem, struct buf *out)
+{
+    struct err err = ERR_INIT;
+    if (!put_result(store, (struct mql_limits){0}, input, mem, out, &err))
+        expected_put(out, err_str(&err));
+}
+
+// A limit either stops the query, or changes nothing.
+static bool fits(const void *store, struct mql_limits limits, str input, str whole)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct buf result = {.mem = &mem};
+    struct err err = ERR_INIT;
+    bool ok = put_result(store, limits, input, &mem, &result, &err);
+    assert_int_equal(err.code, ok ? ERR_NONE : ERR_LIMIT);
+    check_str(buf_str(&result), ok ? whole : S(""));
+    return ok;
+}
+
+static void raise_limits(const void *store, str input, struct arena *mem, struct buf *out)
+{
+    struct buf whole = {.mem = mem};
+    evaluate(store, input, mem, &whole);
+    struct mql_limits memory = {.bytes_max = 1}, work = {.samples_max = 1};
+    while (!fits(store, memory, input, buf_str(&whole)))
+        memory.bytes_max += sizeof(struct mql_series);
+    while (!fits(store, work, input, buf_str(&whole)))
+        work.samples_max++;
+    buf_printf(out, "  %llu\n", (unsigned long long)work.samples_max);
 }
 
 static void expand(UNUSED const void *context, str input, struct arena *mem, struct buf *out)
@@ -98,7 +135,7 @@ static void expand(UNUSED const void *context, str input, struct arena *mem, str
     if (e)
         buf_put_mql(out, e);
     else
-        buf_put(out, S("error"));
+        buf_printf(out, "error: %.*s", STR(err_str(&err)));
     buf_put_c(out, '\n');
 }
 
@@ -127,11 +164,27 @@ static void operators(void **state)
     recorded_check(DIRECTORY "operator.cases", evaluate, *state);
 }
 
+// The texts of these errors are not VictoriaMetrics'.
+static void errors_say_why(void **state)
+{
+    recorded_check(RULES_EXPECTED "evaluation_errors.cases", explain, *state);
+}
+
+static void limits_stop_a_query_anywhere(void **state)
+{
+    recorded_check(RULES_EXPECTED "evaluation_limits.cases", raise_limits, *state);
+}
+
 int test_metricsql_recorded(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(syntax),     cmocka_unit_test(rollups),   cmocka_unit_test(transforms),
-        cmocka_unit_test(aggregates), cmocka_unit_test(operators),
+        cmocka_unit_test(syntax),
+        cmocka_unit_test(rollups),
+        cmocka_unit_test(transforms),
+        cmocka_unit_test(aggregates),
+        cmocka_unit_test(operators),
+        cmocka_unit_test(errors_say_why),
+        cmocka_unit_test(limits_stop_a_query_anywhere),
     };
     return cmocka_run_group_tests_name("metricsql_recorded", tests, load_store, free_store);
 }
