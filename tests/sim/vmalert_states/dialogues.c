@@ -7,6 +7,8 @@
 //   disk full|broken|hangs|ok
 //   start FLAGS                run vmalert with DEFAULT_FLAGS, and by default the notifier am
 //   replay FLAGS, member FLAGS the same, with REPLAY_FLAGS or MEMBER_FLAGS
+//   compare ARGUMENTS          run that command of vmalert-tool
+//   lint ARGUMENTS             likewise, with live checks; it is interrupted after LINT_TIME
 //   reload, stop, kill, wait DURATION
 //   on NUMBER                  continue on the machine vm0, vm1 or vm2
 //   dns NAME ADDRESSES
@@ -25,10 +27,13 @@
 #include "tests/unit/rules/expected.h"
 #include "vmalert/app.h"
 #include "vmalert/load/rule_urls.h"
+#include "vmalert/tool/compare.h"
+#include "vmalert/tool/lint_run.h"
 
 #define DIRECTORY     "tests/sim/vmalert_states/expected/"
 #define MACHINES      3
 #define ARGUMENTS_MAX 24
+#define LINT_TIME     DUR_SECONDS(5)
 #define STEP_TIME     DUR_MS(100) // enough for the requests that a step causes
 
 #define RULES                                                                                      \
@@ -86,6 +91,7 @@ struct dialogue {
     struct env *client;
     struct log_sink sink;
     const char *watched;
+    bool is_awake; // a tool has what it waits for
 };
 
 struct request {
@@ -266,6 +272,14 @@ static void on_replayed(void *owner, const struct err *err)
     d->at->has_ended = true;
 }
 
+static int split_arguments(struct dialogue *d, str line, char *argv[ARGUMENTS_MAX])
+{
+    int argc = 0;
+    while (line.n && argc < ARGUMENTS_MAX)
+        argv[argc++] = arena_c(d->mem, take_word(&line));
+    return argc;
+}
+
 static struct vmalert_options *parse_flags(struct dialogue *d, str given, struct err *err)
 {
     struct vmalert_options *opt = arena_new(d->mem, struct vmalert_options);
@@ -277,9 +291,7 @@ static struct vmalert_options *parse_flags(struct dialogue *d, str given, struct
     str line = arena_printf(d->mem, "vmalert " DEFAULT_FLAGS " %s%.*s",
                             has_notifier ? "" : "-notifier.url=http://am ", STR(given));
     char *argv[ARGUMENTS_MAX];
-    int argc = 0;
-    while (line.n && argc < ARGUMENTS_MAX)
-        argv[argc++] = arena_c(d->mem, take_word(&line));
+    int argc = split_arguments(d, line, argv);
     return flags_parse(flags, argc, argv, d->mem, NULL, err) ? opt : NULL;
 }
 
@@ -314,6 +326,70 @@ static void end_process(struct machine *m)
     vmalert_free(take(&m->app));
     sim_node_restart(m->node);
     m->has_ended = false;
+}
+
+// ---- vmalert-tool ------------------------------------------------------------------------------
+
+static void wake(struct env *env)
+{
+    ((struct dialogue *)env->log.sink->owner)->is_awake = true;
+}
+
+static void wait_for_wake(struct env *env)
+{
+    struct dialogue *d = env->log.sink->owner;
+    for (d->is_awake = false; !d->is_awake;)
+        sim_run(d->world, STEP_TIME);
+}
+
+static void compare(struct dialogue *d, struct env *env, int argc, char **argv)
+{
+    struct err err = ERR_INIT;
+    struct buf out = {.mem = d->mem};
+    enum compare_result status =
+        compare_run(&(struct compare_loop){env, wait_for_wake, wake}, argc, argv, &out, &err);
+    SHOW(d, "%.*sstatus %d %.*s", STR(buf_str(&out)), status, STR(err_str(&err)));
+}
+
+static void on_progress(void *owner, double share)
+{
+    struct dialogue *d = owner;
+    SHOW(d, "%.0f %%", 100 * share);
+}
+
+static void on_linted(void *owner)
+{
+    struct dialogue *d = owner;
+    SHOW(d, "done");
+}
+
+static void lint(struct dialogue *d, struct env *env, int argc, char **argv)
+{
+    struct err err = ERR_INIT;
+    struct buf out = {.mem = d->mem};
+    struct lint_options opt = {.vmalert.mem = d->mem};
+    assert_true(lint_options_parse(&opt, argc, argv, d->mem, &err) &&
+                vmalert_read_datasources(env, &opt.vmalert, &err));
+    struct vmalert *v = vmalert_new_for_lint(env, &opt.vmalert, &err);
+    check_err(&err, "");
+    struct lint_run *run = lint_run_new(v, &opt, NULL, &err);
+    check_err(&err, "");
+    lint_run_start_live(run, on_progress, on_linted, d);
+    sim_run(d->world, LINT_TIME);
+    bool has_errors = lint_run_finish(run, false, &out);
+    SHOW(d, "%.*sstatus %d", STR(buf_str(&out)), has_errors);
+    sim_run(d->world, DUR_HOURS(1)); // a finished run calls nothing back
+    lint_run_free(run);
+    vmalert_free(v);
+}
+
+static void run_tool(struct dialogue *d, str command, str arguments)
+{
+    char *argv[ARGUMENTS_MAX];
+    int argc = split_arguments(d, arena_printf(d->mem, "tool %.*s", STR(arguments)), argv);
+    struct env *env = sim_node_env(d->at->node);
+    env->log = log_root(&d->sink);
+    (str_eq(command, S("lint")) ? lint : compare)(d, env, argc, argv);
 }
 
 // ---- steps -------------------------------------------------------------------------------------
@@ -381,6 +457,8 @@ static void act(struct dialogue *d, str verb, str rest)
         start(d, arena_printf(d->mem, REPLAY_FLAGS " %.*s", STR(rest)));
     } else if (str_eq(verb, S("member"))) {
         start(d, arena_printf(d->mem, MEMBER_FLAGS " %.*s", d->at - d->machines, STR(rest)));
+    } else if (str_is_one_of(verb, "compare lint")) {
+        run_tool(d, verb, rest);
     } else if (str_eq(verb, S("reload"))) {
         vmalert_reload(d->at->app, true);
     } else if (str_eq(verb, S("stop"))) {
@@ -482,12 +560,21 @@ static void replays(UNUSED void **state)
     recorded_check(DIRECTORY "replay.cases", run_script, NULL);
 }
 
+static void tools(UNUSED void **state)
+{
+    recorded_check(DIRECTORY "tools.cases", run_script, NULL);
+}
+
 int test_dialogues(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(flags_that_stop_the_start), cmocka_unit_test(responses_of_the_server),
-        cmocka_unit_test(evaluations_and_reloads),   cmocka_unit_test(notifiers_and_remote_write),
-        cmocka_unit_test(members_of_a_cluster),      cmocka_unit_test(replays),
+        cmocka_unit_test(flags_that_stop_the_start),
+        cmocka_unit_test(responses_of_the_server),
+        cmocka_unit_test(evaluations_and_reloads),
+        cmocka_unit_test(notifiers_and_remote_write),
+        cmocka_unit_test(members_of_a_cluster),
+        cmocka_unit_test(replays),
+        cmocka_unit_test(tools),
     };
     return run_group("dialogues", tests);
 }
