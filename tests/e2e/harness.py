@@ -19,7 +19,6 @@ with that version: UPSTREAM_ALERTMANAGER=~/alertmanager-0.34/alertmanager ctest 
 
 import contextlib
 import http.client
-import http.server
 import json
 import os
 import random
@@ -33,6 +32,8 @@ import tempfile
 import threading
 import time
 import urllib.parse
+
+import mock_http
 
 PACKAGED = "/usr/bin"
 ALERTMANAGER_PACKAGED = os.environ.get("UPSTREAM_ALERTMANAGER") or PACKAGED + "/prometheus-alertmanager"
@@ -486,11 +487,11 @@ class Sink:
         self.lock, self.closing = threading.Lock(), threading.Event()
         sink = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             protocol_version = "HTTP/1.1"
 
             def do_POST(self):
-                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                body = self.read_body()
                 message = Message(self.path, json.loads(body), self.headers)
                 answer = sink.answers.get(self.path, 200)
                 answer = answer(message) if callable(answer) else answer
@@ -504,28 +505,12 @@ class Sink:
                     return
                 if answer == 200 and on_message:
                     on_message(message)
-                self.send_response(answer)
-                self.send_header("Content-Length", str(len(sink.body)))
-                self.end_headers()
-                self.wfile.write(sink.body)
+                self.respond(answer, sink.body)
                 if answer == 200 and on_answered:
                     on_answered(message)
 
-            def log_message(self, *_):
-                pass
-
-        class Server(http.server.ThreadingHTTPServer):
-            address_family = socket.AF_INET6 if ":" in host else socket.AF_INET
-            daemon_threads = True
-            block_on_close = False
-            request_queue_size = 256
-
-            def handle_error(self, *_):
-                pass  # a sender that was killed in the middle of a request
-
-        self.server = Server((host, 0), Handler)
-        self.address = ("[%s]:%d" if ":" in host else "%s:%d") % self.server.server_address[:2]
-        threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
+        self.server = mock_http.Server(Handler, host, backlog=256, ignores_errors=True)
+        self.address = self.server.address
 
     def url(self, peer):
         return f"http://{self.address}/hook/{peer}"
@@ -547,8 +532,7 @@ class Sink:
 
     def close(self):
         self.closing.set()
-        self.server.shutdown()
-        self.server.server_close()
+        self.server.close()
 
 
 # ---- the world ---------------------------------------------------------------------------------

@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """As much of Kubernetes' API as discovery meets: lists in pages, watches, selectors, tokens, refusals."""
 
-import http.server
 import json
 import re
 import threading
 import urllib.parse
+
+import mock_http
 
 SLICES = "discovery.k8s.io/v1"
 KINDS = {"pods": "Pod", "services": "Service", "endpoints": "Endpoints", "endpointslices": "EndpointSlice",
@@ -56,23 +57,12 @@ def selects(selector, value_of):
     return all((value_of(key) == value) != bool(negated) for key, negated, value in terms)
 
 
-class Handler(http.server.BaseHTTPRequestHandler):
+class Handler(mock_http.Handler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
 
-    def log_message(self, *_):
-        pass
-
-    def begin(self, code, *header):
-        self.send_response(code)
-        self.send_header("Content-Type", "application/json")
-        self.send_header(*header)
-        self.end_headers()
-
     def answer(self, document):
-        body = json.dumps(document).encode()
-        self.begin(document.get("code", 200), "Content-Length", len(body))
-        self.wfile.write(body)
+        self.respond(document.get("code", 200), json.dumps(document), {"Content-Type": "application/json"})
 
     def do_GET(self):
         api, url = self.server, urllib.parse.urlsplit(self.path)
@@ -121,7 +111,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def watch(self):
         api, at = self.server, int(self.query["resourceVersion"])
         epoch = api.epoch
-        self.begin(200, "Transfer-Encoding", "chunked")
+        self.respond(200, headers={"Content-Type": "application/json", "Transfer-Encoding": "chunked"}, sends_length=False)
         if at < api.oldest:
             self.send_event("ERROR", status(410, "too old resource version"))
         while at >= api.oldest:
@@ -141,18 +131,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"0\r\n\r\n")
 
 
-class Api(http.server.ThreadingHTTPServer):
+class Api(mock_http.Server):
     """Closed with its world. tls: a server's SSLContext."""
-    daemon_threads = True
-    block_on_close = False
-    request_queue_size = 256
 
     def __init__(self, world, tls=None):
-        super().__init__(("127.0.0.1", 0), Handler)
-        if tls:
-            self.socket = tls.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
+        super().__init__(Handler, backlog=256, tls=tls, ignores_errors=True)
         self.world, self.port = world, self.server_address[1]
-        self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.port}"
         self.changed = threading.Condition()
         self.objects, self.history = {}, [(None, None, None)]  # a version is a length of the history
         self.rests, self.oldest, self.epoch = [], 0, 0
@@ -160,10 +144,6 @@ class Api(http.server.ThreadingHTTPServer):
         self.asked, self.forbidden = [], set()  # of (verb, plural)
         self.cuts = []  # the next events end their connections after so many bytes
         world.sinks.append(self)
-        threading.Thread(target=self.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
-
-    def handle_error(self, *_):
-        pass  # connections end at any time
 
     def close(self):
         self.shutdown()

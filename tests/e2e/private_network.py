@@ -3,7 +3,6 @@
 
 import contextlib
 import dataclasses
-import http.server
 import ipaddress
 import json
 import os
@@ -18,6 +17,7 @@ import unittest
 from collections.abc import Callable, Sequence
 from typing import Any
 
+import mock_http
 from harness import World
 
 INSIDE = "TOCSIN_IN_NAMESPACE"
@@ -166,7 +166,7 @@ class Request:
     path: str
 
 
-class Nodes:
+class Nodes(mock_http.Server):
     """An HTTP server that responds as a datasource with one series, as a token endpoint and as any receiver."""
 
     BODY = json.dumps({"status": "success", "access_token": "token", "expires_in": 1, "data": {
@@ -176,42 +176,14 @@ class Nodes:
         self.requests: list[Request] = []
         requests, body = self.requests, self.BODY
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             protocol_version = "HTTP/1.1" if keeps_alive else "HTTP/1.0"
 
             def do_POST(self) -> None:
-                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                self.read_body()
                 node = self.connection.getsockname()[0].removeprefix("::ffff:")
                 requests.append(Request(node, self.headers["Host"], self.path.partition("?")[0]))
-                self.send_response(200)
-                self.send_header("Content-Type", "application/json")
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
+                self.respond(200, body, {"Content-Type": "application/json"})
 
-            def log_message(self, *_: Any) -> None:
-                pass
-
-        class Server(http.server.ThreadingHTTPServer):
-            address_family = socket.AF_INET6 if ":" in at else socket.AF_INET
-            block_on_close = False
-            request_queue_size = 256
-
-            def server_bind(self) -> None:  # HTTPServer's would look its own name up
-                socketserver.TCPServer.server_bind(self)
-
-            def handle_error(self, *_: Any) -> None:
-                pass  # a client that was stopped
-
-        self.server = Server((at, port), Handler)
-        if tls:
-            self.server.socket = tls.wrap_socket(self.server.socket, server_side=True, do_handshake_on_connect=False)
-        self.port: int = self.server.server_address[1]
-        threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
-
-    def __enter__(self) -> "Nodes":
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.server.shutdown()
-        self.server.server_close()
+        super().__init__(Handler, at, port, backlog=256, tls=tls, ignores_errors=True)
+        self.port: int = self.server_port

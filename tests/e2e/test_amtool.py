@@ -5,7 +5,6 @@
 The commands are run against alertmanagers, ours and the packaged one, and their output is compared
 with that of the packaged amtool (UPSTREAM_AMTOOL names another one) where versions agree. The cases
 of am-amtool.json (tests/golden/cases and CASES_DIR) are run against a server of canned answers."""
-import http.server
 import json
 import os
 import re
@@ -13,9 +12,9 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import threading
 import urllib.parse
 
+import mock_http
 from harness import Failure, Process, World, check_exit, under_load, wait_for
 
 REFERENCE = os.environ.get("UPSTREAM_AMTOOL") or "/usr/bin/amtool"
@@ -321,18 +320,18 @@ def secured(a):
 
 # ---- cases -------------------------------------------------------------------------------------
 
-class Canned:
+class Canned(mock_http.Server):
     """A server that answers from lists and keeps what it was asked."""
 
     def __init__(self):
         self.answers, self.requests = [], []
         canned = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             protocol_version = "HTTP/1.1"
 
             def do_GET(self):
-                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                body = self.read_body()
                 path, _, query = self.path.partition("?")
                 canned.requests.append({
                     "method": self.command, "path": urllib.parse.unquote(path), "body": body,
@@ -340,25 +339,11 @@ class Canned:
                     "authorization": self.headers.get("Authorization")})
                 found = [r for r in canned.answers if r["method"] == self.command and path.endswith(r["path"])]
                 answer = found[0]["body"].encode() if found else b""
-                self.send_response(found[0]["status"] if found else 404)
-                self.send_header("Content-Type", "application/json")
-                self.send_header("Content-Length", str(len(answer)))
-                self.end_headers()
-                self.wfile.write(answer)
+                self.respond(found[0]["status"] if found else 404, answer, {"Content-Type": "application/json"})
 
             do_POST = do_DELETE = do_GET
 
-            def log_message(self, *_):
-                pass
-
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.server.daemon_threads = True
-        self.address = "127.0.0.1:%d" % self.server.server_address[1]
-        threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
-
-    def close(self):
-        self.server.shutdown()
-        self.server.server_close()
+        super().__init__(Handler)
 
 
 def is_match(want, got):

@@ -2,11 +2,10 @@
 """Mails to a real server: in the clear, with STARTTLS, with TLS from the first byte on, with a password, and to one
 that goes silent."""
 
-import http.server
-import threading
 import unittest
 import urllib.parse
 
+import mock_http
 from harness import World, alert, holds, wait_for
 from mail_server import HAVE_OPENSSL, MailServer, make_certificate
 
@@ -31,36 +30,21 @@ receivers:
 """
 
 
-class TokenEndpoint:
+class TokenEndpoint(mock_http.Server):
     """Gives a token to whoever knows the secret (RFC 6749 §4.4)."""
 
     def __init__(self, secret, token):
         self.forms = forms = []
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             def do_POST(self):
-                forms.append(dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode())))
+                forms.append(dict(urllib.parse.parse_qsl(self.read_body(needs_length=True).decode())))
                 is_known = forms[-1].get("client_secret") == secret
                 body = f'{{"access_token": "{token}", "token_type": "Bearer", "expires_in": 3599}}' if is_known else "{}"
-                self.send_response(200 if is_known else 401)
-                self.send_header("Content-Type", "application/json")
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body.encode())
+                self.respond(200 if is_known else 401, body, {"Content-Type": "application/json"})
 
-            def log_message(self, *_):
-                pass
-
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = "http://127.0.0.1:%d/token" % self.server.server_port
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.server.shutdown()
-        self.server.server_close()
+        super().__init__(Handler)
+        self.url += "/token"
 
 
 class Email(unittest.TestCase):

@@ -2,13 +2,12 @@
 """The event recorder: both schemas, every kind of output, and outputs that fail."""
 
 import collections
-import http.server
 import json
 import os
 import pathlib
-import threading
 import unittest
 
+import mock_http
 from event_story import ALERTS, FEATURE, of_kind, read_events, tell
 from harness import World, alert, am_config, request, wait_for
 from kafka_mock import Broker
@@ -19,11 +18,11 @@ DROPS = "alertmanager_event_output_drops_total"
 MIB = 1 << 20
 
 
-class Hook(http.server.BaseHTTPRequestHandler):
+class Hook(mock_http.Handler):
     """Keeps bodies by path. Refuses the first request to each, and all to /never."""
 
     def do_POST(self):
-        body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        body = json.loads(self.read_body(needs_length=True))
         self.server.bodies[self.path].append(body)
         self.send_response_only(503 if self.path == "/never" or len(self.server.bodies[self.path]) == 1 else 204)
         self.end_headers()
@@ -35,11 +34,9 @@ class Events(unittest.TestCase):
         self.sink = self.world.sink()
 
     def hook(self):
-        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Hook))
+        server = self.enterContext(mock_http.Server(Hook, is_serial=True))
         server.bodies = collections.defaultdict(list)
-        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
-        self.addCleanup(server.shutdown)
-        return f"http://127.0.0.1:{server.server_port}", server.bodies
+        return server.url, server.bodies
 
     def config(self, **outputs):
         return am_config(self.sink.url("am"), group_wait="0s", more="event_recorder: " + json.dumps(outputs))

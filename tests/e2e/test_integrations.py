@@ -2,13 +2,12 @@
 """Every integration that speaks HTTP and whose address can be chosen tells of one alert, through the
 real HTTP client, to a server that answers as the service does; nothing secret gets into the log."""
 
-import http.server
 import json
-import threading
 import time
 import unittest
 import urllib.parse
 
+import mock_http
 from harness import World, alert, wait_for
 
 CONFIG = """
@@ -96,7 +95,7 @@ receivers:
 """
 
 
-class Services:
+class Services(mock_http.Server):
     """All of them at one address: keeps what it is asked. `first`: path -> (status, headers, body)
     that the first request gets."""
 
@@ -106,11 +105,11 @@ class Services:
         first = dict(first)
         services = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             protocol_version = "HTTP/1.1"
 
             def do_POST(self):
-                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                body = self.read_body()
                 path = urllib.parse.urlsplit(self.path).path
                 services.requests.append((path, dict(self.headers), body))
                 services.times.append((path, time.monotonic()))
@@ -118,21 +117,11 @@ class Services:
                 text = answer if isinstance(answer, str) else json.dumps(answer)
                 kind = "text/plain" if isinstance(answer, str) else "application/json"
                 status, headers, text = first.pop(path, (200, {"Content-Type": kind}, text))
-                self.send_response(status)
-                for header in headers.items():
-                    self.send_header(*header)
-                self.send_header("Content-Length", str(len(text)))
-                self.end_headers()
-                self.wfile.write(text.encode())
+                self.respond(status, text, headers)
 
             do_GET = do_PUT = do_POST
 
-            def log_message(self, *_):
-                pass
-
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = "http://127.0.0.1:%d" % self.server.server_address[1]
-        threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
+        super().__init__(Handler)
 
     def pause(self, path):
         """Seconds between the first two requests."""
@@ -141,10 +130,6 @@ class Services:
 
     def to(self, path):
         return [r for r in self.requests if r[0] == path]
-
-    def close(self):
-        self.server.shutdown()
-        self.server.server_close()
 
 
 def dig(value, places):

@@ -2,13 +2,12 @@
 """Rules on logs, against a mock. VICTORIA_LOGS_BIN=<the program victoria-logs>: also against that."""
 
 import datetime
-import http.server
 import json
 import os
-import threading
 import unittest
 import urllib.parse
 
+import mock_http
 from harness import Process, World, free_port, request, rfc3339, wait_for
 
 VICTORIA_LOGS = os.environ.get("VICTORIA_LOGS_BIN", "")
@@ -33,24 +32,14 @@ class Case(unittest.TestCase):
 class WithMock(Case):
     def serve(self, ranges):
         """Notes the seconds from start to end, or None, for each query."""
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             def do_POST(self):
                 params = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(self.path).query))
                 times = [datetime.datetime.fromisoformat(params[key]) for key in ("start", "end") if key in params]
                 ranges[params["query"]] = (times[1] - times[0]).total_seconds() if times else None
-                self.send_response(200)
-                self.end_headers()
-                self.wfile.write(b'{"status":"success","data":{"resultType":"vector","result":[]}}')
+                self.respond(200, b'{"status":"success","data":{"resultType":"vector","result":[]}}', sends_length=False)
 
-            def log_message(self, *_):
-                pass
-
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        server.handle_error = lambda *_: None  # vmalert stops during a query
-        threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
-        self.addCleanup(server.server_close)
-        self.addCleanup(server.shutdown)
-        return f"127.0.0.1:{server.server_port}"
+        return self.enterContext(mock_http.Server(Handler, ignores_errors=True)).address
 
     def run_program(self, name, *args):
         return self.world.run(name + args[0].strip("-"), [self.world.program(name), *args])

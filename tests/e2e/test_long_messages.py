@@ -1,36 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
 """A webhook's body about many alerts is made while it is sent, and arrives like any other."""
 
-import http.server
-import threading
 import unittest
 
+import mock_http
 from harness import World, alert, am_config, wait_for
 
 COUNT = 700
 
 
-class Detour(http.server.BaseHTTPRequestHandler):
+class Detour(mock_http.Handler):
     """Reads the body and sends it elsewhere, so that it has to be made once more."""
 
     def do_POST(self):
-        self.rfile.read(int(self.headers["Content-Length"]))
-        self.send_response(307)
-        self.send_header("Location", self.server.location)
-        self.end_headers()
-
-    def log_message(self, *_):
-        pass
+        self.read_body(needs_length=True)
+        self.respond(307, headers={"Location": self.server.location}, sends_length=False)
 
 
 class LongMessages(unittest.TestCase):
     def test_nothing_is_lost_between_the_pieces(self):
         world = self.enterContext(World())
         sink = world.sink()
-        detour = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Detour))
+        detour = self.enterContext(mock_http.Server(Detour, is_serial=True))
         detour.location = sink.url("detour")
-        threading.Thread(target=detour.serve_forever, daemon=True).start()
-        self.addCleanup(detour.shutdown)
         more = (f"  - {{url: '{sink.url('{{ len .Alerts }}')}', max_alerts: 128}}\n"
                 f"  - url: http://127.0.0.1:{detour.server_port}/\n")
         am = world.alertmanager("am", am_config(sink.url("all"), group_wait="2s", more=more), cluster=False).start()

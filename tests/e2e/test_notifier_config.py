@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """-notifier.config with the real program: relabeling, a changed file, Consul, DNS by a real server."""
 
-import http.server
 import json
 import os
 import random
@@ -11,6 +10,7 @@ import threading
 import unittest
 import urllib.parse
 
+import mock_http
 from harness import Failure, Process, World, wait_for
 from test_vmalert_input import GOOD, Datasource, Notifier
 
@@ -95,14 +95,14 @@ class File(Case):
                 self.assertIn(expected, v.log())
 
 
-class ConsulServer:
+class ConsulServer(mock_http.Server):
     """The three questions of discovery, with long polls: answers change by set()."""
 
     def __init__(self):
         self.changed, self.index, self.nodes, self.tokens = threading.Condition(), 0, [], set()
         consul = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             protocol_version = "HTTP/1.1"
 
             def do_GET(self):
@@ -114,25 +114,9 @@ class ConsulServer:
                     index, nodes = consul.index, consul.nodes
                 body = json.dumps({"Config": {"Datacenter": "dc1"}} if url.path == "/v1/agent/self" else
                                   {"am": []} if url.path == "/v1/catalog/services" else nodes).encode()
-                self.send_response(200)
-                self.send_header("X-Consul-Index", str(index))
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
+                self.respond(200, body, {"X-Consul-Index": index})
 
-            def log_message(self, *_):
-                pass
-
-        class Server(http.server.ThreadingHTTPServer):
-            daemon_threads = True
-            block_on_close = False
-
-            def handle_error(self, *_):
-                pass  # a client that was stopped
-
-        self.server = Server(("127.0.0.1", 0), Handler)
-        self.address = "127.0.0.1:%d" % self.server.server_address[1]
-        threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
+        super().__init__(Handler, ignores_errors=True)
 
     def set(self, *addresses):
         with self.changed:
@@ -144,8 +128,7 @@ class ConsulServer:
 
     def close(self):
         self.set()
-        self.server.shutdown()
-        self.server.server_close()
+        super().close()
 
 
 class Consul(Case):

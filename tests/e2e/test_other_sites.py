@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Pages of other sites cannot frame the web UIs, nor trigger a reload or a live lint."""
 
-import http.server
-import threading
 import unittest
 from unittest import mock
 
 import browser
+import mock_http
 from harness import World, am_config, request, wait_for
 from private_network import Nodes
 
@@ -18,15 +17,9 @@ RELOADED = "api config reload was called"
 REJECTED = "only from the web UI"
 
 
-class EmptyPage(http.server.BaseHTTPRequestHandler):
+class EmptyPage(mock_http.Handler):
     def do_GET(self):
-        self.send_response(200)
-        self.send_header("Content-Type", "text/html")
-        self.end_headers()
-        self.wfile.write(b"<body>another site")
-
-    def log_message(self, *_):
-        pass
+        self.respond(200, b"<body>another site", {"Content-Type": "text/html"}, sends_length=False)
 
 
 class OtherSites(unittest.TestCase):
@@ -102,9 +95,7 @@ class OtherSites(unittest.TestCase):
 
     @unittest.skipUnless(browser.is_installed(), "needs Chromium")
     def test_in_a_browser(self):
-        site = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), EmptyPage))
-        threading.Thread(target=site.serve_forever, daemon=True).start()
-        self.addCleanup(site.shutdown)
+        site = self.enterContext(mock_http.Server(EmptyPage))
         am, v = self.alertmanager("am"), self.vmalert("v")
         framed = self.alertmanager("framed", f"--web.frame-ancestors=http://127.0.0.1:{site.server_port}")
         rules = "--host-resolver-rules=MAP plain.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"

@@ -2,12 +2,12 @@
 """Pagers and trackers that refuse what their documentation says they refuse: they hear of an alert from its begin to its
 end all the same."""
 
-import http.server
 import json
 import threading
 import unittest
 import urllib.parse
 
+import mock_http
 from harness import World, alert, wait_for
 
 CONFIG = """
@@ -32,7 +32,7 @@ KINDS = ["pagerduty", "opsgenie", "victorops", "wechat", "jira", "sns"]
 SLIP = "{{ (index .Alerts 70).Labels.team }}"
 
 
-class Services:
+class Services(mock_http.Server):
     """Answers as the services do, and keeps what they took: [(service, what)]."""
 
     def __init__(self):
@@ -40,36 +40,20 @@ class Services:
         self.issue, self.token, self.seen = None, 1, set()
         services = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             protocol_version = "HTTP/1.1"
 
             def do_POST(self):
-                body = self.rfile.read(int(self.headers.get("Content-Length", 0))).decode()
+                body = self.read_body().decode()
                 url = urllib.parse.urlsplit(self.path)
                 service, _, rest = url.path.strip("/").partition("/")
                 with services.lock:
                     status, answer = getattr(services, service)(self.command, rest, url.query, body)
-                text = answer if isinstance(answer, str) else json.dumps(answer)
-                self.send_response(status)
-                self.send_header("Content-Length", str(len(text)))
-                self.end_headers()
-                self.wfile.write(text.encode())
+                self.respond(status, answer if isinstance(answer, str) else json.dumps(answer))
 
             do_GET = do_PUT = do_POST
 
-            def log_message(self, *_):
-                pass
-
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = "http://127.0.0.1:%d" % self.server.server_port
-        threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.server.shutdown()
-        self.server.server_close()
+        super().__init__(Handler)
 
     def took(self, service):
         with self.lock:

@@ -1,12 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """A notification that a service rejects is followed by a shorter one, which is still true of its group."""
 
-import http.server
 import json
 import re
-import threading
 import unittest
 
+import mock_http
 from harness import World, alert, wait_for
 from mail_server import MailServer
 from on_call import OnCall
@@ -36,27 +35,19 @@ def limit_size(_, body):
     return (413, "") if len(hosts_in(body)) > 7 else None
 
 
-class Service(http.server.BaseHTTPRequestHandler):
+class Service(mock_http.Handler):
     def do_POST(self):
-        kind, body = self.path.split("/")[1], self.rfile.read(int(self.headers["Content-Length"])).decode()
+        kind, body = self.path.split("/")[1], self.read_body(needs_length=True).decode()
         status, text = self.server.judge(kind, body) or (200, '{"ok":true,"result":{}}' if kind == "telegram" else "ok")
         self.server.requests.append((kind, body, text == "ok" or "result" in text))
-        self.send_response(status)
-        self.send_header("Content-Length", str(len(text)))
-        self.end_headers()
-        self.wfile.write(text.encode())
-
-    def log_message(self, *_):
-        pass
+        self.respond(status, text)
 
 
 class Rejections(unittest.TestCase):
     def start(self, judge, settings, group_interval="5m"):
         """`judge` returns the status and body with which a request is rejected, or None."""
-        self.server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Service))
+        self.server = self.enterContext(mock_http.Server(Service))
         self.server.judge, self.server.requests = judge, []
-        threading.Thread(target=self.server.serve_forever, args=[0.05], daemon=True).start()
-        self.addCleanup(self.server.shutdown)
         receiver = {f"{kind}_configs": [{k: f"http://127.0.0.1:{self.server.server_port}/{kind}" if v == "@" else v
                                          for k, v in own.items()}] for kind, own in settings.items()}
         config = {"route": {"receiver": "r", "group_wait": "1s", "group_interval": group_interval},

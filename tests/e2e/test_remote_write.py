@@ -4,7 +4,6 @@
 import base64
 import datetime
 import glob
-import http.server
 import json
 import os
 import shutil
@@ -16,6 +15,7 @@ import unittest
 import urllib.parse
 import zlib
 
+import mock_http
 from harness import Process, World, metrics, request, wait_for
 from state_files import OBEYING_PERMISSIONS, set_permissions
 
@@ -37,31 +37,21 @@ class Server:
         self.is_over = threading.Event()
         server = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             protocol_version = "HTTP/1.1"
             disable_nagle_algorithm = True
 
             def do_POST(self):
-                self.rfile.read(int(self.headers["Content-Length"]))
+                self.read_body(needs_length=True)
                 status, body = server.answer(urllib.parse.urlsplit(self.path), self.headers)
                 if status is None:
                     server.is_over.wait()
                     self.close_connection = True
                     return
-                self.send_response(status)
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body.encode())
+                self.respond(status, body)
 
-            def log_message(self, *args):
-                pass
-
-        listener = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        listener.handle_error = lambda *_: None  # clients are killed
-        threading.Thread(target=listener.serve_forever, args=[0.05], daemon=True).start()
-        self.address = f"127.0.0.1:{listener.server_port}"
-        for end in (listener.server_close, listener.shutdown, self.is_over.set):
-            test.addCleanup(end)
+        self.address = test.enterContext(mock_http.Server(Handler, ignores_errors=True)).address
+        test.addCleanup(self.is_over.set)
 
     def answer(self, url, headers):
         args = dict(urllib.parse.parse_qsl(url.query))

@@ -2,15 +2,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """vmalert -replay.timeFrom: a range of the past is asked in pieces, its results are written, then it ends."""
 
-import http.server
 import json
 import os
 import subprocess
 import tempfile
-import threading
 import unittest
 import urllib.parse
 
+import mock_http
 from harness import check_exit
 
 RULES = """\
@@ -25,48 +24,30 @@ groups:
 """
 
 
-class Server:
+class Server(mock_http.Server):
     """A datasource and a storage in one: every query has one series with a sample at its start."""
 
     def __init__(self, write_status=204, query_status=200):
         self.queries, self.writes = [], 0
         server = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             def do_POST(self):
-                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                body = self.read_body()
                 url = urllib.parse.urlsplit(self.path)
                 if url.path.endswith("/write"):
                     server.writes += 1
-                    self.answer(write_status, b"")
+                    self.respond(write_status, b"")
                     return
                 args = dict(urllib.parse.parse_qsl(url.query or body.decode()))
                 server.queries.append(args)
                 matrix = {"status": "success", "data": {"resultType": "matrix", "result": [
                     {"metric": {"job": "a"}, "values": [[1620717703, "1"]]}]}}
-                self.answer(query_status, json.dumps(matrix).encode())
+                self.respond(query_status, json.dumps(matrix).encode())
 
             do_GET = do_POST
 
-            def answer(self, status, body):
-                self.send_response(status)
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
-
-            def log_message(self, *args):
-                pass
-
-        self.http = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        threading.Thread(target=self.http.serve_forever, daemon=True).start()
-        self.url = "http://127.0.0.1:%d" % self.http.server_port
-
-    def __enter__(self):
-        return self
-
-    def __exit__(self, *_):
-        self.http.shutdown()
-        self.http.server_close()
+        super().__init__(Handler)
 
 
 class Replay(unittest.TestCase):

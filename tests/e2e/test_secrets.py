@@ -5,7 +5,6 @@ import base64
 import contextlib
 import gzip
 import html
-import http.server
 import json
 import os
 import pathlib
@@ -16,6 +15,7 @@ import unittest
 import urllib.parse
 
 import certificates
+import mock_http
 from harness import Process, World, alert, free_port, request, wait_for
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -60,11 +60,13 @@ def routes(pattern, row):
     return sorted({path for text in sources(pattern).values() for path in re.findall(row, text)})
 
 
-class Echo(http.server.BaseHTTPRequestHandler):
+class Echo(mock_http.Handler):
     """Responds with the request, in the encoding that the server was made for. It is a proxy and a collector too."""
 
+    send_response = mock_http.Handler.send_response_only  # no Date or Server header
+
     def do_POST(self):
-        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        body = self.read_body()
         mode, status, headers = self.server.mode, 400, {}
         pairs = [base64.b64decode(value[6:]).decode() for value in self.headers.values() if value.startswith("Basic ")]
         keys = re.findall(r'"(?:routing_key|service_key)":"[^"]*"|(?:token|user|client_secret)=[^&]*', body.decode("latin-1"))
@@ -88,11 +90,7 @@ class Echo(http.server.BaseHTTPRequestHandler):
             text = {"plain": text, "json": json.dumps({"message": text}).replace("/", "\\/").replace("<", "\\u003c"),
                     "percent": urllib.parse.quote(text, safe=""), "html": html.escape(text),
                     "base64": base64.b64encode(text.encode()).decode()}[mode]
-        self.send_response_only(status)
-        for name, value in {"Content-Length": len(text), **headers}.items():
-            self.send_header(name, value)
-        self.end_headers()
-        self.wfile.write(text.encode())
+        self.respond(status, text, headers)
 
     do_GET = do_PUT = do_CONNECT = do_POST
 
@@ -131,12 +129,8 @@ class Secrets(unittest.TestCase):
         self.forms = [*FORMS, self.key.split("\n")[2]]
 
     def serve(self, mode):
-        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Echo))
+        server = self.enterContext(mock_http.Server(Echo, ignores_errors=True))
         server.mode, server.traces = mode, []
-        server.address = f"127.0.0.1:{server.server_port}"
-        server.handle_error = lambda *_: None
-        threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
-        self.addCleanup(server.shutdown)
         return server
 
     def url(self, mode, path="/", scheme="http"):

@@ -6,13 +6,12 @@ what is sent to it then ends in a wire whose other end hears nothing. No error c
 node loses its power.
 """
 
-import http.server
 import json
 import subprocess
-import threading
 import time
 import unittest
 
+import mock_http
 import private_network
 from harness import World, alert, am_config, wait_for
 from private_network import ip
@@ -48,31 +47,16 @@ class Service:
             ip("route", "add", node, "dev", "hole", "src", HOME)
         service = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             protocol_version = "HTTP/1.1"
 
             def do_POST(self):
-                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                self.read_body()
                 service.requests.append((time.monotonic(), self.connection.getsockname()[0]))
-                answer = ANSWERS[kind].encode()
-                self.send_response(200)
-                self.send_header("Content-Length", str(len(answer)))
-                self.end_headers()
-                self.wfile.write(answer)
+                self.respond(200, ANSWERS[kind])
 
-            def log_message(self, *_):
-                pass
-
-        class Server(http.server.ThreadingHTTPServer):
-            daemon_threads = True
-            block_on_close = False
-
-            def handle_error(self, *_):
-                pass  # a node that fell silent
-
-        self.server = Server(("", 0), Handler)
+        self.server = mock_http.Server(Handler, host="", ignores_errors=True)
         self.url = f"{kind}.test:{self.server.server_address[1]}"
-        threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
 
     def turn_on(self, which):
         ip("route", "add", "local", self.nodes[which], "dev", "lo", "src", HOME)

@@ -117,9 +117,7 @@ class Terminal(unittest.TestCase):
         self.assertEqual(self.piped(*line).count("SUCCESS"), 4)
 
     def test_progress_of_replay(self):
-        server = self.enterContext(test_replay.Server().http)
-        self.addCleanup(server.shutdown)
-        url = "http://127.0.0.1:%d" % server.server_address[1]
+        url = self.enterContext(test_replay.Server()).url
         line = ["vmalert", "-rule=" + self.world.write("rules.yml", test_replay.RULES), "-datasource.url=" + url,
                 "-remoteWrite.url=" + url,
                 "-replay.timeFrom=2021-05-11T07:00:00Z", "-replay.timeTo=2021-05-13T07:00:00Z", "-replay.rulesDelay=500ms"]

@@ -5,15 +5,14 @@ The limits are twice what is promised. Times are the best of up to five visits, 
 page and the server computed, if that is less than what passed: a busy machine makes nothing fail.
 """
 
-import http.server
 import json
 import math
 import os
-import threading
 import time
 import unittest
 
 import browser
+import mock_http
 from harness import World, alert, wait_for
 
 ALERTS = int(os.environ.get("UI_ALERTS", 20000))
@@ -24,17 +23,13 @@ IN_SIGHT = """[...document.querySelectorAll('.card')]
     .filter((c) => c.getBoundingClientRect().bottom > 0 && c.getBoundingClientRect().top < innerHeight)"""
 
 
-class Datasource(http.server.BaseHTTPRequestHandler):
+class Datasource(mock_http.Handler):
     def do_POST(self):
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.read_body()
         series = [{"metric": {"instance": f"host-{i}", "job": "node", "rack": f"r{i % 9}"}, "value": [time.time(), "1"]}
                   for i in range(100)]
-        self.send_response(200)
-        self.end_headers()
-        self.wfile.write(json.dumps({"status": "success", "data": {"resultType": "vector", "result": series}}).encode())
-
-    def log_message(self, *_):
-        pass
+        self.respond(200, json.dumps({"status": "success", "data": {"resultType": "vector", "result": series}}),
+                     sends_length=False)
 
 
 @unittest.skipUnless(browser.is_installed(), "chromium is not installed")
@@ -108,9 +103,7 @@ class Large(unittest.TestCase):
         self.assertEqual(page.problems(), [])
 
     def test_vmalert(self):
-        source = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Datasource))
-        threading.Thread(target=source.serve_forever, daemon=True).start()
-        self.addCleanup(source.shutdown)
+        source = self.enterContext(mock_http.Server(Datasource))
         rules = [{"alert": f"Rule{i}", "expr": f"load > {i}", "annotations": {"summary": "{{ $labels.instance }} is slow"}}
                  for i in range(100)]
         vmalert = self.world.vmalert("vmalert", json.dumps({"groups": [{"name": "all", "interval": "1h", "rules": rules}]}),

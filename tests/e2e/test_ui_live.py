@@ -3,50 +3,38 @@
 
 import contextlib
 import http.client
-import http.server
 import os
-import threading
 import unittest
 
 import browser
+import mock_http
 from harness import alert, request, rfc3339, wait_for
 from night import PageTest
 
 CONFIG = "route: {receiver: team, group_by: [alertname], group_wait: 1h}\nreceivers: [{name: team}]"
 
 
-class Gate(http.server.ThreadingHTTPServer):
+class Gate(mock_http.Server):
     """A login in front of a server. It notes who waits for changes."""
-    block_on_close = False
-    request_queue_size = 64
 
     def __init__(self, behind):
         self.is_open, self.waiting = True, []
         gate = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             def do_GET(self):
                 if not gate.is_open:
-                    self.send_response(302)
-                    self.send_header("Location", "/login")
-                    self.end_headers()
+                    self.respond(302, headers={"Location": "/login"}, sends_length=False)
                     return
                 waiting = gate.waiting if "/changes" in self.path else []
                 with contextlib.suppress(OSError, http.client.HTTPException):
                     waiting.append(self)
                     reply = request("GET", behind, self.path, timeout=60)
                     waiting.remove(self)
-                    self.send_response(reply.status)
-                    self.send_header("Content-Type", reply.headers["Content-Type"])
-                    self.end_headers()
-                    self.wfile.write(reply.body)
+                    self.respond(reply.status, reply.body, {"Content-Type": reply.headers["Content-Type"]}, sends_length=False)
 
-            def log_message(self, *_):
-                pass
-
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.url = "http://127.0.0.1:%d/" % self.server_address[1]
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        super().__init__(Handler, backlog=64)
+        self.url += "/"
 
 
 class Live(PageTest):
@@ -146,9 +134,7 @@ class Live(PageTest):
         self.assertIn("alertname=Down", page.text())
 
     def test_pages_share_one_request_and_notice_the_end_of_a_login(self):
-        gate = Gate(self.am.address)
-        self.addCleanup(gate.server_close)
-        self.addCleanup(gate.shutdown)
+        gate = self.enterContext(Gate(self.am.address))
         self.page.go(gate.url)
         self.page.wait_text("Nothing is firing")
         page = self.browser.open(gate.url + "#/alerts?search=down")

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Whatever vmalert is given, it says what is wrong with it, and the other groups are not delayed."""
 
-import http.server
 import json
 import os
 import signal
@@ -11,6 +10,7 @@ import time
 import unittest
 import urllib.parse
 
+import mock_http
 from harness import Process, World, am_config, request, under_load, wait_for
 
 GOOD = """\
@@ -36,50 +36,33 @@ BROKEN_RULES = {
 }
 
 
-class Stub:
+class Stub(mock_http.Server):
     """A server on loopback; answer(path, body) gives (status, text) or "never" to keep silent."""
 
     def __init__(self):
         self.closing = threading.Event()
         stub = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             protocol_version = "HTTP/1.1"
 
             def do_POST(self):
-                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                body = self.read_body()
                 answer = stub.answer_request(self, body)
                 if answer == "never":
                     stub.closing.wait()
                     self.close_connection = True
                     return
-                status, text = answer
-                self.send_response(status)
-                self.send_header("Content-Length", str(len(text)))
-                self.end_headers()
-                self.wfile.write(text.encode())
+                self.respond(*answer)
 
-            def log_message(self, *_):
-                pass
-
-        class Server(http.server.ThreadingHTTPServer):
-            daemon_threads = True
-            block_on_close = False
-
-            def handle_error(self, *_):
-                pass  # a client that was stopped
-
-        self.server = Server(("127.0.0.1", 0), Handler)
-        self.address = "127.0.0.1:%d" % self.server.server_address[1]
-        threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
+        super().__init__(Handler, ignores_errors=True)
 
     def answer_request(self, request, body):  # for those that want more of it
         return self.answer(request.path, body)
 
     def close(self):
         self.closing.set()
-        self.server.shutdown()
-        self.server.server_close()
+        super().close()
 
 
 class Datasource(Stub):

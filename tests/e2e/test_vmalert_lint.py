@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """vmalert-tool lint as a shell sees it: arguments, places in files, output, exit codes."""
 
-import http.server
 import json
 import os
 import pty
@@ -9,9 +8,9 @@ import signal
 import socket
 import subprocess
 import tempfile
-import threading
 import unittest
 
+import mock_http
 from harness import check_exit, under_load
 
 WARNS = """\
@@ -179,18 +178,11 @@ class Lint(unittest.TestCase):
         self.assertRegex(self.lint("c.yml").stdout, '^c.yml:5:5: error: invalid group "g": invalid expression')
 
     def test_urls(self):
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             def do_GET(self):
-                self.send_response(200 if self.path == "/a.yml" else 404)
-                self.end_headers()
-                self.wfile.write(WARNS.encode())
+                self.respond(200 if self.path == "/a.yml" else 404, WARNS, sends_length=False)
 
-            def log_message(self, *_):
-                pass
-
-        server = self.enterContext(http.server.HTTPServer(("127.0.0.1", 0), Handler))
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-        self.addCleanup(server.shutdown)
+        server = self.enterContext(mock_http.Server(Handler, is_serial=True))
         base = f"http://user:hunter2@127.0.0.1:{server.server_port}"
         report = self.report(base + "/a.yml", base + "/b.yml")
         self.assertEqual([f["check"] for f in report["findings"]], ["template-label", "load"])

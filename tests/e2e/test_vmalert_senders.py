@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Connections that vmalert kept open fall silent, as those to an address that has moved do."""
 
-import http.server
 import itertools
 import threading
 import unittest
 
+import mock_http
 from harness import World, wait_for
 from test_vmalert_input import Datasource
 
@@ -14,7 +14,7 @@ RULES = "groups:\n- name: g\n  interval: 1s\n  concurrency: 4\n  rules:\n" + "".
     f"  - {{record: r{i}, expr: fine}}\n" for i in range(CONNECTIONS))
 
 
-class Storage:
+class Storage(mock_http.Server):
     """Takes what is written, but for what comes over a connection of `silent`."""
 
     def __init__(self):
@@ -23,11 +23,11 @@ class Storage:
         requests = itertools.count()
         storage = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             protocol_version = "HTTP/1.1"
 
             def do_POST(self):
-                self.rfile.read(int(self.headers["Content-Length"]))
+                self.read_body(needs_length=True)
                 if self.client_address in storage.silent:
                     storage.closing.wait()
                     self.close_connection = True
@@ -36,24 +36,13 @@ class Storage:
                 if next(requests) >= CONNECTIONS and len(storage.known) < CONNECTIONS:
                     storage.known.add(self.client_address)
                     together.wait(30)  # so that each has a connection of its own
-                self.send_response(204)
-                self.end_headers()
+                self.respond(204, sends_length=False)
 
-            def log_message(self, *_):
-                pass
-
-        class Server(http.server.ThreadingHTTPServer):
-            daemon_threads = True
-            block_on_close = False
-
-        self.server = Server(("127.0.0.1", 0), Handler)
-        self.url = "http://127.0.0.1:%d" % self.server.server_address[1]
-        threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
+        super().__init__(Handler)
 
     def close(self):
         self.closing.set()
-        self.server.shutdown()
-        self.server.server_close()
+        super().close()
 
 
 class RemoteWrite(unittest.TestCase):

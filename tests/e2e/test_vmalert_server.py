@@ -3,7 +3,6 @@
 
 import base64
 import http.client
-import http.server
 import os
 import shutil
 import signal
@@ -14,6 +13,7 @@ import subprocess
 import threading
 import unittest
 
+import mock_http
 from harness import Process, World, free_port, request, wait_for
 
 RULES = """\
@@ -292,43 +292,28 @@ class Push(Case):
 
 # ---- rules from web servers --------------------------------------------------------------------
 
-class Texts:
+class Texts(mock_http.Server):
     """A web server with a few texts; what is not there is a 404, None never answers."""
 
     def __init__(self):
         self.texts, self.closing, self.asked = {}, threading.Event(), []
         texts = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             def do_GET(self):
-                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                body = self.read_body()
                 texts.asked.append((self.headers, body.decode()))
                 text = texts.texts.get(self.path, "")
                 if text is None:
                     texts.closing.wait()
                     return
-                self.send_response(200 if text else 404)
-                self.end_headers()
-                self.wfile.write((text or "not here").encode())
+                self.respond(200 if text else 404, text or "not here", sends_length=False)
 
-            def log_message(self, *_):
-                pass
-
-        class Server(http.server.ThreadingHTTPServer):
-            daemon_threads = True
-            block_on_close = False
-
-            def handle_error(self, *_):
-                pass
-
-        self.server = Server(("127.0.0.1", 0), Handler)
-        self.address = "127.0.0.1:%d" % self.server.server_address[1]
-        threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
+        super().__init__(Handler, ignores_errors=True)
 
     def close(self):
         self.closing.set()
-        self.server.shutdown()
-        self.server.server_close()
+        super().close()
 
 
 class Sources(Case):

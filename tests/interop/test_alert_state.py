@@ -1,42 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
 """An alert keeps firing through routine work, against a real VictoriaMetrics and a real Prometheus."""
 
-import http.server
 import os
 import struct
-import threading
 import time
 import unittest
 import urllib.parse
 
+import mock_http
 from harness import PACKAGED, Process, World, am_config, free_port, holds, request, under_load, wait_for
 
 
-class Exporter:
+class Exporter(mock_http.Server):
     """disk_used of each host."""
 
     def __init__(self, **used):
         self.used = used
         exporter = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             def do_GET(self):
                 body = "".join(f'disk_used{{host="{k}"}} {v}\n' for k, v in exporter.used.items()).encode()
-                self.send_response(200)
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
+                self.respond(200, body)
 
-            def log_message(self, *_):
-                pass
-
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.address = "127.0.0.1:%d" % self.server.server_address[1]
-        threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
-
-    def close(self):
-        self.server.shutdown()
-        self.server.server_close()
+        super().__init__(Handler)
 
 
 def start_prometheus(world, config):

@@ -1,42 +1,29 @@
 # SPDX-License-Identifier: Apache-2.0
 """Two of our vmalerts in front of upstream's Alertmanager, while the queries of one or both fail, or a new one starts."""
 
-import http.server
 import json
-import threading
 import time
 import unittest
 
+import mock_http
 from harness import World, am_config, holds, request, under_load, wait_for
 
 
-class Datasource:
+class Datasource(mock_http.Server):
     """One series while `is_firing`. Each replica has a path of its own, and gets errors while it is in `blind`."""
 
     def __init__(self):
         self.is_firing, self.blind = True, set()
         source = self
 
-        class Handler(http.server.BaseHTTPRequestHandler):
+        class Handler(mock_http.Handler):
             def do_POST(self):
-                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                self.read_body()
                 result = [{"metric": {"host": "a"}, "value": [time.time(), "1"]}] if source.is_firing else []
                 body = json.dumps({"status": "success", "data": {"resultType": "vector", "result": result}}).encode()
-                self.send_response(503 if self.path.split("/")[1] in source.blind else 200)
-                self.send_header("Content-Length", str(len(body)))
-                self.end_headers()
-                self.wfile.write(body)
+                self.respond(503 if self.path.split("/")[1] in source.blind else 200, body)
 
-            def log_message(self, *_):
-                pass
-
-        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.address = "127.0.0.1:%d" % self.server.server_address[1]
-        threading.Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.05}, daemon=True).start()
-
-    def close(self):
-        self.server.shutdown()
-        self.server.server_close()
+        super().__init__(Handler)
 
 
 class BlindReplica(unittest.TestCase):

@@ -9,15 +9,14 @@ and UPSTREAM_VMALERT replace Debian's programs.
 """
 
 import collections
-import http.server
 import json
 import os
 import re
 import ssl
-import threading
 import unittest
 
 import certificates
+import mock_http
 from file_settings import CA, FILE, LEAF, Settings
 from harness import ALERTMANAGER_PACKAGED, VMALERT_PACKAGED, Process, World, free_port, request, wait_for
 from state_files import OBEYING_PERMISSIONS
@@ -31,22 +30,17 @@ SAMPLE = (r"^(receivers.webhook_configs.http_config.tls_config.key_file|global.h
 WORKING = {r"-notifier.config:consul_sd_configs.proxy_.*": "Without proxy_url the file is unused; with it, it is rejected."}
 
 
-class Party(http.server.BaseHTTPRequestHandler):
+class Party(mock_http.Handler):
     """Responds well enough for a token endpoint and for Consul."""
 
+    send_response = mock_http.Handler.send_response_only  # no Date or Server header
+
     def do_GET(self):
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.read_body()
         body = b"{}" if "catalog" in self.path else b'{"access_token": "t", "Config": {"Datacenter": "d"}}'
-        self.send_response_only(200)
-        for name, value in {"Content-Type": "application/json", "Content-Length": len(body), "X-Consul-Index": 1}.items():
-            self.send_header(name, value)
-        self.end_headers()
-        self.wfile.write(body)
+        self.respond(200, body, {"Content-Type": "application/json", "X-Consul-Index": 1})
 
     do_POST = do_GET
-
-    def log_message(self, *_):
-        pass
 
 
 class Side(Process):
@@ -90,12 +84,8 @@ class Side(Process):
 @unittest.skipUnless(all(os.path.exists(path) for path in UPSTREAM.values()), "upstream's programs are not installed")
 class Comparison(unittest.TestCase):
     def setUp(self):
-        server = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Party))
-        server.socket = certificates.context([LEAF]).wrap_socket(server.socket, True, do_handshake_on_connect=False)
-        server.handle_error = lambda *_: None
-        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
-        self.addCleanup(server.shutdown)
-        self.settings = Settings(f"127.0.0.1:{server.server_port}")
+        server = self.enterContext(mock_http.Server(Party, tls=certificates.context([LEAF]), ignores_errors=True))
+        self.settings = Settings(server.address)
         self.addresses = [[f"127.0.0.1:{free_port()}" for _ in range(2)] for _ in range(2)]
         self.counts, self.differences = collections.Counter(), []
 
