@@ -54,9 +54,9 @@ def read_limits() -> dict[tuple[str, str], Limit]:
 
 
 def limit_of(load: Load, row: Row) -> Limit | None:
-    """A slower machine gets more time, except for the time to page, which timers decide."""
+    """A slower machine gets more time, unless timers decide the load's times."""
     limit = read_limits().get((load.name, row.name))
-    slowness = 1 if load.name == "vmalert/page" else max(1, statistics.median(load.slowness))
+    slowness = 1 if load.is_timer_bound else max(1, statistics.median(load.slowness))
     return limit and Limit(limit.sign, limit.bound * slowness ** TIME_EXPONENTS.get(row.unit, 0))
 
 

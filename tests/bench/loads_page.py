@@ -147,7 +147,7 @@ def add_rows(t: Trial, witness: Witness, sides: list[str]) -> None:
                                **goals.get(figure, {}))
 
 
-@load("vmalert/page", is_long=True, runs_all_sides=True)
+@load("vmalert/page", is_long=True, runs_all_sides=True, is_timer_bound=True)
 def page(t: Trial) -> None:
     sides = [side for column in t.programs for side in SIDES[column]]
     t.world.write("shared.yml", rules("%{SIDE}"))

@@ -60,6 +60,7 @@ class Load:
     has_peer: bool
     is_long: bool  # --quick leaves it out
     runs_all_sides: bool  # one trial measures upstream and the baseline too
+    is_timer_bound: bool  # timers decide its times, so a slower machine has the same limits
     rows: dict[str, Row] = field(default_factory=dict)
     slowness: list[float] = field(default_factory=list)  # of the machine, before and after each trial
     peer_failure: str = ""
@@ -68,10 +69,11 @@ class Load:
 LOADS: list[Load] = []
 
 
-def load(name: str, has_peer: bool = True, is_long: bool = False, runs_all_sides: bool = False) -> Callable:
+def load(name: str, has_peer: bool = True, is_long: bool = False, runs_all_sides: bool = False,
+         is_timer_bound: bool = False) -> Callable:
     """Makes a function a load. `name` is "<program>/<word>"."""
     def register(run: Callable[["Trial"], None]) -> Callable:
-        LOADS.append(Load(name, run, has_peer, is_long, runs_all_sides))
+        LOADS.append(Load(name, run, has_peer, is_long, runs_all_sides, is_timer_bound))
         return run
     return register
 
