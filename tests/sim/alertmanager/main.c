@@ -12,7 +12,8 @@
 //   --single-fault leaves out the receiver outage and long rollout beside the world's own fault
 //   --small        leaves the hundreds of alerts out of the worlds that have them
 //   --expect RULE  a known defect: violations of this rule do not fail the run; may be repeated
-//   --except FILE  skips the seeds that a line of this file has with --expect
+//   --except FILE  skips the seeds that a line of this file has with --expect; ignores empty
+//                  lines and those that start with #
 //   --allowances   prints for each allowance (allowance.c) how many seeds fail without it
 //   --without NAME switches off that allowance, or all of that class; may be repeated
 //   --world KIND   skips the seeds of other kinds (faults.c)
@@ -106,7 +107,8 @@ static bool is_known_defect(const char *path, uint64_t seed)
     }
     bool is_known = false;
     for (char line[256]; !is_known && fgets(line, sizeof(line), list);)
-        is_known = strtoull(line, NULL, 10) == seed && strstr(line, "--expect");
+        is_known =
+            char_is_digit(line[0]) && strtoull(line, NULL, 10) == seed && strstr(line, "--expect");
     (void)fclose(list);
     return is_known;
 }
