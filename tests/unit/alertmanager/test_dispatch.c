@@ -5,7 +5,7 @@
 
 // ---- timers ------------------------------------------------------------------------------------
 
-// The timeline that was measured with an upstream server (spec: dispatch §7.2).
+// The timeline that was measured with an upstream server.
 static void a_group_waits_then_tells_what_changes_and_repeats(void **state)
 {
     (void)state;
