@@ -2,6 +2,7 @@
 // Topic am-email: the dialogue with a mail server, and the mail.
 #include "tests/golden/alertmanager/receiver_case.h"
 #include "tests/support/fake_smtp.h"
+#include "tests/support/script.h"
 
 struct email_case {
     struct receiver_case c;
@@ -10,15 +11,6 @@ struct email_case {
 
 // ---- the mail ----------------------------------------------------------------------------------
 
-// Cuts at the first separator, which may have several bytes.
-static bool cut(str s, str separator, str *ret_before, str *ret_after)
-{
-    size_t at = str_find_str(s, separator);
-    *ret_before = str_slice(s, 0, at);
-    *ret_after = at == STR_NONE ? S("") : str_skip(s, at + separator.n);
-    return at != STR_NONE;
-}
-
 // All of them, each once, in any order; ${any} is any value.
 static const char *check_headers(struct email_case *e, const cJSON *want, str block, str boundary)
 {
@@ -26,8 +18,8 @@ static const char *check_headers(struct email_case *e, const cJSON *want, str bl
     int count = 0;
     for (str line, rest = block; rest.n; count++) {
         str name, value;
-        cut(rest, S("\r\n"), &line, &rest);
-        if (!cut(line, S(": "), &name, &value))
+        script_cut(rest, S("\r\n"), &line, &rest);
+        if (!script_cut(line, S(": "), &name, &value))
             return case_fail(mem, "no header: %.*s", STR(line));
         const cJSON *wanted = case_get(want, arena_c(mem, name));
         if (!wanted)
@@ -35,9 +27,9 @@ static const char *check_headers(struct email_case *e, const cJSON *want, str bl
         str pattern = case_text(wanted, mem);
         struct buf filled = {.mem = mem};
         str before, after;
-        if (cut(pattern, S("${boundary}"), &before, &after)) {
+        if (script_cut(pattern, S("${boundary}"), &before, &after)) {
             buf_printf(&filled, "%.*s%.*s%.*s", STR(before), STR(boundary), STR(after));
-        } else if (cut(pattern, S("${date}"), &before, &after)) {
+        } else if (script_cut(pattern, S("${date}"), &before, &after)) {
             struct civil day = civil_from_time(e->c.world.api.fake.now, 0);
             buf_printf(&filled, "%.*s%04d-%02d-%02d%.*s", STR(before), (int)day.year, day.month,
                        day.day, STR(after));
@@ -73,7 +65,7 @@ static const char *check_part(struct email_case *e, const cJSON *want, const cJS
 {
     struct arena *mem = e->c.mem;
     str headers, body;
-    if (!cut(part, S("\r\n\r\n"), &headers, &body))
+    if (!script_cut(part, S("\r\n\r\n"), &headers, &body))
         return case_fail(mem, "a part without a body: %.*s", STR(part));
     const char *why = check_headers(e, case_get(want, "headers"), headers, S(""));
     if (why)
@@ -95,10 +87,10 @@ static const char *check_body(struct email_case *e, const cJSON *mail, str body,
     buf_put(&all, S("\r\n"));
     buf_put(&all, body);
     str before, part, rest;
-    if (!cut(buf_str(&all), delimiter, &before, &rest) || before.n)
+    if (!script_cut(buf_str(&all), delimiter, &before, &rest) || before.n)
         return case_fail(mem, "the body begins with no boundary: %.*s", STR(body));
     for (; want; want = want->next, quoted = quoted ? quoted->next : NULL) {
-        if (!str_starts(rest, S("\r\n")) || !cut(str_skip(rest, 2), delimiter, &part, &rest))
+        if (!str_starts(rest, S("\r\n")) || !script_cut(str_skip(rest, 2), delimiter, &part, &rest))
             return "a part is missing";
         const char *why = check_part(e, want, quoted, part);
         if (why)
@@ -111,10 +103,10 @@ static const char *check_message(struct email_case *e, const cJSON *mail)
 {
     struct arena *mem = e->c.mem;
     str message = buf_str(&e->smtp.message), headers, body, before, boundary, after;
-    if (!cut(message, S("\r\n\r\n"), &headers, &body))
+    if (!script_cut(message, S("\r\n\r\n"), &headers, &body))
         return case_fail(mem, "no empty line: %.*s", STR(message));
-    cut(headers, S("boundary="), &before, &boundary);
-    cut(boundary, S("\r\n"), &boundary, &after);
+    script_cut(headers, S("boundary="), &before, &boundary);
+    script_cut(boundary, S("\r\n"), &boundary, &after);
     const char *why = check_headers(e, case_get(mail, "headers"), headers, boundary);
     return why ? why : check_body(e, mail, body, boundary);
 }
@@ -225,7 +217,7 @@ static bool start(struct email_case *e, const cJSON *v, str config, str host, st
 {
     struct buf filled = {.mem = mem};
     str before;
-    while (cut(config, S("${smtp}"), &before, &config)) {
+    while (script_cut(config, S("${smtp}"), &before, &config)) {
         buf_put(&filled, before);
         buf_put(&filled, host);
     }

@@ -30,11 +30,10 @@
 #include "vmalert/tool/compare.h"
 #include "vmalert/tool/lint_run.h"
 
-#define DIRECTORY     "tests/sim/vmalert_states/expected/"
-#define MACHINES      3
-#define ARGUMENTS_MAX 24
-#define LINT_TIME     DUR_SECONDS(5)
-#define STEP_TIME     DUR_MS(100) // enough for the requests that a step causes
+#define DIRECTORY "tests/sim/vmalert_states/expected/"
+#define MACHINES  3
+#define LINT_TIME DUR_SECONDS(5)
+#define STEP_TIME DUR_MS(100) // enough for the requests that a step causes
 
 #define RULES                                                                                      \
     "groups: [{name: g, interval: 10s, rules: [{alert: Hot, expr: temp > 5, %.*s}], %.*s}]"
@@ -104,13 +103,6 @@ struct request {
 
 #define SHOW(d, ...) expected_put((d)->out, arena_printf((d)->mem, __VA_ARGS__))
 
-static str take_word(str *text)
-{
-    str word;
-    str_cut(*text, ' ', &word, text);
-    return word;
-}
-
 static struct http_header take_header(str *text)
 {
     struct http_header header = {.name = expected_split(text, S(" -H "))};
@@ -139,7 +131,7 @@ static void on_log_line(void *owner, UNUSED enum log_level level, str line)
     str_cut(line, '\t', &place, &line);
     bool is_shown = is_watched(d, level_name);
     for (str rest = str_trim(line); rest.n;)
-        is_shown |= is_watched(d, take_word(&rest));
+        is_shown |= is_watched(d, script_take_word(&rest));
     if (is_shown)
         SHOW(d, "%.*s: %.*s", STR(level_name), STR(line));
 }
@@ -192,7 +184,7 @@ static void show_metrics(const struct request *r, str text)
 {
     for (str line; str_cut(text, '\n', &line, &text);) {
         for (str words = str_c(r->picked); words.n;) {
-            if (str_contains(line, take_word(&words)))
+            if (str_contains(line, script_take_word(&words)))
                 expected_put(r->d->out, line);
         }
     }
@@ -272,14 +264,6 @@ static void on_replayed(void *owner, const struct err *err)
     d->at->has_ended = true;
 }
 
-static int split_arguments(struct dialogue *d, str line, char *argv[ARGUMENTS_MAX])
-{
-    int argc = 0;
-    while (line.n && argc < ARGUMENTS_MAX)
-        argv[argc++] = arena_c(d->mem, take_word(&line));
-    return argc;
-}
-
 static struct vmalert_options *parse_flags(struct dialogue *d, str given, struct err *err)
 {
     struct vmalert_options *opt = arena_new(d->mem, struct vmalert_options);
@@ -288,11 +272,10 @@ static struct vmalert_options *parse_flags(struct dialogue *d, str given, struct
         .evaluates_rules = true, .hostname = S("vm"), .cpus = 1, .mem = d->mem, .flags = flags};
     *flags = vmalert_flags(opt, d->mem);
     bool has_notifier = str_contains(given, S("-notifier."));
-    str line = arena_printf(d->mem, "vmalert " DEFAULT_FLAGS " %s%.*s",
+    str line = arena_printf(d->mem, DEFAULT_FLAGS " %s%.*s",
                             has_notifier ? "" : "-notifier.url=http://am ", STR(given));
-    char *argv[ARGUMENTS_MAX];
-    int argc = split_arguments(d, line, argv);
-    return flags_parse(flags, argc, argv, d->mem, NULL, err) ? opt : NULL;
+    struct script_args args = script_split_args(d->mem, S("vmalert"), line);
+    return flags_parse(flags, args.count, args.items, d->mem, NULL, err) ? opt : NULL;
 }
 
 static void start(struct dialogue *d, str flags)
@@ -385,11 +368,10 @@ static void lint(struct dialogue *d, struct env *env, int argc, char **argv)
 
 static void run_tool(struct dialogue *d, str command, str arguments)
 {
-    char *argv[ARGUMENTS_MAX];
-    int argc = split_arguments(d, arena_printf(d->mem, "tool %.*s", STR(arguments)), argv);
+    struct script_args args = script_split_args(d->mem, S("tool"), arguments);
     struct env *env = sim_node_env(d->at->node);
     env->log = log_root(&d->sink);
-    (str_eq(command, S("lint")) ? lint : compare)(d, env, argc, argv);
+    (str_eq(command, S("lint")) ? lint : compare)(d, env, args.count, args.items);
 }
 
 // ---- steps -------------------------------------------------------------------------------------
@@ -404,7 +386,7 @@ static void set_answer(struct mock *m, str text)
 {
     struct http_header header = take_header(&text);
     int64_t status = 0;
-    bool hangs = !str_to_i64(take_word(&text), &status);
+    bool hangs = !str_to_i64(script_take_word(&text), &status);
     for (size_t i = 0; i < ARRAY_LEN(BODIES); i++)
         text = str_eq(text, str_c(BODIES[i][0])) ? str_c(BODIES[i][1]) : text;
     m->answer = (struct sim_http_answer){hangs ? SIM_HTTP_NEVER : SIM_HTTP_REPLIES,
@@ -422,10 +404,10 @@ static bool arrange(struct dialogue *d, str verb, str rest)
         }
     }
     if (str_eq(verb, S("put"))) {
-        const char *path = arena_c(d->mem, take_word(&rest));
+        const char *path = arena_c(d->mem, script_take_word(&rest));
         sim_disk_put(node, path, expected_lines(rest, d->mem));
     } else if (str_eq(verb, S("dns"))) {
-        const char *name = arena_c(d->mem, take_word(&rest));
+        const char *name = arena_c(d->mem, script_take_word(&rest));
         sim_dns_set_ips(d->world, name, arena_c(d->mem, rest));
     } else if (str_eq(verb, S("rm"))) {
         assert_true(sim_disk_remove(node, arena_c(d->mem, rest)));
@@ -517,10 +499,9 @@ static void run_script(UNUSED const void *context, str script, struct arena *mem
                                .write = on_log_line,
                                .owner = &d};
     build_world(&d);
-    while (script.n) {
-        str step = script;
-        script = expected_split(&step, S(" ; "));
-        str verb = take_word(&step);
+    for (str step; script.n;) {
+        script_cut(script, S(" ; "), &step, &script);
+        str verb = script_take_word(&step);
         if (!arrange(&d, verb, step))
             act(&d, verb, step);
     }

@@ -28,25 +28,6 @@ struct dialogue {
     VEC(struct mock) mocks;
 };
 
-static str take_word(str *text)
-{
-    str word;
-    str_cut(*text, ' ', &word, text);
-    return word;
-}
-
-static struct dialogue_args split_args(struct dialogue *d, char *program, str text)
-{
-    struct dialogue_args args = {1, {program}};
-    for (str word; (text = str_trim(text)).n;) {
-        bool is_quoted = text.p[0] == '\'';
-        str_cut(str_skip(text, is_quoted), is_quoted ? '\'' : ' ', &word, &text);
-        assert_true(args.count < (int)ARRAY_LEN(args.items));
-        args.items[args.count++] = arena_c(&d->mem, word);
-    }
-    return args;
-}
-
 static struct http_header *read_headers(struct dialogue *d, size_t *ret_count)
 {
     VEC(struct http_header) all = {0};
@@ -192,7 +173,7 @@ void dialogue_respond(struct dialogue *d, str method, str target, str body,
 
 static void run_request(struct dialogue *d, str method, str rest)
 {
-    str target = take_word(&rest);
+    str target = script_take_word(&rest);
     struct http_response r = ask(d, method, target, rest);
     bool has_newline = r.body.n == 0 || str_ends(r.body, S("\n"));
     buf_printf(d->out, "%d %.*s%s\n", r.status, STR(str_trim(r.body)), has_newline ? "" : "∎");
@@ -218,8 +199,8 @@ static void run_clients(struct dialogue *d, str rest)
 {
     static const struct http_header JSON = {S_INIT("Content-Type"), S_INIT("application/json")};
     uint64_t count = 0;
-    assert_true(str_to_u64(take_word(&rest), &count));
-    str method = take_word(&rest), target = take_word(&rest);
+    assert_true(str_to_u64(script_take_word(&rest), &count));
+    str method = script_take_word(&rest), target = script_take_word(&rest);
     struct http_exchange x = {.method = method,
                               .target = target,
                               .headers = &JSON,
@@ -264,7 +245,7 @@ static void run_start(struct dialogue *d, str rest)
 {
     struct err err = ERR_INIT;
     struct am_options *opt = &d->w.api.opt;
-    struct dialogue_args args = split_args(d, "alertmanager", rest);
+    struct script_args args = script_split_args(&d->mem, S("alertmanager"), rest);
     run_stop(d, S(""));
     *opt = (struct am_options){.hostname = S("host"),
                                .env_find = dialogue_variable,
@@ -298,7 +279,7 @@ static void run_load(struct dialogue *d, str rest)
 
 static void run_file(struct dialogue *d, str rest)
 {
-    const char *path = arena_c(&d->mem, take_word(&rest));
+    const char *path = arena_c(&d->mem, script_take_word(&rest));
     fake_file_set(&d->w.api.fake, path, rest.n ? rest : d->input);
 }
 
@@ -314,9 +295,9 @@ static void run_deny(struct dialogue *d, str prefix)
 
 static void run_mock(struct dialogue *d, str rest)
 {
-    struct mock m = {.part = take_word(&rest)};
+    struct mock m = {.part = script_take_word(&rest)};
     uint64_t status = 0;
-    assert_true(str_to_u64(take_word(&rest), &status));
+    assert_true(str_to_u64(script_take_word(&rest), &status));
     m.response = (struct http_response){.status = (int)status, .body = rest};
     m.response.headers = read_headers(d, &m.response.header_count);
     vec_push_in(&d->mocks, &d->mem, m);
@@ -336,7 +317,8 @@ static void run_metrics(struct dialogue *d, str rest)
             continue;
         bool is_chosen = false;
         for (str words = rest; words.n && !is_chosen;)
-            is_chosen = str_contains(str_slice(line, 0, str_find(line, '{')), take_word(&words));
+            is_chosen =
+                str_contains(str_slice(line, 0, str_find(line, '{')), script_take_word(&words));
         if (is_chosen)
             buf_printf(d->out, "%.*s\n", STR(line));
     }
@@ -395,7 +377,7 @@ void dialogue_run(struct dialogue *d, str command, str input)
     struct fake_env *f = &d->w.api.fake;
     // A command's random numbers do not depend on how many the earlier commands have drawn.
     rand_seed(&f->rand, xxh64(command) + (uint64_t)f->mono);
-    str name = take_word(&command);
+    str name = script_take_word(&command);
     d->input = input;
     for (size_t i = 0; i < ARRAY_LEN(COMMANDS); i++) {
         if (str_eq(name, str_c(COMMANDS[i].name))) {
@@ -404,7 +386,7 @@ void dialogue_run(struct dialogue *d, str command, str input)
         }
     }
     if (str_is_one_of(name, "amtool terminal")) {
-        struct dialogue_args args = split_args(d, arena_c(&d->mem, name), command);
+        struct script_args args = script_split_args(&d->mem, name, command);
         dialogue_amtool(d, f, &args, d->out);
     } else if (char_is_upper(str_at(name, 0))) {
         run_request(d, name, command);

@@ -5,6 +5,7 @@
 #pragma once
 #include "base/core/buf.h"
 #include "base/env/http_client.h"
+#include "tests/support/script.h"
 
 struct dialogue;
 struct fake_env;
@@ -15,14 +16,9 @@ void dialogue_run(struct dialogue *d, str command, str input); // both must outl
 
 // ---- between the files of dialogue*.c ----------------------------------------------------------
 
-struct dialogue_args {
-    int count;
-    char *items[32];
-};
-
 // amtool sees the server's files and clock. It has a terminal if the first argument is "terminal".
 void dialogue_amtool(struct dialogue *d, const struct fake_env *server,
-                     const struct dialogue_args *args, struct buf *out);
+                     const struct script_args *args, struct buf *out);
 
 // A mock responds to amtool's request, or else the server.
 void dialogue_respond(struct dialogue *d, str method, str target, str body,

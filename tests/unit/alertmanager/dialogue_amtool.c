@@ -14,7 +14,7 @@ static void forward(struct tool_world *w, const struct tool_request *r, struct h
 }
 
 void dialogue_amtool(struct dialogue *d, const struct fake_env *server,
-                     const struct dialogue_args *args, struct buf *out)
+                     const struct script_args *args, struct buf *out)
 {
     struct tool_world w;
     tool_world_init(&w);

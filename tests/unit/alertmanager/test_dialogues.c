@@ -7,8 +7,8 @@
 #include "base/core/vec.h"
 #include "base/core/version.h"
 #include "base/text/json/json_reader.h"
+#include "tests/support/recorded.h"
 #include "tests/unit/alertmanager/dialogue.h"
-#include "tests/unit/recorded.h"
 
 #define LINE_BYTES_MAX  150 // longer JSON is wrapped
 #define RUN_BYTES_MIN   30  // so many equal letters are written as a repetition
@@ -29,26 +29,6 @@ struct player {
     struct aliases ids, hashes;
 };
 
-static bool cut(str text, str separator, str *ret_before, str *ret_after)
-{
-    size_t at = MIN(str_find_str(text, separator), text.n);
-    *ret_before = str_slice(text, 0, at);
-    *ret_after = str_skip(text, at + separator.n);
-    return at < text.n;
-}
-
-static str replace(struct player *p, str text, str old, str new)
-{
-    struct buf out = {.mem = &p->mem};
-    str before;
-    while (cut(text, old, &before, &text)) {
-        buf_put(&out, before);
-        buf_put(&out, new);
-    }
-    buf_put(&out, before);
-    return buf_str(&out);
-}
-
 // ---- input -------------------------------------------------------------------------------------
 
 static str alias_of(struct player *p, struct aliases *a, str value)
@@ -64,7 +44,8 @@ static str alias_of(struct player *p, struct aliases *a, str value)
 static str resolve_aliases(struct player *p, struct aliases *a, str text)
 {
     for (size_t i = 0; i < a->values.count; i++)
-        text = replace(p, text, alias_of(p, a, a->values.items[i]), a->values.items[i]);
+        text =
+            script_replace(&p->mem, text, alias_of(p, a, a->values.items[i]), a->values.items[i]);
     return text;
 }
 
@@ -73,10 +54,10 @@ static str expand(struct player *p, str text)
     struct buf out = {.mem = &p->mem};
     str before, number, item, head, tail;
     text = resolve_aliases(p, &p->ids, resolve_aliases(p, &p->hashes, text));
-    text = replace(p, text, S("⏎"), S("\n"));
-    while (cut(text, S("«"), &before, &text)) {
+    text = script_replace(&p->mem, text, S("⏎"), S("\n"));
+    while (script_cut(text, S("«"), &before, &text)) {
         uint64_t count = 0;
-        cut(text, S("»"), &item, &text);
+        script_cut(text, S("»"), &item, &text);
         str_cut(item, ' ', &number, &item);
         assert_true(str_to_u64(number, &count));
         bool is_numbered = str_cut(item, '#', &head, &tail);
@@ -123,7 +104,7 @@ static str abbreviate(struct player *p, str text)
             buf_put(&out, text.p[0] == '\033' ? S("␛") : str_slice(text, 0, n));
         }
     }
-    return replace(p, buf_str(&out), S(TOCSIN_VERSION), S("<version>"));
+    return script_replace(&p->mem, buf_str(&out), S(TOCSIN_VERSION), S("<version>"));
 }
 
 // Returns the JSON members that `words` names, or else the line if it has one of the words.
@@ -131,7 +112,7 @@ static str select_from(struct player *p, str line, str words)
 {
     struct buf members = {.mem = &p->mem};
     const char *names = arena_c(&p->mem, words);
-    for (str rest = line, before, key; cut(rest, S("\":"), &before, &rest);) {
+    for (str rest = line, before, key; script_cut(rest, S("\":"), &before, &rest);) {
         struct json_reader r = json_reader_of(rest, &p->mem);
         if (!str_cut_last(before, '"', &before, &key) || !str_is_one_of(key, names))
             continue;
@@ -190,12 +171,12 @@ static str play_line(struct player *p, str line, str input)
     if (str_starts(line, S("#")) || str_starts(line, S("for ")))
         return S("");
     if (str_starts(line, S("- "))) {
-        cut(str_skip(line, strlen("- ")), S(" >> "), &line, &own_words);
-        line = replace(p, p->pattern, S("…"), line);
+        script_cut(str_skip(line, strlen("- ")), S(" >> "), &line, &own_words);
+        line = script_replace(&p->mem, p->pattern, S("…"), line);
     }
-    cut(line, S(" >> "), &line, &words);
+    script_cut(line, S(" >> "), &line, &words);
     for (str command; line.n;) {
-        cut(line, S(" ;; "), &command, &line);
+        script_cut(line, S(" ;; "), &command, &line);
         dialogue_run(p->dialogue, expand(p, command), expand(p, input));
     }
     return format_output(p, own_words.n ? own_words : words);
@@ -226,7 +207,8 @@ static void play_file(void **state)
     p.dialogue = dialogue_new(&p.out);
     for (str rest = buf_str(&text), line; str_cut(rest, '\n', &line, &rest);) {
         str input = take_lines(&rest, S("| ")), want = take_lines(&rest, S("  "));
-        str got = play_line(&p, line, replace(&p, str_skip(input, 2), S("\n| "), S("\n")));
+        str got =
+            play_line(&p, line, script_replace(&p.mem, str_skip(input, 2), S("\n| "), S("\n")));
         buf_printf(&played, "%.*s\n%.*s%.*s", STR(line), STR(input), STR(got));
         if (!str_eq(got, want))
             fprintf(stderr, "%.*s\n want:\n%.*s got:\n%.*s", STR(line), STR(want), STR(got));

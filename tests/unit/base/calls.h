@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// calls.h: runs a file of calls and their whole output, in the format of tests/unit/recorded.h.
+// calls.h: runs a file of calls and their whole output, in the format of tests/support/recorded.h.
 //
 //   time 15:04 | 24:00
 //     error: parsing time "24:00": hour out of range
@@ -10,7 +10,8 @@
 #pragma once
 #include "base/core/log.h"
 #include "base/core/utf8.h"
-#include "tests/unit/recorded.h"
+#include "tests/support/recorded.h"
+#include "tests/support/script.h"
 
 struct call {
     str args[4]; // empty if not given; valid during the call, like `mem`
@@ -78,12 +79,10 @@ static inline void call_run(const void *context, str input, struct arena *mem, s
     struct buf text = {.mem = mem};
     struct err err = ERR_INIT;
     struct call c = {.state = calls->state, .mem = mem, .out = &text, .err = &err};
-    str name, line;
-    str_cut(input, ' ', &name, &input);
+    str name = script_take_word(&input), argument, line;
     for (size_t i = 0; i < ARRAY_LEN(c.args); i++) {
-        size_t end = MIN(str_find_str(input, S(" | ")), input.n);
-        c.args[i] = call_argument(str_slice(input, 0, end), mem);
-        input = str_skip(input, end + strlen(" | "));
+        script_cut(input, S(" | "), &argument, &input);
+        c.args[i] = call_argument(argument, mem);
     }
     while (callee->name && !str_eq(name, str_c(callee->name)))
         callee++;

@@ -2,26 +2,25 @@
 // expected.h: helpers for the tables in the directories `expected`. They have the format of
 // recorded.h, but no reference implementation: edit their results along with the code.
 #pragma once
-#include "tests/unit/recorded.h"
+#include "tests/support/recorded.h"
+#include "tests/support/script.h"
 
 #define RULES_EXPECTED "tests/unit/rules/expected/"
 
 // Cuts *text at `separator`, and returns what follows it, or an empty text.
 static inline str expected_split(str *text, str separator)
 {
-    size_t at = str_find_str(*text, separator);
-    str rest = at == STR_NONE ? S("") : str_skip(*text, at + separator.n);
-    *text = str_slice(*text, 0, at);
-    return rest;
+    str rest;
+    return script_cut(*text, separator, text, &rest) ? rest : S("");
 }
 
 // Turns each ⏎ into a newline.
 static inline str expected_lines(str input, struct arena *mem)
 {
     struct buf text = {.mem = mem};
-    for (str rest; input.n; input = rest) {
-        rest = expected_split(&input, S("⏎"));
-        buf_printf(&text, "%.*s\n", STR(input));
+    for (str line; input.n;) {
+        script_cut(input, S("⏎"), &line, &input);
+        buf_printf(&text, "%.*s\n", STR(line));
     }
     return buf_str(&text);
 }

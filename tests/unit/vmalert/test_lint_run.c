@@ -8,8 +8,6 @@
 #include "vmalert/app.h"
 #include "vmalert/tool/lint_report.h"
 
-#define ARGUMENTS_MAX 8
-
 // The only file is d/f.yml.
 static bool glob(UNUSED struct env *env, str pattern, struct arena *mem, str **ret,
                  size_t *ret_count, UNUSED struct err *err)
@@ -28,16 +26,12 @@ static void lint(UNUSED const void *context, str input, struct arena *mem, struc
     ops.glob = glob;
     fake.env.ops = &ops;
     fake_file_set(&fake, "d/f.yml", expected_lines(expected_split(&input, S(" < ")), mem));
-    char *argv[ARGUMENTS_MAX];
-    int argc = 0;
-    for (str word; input.n && argc < ARGUMENTS_MAX;) {
-        str_cut(input, ' ', &word, &input);
-        argv[argc++] = arena_c(mem, word);
-    }
+    str program = script_take_word(&input);
+    struct script_args args = script_split_args(mem, program, input);
     struct err err = ERR_INIT;
     struct buf report = {.mem = mem};
     struct lint_options opt = {.vmalert.mem = mem};
-    struct vmalert *v = lint_options_parse(&opt, argc, argv, mem, &err)
+    struct vmalert *v = lint_options_parse(&opt, args.count, args.items, mem, &err)
                             ? vmalert_new_for_lint(&fake.env, &opt.vmalert, &err)
                             : NULL;
     struct lint_run *run = v ? lint_run_new(v, &opt, NULL, &err) : NULL;

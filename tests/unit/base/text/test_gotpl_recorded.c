@@ -3,7 +3,8 @@
 #define BANNED_ALLOW_IMPURE // recorded.h reads files
 #include "base/text/go/gofmt.h"
 #include "base/text/gotpl/gotpl.h"
-#include "tests/unit/recorded.h"
+#include "tests/support/recorded.h"
+#include "tests/support/script.h"
 
 #define DIRECTORY     "tests/unit/base/text/recorded/"
 #define NEWLINE_SIGN  S("⏎")
@@ -118,26 +119,16 @@ static bool execute(const struct tpl_set *set, struct arena *mem, struct buf *ou
 
 // ---- the runner --------------------------------------------------------------------------------
 
-static void put_replaced(struct buf *out, str text, str from, str to)
-{
-    for (size_t at; (at = str_find_str(text, from)) != STR_NONE;) {
-        buf_put(out, str_slice(text, 0, at));
-        buf_put(out, to);
-        text = str_skip(text, at + from.n);
-    }
-    buf_put(out, text);
-}
-
 static void render(const void *options, str input, struct arena *mem, struct buf *out)
 {
     defer(tpl_set_free_p) struct tpl_set *set = tpl_set_new(options);
-    defer(buf_done) struct buf source = {0};
     defer(buf_done) struct buf output = {0};
     struct err err = ERR_INIT;
-    put_replaced(&source, input, NEWLINE_SIGN, S("\n"));
-    bool ok = tpl_parse(set, S("t"), buf_str(&source), &err) && execute(set, mem, &output, &err);
+    str source = script_replace(mem, input, NEWLINE_SIGN, S("\n"));
+    bool ok = tpl_parse(set, S("t"), source, &err) && execute(set, mem, &output, &err);
     buf_put(out, ok ? S("  |") : S("  error: "));
-    put_replaced(out, ok ? buf_str(&output) : err_str(&err), S("\n"), NEWLINE_SIGN);
+    str result = ok ? buf_str(&output) : err_str(&err);
+    buf_put(out, script_replace(mem, result, S("\n"), NEWLINE_SIGN));
     buf_put(out, ok ? S("|\n") : S("\n"));
 }
 
