@@ -17,6 +17,10 @@ SAID_ONCE = (
     " A local time such as 02:00, 'yesterday 22:00' or 2026-03-01, RFC 3339, or a duration before now such as 90m or 7d.",
     ". Empty values are set to false.",
     ". Supports the following optional suffixes for size values: KB, MB, GB, TB, KiB, MiB, GiB, TiB",
+    " Repeatable.",
+    "; repeatable",
+    ": 'name:value', several separated by '^^'",
+    "; it overrides -httpAuth.*. May be file:///path or an http(s) URL",
 )
 # Ends the help of the flags that each of vmalert's HTTP clients has.
 OF_CLIENT = re.compile(r", for requests to (?:the corresponding )?-\w+\.\w+$")
@@ -29,6 +33,7 @@ def help_paragraphs(program: str, arguments: list) -> list:
 
 
 def without_repeats(text: str) -> str:
+    text = re.sub(r"^Whether to (\w)", lambda match: match[1].upper(), text)  # a switch
     return re.sub("|".join(map(re.escape, SAID_ONCE)), "", text)
 
 
@@ -74,6 +79,8 @@ def clients_table() -> str:
 
 def own_table(program: str, rows: list) -> str:
     """Refers to another table for the flags that it describes."""
+    if all(text.startswith("Accepted for compatibility") for _, text in rows):
+        return table([(flag, "[No effect](compatibility.md#accepted-and-without-effect)") for flag, _ in rows])
     if program == "vmalert":
         own = [row for row in rows if not OF_CLIENT.search(row[1])]
         return table(own) + ("" if own == rows else "\n\nSee also [Credentials and TLS](#credentials-and-tls).")

@@ -38,7 +38,7 @@ def files() -> dict:
         text = re.sub(r"^@flags (.*)", lambda match: flags_page.section(match[1]), text, flags=re.MULTILINE)
         text = text.replace("@client-flags", flags_page.clients_table())
         text = re.sub(r"^@metrics (.*)", lambda match: metrics[match[1]], text, flags=re.MULTILINE)
-        made[name] = f"<!-- Generated from tests/reference/pages/{name} by: {COMMAND} -->\n{text.rstrip()}\n"
+        made[name] = f"<!-- Generated from tests/reference/pages/{name}; see README.md. -->\n{text.rstrip()}\n"
     return made
 
 

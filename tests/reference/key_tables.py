@@ -209,7 +209,13 @@ class KeyTables:
     def _cells(self, page: str, key: Key) -> tuple:
         kind = TYPES[key.type][0] if key.table is None else NESTED_TYPES[key.type][0].format(self.tables[key.table].link(page))
         kind += "".join(f", {mark}" for mark in ("templated", "secret") if getattr(key, mark))
-        return kind, "**required**" if key.required else default_text(key), full_sentence(key)
+        # A key shares its row with its `_file`, so "required" covers the pair.
+        sentence, needs_one = re.subn(rf" This or `{key.name}_file` is required\.", "", full_sentence(key))
+        kind = re.sub(r"^string, templated", "template", kind) + (", **required**" if key.required or needs_one else "")
+        default = re.sub(r'^`\{\{ template "([\w.]+)" \. ?}}`$', r"`\1`", default_text(key))
+        if key.required or (default == "`false`" and key.name != "send_resolved"):  # its common row says `true`
+            default = ""
+        return kind, default, sentence
 
     def _rows(self, page: str, table: Table) -> dict:
         """{first cell: the others}"""
@@ -224,19 +230,22 @@ class KeyTables:
             if same := [name for name, cells in self._rows(page, other).items() if rows.get(name) == cells]:
                 rows = {name: cells for name, cells in rows.items() if name not in same}
                 notes += f"As in {other.link(page)}: {', '.join(same)}.\n\n"
-        notes += "".join(f"The keys of {self.tables[key.table].link(page)} are accepted at the same level.\n\n"
+        notes += "".join(f"It also takes the keys of {self.tables[key.table].link(page)}.\n\n"
                          for key in table.keys if not key.name)
         return (markdown_table(rows) if rows else "") + notes
 
 
 def markdown_table(rows: dict) -> str:
-    """Keys that differ only in their name share a row."""
+    """Keys that differ only in their name share a row. Defaults have a column if most rows have one."""
     names = {}
     for name, cells in rows.items():
         names.setdefault(cells, []).append(name)
-    lines = ("| " + " | ".join(cell.replace("|", "\\|") for cell in (", ".join(its), *cells)) + " |\n"
-             for cells, its in names.items())
-    return "| Key | Type | Default | Description |\n| --- | --- | --- | --- |\n" + "".join(lines) + "\n"
+    header, body = ("Key", "Type", "Default", "Description"), [(", ".join(its), *cells) for cells, its in names.items()]
+    if 2 * sum(bool(default) for _, default, _ in names) <= len(names):
+        header = ("Key", "Type", "Description")
+        body = [(name, kind, text + (f" Default: {default}." if default else "")) for name, kind, default, text in body]
+    lines = (header, ["---"] * len(header), *body)
+    return "".join("| " + " | ".join(cell.replace("|", "\\|") for cell in line) + " |\n" for line in lines) + "\n"
 
 
 def default_text(key: Key) -> str:

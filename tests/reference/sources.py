@@ -67,3 +67,8 @@ def constant(name: str) -> str:
     number, _, shift = value.partition("<<")
     units = ((1 << 30, " GiB"), (1 << 20, " MiB"), (1 << 10, " KiB"), (1, " bytes")) if "BYTES" in name else ((1, ""),)
     return with_unit(int(number) << int(shift or 0), units)
+
+
+def implied_type(metric: str) -> str:
+    """The type of a family for which metrics.md states none."""
+    return "counter" if metric.endswith("_total") else "gauge"

@@ -7,6 +7,7 @@ import unittest
 import generate
 import sources
 from key_tables import Incomplete
+from test_released import metrics
 
 # Strings that look like the name of a metric family, and are not.
 NOT_FAMILIES = {"tocsin_datasource", "tocsin_deferred",
@@ -47,13 +48,13 @@ class Generated(unittest.TestCase):
     def test_every_key_is_named_in_its_section(self):
         for table in generate.key_tables(generate.read_pages()).tables:
             section = re.search(rf"^#+ {re.escape(table.title)}\n((?:(?!##).*\n)*)", page(table.page), re.MULTILINE)[1]
-            named = "".join(re.findall(r"^\| `[^|]*(?=(?:\|.*){4})|^As in .*", section, re.MULTILINE))  # rows of four cells
+            named = "".join(re.findall(r"^\| `[^|]*(?=(?:\|.*){3})|^As in .*", section, re.MULTILINE))  # three cells or more
             self.assertCountEqual(re.findall(r"`(\w+)`", named), [key.name for key in table.keys if key.name], table.title)
 
     def test_every_metric_is_listed(self):
         declared = set().union(*map(metric_names, sources.product().values())) - NOT_FAMILIES
         self.assertGreater(len(declared), 200)
-        listed = set(re.findall(r"^\| `(\w+)`", page("metrics.md"), re.MULTILINE))
+        listed = {line.split()[1] for line in metrics(page("metrics.md"))}
         self.assertEqual(declared - listed, set(), "enable their feature in metrics_page.py")
 
     def test_every_flag_is_listed(self):

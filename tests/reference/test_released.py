@@ -14,6 +14,8 @@ import unittest
 
 import yaml
 
+from sources import implied_type
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RELEASED = ROOT / "tests/reference/released.txt"
 FILES = {
@@ -56,8 +58,9 @@ def flags(page):
 
 
 def metrics(page):
-    for name, kind, labels in re.findall(r"(?m)^\| `(\w+)` \| (\w+) \| ([^|]*)\|", page):
-        yield " ".join(["metric", name, kind, *sorted(re.findall(r"\w+", labels))])
+    first_cells = "".join(re.findall(r"(?m)^\| `[^|]*", page))
+    for name, labels, kind in re.findall(r"`(\w+)`(?: \{(.*?)})?(?: \((.*?)\))?", first_cells):
+        yield " ".join(["metric", name, kind or implied_type(name), *sorted(re.findall(r"\w+", labels))])
 
 
 def routes(program, openapi):
