@@ -17,7 +17,8 @@ bool am_external_url(str given, str hostname, uint16_t port, struct arena *mem, 
                      str *ret_path, struct err *err);
 
 // Opens, loads and starts everything. The options are copied, but their strings must outlive the
-// result. The error texts are those that upstream logs before it exits with status 1.
+// result. The error texts are those that upstream logs before it exits with status 1. After an
+// error, the env's event loop must not run again.
 struct am *am_new(struct env *env, const struct am_options *opt, struct err *err);
 
 // Shuts down gracefully: completes open requests, waits for receivers' responses, writes the

@@ -39,8 +39,7 @@ static struct config *load_old(struct differ *d, struct err *err)
     if (!client_do(&d->client, &call, err))
         return NULL;
     defer(buf_done) struct buf text = {0};
-    struct config_options options = load_options(t);
-    options.env_find = NULL; // the server has expanded the variables
+    struct config_options options = load_printed_options(t);
     str printed = member_text(member(call.value, "config"), "original");
     d->diff.before.printed = printed;
     struct config *config = skeleton_put(printed, &text, err)

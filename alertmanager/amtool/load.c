@@ -13,6 +13,13 @@ struct config_options load_options(const struct amtool *t)
                                    .env_find = t->expand_env ? t->world->env_find : NULL};
 }
 
+struct config_options load_printed_options(const struct amtool *t)
+{
+    struct config_options options = load_options(t);
+    options.env_find = NULL;
+    return options;
+}
+
 struct config *load_config_file(struct amtool *t, str path, struct err *err)
 {
     struct config_options options = load_options(t);
@@ -39,8 +46,7 @@ void load_printed_overlay(struct amtool *t, struct config *config, str printed)
     if (!overlay_read_comment(printed, &comment) ||
         !skeleton_put_overlay(buf_str(&comment), &skeleton, NULL))
         return;
-    struct config_options options = load_options(t);
-    options.env_find = NULL;
+    struct config_options options = load_printed_options(t);
     str text = buf_str(&skeleton);
     overlay_apply(config, &options, &(struct overlay_options){.text = &text});
 }
@@ -57,8 +63,7 @@ void load_put_findings(struct amtool *t, struct config_findings *findings)
 struct config *load_config_of_server(struct amtool *t, struct err *err)
 {
     const json *status;
-    struct config_options options = load_options(t);
-    options.env_find = NULL; // the server has expanded the variables
+    struct config_options options = load_printed_options(t);
     if (!load_status(t, &status, err))
         return NULL;
     const json *original = json_get_nocase(json_get_nocase(status, S("config")), S("original"));

@@ -7,6 +7,8 @@
 
 // Returns the options with which the server would load a configuration, given amtool's flags.
 struct config_options load_options(const struct amtool *t);
+// Likewise for a configuration that a server has printed, whose variables are expanded already.
+struct config_options load_printed_options(const struct amtool *t);
 
 // Loads a file and the files that it includes. On failure, `notes` gets each error with its place.
 struct config *load_config_file(struct amtool *t, str path, struct err *err);

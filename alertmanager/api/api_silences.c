@@ -6,9 +6,10 @@
 #include "base/core/alloc.h"
 #include "base/text/unicode.h"
 
-static void log_failure(struct web_request *r, const char *what, const struct err *err)
+static void log_failure(struct web_request *r, enum log_level level, const char *what,
+                        const struct err *err)
 {
-    log_write(&r->am->api->log, LOG_ERROR, LOG_WHERE, str_c(what),
+    log_write(&r->am->api->log, level, LOG_WHERE, str_c(what),
               LOG_ATTRS(LOG_STR("path", r->path), LOG_STR("method", r->x->method), LOG_ERR(err)));
 }
 
@@ -109,8 +110,7 @@ void api_get_silences(struct web_request *r, UNUSED str id)
     l->now = env_now(r->am->env);
     url_params_parse(r->x->query, &l->mem, &params);
     if (!api_param_matchers(r->am, &params, S("filter"), &l->mem, &filter, &err)) {
-        log_debug(&r->am->api->log, "Failed to parse matchers", LOG_STR("path", r->path),
-                  LOG_STR("method", r->x->method), LOG_ERR(&err));
+        log_failure(r, LOG_DEBUG, "Failed to parse matchers", &err);
         list_free(l);
         api_reply_text(r, 400, err_str(&err));
         return;
@@ -121,7 +121,7 @@ void api_get_silences(struct web_request *r, UNUSED str id)
         answer(r, l);
         return;
     }
-    log_failure(r, "Failed to get silences", &err);
+    log_failure(r, LOG_ERROR, "Failed to get silences", &err);
     list_free(l);
     api_reply_text(r, 500, err_str(&err));
 }
@@ -171,7 +171,7 @@ static void on_durable(void *owner, const struct err *err)
     struct silence_call *c = owner;
     struct web_request *r = c->r;
     if (err->code != ERR_NONE) {
-        log_failure(r, "Failed to create silence", err);
+        log_failure(r, LOG_ERROR, "Failed to create silence", err);
         api_reply_text(r, 500, err_str(err));
         mem_free(c);
         return;
@@ -206,7 +206,7 @@ static struct silence_call *change_new(struct web_request *r)
 
 static void reject_creation(struct web_request *r, const struct err *err)
 {
-    log_failure(r, "Failed to create silence", err);
+    log_failure(r, LOG_ERROR, "Failed to create silence", err);
     int status = err->code == ERR_NOT_FOUND ? 404 : err->code == ERR_BUDGET ? 503 : 400;
     api_reply_text(r, status, err_str(err));
 }
@@ -299,7 +299,7 @@ void api_get_silence(struct web_request *r, str id)
         return;
     }
     if (!can_show(s, &err)) {
-        log_failure(r, "Failed to get silence", &err);
+        log_failure(r, LOG_ERROR, "Failed to get silence", &err);
         api_reply_text(r, 500, err_str(&err));
         return;
     }
@@ -322,7 +322,7 @@ void api_delete_silence(struct web_request *r, str id)
     if (silences_expire(r->am->silences, id, on_durable, c, &err))
         return;
     mem_free(c);
-    log_failure(r, "Failed to expire silence", &err);
+    log_failure(r, LOG_ERROR, "Failed to expire silence", &err);
     if (err.code == ERR_NOT_FOUND)
         api_reply_empty(r, 404);
     else
