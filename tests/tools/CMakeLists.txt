@@ -68,7 +68,7 @@ tocsin_preset_test(sim_alertmanager_opt_long opt NIGHTLY
     --except tests/sim/alertmanager/rare_seeds.txt)
 # Rare interleavings that the first 1,500 seeds do not reach. A line may add options to its seed.
 tocsin_preset_test(sim_alertmanager_rare opt
-  COMMAND sh -c "xargs -L 1 ${builds}/opt/bin/sim_alertmanager --seeds 1 --first <tests/sim/alertmanager/rare_seeds.txt")
+  COMMAND sh -c "grep ^[0-9] tests/sim/alertmanager/rare_seeds.txt | xargs -L 1 ${builds}/opt/bin/sim_alertmanager --seeds 1 --first")
 tocsin_preset_test(sim_alertmanager_long dev NIGHTLY COMMAND sim_alertmanager)
 tocsin_preset_test(sim_vmalert_long dev NIGHTLY COMMAND sim_vmalert)
 tocsin_preset_test(gossip_lab_opt opt COMMAND ${builds}/opt/bin/gossip_lab --quick --check)
