@@ -55,6 +55,8 @@ static const struct {
      "OWED s40 t45 new MUTED"},
     {"E7", "OWED s10 t20", "resolved s10 t90", "OWED_RESOLVED s10 t20 LATE_FIRING"},
     {"E7: due", "NONE", "resolved s10 t90 d80", "OWED_RESOLVED s10 t80 LATE_FIRING"},
+    {"E7: due, and a flush saw only the resolution", "UNSENT s10 t90", "resolved s10 t90 d80",
+     "OWED_RESOLVED s10 t80 LATE_FIRING"},
     {"E7: due, but too old", "NONE", "resolved s10 t30 d20", "UNSENT s10 t30 RESOLVED"},
     {"E7: due after an earlier episode", "CLOSED s10 t30", "resolved s40 t90 d80",
      "OWED_RESOLVED s40 t80 new LATE_FIRING"},
@@ -301,6 +303,50 @@ static void an_unconfirmed_resolution_still_separates_two_starts(UNUSED void **s
     assert_int_equal(e.state, EPISODE_OWED);
 }
 
+static void a_held_alert_with_a_later_start_returns_as_the_same_episode(UNUSED void **state)
+{
+    struct ledger_episode e = episode_of("SENT s10 t20");
+    struct notify_alert held = alert_of("fires s12 t15 unconfirmed"),
+                        resent = alert_of("fires s12 t15");
+    held.is_held = true;
+    episode_observe(&e, &held, &(struct episode_policy){0}, DUR_SECONDS(NOW));
+    episode_observe(&e, &resent, &(struct episode_policy){0}, DUR_SECONDS(NOW));
+    assert_int_equal(e.state, EPISODE_SENT);
+}
+
+static void only_a_request_that_shows_the_alert_lists_it(UNUSED void **state)
+{
+    struct ledger_episode e = episode_of("OWED s10 t20 unlisted");
+    const struct notify_alert cut = alert_of("NEW_FIRING s10 cut"), shown = alert_of("FIRING s10");
+    episode_delivered(&e, &cut, DUR_SECONDS(PLANNED_AT));
+    assert_true(e.is_unlisted);
+    episode_delivered(&e, &shown, DUR_SECONDS(PLANNED_AT));
+    assert_false(e.is_unlisted);
+}
+
+static void a_paid_debt_is_not_adopted(UNUSED void **state)
+{
+    struct ledger_episode e = episode_of("SENT s10 t40");
+    assert_false(episode_adopt(&e, episode_of("OWED s10 t20"), DUR_SECONDS(40)));
+}
+
+// The own debt dates from second 45, and the peer's from second 20.
+static mono_ns owed_since_after(const char *peers_debt, time_ns sent_at)
+{
+    struct ledger_episode e = episode_of("OWED s40 t45"), debt = episode_of(peers_debt);
+    e.owed_since = DUR_SECONDS(45);
+    debt.owed_since = DUR_SECONDS(20);
+    episode_adopt(&e, debt, sent_at);
+    return episode_owed_since(&e);
+}
+
+static void the_wait_for_a_fallback_counts_from_the_earliest_unpaid_debt(UNUSED void **state)
+{
+    assert_int_equal(owed_since_after("OWED s10 t20", DUR_SECONDS(5)), DUR_SECONDS(20));
+    assert_int_equal(owed_since_after("OWED s40 t20", DUR_SECONDS(30)), DUR_SECONDS(20));
+    assert_int_equal(owed_since_after("OWED s10 t20", DUR_SECONDS(30)), DUR_SECONDS(45));
+}
+
 static void each_row_decides_as_the_table_says(UNUSED void **state)
 {
     size_t failed = 0;
@@ -319,6 +365,10 @@ static void each_row_decides_as_the_table_says(UNUSED void **state)
 int test_episode(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_held_alert_with_a_later_start_returns_as_the_same_episode),
+        cmocka_unit_test(only_a_request_that_shows_the_alert_lists_it),
+        cmocka_unit_test(a_paid_debt_is_not_adopted),
+        cmocka_unit_test(the_wait_for_a_fallback_counts_from_the_earliest_unpaid_debt),
         cmocka_unit_test(each_row_decides_as_the_table_says),
         cmocka_unit_test(an_unconfirmed_resolution_still_separates_two_starts)};
     return run_group("episode", tests);
