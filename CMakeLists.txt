@@ -20,7 +20,7 @@ set(CMAKE_CXX_STANDARD 17)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 foreach(language C CXX) # asserts stay on in every build
-  set(CMAKE_${language}_FLAGS_DEBUG "-O1 -g${TOCSIN_DEBUG_LEVEL}")
+  set(CMAKE_${language}_FLAGS_DEBUG "-Og -g${TOCSIN_DEBUG_LEVEL}")
   set(CMAKE_${language}_FLAGS_RELWITHDEBINFO "-O2 -g${TOCSIN_DEBUG_LEVEL}")
   set(CMAKE_${language}_FLAGS_RELEASE "-O2 -g${TOCSIN_DEBUG_LEVEL}")
 endforeach()

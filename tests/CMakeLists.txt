@@ -6,7 +6,7 @@
 # its run time in test code calls tocsin_optimise().
 add_compile_options($<$<CONFIG:Debug>:-O0>)
 function(tocsin_optimise target)
-  target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-O1>)
+  target_compile_options(${target} PRIVATE $<$<CONFIG:Debug>:-Og>)
 endfunction()
 
 # tocsin_test_program(<name> <glob> <target to link>…): its main runs each test_*.c among the sources.

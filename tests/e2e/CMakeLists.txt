@@ -45,7 +45,7 @@ foreach(library hanging_disk intruder)
   set_target_properties(${library} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 endforeach()
 # This test measures latency, so it starts after the last build.
-set_tests_properties(e2e_responsive PROPERTIES LABELS "e2e;gossip" DEPENDS build_fuzz)
+set_tests_properties(e2e_responsive PROPERTIES LABELS "e2e;gossip" DEPENDS "build_tsan;build_fuzz")
 
 if(TOCSIN_SANITIZE)
   file(STRINGS no_blocking.c wrapped REGEX "^WRAP")

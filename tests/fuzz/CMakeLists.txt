@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Each fuzz_x.c defines LLVMFuzzerTestOneInput and becomes one program; the target `fuzzers` builds
 # them all. A folder corpus/x holds its seeds and regressions, x.dict its words. run.sh runs them;
-# tests/tools/CMakeLists.txt makes each a test of ./check.
+# tests/tools/CMakeLists.txt makes each a test of ./check --fuzz.
 if(NOT TOCSIN_FUZZ)
   return()
 endif()

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The linters, and the tests that need another preset's build. ./check selects among them with
-# ctest's option -C: `check`, `lint` or `nightly`.
+# ctest's option -C: `check`, `fuzz`, `lint` or `nightly`.
 include(schedule.cmake) # for the tests defined so far: this directory is added last
 
 set(tools ${CMAKE_CURRENT_SOURCE_DIR})
@@ -29,11 +29,17 @@ tocsin_lint(tidy check_tidy.sh ${CMAKE_BINARY_DIR} CONFIGURATIONS lint nightly)
 tocsin_lint(release_warnings build_preset.sh release programs CONFIGURATIONS lint nightly)
 set_tests_properties(release_warnings PROPERTIES RESOURCE_LOCK compiler)
 
+# The short mode of ./check that has each preset's tests.
+foreach(preset dev opt tsan)
+  set(mode_of_${preset} check)
+endforeach()
+set(mode_of_fuzz fuzz)
+
 # tocsin_build(<preset> <cost> [<target>…]): the test build_<preset>, which ctest runs before any
 # selected test that needs it. Builds run one at a time, highest cost first.
 function(tocsin_build preset cost)
   add_test(NAME build_${preset} COMMAND ${tools}/build_preset.sh ${preset} ${ARGN}
-    CONFIGURATIONS check nightly)
+    CONFIGURATIONS ${mode_of_${preset}} nightly)
   set_tests_properties(build_${preset} PROPERTIES LABELS build FIXTURES_SETUP ${preset}
     RESOURCE_LOCK compiler COST ${cost})
 endfunction()
@@ -48,7 +54,7 @@ function(tocsin_preset_test name preset)
   cmake_parse_arguments(ARG NIGHTLY "" COMMAND ${ARGN})
   set(modes nightly)
   if(NOT ARG_NIGHTLY)
-    list(APPEND modes check)
+    list(APPEND modes ${mode_of_${preset}})
   endif()
   add_test(NAME ${name} COMMAND ${ARG_COMMAND} CONFIGURATIONS ${modes}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})

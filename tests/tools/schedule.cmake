@@ -11,7 +11,7 @@ if(cpus LESS 2)
 endif()
 file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/test_slots.json CONTENT [[
 {"version": {"major": 1, "minor": 0},
- "local": [{"cpus": [{"id": "0", "slots": @cpus@}], "waiting": [{"id": "0", "slots": 8}]}]}
+ "local": [{"cpus": [{"id": "0", "slots": @cpus@}], "waiting": [{"id": "0", "slots": 10}]}]}
 ]])
 
 function(tests_below directory ret_tests)
