@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What is read, written again and read again gives the same text; both readers read the same.
+#include <sanitizer/asan_interface.h>
+
 #include "base/text/json/json.h"
 #include "base/text/json/json_writer.h"
 #include "tests/support/json_oracle.h"
@@ -27,6 +29,21 @@ static void put_value(struct json_writer *w, const json *v)
     } else {
         json_put_null(w);
     }
+}
+
+// Checks the arena's redzones, which all fuzzers rely on and only their build has.
+int LLVMFuzzerInitialize(UNUSED int *argc, UNUSED char ***argv)
+{
+    defer(arena_done) struct arena mem = {0};
+    char *first = arena_alloc(&mem, 16);
+    struct arena_mark mark = arena_mark(&mem);
+    char *second = arena_alloc(&mem, 16);
+    assert(__asan_address_is_poisoned(first + 16));
+    arena_rewind(&mem, mark);
+    assert(__asan_address_is_poisoned(second) && !__asan_address_is_poisoned(first));
+    arena_clear(&mem);
+    assert(__asan_address_is_poisoned(first));
+    return 0;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
