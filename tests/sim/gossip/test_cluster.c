@@ -184,6 +184,35 @@ static void options_that_cannot_be(void **state)
     sim_world_free(w);
 }
 
+static void a_taken_udp_port_is_an_error_unless_any_port_will_do(UNUSED void **state)
+{
+    struct sim_world *w = sim_world_new(&(struct sim_options){.seed = 17});
+    struct sim_node *machine = sim_node_new(w, "0", "10.0.0.1");
+    struct env *env = sim_node_env(machine);
+    struct addr at = sim_node_addr(machine, PORT), any = sim_node_addr(machine, 0);
+    struct udp *taken = env_udp_open(env, &at, NULL, NULL, NULL, NULL);
+    struct cluster_options o = cluster_options_default();
+    struct err err = ERR_INIT;
+    o.bind_addr = S("10.0.0.1:9094");
+    assert_null(cluster_new(env, &o, &err));
+    check_err(&err, "create memberlist: could not set up network transport: failed to obtain an "
+                    "address: failed to start UDP listener on \"10.0.0.1\" port 9094: listen udp "
+                    "10.0.0.1:9094: bind: address already in use");
+    env_udp_close(env, taken);
+    assert_int_equal(sim_node_open_count(machine), 0);
+
+    env_udp_close(env, env_udp_open(env, &any, NULL, NULL, &at, NULL));
+    at.port++; // the port that the simulation picks next
+    taken = env_udp_open(env, &at, NULL, NULL, NULL, NULL);
+    o.bind_addr = S("10.0.0.1:0");
+    struct cluster *c = cluster_new(env, &o, &err);
+    assert_non_null(c);
+    assert_int_equal(cluster_self_addr(c).port, at.port + 1);
+    cluster_free(c);
+    env_udp_close(env, taken);
+    sim_world_free(w);
+}
+
 // ---- failing and coming back ---------------------------------------------------------------
 
 static void a_crash_is_noticed_and_a_new_name_replaces_the_old_one(void **state)
@@ -551,6 +580,7 @@ int test_cluster(void)
         cmocka_unit_test(noise_and_silent_connections_do_no_harm),
         cmocka_unit_test(the_same_seed_gives_the_same_run),
         cmocka_unit_test(a_large_cluster_converges),
+        cmocka_unit_test(a_taken_udp_port_is_an_error_unless_any_port_will_do),
     };
     return run_group("cluster", tests);
 }

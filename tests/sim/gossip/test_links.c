@@ -285,6 +285,35 @@ static void a_relayed_update_does_not_return(void **state)
     finish(lab);
 }
 
+static void add_stateless_channel(struct node *n)
+{
+    static const struct channel_ops OPS = {.merge = store_merge};
+    store_open(&process_of(n)->alerts, n,
+               (struct channel_options){S("alr"), CHANNEL_LOW, CHANNEL_ALERTS, &OPS, NULL, true});
+}
+
+static void a_channel_without_a_full_state_carries_updates(UNUSED void **state)
+{
+    struct lab *lab = prepare(1, 2);
+    lab->on_channels = add_stateless_channel;
+    start(lab);
+    broadcast(alerts(0), 0, 10, 0);
+    assert_true(reaches(alerts(1), 10, DUR_MS(10)));
+    finish(lab);
+}
+
+static void a_full_state_omits_an_oversized_record(UNUSED void **state)
+{
+    struct lab *lab = start(prepare(1, 2));
+    store_put(alerts(0), 0);
+    alerts(0)->filling = CHANNEL_UPDATE_BYTES_MAX;
+    restart(&lab->nodes[1]);
+    assert_false(reaches(alerts(1), 1, DUR_SECONDS(20)));
+    assert_int_equal(alert_stats(0).oversize_dropped, 1);
+    assert_false(alert_lag(0, 1).is_sending_state);
+    finish(lab);
+}
+
 static void a_batch_outlives_its_link(void **state)
 {
     (void)state;
@@ -1003,6 +1032,8 @@ int test_links(void)
         cmocka_unit_test(a_named_peer_that_cannot_be_dialled_keeps_its_link),
         cmocka_unit_test(with_a_full_budget_the_log_is_short_and_batches_still_pass),
         cmocka_unit_test(a_response_that_is_cut_ends_with_a_whole_record),
+        cmocka_unit_test(a_channel_without_a_full_state_carries_updates),
+        cmocka_unit_test(a_full_state_omits_an_oversized_record),
     };
     return run_group("links", tests);
 }

@@ -164,6 +164,42 @@ static void a_former_key_resolves_only_when_the_same_labels_no_longer_fire(UNUSE
     world_done(&w);
 }
 
+static void note_receiver(void *owner, const struct notify_group *g, UNUSED size_t count,
+                          UNUSED const struct err *err)
+{
+    buf_printf(&((struct world *)owner)->events, "failed(%.*s) ", STR(g->receiver));
+}
+
+// The incident's group belongs to the root route, whose receiver is q.
+static void a_failure_of_a_removed_route_names_its_receiver(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, FIRST, 0);
+    put(&w, "n=1 a=1", 0, 9);
+    run_until(&w, 3);
+    w.failing = "r";
+    w.fails_until = TIME_MAX;
+    w.options.on_flush_failed = note_receiver;
+    edit(&w, ROUTES("") RECEIVERS);
+    run_until(&w, 12);
+    buf_clear(&w.events);
+    run_until(&w, 22);
+    check_str(buf_str(&w.events), S("failed(r) "));
+    world_done(&w);
+}
+
+static void a_removed_route_keeps_its_group_interval(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, FIRST, 0);
+    put(&w, "n=1 a=1", 0, 9);
+    run_until(&w, 3);
+    edit(&w, "route: {receiver: q, group_wait: 2s, group_interval: 1h}\n" RECEIVERS);
+    run_until(&w, 20);
+    check_told(&w, "2.0: 1; 3.0: 1; 10.0: -1; ");
+    world_done(&w);
+}
+
 int test_dispatch_edits(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -178,6 +214,8 @@ int test_dispatch_edits(void)
         cmocka_unit_test(each_change_of_the_name_pages_and_passes_resolutions_on),
         cmocka_unit_test(a_former_key_resolves_only_when_the_same_labels_no_longer_fire),
         cmocka_unit_test(both_twin_routes_continue_the_incident),
+        cmocka_unit_test(a_failure_of_a_removed_route_names_its_receiver),
+        cmocka_unit_test(a_removed_route_keeps_its_group_interval),
     };
     return run_group("dispatch_edits", tests);
 }

@@ -219,6 +219,36 @@ static void missing_and_later_episodes_are_found_among_shared_ones(UNUSED void *
     }
 }
 
+// Runs the peer alone, and drops its messages. `kinds` has H for each HAVE and W for each WANT.
+static void check_lost(struct peer *p, int seconds, const char *kinds)
+{
+    defer(buf_done) struct buf sent = {0};
+    for (int i = 0; i < seconds * 10; i++)
+        fake_env_advance(&p->fake, DUR_MS(100));
+    str records = buf_str(&p->outbox);
+    for (str record; pb_take_record(&records, SIZE_MAX, &record, NULL) == PB_RECORD;)
+        buf_put_c(&sent, "?HWEK"[(uint8_t)record.p[0]]);
+    buf_clear(&p->outbox);
+    check_str(buf_str(&sent), str_c(kinds));
+}
+
+static void a_lost_request_is_repeated_three_times_and_after_the_next_have(UNUSED void **state)
+{
+    struct pair w = {0};
+    pair_init(&w);
+    for (int i = 0; i < ALERTS; i++)
+        alert_unref(fire(&w, &w.a, i, 0));
+    for (int i = 0; i < 20; i++)
+        fake_env_advance(&w.a.fake, DUR_MS(100));
+    deliver(&w, &w.a, &w.b);
+    check_lost(&w.b, 4, "W");
+    for (int i = 0; i < 3; i++)
+        check_lost(&w.b, 5, "HW");
+    check_lost(&w.b, 30, "");
+    fake_env_advance(&w.a.fake, DUR_MINUTES(1)); // the periodic HAVE
+    pair_finish(&w);
+}
+
 int test_history_sync(void)
 {
     const struct CMUnitTest tests[] = {
@@ -226,6 +256,7 @@ int test_history_sync(void)
         cmocka_unit_test(an_earlier_release_gets_whole_events),
         cmocka_unit_test(an_update_does_not_replace_the_start),
         cmocka_unit_test(missing_and_later_episodes_are_found_among_shared_ones),
+        cmocka_unit_test(a_lost_request_is_repeated_three_times_and_after_the_next_have),
     };
     return run_group("history_sync", tests);
 }

@@ -531,6 +531,31 @@ static void the_address_to_advertise(void **state)
     check_discovers(all + 3, 1, true, "");
 }
 
+static void a_lone_member_leaves_at_once_and_only_once(UNUSED void **state)
+{
+    struct still *w = still_new("a", "10.0.0.1:9094");
+    for (int i = 0; i < 2; i++) {
+        swim_leave(w->swim);
+        check_str(buf_str(&w->events), S("leave a\nleft us\n"));
+    }
+    still_free(w);
+}
+
+static void a_leaving_member_tells_the_others_and_stops_probing(UNUSED void **state)
+{
+    struct still *w = still_new("a", "10.0.0.1:9094");
+    learn(w, "b", 2, 1);
+    buf_clear(&w->events);
+    swim_leave(w->swim);
+    check_str(buf_str(&w->events), S("leave a\n"));
+    still_run(w, DUR_MINUTES(3));
+    check_str(buf_str(&w->events), S("leave a\nleft us\n"));
+    assert_true(count_sent(w, MSG_DEAD) > 0);
+    assert_int_equal(count_sent(w, MSG_PING), 0);
+    assert_null(w->stream.events); // no push/pull has dialled
+    still_free(w);
+}
+
 int test_swim(void);
 static void cancel_session(void *owner, UNUSED struct member *m)
 {
@@ -592,6 +617,8 @@ int test_swim(void)
         cmocka_unit_test(a_response_may_cause_its_own_session_to_be_cancelled),
         cmocka_unit_test(host_and_port),
         cmocka_unit_test(the_address_to_advertise),
+        cmocka_unit_test(a_lone_member_leaves_at_once_and_only_once),
+        cmocka_unit_test(a_leaving_member_tells_the_others_and_stops_probing),
     };
     return run_group("swim", tests);
 }

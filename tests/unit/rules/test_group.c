@@ -186,6 +186,26 @@ static void a_hand_over_finds_an_edited_rule(void **state)
     world_done(&w);
 }
 
+static void a_truncated_hand_over_is_refused(UNUSED void **state)
+{
+    struct world w;
+    world_init(&w);
+    w.found = 1;
+    fake_env_settle(&w.fake);
+    defer(buf_done) struct buf whole = {0};
+    group_state_put(w.group, SIZE_MAX, &whole);
+    for (size_t n = 0; n <= whole.n; n++) {
+        struct group *next = group_new_resting(&w.shared, &w.hooks, &w.files, &w.conf, false);
+        bool is_valid = n == sizeof(time_ns) || n == whole.n; // a state may have no rules
+        assert_int_equal(group_state_take(next, str_from(whole.p, n)), is_valid);
+        assert_int_equal(next->is_resting, n < sizeof(time_ns));
+        if (!next->is_resting)
+            assert_int_equal(next->rules[0].alerting->alerts.count, n == whole.n);
+        group_free(next);
+    }
+    world_done(&w);
+}
+
 static void the_password_in_the_url_of_a_file_is_hidden(void **state)
 {
     (void)state;
@@ -225,6 +245,7 @@ int test_group(void)
         cmocka_unit_test(a_hand_over_finds_an_edited_rule),
         cmocka_unit_test(the_password_in_the_url_of_a_file_is_hidden),
         cmocka_unit_test(a_provisional_age_is_not_written),
+        cmocka_unit_test(a_truncated_hand_over_is_refused),
     };
     return run_group("group", tests);
 }

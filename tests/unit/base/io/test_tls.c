@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // TLS streams on loopback: who is let in, who is not, and what becomes of the bytes.
 #define BANNED_ALLOW_IMPURE // files are written behind the environment's back
+#include <netinet/in.h>
+#include <openssl/err.h>
+
+#include "base/io/net/tls_tunnel.h"
 #include "base/io/tls/tls.h"
 #include "tests/support/certs.h"
 #include "tests/unit/base/io/loop.h"
@@ -538,6 +542,79 @@ static void closing_at_any_moment_is_fine(void **state)
     lab_done(&lab);
 }
 
+// ---- without a connection ------------------------------------------------------------------
+
+static void a_certificate_is_usable_only_with_its_key(UNUSED void **state)
+{
+    struct lab lab;
+    lab_init(&lab);
+    str cert = buf_str(&lab.server_pair.cert), key = buf_str(&lab.server_pair.key);
+    const str wrong_keys[] = {buf_str(&lab.client_pair.key), S("text"), S("")};
+    for (size_t i = 0; i < ARRAY_LEN(wrong_keys); i++) {
+        assert_false(tls_is_usable(lab.l.env, cert, &wrong_keys[i]));
+        assert_int_equal(ERR_peek_error(), 0); // libcurl reads the same error queue
+    }
+    assert_true(tls_is_usable(lab.l.env, cert, &key));
+    assert_false(tls_is_usable(lab.l.env, S("text"), &key));
+    assert_true(tls_is_usable(lab.l.env, buf_str(&lab.ca.pem), NULL));
+    assert_false(tls_is_usable(lab.l.env, key, NULL));
+    buf_put(&lab.server_pair.cert, key);
+    assert_true(tls_is_usable(lab.l.env, buf_str(&lab.server_pair.cert), &S("")));
+    lab_done(&lab);
+}
+
+// ---- tunnels -------------------------------------------------------------------------------
+
+static void on_tunnel_readable(void *owner, int fd, UNUSED int events)
+{
+    struct end *e = owner;
+    char piece[16];
+    ssize_t n = read(fd, piece, sizeof(piece));
+    if (n > 0)
+        on_data(e, str_from(piece, (size_t)n));
+    e->closed += n == 0;
+}
+
+static void on_tunnel_error(void *owner, const struct err *why)
+{
+    ((struct end *)owner)->why = *why;
+}
+
+static void check_tunnel_end(bool responds)
+{
+    struct lab lab;
+    lab_init(&lab);
+    struct tlsconf server = server_conf(&lab), client = client_conf(&lab);
+    lab_open(&lab, &server, &client);
+    lab.echoes = responds;
+    struct tls_tunnel *t = tls_tunnel_new(lab.l.env, &client, on_tunnel_error, &lab.near, NULL);
+    struct sockaddr_in to = {.sin_family = AF_INET,
+                             .sin_port = htons(lab.at.port),
+                             .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    assert_int_equal(tls_tunnel_connect(t, fd, (struct sockaddr *)&to, S("server.example")), 0);
+    poll_set(env_uv_of(lab.l.env), fd, POLL_READ, on_tunnel_readable, &lab.near);
+    assert_int_equal(write(fd, "ping", 4), 4);
+    loop_wait(&lab.l, &lab.far.pieces, 1);
+    env_stream_close(lab.l.env, take(&lab.far.stream));
+    loop_wait(&lab.l, &lab.near.closed, 1);
+    char eof[32];
+    snprintf(eof, sizeof(eof), "server.example:%u: EOF", lab.at.port);
+    check_err(&lab.near.why, responds ? "" : eof);
+    check_str(buf_str(&lab.near.received), responds ? S("ping") : S(""));
+    poll_drop(env_uv_of(lab.l.env), fd);
+    close(fd);
+    tls_tunnel_free(t);
+    lab_close(&lab);
+    lab_done(&lab);
+}
+
+static void a_tunnel_ends_with_its_server_and_reports_a_missing_response(UNUSED void **state)
+{
+    check_tunnel_end(true);
+    check_tunnel_end(false);
+}
+
 int test_tls(void);
 int test_tls(void)
 {
@@ -554,6 +631,8 @@ int test_tls(void)
         cmocka_unit_test(garbage_and_silence_reach_nobody),
         cmocka_unit_test(a_cut_is_told_from_an_end),
         cmocka_unit_test(closing_at_any_moment_is_fine),
+        cmocka_unit_test(a_certificate_is_usable_only_with_its_key),
+        cmocka_unit_test(a_tunnel_ends_with_its_server_and_reports_a_missing_response),
     };
     return run_group("tls", tests);
 }

@@ -143,6 +143,13 @@ static void titles_follow_either_rule(void **state)
     CHECK_VERB("Foo Bar", buf_put_title_words(&b, S("FOO bAR")));
     CHECK_VERB("Don't A:b 3Rd", buf_put_title_words(&b, S("don't a:b 3rd")));
     CHECK_VERB("Ss \xce\x91\xcf\x82", buf_put_title_words(&b, S("\xc3\x9f \xce\x91\xce\xa3")));
+    // The next four results are those of amtool 0.25.
+    CHECK_VERB("A\u05d0b A\u0628b A1b A_b A漢B",
+               buf_put_title_words(&b, S("a\u05d0b a\u0628b a1b a_b a漢b")));
+    CHECK_VERB("A\u0301b A\u00adb A\u200db",
+               buf_put_title_words(&b, S("a\u0301b a\u00adb a\u200db")));
+    CHECK_VERB("A·b A’b A’’B A..B A.b.c", buf_put_title_words(&b, S("a·b a’b a’’b a..b a.b.c")));
+    CHECK_VERB("Aσ'a Aς' Aς", buf_put_title_words(&b, S("AΣ'A AΣ' AΣ")));
     CHECK_VERB("FOO Don'T 3rd", buf_put_title_letters(&b, S("fOO don't 3rd") /* only firsts */));
     CHECK_VERB("\xef\xbf\xbd", buf_put_upper_unicode(&b, S("\xff")));
 }
