@@ -78,8 +78,8 @@ static bool is_break(uint32_t c)
 {
     int class = uc_wordbreak_property(c);
     return class != WBP_ALETTER && class != WBP_HL && class != WBP_NUMERIC &&
-           class != WBP_EXTENDNUMLET && class != WBP_KATAKANA && class != WBP_EXTEND &&
-           class != WBP_FORMAT && class != WBP_ZWJ;
+           class != WBP_EXTENDNUMLET && class != WBP_EXTEND && class != WBP_FORMAT &&
+           class != WBP_ZWJ;
 }
 
 #define SIGMA       0x3a3

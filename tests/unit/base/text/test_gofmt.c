@@ -143,7 +143,8 @@ static void titles_follow_either_rule(void **state)
     CHECK_VERB("Foo Bar", buf_put_title_words(&b, S("FOO bAR")));
     CHECK_VERB("Don't A:b 3Rd", buf_put_title_words(&b, S("don't a:b 3rd")));
     CHECK_VERB("Ss \xce\x91\xcf\x82", buf_put_title_words(&b, S("\xc3\x9f \xce\x91\xce\xa3")));
-    // The next four results are those of amtool 0.25.
+    // The next five results are those of amtool 0.25.
+    CHECK_VERB("AカB", buf_put_title_words(&b, S("aカb")));
     CHECK_VERB("A\u05d0b A\u0628b A1b A_b A漢B",
                buf_put_title_words(&b, S("a\u05d0b a\u0628b a1b a_b a漢b")));
     CHECK_VERB("A\u0301b A\u00adb A\u200db",
