@@ -71,7 +71,6 @@ static bool plain_open(struct plain *p, const struct addr *bind, struct err *err
         return true;
     }
     env_listener_close(p->env, p->listener);
-    p->listener = NULL;
     return listener_failed("UDP", &udp_bind, err);
 }
 

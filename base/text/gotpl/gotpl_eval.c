@@ -27,7 +27,6 @@ static bool ideal_constant(struct tpl_exec *e, const struct node *n, struct tpl_
 {
     const struct number *x = n->number.value;
     str literal = n->number.literal;
-    e->node = n;
     bool is_char = literal.n && literal.p[0] == '\'';
     bool is_hex = literal.n > 2 && literal.p[0] == '0' && (literal.p[1] | 0x20) == 'x' &&
                   str_find(literal, 'p') == STR_NONE && str_find(literal, 'P') == STR_NONE;
