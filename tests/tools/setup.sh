@@ -15,7 +15,7 @@ TEST_PACKAGES=(
     libcmocka-dev clang clang-tidy clang-format libclang-rt-dev shellcheck flake8 valgrind mold
     python3 python3-yaml python3-jsonschema python3-grpcio python3-prometheus-client
     kcat clang-tools curl procps
-    prometheus prometheus-alertmanager victoria-metrics chromium dnsmasq-base iproute2
+    prometheus prometheus-alertmanager victoria-metrics chromium dnsmasq-base iproute2 nftables
 )
 # Other packages bring the same file, and dpkg would refuse a second one.
 command -v kubectl >/dev/null || TEST_PACKAGES+=(kubernetes-client)
