@@ -181,7 +181,8 @@ class Shadow(unittest.TestCase):
     def test_peers_behind_a_service(self):
         service = Service(self, {"start": 1, "sent": 500, "alerts": [listed("Down")]}, {"start": 2, "sent": 7, "alerts": []})
         service.silences = [silence("Other") | {"id": "a"}]
-        shadow = self.shadow(service).start()
+        never_notifies = am_config(self.sink.url("shadow"), group_wait="1h")  # the service counts no webhooks
+        shadow = self.shadow(service, never_notifies).start()
         service.wait_round()
         service.wait_round()
         self.assertEqual(shadow.get("/api/v2/history?kind=resolved").json()["events"], [])
