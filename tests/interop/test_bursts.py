@@ -3,7 +3,7 @@
 
 import unittest
 
-from harness import ALERTMANAGER_PACKAGED, World, alert, am_config, holds, request, rfc3339, wait_for
+from harness import ALERTMANAGER_PACKAGED, World, alert, am_config, holds, request, rfc3339, under_load, wait_for
 
 GROUPS = 1500
 SILENCES = 2000
@@ -13,7 +13,8 @@ PEER_TIMEOUT = 5
 class Bursts(unittest.TestCase):
     def cluster(self, world, config):
         """Two Tocsin peers, and a packaged one whose position is behind theirs."""
-        flags = [f"--cluster.peer-timeout={PEER_TIMEOUT}s", "--cluster.pushpull-interval=1000h"]
+        self.peer_timeout = round(under_load(PEER_TIMEOUT))  # the first peer must notify every group within it
+        flags = [f"--cluster.peer-timeout={self.peer_timeout}s", "--cluster.pushpull-interval=1000h"]
         peers = []
         for name in ("00-first", "00-second", "packaged"):
             peers.append(world.alertmanager(name, config(name), list(peers), packaged=name == "packaged",
@@ -30,7 +31,7 @@ class Bursts(unittest.TestCase):
             for peer in peers:
                 peer.post_alerts(alerts)
             sink.wait(GROUPS, seconds=60, alive=peers)
-            holds("one notification per group", lambda: len(sink.messages) == GROUPS, 2 * PEER_TIMEOUT + 2,
+            holds("one notification per group", lambda: len(sink.messages) == GROUPS, 2 * self.peer_timeout + 2,
                   seen=lambda: str({p.name: len(sink.find(peer=p.name)) for p in peers}))
 
     def test_long_silences_arrive_and_the_lag_returns_to_zero(self):
