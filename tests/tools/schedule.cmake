@@ -35,6 +35,13 @@ foreach(test ${tests})
   string(APPEND script "set_tests_properties(${test} PROPERTIES SKIP_RETURN_CODE 77 ${needs})\n")
 endforeach()
 
+# Their nightly forms load every CPU, and fail if an evaluation or a gossip probe is late.
+string(APPEND script [[
+if("$ENV{TOCSIN_NIGHTLY}" STREQUAL 1)
+  set_tests_properties(e2e_shards e2e_responsive PROPERTIES RUN_SERIAL ON)
+endif()
+]])
+
 # CMake 3.25 cannot set properties of another directory's tests, but a script that ctest reads can.
 file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/schedule.cmake "${script}")
 set_directory_properties(PROPERTIES TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/schedule.cmake)
