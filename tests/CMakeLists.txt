@@ -53,6 +53,7 @@ tocsin_unit(unit/rules LABELS unit LINK rules)
 tocsin_unit(unit/notify LABELS unit LINK notify)
 tocsin_unit(unit/alertmanager LABELS unit LINK amtool_core)
 tocsin_unit(unit/vmalert LABELS unit LINK vmalert_tool_core)
+set_tests_properties(unit_alertmanager PROPERTIES COST 100) # the longest one starts first
 
 # Golden runners: tests/golden/<area>/test_<topic>.c read tests/golden/cases, and then CASES_DIR.
 tocsin_unit(golden/base LABELS golden LINK base_model base_env)

@@ -26,7 +26,7 @@ def template(*settings, values=None, chart="docker/chart"):
 def render(*settings, **options):
     """The objects by (kind, name), without the hash in a Job's name."""
     return {(d["kind"], re.sub("-[0-9a-f]{8}$", "", d["metadata"]["name"])): d
-            for d in yaml.safe_load_all(template(*settings, **options)) if d}
+            for d in yaml.load_all(template(*settings, **options), yaml.CSafeLoader) if d}
 
 
 def pod(workload):

@@ -32,9 +32,12 @@ function(tocsin_end_to_end label)
 endfunction()
 
 tocsin_end_to_end(e2e)
-set_tests_properties(e2e_ui e2e_ui_walks e2e_ui_live e2e_ui_large e2e_ui_on_call e2e_ui_ack_link e2e_vmalert_ui e2e_other_sites PROPERTIES
-  RESOURCE_LOCK browser COST 200) # they run one after another, so they start first
-set_tests_properties(e2e_alerts_kept e2e_shards PROPERTIES COST 100)
+# Two browsers run at a time. Their tests wait for each other, so they start first.
+set_tests_properties(e2e_ui e2e_ui_live e2e_ui_large e2e_other_sites PROPERTIES
+  RESOURCE_LOCK first_browser COST 200)
+set_tests_properties(e2e_ui_walks e2e_ui_on_call e2e_ui_ack_link e2e_vmalert_ui PROPERTIES
+  RESOURCE_LOCK second_browser COST 200)
+set_tests_properties(e2e_alerts_kept e2e_partitions e2e_replication e2e_shards PROPERTIES COST 100)
 
 # Preloaded into programs: no sanitizer, theirs has to come first otherwise.
 foreach(library hanging_disk intruder)
@@ -45,7 +48,7 @@ foreach(library hanging_disk intruder)
   set_target_properties(${library} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 endforeach()
 # This test measures latency, so it starts after the last build.
-set_tests_properties(e2e_responsive PROPERTIES LABELS "e2e;gossip" DEPENDS "build_tsan;build_fuzz")
+set_tests_properties(e2e_responsive PROPERTIES LABELS "e2e;gossip" DEPENDS "build_dev;build_tsan;build_fuzz")
 
 if(TOCSIN_SANITIZE)
   file(STRINGS no_blocking.c wrapped REGEX "^WRAP")

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # The linters, and the tests that need another preset's build. ./check selects among them with
-# ctest's option -C: `check`, `fuzz`, `lint` or `nightly`.
+# ctest's option -C: `check`, `extended`, `fuzz`, `lint` or `nightly`.
 include(schedule.cmake) # for the tests defined so far: this directory is added last
 
 set(tools ${CMAKE_CURRENT_SOURCE_DIR})
@@ -29,10 +29,10 @@ tocsin_lint(tidy check_tidy.sh ${CMAKE_BINARY_DIR} CONFIGURATIONS lint nightly)
 tocsin_lint(release_warnings build_preset.sh release programs CONFIGURATIONS lint nightly)
 set_tests_properties(release_warnings PROPERTIES RESOURCE_LOCK compiler)
 
-# The short mode of ./check that has each preset's tests.
-foreach(preset dev opt tsan)
-  set(mode_of_${preset} check)
-endforeach()
+# The short modes of ./check that have each preset's tests.
+set(mode_of_dev check extended)
+set(mode_of_opt extended)
+set(mode_of_tsan extended)
 set(mode_of_fuzz fuzz)
 
 # tocsin_build(<preset> <cost> [<target>…]): the test build_<preset>, which ctest runs before any

@@ -35,6 +35,12 @@ foreach(test ${tests})
   string(APPEND script "set_tests_properties(${test} PROPERTIES SKIP_RETURN_CODE 77 ${needs})\n")
 endforeach()
 
+# These run in ./check --extended, which keeps ./check under 15 minutes on two slow CPUs.
+string(APPEND script [[
+set_tests_properties(sim_gossip sim_rate_limits sim_vmalert sim_vmalert_senders model_claims_design
+  reference_secret_mistakes e2e_chart trial_seed_3283 trial_seed_7227 PROPERTIES LABELS slow)
+]])
+
 # Their nightly forms load every CPU, and fail if an evaluation or a gossip probe is late.
 string(APPEND script [[
 if("$ENV{TOCSIN_NIGHTLY}" STREQUAL 1)
