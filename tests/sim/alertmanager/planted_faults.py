@@ -122,7 +122,7 @@ FAULTS = [
     Fault("ack-not-replicated", "alertmanager/wiring/am_acks.c",
           "if (am_stores_are_closed(am))\n        return true", "if (true)\n        return true"),
     Fault("ack-not-durable", "alertmanager/states/ack.c",
-          ".path = opt->path,", ""),
+          ".path = opt->path,", "", rare_seed="11178"),
     Fault("ack-lets-log-entry-expire", "notify/ledger/plan.c",
           "|= needs_renewed_entry(in, &plan);", "|= needs_renewed_entry(in, &plan) && false;"),
     Fault("no-flush-after-ack", "alertmanager/dispatch/dispatch_view.c",
