@@ -343,6 +343,22 @@ static void an_acknowledgement_that_is_undone_does_not_count(UNUSED void **state
     end(&w);
 }
 
+static void an_undo_in_an_escalated_group_does_not_wait_for_a_flush(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 10);
+    acknowledge_until(&w, 1000);
+    fire_at(&w, "n=2", 20);
+    run_until(&w, 200);
+    assert_true(acks_undo((struct acks *)w.options.acks, S("id"), NULL, (struct ack_author){0},
+                          on_ack_stored, NULL, NULL));
+    run_until(&w, 600);
+    check_lead(&w, "90.0: q 2; 201.0: q 1 2; ");
+    end(&w);
+}
+
 static void an_acknowledged_alert_that_returns_gets_the_whole_wait(UNUSED void **state)
 {
     const struct {
@@ -614,6 +630,7 @@ int test_dispatch_waits(void)
         cmocka_unit_test(an_acknowledgement_that_runs_out_reminds_first_and_waits_again),
         cmocka_unit_test(without_an_escalation_no_reminder_is_sent),
         cmocka_unit_test(an_acknowledgement_that_is_undone_does_not_count),
+        cmocka_unit_test(an_undo_in_an_escalated_group_does_not_wait_for_a_flush),
         cmocka_unit_test(an_acknowledged_alert_that_returns_gets_the_whole_wait),
         cmocka_unit_test(a_silence_does_not_hide_that_an_episode_was_acknowledged),
         cmocka_unit_test(flapping_escalates_after_an_acknowledgement_has_run_out),
