@@ -78,6 +78,12 @@ static void acknowledge_until(struct world *w, int seconds)
     assert_true(acks_add((struct acks *)w->options.acks, &request, on_ack_stored, NULL, NULL));
 }
 
+static void undo_ack(struct world *w)
+{
+    assert_true(acks_undo((struct acks *)w->options.acks, S("id"), NULL, (struct ack_author){0},
+                          on_ack_stored, NULL, NULL));
+}
+
 static void fire_at(struct world *w, const char *labels, double seconds)
 {
     run_until(w, seconds);
@@ -336,8 +342,7 @@ static void an_acknowledgement_that_is_undone_does_not_count(UNUSED void **state
     run_until(&w, 10);
     acknowledge_until(&w, 1000);
     run_until(&w, 100);
-    assert_true(acks_undo((struct acks *)w.options.acks, S("id"), NULL, (struct ack_author){0},
-                          on_ack_stored, NULL, NULL));
+    undo_ack(&w);
     run_until(&w, 600);
     check_told(&w, "0.0: r 1; 100.0: q 1; ");
     end(&w);
@@ -352,8 +357,7 @@ static void an_undo_in_an_escalated_group_does_not_wait_for_a_flush(UNUSED void 
     acknowledge_until(&w, 1000);
     fire_at(&w, "n=2", 20);
     run_until(&w, 200);
-    assert_true(acks_undo((struct acks *)w.options.acks, S("id"), NULL, (struct ack_author){0},
-                          on_ack_stored, NULL, NULL));
+    undo_ack(&w);
     run_until(&w, 600);
     check_lead(&w, "90.0: q 2; 201.0: q 1 2; ");
     end(&w);
