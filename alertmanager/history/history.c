@@ -11,6 +11,8 @@
 #define RETRY_DELAY DUR_SECONDS(10)
 #define WRITE_SLOW  DUR_SECONDS(10)
 #define PRUNE_EVERY DUR_SECONDS(10) // pruning also notices that the volume is filling up
+// How long expiries may exceed the queue's limit. They keep dropped alerts in memory.
+#define EXCESS_WAIT_MAX DUR_MINUTES(1)
 
 #define QUEUE_BUDGET_SHARE 32
 #define QUEUE_BYTES_MAX    ((uint64_t)64 << 20)
@@ -56,13 +58,14 @@ struct history {
 
     struct list events, episodes; // chunks, oldest first
     uint64_t event_bytes, episode_count;
+    size_t expiry_count;           // among the episodes
     struct episode_entry **recent; // [RECENT_EPISODES]; see recent_slot
     struct history_event gap;      // the gap event that is not queued yet, if lost_count > 0
 
     mono_ns batch_taken_at;
     size_t backlog_count; // events written since the queues were last empty
     struct list tasks;
-    struct timer write_timer, prune_timer, stop_timer;
+    struct timer write_timer, prune_timer, excess_timer, stop_timer;
     file_done_fn *on_closed;
     void *close_owner;
 
@@ -150,12 +153,17 @@ static void count_dropped(struct history *h, size_t count, const char *cause)
     h->stats.dropped += count;
 }
 
+static const char *cause_of_backlog(const struct history *h)
+{
+    return h->stats.error.code ? "write failures" : "queue full";
+}
+
 static bool has_room(struct history *h, uint64_t bytes, uint64_t bytes_max)
 {
     if (h->state != HISTORY_OPEN)
         return false;
     if (bytes >= bytes_max)
-        count_dropped(h, 1, h->stats.error.code ? "write failures" : "queue full");
+        count_dropped(h, 1, cause_of_backlog(h));
     return bytes < bytes_max;
 }
 
@@ -188,15 +196,23 @@ static struct episode_entry **recent_slot(struct history *h, const struct alert 
     return &h->recent[labels_number(a->labels) % RECENT_EPISODES];
 }
 
+static bool has_excess(const struct history *h)
+{
+    return h->episode_count * EPISODE_BYTES >= queue_bytes_max(h) + EPISODE_BYTES;
+}
+
 static void episode_chunk_free(struct history *h, struct episode_chunk *chunk)
 {
     for (size_t i = 0; i < chunk->count; i++) {
         struct episode_entry **slot = recent_slot(h, chunk->items[i].alert);
         if (*slot == &chunk->items[i])
             *slot = NULL;
+        tally_subtract(h->expiry_count, chunk->items[i].episode.outcome == OUTCOME_EXPIRED);
         alert_unref(chunk->items[i].alert);
     }
     tally_subtract(h->episode_count, chunk->count);
+    if (!has_excess(h))
+        env_timer_cancel(h->opt.env, &h->excess_timer);
     list_remove(&chunk->node);
     mem_free(chunk);
 }
@@ -220,9 +236,22 @@ void history_put(struct history *h, const struct history_event *e)
     write_soon(h);
 }
 
-void history_put_episode(struct history *h, struct alert *a, struct alert_episode episode)
+static void drop_excess(void *owner)
 {
-    if (!has_room(h, h->episode_count * EPISODE_BYTES, queue_bytes_max(h)))
+    struct history *h = owner;
+    while (has_excess(h)) {
+        struct episode_chunk *newest = list_item(h->episodes.prev, struct episode_chunk, node);
+        count_dropped(h, newest->count, cause_of_backlog(h));
+        tally_subtract(h->stats.queued, newest->count);
+        episode_chunk_free(h, newest);
+    }
+}
+
+void history_put_episode(struct history *h, struct alert *a, struct alert_episode episode,
+                         size_t store_size)
+{
+    uint64_t counted = h->episode_count - MIN(h->expiry_count, store_size);
+    if (!has_room(h, counted * EPISODE_BYTES, queue_bytes_max(h)))
         return;
     if (list_is_empty(&h->episodes) ||
         list_item(h->episodes.prev, struct episode_chunk, node)->count == CHUNK_EPISODES)
@@ -231,6 +260,9 @@ void history_put_episode(struct history *h, struct alert *a, struct alert_episod
     *recent_slot(h, a) = &chunk->items[chunk->count];
     chunk->items[chunk->count++] = (struct episode_entry){alert_ref(a), episode};
     h->episode_count++;
+    h->expiry_count += episode.outcome == OUTCOME_EXPIRED;
+    if (has_excess(h) && !timer_is_set(&h->excess_timer))
+        env_timer_after(h->opt.env, &h->excess_timer, EXCESS_WAIT_MAX);
     write_soon(h);
 }
 
@@ -490,6 +522,7 @@ struct history *history_new(const struct history_options *opt)
     list_init(&h->tasks);
     timer_init(&h->write_timer, start_write, h);
     timer_init(&h->prune_timer, start_prune, h);
+    timer_init(&h->excess_timer, drop_excess, h);
     timer_init(&h->stop_timer, on_stop_timer, h);
     env_timer_after(opt->env, &h->prune_timer, 0);
     return h;

@@ -9,7 +9,8 @@
 // Nothing on the core thread waits for the history. While its disk is slow or full, events wait in
 // bounded queues; beyond those they are dropped, counted, and recorded as a gap.
 //
-// Thread: core. Memory: at most a thirty-second of the budget for each of the two queues.
+// Thread: core. Memory: at most a thirty-second of the budget for each of the two queues, and 32
+// bytes for each stored alert that has just expired.
 #pragma once
 #include "alertmanager/history/history_db.h"
 #include "alertmanager/states/alert.h"
@@ -56,7 +57,11 @@ void history_put(struct history *h, const struct history_event *e); // copies th
 
 // Records that an alert has begun to fire, or has resolved. The queue references the alert, and
 // builds the event later.
-void history_put_episode(struct history *h, struct alert *a, struct alert_episode episode);
+//
+// One flush reports the expiries of its whole group before any can be written. So as many expiries
+// as the alert store can hold, `store_size`, do not count against the queue's limit for a minute.
+void history_put_episode(struct history *h, struct alert *a, struct alert_episode episode,
+                         size_t store_size);
 // A peer has recorded the same start, with the same annotations. If its time is slightly earlier,
 // it replaces the start that is still queued here. Both then write equal rows, which need no
 // merging in their databases.

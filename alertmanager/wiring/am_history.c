@@ -104,7 +104,7 @@ static struct arena *begin_event(struct am *am, enum history_kind kind)
 void am_history_episode(struct am *am, struct alert *a, struct alert_episode episode)
 {
     if (am->history && !(a->is_restored && episode.outcome == OUTCOME_FIRING))
-        history_put_episode(am->history->store, a, episode);
+        history_put_episode(am->history->store, a, episode, alerts_numbers_end(am->alerts));
 }
 
 void am_history_peer_episode(void *owner, struct alert *copy, time_ns began_at)

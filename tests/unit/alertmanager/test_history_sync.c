@@ -110,7 +110,7 @@ static struct alert *fire(struct pair *w, struct peer *p, int number, dur_ns del
     struct label name = {S("alertname"), arena_printf(&mem, "%0200d", number)};
     struct alert *a =
         alert_new(&w->labels, &(struct alert_draft){.labels = &name, .label_count = 1}, p->epoch);
-    history_put_episode(p->history, a, (struct alert_episode){.began_at = p->epoch + delay});
+    history_put_episode(p->history, a, (struct alert_episode){.began_at = p->epoch + delay}, 0);
     return a;
 }
 
