@@ -10,9 +10,8 @@
 #define WRITE_DELAY DUR_MS(100)
 #define RETRY_DELAY DUR_SECONDS(10)
 #define WRITE_SLOW  DUR_SECONDS(10)
+#define WRITE_STUCK DUR_MINUTES(1)
 #define PRUNE_EVERY DUR_SECONDS(10) // pruning also notices that the volume is filling up
-// How long expiries may exceed the queue's limit. They keep dropped alerts in memory.
-#define EXCESS_WAIT_MAX DUR_MINUTES(1)
 
 #define QUEUE_BUDGET_SHARE 32
 #define QUEUE_BYTES_MAX    ((uint64_t)64 << 20)
@@ -196,11 +195,6 @@ static struct episode_entry **recent_slot(struct history *h, const struct alert 
     return &h->recent[labels_number(a->labels) % RECENT_EPISODES];
 }
 
-static bool has_excess(const struct history *h)
-{
-    return h->episode_count * EPISODE_BYTES >= queue_bytes_max(h) + EPISODE_BYTES;
-}
-
 static void episode_chunk_free(struct history *h, struct episode_chunk *chunk)
 {
     for (size_t i = 0; i < chunk->count; i++) {
@@ -211,8 +205,6 @@ static void episode_chunk_free(struct history *h, struct episode_chunk *chunk)
         alert_unref(chunk->items[i].alert);
     }
     tally_subtract(h->episode_count, chunk->count);
-    if (!has_excess(h))
-        env_timer_cancel(h->opt.env, &h->excess_timer);
     list_remove(&chunk->node);
     mem_free(chunk);
 }
@@ -236,10 +228,13 @@ void history_put(struct history *h, const struct history_event *e)
     write_soon(h);
 }
 
+// Runs while a write fails or hangs. Queued expiries keep their alerts in memory after the store
+// has dropped them, which leaves less room for new alerts.
 static void drop_excess(void *owner)
 {
     struct history *h = owner;
-    while (has_excess(h)) {
+    env_timer_after(h->opt.env, &h->excess_timer, WRITE_STUCK);
+    while (h->episode_count * EPISODE_BYTES >= queue_bytes_max(h) + EPISODE_BYTES) {
         struct episode_chunk *newest = list_item(h->episodes.prev, struct episode_chunk, node);
         count_dropped(h, newest->count, cause_of_backlog(h));
         tally_subtract(h->stats.queued, newest->count);
@@ -250,7 +245,9 @@ static void drop_excess(void *owner)
 void history_put_episode(struct history *h, struct alert *a, struct alert_episode episode,
                          size_t store_size)
 {
-    uint64_t counted = h->episode_count - MIN(h->expiry_count, store_size);
+    bool is_expiry = episode.outcome == OUTCOME_EXPIRED;
+    bool is_exempt = is_expiry && h->expiry_count < store_size;
+    uint64_t counted = is_exempt ? 0 : h->episode_count - MIN(h->expiry_count, store_size);
     if (!has_room(h, counted * EPISODE_BYTES, queue_bytes_max(h)))
         return;
     if (list_is_empty(&h->episodes) ||
@@ -260,9 +257,7 @@ void history_put_episode(struct history *h, struct alert *a, struct alert_episod
     *recent_slot(h, a) = &chunk->items[chunk->count];
     chunk->items[chunk->count++] = (struct episode_entry){alert_ref(a), episode};
     h->episode_count++;
-    h->expiry_count += episode.outcome == OUTCOME_EXPIRED;
-    if (has_excess(h) && !timer_is_set(&h->excess_timer))
-        env_timer_after(h->opt.env, &h->excess_timer, EXCESS_WAIT_MAX);
+    h->expiry_count += is_expiry;
     write_soon(h);
 }
 
@@ -320,6 +315,7 @@ static struct event_chunk *take_batch(struct history *h)
         first ? list_item(first, struct event_chunk, node) : mem_new(struct event_chunk);
     tally_subtract(h->event_bytes, batch->records.n);
     h->batch_taken_at = env_mono(h->opt.env);
+    env_timer_after(h->opt.env, &h->excess_timer, WRITE_STUCK);
     return batch;
 }
 
@@ -404,6 +400,7 @@ static void on_written(struct history_task *task, const struct err *err)
         h->backlog_count += h->batch->count;
         tally_subtract(h->stats.queued, h->batch->count);
         event_chunk_free(take(&h->batch));
+        env_timer_cancel(h->opt.env, &h->excess_timer);
         put_gap(h);
         release_after_backlog(h);
     }
@@ -557,6 +554,7 @@ void history_free(struct history *h)
     assert(!h->running);
     env_timer_cancel(h->opt.env, &h->write_timer);
     env_timer_cancel(h->opt.env, &h->prune_timer);
+    env_timer_cancel(h->opt.env, &h->excess_timer);
     drop_queues(h);
     event_chunk_free(h->batch);
     history_db_close(h->db);

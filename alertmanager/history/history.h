@@ -59,7 +59,8 @@ void history_put(struct history *h, const struct history_event *e); // copies th
 // builds the event later.
 //
 // One flush reports the expiries of its whole group before any can be written. So as many expiries
-// as the alert store can hold, `store_size`, do not count against the queue's limit for a minute.
+// as the alert store can hold, `store_size`, do not count against the queue's limit while writes
+// succeed.
 void history_put_episode(struct history *h, struct alert *a, struct alert_episode episode,
                          size_t store_size);
 // A peer has recorded the same start, with the same annotations. If its time is slightly earlier,

@@ -61,12 +61,13 @@ static void world_done(struct world *w)
     fake_env_done(&w->fake);
 }
 
+// A batch holds 768 of these episodes.
 static void put(struct world *w, int count, enum alert_outcome outcome)
 {
     defer(arena_done) struct arena mem = {0};
     time_ns now = w->fake.now;
     while (count-- > 0) {
-        struct label name = {S("alertname"), arena_printf(&mem, "%d", w->alert_count++)};
+        struct label name = {S("alertname"), arena_printf(&mem, "%0700d", w->alert_count++)};
         defer(alert_unref_p) struct alert *a =
             alert_new(&w->labels, &(struct alert_draft){.labels = &name, .label_count = 1}, now);
         struct alert_episode episode = {outcome, now, outcome == OUTCOME_FIRING ? 0 : now};
@@ -98,28 +99,50 @@ static void more_expiries_than_alerts_count_against_the_limit(UNUSED void **stat
     world_done(&w);
 }
 
-// An earlier storm, which was written in time, does not shorten the minute.
-static void a_hanging_disk_keeps_the_excess_for_a_minute(UNUSED void **state)
+static void a_full_queue_takes_expiries(UNUSED void **state)
 {
     struct world w;
     world_init(&w);
+    put(&w, QUEUE_LIMIT + 1, OUTCOME_FIRING);
     put(&w, STORED, OUTCOME_EXPIRED);
-    run_seconds(&w, 35);
+    assert_int_equal(w.stats->dropped, 1);
+    world_done(&w);
+}
 
-    w.work_takes = DUR_SECONDS(90);
+static void a_slow_disk_gets_all_expiries(UNUSED void **state)
+{
+    struct world w;
+    world_init(&w);
+    w.work_takes = DUR_SECONDS(25); // a write may also wait for a pruning
+    put(&w, STORED, OUTCOME_EXPIRED);
+    run_seconds(&w, 70);
+    assert_in_range(w.stats->queued, 2 * QUEUE_LIMIT, STORED);
+    w.work_takes = 0;
+    run_seconds(&w, 30);
+    assert_int_equal(w.stats->written, STORED);
+    world_done(&w);
+}
+
+static void a_hanging_disk_does_not_keep_the_excess(UNUSED void **state)
+{
+    struct world w;
+    world_init(&w);
+    w.work_takes = DUR_SECONDS(130);
     put(&w, 1, OUTCOME_FIRING);
     run_seconds(&w, 1);
-    put(&w, STORED - 1, OUTCOME_EXPIRED);
-    run_seconds(&w, 59);
-    put(&w, 1, OUTCOME_EXPIRED);
+    put(&w, STORED, OUTCOME_EXPIRED);
+    run_seconds(&w, 58);
     assert_int_equal(w.stats->dropped, 0);
     run_seconds(&w, 2);
-    assert_int_equal(w.stats->dropped, STORED - QUEUE_LIMIT);
     assert_int_equal(w.stats->queued, 1 + QUEUE_LIMIT);
+    put(&w, QUEUE_LIMIT, OUTCOME_EXPIRED);
+    run_seconds(&w, 60);
+    assert_int_equal(w.stats->queued, 1 + QUEUE_LIMIT);
+    assert_int_equal(w.stats->dropped, STORED);
 
     w.work_takes = 0;
-    run_seconds(&w, 40);
-    assert_int_equal(w.stats->written, STORED + 1 + QUEUE_LIMIT + 1); // the last is the gap
+    run_seconds(&w, 15);
+    assert_int_equal(w.stats->written, 1 + QUEUE_LIMIT + 1); // the last is the gap
     world_done(&w);
 }
 
@@ -128,7 +151,9 @@ int test_history_queue(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_stored_alerts_may_expire_at_once),
         cmocka_unit_test(more_expiries_than_alerts_count_against_the_limit),
-        cmocka_unit_test(a_hanging_disk_keeps_the_excess_for_a_minute),
+        cmocka_unit_test(a_full_queue_takes_expiries),
+        cmocka_unit_test(a_slow_disk_gets_all_expiries),
+        cmocka_unit_test(a_hanging_disk_does_not_keep_the_excess),
     };
     return run_group("history_queue", tests);
 }
