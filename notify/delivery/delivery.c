@@ -642,6 +642,11 @@ void delivery_move_record(struct ledger_record *to, struct ledger_record *from)
 {
     if (!invariant(!to->sender || !from->sender))
         return;
+    if (from->sender) {
+        to->sender = take(&from->sender);
+        to->has_intent = from->has_intent;
+        from->has_intent = false;
+    }
     for (struct list *node; (node = list_take_first(&from->deliveries)) != NULL;) {
         struct delivery *d = list_item(node, struct delivery, in_record);
         d->opt.record = to;
@@ -654,11 +659,6 @@ void delivery_move_record(struct ledger_record *to, struct ledger_record *from)
         list_append(&to->deliveries, node);
         to->refs++;
         from->refs--;
-    }
-    if (from->sender) {
-        to->sender = take(&from->sender);
-        to->has_intent = from->has_intent;
-        from->has_intent = false;
     }
     ledger_move(to, from);
 }
