@@ -100,7 +100,8 @@ static struct ledger_record *find_owner(struct ledger *l, const struct notify_lo
 
 struct merge {
     struct ledger_edit edit;
-    time_ns now, sent_at;
+    time_ns now;
+    time_ns sent_at, accepted_at; // the entry's notification, by the writer's clock
     bool knows_local;     // the peer that wrote the entry knew of the record's last notification
     bool has_episodes;    // and not only upstream's lists of hashes
     time_ns listed_since; // by the writer's clock; its notification has listed the later episodes
@@ -109,14 +110,14 @@ struct merge {
 
 // Returns whether to ignore a logged "resolved" because this peer sent "firing" after it. During a
 // partition the order can be: the other peer sends "resolved" (logged->at), this peer sends
-// "firing" (e->at), and the other peer notifies again (m->sent_at). The third step is required,
-// because without it the other peer's clock might merely be behind.
+// "firing" (e->at), and a further notification of the other peer is accepted. The third step is
+// required, because without it the other peer's clock might merely be behind.
 static bool is_closed_too_early(const struct merge *m, const struct ledger_episode *logged,
                                 const struct ledger_episode *e)
 {
     return logged->state == EPISODE_CLOSED &&
            (e->state == EPISODE_SENT || e->state == EPISODE_RESOLVING) &&
-           logged->starts_at <= e->starts_at && logged->at < e->at && e->at < m->sent_at &&
+           logged->starts_at <= e->starts_at && logged->at < e->at && e->at < m->accepted_at &&
            sub_saturated(m->sent_at, logged->at) > PLAN_TO_REQUEST_MAX;
 }
 
@@ -241,7 +242,8 @@ static void merge_entry(struct ledger_record *r, struct incoming *in)
     defer(arena_done) struct arena mem = {0};
     struct ledger_notification last = in->summary.last;
     struct merge m = {.edit.record = r, .now = env_now(r->ledger->opt.env)};
-    m.sent_at = MIN(last.sent_at, in->entry->timestamp);
+    m.accepted_at = in->entry->timestamp;
+    m.sent_at = MIN(last.sent_at, m.accepted_at);
     m.knows_local = in->summary.follows == r->last.version;
     m.is_mentioned = arena_array(&mem, bool, r->count + 1);
     m.has_episodes = cursor_left(&in->episodes) > 0;
