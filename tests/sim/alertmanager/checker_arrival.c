@@ -61,6 +61,28 @@ static bool may_have_escalated(const struct inbox *in, size_t alert, struct peri
     return false;
 }
 
+// Returns whether a flush of the escalated group has surely found the alert acknowledged, shortly
+// before `over`. The end of the acknowledgement then causes an extra flush.
+static bool was_withheld_by_ack(const struct inbox *in, size_t alert, size_t episode, size_t peer,
+                                mono_ns over)
+{
+    const struct truth *t = in->truth;
+    struct period flush = {.until = over - UNMUTE_TIME};
+    flush.from = flush.until - in->route->group_interval - t->plan->response_time_max;
+    struct period escalated = {flush.from, over + UNMUTE_TIME};
+    if (in->is_fallback ||
+        !periods_cover(&t->alerts[alert].episodes[episode].acknowledged[peer], flush) ||
+        !periods_cover(&in->alerts[alert]->notifiable.surely, escalated))
+        return false;
+    for (size_t a = 0; a < t->plan->alert_count; a++) {
+        for (size_t e = 0; e < t->alerts[a].episode_count && inbox_may_have(in, a); e++) {
+            if (periods_cover(&in->alerts[a]->waited[e][peer].surely, escalated))
+                return true;
+        }
+    }
+    return false;
+}
+
 // The end of a wait causes a flush, unless the group has notified within group_interval. If the
 // wait may have ended just before an inhibition, the end of that inhibition causes none (G5).
 static mono_ns flush_after_wait(const struct inbox *in, size_t alert, const struct bounds *waited,
@@ -97,6 +119,8 @@ static mono_ns peer_due_after_wait(const struct inbox *in, size_t alert, size_t 
         mono_ns flush = state.from == whole.from
                             ? flush_after_wait(in, alert, waited, state.from)
                             : firing_flush(in, alert, *periods_find(&over, state.from), state.from);
+        if (was_withheld_by_ack(in, alert, episode, peer, state.from))
+            flush = MIN(flush, state.from + UNMUTE_TIME + in->truth->plan->kind->clock_error_max);
         mono_ns due = due_first(in, 1U << peer, state, flush);
         if (due < (in->is_fallback ? whole.until : FOREVER) && // an accepted page cancels it
             periods_cover(&notifiable, (struct period){state.from, due}))
