@@ -74,14 +74,21 @@ class Checker(Truth):
                                               not any(notification.at < n.at < episode.start for n in resolutions))
 
     def lost_backlog(self, at: float) -> Iterator[Finding]:
-        """G1: an episode whose "firing" was rejected still arrives as firing after it has resolved."""
+        """G1: an episode whose "firing" was rejected still arrives as firing after it has resolved.
+
+        G8: the fallback is owed nothing once the first receiver has accepted the episode."""
         for (destination, alert), listings in list(self.listings.items()):
             attempts = [(n, self.episode_of(listed)) for n, listed in listings if listed.status == "firing" and n.at < at]
             excuses = self.suppressions(alert) + (self.acknowledgements(alert) if destination in routes.ESCALATING else [])
             for episode, last in {episode: n for n, episode in attempts if episode and episode.end < at}.items():
                 is_excused = overlap(excuses, episode.start, self.round_end(max(episode.end, last.at), at))
-                if not is_excused and not any(n.is_accepted for n, other in attempts if other is episode):
+                is_replaced = destination == routes.FALLBACK and all(self.has_got(d, episode, at) for d in routes.ON_CALL)
+                if not (is_excused or is_replaced or self.has_got(destination, episode, at)):
                     yield Finding("lost-page", at, "was rejected, and has resolved since", destination, (alert,))
+
+    def has_got(self, destination: str, episode: Span, before: float) -> bool:
+        return any(listed.status == "firing" and self.episode_of(listed) is episode
+                   for _, listed in self.history(destination, episode.subject, before))
 
     def missing_fallbacks(self, at: float) -> Iterator[Finding]:
         """G8: an episode that the pager has only rejected has reached the fallback, even if it has resolved since."""

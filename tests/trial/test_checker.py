@@ -89,6 +89,13 @@ class Findings(unittest.TestCase):
         self.checkpoint(10)
         self.expect("lost-page", "mail")
 
+    def test_a_rejected_fallback_is_owed_until_the_first_receiver_accepts(self):
+        self.fire(ERRORS, end=15)
+        self.notify(9, routes.FALLBACK, ERRORS).is_accepted = False
+        self.assertEqual(list(Checker(self.record).lost_backlog(20)), [])
+        next(n for n in self.record.notifications if n.destination == "sms").is_accepted = False
+        self.assertEqual({finding.destination for finding in Checker(self.record).lost_backlog(20)}, {"sms", routes.FALLBACK})
+
     def test_a_page_lost_in_a_new_group(self):
         self.fire(DISK)
         self.record.configs = [Span(frozenset(), 0, 5), Span(frozenset({"sub-route"}), 5)]
