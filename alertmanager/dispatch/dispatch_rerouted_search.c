@@ -223,17 +223,21 @@ static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r
     if (pass_to_successor(d, r, placement))
         return;
     struct rerouted_incident *o = rerouted_get(d, r, a);
-    const struct ledger_episode *e = ledger_episode(r, hash);
     rerouted_add_alert(o, a->labels);
     for (struct group_entry *m = placement; m; m = entry_next(m)) {
         if (!m->alert || !may_inherit(m->group, o))
             continue;
+        const struct ledger_episode *e = ledger_episode(r, hash);
         // A new peer may have flushed the group before it found this incident.
         struct ledger_record *own = group_own_record_beside(m->group, o);
         if (own && e->state == EPISODE_SENT && ledger_episode(own, hash)->state == EPISODE_OWED)
             ledger_cancel_sent(own, r);
-        if (rerouted_yields_to(o, own))
+        if (rerouted_yields_to(o, own)) {
+            // A peer that was reloaded earlier may have sent what is owed, under the new key.
+            if (e->state == EPISODE_OWED && ledger_episode(own, hash)->state == EPISODE_SENT)
+                ledger_cancel_sent(r, own);
             continue;
+        }
         if (!o->heir || m->group->route->index < o->heir->index)
             o->heir = m->group->route;
         if (route_is_twin(o->heir, m->group->route))

@@ -6,6 +6,7 @@
     "route: {receiver: q, group_wait: 2s, group_interval: 4s, routes: [" routes "]}\n"
 #define FIRST   ROUTES("{receiver: r, matchers: [a=1]}") RECEIVERS
 #define OLD_KEY "{}/{a=\"1\"}:{}"
+#define NEW_KEY "{}/{a!=\"2\"}:{}"
 #define TO_PAIR(routes)                                                                            \
     "route: {receiver: pair, group_wait: 2s, group_interval: 4s, routes: [" routes "]}\n"          \
     "receivers: [{name: pair}, {name: q}]"
@@ -65,6 +66,29 @@ static void a_page_under_a_former_key_pays_the_debt_under_the_new_one(UNUSED voi
     buf_clear(&w.keys);
     run_until(&w, 30);
     check_str(buf_str(&w.keys), S("r " OLD_KEY "; "));
+    world_done(&w);
+}
+
+// In a rollout, the first peer may notify under the new key before this one is reloaded.
+static void a_page_under_the_new_key_pays_the_debt_under_the_former_one(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, FIRST, 0);
+    w.fails_until = w.epoch + DUR_SECONDS(4);
+    put(&w, "n=1 a=1", 0, 17);
+    run_until(&w, 3);
+
+    const struct integration *in = config_find_receiver(w.config, S("r"))->integrations[0];
+    const struct ledger_record *later = ledger_open(&w.rig.ledger, S(NEW_KEY), in);
+    uint64_t hash = labels_xxh64(alerts_next(w.alerts, &(size_t){0})->labels);
+    time_ns sent_at = w.epoch + DUR_SECONDS(2);
+    const struct notify_log_entry entry = {
+        .timestamp = sent_at, .version = sent_at, .firing = &hash, .firing_count = 1};
+    dispatcher_merge_entry(w.dispatcher, &later->key, &entry);
+    buf_clear(&w.keys);
+    edit(&w, ROUTES("{receiver: r, matchers: [a!=2]}") RECEIVERS);
+    run_until(&w, 30);
+    check_str(buf_str(&w.keys), S("r " NEW_KEY "; "));
     world_done(&w);
 }
 
@@ -205,6 +229,7 @@ int test_dispatch_edits(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_incident_keeps_its_key_when_the_matchers_change),
         cmocka_unit_test(a_page_under_a_former_key_pays_the_debt_under_the_new_one),
+        cmocka_unit_test(a_page_under_the_new_key_pays_the_debt_under_the_former_one),
         cmocka_unit_test(a_rerouted_alert_resolves_at_both_destinations),
         cmocka_unit_test(a_rerouted_alert_does_not_keep_its_former_group_firing),
         cmocka_unit_test(a_removed_route_still_closes_its_incident),
