@@ -221,6 +221,14 @@ static enum wait_end answer_of(struct group *g, const struct alert *a, time_ns n
     return ack ? WAIT_ACKNOWLEDGED : WAIT_NOT_ENDED;
 }
 
+// Returns whether an acknowledgement ended the wait during the current episode. The journal or a
+// peer may still have the wait of a former one.
+static bool was_acknowledged(const struct group *g, const struct wait *w, const struct alert *a)
+{
+    time_ns began_at = MIN(alert_changed_at(a, TIME_MIN), a->starts_at.t);
+    return w->end == WAIT_ACKNOWLEDGED && w->ended_at >= to_mono(g, began_at);
+}
+
 // Only the beginning of an answer ends a wait. Peers that disagree about an answer would otherwise
 // keep ending each other's waits.
 static void observe_firing(struct group *g, struct group_entry *m, struct wait *w, time_ns now)
@@ -238,7 +246,7 @@ static void observe_firing(struct group *g, struct group_entry *m, struct wait *
         if (answer != m->mark.answer && (wait_is_running(w) || answer != w->end))
             leave(w, answer, now_of(g));
     } else if (is_answer(m->mark.answer) || !wait_is_running(w)) {
-        if (ack && ack->state == ACK_UNDONE && w->end == WAIT_ACKNOWLEDGED)
+        if (ack && ack->state == ACK_UNDONE && was_acknowledged(g, w, a))
             join(w, w->since, now_of(g));
         else if (is_answer(w->end) && w->ended_at >= to_mono(g, changed_at))
             flush_for_reminder(g, a, w->alert);

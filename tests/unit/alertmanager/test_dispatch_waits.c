@@ -348,6 +348,36 @@ static void an_acknowledgement_that_is_undone_does_not_count(UNUSED void **state
     end(&w);
 }
 
+static void copy_wait(void *ret, const struct wait *w)
+{
+    *(struct wait *)ret = *w;
+}
+
+// The journal, or a peer that has missed the resolution, may bring the former wait back.
+static void an_undo_does_not_restore_the_wait_of_a_former_episode(UNUSED void **state)
+{
+    struct world w;
+    struct wait former;
+    begin(&w, ESCALATION, "", 0);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 10);
+    acknowledge_until(&w, 1000);
+    run_until(&w, 15);
+    waits_visit(w.options.waits, labels_xxh64(first_alert(&w)->labels), copy_wait, &former);
+    resolve_at(&w, "n=1", 20);
+    acks_resolve((struct acks *)w.options.acks, first_alert(&w));
+
+    fire_at(&w, "n=1", 200);
+    acknowledge_until(&w, 1000);
+    former.expires_at = w.fake.mono + former.length; // as wait_merge takes it from a peer
+    waits_put(w.options.waits, &former);
+    run_until(&w, 205);
+    undo_ack(&w);
+    run_until(&w, 600);
+    check_lead(&w, "265.0: q 1; ");
+    end(&w);
+}
+
 static void an_undo_in_an_escalated_group_does_not_wait_for_a_flush(UNUSED void **state)
 {
     struct world w;
@@ -634,6 +664,7 @@ int test_dispatch_waits(void)
         cmocka_unit_test(an_acknowledgement_that_runs_out_reminds_first_and_waits_again),
         cmocka_unit_test(without_an_escalation_no_reminder_is_sent),
         cmocka_unit_test(an_acknowledgement_that_is_undone_does_not_count),
+        cmocka_unit_test(an_undo_does_not_restore_the_wait_of_a_former_episode),
         cmocka_unit_test(an_undo_in_an_escalated_group_does_not_wait_for_a_flush),
         cmocka_unit_test(an_acknowledged_alert_that_returns_gets_the_whole_wait),
         cmocka_unit_test(a_silence_does_not_hide_that_an_episode_was_acknowledged),
