@@ -258,18 +258,20 @@ static void drop_finished(struct rerouted_incident *o)
 }
 
 // A peer that does not know the old key's record sends its alerts under the new key.
-static void cancel_sent_by_heir(struct rerouted_incident *o)
+static void cancel_sent_under_new_key(struct rerouted_incident *o)
 {
+    const struct route *route = o->heir ?: o->yielded_to;
     const struct group *g =
-        dispatcher_find(o->group->dispatcher, o->heir, o->group->notify.group_labels);
-    ledger_cancel_sent(o->record, g ? group_own_record_beside(g, o) : NULL);
+        route ? dispatcher_find(o->group->dispatcher, route, o->group->notify.group_labels) : NULL;
+    if (g)
+        ledger_cancel_sent(o->record, group_own_record_beside(g, o));
 }
 
 bool rerouted_tick(struct rerouted_incident *o)
 {
     struct group *host = rerouted_find_host(o);
-    if (o->heir && !host)
-        cancel_sent_by_heir(o);
+    if (!host)
+        cancel_sent_under_new_key(o);
     drop_finished(o);
     if (o->alerts.count > 0)
         return o->integration && (!host || !group_is_active(host));

@@ -233,9 +233,7 @@ static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r
         if (own && e->state == EPISODE_SENT && ledger_episode(own, hash)->state == EPISODE_OWED)
             ledger_cancel_sent(own, r);
         if (rerouted_yields_to(o, own)) {
-            // A peer that was reloaded earlier may have sent what is owed, under the new key.
-            if (e->state == EPISODE_OWED && ledger_episode(own, hash)->state == EPISODE_SENT)
-                ledger_cancel_sent(r, own);
+            o->yielded_to = m->group->route;
             continue;
         }
         if (!o->heir || m->group->route->index < o->heir->index)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Open incidents through edits of the routes.
+#include "notify/ledger/ledger_wire.h"
 #include "tests/unit/alertmanager/dispatch_world.h"
 
 #define ROUTES(routes)                                                                             \
@@ -47,6 +48,30 @@ static void both_twin_routes_continue_the_incident(UNUSED void **state)
         "11.0: -1 2; 19.0: -2; 32.0: 1; ", "r " OLD_KEY "; r " OLD_KEY "; r {}/{a!=\"2\"}:{}; ");
 }
 
+// A peer's log entry says that it has notified `r` of the only alert.
+static void peer_pages(struct world *w, str group_key, int at_s)
+{
+    const struct integration *in = config_find_receiver(w->config, S("r"))->integrations[0];
+    const struct alert *a = alerts_next(w->alerts, &(size_t){0});
+    time_ns at = w->epoch + DUR_SECONDS(at_s);
+    const struct ledger_episode sent = {.hash = labels_xxh64(a->labels),
+                                        .starts_at = a->starts_at.t,
+                                        .at = at,
+                                        .seen_s = ledger_seconds(at),
+                                        .state = EPISODE_SENT};
+    const struct ledger_summary summary = {.tag = ledger_tag(in->destination), .last = {0, at, at}};
+    struct ledger_episode base = ledger_episode_first(&summary.last);
+    defer(buf_done) struct buf bytes = {0};
+    ledger_summary_put(&bytes, &summary);
+    ledger_episode_put(&bytes, &base, &sent);
+    const struct notify_log_entry entry = {.timestamp = at,
+                                           .version = at,
+                                           .firing = &sent.hash,
+                                           .firing_count = 1,
+                                           .ledger = buf_str(&bytes)};
+    dispatcher_merge_entry(w->dispatcher, &ledger_open(&w->rig.ledger, group_key, in)->key, &entry);
+}
+
 // A peer with an empty disk may flush before it has found the incident in the notification log.
 static void a_page_under_a_former_key_pays_the_debt_under_the_new_one(UNUSED void **state)
 {
@@ -55,13 +80,7 @@ static void a_page_under_a_former_key_pays_the_debt_under_the_new_one(UNUSED voi
     w.fails_until = w.epoch + DUR_SECONDS(8);
     put(&w, "n=1 a=1", 0, 17);
     run_until(&w, 3);
-
-    const struct integration *in = config_find_receiver(w.config, S("r"))->integrations[0];
-    const struct ledger_record *former = ledger_open(&w.rig.ledger, S(OLD_KEY), in);
-    uint64_t hash = labels_xxh64(alerts_next(w.alerts, &(size_t){0})->labels);
-    const struct notify_log_entry entry = {
-        .timestamp = w.epoch, .version = w.epoch, .firing = &hash, .firing_count = 1};
-    dispatcher_merge_entry(w.dispatcher, &former->key, &entry);
+    peer_pages(&w, S(OLD_KEY), 0);
     run_until(&w, 7);
     buf_clear(&w.keys);
     run_until(&w, 30);
@@ -72,24 +91,21 @@ static void a_page_under_a_former_key_pays_the_debt_under_the_new_one(UNUSED voi
 // In a rollout, the first peer may notify under the new key before this one is reloaded.
 static void a_page_under_the_new_key_pays_the_debt_under_the_former_one(UNUSED void **state)
 {
-    struct world w;
-    world_init_with(&w, FIRST, 0);
-    w.fails_until = w.epoch + DUR_SECONDS(4);
-    put(&w, "n=1 a=1", 0, 17);
-    run_until(&w, 3);
-
-    const struct integration *in = config_find_receiver(w.config, S("r"))->integrations[0];
-    const struct ledger_record *later = ledger_open(&w.rig.ledger, S(NEW_KEY), in);
-    uint64_t hash = labels_xxh64(alerts_next(w.alerts, &(size_t){0})->labels);
-    time_ns sent_at = w.epoch + DUR_SECONDS(2);
-    const struct notify_log_entry entry = {
-        .timestamp = sent_at, .version = sent_at, .firing = &hash, .firing_count = 1};
-    dispatcher_merge_entry(w.dispatcher, &later->key, &entry);
-    buf_clear(&w.keys);
-    edit(&w, ROUTES("{receiver: r, matchers: [a!=2]}") RECEIVERS);
-    run_until(&w, 30);
-    check_str(buf_str(&w.keys), S("r " NEW_KEY "; "));
-    world_done(&w);
+    const double ends_s[] = {17, 2.5}; // after and before the reload
+    for (size_t i = 0; i < ARRAY_LEN(ends_s); i++) {
+        struct world w;
+        world_init_with(&w, FIRST, 0);
+        w.fails_until = w.epoch + DUR_SECONDS(8);
+        put(&w, "n=1 a=1", 0, ends_s[i]);
+        run_until(&w, 7);
+        peer_pages(&w, S(NEW_KEY), 2);
+        buf_clear(&w.keys);
+        w.fails_until = 0;
+        edit(&w, ROUTES("{receiver: r, matchers: [a!=2]}") RECEIVERS);
+        run_until(&w, 30);
+        check_str(buf_str(&w.keys), S("r " NEW_KEY "; "));
+        world_done(&w);
+    }
 }
 
 static void a_rerouted_alert_resolves_at_both_destinations(UNUSED void **state)
