@@ -5,6 +5,7 @@
 #include "base/core/list.h"
 #include "base/env/dns.h"
 #include "base/env/files.h"
+#include "base/env/work.h"
 
 enum op_kind { OP_APPEND, OP_PIECE, OP_REPLACE, OP_COPY, OP_REMOVE, OP_CLOSE };
 
@@ -347,6 +348,16 @@ static struct dns_query *fake_resolve(UNUSED struct env *e, UNUSED str name,
     return NULL;
 }
 
+static void fake_work(struct env *e, UNUSED enum work_class class, void (*run)(void *job),
+                      void (*on_done)(void *job), void *job)
+{
+    struct fake_env *f = container_of(e, struct fake_env, env);
+    assert(!timer_is_set(&f->work_done));
+    run(job);
+    timer_init(&f->work_done, on_done, job);
+    env_timer_after(e, &f->work_done, f->work_takes);
+}
+
 static const struct env_ops FAKE_OPS = {
     .now = fake_now,
     .mono = fake_mono,
@@ -365,6 +376,7 @@ static const struct env_ops FAKE_OPS = {
     .append_open = fake_append_open,
     .append = fake_append,
     .append_close = fake_append_close,
+    .work = fake_work,
 };
 
 void fake_env_init(struct fake_env *f)

@@ -4,7 +4,8 @@
 //
 // Every change of the disk costs: an appended byte 1; a cut, a rename and a replacement 1. Once
 // `disk_budget` is spent nothing reaches the disk any more, an append stops in the middle, and no
-// callback says that it did: a crash at that byte. Network and workers are not there.
+// callback says that it did: a crash at that byte. There is no network. One job at a time may
+// be given to env_work.
 #pragma once
 #include "base/core/list.h"
 #include "base/core/rand.h"
@@ -35,6 +36,8 @@ struct fake_env {
     bool is_read_failing;
     size_t piece_bytes_max;             // the largest read at an offset, or piece of a replacement
     size_t append_count, replace_count; // completed
+    dur_ns work_takes;                  // from env_work to its on_done
+    struct timer work_done;
 };
 
 void fake_env_init(struct fake_env *f); // 2026-01-05T00:00:00Z

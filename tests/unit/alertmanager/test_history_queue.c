@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The history's queue takes all expiries of a storm, but does not keep them for a disk that hangs.
 #include "alertmanager/history/history.h"
-#include "base/env/work.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/test_budget.h"
@@ -13,24 +12,12 @@
 
 struct world {
     struct fake_env fake;
-    struct env_ops ops;
     struct test_budget budget;
     struct label_store labels;
     struct history *history;
     const struct history_stats *stats;
-    struct timer work_done;
-    dur_ns work_takes;
     int alert_count;
 };
-
-static void work(struct env *env, UNUSED enum work_class class, void (*run)(void *job),
-                 void (*on_done)(void *job), void *job)
-{
-    struct world *w = container_of(env, struct world, fake.env);
-    run(job);
-    timer_init(&w->work_done, on_done, job);
-    env_timer_after(env, &w->work_done, w->work_takes);
-}
 
 static void run_seconds(struct world *w, int seconds)
 {
@@ -42,9 +29,6 @@ static void world_init(struct world *w)
 {
     *w = (struct world){0};
     fake_env_init(&w->fake);
-    w->ops = *w->fake.env.ops;
-    w->ops.work = work;
-    w->fake.env.ops = &w->ops;
     w->fake.env.budget = test_budget_init(&w->budget, BUDGET_BYTES);
     label_store_init(&w->labels, 1);
     w->history = history_new(&(struct history_options){
@@ -113,11 +97,11 @@ static void a_slow_disk_gets_all_expiries(UNUSED void **state)
 {
     struct world w;
     world_init(&w);
-    w.work_takes = DUR_SECONDS(25); // a write may also wait for a pruning
+    w.fake.work_takes = DUR_SECONDS(25); // a write may also wait for a pruning
     put(&w, STORED, OUTCOME_EXPIRED);
     run_seconds(&w, 70);
     assert_in_range(w.stats->queued, 2 * QUEUE_LIMIT, STORED);
-    w.work_takes = 0;
+    w.fake.work_takes = 0;
     run_seconds(&w, 30);
     assert_int_equal(w.stats->written, STORED);
     world_done(&w);
@@ -127,7 +111,7 @@ static void a_hanging_disk_does_not_keep_the_excess(UNUSED void **state)
 {
     struct world w;
     world_init(&w);
-    w.work_takes = DUR_SECONDS(130);
+    w.fake.work_takes = DUR_SECONDS(130);
     put(&w, 1, OUTCOME_FIRING);
     run_seconds(&w, 1);
     put(&w, STORED, OUTCOME_EXPIRED);
@@ -140,7 +124,7 @@ static void a_hanging_disk_does_not_keep_the_excess(UNUSED void **state)
     assert_int_equal(w.stats->queued, 1 + QUEUE_LIMIT);
     assert_int_equal(w.stats->dropped, STORED);
 
-    w.work_takes = 0;
+    w.fake.work_takes = 0;
     run_seconds(&w, 15);
     assert_int_equal(w.stats->written, 1 + QUEUE_LIMIT + 1); // the last is the gap
     world_done(&w);

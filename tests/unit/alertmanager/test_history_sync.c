@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Two peers end with the same episodes, and do not send each other those that both have recorded.
 #include "alertmanager/history/history_sync.h"
-#include "base/env/work.h"
 #include "base/text/codec/pb.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
@@ -12,8 +11,6 @@
 
 struct peer {
     struct fake_env fake;
-    struct env_ops ops;
-    struct timer work_done;
     struct history *history;
     struct history_sync *sync;
     struct buf outbox;
@@ -31,15 +28,6 @@ struct pair {
     bool has_old_wire;
     size_t sent_bytes;
 };
-
-static void work(struct env *env, UNUSED enum work_class class, void (*run)(void *job),
-                 void (*on_done)(void *job), void *job)
-{
-    struct peer *p = container_of(env, struct peer, fake.env);
-    run(job);
-    timer_init(&p->work_done, on_done, job);
-    env_timer_after(env, &p->work_done, DUR_MS(1));
-}
 
 static void broadcast(void *owner, str records)
 {
@@ -60,9 +48,7 @@ static void peer_init(struct peer *p, uint64_t seed)
 {
     fake_env_init(&p->fake);
     p->epoch = p->fake.now;
-    p->ops = *p->fake.env.ops;
-    p->ops.work = work;
-    p->fake.env.ops = &p->ops;
+    p->fake.work_takes = DUR_MS(1);
     p->history = history_new(&(struct history_options){
         .env = &p->fake.env,
         .db = {.retention = DUR_DAYS(1), .bytes_max = 64 << 20, .seed = seed},
