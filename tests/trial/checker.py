@@ -81,9 +81,10 @@ class Checker(Truth):
             attempts = [(n, self.episode_of(listed)) for n, listed in listings if listed.status == "firing" and n.at < at]
             excuses = self.suppressions(alert) + (self.acknowledgements(alert) if destination in routes.ESCALATING else [])
             for episode, last in {episode: n for n, episode in attempts if episode and episode.end < at}.items():
-                is_excused = overlap(excuses, episode.start, self.round_end(max(episode.end, last.at), at))
+                if overlap(excuses, episode.start, self.round_end(max(episode.end, last.at), at)):
+                    continue
                 is_replaced = destination == routes.FALLBACK and all(self.has_got(d, episode, at) for d in routes.ON_CALL)
-                if not (is_excused or is_replaced or self.has_got(destination, episode, at)):
+                if not (is_replaced or self.has_got(destination, episode, at)):
                     yield Finding("lost-page", at, "was rejected, and has resolved since", destination, (alert,))
 
     def has_got(self, destination: str, episode: Span, before: float) -> bool:
