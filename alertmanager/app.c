@@ -215,8 +215,9 @@ static bool start(struct am *am, struct err *err)
         am_stores_open_acks(am);
         am_history_start(am);
     }
-    am_stores_open_alerts_and_ledger(am, first->config);
+    am_stores_open_ledger(am);
     am_stores_open_waits(am);
+    am_stores_open_alerts(am, first->config);
     am_cluster_join(am);
     am_metrics_watch_alerts(am);
     am->api = api_new(am);

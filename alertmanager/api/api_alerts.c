@@ -10,6 +10,7 @@
 #include "alertmanager/api/api.h"
 #include "base/core/alloc.h"
 #include "base/core/sort.h"
+#include "base/env/work.h"
 
 #define LISTED_ALERT_BYTES 40 // memory per listed alert: a pointer and two sort items
 

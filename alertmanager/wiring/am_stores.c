@@ -279,13 +279,13 @@ static void open_alert_log(struct am *am, const struct config *config)
         log_damage(am, AM_STORE_ALERTS, &report);
 }
 
-static void open_ledger_file(struct am *am, struct task beside)
+void am_stores_open_ledger(struct am *am)
 {
     struct journal_report report = {0};
     struct err err = ERR_INIT;
     str path = path_of(am, AM_STORE_LEDGER);
     enum journal_start start = am->opt.safe_mode ? JOURNAL_SET_ASIDE : JOURNAL_LOAD;
-    am->stores.ledger_file = ledger_file_open(&am->ledger, path, start, beside, &report, &err);
+    am->stores.ledger_file = ledger_file_open(&am->ledger, path, start, &report, &err);
     if (!am->stores.ledger_file) {
         log_error(&am->log, "The ledger cannot be read; a restart will forget owed notifications",
                   LOG_ERR(&err));
@@ -350,16 +350,9 @@ static void on_episode(void *owner, struct alert *a, struct alert_episode episod
     am_history_episode(am, a, episode);
 }
 
-struct alerts_start {
-    struct am *am;
-    const struct config *config;
-};
-
-static void start_alerts(void *job)
+void am_stores_open_alerts(struct am *am, const struct config *config)
 {
-    const struct alerts_start *start = job;
-    struct am *am = start->am;
-    open_alert_log(am, start->config);
+    open_alert_log(am, config);
     am->alerts = alerts_new(&(struct alerts_options){
         .env = am->env,
         .labels = &am->labels,
@@ -372,17 +365,11 @@ static void start_alerts(void *job)
         .budget = am->env->budget,
         .alerts = am->alerts,
         .log_entry_count = nflog_stats(am->nflog)->store.count,
-        .forecast = {.labels = &am->labels, .root = start->config->route},
+        .forecast = {.labels = &am->labels, .root = config->route},
     };
     dispatch_restore_begin(&restore);
     alerts_read_log(am->alerts);
     dispatch_restore_end(&restore);
     if (am->stores.alert_log)
         add_store(am, AM_STORE_ALERTS, alert_log_journal_stats(am->stores.alert_log));
-}
-
-// The ledger is read by another thread while this one restores the alerts.
-void am_stores_open_alerts_and_ledger(struct am *am, const struct config *config)
-{
-    open_ledger_file(am, (struct task){start_alerts, &(struct alerts_start){am, config}});
 }

@@ -40,13 +40,15 @@ struct am_stores {
     struct timer maintenance_timer;
 };
 
-// Call the next four functions in this order, since a store that loads earlier gets memory first.
+// Call the next five functions in this order, since a store that loads earlier gets memory first.
 // am_stores_open_required loads the silences and the notification log, and starts the periodic
 // maintenance.
 bool am_stores_open_required(struct am *am, struct err *err);
 void am_stores_open_acks(struct am *am); // skipped in safe mode
-void am_stores_open_alerts_and_ledger(struct am *am, const struct config *config);
+void am_stores_open_ledger(struct am *am);
 void am_stores_open_waits(struct am *am);
+void am_stores_open_alerts(struct am *am,
+                           const struct config *config); // a storm takes all the rest
 
 size_t am_stores_open_count(const struct am_stores *stores);
 // Writes the last snapshots. on_closed is called once for each open store, with `am` as its owner.

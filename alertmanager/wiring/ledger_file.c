@@ -77,8 +77,7 @@ static bool marshal(void *owner, bool is_first, struct buf *out)
 }
 
 struct ledger_file *ledger_file_open(struct ledger *ledger, str path, enum journal_start start,
-                                     struct task beside, struct journal_report *report,
-                                     struct err *err)
+                                     struct journal_report *report, struct err *err)
 {
     struct ledger_file *f = mem_new(struct ledger_file);
     f->ledger = ledger;
@@ -90,7 +89,6 @@ struct ledger_file *ledger_file_open(struct ledger *ledger, str path, enum journ
         .is_framed = true,
         .start = start,
         .hooks = {.load = load, .marshal = marshal, .owner = f},
-        .beside = beside,
     };
     f->journal = journal_open(ledger->opt.env, &options, report, err);
     if (!f->journal) {

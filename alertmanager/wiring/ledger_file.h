@@ -10,11 +10,9 @@
 
 struct ledger_file;
 
-// Loads the ledger's records, and from then on saves its changes. The task `beside` runs in
-// parallel with the loading, and must not use the ledger. Errors (NULL): see journal_open.
+// Loads the ledger's records, and from then on saves its changes. Errors (NULL): see journal_open.
 struct ledger_file *ledger_file_open(struct ledger *ledger, str path, enum journal_start start,
-                                     struct task beside, struct journal_report *report,
-                                     struct err *err);
+                                     struct journal_report *report, struct err *err);
 void ledger_file_compact(struct ledger_file *f);
 void ledger_file_close(struct ledger_file *f, file_done_fn *on_done, void *owner); // see journal.h
 void ledger_file_free(struct ledger_file *f); // before ledger_done; NULL is fine

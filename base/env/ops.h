@@ -111,6 +111,4 @@ struct env_ops {
 
     void (*work)(struct env *, enum work_class, void (*run)(void *job), void (*on_done)(void *job),
                  void *job);
-    // May be NULL. Returns false if it could not start a thread; neither task has run then.
-    bool (*work_beside)(struct task other, struct task own);
 };

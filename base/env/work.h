@@ -38,14 +38,3 @@ static inline void env_work(struct env *e, enum work_class class, void (*run)(vo
 {
     e->ops->work(e, class, run, on_done, job);
 }
-
-// Runs `own` on this thread and `other` on a second thread, if one is available, and waits for
-// both. It is meant for start-up. The tasks must share no memory, and of the env, `other` may use
-// only the clock, the budget and env_file_read_at.
-static inline void env_work_beside(struct env *e, struct task other, struct task own)
-{
-    if (e->ops->work_beside && e->ops->work_beside(other, own))
-        return;
-    other.run(other.job);
-    own.run(own.job);
-}

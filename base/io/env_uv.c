@@ -264,7 +264,6 @@ static const struct env_ops OPS = {
     .file_id = files_id,
     .append_file_id = appender_file_id,
     .work = io_work,
-    .work_beside = io_work_beside,
 };
 
 // Process-wide initialisation, which must precede the first thread. It may be repeated, so a

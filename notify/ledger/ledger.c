@@ -15,8 +15,7 @@ static void on_gc(void *owner);
 
 void ledger_init(struct ledger *l, const struct ledger_options *opt)
 {
-    *l = (struct ledger){
-        .opt = *opt, .seed = env_random(opt->env), .first_epoch = env_epoch(opt->env)};
+    *l = (struct ledger){.opt = *opt, .seed = env_random(opt->env)};
     list_init(&l->unsaved);
     timer_init(&l->save_timer, on_save, l);
     timer_init(&l->gc_timer, on_gc, l);

@@ -102,9 +102,8 @@ struct ledger {
     struct ledger_options opt;
     struct ledger_store store;
     uint64_t seed;
-    time_ns first_epoch; // env_epoch at the start, for the thread that loads the records
-    struct map records;  // hashed by group key and receiver
-    uint64_t number;     // the sequence number of the record that was saved last
+    struct map records; // hashed by group key and receiver
+    uint64_t number;    // the sequence number of the record that was saved last
     struct list unsaved;
     struct timer save_timer;
     struct map_walk gc_walk;

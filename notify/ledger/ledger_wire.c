@@ -214,7 +214,7 @@ static void take_owed_memo(const struct ledger *l, struct ledger_record *r)
     if (cursor_uvarint(&times) != r->number)
         return;
     for (size_t i = 0; i < r->count && cursor_left(&times) > 0; i++)
-        ledger_owed_since_read(&times, &r->episodes[i], -l->first_epoch);
+        ledger_owed_since_read(&times, &r->episodes[i], -env_epoch(l->opt.env));
 }
 
 void ledger_record_put(struct buf *out, const struct ledger_record *r)

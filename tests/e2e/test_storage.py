@@ -2,6 +2,7 @@
 """The data directory: one process at a time, files without permissions, and stored state that exceeds the memory budget."""
 
 import glob
+import json
 import os
 import signal
 import unittest
@@ -75,6 +76,31 @@ class Storage(unittest.TestCase):
             sink.wait(1, alive=[am], name="Other")
             am.stop()
             self.assertEqual(len(sink.find(name="Firing")), 1)
+
+    def test_a_stored_storm_leaves_room_for_owed_pages(self):
+        with World() as world:
+            sink = world.sink()
+            paths = {f"/hook/{i}" for i in range(32)}
+            sink.answers.update(dict.fromkeys(paths, 401))
+            config = {"route": {"receiver": "team", "group_by": ["..."], "group_wait": "0s", "group_interval": "1h",
+                                "routes": [{"matchers": ["alertname=Storm"], "group_wait": "1h"}]},
+                      "receivers": [{"name": "team", "webhook_configs": [{"url": f"http://{sink.address}{p}"} for p in paths]}]}
+            am = world.alertmanager("am", json.dumps(config), cluster=False)
+            am.argv[:0] = ["env", f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:quarantine_size_mb=1"]
+            idle_bytes = int(am.start().metric("tocsin_memory_used_bytes"))
+            names = [f"Owed{i}" for i in range(50)]
+            am.post_alerts([alert(name, ends_in=600) for name in names])
+            wait_for("all first attempts", lambda: len(sink.attempts) >= len(names) * len(paths), alive=[am])
+            am.post_alerts([alert(name, ends_in=-0.1) for name in names])
+            am.post_alerts([alert("Storm", ends_in=600, number=str(i)) for i in range(600)])
+            am.stop()
+
+            sink.answers.clear()
+            am.argv.insert(1, f"GOMEMLIMIT={idle_bytes + (48 << 20)}")
+            self.assertEqual([name for kind, name in problems(am.start()) if kind == "loss"], ["alerts"])
+            pages = sink.wait(len(names) * len(paths), alive=[am], status="firing")
+            self.assertEqual({(m.path, *m.names) for m in pages}, {(path, name) for path in paths for name in names})
+            am.stop()
 
     def test_an_alert_that_is_left_out_is_not_notified_as_resolved(self):
         with World() as world:

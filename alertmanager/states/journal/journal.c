@@ -312,11 +312,8 @@ struct journal *journal_open(struct env *env, const struct journal_options *opt,
     timer_init(&j->look, on_look, j);
     timer_init(&j->reject_timer, on_reject_timer, j);
     journal_compaction_init(j);
-    if (opt->path.n == 0) {
-        if (opt->beside.run)
-            opt->beside.run(opt->beside.job);
+    if (opt->path.n == 0)
         return j;
-    }
     j->path = mem_dup(opt->path);
     j->asides.merged_for = opt->set_aside_merged_for;
     for (unsigned i = 0; i < JOURNAL_FILES; i++)

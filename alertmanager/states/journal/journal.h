@@ -33,7 +33,7 @@
 // Thread: core. With an empty path nothing is kept on disk and everything succeeds.
 #pragma once
 #include "base/core/err.h"
-#include "base/env/work.h"
+#include "base/env/env.h"
 #include "base/service/disk/frames.h"
 
 struct journal;
@@ -97,9 +97,6 @@ struct journal_options {
     dur_ns set_aside_merged_for;
     enum journal_start start;
     struct journal_hooks hooks;
-    // An optional task that journal_open runs while another thread calls hooks.load. It runs only
-    // if `path` is set.
-    struct task beside;
 };
 
 // What loading found, for the startup log.

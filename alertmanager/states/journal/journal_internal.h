@@ -141,7 +141,7 @@ void journal_file_closed(struct journal *j);
 
 // ---- journal_aside.c ----------------------------------------------------------------------------
 
-void journal_asides_find(struct journal *j); // may run on the loading thread, as may the next two
+void journal_asides_find(struct journal *j);
 str journal_aside_path(struct journal *j, unsigned which, const char *suffix);
 void journal_aside_damaged(struct journal *j, str path);
 // Plans which copies of the state files to make or remove; call it after loading. own_left_out is

@@ -165,9 +165,8 @@ static void merge_aside(struct loader *l, unsigned which)
         read_frames(l, journal_aside_path(l->journal, which, JOURNAL_SUFFIXES[i]), &scan);
 }
 
-static void load_files(void *job)
+static void load_files(struct loader *l)
 {
-    struct loader *l = job;
     struct journal *j = l->journal;
     uint64_t margin_bytes = budget_share(j->env->budget, BUDGET_LOAD) / MARGIN_SHARE;
     journal_asides_find(j);
@@ -211,10 +210,7 @@ bool journal_load(struct journal *j, const struct journal_options *opt,
     env_file_tidy(j->env, str_c(j->path));
     for (unsigned i = 0; i < JOURNAL_FILES; i++)
         env_file_tidy(j->env, str_c(j->files[i].path));
-    if (opt->beside.run)
-        env_work_beside(j->env, (struct task){load_files, &l}, opt->beside);
-    else
-        load_files(&l);
+    load_files(&l);
     if (!rename_unreadable(&l, err))
         return false;
     j->stats.damage = report->damage;

@@ -113,7 +113,6 @@ void workers_free(struct workers *w); // no job may be left
 // The implementation of env_work, which base/io also calls directly.
 void io_work(struct env *env, enum work_class class, void (*run)(void *job),
              void (*on_done)(void *job), void *job);
-bool io_work_beside(struct task other, struct task own);
 
 // ---- file_task.c -----------------------------------------------------------------------------
 

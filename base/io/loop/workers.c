@@ -88,16 +88,6 @@ static int thread_add(struct pool *p)
 
 // ---- the core thread -----------------------------------------------------------------------
 
-bool io_work_beside(struct task other, struct task own)
-{
-    uv_thread_t thread;
-    if (uv_thread_create(&thread, other.run, other.job) != 0)
-        return false;
-    own.run(own.job);
-    uv_thread_join(&thread);
-    return true;
-}
-
 void io_work(struct env *env, enum work_class class, void (*run)(void *job),
              void (*on_done)(void *job), void *job)
 {

@@ -9,6 +9,7 @@
 #include "alertmanager/api/api.h"
 #include "alertmanager/app.h"
 #include "base/core/alloc.h"
+#include "base/env/work.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 
