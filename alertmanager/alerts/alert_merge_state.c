@@ -106,16 +106,17 @@ void alert_merge_states_remove(struct alert_merge_states *all, const struct labe
 
 // The merge state of a resolved alert is kept as a tombstone until the alert would have expired
 // without the resolution. Until then, a peer that restarts may load a firing copy from its disk.
-void alert_merge_states_drop_alert(struct alert_merge_states *all, const struct labels *labels,
+void alert_merge_states_drop_alert(struct alert_merge_states *all, const struct alert *a,
                                    time_ns now)
 {
-    struct item *item = find(all, labels->fingerprint);
+    struct item *item = find(all, a->labels->fingerprint);
     if (!item)
         return;
     if (item->merge_state.phase != PHASE_RESOLVED) {
         remove_item(all, item);
         return;
     }
+    item->merge_state.dropped_start = a->starts_at.t;
     set_tombstone(all, item,
                   CLAMP(item->merge_state.promised_until, add_saturated(now, TOMBSTONE_KEPT_MIN),
                         add_saturated(now, TOMBSTONE_KEPT_MAX)));

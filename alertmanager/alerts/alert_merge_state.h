@@ -60,6 +60,7 @@ struct alert_merge_state {
     // Until this time the resolved alert stays in the store, because a sender that cannot evaluate
     // its rule still resends the alert as firing.
     time_ns remembered_until;
+    time_ns dropped_start; // only in a tombstone: the alert's startsAt
 };
 
 // Returns the default merge state, which is computed from the alert alone and need not be stored.
@@ -87,7 +88,7 @@ void alert_merge_states_put(struct alert_merge_states *all, const struct labels 
 void alert_merge_states_remove(struct alert_merge_states *all, const struct labels *labels);
 // Call when the alert leaves the store. If the alert was resolved, its merge state is kept as a
 // tombstone; otherwise the merge state is removed.
-void alert_merge_states_drop_alert(struct alert_merge_states *all, const struct labels *labels,
+void alert_merge_states_drop_alert(struct alert_merge_states *all, const struct alert *a,
                                    time_ns now);
 
 // Call when the clock has jumped.

@@ -689,7 +689,7 @@ static void drop(struct alerts *s, struct alert *a)
     labels_map_set(&s->alerts, a->labels, NULL);
     alert_quota_remove(&s->quota, a);
     if (a->has_merge_state)
-        alert_merge_states_drop_alert(&s->merge_states, a->labels, env_now(s->opt.env));
+        alert_merge_states_drop_alert(&s->merge_states, a, env_now(s->opt.env));
     reserve_merge_states(s);
     tally_subtract(s->stats.unconfirmed, a->is_restored);
     s->stats.dropped_end = MAX(s->stats.dropped_end, a->ends_at.t);
