@@ -127,6 +127,9 @@ bool episode_is_shown(const struct ledger_episode *e);
 bool episode_owes_expiry(const struct ledger_episode *e);
 // Returns whether the destination shows this episode of the alert as firing, and no earlier one.
 bool episode_is_sent(const struct ledger_episode *e, const struct notify_alert *a);
+// Returns whether `other`, from a record under another group key, shows that the destination has
+// accepted the "firing" that `debt` owes.
+bool episode_has_paid(const struct ledger_episode *other, const struct ledger_episode *debt);
 
 // Updates the episode when a flush or an attempt sees the alert. Returns false if an owed
 // notification was too old and is given up.

@@ -287,10 +287,9 @@ bool ledger_cancel_sent(struct ledger_record *r, const struct ledger_record *oth
         if (!episode_owes_firing(e))
             continue;
         const struct ledger_episode *sent = ledger_episode(other, e->hash);
-        bool is_shown = sent->state == EPISODE_SENT || sent->state == EPISODE_RESOLVING;
         owed_count++;
         if ((e->state == EPISODE_OWED && sent->state == EPISODE_SENT) ||
-            (is_shown && sent->starts_at == e->starts_at && e->origin < ORIGIN_SAME_START)) {
+            (episode_has_paid(sent, e) && e->origin < ORIGIN_SAME_START)) {
             episode_cancel_firing(e);
             ledger_changed(r);
             sent_count++;

@@ -49,7 +49,7 @@ static void both_twin_routes_continue_the_incident(UNUSED void **state)
 }
 
 // A peer's log entry says that it has notified `r` of the only alert.
-static void peer_pages(struct world *w, str group_key, int at_s)
+static void peer_logs(struct world *w, str group_key, int at_s, enum episode_state state)
 {
     const struct integration *in = config_find_receiver(w->config, S("r"))->integrations[0];
     const struct alert *a = alerts_next(w->alerts, &(size_t){0});
@@ -58,7 +58,7 @@ static void peer_pages(struct world *w, str group_key, int at_s)
                                         .starts_at = a->starts_at.t,
                                         .at = at,
                                         .seen_s = ledger_seconds(at),
-                                        .state = EPISODE_SENT};
+                                        .state = state};
     const struct ledger_summary summary = {.tag = ledger_tag(in->destination), .last = {0, at, at}};
     struct ledger_episode base = ledger_episode_first(&summary.last);
     defer(buf_done) struct buf bytes = {0};
@@ -67,7 +67,7 @@ static void peer_pages(struct world *w, str group_key, int at_s)
     const struct notify_log_entry entry = {.timestamp = at,
                                            .version = at,
                                            .firing = &sent.hash,
-                                           .firing_count = 1,
+                                           .firing_count = state == EPISODE_SENT,
                                            .ledger = buf_str(&bytes)};
     dispatcher_merge_entry(w->dispatcher, &ledger_open(&w->rig.ledger, group_key, in)->key, &entry);
 }
@@ -80,7 +80,7 @@ static void a_page_under_a_former_key_pays_the_debt_under_the_new_one(UNUSED voi
     w.fails_until = w.epoch + DUR_SECONDS(8);
     put(&w, "n=1 a=1", 0, 17);
     run_until(&w, 3);
-    peer_pages(&w, S(OLD_KEY), 0);
+    peer_logs(&w, S(OLD_KEY), 0, EPISODE_SENT);
     run_until(&w, 7);
     buf_clear(&w.keys);
     run_until(&w, 30);
@@ -91,19 +91,27 @@ static void a_page_under_a_former_key_pays_the_debt_under_the_new_one(UNUSED voi
 // In a rollout, the first peer may notify under the new key before this one is reloaded.
 static void a_page_under_the_new_key_pays_the_debt_under_the_former_one(UNUSED void **state)
 {
-    const double ends_s[] = {17, 2.5}; // after and before the reload
-    for (size_t i = 0; i < ARRAY_LEN(ends_s); i++) {
+    const struct {
+        double ends_s;
+        enum episode_state logged;
+        const char *want;
+    } cases[] = {
+        {17, EPISODE_SENT, "r " NEW_KEY "; "},
+        {2.5, EPISODE_SENT, "r " NEW_KEY "; "},
+        {2.5, EPISODE_CLOSED, ""},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct world w;
         world_init_with(&w, FIRST, 0);
         w.fails_until = w.epoch + DUR_SECONDS(8);
-        put(&w, "n=1 a=1", 0, ends_s[i]);
+        put(&w, "n=1 a=1", 0, cases[i].ends_s);
         run_until(&w, 7);
-        peer_pages(&w, S(NEW_KEY), 2);
+        peer_logs(&w, S(NEW_KEY), 2, cases[i].logged);
         buf_clear(&w.keys);
         w.fails_until = 0;
         edit(&w, ROUTES("{receiver: r, matchers: [a!=2]}") RECEIVERS);
         run_until(&w, 30);
-        check_str(buf_str(&w.keys), S("r " NEW_KEY "; "));
+        check_str(buf_str(&w.keys), str_c(cases[i].want));
         world_done(&w);
     }
 }

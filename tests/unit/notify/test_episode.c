@@ -330,6 +330,24 @@ static void a_paid_debt_is_not_adopted(UNUSED void **state)
     assert_false(episode_adopt(&e, episode_of("OWED s10 t20"), DUR_SECONDS(40)));
 }
 
+static void only_an_accepted_firing_pays_a_debt_under_another_key(UNUSED void **state)
+{
+    const struct {
+        const char *other;
+        bool is_mention, has_paid;
+    } cases[] = {
+        {"SENT s10 t40", false, true},   {"RESOLVING s10 t40", false, true},
+        {"CLOSED s10 t40", false, true}, {"CLOSED s10 t40", true, false},
+        {"CLOSED s5 t40", false, false}, {"OPEN s10 t40", false, false},
+    };
+    const struct ledger_episode debt = episode_of("OWED s10 t20");
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct ledger_episode other = episode_of(cases[i].other);
+        other.is_unlisted = cases[i].is_mention;
+        assert_int_equal(episode_has_paid(&other, &debt), cases[i].has_paid);
+    }
+}
+
 // The own debt dates from second 45, and the peer's from second 20.
 static mono_ns owed_since_after(const char *peers_debt, time_ns sent_at)
 {
@@ -368,6 +386,7 @@ int test_episode(void)
         cmocka_unit_test(a_held_alert_with_a_later_start_returns_as_the_same_episode),
         cmocka_unit_test(only_a_request_that_shows_the_alert_lists_it),
         cmocka_unit_test(a_paid_debt_is_not_adopted),
+        cmocka_unit_test(only_an_accepted_firing_pays_a_debt_under_another_key),
         cmocka_unit_test(the_wait_for_a_fallback_counts_from_the_earliest_unpaid_debt),
         cmocka_unit_test(each_row_decides_as_the_table_says),
         cmocka_unit_test(an_unconfirmed_resolution_still_separates_two_starts)};
