@@ -48,14 +48,11 @@ static void add_record(struct debt *debt, struct ledger_record *r)
         debt->changed_at = MAX(debt->changed_at, e.at);
 }
 
-// A receiver that has replaced another at the same destination falls back for that one's debts. The
-// levels of a chain may share a destination too, but each has its own debts.
 static bool add_rerouted(const void *incident, const void *debt)
 {
     const struct rerouted_incident *o = incident;
     const struct route *primary = ((const struct debt *)debt)->fallback->route->primary;
-    const struct integration *in = integration_in(primary->receiver, o->record);
-    if (o->integration && in && (!primary->primary || in == o->integration))
+    if (o->integration && integration_in(primary->receiver, o->record))
         add_record((struct debt *)debt, o->record);
     return false;
 }
