@@ -89,6 +89,28 @@ class Findings(unittest.TestCase):
         self.checkpoint(10)
         self.expect("lost-page", "mail")
 
+    def reject_a_page_after_its_mention(self) -> None:
+        """One peer's flush saw the episode fire, and another's only its resolution (seed 1080861642)."""
+        other = DISK._replace(node="n1")
+        self.fire(other)
+        self.record.episodes.append(Span(DISK, 3, 5))
+        self.notify(6, "chat", other).alerts.append(Listed(DISK, "resolved", 3))
+        self.checkpoint(7)
+        self.notify(8, "chat", other).alerts.append(Listed(DISK, "firing", 3))
+        self.record.notifications[-1].is_accepted = False
+
+    def test_a_mention_does_not_settle_a_backlog(self):
+        self.reject_a_page_after_its_mention()
+        self.checkpoint(30)
+        self.expect("lost-page", "chat")
+
+    @unittest.expectedFailure
+    def test_the_retry_of_that_backlog_is_allowed(self):
+        """The checker demands this retry, and also reports it as a false state."""
+        self.reject_a_page_after_its_mention()
+        self.notify(20, "chat", DISK._replace(node="n1")).alerts.append(Listed(DISK, "firing", 3))
+        self.expect()
+
     def test_a_rejected_fallback_is_owed_until_the_first_receiver_accepts(self):
         self.fire(ERRORS, end=15)
         self.notify(9, routes.FALLBACK, ERRORS).is_accepted = False
