@@ -46,7 +46,7 @@ bool episode_is_sent(const struct ledger_episode *e, const struct notify_alert *
 bool episode_has_paid(const struct ledger_episode *other, const struct ledger_episode *debt)
 {
     bool was_sent = other->state == EPISODE_SENT || other->state == EPISODE_RESOLVING ||
-                    (other->state == EPISODE_CLOSED && !other->is_unlisted);
+                    (other->state == EPISODE_CLOSED && !other->is_unlisted && other->at > debt->at);
     return was_sent && other->starts_at == debt->starts_at;
 }
 
