@@ -48,8 +48,11 @@ static void both_twin_routes_continue_the_incident(UNUSED void **state)
         "11.0: -1 2; 19.0: -2; 32.0: 1; ", "r " OLD_KEY "; r " OLD_KEY "; r {}/{a!=\"2\"}:{}; ");
 }
 
+enum peer { PEER_TOCSIN, PEER_UPSTREAM }; // upstream's log entries have only hashes
+
 // A peer's log entry says that it has notified `r` of the only alert.
-static void peer_logs(struct world *w, str group_key, int at_s, enum episode_state state)
+static void peer_logs(struct world *w, enum peer peer, str group_key, int at_s,
+                      enum episode_state state)
 {
     const struct integration *in = config_find_receiver(w->config, S("r"))->integrations[0];
     const struct alert *a = alerts_next(w->alerts, &(size_t){0});
@@ -68,37 +71,41 @@ static void peer_logs(struct world *w, str group_key, int at_s, enum episode_sta
                                            .version = at,
                                            .firing = &sent.hash,
                                            .firing_count = state == EPISODE_SENT,
-                                           .ledger = buf_str(&bytes)};
+                                           .ledger = peer == PEER_TOCSIN ? buf_str(&bytes) : S("")};
     dispatcher_merge_entry(w->dispatcher, &ledger_open(&w->rig.ledger, group_key, in)->key, &entry);
 }
 
 // A peer with an empty disk may flush before it has found the incident in the notification log.
 static void a_page_under_a_former_key_pays_the_debt_under_the_new_one(UNUSED void **state)
 {
-    struct world w;
-    world_init_with(&w, ROUTES("{receiver: r, matchers: [a!=2]}") RECEIVERS, 0);
-    w.fails_until = w.epoch + DUR_SECONDS(8);
-    put(&w, "n=1 a=1", 0, 17);
-    run_until(&w, 3);
-    peer_logs(&w, S(OLD_KEY), 0, EPISODE_SENT);
-    run_until(&w, 7);
-    buf_clear(&w.keys);
-    run_until(&w, 30);
-    check_str(buf_str(&w.keys), S("r " OLD_KEY "; "));
-    world_done(&w);
+    for (enum peer peer = PEER_TOCSIN; peer <= PEER_UPSTREAM; peer++) {
+        struct world w;
+        world_init_with(&w, ROUTES("{receiver: r, matchers: [a!=2]}") RECEIVERS, 0);
+        w.fails_until = w.epoch + DUR_SECONDS(8);
+        put(&w, "n=1 a=1", 0, 17);
+        run_until(&w, 3);
+        peer_logs(&w, peer, S(OLD_KEY), 0, EPISODE_SENT);
+        run_until(&w, 7);
+        buf_clear(&w.keys);
+        run_until(&w, 30);
+        check_str(buf_str(&w.keys), S("r " OLD_KEY "; "));
+        world_done(&w);
+    }
 }
 
 // In a rollout, the first peer may notify under the new key before this one is reloaded.
 static void a_page_under_the_new_key_pays_the_debt_under_the_former_one(UNUSED void **state)
 {
     const struct {
+        enum peer peer;
         double ends_s;
         enum episode_state logged;
         const char *want;
     } cases[] = {
-        {17, EPISODE_SENT, "r " NEW_KEY "; "},
-        {2.5, EPISODE_SENT, "r " NEW_KEY "; "},
-        {2.5, EPISODE_CLOSED, ""},
+        {PEER_UPSTREAM, 17, EPISODE_SENT, "r " NEW_KEY "; "},
+        {PEER_TOCSIN, 17, EPISODE_SENT, "r " NEW_KEY "; "},
+        {PEER_TOCSIN, 2.5, EPISODE_SENT, "r " NEW_KEY "; "},
+        {PEER_TOCSIN, 2.5, EPISODE_CLOSED, ""},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct world w;
@@ -106,7 +113,7 @@ static void a_page_under_the_new_key_pays_the_debt_under_the_former_one(UNUSED v
         w.fails_until = w.epoch + DUR_SECONDS(8);
         put(&w, "n=1 a=1", 0, cases[i].ends_s);
         run_until(&w, 7);
-        peer_logs(&w, S(NEW_KEY), 2, cases[i].logged);
+        peer_logs(&w, cases[i].peer, S(NEW_KEY), 2, cases[i].logged);
         buf_clear(&w.keys);
         w.fails_until = 0;
         edit(&w, ROUTES("{receiver: r, matchers: [a!=2]}") RECEIVERS);
