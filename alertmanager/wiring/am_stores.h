@@ -47,8 +47,7 @@ bool am_stores_open_required(struct am *am, struct err *err);
 void am_stores_open_acks(struct am *am); // skipped in safe mode
 void am_stores_open_ledger(struct am *am);
 void am_stores_open_waits(struct am *am);
-void am_stores_open_alerts(struct am *am,
-                           const struct config *config); // a storm takes all the rest
+void am_stores_open_alerts(struct am *am, const struct config *config);
 
 size_t am_stores_open_count(const struct am_stores *stores);
 // Writes the last snapshots. on_closed is called once for each open store, with `am` as its owner.

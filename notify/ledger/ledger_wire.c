@@ -213,8 +213,9 @@ static void take_owed_memo(const struct ledger *l, struct ledger_record *r)
     r->memos = cursor_rest(&memos);
     if (cursor_uvarint(&times) != r->number)
         return;
+    time_ns epoch = env_epoch(l->opt.env);
     for (size_t i = 0; i < r->count && cursor_left(&times) > 0; i++)
-        ledger_owed_since_read(&times, &r->episodes[i], -env_epoch(l->opt.env));
+        ledger_owed_since_read(&times, &r->episodes[i], -epoch);
 }
 
 void ledger_record_put(struct buf *out, const struct ledger_record *r)
