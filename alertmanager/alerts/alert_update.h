@@ -72,7 +72,8 @@ struct alert_update {
     const struct alert *known; // the stored alert; NULL if the store has none with these labels
     // On input the merge state of `known`, on output that of the result.
     struct alert_merge_state merge_state;
-    struct alert *next; // the incoming alert; owned by the update, which may change or replace it
+    struct alert *next;  // the incoming alert; owned by the update, which may change or replace it
+    time_ns given_start; // its startsAt before the merge
     dur_ns waited; // how long the post waited in the socket before it was read at next->updated_at
     bool may_be_delayed; // see alert_reach_may_have_delayed
     time_ns now;

@@ -248,11 +248,12 @@ static bool has_new_texts(const struct alert *known, const struct alert *next)
 
 // Returns whether `next` must be written to the alert log. A resend that only moves endsAt forward
 // is not written, since a restart extends endsAt anyway. It is written if endsAt becomes earlier,
-// or much later.
+// or much later. A second sender's first post is written for its arrival time, without which
+// alert_continues would take that sender's startsAt for a new episode after a restart.
 static bool is_worth_keeping(const struct alert *known, const struct alert *next, time_ns now)
 {
     if (!known || has_new_texts(known, next) || known->starts_at.t != next->starts_at.t ||
-        known->is_timeout != next->is_timeout)
+        known->is_timeout != next->is_timeout || next->has_second_start != known->has_second_start)
         return true;
     bool was_resolved = alert_is_resolved(known, now), is_resolved = alert_is_resolved(next, now);
     if (was_resolved || is_resolved)
@@ -321,6 +322,7 @@ static void begin_update(struct alerts *s, struct alert_update *u, struct alert 
     u->known = known ? alert_ref(known) : NULL;
     u->merge_state = stored ? *stored : alert_merge_state_implied(known);
     u->next = next;
+    u->given_start = next->starts_at.t;
     u->waited = 0;
     u->may_be_delayed = false;
     u->now = now;
@@ -358,6 +360,13 @@ static void keep_changed_at(const struct alert_update *u)
         alert_set_changed_at(u->next, alert_changed_at(u->known, is_firing ? TIME_MIN : u->now));
 }
 
+static bool has_second_start(const struct alert_update *u)
+{
+    time_ns start = u->next->starts_at.t;
+    return (u->given_start > start && u->given_start < u->next->updated_at) ||
+           (u->known->has_second_start && u->known->starts_at.t == start);
+}
+
 // Reserves memory budget for a merge state for each alert that has none yet. An alert needs one
 // when it resolves, and after an alert storm all alerts resolve at once.
 static void reserve_merge_states(struct alerts *s)
@@ -377,6 +386,7 @@ static bool store_update(struct alerts *s, const struct alert_update *u)
     s->stats.unconfirmed += a->is_restored;
     if (known) {
         keep_changed_at(u);
+        a->has_second_start = has_second_start(u);
         if (!has_same_texts(a, known)) {
             alert_quota_add(&s->quota, a);
             alert_quota_remove(&s->quota, known);

@@ -22,7 +22,8 @@ struct alert {
     bool is_remembered : 1;    // its sender has resent it without a successful evaluation
     bool has_expired : 1;      // a flush has seen ends_at pass, and has set updated_at to it
     bool has_merge_state : 1;  // the store's alert_merge_states has an entry for the alert
-    uint32_t refs : 28;
+    bool has_second_start : 1; // a post with a later startsAt has been merged into this episode
+    uint32_t refs : 27;
     bool is_timeout : 1;  // ends_at was set by resolve_timeout, not by the sender
     bool is_restored : 1; // loaded from the disk; part of a struct alert_restored
     // How long before updated_at the alert entered its current state, firing or resolved.

@@ -174,6 +174,27 @@ static void every_change_is_written(void **state)
     world_done(&w);
 }
 
+static void a_second_sender_continues_the_episode_after_a_crash(UNUSED void **state)
+{
+    struct world w;
+    world_init(&w);
+    time_ns start = w.fake.now;
+    put(&w, "A", 0, 240);
+    fake_env_advance(&w.fake, DUR_SECONDS(20));
+    put(&w, "A", -20, 240);
+    put(&w, "A", 0, 240); // as without startsAt
+    assert_int_equal(appends(&w), 0);
+    put(&w, "A", -5, 240);
+    assert_int_equal(appends(&w), 1);
+    put(&w, "A", -20, 240);
+    put(&w, "A", -4, 240); // a sender may give each post a new startsAt
+    assert_int_equal(appends(&w), 0);
+    world_crash(&w, DUR_SECONDS(60));
+    put(&w, "A", -65, 240);
+    assert_int_equal(find(&w, "A")->starts_at.t, start);
+    world_done(&w);
+}
+
 static void a_resend_is_written_if_more_than_numbers_change(UNUSED void **state)
 {
     const struct {
@@ -659,6 +680,7 @@ int test_alert_log(void)
         cmocka_unit_test(an_alert_is_there_after_a_crash),
         cmocka_unit_test(a_mere_repetition_writes_nothing_and_waits_for_nothing),
         cmocka_unit_test(every_change_is_written),
+        cmocka_unit_test(a_second_sender_continues_the_episode_after_a_crash),
         cmocka_unit_test(a_resend_is_written_if_more_than_numbers_change),
         cmocka_unit_test(a_snapshot_has_the_numbers_and_an_edit_of_one_is_written),
         cmocka_unit_test(one_waits_for_what_was_put_before),
