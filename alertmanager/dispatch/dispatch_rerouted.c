@@ -129,7 +129,7 @@ static bool has_sent(const void *item, const void *search)
     const struct ledger_episode *e = ledger_episode(o->record, s->episode->hash);
     return o->record != s->record && !o->home &&
            str_eq(o->record->key.receiver, s->record->key.receiver) &&
-           episode_has_paid(e, s->episode);
+           episode_has_paid(e, s->episode) && e->at > s->episode->at;
 }
 
 bool rerouted_has_sent(const struct group *g, const struct ledger_record *r,

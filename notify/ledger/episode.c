@@ -43,11 +43,13 @@ bool episode_is_sent(const struct ledger_episode *e, const struct notify_alert *
     return e->state == EPISODE_SENT && !is_later_episode;
 }
 
+// A peer may get the alert only after another has notified it. That earlier notification counts for
+// as long as the destination shows the alert as firing.
 bool episode_has_paid(const struct ledger_episode *other, const struct ledger_episode *debt)
 {
     bool was_sent = other->state == EPISODE_SENT || other->state == EPISODE_RESOLVING ||
-                    (other->state == EPISODE_CLOSED && !other->is_unlisted);
-    return was_sent && other->starts_at == debt->starts_at && other->at > debt->at;
+                    (other->state == EPISODE_CLOSED && !other->is_unlisted && other->at > debt->at);
+    return was_sent && other->starts_at == debt->starts_at;
 }
 
 static enum episode_origin origin_after(const struct ledger_episode *previous, time_ns starts_at)

@@ -340,7 +340,7 @@ static void only_an_accepted_firing_pays_a_debt_under_another_key(UNUSED void **
         {"CLOSED s10 t40", false, true},  {"CLOSED s10 t40", true, false},
         {"CLOSED s5 t40", false, false},  {"OPEN s10 t40", false, false},
         {"CLOSED s10 t15", false, false}, // a second outage has the same startsAt
-        {"SENT s10 t15", false, false},   {"RESOLVING s10 t15", false, false},
+        {"SENT s10 t15", false, true},    {"RESOLVING s10 t15", false, true},
     };
     const struct ledger_episode debt = episode_of("OWED s10 t20");
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
