@@ -65,10 +65,10 @@ static int64_t take_time(struct cursor *c)
     return (int64_t)cursor_u64le(c);
 }
 
-static time_ns take_arrival(struct cursor *c, dur_ns skew, time_ns now)
+// Never returns TIME_UNSET, with which other peers would reject the alert.
+static time_ns local_arrival(time_ns at, dur_ns skew, time_ns now)
 {
-    time_ns at = take_time(c);
-    return at == TIME_UNSET ? at : MIN(add_saturated(at, skew), now);
+    return CLAMP(add_saturated(at, skew), TIME_MIN, now);
 }
 
 static void take_resolution(struct cursor *c, dur_ns skew, time_ns now, struct alert_merge_state *h)
@@ -76,7 +76,7 @@ static void take_resolution(struct cursor *c, dur_ns skew, time_ns now, struct a
     h->resolved_at = take_time(c);
     h->promised_until = take_time(c);
     take_time(c);
-    h->resolution_seen_at = take_arrival(c, skew, now);
+    h->resolution_seen_at = local_arrival(take_time(c), skew, now);
     take_time(c);
 }
 
@@ -93,7 +93,7 @@ static void move_to_our_clock(struct alert *a, struct alert_merge_state *h, dur_
     h->clock_shift = add_saturated(h->clock_shift, skew);
     if (was_over || (h->clock_shift > -CLOCK_TOLERANCE && h->clock_shift < CLOCK_TOLERANCE))
         h->clock_shift = 0;
-    a->updated_at = MIN(add_saturated(a->updated_at, skew), now);
+    a->updated_at = local_arrival(a->updated_at, skew, now);
     a->ends_at.t = add_saturated(a->ends_at.t, h->clock_shift);
     if (was_over && a->ends_at.t <= now)
         a->updated_at = MAX(a->updated_at, a->ends_at.t);
