@@ -207,7 +207,9 @@ static bool pass_to_successor(struct dispatcher *d, struct ledger_record *r,
     const struct integration *in = find_integration(c, r) ? NULL : find_successor(c, r, placement);
     if (!in)
         return false;
-    index_record(d, inherit(in, r));
+    struct ledger_record *successor = inherit(in, r);
+    delivery_minimal_inherit(successor, r);
+    index_record(d, successor);
     ledger_retire(r);
     return true;
 }

@@ -6,6 +6,7 @@
 // A memo has the hashes of the first and the last alert of each such notification. Memos are
 // stored and gossiped with the log entry, and the group's next incident starts without them.
 #include "notify/delivery/delivery_internal.h"
+#include "notify/ledger/ledger_wire.h"
 
 #define MEMO_PREFIX S("tocsin_minimal.")
 // More follow only if the destination keeps rejecting the whole notification. It then gets the
@@ -33,6 +34,19 @@ void delivery_minimal_remember(struct notify_message *m)
         return;
     edit_memos(m)[at] = memo;
     m->memo_count = MAX(m->memo_count, at + 1);
+}
+
+void delivery_minimal_inherit(struct ledger_record *to, const struct ledger_record *from)
+{
+    if (to->memos.n > 0 || !from->is_firing || !ledger_has_open_episode(to))
+        return;
+    defer(arena_done) struct arena mem = {0};
+    const struct notify_memo *memos;
+    size_t count = ledger_memos(from, &mem, &memos);
+    if (count == 0 || !str_starts(memos[0].key, MEMO_PREFIX))
+        return; // with Slack's memos, the new receiver would edit a message instead of sending one
+    ledger_memos_set(to, memos, count);
+    to->is_firing = true; // a first notification drops all memos
 }
 
 static bool find_alert(const struct notify_message *m, str hash_text, size_t *ret_index)

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """A receiver that names an incident by the listed alerts, as GoAlert does, is left with none open."""
 
+import pathlib
 import unittest
 
-from harness import holds, rfc3339, wait_for
+from harness import holds, request, rfc3339, wait_for
 from on_call import FLAGS, OnCall, hosts
 
 
@@ -17,11 +18,24 @@ class Titles(OnCall):
     def expect(self, incidents):
         wait_for(f"the incidents {incidents}", lambda: self.incidents() == incidents)
 
-    def test_another_peer_closes_the_incident_of_a_minimal_notification(self):
+    def open_a_minimal_incident(self, am):
         self.sink.answers["/hook/team"] = lambda m: 200 if self.sink.messages or len(hosts(m)) == 1 else 400
-        first = self.cluster("a")[0]
-        self.fire(first, "a", "b", "c")
+        self.fire(am, "a", "b", "c")
         self.expect({"a": "firing", "a,b,c": "firing"})
+
+    def test_a_renamed_receiver_closes_the_incident_of_a_minimal_notification(self):
+        am = self.single()
+        self.open_a_minimal_incident(am)
+        pathlib.Path(am.config_path).write_text(self.config().replace('"team"', '"crew"'))
+        self.assertEqual(request("POST", am.address, "/-/reload").status, 200)
+        self.sink.wait(3)
+        self.resolve(am, "a", "b", "c")
+        self.expect({"a": "resolved", "a,b,c": "resolved"})
+        self.assertEqual([m.body["receiver"] for m in self.sink.find()], ["team"] * 2 + ["crew"] * 3)
+
+    def test_another_peer_closes_the_incident_of_a_minimal_notification(self):
+        first = self.cluster("a")[0]
+        self.open_a_minimal_incident(first)
         second = self.world.alertmanager("b", self.config(), [first], flags=FLAGS).start()
         self.settle([first, second])
         wait_for("the replicas", lambda: len(second.alerts()) == 3)
