@@ -256,25 +256,60 @@ static void drop_finished(struct rerouted_incident *o)
     ledger_edit_end(&edit);
 }
 
-// A peer that does not know the old key's record sends its alerts under the new key.
+// Returns the ledger record of o's destination for the alert's group under this route, or NULL. The
+// record outlasts the group.
+static const struct ledger_record *record_under(const struct rerouted_incident *o,
+                                                const struct route *route,
+                                                const struct labels *labels)
+{
+    struct labels *group_labels =
+        route_group_labels(route, o->group->dispatcher->opt.labels, labels);
+    defer(buf_done) struct buf group_key = {0};
+    buf_put_group_key(&group_key, route, group_labels);
+    labels_unref(group_labels);
+    struct notify_log_key key = o->record->key;
+    key.group_key = buf_str(&group_key);
+    return ledger_find(o->record->ledger, &key, o->record->destination);
+}
+
+static bool is_sent_under_new_key(const struct rerouted_incident *o, const struct labels *labels,
+                                  const struct ledger_episode *owed)
+{
+    defer(route_list_done) struct route_list routes = {0};
+    route_match_with_fallbacks(o->group->dispatcher->opt.config->route, labels, &routes);
+    for (size_t i = 0; i < routes.count; i++) {
+        const struct route *route = routes.items[i];
+        if ((route->is_escalation || !o->record->is_escalation) &&
+            episode_cancels(ledger_episode(record_under(o, route, labels), owed->hash), owed))
+            return true;
+    }
+    return false;
+}
+
+// A peer that was reloaded before its flush notifies the alerts only under their new group keys.
 static void cancel_sent_under_new_key(struct rerouted_incident *o)
 {
-    const struct route *route = o->heir ?: o->yielded_to;
-    const struct group *g =
-        route ? dispatcher_find(o->group->dispatcher, route, o->group->notify.group_labels) : NULL;
-    if (g)
-        ledger_cancel_sent(o->record, group_own_record_beside(g, o));
+    struct ledger_edit edit = {.record = o->record};
+    map_each (struct labels, labels, &o->alerts) {
+        struct ledger_episode *e = ledger_edit(&edit, labels_xxh64(labels));
+        if (episode_owes_firing(e) && is_sent_under_new_key(o, labels, e)) {
+            episode_cancel_firing(e);
+            ledger_changed(o->record);
+        }
+    }
+    ledger_edit_end(&edit);
 }
 
 bool rerouted_tick(struct rerouted_incident *o)
 {
     struct group *host = rerouted_find_host(o);
-    if (!host)
+    bool is_continued = host && o->heir;
+    if (!is_continued)
         cancel_sent_under_new_key(o);
     drop_finished(o);
     if (o->alerts.count > 0)
         return o->integration && (!host || !group_is_active(host));
-    if (!(host && o->heir) && list_is_empty(&o->group->flushes))
+    if (!is_continued && list_is_empty(&o->group->flushes))
         group_dissolve(o->group);
     return false;
 }

@@ -25,11 +25,10 @@
 struct rerouted_incident {
     struct ledger_record *record;          // a reference
     const struct integration *integration; // NULL: the destination has left the receiver
-    const struct route *home;       // the route of the record's group key; NULL if it was removed
-    const struct route *heir;       // the route whose group took over the record; NULL: none
-    const struct route *yielded_to; // one whose group has kept its own record instead; NULL: none
-    struct group *group; // a group without alerts, made for this incident; it owns this struct
-    struct map alerts;   // references to the alerts' struct labels
+    const struct route *home; // the route of the record's group key; NULL if it was removed
+    const struct route *heir; // the route whose group took over the record; NULL: none
+    struct group *group;      // a group without alerts, made for this incident; it owns this struct
+    struct map alerts;        // references to the alerts' struct labels
 };
 
 // Returns whether a group continues with the ledger record under its own key (`own`, which may be

@@ -234,10 +234,8 @@ static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r
         struct ledger_record *own = group_own_record_beside(m->group, o);
         if (own && e->state == EPISODE_SENT && ledger_episode(own, hash)->state == EPISODE_OWED)
             ledger_cancel_sent(own, r);
-        if (rerouted_yields_to(o, own)) {
-            o->yielded_to = m->group->route;
+        if (rerouted_yields_to(o, own))
             continue;
-        }
         if (!o->heir || m->group->route->index < o->heir->index)
             o->heir = m->group->route;
         if (route_is_twin(o->heir, m->group->route))

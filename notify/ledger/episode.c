@@ -460,6 +460,14 @@ static bool is_same_or_later(const struct ledger_episode *logged, const struct l
            (logged->starts_at >= e->starts_at && e->origin < ORIGIN_SAME_START);
 }
 
+bool episode_cancels(const struct ledger_episode *other, const struct ledger_episode *owed)
+{
+    if (owed->state != EPISODE_OWED || other->state != EPISODE_SENT)
+        return episode_has_paid(other, owed) && owed->origin < ORIGIN_SAME_START;
+    bool follows_another = owed->origin == ORIGIN_NEW_START || owed->origin == ORIGIN_SAME_START;
+    return !follows_another || is_same_or_later(other, owed);
+}
+
 static bool is_later(const struct ledger_episode *logged, const struct ledger_episode *e)
 {
     return logged->at > e->at || logged->starts_at > e->starts_at;

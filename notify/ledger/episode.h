@@ -130,6 +130,9 @@ bool episode_is_sent(const struct ledger_episode *e, const struct notify_alert *
 // Returns whether `other`, from a record under another group key, shows that the destination has
 // accepted the "firing" that `debt` owes.
 bool episode_has_paid(const struct ledger_episode *other, const struct ledger_episode *debt);
+// Returns whether such an episode makes the "firing" of `owed` needless. Unlike episode_has_paid,
+// it accepts another sender's startsAt while the alert fires.
+bool episode_cancels(const struct ledger_episode *other, const struct ledger_episode *owed);
 
 // Updates the episode when a flush or an attempt sees the alert. Returns false if an owed
 // notification was too old and is given up.

@@ -286,10 +286,8 @@ bool ledger_cancel_sent(struct ledger_record *r, const struct ledger_record *oth
         struct ledger_episode *e = &r->episodes[i];
         if (!episode_owes_firing(e))
             continue;
-        const struct ledger_episode *sent = ledger_episode(other, e->hash);
         owed_count++;
-        if ((e->state == EPISODE_OWED && sent->state == EPISODE_SENT) ||
-            (episode_has_paid(sent, e) && e->origin < ORIGIN_SAME_START)) {
+        if (episode_cancels(ledger_episode(other, e->hash), e)) {
             episode_cancel_firing(e);
             ledger_changed(r);
             sent_count++;

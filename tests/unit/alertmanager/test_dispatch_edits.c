@@ -94,18 +94,17 @@ static void a_page_under_a_former_key_pays_the_debt_under_the_new_one(UNUSED voi
 }
 
 // In a rollout, the first peer may notify under the new key before this one is reloaded.
-static void a_page_under_the_new_key_pays_the_debt_under_the_former_one(UNUSED void **state)
+static void check_paid_under(str new_key, const char *edited)
 {
     const struct {
         enum peer peer;
         double ends_s;
         enum episode_state logged;
-        const char *want;
     } cases[] = {
-        {PEER_UPSTREAM, 17, EPISODE_SENT, "r " NEW_KEY "; "},
-        {PEER_TOCSIN, 17, EPISODE_SENT, "r " NEW_KEY "; "},
-        {PEER_TOCSIN, 2.5, EPISODE_SENT, "r " NEW_KEY "; "},
-        {PEER_TOCSIN, 2.5, EPISODE_CLOSED, ""},
+        {PEER_UPSTREAM, 17, EPISODE_SENT},
+        {PEER_TOCSIN, 17, EPISODE_SENT},
+        {PEER_TOCSIN, 2.5, EPISODE_SENT},
+        {PEER_TOCSIN, 2.5, EPISODE_CLOSED},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct world w;
@@ -113,14 +112,66 @@ static void a_page_under_the_new_key_pays_the_debt_under_the_former_one(UNUSED v
         w.fails_until = w.epoch + DUR_SECONDS(8);
         put(&w, "n=1 a=1", 0, cases[i].ends_s);
         run_until(&w, 7);
-        peer_logs(&w, cases[i].peer, S(NEW_KEY), 2, cases[i].logged);
+        peer_logs(&w, cases[i].peer, new_key, 2, cases[i].logged);
         buf_clear(&w.keys);
         w.fails_until = 0;
-        edit(&w, ROUTES("{receiver: r, matchers: [a!=2]}") RECEIVERS);
+        edit(&w, edited);
         run_until(&w, 30);
-        check_str(buf_str(&w.keys), str_c(cases[i].want));
+        defer(buf_done) struct buf resolution = {0};
+        if (cases[i].logged == EPISODE_SENT)
+            buf_printf(&resolution, "r %.*s; ", STR(new_key));
+        check_str(buf_str(&w.keys), buf_str(&resolution));
         world_done(&w);
     }
+}
+
+static void a_page_under_the_new_key_pays_the_debt_under_the_former_one(UNUSED void **state)
+{
+    check_paid_under(S(NEW_KEY), ROUTES("{receiver: r, matchers: [a!=2]}") RECEIVERS);
+    check_paid_under(S("{}/{a=\"1\"}:{n=\"1\"}"),
+                     ROUTES("{receiver: r, matchers: [a=1], group_by: [n]}") RECEIVERS);
+    check_paid_under(S("{}/{a=\"1\"}/{n=\"1\"}:{}"),
+                     ROUTES("{receiver: r, matchers: [a=1], routes: [{matchers: [n=1]}]}")
+                         RECEIVERS);
+}
+
+#define SLOW_ROUTE "{receiver: r, matchers: [a!=2], group_interval: 1h, continue: true}"
+
+static void another_routes_page_of_an_earlier_outage_pays_no_debt(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTES(SLOW_ROUTE ", {receiver: r, matchers: [a=1]}") RECEIVERS, 0);
+    put(&w, "n=1 a=1", 0, 5);
+    run_until(&w, 10);
+    w.fails_until = TIME_MAX;
+    put(&w, "n=1 a=1", 10, 100);
+    run_until(&w, 15);
+    buf_clear(&w.keys);
+    w.fails_until = 0;
+    edit(&w, ROUTES(SLOW_ROUTE) RECEIVERS);
+    run_until(&w, 30);
+    check_str(buf_str(&w.keys), S("r " OLD_KEY "; "));
+    world_done(&w);
+}
+
+static void the_first_page_does_not_pay_a_removed_escalation(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(
+        &w,
+        ROUTES(SLOW_ROUTE ", {receiver: r, matchers: [a=1], escalation: true, group_wait: 6s}")
+            RECEIVERS,
+        0);
+    put(&w, "n=1 a=1", 0, 100);
+    run_until(&w, 4);
+    w.fails_until = TIME_MAX;
+    run_until(&w, 15);
+    buf_clear(&w.keys);
+    w.fails_until = 0;
+    edit(&w, ROUTES(SLOW_ROUTE) RECEIVERS);
+    run_until(&w, 30);
+    check_str(buf_str(&w.keys), S("r " OLD_KEY "; "));
+    world_done(&w);
 }
 
 static void a_rerouted_alert_resolves_at_both_destinations(UNUSED void **state)
@@ -261,6 +312,8 @@ int test_dispatch_edits(void)
         cmocka_unit_test(an_incident_keeps_its_key_when_the_matchers_change),
         cmocka_unit_test(a_page_under_a_former_key_pays_the_debt_under_the_new_one),
         cmocka_unit_test(a_page_under_the_new_key_pays_the_debt_under_the_former_one),
+        cmocka_unit_test(another_routes_page_of_an_earlier_outage_pays_no_debt),
+        cmocka_unit_test(the_first_page_does_not_pay_a_removed_escalation),
         cmocka_unit_test(a_rerouted_alert_resolves_at_both_destinations),
         cmocka_unit_test(a_rerouted_alert_does_not_keep_its_former_group_firing),
         cmocka_unit_test(a_removed_route_still_closes_its_incident),

@@ -350,6 +350,30 @@ static void only_an_accepted_firing_pays_a_debt_under_another_key(UNUSED void **
     }
 }
 
+static void a_page_of_an_earlier_outage_cancels_no_later_one(UNUSED void **state)
+{
+    const struct {
+        const char *other, *owed;
+        enum episode_origin origin;
+        bool cancels;
+    } cases[] = {
+        {"SENT s5 t15", "OWED s10 t20", ORIGIN_FIRST, true}, // another sender's startsAt
+        {"SENT s5 t15", "OWED s10 t20", ORIGIN_RELISTED, true},
+        {"SENT s5 t15", "OWED s10 t20", ORIGIN_NEW_START, false},
+        {"SENT s5 t25", "OWED s10 t20", ORIGIN_NEW_START, true},
+        {"SENT s10 t15", "OWED s10 t20", ORIGIN_SAME_START, false},
+        {"OPEN s10 t25", "OWED s10 t20", ORIGIN_FIRST, false},
+        {"SENT s5 t25", "OWED_RESOLVED s10 t20", ORIGIN_FIRST, false},
+        {"SENT s10 t15", "OWED_RESOLVED s10 t20", ORIGIN_NEW_START, true},
+        {"SENT s10 t15", "OWED_RESOLVED s10 t20", ORIGIN_SAME_START, false},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct ledger_episode other = episode_of(cases[i].other), owed = episode_of(cases[i].owed);
+        owed.origin = cases[i].origin;
+        assert_int_equal(episode_cancels(&other, &owed), cases[i].cancels);
+    }
+}
+
 // The own debt dates from second 45, and the peer's from second 20.
 static mono_ns owed_since_after(const char *peers_debt, time_ns sent_at)
 {
@@ -388,6 +412,7 @@ int test_episode(void)
         cmocka_unit_test(a_held_alert_with_a_later_start_returns_as_the_same_episode),
         cmocka_unit_test(only_a_request_that_shows_the_alert_lists_it),
         cmocka_unit_test(a_paid_debt_is_not_adopted),
+        cmocka_unit_test(a_page_of_an_earlier_outage_cancels_no_later_one),
         cmocka_unit_test(only_an_accepted_firing_pays_a_debt_under_another_key),
         cmocka_unit_test(the_wait_for_a_fallback_counts_from_the_earliest_unpaid_debt),
         cmocka_unit_test(each_row_decides_as_the_table_says),
