@@ -119,10 +119,18 @@ static void leave_resolved(const struct group *g, struct wait *w)
     waits_put(g->dispatcher->opt.waits, w);
 }
 
+// In 0.2.1, a wait ran on during an acknowledgement, and began again at its end. That end may come
+// before the first check.
 void escalation_import(struct group *g, const struct alert *a, mono_ns since)
 {
+    const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
+    mono_ns answered_until =
+        ack && ack_covers(ack, a, TIME_MIN) ? to_mono(g, ack->ends_at) : TIME_MIN;
+    bool is_answered = answered_until > now_of(g);
     struct wait w = wait_of(g, a->labels);
-    join(&w, since, now_of(g));
+    join(&w, is_answered ? since : MAX(since, answered_until), now_of(g));
+    if (is_answered)
+        leave(&w, WAIT_ACKNOWLEDGED, now_of(g));
     w.expires_at = add_saturated(now_of(g), w.length);
     waits_put(g->dispatcher->opt.waits, &w);
 }

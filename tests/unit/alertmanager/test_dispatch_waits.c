@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Escalations and fallbacks in virtual time. `r` is the person on call and `q` the lead.
+#include "alertmanager/dispatch/dispatch_internal.h"
 #include "tests/unit/alertmanager/dispatch_world.h"
 
 #define SLOW_TIMERS "group_wait: 0s, group_interval: 30s, repeat_interval: 1h"
@@ -193,6 +194,31 @@ static void the_wait_outlasts_an_edit(UNUSED void **state)
     run_until(&w, 300);
     check_lead(&w, "70.0: q 1; ");
     end(&w);
+}
+
+// The acknowledgement runs out at second 30, before the first check after the import.
+static void an_acknowledgement_ends_an_imported_wait(UNUSED void **state)
+{
+    const struct {
+        int imported_s;
+        const char *want;
+    } cases[] = {{20, "100.0: q 1; "}, {35, "90.0: q 1; "}};
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct world w;
+        begin(&w, "route: {receiver: r, " SLOW_TIMERS ", routes: [{}]}\n" RECEIVERS, "", 0);
+        fire_at(&w, "n=1", 0);
+        mono_ns since = env_mono(&w.fake.env);
+        acknowledge_until(&w, 30);
+        run_until(&w, cases[i].imported_s);
+        edit(&w, ESCALATION);
+        const struct alert *a = first_alert(&w);
+        dispatcher_place(w.dispatcher, (struct alert *)a);
+        escalation_import(entry_next(placement_find(w.dispatcher, a->labels))->group, a, since);
+        fake_env_advance(&w.fake, DUR_SECONDS(40 - cases[i].imported_s));
+        run_until(&w, 300);
+        check_lead(&w, cases[i].want);
+        end(&w);
+    }
 }
 
 static void an_alert_that_returns_after_it_escalated_waits_again(UNUSED void **state)
@@ -663,6 +689,7 @@ int test_dispatch_waits(void)
         cmocka_unit_test(an_inhibition_answers_only_its_target),
         cmocka_unit_test(an_acknowledgement_that_runs_out_reminds_first_and_waits_again),
         cmocka_unit_test(without_an_escalation_no_reminder_is_sent),
+        cmocka_unit_test(an_acknowledgement_ends_an_imported_wait),
         cmocka_unit_test(an_acknowledgement_that_is_undone_does_not_count),
         cmocka_unit_test(an_undo_does_not_restore_the_wait_of_a_former_episode),
         cmocka_unit_test(an_undo_in_an_escalated_group_does_not_wait_for_a_flush),
