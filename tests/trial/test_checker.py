@@ -273,6 +273,18 @@ class Findings(unittest.TestCase):
         self.record.interruptions.append(Span("am-0", 1.1, 5))
         self.expect()
 
+    @unittest.expectedFailure
+    def test_an_interrupted_resolution_may_be_repeated_after_another_notification(self):
+        """The restored resolution awaits a resend, and the checker excuses only the next notification (seed 245911823)."""
+        other = DISK._replace(node="n1")
+        self.record.episodes += [Span(DISK, 0), Span(other, 0, 4)]
+        self.notify(1, "chat", DISK).alerts.append(Listed(other, "firing", 0))
+        self.notify(5, "chat", DISK).alerts.append(Listed(other, "resolved", 0))
+        self.record.interruptions.append(Span("am-0", 5.1, 6))
+        self.notify(10, "chat", DISK)
+        self.notify(18, "chat", DISK).alerts.append(Listed(other, "resolved", 0))
+        self.expect()
+
 
 class Plans(unittest.TestCase):
     def test_a_seed_fixes_the_plan(self):
