@@ -209,7 +209,7 @@ FAULTS = [
     Fault("renamed-receiver-not-notified", "notify/ledger/ledger.c",
           "e->origin = ORIGIN_FIRST;\n        if (e->state == EPISODE_SENT)", "e->origin = ORIGIN_FIRST;\n        if (false)"),
     Fault("renamed-receiver-inherits-nothing", "alertmanager/dispatch/dispatch_rerouted_search.c",
-          "index_record(d, inherit(in, r));", ""),
+          "successor = inherit(in, r);", "successor = ledger_open(r->ledger, r->key.group_key, in);"),
     Fault("part-without-firing-alert", "notify/notify.c",
           "if (alerts_max > 1 && room[ROLE_FIRING] > 0)", "if (false)"),
     Fault("minimal-without-firing-alert", "notify/delivery/delivery_form.c",
