@@ -244,8 +244,8 @@ static void observe_firing(struct group *g, struct group_entry *m, struct wait *
     const struct alert *a = m->alert;
     const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
     enum wait_end answer = answer_of(g, a, now);
-    if (m->mark.answer == WAIT_ACKNOWLEDGED && is_resolution_under_way(g, ack, a))
-        answer = WAIT_ACKNOWLEDGED;
+    if (is_answer(m->mark.answer) && is_resolution_under_way(g, ack, a))
+        answer = m->mark.answer;
     time_ns changed_at = alert_changed_at(a, TIME_MIN);
     if (MIN(to_mono(g, changed_at), now_of(g)) > w->expires_at)
         w->since = MONO_NEVER;

@@ -457,6 +457,29 @@ static void a_silence_does_not_hide_that_an_episode_was_acknowledged(UNUSED void
     end(&w);
 }
 
+// After a pause, the ends of the silence and of the acknowledgement may precede the resolution.
+static void no_wait_begins_while_the_resolution_is_under_way(UNUSED void **state)
+{
+    for (int is_silenced = 0; is_silenced < 2; is_silenced++) {
+        struct world w;
+        begin(&w, ESCALATION, "", 0);
+        fire_at(&w, "n=1", 0);
+        run_until(&w, 10);
+        acknowledge_until(&w, 1000);
+        silence_until(&w, is_silenced ? 1000 : 0);
+        run_until(&w, 20);
+        silence_until(&w, 0);
+        const struct alert resolved = {.labels = first_alert(&w)->labels, .ends_at.t = w.fake.now};
+        acks_resolve((struct acks *)w.options.acks, &resolved);
+        dispatcher_ack_changed(w.dispatcher, resolved.labels); // as for a peer's record
+        resolve_at(&w, "n=1", 20.5);
+        fire_at(&w, "n=1", 70);
+        run_until(&w, 300);
+        check_lead(&w, "130.0: q 1; ");
+        end(&w);
+    }
+}
+
 static void flapping_escalates_after_an_acknowledgement_has_run_out(UNUSED void **state)
 {
     struct world w;
@@ -695,6 +718,7 @@ int test_dispatch_waits(void)
         cmocka_unit_test(an_undo_in_an_escalated_group_does_not_wait_for_a_flush),
         cmocka_unit_test(an_acknowledged_alert_that_returns_gets_the_whole_wait),
         cmocka_unit_test(a_silence_does_not_hide_that_an_episode_was_acknowledged),
+        cmocka_unit_test(no_wait_begins_while_the_resolution_is_under_way),
         cmocka_unit_test(flapping_escalates_after_an_acknowledgement_has_run_out),
         cmocka_unit_test(a_receiver_that_recovers_in_time_needs_no_fallback),
         cmocka_unit_test(one_failing_integration_is_enough_and_is_still_retried),
