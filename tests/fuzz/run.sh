@@ -7,19 +7,20 @@
 #   FUZZ_SECONDS=600 tests/fuzz/run.sh build/fuzz/bin            each target for that long
 #
 # By default a target runs as many inputs as runs.txt says, with random seed 1 or FUZZ_SEED.
-# TOCSIN_NIGHTLY=1 runs 40 times as many with a new random seed. A nightly run, or one with FUZZ_RUNS
-# or FUZZ_SECONDS, continues from the corpus that earlier ones left in <directory>/../fuzz/<target>.
+# TOCSIN_NIGHTLY=1 runs 40 times as many with a new random seed, for at most 15 minutes: new inputs
+# can cost far more than the seeds. A nightly run, or one with FUZZ_RUNS or FUZZ_SECONDS, continues
+# from the corpus that earlier ones left in <directory>/../fuzz/<target>.
 # A failing input is saved there as crash-…, timeout-… or oom-…; copy it to tests/fuzz/corpus/ as a
 # regression test. cpu_limit.c limits the CPU time of one input.
 # Prints one line per target with the number of inputs tried. Exit code 1: something was found.
 set -euo pipefail
 here=$(dirname "$(readlink -f "$0")")
-[ $# -ge 1 ] || { sed -n '3,14s/^# \{0,1\}//p' "$0" >&2; exit 2; }
+[ $# -ge 1 ] || { sed -n '3,15s/^# \{0,1\}//p' "$0" >&2; exit 2; }
 bin=$(readlink -f "$1")
 shift
-factor=1 seed=${FUZZ_SEED:-1} corpus=new
-[ "${TOCSIN_NIGHTLY:-0}" != 1 ] || factor=40 seed=${FUZZ_SEED:-0} corpus=corpus # 0: libFuzzer chooses
-[ -z "${FUZZ_RUNS:-}${FUZZ_SECONDS:-}" ] || corpus=corpus
+factor=1 seconds=0 seed=${FUZZ_SEED:-1} corpus=new
+[ "${TOCSIN_NIGHTLY:-0}" != 1 ] || factor=40 seconds=900 seed=${FUZZ_SEED:-0} corpus=corpus # 0: libFuzzer chooses
+[ -z "${FUZZ_RUNS:-}${FUZZ_SECONDS:-}" ] || seconds=${FUZZ_SECONDS:-0} corpus=corpus
 # shellcheck disable=SC2010,SC2046 # our own names, without white space
 [ $# -gt 0 ] || set -- $(cd "$bin" && ls | grep '^fuzz_')
 
@@ -32,7 +33,7 @@ for target in "$@"; do
     runs=$(awk -v name="$name" '$1 == name || $1 == "default" { print $2; exit }' "$here/runs.txt")
     runs=$((runs * factor))
     [ -z "${FUZZ_SECONDS:-}" ] || runs=-1
-    arguments=(-seed="$seed" -runs="${FUZZ_RUNS:-$runs}" -max_total_time="${FUZZ_SECONDS:-0}"
+    arguments=(-seed="$seed" -runs="${FUZZ_RUNS:-$runs}" -max_total_time="$seconds"
         -reload=0 -rss_limit_mb=2048 -print_final_stats=1 -artifact_prefix="$found/" "$found/$corpus")
     [ ! -d "$here/corpus/$name" ] || arguments+=("$here/corpus/$name")
     [ ! -f "$here/$name.dict" ] || arguments+=(-dict="$here/$name.dict")
