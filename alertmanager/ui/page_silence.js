@@ -73,7 +73,7 @@ export class SilenceFormPage {
     }
 
     async load() {
-        if (!this.form.value) { // an update must not undo what was typed
+        if (!this.form.value && !this.form.isLoading) { // an update must not undo what was typed
             await this.form.load();
         }
         await this.form.value?.load();

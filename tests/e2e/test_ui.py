@@ -242,6 +242,14 @@ class Ui(PageTest):
         page.wait_text("Silenced until", ".notices")
         self.assertEqual([(s["matchers"], s["annotations"]) for s in self.silences()], [(made["matchers"], {"ticket": "42"})])
 
+    def test_an_update_while_the_form_loads_keeps_what_is_typed(self):
+        self.go("#/silences")
+        comment = self.call("page_silence.js", """{
+            const page = new m.SilenceFormPage(null, new Map());
+            page.form.show = () => { page.form.value.typed.comment = "typed"; page.form.show = () => {}; };
+            return Promise.all([page.load(), page.load()]).then(() => page.form.value.typed.comment); }""")
+        self.assertEqual(comment, "typed")
+
     def test_with_keys_alone(self):
         page = self.page
         self.go("")
