@@ -293,16 +293,20 @@ static void on_alert(void *owner, struct alert *a)
 // Moves the record to the new destination if a secret in the integration's URL was rotated. That is
 // assumed if the integration at the same index has a URL that differs only in a secret, and the
 // receiver no longer has the old URL. If it has both, they are taken to be different recipients.
-static void follow_rotation(struct dispatcher *d, struct ledger_record *r)
+// Returns the record that has r's episodes afterwards.
+static struct ledger_record *follow_rotation(struct dispatcher *d, struct ledger_record *r)
 {
     if (find_integration(d->opt.config, r))
-        return;
+        return r;
     const struct integration *in = find_replacement(d->opt.config, r);
     if (!in || !ledger_differ_only_in_secrets(in->destination, r->destination))
-        return;
+        return r;
     const struct ledger_record *known = ledger_find(r->ledger, &r->key, in->destination);
-    if (!known || ledger_is_unsent(known))
-        delivery_move_record(ledger_open(r->ledger, r->key.group_key, in), r);
+    if (known && !ledger_is_unsent(known))
+        return r;
+    struct ledger_record *moved = ledger_open(r->ledger, r->key.group_key, in);
+    delivery_move_record(moved, r);
+    return moved;
 }
 
 // Adds the record to `unmatched`, once for each alert that its destination may show as firing. If
@@ -332,8 +336,7 @@ static bool index_episodes(struct dispatcher *d)
         struct ledger_record *r = map_walk_next(&d->opt.ledger->records, &d->rerouted.records);
         if (!r)
             return true;
-        follow_rotation(d, r);
-        index_record(d, r);
+        index_record(d, follow_rotation(d, r));
     }
     return false;
 }

@@ -8,8 +8,8 @@ import unittest
 from harness import World, alert, holds, request, wait_for
 
 
-def config(*webhooks):
-    return json.dumps({"route": {"receiver": "team", "group_wait": "0s", "group_interval": "300ms"},
+def config(*webhooks, **route):
+    return json.dumps({"route": {"receiver": "team", "group_wait": "0s", "group_interval": "300ms", **route},
                        "receivers": [{"name": "team", "webhook_configs": webhooks}]})
 
 
@@ -22,8 +22,8 @@ class Delivery(unittest.TestCase):
     def start(self, *flags, **webhook):
         self.am = self.world.alertmanager("am", config({"url": self.url, **webhook}), cluster=False, flags=flags).start()
 
-    def reload(self, *webhooks):
-        self.world.write("am.yml", config(*webhooks))
+    def reload(self, *webhooks, **route):
+        self.world.write("am.yml", config(*webhooks, **route))
         self.assertEqual(request("POST", self.am.address, "/-/reload").status, 200)
 
     def resolve_during_outage(self):
@@ -141,6 +141,17 @@ class Delivery(unittest.TestCase):
             self.expect_received()
         self.am.post_alerts([alert("A", starts_in=-60, ends_in=-0.1)])
         self.expect_received(("fourth", "resolved"))
+        self.am.stop()
+
+    def test_rotated_token_closes_the_incident_of_an_edited_route(self):
+        self.start(**self.rooms("first")[0])
+        self.am.post_alerts([alert("A", starts_in=-60)])
+        self.expect_received(("first", "firing"))
+        self.reload(*self.rooms("second"), group_by=["alertname"])
+        self.expect_received(("second", "firing"))
+        self.am.post_alerts([alert("A", starts_in=-60, ends_in=-0.1)])
+        closed = self.sink.wait(2, status="resolved", alive=[self.am])
+        self.assertEqual({m.group_key for m in closed}, {"{}:{}", '{}:{alertname="A"}'})
         self.am.stop()
 
     def test_rotated_token_gets_what_was_owed(self):
