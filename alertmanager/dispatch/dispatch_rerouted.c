@@ -279,7 +279,8 @@ static bool is_sent_under_new_key(const struct rerouted_incident *o, const struc
     route_match_with_fallbacks(o->group->dispatcher->opt.config->route, labels, &routes);
     for (size_t i = 0; i < routes.count; i++) {
         const struct route *route = routes.items[i];
-        if ((route->is_escalation || !o->record->is_escalation) &&
+        if (str_eq(route->receiver->name, o->record->key.receiver) &&
+            (route->is_escalation || !o->record->is_escalation) &&
             episode_cancels(ledger_episode(record_under(o, route, labels), owed->hash), owed))
             return true;
     }

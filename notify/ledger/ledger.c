@@ -251,6 +251,7 @@ void ledger_move(struct ledger_record *to, struct ledger_record *from)
         to->last = from->last;
         to->is_firing = from->is_firing;
     }
+    to->is_escalation = from->is_escalation;
     to->log_version = MAX(to->log_version, from->log_version);
     to->retry_at = MAX(to->retry_at, from->retry_at);
     to->is_log_stale = true;
@@ -276,6 +277,7 @@ void ledger_inherit(struct ledger_record *to, const struct ledger_record *from)
     }
     ledger_edit_end(&edit);
     to->group_interval = from->group_interval;
+    to->is_escalation = from->is_escalation;
     ledger_changed(to);
 }
 

@@ -48,6 +48,7 @@ struct ledger_record {
     // The group_interval at the last flush, or 0 before any. It is used once the route has been
     // removed from the configuration.
     dur_ns group_interval;
+    bool is_escalation; // likewise
 
     uint32_t count;
     struct ledger_episode *episodes; // [count], sorted by hash, none in EPISODE_NONE
@@ -65,7 +66,6 @@ struct ledger_record {
     // The remaining members are not stored on the disk.
     bool sends_resolved; // integration.send_resolved, once an integration has opened the record
     bool has_max_alerts; // likewise
-    bool is_escalation;  // at the last flush; used like group_interval
     bool is_last_own;    // this process sent `last`
     // The log entry must be rewritten, for example because it lists a finished alert as firing or
     // the integration's position has changed.

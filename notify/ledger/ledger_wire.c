@@ -9,7 +9,7 @@
 #define EPISODE_BYTES_MIN 12
 #define OWED_MEMO         S("tocsin.owed")
 
-enum { HAS_INTENT = 1, IS_FIRING = 2 };
+enum { HAS_INTENT = 1, IS_FIRING = 2, IS_ESCALATION = 4 };
 enum {
     STATE_BITS = 0x0f,
     ORIGIN_SHIFT = 4,
@@ -230,7 +230,8 @@ void ledger_record_put(struct buf *out, const struct ledger_record *r)
     buf_put_uvarint(out, r->kind_count);
     put_u64(out, r->destination);
     buf_put_uvarint(out, (uint64_t)r->group_interval);
-    buf_put_c(out, (char)((r->has_intent ? HAS_INTENT : 0) | (r->is_firing ? IS_FIRING : 0)));
+    buf_put_c(out, (char)((r->has_intent ? HAS_INTENT : 0) | (r->is_firing ? IS_FIRING : 0) |
+                          (r->is_escalation ? IS_ESCALATION : 0)));
     put_notification(out, &r->last);
     put_difference(out, r->log_version, r->last.version);
     put_memos(out, r);
@@ -254,6 +255,7 @@ static void read_head(struct cursor *c, struct ledger_record *r)
     uint8_t flags = cursor_u8(c);
     r->has_intent = flags & HAS_INTENT;
     r->is_firing = flags & IS_FIRING;
+    r->is_escalation = flags & IS_ESCALATION;
     r->last = read_notification(c);
     r->log_version = read_difference(c, r->last.version);
     r->memos = pb_read_bytes(c);
@@ -327,6 +329,7 @@ bool ledger_record_load(struct ledger *l, str bytes, struct err *err)
     r->kind_count = stored.kind_count;
     r->group_interval = stored.group_interval;
     r->is_firing = stored.is_firing;
+    r->is_escalation = stored.is_escalation;
     r->last = stored.last;
     r->log_version = stored.log_version;
     r->number = stored.number;

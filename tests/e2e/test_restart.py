@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """kill -9 at the worst moments: nothing accepted is lost, nothing notified is repeated."""
 
+import json
 import os
 import unittest
 
@@ -90,6 +91,36 @@ class Restart(unittest.TestCase):
             sink.wait(1, status="resolved", alive=[am])
             holds("one message of each kind", lambda: len(sink.find()) == 2, GROUP_INTERVAL * 2)
             am.stop()
+
+    def test_an_owed_escalation_outlasts_its_route(self):
+        """The same receiver's first page must not count as the escalation."""
+        def config(receiver, path, *routes):
+            first = {"matchers": ["alertname=Down"], "continue": True}
+            return json.dumps({"route": {"receiver": receiver, "group_wait": "100ms", "group_interval": "1s",
+                                         "routes": [first, *routes]},
+                               "receivers": [{"name": receiver, "webhook_configs": [{"url": sink.url(path)}]}]})
+
+        def is_escalation(message):
+            return "level" in message.group_key
+
+        for receiver, path in (("team", "am?token=1"), ("team", "am?token=2"), ("renamed", "am?token=1")):
+            with self.subTest(receiver=receiver, path=path), World() as world:
+                sink = world.sink()
+                sink.answers["/hook/am?token=1"] = sink.answers["/hook/am?token=2"] = lambda m: 503 if is_escalation(m) else 200
+                escalation = {"matchers": ["level!=low"], "escalation": True, "group_wait": "1s"}
+                am = world.alertmanager("am", config("team", "am?token=1", escalation), cluster=False).start()
+                am.post_alerts([alert("Down")])
+                wait_for("an attempt to escalate", lambda sink=sink: any(map(is_escalation, sink.attempts)), alive=[am])
+                am.kill()
+                world.write("am.yml", config(receiver, path))
+                am.start()
+                am.post_alerts([alert("Down"), alert("Down", n="2")])
+                sink.wait(2, alive=[am])
+                am.post_alerts([alert("Down", n="3")])  # its notification shows that another flush has passed
+                sink.wait(3, alive=[am])
+                sink.answers.clear()
+                wait_for("the escalation", lambda sink=sink: any(map(is_escalation, sink.find("firing"))), alive=[am])
+                am.stop()
 
     def test_orderly_stop_and_start_repeats_nothing(self):
         with World() as world:
