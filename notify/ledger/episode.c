@@ -289,8 +289,8 @@ static bool awaits_resend(const struct ledger_episode *e, const struct notify_al
 enum notify_role episode_role(const struct ledger_episode *e, const struct notify_alert *a,
                               const struct episode_policy *policy)
 {
-    bool is_resolved = a->is_resolved && a->evidence != EVIDENCE_UNCONFIRMED;
-    bool is_resolution_due = is_resolved && e->state == EPISODE_RESOLVING;
+    bool is_resolution_due = a->is_resolved && e->state == EPISODE_RESOLVING;
+    bool is_resolved = is_resolution_due || (a->is_resolved && a->evidence != EVIDENCE_UNCONFIRMED);
     bool must_close =
         is_resolution_due || (is_resolved && episode_owes_firing(e) && e->may_be_open);
     if (a->mute != MUTE_NONE)

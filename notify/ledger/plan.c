@@ -54,6 +54,7 @@ struct findings {
     size_t sent_count; // the alerts in EPISODE_SENT that this peer has
     bool may_repeat;
     bool has_muted_firing;       // the destination shows a muted alert, and will get its resolution
+    bool has_resolution;         // a new one; an unconfirmed one only joins another notification
     bool has_usual_resolution;   // one that upstream sends too
     bool has_side_resolution;    // one under a former group key, or to a fallback
     time_ns replica_resolved_at; // of the first resolution, if only peers got them; otherwise 0
@@ -95,9 +96,9 @@ static enum notify_reason find_reason(const struct plan_input *in, const struct 
     time_ns sent_at = in->record->last.sent_at;
     if (n[ROLE_NEW_FIRING] + n[ROLE_LATE_FIRING] > 0)
         return in->record->is_firing ? NOTIFY_NEW_ALERTS : NOTIFY_FIRST;
-    if (n[ROLE_FIRING] == 0 && (n[ROLE_NEW_RESOLVED] == 0 || do_resolutions_wait(in, found)))
+    if (n[ROLE_FIRING] == 0 && (!found->has_resolution || do_resolutions_wait(in, found)))
         return NOTIFY_NONE;
-    if (n[ROLE_NEW_RESOLVED] > 0 || found->mentioned_at > sent_at)
+    if (found->has_resolution || found->mentioned_at > sent_at)
         return plan->is_firing ? NOTIFY_SOME_RESOLVED : NOTIFY_ALL_RESOLVED;
     bool is_due = plan->remind_at > sent_at || (found->may_repeat && plan_is_repeat_due(in));
     return is_due ? NOTIFY_REPEAT : NOTIFY_NONE;
@@ -201,10 +202,11 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
             MAX(plan->remind_at, has_returned ? in->record->last.sent_at + 1 : a->due_at);
     } else if (a->role == ROLE_RESOLVED) {
         found->mentioned_at = MAX(found->mentioned_at, a->changed_at);
-    } else if (a->role == ROLE_NEW_RESOLVED) {
+    } else if (a->role == ROLE_NEW_RESOLVED && a->evidence != EVIDENCE_UNCONFIRMED) {
         bool is_side = a->only_for || in->group->put_fallback_reason;
         found->replica_resolved_at =
             MIN(found->replica_resolved_at, a->is_replica ? a->changed_at : 0);
+        found->has_resolution = true;
         found->has_side_resolution |= is_side;
         found->has_usual_resolution |= !is_side && a->mute == MUTE_NONE;
     } else if (a->role == ROLE_MUTED && a->mute != MUTE_NONE && !a->is_resolved &&

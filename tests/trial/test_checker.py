@@ -273,9 +273,7 @@ class Findings(unittest.TestCase):
         self.record.interruptions.append(Span("am-0", 1.1, 5))
         self.expect()
 
-    @unittest.expectedFailure
-    def test_an_interrupted_resolution_may_be_repeated_after_another_notification(self):
-        """The restored resolution awaits a resend, and the checker excuses only the next notification (seed 245911823)."""
+    def test_an_interrupted_resolution_is_repeated_only_in_the_next_notification(self):
         other = DISK._replace(node="n1")
         self.record.episodes += [Span(DISK, 0), Span(other, 0, 4)]
         self.notify(1, "chat", DISK).alerts.append(Listed(other, "firing", 0))
@@ -283,7 +281,7 @@ class Findings(unittest.TestCase):
         self.record.interruptions.append(Span("am-0", 5.1, 6))
         self.notify(10, "chat", DISK)
         self.notify(18, "chat", DISK).alerts.append(Listed(other, "resolved", 0))
-        self.expect()
+        self.expect("duplicate", "chat")
 
 
 class Plans(unittest.TestCase):

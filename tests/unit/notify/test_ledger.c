@@ -209,6 +209,13 @@ static const struct {
     {WANTED, "+a =a ?a =a"},
     {WANTED, "+a -a ?a = +b =b"},
     {WANTED, "+a =a -a =a +a ?a =a ok *a ="},
+    // A restored resolution that was due joins another notification, and causes none.
+    {WANTED, "+a +b =ab ok -a =Ab intent crash ?a = +c =Abc ok -a ="},
+    {WANTED, "+a +b =ab ok -a =Ab intent crash ?a -b =AB ok -a ="},
+    {WANTED, "+a =a ok -a =A intent crash ?a = -a =A"},
+    {WANTED, "+a +b =ab ok -a crash ?a +c =bc ok -a =Abc"},
+    {WANTED, "+a =a ok -a =A crash swap +a =a ok swap merge -a ?a +b =b"},
+    {WANTED_WHEN_MUTED, "+a =a ok #a -a =A crash ?a = +b =Ab"},
     // Peers.
     {WANTED, "+a =a ok +b =ab -b swap merge =aB ok swap merge =ab ok swap merge =aB"},
     {WANTED, "+a =a swap =a ok swap merge ="},
@@ -240,6 +247,18 @@ static void scripts_hold(UNUSED void **state)
         play(&r, SCRIPTS[i].script);
         rig_done(&r);
     }
+}
+
+static void a_restart_keeps_whether_a_record_is_an_escalation(UNUSED void **state)
+{
+    struct rig r;
+    rig_init(&r);
+    play(&r, "+a =a crash");
+    assert_false(r.peers[0].input.record->is_escalation);
+    r.group.is_escalation = true;
+    play(&r, "=a crash");
+    assert_true(r.peers[0].input.record->is_escalation);
+    rig_done(&r);
 }
 
 static void an_old_backlog_is_given_up_and_counted(UNUSED void **state)
@@ -460,6 +479,7 @@ int test_ledger(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(scripts_hold),
+        cmocka_unit_test(a_restart_keeps_whether_a_record_is_an_escalation),
         cmocka_unit_test(an_old_backlog_is_given_up_and_counted),
         cmocka_unit_test(an_outdated_copy_does_not_overrule_a_peer),
         cmocka_unit_test(a_resolution_with_an_earlier_start_closes_the_episode),
