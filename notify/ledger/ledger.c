@@ -349,18 +349,27 @@ void ledger_save(struct ledger *l)
 bool ledger_intent_is_durable(struct ledger_record *r, struct waiter *w)
 {
     const struct ledger_store *store = &r->ledger->store;
-    if (!store->put || (r->has_intent && !list_is_linked(&r->unsaved)))
+    if (!store->put || (r->intent != INTENT_NONE && !list_is_linked(&r->unsaved)))
         return true;
-    r->has_intent = true;
+    if (r->intent == INTENT_NONE)
+        r->intent = INTENT_SENDING;
     record_save(r);
     return store->is_durable(store->owner, w);
 }
 
+void ledger_intent_fail(struct ledger_record *r)
+{
+    if (r->intent != INTENT_SENDING)
+        return;
+    r->intent = INTENT_FAILING;
+    ledger_changed(r);
+}
+
 void ledger_intent_end(struct ledger_record *r)
 {
-    if (r->has_intent)
+    if (r->intent != INTENT_NONE)
         ledger_changed(r);
-    r->has_intent = false;
+    r->intent = INTENT_NONE;
 }
 
 // ---- upkeep ------------------------------------------------------------------------------------

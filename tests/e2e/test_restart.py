@@ -92,6 +92,29 @@ class Restart(unittest.TestCase):
             holds("one message of each kind", lambda: len(sink.find()) == 2, GROUP_INTERVAL * 2)
             am.stop()
 
+    def test_only_an_interrupted_resolution_is_listed_before_its_resend(self):
+        for response, attempts, listed in (("never", 1, ["Ends", "New"]), (503, 3, ["New"])):
+            with self.subTest(response=response), World() as world:
+                sink = world.sink()
+                config = am_config(sink.url("am"), group_by="team", group_wait="100ms", group_interval="1s")
+                flags = ["--no-cluster.replicate-alerts", "--cluster.peer-timeout=1s", "--cluster.settle-timeout=2s"]
+                am = world.alertmanager("am", config, flags=flags)
+                peer = world.alertmanager("peer", config, peers=[am])
+                am.introduce([peer])
+                peer.start()
+                am.start()
+                am.post_alerts([alert("Ends")])
+                sink.wait(1, alive=[am])
+                sink.answers["/hook/am"] = response
+                am.post_alerts([alert("Ends", ends_in=-0.01)])
+                wait_for("the resolution", lambda sink=sink, attempts=attempts: len(sink.attempts) > attempts, alive=[am])
+                am.kill()
+                sink.answers.clear()
+                am.start()
+                wait_for("the peer", lambda am=am: am.is_settled(2), alive=[am])
+                am.post_alerts([alert("New")])
+                self.assertEqual(sink.wait(2, alive=[am])[1].names, listed)
+
     def test_an_owed_escalation_outlasts_its_route(self):
         """The same receiver's first page must not count as the escalation."""
         def config(receiver, path, *routes):
