@@ -19,6 +19,7 @@ from harness import CRASH, VICTORIA_METRICS, World, wait_for
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/guides/getting-started.md"
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 TIME = re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d")
+JOB_OUTPUT = re.compile(r" >(\S+) .*&$", re.MULTILINE)
 DONE = "--- block done ---\n"
 
 
@@ -70,6 +71,8 @@ class GettingStarted(unittest.TestCase):
             if language == "sh":
                 running = self.shell.run("jobs -pr")
                 commands, output = text, self.shell.run(text)
+                for name in JOB_OUTPUT.findall(text):  # a background job creates its file only when it gets the CPU
+                    wait_for(name, lambda name=name: self.shell.run(f"find . -name {name}"))
             elif language == "text":
                 self.expect(commands, output, text)
             else:
