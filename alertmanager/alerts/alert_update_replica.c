@@ -81,8 +81,8 @@ static bool is_read_late(const struct alert *own, time_ns arrived_at, const stru
 }
 
 // Updates the peer's firing copy (u->next) with the earlier startsAt and the later endsAt of the
-// alert that was posted to this process (u->known). A small difference in startsAt is ignored,
-// because each peer fills in a missing startsAt with its own arrival time.
+// alert that was posted to this process (u->known). Without endsAt, a small difference in startsAt
+// is ignored, because each peer then fills in a missing startsAt with its own arrival time.
 static void extend_by_own(struct alert_update *u, const struct alert_merge_state *own_state)
 {
     const struct alert *own = u->known;
@@ -90,7 +90,8 @@ static void extend_by_own(struct alert_update *u, const struct alert_merge_state
     struct alert *next = u->next;
     bool is_same_episode =
         (own->starts_at.t < h->resolved_at) == (next->starts_at.t < h->resolved_at);
-    if (is_same_episode && sub_saturated(next->starts_at.t, own->starts_at.t) >= CLOCK_TOLERANCE) {
+    dur_ns difference_min = own->is_timeout ? CLOCK_TOLERANCE : 1;
+    if (is_same_episode && sub_saturated(next->starts_at.t, own->starts_at.t) >= difference_min) {
         next->starts_at = own->starts_at;
         h->version = add_saturated(h->version, 1);
     }

@@ -21,6 +21,8 @@
 #define EXPIRY_RECHECK   DUR_SECONDS(1)
 // If expired_until is further in the past, the process was paused.
 #define PAUSE_LAG_MIN DUR_SECONDS(2)
+// A peer that has the resolution of a report that was read late sends it within this time.
+#define PEERS_RESPOND_WITHIN DUR_SECONDS(2)
 
 struct alerts {
     struct alerts_options opt;
@@ -602,6 +604,11 @@ time_ns alerts_confirmed_at(const struct alerts *s, const struct alert *a, time_
 {
     if (a->is_restored || alert_is_resolved(a, now))
         return a->updated_at;
+    dur_ns waited = a->has_merge_state && sub_saturated(now, a->updated_at) < PEERS_RESPOND_WITHIN
+                        ? alerts_merge_state_of(s, a).waited
+                        : 0;
+    if (waited > 0)
+        return a->updated_at - waited;
     return MAX(alert_reach_agreed_until(&s->reach, MIN(now, s->expired_until)), a->updated_at);
 }
 

@@ -300,6 +300,31 @@ static void a_resolution_is_kept_while_a_sender_remembers_its_episode(void **sta
     assert_int_equal(alerts_stats(w->at[0].alerts).tombstones, 0);
 }
 
+// A later startsAt would end an acknowledgement.
+static void a_new_peer_takes_the_earlier_of_two_close_starts(void **state)
+{
+    struct peers *w = *state;
+    time_ns first_start = time_at(w, 0);
+    run_until(w, 10);
+    report(w, 0, 0, 240);
+    w->began_at += DUR_MS(300); // the second sender's times
+    report(w, 1, 0, 240);
+    assert_int_equal(replicate(w, 1, 0), REPLICA_AMENDED);
+    assert_int_equal(replicate(w, 0, 1), REPLICA_TAKEN);
+    assert_int_equal(alert_of(&w->at[1])->starts_at.t, first_start);
+}
+
+// A peer's log entry of second 35 must not make this report a new outage.
+static void a_report_that_waited_is_current_only_after_the_peers_could_respond(void **state)
+{
+    struct peers *w = *state;
+    struct peer *p = &w->at[0];
+    run_until(w, 40);
+    post(w, 0, (struct post){10, 250, .waited = 30});
+    assert_int_equal(alerts_confirmed_at(p->alerts, alert_of(p), time_at(w, 41)), time_at(w, 10));
+    assert_true(alerts_confirmed_at(p->alerts, alert_of(p), time_at(w, 42)) >= time_at(w, 40));
+}
+
 static void an_expiry_waits_for_the_peers(void **state)
 {
     struct peers *w = *state;
@@ -320,6 +345,8 @@ int test_alert_update(void)
         cmocka_unit_test(each_row_decides_as_the_table_says),
         peers_test(disagreeing_replicas_cause_one_pair_each),
         peers_test(a_resolution_is_kept_while_a_sender_remembers_its_episode),
+        peers_test(a_new_peer_takes_the_earlier_of_two_close_starts),
+        peers_test(a_report_that_waited_is_current_only_after_the_peers_could_respond),
         peers_test(an_expiry_waits_for_the_peers),
     };
     return run_group("alert_update", tests);
