@@ -575,9 +575,11 @@ bool episode_adopt(struct ledger_episode *e, struct ledger_episode debt, time_ns
             e->owed_since = MIN(e->owed_since ?: MONO_NEVER, debt.owed_since);
         return false;
     }
-    // A flush before the debt arrived may have seen the resolution, which shows no delivery.
+    // A flush before the debt arrived may have seen the resolution, which shows no delivery. A debt
+    // from after that resolution may be from a post that a paused peer read late; startsAt decides.
     struct ledger_episode known = *e;
-    if ((e->state == EPISODE_RESOLVING || e->state == EPISODE_SUPPRESSED) && sent_at < debt.at)
+    if ((e->state == EPISODE_RESOLVING || e->state == EPISODE_SUPPRESSED) && sent_at < debt.at &&
+        debt.at <= e->at)
         known.state = EPISODE_OPEN;
     if (episode_logged_state(e) != EPISODE_NONE)
         episode_merge(&debt, known);

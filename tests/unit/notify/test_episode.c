@@ -176,6 +176,12 @@ static const struct {
      "OWED_RESOLVED s40 t45 new open"},
     {"E22: paid late, with another start", "RESOLVING s10 t60", "debt OWED_RESOLVED s40 t45 n60",
      "RESOLVING s10 t60"},
+    {"E22: read late by a paused peer", "RESOLVING s10 t30", "debt OWED_RESOLVED s10 t45 n20",
+     "RESOLVING s10 t30"},
+    {"E22: after the resolution", "RESOLVING s10 t30", "debt OWED_RESOLVED s40 t45 n20",
+     "OWED_RESOLVED s40 t45 open"},
+    {"E22: after it, with the same start", "RESOLVING s10 t30", "debt OWED s10 t45 same n20",
+     "OWED s10 t45 same open"},
     {"E22: owed already", "OWED s40 t45", "debt OWED s10 t20", "OWED s40 t45"},
 };
 
