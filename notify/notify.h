@@ -45,7 +45,7 @@ enum notify_role {
     ROLE_NEW_RESOLVED,
     ROLE_FIRING,   // the destination already shows it as firing
     ROLE_RESOLVED, // no flush saw it firing, so it is only mentioned as resolved
-    ROLE_RESENT,   // the destination has its resolution, which a sender has posted again since
+    ROLE_RESENT,   // the destination has its resolution, which is listed again (episode_policy)
     // The remaining roles do not appear in the notification.
     ROLE_UNWANTED, // resolved, and send_resolved is off
     ROLE_MUTED,

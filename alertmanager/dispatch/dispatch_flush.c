@@ -5,6 +5,7 @@
 #include "notify/delivery/delivery.h"
 #include "notify/ledger/deferrals.h"
 #include "notify/ledger/ledger_log.h"
+#include "notify/ledger/plan.h"
 
 #define DEBTS_INTERVAL DUR_SECONDS(3) // a flush that lasts shares its new debts this often
 #define DEBTS_SLICE    4096
@@ -52,10 +53,23 @@ static dur_ns time_to_keep(const struct group *g)
     return window ? add_saturated(window, mul_saturated(pipeline_flush_time(&g->notify), 3)) : 0;
 }
 
+// The alerts that had resolved by this time stay for the group's "resolved".
+static time_ns backlog_sent_at(const struct group *g)
+{
+    time_ns at = 0;
+    for (size_t i = 0; i < g->notify.integration_count; i++) {
+        const struct ledger_record *r = group_record(g, i);
+        if (r)
+            at = MAX(at, plan_backlog_sent_at(r, g->notify.integrations[i]));
+    }
+    return at;
+}
+
 static void drop_resolved(struct group *g, const struct group_flush *f)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     dur_ns kept_for = time_to_keep(g);
+    time_ns backlog_at = backlog_sent_at(g);
     struct group_entry **leaving = mem_array(struct group_entry *, g->entry_count + 1);
     size_t resolved_count = 0, finished_count = 0, leaving_count = 0;
     time_ns seen_at = MIN(f->began_at, env_now(opt->env)); // the wall clock may have been set back
@@ -70,7 +84,8 @@ static void drop_resolved(struct group *g, const struct group_flush *f)
         if (is_needed(g, a))
             continue;
         finished_count++;
-        if (sub_saturated(seen_at, alert_changed_at(a, seen_at)) >= kept_for &&
+        time_ns resolved_at = alert_changed_at(a, seen_at);
+        if (sub_saturated(seen_at, resolved_at) >= kept_for && resolved_at > backlog_at &&
             !is_missed_by_recipient(g, a))
             leaving[leaving_count++] = g->entries[i];
     }

@@ -311,9 +311,11 @@ enum notify_role episode_role(const struct ledger_episode *e, const struct notif
         e->state == EPISODE_CLOSED && a->starts_at.t > e->starts_at && a->changed_at > e->at;
     if (e->state == EPISODE_UNSENT || is_unseen_episode)
         return ROLE_RESOLVED;
-    bool is_resent = e->state == EPISODE_CLOSED && a->updated_at > e->at && !a->has_expired &&
-                     a->evidence == EVIDENCE_OBSERVED && !a->only_for;
-    return is_resent && a->ends_at.t > policy->lists_resent_since ? ROLE_RESENT : ROLE_OMITTED;
+    if (e->state != EPISODE_CLOSED || a->only_for)
+        return ROLE_OMITTED;
+    bool is_resent = a->updated_at > e->at && !a->has_expired && a->evidence == EVIDENCE_OBSERVED &&
+                     a->ends_at.t > policy->lists_resent_since;
+    return is_resent || e->at == policy->backlog_sent_at ? ROLE_RESENT : ROLE_OMITTED;
 }
 
 // ---- this peer's requests -----------------------------------------------------------------------

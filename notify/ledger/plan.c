@@ -49,6 +49,22 @@ static time_ns open_since(const struct ledger_record *r)
     return since;
 }
 
+time_ns plan_backlog_sent_at(const struct ledger_record *r, const struct integration *in)
+{
+    time_ns at = TIME_MAX;
+    for (size_t i = 0; i < r->count; i++) {
+        if (r->episodes[i].state == EPISODE_RESOLVING)
+            at = MIN(at, r->episodes[i].at);
+        else if (episode_is_open(&r->episodes[i]))
+            return 0;
+    }
+    for (size_t i = 0; i < r->count; i++) {
+        if (r->episodes[i].state == EPISODE_CLOSED && r->episodes[i].at == at)
+            return integration_shape(in).takes_parts ? at : 0;
+    }
+    return 0;
+}
+
 // What decides, besides the roles, whether a notification is due.
 struct findings {
     size_t sent_count; // the alerts in EPISODE_SENT that this peer has
@@ -224,6 +240,7 @@ static struct episode_policy policy_of(const struct plan_input *in)
         .send_resolved_when_muted = in->integration->send_resolved_when_muted,
         .lists_resent_since =
             integration_shape(in->integration).takes_parts ? open_since(in->record) : TIME_MAX,
+        .backlog_sent_at = plan_backlog_sent_at(in->record, in->integration),
         .firing_owed_max = opt->firing_owed_max,
         .resolved_owed_max = opt->retention,
         .sent_at = in->record->last.sent_at ?: TIME_MAX, // a renamed receiver has none

@@ -37,6 +37,11 @@ size_t plan_firing_count(const struct plan *plan);   // alerts that the notifica
 size_t plan_resolved_count(const struct plan *plan); // alerts that it shows as resolved
 bool plan_is_repeat_due(const struct plan_input *in);
 
+// A backlog turns upstream's one "resolved" into two notifications. A webhook may name its incident
+// by the listed alerts, so the second one lists the resolutions of the first again. Returns their
+// `at` while that second one is owed to such a webhook, and otherwise 0.
+time_ns plan_backlog_sent_at(const struct ledger_record *r, const struct integration *in);
+
 // Moves the alerts of the notification to the front of the list, keeping their order, and returns
 // their number. alerts->count also includes those in ROLE_UNWANTED, which follow them.
 size_t plan_arrange(struct notify_alerts *alerts);

@@ -44,6 +44,17 @@ class Titles(OnCall):
         self.expect({"a": "resolved", "a,b,c": "resolved"})
         self.assertEqual(len(self.sink.find()), 4)
 
+    def test_the_resolution_after_a_backlog_lists_the_same_alerts(self):
+        am = self.single()
+        self.sink.answers["/hook/team"] = lambda m: 503 if self.sink.messages else 200 if len(hosts(m)) == 1 else 400
+        self.fire(am, "a", "b", "c", name="NotEscalated")
+        self.expect({"a": "firing"})
+        self.resolve(am, "a", "b", "c")
+        self.sink.answers["/hook/team"] = lambda m: 200 if m.body["alerts"][0]["status"] == "resolved" else 503
+        self.expect({"a": "resolved", "a,b,c": "resolved"})
+        holds("no further notification", lambda: len(self.sink.find()) == 4, 1.5)
+        wait_for("the group to end", lambda: am.metric("alertmanager_dispatcher_aggregation_groups") == 0)
+
     def test_a_resent_resolution_is_listed_again_and_causes_no_notification(self):
         am = self.single()
         self.fire(am, "a", "b")
