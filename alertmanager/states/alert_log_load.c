@@ -6,7 +6,7 @@
 
 #define FULL_NAMES_BITS (1U << 20)
 
-#define HOLDER_BYTES 8192 // a generous estimate of the memory that dispatching one alert needs
+#define HOLDER_BYTES 8192 // the most memory that dispatching an alert needs with few integrations
 #define LABEL_BYTES  64   // an estimate of a label's memory, without its text
 
 struct alert_loaded {
@@ -80,13 +80,16 @@ static void begin_counting(struct alerts_loaded *all)
     }
 }
 
+static bool leaves_a_quarter(struct budget *budget, size_t bytes)
+{
+    return budget_take_leaving(budget, BUDGET_LOAD, bytes, budget_share(budget, BUDGET_LOAD) / 4);
+}
+
 // While a quarter of the budget is free, records are loaded without consulting the quota.
 static bool is_memory_ample(struct alerts_loaded *all, const struct alert_record *r, size_t bytes)
 {
-    struct budget *budget = all->quota.budget;
     bytes += (1 + r->draft.label_count + r->draft.annotation_count) * LABEL_BYTES;
-    return !all->is_counted &&
-           budget_take_leaving(budget, BUDGET_LOAD, bytes, budget_share(budget, BUDGET_LOAD) / 4);
+    return !all->is_counted && leaves_a_quarter(all->quota.budget, bytes);
 }
 
 // Returns whether the record `r` may be loaded while memory is short. A record that replaces a
@@ -273,7 +276,7 @@ void alert_log_restore(struct alert_log *log, const struct alert_holder *holder)
     struct alert_loaded *l;
     for (size_t i = 0; is_ample && (l = labels_map_next(&log->loaded.by_labels, &i)) != NULL;) {
         rejected += l->version && !restore(log, take(&l->version), now);
-        is_ample = rejected == 0;
+        is_ample = rejected == 0 && leaves_a_quarter(log->opt.env->budget, 0);
     }
     if (!is_ample) {
         begin_counting(&log->loaded);

@@ -18,7 +18,14 @@ struct world {
     struct journal_report report;
     size_t answers;
     bool is_closed;
+    uint64_t group_bytes, reserved_bytes; // each restored alert reserves group_bytes
 };
+
+static void reserve_group(void *owner, UNUSED struct alert *a, UNUSED bool is_created)
+{
+    struct world *w = owner;
+    budget_set_reserved(w->fake.env.budget, &w->reserved_bytes, w->reserved_bytes + w->group_bytes);
+}
 
 static void world_open(struct world *w)
 {
@@ -33,7 +40,10 @@ static void world_open(struct world *w)
     check_err(&err, "");
     w->alerts = alerts_new(&(struct alerts_options){
         .env = &w->fake.env, .labels = &w->labels, .gc_interval = DUR_MINUTES(30), .log = w->log});
+    struct alerts_subscriber groups = {.on_alert = reserve_group, .owner = w};
+    alerts_subscribe(w->alerts, &groups);
     alerts_read_log(w->alerts);
+    alerts_unsubscribe(w->alerts, &groups);
 }
 
 static void world_free(struct world *w)
@@ -649,6 +659,27 @@ static void a_small_name_behind_a_storm_is_loaded_and_the_rest_is_set_aside(void
     world_done(&w);
 }
 
+// The storm's groups may need any amount of memory, depending on their integrations.
+static void the_groups_of_a_storm_leave_room_for_a_small_name(UNUSED void **state)
+{
+    struct world w;
+    struct test_budget budget;
+    world_init(&w);
+    for (int n = 0; n < STORM_COUNT; n++)
+        put_sized(&w, "Storm", n, 3600, 4000);
+    for (int n = 0; n < 10; n++)
+        put_sized(&w, "Small", n, 3600, 10);
+    w.group_bytes = 1 << 20;
+    crash_with_room(&w, &budget, 50 << 20);
+    size_t small_count = 0;
+    const struct alert *a;
+    for (size_t i = 0; (a = alerts_next(w.alerts, &i)) != NULL;)
+        small_count += str_eq(alert_name(a), S("Small"));
+    assert_int_equal(small_count, 10);
+    assert_true(alert_log_journal_stats(w.log)->left_out > 0);
+    world_done(&w);
+}
+
 // A crash between the snapshot and the emptying of the journal leaves the older record behind the
 // newer one.
 static void no_older_version_stands_in_for_one_that_is_left_out(void **state)
@@ -699,6 +730,7 @@ int test_alert_log(void)
         cmocka_unit_test(on_a_full_disk_alerts_live_in_memory),
         cmocka_unit_test(a_record_that_is_too_large_is_counted),
         cmocka_unit_test(a_small_name_behind_a_storm_is_loaded_and_the_rest_is_set_aside),
+        cmocka_unit_test(the_groups_of_a_storm_leave_room_for_a_small_name),
         cmocka_unit_test(no_older_version_stands_in_for_one_that_is_left_out),
     };
     return run_group("alert_log", tests);
