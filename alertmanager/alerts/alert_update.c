@@ -231,6 +231,15 @@ static bool may_have_waited(const struct alert_update *u)
            sub_saturated(end, lifetime) > u->expired_until - PAUSE_BEGAN_WITHIN;
 }
 
+// Returns whether the sender may only be slower to reach this peer than another: the resolution has
+// just come from that peer, and only then a report from the sender.
+static bool may_lag_here(const struct alert_update *u)
+{
+    const struct alert_merge_state *h = &u->merge_state;
+    return h->is_relayed && !u->known->is_replica && u->next->ends_at.t == h->resolved_at &&
+           arrival(u) < add_saturated(h->resolution_seen_at, LATE_POST_MAX);
+}
+
 // Returns whether the resolution belongs to an earlier period of firing, and is only being resent
 // by one of several redundant senders (an HA pair). That is so if it has been applied before, and
 // the alert has since started again or got a later endsAt. It need only end before the start if it
@@ -245,8 +254,8 @@ static bool is_resent_by_replica(const struct alert_update *u)
     bool ends_later =
         alert_posted_end(known, h) > add_saturated(h->promised_until, SAME_POST_WITHIN);
     bool is_in_doubt = u->next->is_remembered || known->is_restored || known->is_replica;
-    bool is_resent =
-        end <= h->resolved_at ? is_before_start || ends_later : is_before_start && is_in_doubt;
+    bool is_resent = end <= h->resolved_at ? is_before_start || (ends_later && !may_lag_here(u))
+                                           : is_before_start && is_in_doubt;
     return u->next->starts_at.t < end && !known->is_timeout && is_resent;
 }
 

@@ -32,7 +32,8 @@
 // R4  firing        a resolution that was applied before a later start or     ignored
 //                   endsAt came; one that ends before startsAt, if it is
 //                   remembered or the alert restored or a replica. Only if
-//                   the posts give both startsAt and endsAt
+//                   the posts give both startsAt and endsAt, and unless
+//                   only a peer's copy, seconds ago, has applied it here
 // R5  firing        a remembered resolution that ends before an observed      ignored
 //                   report arrived
 // R6  firing        any other resolution                                      resolves

@@ -99,7 +99,7 @@ FAULTS = [
           "u->next->is_remembered && is_of_finished_episode(u)",
           "u->next->is_remembered && (is_of_finished_episode(u) || alert_update_is_firing(u, u->known))"),
     Fault("resent-resolution-counts", "alertmanager/alerts/alert_update.c",
-          "|| ends_later", "|| (ends_later && false)"),
+          "|| (ends_later &&", "|| (ends_later && false &&"),
     Fault("new-resolution-ignored", "alertmanager/alerts/alert_update.c",
           "end <= h->resolved_at ? is_before", "h->resolved_at != TIME_UNSET ? is_before"),
     Fault("ack-outlives-resolution", "alertmanager/states/ack.c",
