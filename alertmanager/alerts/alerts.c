@@ -604,12 +604,15 @@ time_ns alerts_confirmed_at(const struct alerts *s, const struct alert *a, time_
 {
     if (a->is_restored || alert_is_resolved(a, now))
         return a->updated_at;
-    dur_ns waited = a->has_merge_state && sub_saturated(now, a->updated_at) < PEERS_RESPOND_WITHIN
-                        ? alerts_merge_state_of(s, a).waited
-                        : 0;
-    if (waited > 0)
-        return a->updated_at - waited;
     return MAX(alert_reach_agreed_until(&s->reach, MIN(now, s->expired_until)), a->updated_at);
+}
+
+time_ns alerts_late_report_at(const struct alerts *s, const struct alert *a, time_ns now)
+{
+    if (!a->has_merge_state || sub_saturated(now, a->updated_at) >= PEERS_RESPOND_WITHIN)
+        return 0;
+    struct alert_merge_state h = alerts_merge_state_of(s, a);
+    return h.waited > 0 ? alert_arrived_at(a, &h) : 0;
 }
 
 bool alerts_is_over(const struct alerts *s, const struct alert *a, time_ns now)

@@ -107,7 +107,7 @@ struct episode_policy {
     // the listed alerts would otherwise open a new one, and never close the first. Alerts that
     // resolved before this time belong to an earlier incident. TIME_MAX: none is listed.
     time_ns lists_resent_since;
-    time_ns backlog_sent_at; // so are the resolutions of this time; see plan_backlog_sent_at
+    time_ns backlog_sent_at; // resolutions with this `at` are listed again (plan_backlog_sent_at)
     dur_ns firing_owed_max, resolved_owed_max; // both count from the resolution
     // A resolved alert that was delivered as firing after this time is still listed as firing.
     time_ns late_firing_since;

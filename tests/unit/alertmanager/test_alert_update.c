@@ -80,6 +80,10 @@ static const struct {
     {"R2", "0:*0..240 @300 0:0..250", "changed; resolved 0..250"},
     {"R3: a clock that is ahead", "1+3600 0:0..240 0>1 1:0..238", "ignored; firing 0..240"},
 
+    {"R4: the sender lags at this peer", OUTAGE "0>1 @101 1:0..340 1:0..90", "changed; resolved"},
+    {"R4: it counts once here", OUTAGE "0>1 1:0..90 @101 1:0..340 1:0..90", "ignored; firing"},
+    {"R4: a resend through a balancer", OUTAGE "0>1 @101 1:0..340 @110 1:0..90", "ignored; firing"},
+    {"R4: the report went to a peer", OUTAGE "0>1 @101 0:0..340 0>1 1:0..90", "ignored; firing"},
     {"R4", OUTAGE "@120 0:0..360 0:0..90", "ignored; firing 0..360"},
     {"R4: an earlier episode", OUTAGE "@200 0:190..290 0:0..90", "ignored; firing 190..290"},
     {"R4: remembered", "@200 0:190..440 0:~0..180", "ignored; firing 190..440"},
@@ -314,15 +318,14 @@ static void a_new_peer_takes_the_earlier_of_two_close_starts(void **state)
     assert_int_equal(alert_of(&w->at[1])->starts_at.t, first_start);
 }
 
-// A peer's log entry of second 35 must not make this report a new outage.
-static void a_report_that_waited_is_current_only_after_the_peers_could_respond(void **state)
+static void a_report_is_late_until_the_peers_could_respond(void **state)
 {
     struct peers *w = *state;
     struct peer *p = &w->at[0];
     run_until(w, 40);
     post(w, 0, (struct post){10, 250, .waited = 30});
-    assert_int_equal(alerts_confirmed_at(p->alerts, alert_of(p), time_at(w, 41)), time_at(w, 10));
-    assert_true(alerts_confirmed_at(p->alerts, alert_of(p), time_at(w, 42)) >= time_at(w, 40));
+    assert_int_equal(alerts_late_report_at(p->alerts, alert_of(p), time_at(w, 41)), time_at(w, 10));
+    assert_int_equal(alerts_late_report_at(p->alerts, alert_of(p), time_at(w, 42)), 0);
 }
 
 static void an_expiry_waits_for_the_peers(void **state)
@@ -346,7 +349,7 @@ int test_alert_update(void)
         peers_test(disagreeing_replicas_cause_one_pair_each),
         peers_test(a_resolution_is_kept_while_a_sender_remembers_its_episode),
         peers_test(a_new_peer_takes_the_earlier_of_two_close_starts),
-        peers_test(a_report_that_waited_is_current_only_after_the_peers_could_respond),
+        peers_test(a_report_is_late_until_the_peers_could_respond),
         peers_test(an_expiry_waits_for_the_peers),
     };
     return run_group("alert_update", tests);

@@ -232,6 +232,8 @@ static const struct {
     {WANTED, "+a =a ok xa =A ok swap merge *a =a ok swap merge -a =A"},
     {WANTED, "+a =a swap =a ok ~a +b =b ok swap merge .a -a =Ab"},
     {WANTED, "+a =a swap =a ok ~a +b =b ok swap merge .a =ab"},
+    // A new peer gets the alert between a relisting and its log entry.
+    {WANTED, "+a =a ok ~a +b =b ok swap merge swap .a =ab ok swap *a =ab merge ="},
     // Muting that begins during a hold, after a peer has listed the held alert.
     {WANTED, "+a =a ok swap merge !a = swap +b =ab ok swap merge ~a xa =Ab ok ="},
     {WANTED, "+a =a ok swap merge ~a !a = xa ="},
