@@ -154,7 +154,13 @@ class Page:
         return self.browser.call(method, params, self.session)
 
     def go(self, url):
-        self.call("Page.navigate", {"url": url})
+        self.call("Page.navigate", {"url": url})  # returns before the document is parsed
+        self.wait("document.readyState === 'complete'")
+
+    def reload(self):
+        previous = self.evaluate("performance.timeOrigin")
+        self.call("Page.reload")
+        self.wait(f"performance.timeOrigin !== {previous} && document.readyState === 'complete'")
 
     def evaluate(self, expression):
         result = self.call("Runtime.evaluate",

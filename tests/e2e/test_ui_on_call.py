@@ -62,7 +62,7 @@ class UiOnCall(OnCall):
         self.settle([am.start() for am in peers])
         page = self.open(a)
         page.call("Emulation.setTimezoneOverride", {"timezoneId": zone})
-        page.call("Page.reload")
+        page.reload()
         page.wait_text("Times in " + (zone if zone != "Etc/GMT+0" else ""), "footer")
         page.click("History", "nav")
         page.click("From")
