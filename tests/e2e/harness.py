@@ -388,7 +388,8 @@ class Alertmanager(Process):
 
     def knows_a_notification(self):
         """A peer that is killed or paused before its notification is logged may cause a duplicate, which is allowed."""
-        return '"decision":"told' in self.get("/api/v2/decisions").text
+        # A peer that gets the log entry before its first flush decides "nothing new".
+        return bool(re.search('"decision":"(told|nothing new)', self.get("/api/v2/decisions").text))
 
     def is_settled(self, members):
         cluster = self.status()["cluster"]
