@@ -104,7 +104,7 @@ class InABrowser(unittest.TestCase):
     def open(self, url):
         page = self.chromium.open(url)
         self.addCleanup(page.close)
-        page.wait("document.querySelector('article') && document.readyState === 'complete'")
+        page.wait("document.querySelector('article')")
         return page
 
     def search(self, page, query):
