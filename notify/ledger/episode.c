@@ -545,6 +545,8 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
             note_while_owed(e, &logged);
         else if (episode_is_shown(e) && episode_is_shown(&logged))
             e->is_unlisted &= logged.is_unlisted;
+        else if (logged.state == EPISODE_CLOSED && e->state == EPISODE_CLOSED)
+            e->seen_s = MAX(e->seen_s, logged.seen_s);
         return;
     }
     bool is_sent = logged.state == EPISODE_SENT;

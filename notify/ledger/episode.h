@@ -82,7 +82,9 @@ struct ledger_episode {
     time_ns starts_at;  // by the sender's clock; TIME_UNSET: from a log entry without episodes
     time_ns at;         // when the alert changed, or a notification last listed it
     mono_ns owed_since; // see episode_owed_since
-    uint32_t seen_s;    // Unix time of the last flush or notification that had the alert
+    // Unix time of the last flush or notification that had the alert. Once the episode is closed,
+    // only accepted notifications count.
+    uint32_t seen_s;
     enum episode_state state : 8;
     enum episode_origin origin : 8;
     // While "firing" is owed: an earlier request may have delivered the alert already. In

@@ -161,6 +161,11 @@ bool ledger_has_open_episode(const struct ledger_record *r)
     return false;
 }
 
+bool ledger_last_had_resolved(const struct ledger_record *r, const struct ledger_episode *e)
+{
+    return e->state == EPISODE_CLOSED && e->seen_s >= ledger_seconds(r->last.sent_at);
+}
+
 bool ledger_is_unsent(const struct ledger_record *r)
 {
     for (size_t i = 0; i < r->count; i++) {
@@ -385,7 +390,8 @@ static void record_gc(struct ledger_record *r, time_ns now)
     dur_ns finished_kept = ledger_finished_kept(l);
     for (size_t i = 0; i < r->count; i++) {
         struct ledger_episode *e = &r->episodes[i];
-        dur_ns kept = episode_is_open(e) ? MAX(l->opt.retention, finished_kept) : finished_kept;
+        bool is_needed = episode_is_open(e) || (r->is_firing && ledger_last_had_resolved(r, e));
+        dur_ns kept = is_needed ? MAX(l->opt.retention, finished_kept) : finished_kept;
         if (now - DUR_SECONDS(e->seen_s) > kept)
             e->state = EPISODE_NONE;
     }

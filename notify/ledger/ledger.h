@@ -143,6 +143,8 @@ const struct ledger_episode *ledger_episode(const struct ledger_record *r, uint6
 // True if episode_is_shown holds for any episode.
 bool ledger_is_open(const struct ledger_record *r);
 bool ledger_has_open_episode(const struct ledger_record *r); // likewise for episode_is_open
+// Returns whether the alert was resolved in the group's last notification, and none is owed since.
+bool ledger_last_had_resolved(const struct ledger_record *r, const struct ledger_episode *e);
 // Returns true if the record has sent nothing and is not sending. Neither the destination nor a
 // peer then knows any of its episodes.
 bool ledger_is_unsent(const struct ledger_record *r);
@@ -198,5 +200,6 @@ void ledger_intent_end(struct ledger_record *r);  // call it once all outcomes a
 dur_ns ledger_finished_kept(const struct ledger *l);
 // Starts a garbage collection, which runs in time slices. It drops the state of an alert (its
 // episode) that no flush has seen for a while: for ledger_finished_kept if the alert needs no more
-// notifications, and otherwise for --data.retention. It then drops the records that are empty.
+// notifications, and otherwise for --data.retention. The latter also holds for the resolutions in a
+// firing group's last notification. It then drops the records that are empty.
 void ledger_gc(struct ledger *l);

@@ -74,7 +74,7 @@ struct findings {
     bool has_usual_resolution;   // one that upstream sends too
     bool has_side_resolution;    // one under a former group key, or to a fallback
     time_ns replica_resolved_at; // of the first resolution, if only peers got them; otherwise 0
-    time_ns mentioned_at;        // when the last alert in ROLE_RESOLVED resolved
+    time_ns mentioned_at;        // the last resolution in ROLE_RESOLVED that is news
 };
 
 // Returns whether to leave the resolutions to the peer that the sender has posted them to, because
@@ -216,7 +216,7 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
         bool has_returned = e->was_lacking || (e->was_held && !a->is_held);
         plan->remind_at =
             MAX(plan->remind_at, has_returned ? in->record->last.sent_at + 1 : a->due_at);
-    } else if (a->role == ROLE_RESOLVED) {
+    } else if (a->role == ROLE_RESOLVED && !ledger_last_had_resolved(in->record, e)) {
         found->mentioned_at = MAX(found->mentioned_at, a->changed_at);
     } else if (a->role == ROLE_NEW_RESOLVED && a->evidence != EVIDENCE_UNCONFIRMED) {
         bool is_side = a->only_for || in->group->put_fallback_reason;
@@ -281,7 +281,8 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
         UNZEROED struct notify_alert copy;
         const struct notify_alert *seen = as_seen_by(in, e, a, &copy);
         given_up += !episode_observe(e, seen, &policy, plan.made_at);
-        e->seen_s = ledger_seconds(plan.made_at);
+        if (before.state != EPISODE_CLOSED || e->state != EPISODE_CLOSED)
+            e->seen_s = ledger_seconds(plan.made_at);
         a->role = episode_role(e, seen, &policy);
         a->is_unlisted = e->is_unlisted;
         a->was_lacking = e->was_lacking;
@@ -418,7 +419,9 @@ static void record_outcome(struct ledger_record *r, const struct plan *plan,
     for (size_t i = 0; i < alerts->total; i++) {
         struct ledger_episode *e = ledger_edit(&edit, alerts->items[i].hash);
         outcome(e, &alerts->items[i], plan->made_at);
-        e->seen_s = MAX(e->seen_s, ledger_seconds(plan->sent_at));
+        if (e->state != EPISODE_CLOSED ||
+            (outcome == episode_delivered && alerts->items[i].role != ROLE_MUTED))
+            e->seen_s = MAX(e->seen_s, ledger_seconds(plan->sent_at));
     }
     ledger_edit_end(&edit);
     ledger_changed(r);

@@ -123,6 +123,38 @@ static void an_outage_between_two_flushes_is_mentioned_once(UNUSED void **state)
     check_until(&w, 40, "3.0: 1; 13.0: 1 -2; ");
 }
 
+static void a_resolution_that_the_last_notification_listed_causes_no_other(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTE(""), 0);
+    put(&w, "n=1", 0, 1e6);
+    for (int at = 5; at < 200; at += 40)
+        put_event(&w, "n=2", at);
+    run_until(&w, 7000);
+    ledger_gc(&w.rig.ledger);
+    put_event(&w, "n=2", 7005);
+    check_until(&w, 7100, "3.0: 1; 13.0: 1 -2; ");
+}
+
+// Upstream's notification at second 23 lists the resolution if that was resent.
+static void an_outage_is_mentioned_again_after_a_notification_without_it(UNUSED void **state)
+{
+    for (int is_resent = 0; is_resent < 2; is_resent++) {
+        struct world w;
+        world_init_with(&w, ROUTE(""), 0);
+        put(&w, "n=1", 0, 1000);
+        put_event(&w, "n=2", 5);
+        run_until(&w, 15);
+        put(&w, "n=3", 15, 1000);
+        if (is_resent)
+            put(&w, "n=2", -25, 6);
+        run_until(&w, 25);
+        check_told(&w, "3.0: 1; 13.0: 1 -2; 23.0: 1 3; ");
+        put_event(&w, "n=2", 45);
+        check_until(&w, 100, is_resent ? "" : "53.0: 1 -2 3; ");
+    }
+}
+
 int test_dispatch_old_alerts(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -137,6 +169,8 @@ int test_dispatch_old_alerts(void)
         cmocka_unit_test(a_group_that_only_owes_resolved_is_opened_again),
         cmocka_unit_test(resolved_skips_a_flush_that_directly_follows_the_page),
         cmocka_unit_test(an_outage_between_two_flushes_is_mentioned_once),
+        cmocka_unit_test(a_resolution_that_the_last_notification_listed_causes_no_other),
+        cmocka_unit_test(an_outage_is_mentioned_again_after_a_notification_without_it),
     };
     return run_group("dispatch_old_alerts", tests);
 }
