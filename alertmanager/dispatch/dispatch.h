@@ -11,7 +11,7 @@
 //
 // An alert is old if its startsAt lies more than group_wait before its arrival. Upstream flushes a
 // new group at once for such an alert, before one that inhibits it can arrive. Here that flush only
-// records what is owed, and the notification follows after group_wait.
+// records what is owed, and the notification follows after group_wait, but within 30 s.
 //
 // The group of an escalation or a fallback route notifies each alert only after a wait of its own.
 //

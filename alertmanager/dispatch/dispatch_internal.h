@@ -61,7 +61,7 @@ enum group_tick {
     TICK_CONFIRM,
     TICK_UNMUTE, // a silence, time interval or hold may have ended; flushes only if one has
     TICK_WAITS,  // checks the waits of an escalation or fallback; flushes nothing itself
-    TICK_RECORD, // records what is owed while an old alert waits for group_wait
+    TICK_RECORD, // records what is owed while an old alert waits for its flush
     TICK_COUNT
 };
 

@@ -4,6 +4,8 @@
 #include "alertmanager/dispatch/muting.h"
 
 #define PHASE_TOLERANCE DUR_SECONDS(1)
+// How long an old alert waits at most for the rest of its group, and for alerts that inhibit it.
+#define OLD_ALERT_WAIT_MAX DUR_SECONDS(30)
 // After an alert from disk was resent, the flush waits this long for the sender's other requests.
 #define CONFIRM_DELAY DUR_SECONDS(1)
 // The delay before a group is flushed for the end of a silence. Editing a silence may expire it
@@ -114,12 +116,25 @@ static void begin_group_wait(struct group *g, time_ns arrived_at)
     tick_within(g, TICK_REGULAR, group_wait_left(g, arrived_at));
 }
 
-// Schedules the flush that upstream makes at once for an old alert (dispatch.h).
+static dur_ns old_alert_wait_left(const struct group *g, time_ns arrived_at)
+{
+    return group_wait_left(g, arrived_at) - MAX(g->route->group_wait - OLD_ALERT_WAIT_MAX, 0);
+}
+
+static bool is_old_at(const struct group *g, const struct alert *a, time_ns at)
+{
+    return !g->notify.has_wait && sub_saturated(at, a->starts_at.t) > g->route->group_wait;
+}
+
+// Schedules the flush that upstream makes at once for an old alert (dispatch.h). After a reload,
+// the alert may have arrived long ago, and have become old since.
 static void flush_if_old(struct group *g, const struct alert *firing)
 {
-    time_ns arrived_at = alert_changed_at(firing, TIME_MIN);
-    if (sub_saturated(arrived_at, firing->starts_at.t) <= g->route->group_wait ||
-        g->schedule.old_alert_at || g->notify.has_wait || group_wait_left(g, arrived_at) <= 0)
+    time_ns now = env_now(env_of(g)), arrived_at = alert_changed_at(firing, now);
+    dur_ns wait = old_alert_wait_left(g, arrived_at);
+    if (is_old_at(g, firing, now))
+        tick_within(g, TICK_REGULAR, wait);
+    if (!is_old_at(g, firing, arrived_at) || g->schedule.old_alert_at || wait <= 0)
         return;
     g->schedule.old_alert_at = arrived_at;
     tick_within(g, g->dispatcher->opt.old_alerts_skip_wait ? TICK_REGULAR : TICK_RECORD, 0);
@@ -133,6 +148,7 @@ void schedule_resume(struct group *g, const struct ledger_record *r, const struc
         return;
     if (episode_awaits_flush(e)) {
         begin_group_wait(g, e->at);
+        tick_within(g, TICK_REGULAR, old_alert_wait_left(g, e->at));
         g->schedule.old_alert_at = MIN(g->schedule.old_alert_at ?: TIME_MAX, e->at);
         return;
     }

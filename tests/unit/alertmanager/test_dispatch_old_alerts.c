@@ -155,6 +155,44 @@ static void an_outage_is_mentioned_again_after_a_notification_without_it(UNUSED 
     }
 }
 
+#define LONG_WAIT(more)                                                                            \
+    "route: {receiver: r, group_wait: 1h, group_interval: 5m" more "}\n" RECEIVERS
+
+static void a_long_group_wait_gathers_for_30_seconds(UNUSED void **state)
+{
+    for (int reloads = 0; reloads < 2; reloads++) {
+        struct world w;
+        world_init_with(&w, LONG_WAIT(""), 0);
+        put(&w, "n=1", -4000, 5);
+        run_until(&w, 10);
+        if (reloads)
+            reload(&w);
+        put(&w, "n=2", -4000, 1e6);
+        check_until(&w, 400, "30.0: 1 2; 300.0: -1 2; ");
+    }
+}
+
+static void a_new_route_notifies_an_alert_that_has_become_old(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTE(""), 0);
+    put(&w, "n=1", -3550, 1e6);
+    run_until(&w, 100);
+    edit(&w, LONG_WAIT(", routes: [{receiver: q}]"));
+    check_until(&w, 400, "3.0: 1; 100.0: 1; ");
+}
+
+static void an_escalation_counts_its_whole_wait_from_that_page(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(
+        &w,
+        LONG_WAIT(", routes: [{continue: true}, {receiver: q, escalation: true, group_wait: 2m}]"),
+        0);
+    put(&w, "n=1", -4000, 1e6);
+    check_until(&w, 400, "30.0: 1; 150.0: 1; ");
+}
+
 int test_dispatch_old_alerts(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -171,6 +209,9 @@ int test_dispatch_old_alerts(void)
         cmocka_unit_test(an_outage_between_two_flushes_is_mentioned_once),
         cmocka_unit_test(a_resolution_that_the_last_notification_listed_causes_no_other),
         cmocka_unit_test(an_outage_is_mentioned_again_after_a_notification_without_it),
+        cmocka_unit_test(a_long_group_wait_gathers_for_30_seconds),
+        cmocka_unit_test(a_new_route_notifies_an_alert_that_has_become_old),
+        cmocka_unit_test(an_escalation_counts_its_whole_wait_from_that_page),
     };
     return run_group("dispatch_old_alerts", tests);
 }
