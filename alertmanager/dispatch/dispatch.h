@@ -5,9 +5,9 @@
 //
 // A group is identified by a route and the values of its group_by labels. It is flushed group_wait
 // after its first firing alert arrived, then every group_interval, even if earlier flushes are
-// still under way. It is also flushed when a silence or time interval ends. A resolved alert leaves
-// the group once the ledger, which tracks what each destination has received, shows that no
-// notification about it is still due. An empty group is removed.
+// still under way. After a silence or time interval, it is flushed within unmute_delay_max. A
+// resolved alert leaves the group once the ledger, which tracks what each destination has received,
+// shows that no notification about it is still due. An empty group is removed.
 //
 // An alert is old if its startsAt lies more than group_wait before its arrival. Upstream flushes a
 // new group at once for such an alert, before one that inhibits it can arrive. Here that flush only
@@ -52,6 +52,7 @@ struct dispatcher_options {
     const struct acks *acks;   // may be NULL
     struct waits *waits;       // may be NULL if no route is an escalation
     mono_ns start_at;          // no flush begins before this time (--dispatch.start-delay)
+    dur_ns unmute_delay_max;   // --dispatch.max-unmute-delay
     bool old_alerts_skip_wait; // --dispatch.old-alerts-skip-wait
     // In safe mode, notifications that were sent under earlier routes are not followed up. An
     // alert from the disk that expires without a post is not notified as resolved while there are
@@ -111,7 +112,7 @@ void dispatcher_move_waiters(struct dispatcher *from, struct dispatcher *to);
 struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_log_key *key,
                                      const struct notify_log_entry *entry);
 // Call these when a silence or an alert's acknowledgement has changed. Groups with an alert that is
-// no longer muted are then flushed.
+// no longer muted are then flushed in time.
 void dispatcher_muting_changed(struct dispatcher *d);
 void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels);
 
@@ -138,7 +139,7 @@ size_t dispatcher_group_count(const struct dispatcher *d);
 
 const struct route *group_route(const struct group *g);
 const struct notify_group *group_notify(const struct group *g); // key, labels, uuid, …
-mono_ns group_next_tick(const struct group *g); // when the next regular flush is due
+mono_ns group_next_tick(const struct group *g);                 // when the next flush is due
 // Returns the ledger record that the group's flushes use for the receiver's i-th integration, or
 // NULL.
 struct ledger_record *group_record(const struct group *g, size_t i);
@@ -182,4 +183,4 @@ struct alert_mark *group_alert_mark(struct group *g, const struct labels *labels
 // These two schedule a check of whether the group's muting has ended: the first for a silence that
 // lasts for `left`, the second for a time interval.
 void group_silenced_for(struct group *g, dur_ns left);
-void group_time_muted(struct group *g);
+void group_time_muted(struct group *g, enum notify_suppression how);

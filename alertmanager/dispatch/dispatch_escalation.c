@@ -13,6 +13,7 @@
 
 #define CHECK_SLICE        4096
 #define RESOLUTION_LAG_MAX DUR_SECONDS(2)
+#define PAGE_LEAD          DUR_SECONDS(2) // of a delayed page over an escalation that is due
 
 static mono_ns now_of(const struct group *g)
 {
@@ -159,11 +160,35 @@ static bool was_page_due(const struct group *g, const struct alert *a, uint64_t 
     return false;
 }
 
-// Returns when the alert's first page is due. If no other route pages, that is now, or MONO_NEVER
-// while a time interval mutes the escalation too.
+// Returns when the last of the alert's pages and reminders is due that a silence or time interval
+// has left to a later flush, or TIME_MIN if there is none.
+static mono_ns delayed_page_at(const struct group *g, const struct labels *labels, uint64_t hash)
+{
+    mono_ns at = TIME_MIN;
+    for (struct group_entry *m = placement_find(g->dispatcher, labels); m; m = entry_next(m)) {
+        if (!m->alert || !pages(m->group))
+            continue;
+        bool was_time_muted = m->group->schedule.time_muting != TIME_UNMUTED;
+        if (m->mark.was_silenced || (was_time_muted && !was_page_due(m->group, m->alert, hash)))
+            at = MAX(at, unmute_flush_at(m->group));
+    }
+    return at;
+}
+
+// Returns `at`, or MONO_NEVER if a time interval mutes the escalation then.
+static mono_ns unless_muted(const struct group *g, mono_ns at)
+{
+    struct env *env = group_env(g);
+    return muting_is_on(g->route, env, add_saturated(at, env_epoch(env))) ? MONO_NEVER : at;
+}
+
+// Returns when the alert's first page is due. If no other route pages, that is now. The result is
+// MONO_NEVER while a time interval leaves that open.
 static mono_ns first_page_at(const struct group *g, const struct alert *a, uint64_t hash)
 {
-    struct env *env = g->dispatcher->opt.env;
+    mono_ns delayed_at = delayed_page_at(g, a->labels, hash);
+    if (delayed_at != TIME_MIN)
+        return unless_muted(g, delayed_at);
     mono_ns at = MONO_NEVER;
     for (struct group_entry *m = placement_find(g->dispatcher, a->labels); m; m = entry_next(m)) {
         if (m->alert && pages(m->group))
@@ -171,13 +196,23 @@ static mono_ns first_page_at(const struct group *g, const struct alert *a, uint6
                              ? now_of(g)
                              : group_next_tick(m->group));
     }
-    return at == MONO_NEVER && !muting_is_on(g->route, env, env_now(env)) ? now_of(g) : at;
+    return at == MONO_NEVER ? unless_muted(g, now_of(g)) : at;
 }
 
-static void flush_for_reminder(const struct group *g, const struct alert *a, uint64_t hash)
+static void watch_silence(const struct group *g, const struct alert *a)
 {
     for (struct group_entry *m = placement_find(g->dispatcher, a->labels); m; m = entry_next(m)) {
-        if (m->alert && pages(m->group) && was_page_due(m->group, a, hash))
+        if (m->alert && pages(m->group))
+            unmute_watch_silence(m);
+    }
+}
+
+// The reminder after a silence waits, as any notification after one does.
+static void flush_for_reminder(const struct group *g, const struct alert *a, const struct wait *w)
+{
+    for (struct group_entry *m = placement_find(g->dispatcher, a->labels); m; m = entry_next(m)) {
+        bool follows_silence = w->end == WAIT_MUTED && m->mark.was_silenced;
+        if (m->alert && !follows_silence && pages(m->group) && was_page_due(m->group, a, w->alert))
             schedule_extra_flush(m->group, 0);
     }
 }
@@ -220,9 +255,12 @@ static bool is_resolution_under_way(const struct group *g, const struct ack *ack
 static enum wait_end answer_of(struct group *g, const struct alert *a, time_ns now)
 {
     const struct notify_muters *m = pipeline_muters(g->dispatcher->opt.pipeline);
-    if (m->is_inhibited(m->owner, &g->notify, a->labels) ||
-        m->is_silenced(m->owner, &g->notify, a->labels))
+    if (m->is_inhibited(m->owner, &g->notify, a->labels))
         return WAIT_MUTED;
+    if (m->is_silenced(m->owner, &g->notify, a->labels)) {
+        watch_silence(g, a);
+        return WAIT_MUTED;
+    }
     const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);
     if (ack)
         schedule_waits_check(g, ack->ends_at - now);
@@ -257,7 +295,7 @@ static void observe_firing(struct group *g, struct group_entry *m, struct wait *
         if (ack && ack->state == ACK_UNDONE && was_acknowledged(g, w, a))
             join(w, w->since, now_of(g));
         else if (is_answer(w->end) && w->ended_at >= to_mono(g, changed_at))
-            flush_for_reminder(g, a, w->alert);
+            flush_for_reminder(g, a, w);
     }
     m->mark.answer = answer;
 }
@@ -409,14 +447,27 @@ void escalation_flush_begins(struct group *g)
     }
 }
 
+// A wait may be over before a delayed page has left, if another alert or route has begun it.
+// Returns whether that is so, and then flushes the group again after the page.
+static bool awaits_delayed_page(struct group *g, const struct notify_alert *a, const struct wait *w)
+{
+    if (a->is_resolved || !wait_is_running(w))
+        return false;
+    mono_ns page_at = delayed_page_at(g, a->labels, a->hash);
+    if (page_at == TIME_MIN)
+        return false;
+    schedule_extra_flush(g, MAX(page_at - now_of(g), 0) + PAGE_LEAD);
+    return true;
+}
+
 // After an answer, a level that has the alert is paged again. A peer's page counts for that if it
 // was a little early.
-void escalation_apply(const struct group *g, struct notify_alert *a)
+void escalation_apply(struct group *g, struct notify_alert *a)
 {
     struct wait w = find_wait(g, a->labels, a->hash);
     dur_ns margin = MIN(w.length / 2, 2 * waits_check_interval(g));
     mono_ns since = g->escalation->since;
-    bool is_due = is_over(g, since);
+    bool is_due = is_over(g, since) && !awaits_delayed_page(g, a, &w);
     a->is_waiting = !is_due && !a->is_resolved;
     a->is_withdrawn = !is_due && is_answer(w.end) && !wait_is_running(&w);
     if (is_due && !a->is_resolved && wait_is_running(&w) &&

@@ -10,6 +10,7 @@
 //   dispatch.c           routes alerts, and loads them from the store
 //   dispatch_group.c     maintains a group's entries
 //   dispatch_schedule.c  decides when a group is flushed
+//   dispatch_unmute.c    decides that for the end of a silence or the like
 //   dispatch_flush.c     flushes a group
 //   dispatch_waits.c     delays escalations and fallbacks, whose rules have files of their own
 //   dispatch_debts.c     shares with the peers what is owed
@@ -59,15 +60,22 @@ enum group_tick {
     // An alert that was held back may now be notified: its sender has resent it after a restart,
     // the wait for senders and peers is over, or its acknowledgement has run out.
     TICK_CONFIRM,
-    TICK_UNMUTE, // a silence, time interval or hold may have ended; flushes only if one has
-    TICK_WAITS,  // checks the waits of an escalation or fallback; flushes nothing itself
-    TICK_RECORD, // records what is owed while an old alert waits for its flush
+    TICK_UNMUTE_CHECK, // a silence, time interval, acknowledgement or hold may have ended
+    TICK_UNMUTE_LIMIT, // a silence or time interval ended unmute_delay_max ago
+    TICK_WAITS,        // checks the waits of an escalation or fallback; flushes nothing itself
+    TICK_RECORD,       // records what is owed while an old alert waits for its flush
     TICK_COUNT
+};
+
+enum time_muting {
+    TIME_UNMUTED,
+    TIME_INACTIVE, // outside the route's active intervals
+    TIME_MUTED,    // inside one of its mute intervals
 };
 
 struct group_schedule {
     enum group_state state;
-    bool was_time_muted;     // a time interval muted the last flush
+    enum time_muting time_muting; // at the last flush, or at a later check that found it muted
     time_ns old_alert_at;    // when an old alert opened the group; 0 after the next regular tick
     mono_ns due[TICK_COUNT]; // MONO_NEVER: none
     struct timer timer;      // set to the earliest due time
@@ -180,6 +188,11 @@ struct dispatcher {
     struct timer wait_timer; // calls the waiters
 };
 
+static inline struct env *group_env(const struct group *g)
+{
+    return g->dispatcher->opt.env;
+}
+
 // ---- dispatch.c, dispatch_peers.c --------------------------------------------------------------
 
 struct group_entry *placement_find(const struct dispatcher *d, const struct labels *labels);
@@ -212,6 +225,8 @@ bool group_has_open_episode(const struct group *g); // at any destination
 
 void schedule_init(struct group *g);
 void schedule_cancel(struct group *g);
+// Makes a tick due after `wait`, unless it is already due earlier.
+void schedule_tick(struct group *g, enum group_tick tick, dur_ns wait);
 // Schedules the group for a new or changed alert. Call it before the group's first flush, or while
 // the group is idle.
 void schedule_alert(struct group *g, const struct alert *a);
@@ -219,8 +234,6 @@ void schedule_reopen(struct group *g, const struct alert *a); // the same in GRO
 void schedule_confirmed(struct group *g); // a sender has resent an alert loaded from disk
 // Flushes an active group after `wait`, besides its regular flushes.
 void schedule_extra_flush(struct group *g, dur_ns wait);
-// Flushes the group when the alert is no longer held, but over.
-void schedule_hold_check(struct group *g, const struct alert *held);
 void schedule_waits_check(struct group *g, dur_ns wait); // DUR_MAX: none is needed
 // Flushes the group for an alert whose wait is over: at once, or at the next regular flush if it
 // has notified a firing alert within group_interval and after `since`.
@@ -234,6 +247,19 @@ void schedule_rerouted(struct group *g, const struct ledger_record *r);
 void schedule_follow_peer(struct group *g, const struct ledger_record *r);
 void schedule_start(struct dispatcher *d); // sets up the dispatcher's timers
 void schedule_stop(struct dispatcher *d);
+
+// ---- dispatch_unmute.c -------------------------------------------------------------------------
+
+void unmute_start(struct dispatcher *d);
+void unmute_stop(struct dispatcher *d);
+// Flushes the group when the alert is no longer held, but over.
+void unmute_watch_hold(struct group *g, const struct alert *held);
+// Makes the entry's group follow a silence that its own flushes may not have seen.
+void unmute_watch_silence(struct group_entry *m);
+bool unmute_check(struct group *g); // runs both TICK_UNMUTE_*; returns whether to flush now
+// Returns by when a group is flushed whose silence or time interval has ended.
+mono_ns unmute_flush_at(const struct group *g);
+void unmute_flush_begins(struct group *g);
 
 // ---- dispatch_flush.c --------------------------------------------------------------------------
 
@@ -274,7 +300,7 @@ void waits_import(struct group *g, const struct alert *a); // from an earlier re
 void escalation_init(struct group *g);
 void escalation_check(struct group *g);
 void escalation_flush_begins(struct group *g);
-void escalation_apply(const struct group *g, struct notify_alert *a);
+void escalation_apply(struct group *g, struct notify_alert *a);
 bool escalation_needs(const struct group *g, const struct labels *labels);
 mono_ns escalation_due_at(const struct group *g, const struct labels *labels);
 void escalation_import(struct group *g, const struct alert *a, mono_ns since);
@@ -284,7 +310,7 @@ time_ns escalation_reminder_at(const struct dispatcher *d, const struct ack *ack
                                const struct notify_alert *a, time_ns now);
 
 void fallback_check(struct group *g);
-void fallback_apply(const struct group *g, struct notify_alert *a);
+void fallback_apply(struct group *g, struct notify_alert *a);
 bool fallback_needs(const struct group *g, const struct labels *labels);
 mono_ns fallback_due_at(const struct group *g, const struct labels *labels);
 void fallback_import(struct group *g, const struct alert *a, mono_ns since);

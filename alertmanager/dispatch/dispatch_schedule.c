@@ -8,15 +8,6 @@
 #define OLD_ALERT_WAIT_MAX DUR_SECONDS(30)
 // After an alert from disk was resent, the flush waits this long for the sender's other requests.
 #define CONFIRM_DELAY DUR_SECONDS(1)
-// The delay before a group is flushed for the end of a silence. Editing a silence may expire it
-// just before its replacement is created.
-#define UNMUTE_DELAY   DUR_SECONDS(1)
-#define SILENCES_SLICE 4096 // the most groups checked for unmuting in one loop iteration
-
-static struct env *env_of(const struct group *g)
-{
-    return g->dispatcher->opt.env;
-}
 
 // ---- the timer ---------------------------------------------------------------------------------
 
@@ -31,13 +22,12 @@ static mono_ns earliest_tick(const struct group_schedule *s)
 static void arm(struct group *g)
 {
     list_remove(&g->schedule.ready_node);
-    env_timer_set(env_of(g), &g->schedule.timer, earliest_tick(&g->schedule));
+    env_timer_set(group_env(g), &g->schedule.timer, earliest_tick(&g->schedule));
 }
 
-// Makes a tick due after `wait`, unless it is already due earlier.
-static void tick_within(struct group *g, enum group_tick tick, dur_ns wait)
+void schedule_tick(struct group *g, enum group_tick tick, dur_ns wait)
 {
-    mono_ns at = add_saturated(env_mono(env_of(g)), MAX(wait, 0));
+    mono_ns at = add_saturated(env_mono(group_env(g)), MAX(wait, 0));
     if (at >= g->schedule.due[tick])
         return;
     g->schedule.due[tick] = at;
@@ -68,14 +58,19 @@ void schedule_init(struct group *g)
 
 void schedule_cancel(struct group *g)
 {
-    env_timer_cancel(env_of(g), &g->schedule.timer);
+    env_timer_cancel(group_env(g), &g->schedule.timer);
     list_remove(&g->schedule.ready_node);
+}
+
+static mono_ns next_regular_tick(const struct group *g)
+{
+    const mono_ns *due = g->schedule.due;
+    return MIN(due[TICK_REGULAR], due[TICK_PEER_PHASE]);
 }
 
 mono_ns group_next_tick(const struct group *g)
 {
-    const mono_ns *due = g->schedule.due;
-    return MIN(due[TICK_REGULAR], due[TICK_PEER_PHASE]);
+    return MIN(next_regular_tick(g), g->schedule.due[TICK_UNMUTE_LIMIT]);
 }
 
 // ---- the first flush, and the peers' phase -----------------------------------------------------
@@ -83,7 +78,7 @@ mono_ns group_next_tick(const struct group *g)
 static dur_ns time_to_phase(const struct group *g, time_ns phase)
 {
     dur_ns interval = g->notify.group_interval;
-    dur_ns since = sub_saturated(env_now(env_of(g)), phase);
+    dur_ns since = sub_saturated(env_now(group_env(g)), phase);
     return since < 0 ? interval : interval - since % interval;
 }
 
@@ -95,7 +90,7 @@ void schedule_follow_peer(struct group *g, const struct ledger_record *r)
     if (!group_is_active(g) || r->last.flush_phase == 0)
         return;
     dur_ns interval = g->notify.group_interval;
-    mono_ns at = add_saturated(env_mono(env_of(g)), time_to_phase(g, r->last.flush_phase));
+    mono_ns at = add_saturated(env_mono(group_env(g)), time_to_phase(g, r->last.flush_phase));
     dur_ns offset = llabs(at - s->due[TICK_REGULAR]) % interval;
     s->due[TICK_PEER_PHASE] = MIN(offset, interval - offset) < PHASE_TOLERANCE ? MONO_NEVER : at;
     arm(g);
@@ -103,7 +98,7 @@ void schedule_follow_peer(struct group *g, const struct ledger_record *r)
 
 static dur_ns group_wait_left(const struct group *g, time_ns arrived_at)
 {
-    return g->route->group_wait - MAX(sub_saturated(env_now(env_of(g)), arrived_at), 0);
+    return g->route->group_wait - MAX(sub_saturated(env_now(group_env(g)), arrived_at), 0);
 }
 
 // group_wait counts from the alert's arrival, not from startsAt, which vmalert backdates.
@@ -113,7 +108,7 @@ static void begin_group_wait(struct group *g, time_ns arrived_at)
         g->schedule.state = GROUP_WAITING;
         clear_ticks(&g->schedule);
     }
-    tick_within(g, TICK_REGULAR, group_wait_left(g, arrived_at));
+    schedule_tick(g, TICK_REGULAR, group_wait_left(g, arrived_at));
 }
 
 static dur_ns old_alert_wait_left(const struct group *g, time_ns arrived_at)
@@ -130,14 +125,14 @@ static bool is_old_at(const struct group *g, const struct alert *a, time_ns at)
 // the alert may have arrived long ago, and have become old since.
 static void flush_if_old(struct group *g, const struct alert *firing)
 {
-    time_ns now = env_now(env_of(g)), arrived_at = alert_changed_at(firing, now);
+    time_ns now = env_now(group_env(g)), arrived_at = alert_changed_at(firing, now);
     dur_ns wait = old_alert_wait_left(g, arrived_at);
     if (is_old_at(g, firing, now))
-        tick_within(g, TICK_REGULAR, wait);
+        schedule_tick(g, TICK_REGULAR, wait);
     if (!is_old_at(g, firing, arrived_at) || g->schedule.old_alert_at || wait <= 0)
         return;
     g->schedule.old_alert_at = arrived_at;
-    tick_within(g, g->dispatcher->opt.old_alerts_skip_wait ? TICK_REGULAR : TICK_RECORD, 0);
+    schedule_tick(g, g->dispatcher->opt.old_alerts_skip_wait ? TICK_REGULAR : TICK_RECORD, 0);
 }
 
 void schedule_resume(struct group *g, const struct ledger_record *r, const struct ledger_episode *e)
@@ -148,12 +143,12 @@ void schedule_resume(struct group *g, const struct ledger_record *r, const struc
         return;
     if (episode_awaits_flush(e)) {
         begin_group_wait(g, e->at);
-        tick_within(g, TICK_REGULAR, old_alert_wait_left(g, e->at));
+        schedule_tick(g, TICK_REGULAR, old_alert_wait_left(g, e->at));
         g->schedule.old_alert_at = MIN(g->schedule.old_alert_at ?: TIME_MAX, e->at);
         return;
     }
     g->schedule.state = GROUP_ACTIVE;
-    tick_within(g, TICK_REGULAR, is_owed ? 0 : time_to_phase(g, r->last.flush_phase));
+    schedule_tick(g, TICK_REGULAR, is_owed ? 0 : time_to_phase(g, r->last.flush_phase));
     if (pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline))
         schedule_follow_peer(g, r);
 }
@@ -161,18 +156,18 @@ void schedule_resume(struct group *g, const struct ledger_record *r, const struc
 void schedule_rerouted(struct group *g, const struct ledger_record *r)
 {
     g->schedule.state = GROUP_ACTIVE;
-    tick_within(g, TICK_REGULAR, 0);
+    schedule_tick(g, TICK_REGULAR, 0);
     schedule_follow_peer(g, r);
 }
 
 void schedule_alert(struct group *g, const struct alert *a)
 {
-    time_ns now = env_now(env_of(g));
+    time_ns now = env_now(group_env(g));
     bool is_firing = !alert_is_resolved(a, now);
     if (is_firing)
         begin_group_wait(g, alert_changed_at(a, now));
     else if (g->schedule.due[TICK_REGULAR] == MONO_NEVER)
-        tick_within(g, TICK_REGULAR, group_wait_left(g, alert_changed_at(a, now)));
+        schedule_tick(g, TICK_REGULAR, group_wait_left(g, alert_changed_at(a, now)));
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_own_record(g, i);
         if (r)
@@ -184,7 +179,7 @@ void schedule_alert(struct group *g, const struct alert *a)
 
 void schedule_reopen(struct group *g, const struct alert *a)
 {
-    time_ns now = env_now(env_of(g));
+    time_ns now = env_now(group_env(g));
     if (alert_is_resolved(a, now))
         return;
     g->schedule.state = GROUP_ACTIVE;
@@ -197,25 +192,25 @@ void schedule_reopen(struct group *g, const struct alert *a)
 void schedule_extra_flush(struct group *g, dur_ns wait)
 {
     if (group_is_active(g))
-        tick_within(g, TICK_CONFIRM, wait);
+        schedule_tick(g, TICK_CONFIRM, wait);
 }
 
 void schedule_confirmed(struct group *g)
 {
     if (g->notify.flush_id > 0 && group_is_active(g))
-        tick_within(g, TICK_CONFIRM, CONFIRM_DELAY);
+        schedule_tick(g, TICK_CONFIRM, CONFIRM_DELAY);
 }
 
 static void await_confirmation(struct group *g)
 {
-    time_ns now = env_now(env_of(g));
+    time_ns now = env_now(group_env(g));
     g->schedule.due[TICK_CONFIRM] = MONO_NEVER;
     if (alerts_stats(g->dispatcher->opt.alerts).unconfirmed == 0)
         return;
     for (size_t i = 0; i < g->entry_count; i++) {
         const struct alert_restored *r = alert_restored(g->entries[i]->alert);
         if (r && r->confirm_by > now)
-            tick_within(g, TICK_CONFIRM, r->confirm_by - now);
+            schedule_tick(g, TICK_CONFIRM, r->confirm_by - now);
     }
 }
 
@@ -223,112 +218,20 @@ static void await_confirmation(struct group *g)
 
 void schedule_waits_check(struct group *g, dur_ns wait)
 {
-    tick_within(g, TICK_WAITS, wait);
+    schedule_tick(g, TICK_WAITS, wait);
 }
 
 void schedule_wait_over(struct group *g, time_ns since)
 {
-    time_ns recently = MAX(sub_saturated(env_now(env_of(g)), g->notify.group_interval), since);
+    time_ns recently = MAX(sub_saturated(env_now(group_env(g)), g->notify.group_interval), since);
     size_t notified = 0;
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_record(g, i);
         notified += r && r->is_firing && r->last.sent_at > recently;
     }
     g->schedule.state = GROUP_ACTIVE;
-    tick_within(g, TICK_REGULAR,
-                notified == g->notify.integration_count ? g->notify.group_interval : 0);
-}
-
-// ---- the end of a silence, acknowledgement or time interval ------------------------------------
-
-void group_silenced_for(struct group *g, dur_ns left)
-{
-    if (group_is_active(g))
-        tick_within(g, TICK_UNMUTE, MIN(left, g->notify.group_interval) + UNMUTE_DELAY);
-}
-
-void group_time_muted(struct group *g)
-{
-    g->schedule.was_time_muted = true;
-    group_silenced_for(g, DUR_MINUTES(1) - env_now(env_of(g)) % DUR_MINUTES(1));
-}
-
-static bool is_still_acknowledged(struct group *g, const struct alert *a, time_ns now)
-{
-    const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);
-    if (ack)
-        group_silenced_for(g, ack->ends_at - now);
-    return ack || alert_is_resolved(a, now);
-}
-
-void schedule_hold_check(struct group *g, const struct alert *held)
-{
-    struct alert_mark *mark = group_alert_mark(g, held->labels);
-    if (mark)
-        mark->was_held = true;
-    group_silenced_for(g, 0);
-}
-
-// The flush waits for the last of the held alerts, so that their resolutions are one notification.
-static bool has_hold_ended(struct group *g, time_ns now)
-{
-    const struct alerts *alerts = g->dispatcher->opt.alerts;
-    bool is_any_over = false;
-    for (size_t i = 0; i < g->entry_count; i++) {
-        const struct group_entry *entry = g->entries[i];
-        if (!entry->mark.was_held || !alert_is_resolved(entry->alert, now))
-            continue;
-        if (!alerts_is_over(alerts, entry->alert, now)) {
-            group_silenced_for(g, 0);
-            return false;
-        }
-        is_any_over |= !alert_is_resolution(entry->alert);
-    }
-    return is_any_over;
-}
-
-// Returns whether the group or one of its alerts is no longer muted. As a side effect, the checks
-// schedule the next TICK_UNMUTE for whatever is still muted.
-static bool has_been_unmuted(struct group *g)
-{
-    const struct notify_muters *m = pipeline_muters(g->dispatcher->opt.pipeline);
-    time_ns now = env_now(env_of(g));
-    if (g->schedule.was_time_muted)
-        return !m->is_inactive(m->owner, &g->notify, now) &&
-               !m->is_time_muted(m->owner, &g->notify, now);
-    for (size_t i = 0; i < g->entry_count; i++) {
-        const struct group_entry *entry = g->entries[i];
-        if (entry->mark.was_silenced && !m->is_silenced(m->owner, &g->notify, entry->alert->labels))
-            return true;
-        if (entry->mark.was_acknowledged && !is_still_acknowledged(g, entry->alert, now))
-            return true;
-    }
-    return has_hold_ended(g, now);
-}
-
-static void on_silences_slice(void *owner)
-{
-    struct dispatcher *d = owner;
-    if (!d->silences_walk.map)
-        d->has_muting_changed = false;
-    for (struct slice slice = slice_begin(d->opt.env, SILENCES_SLICE); slice_has_time(&slice);) {
-        struct group *g = map_walk_next(&d->groups, &d->silences_walk);
-        if (!g) {
-            if (d->has_muting_changed)
-                dispatcher_muting_changed(d);
-            return;
-        }
-        if (g->schedule.due[TICK_UNMUTE] != MONO_NEVER)
-            tick_within(g, TICK_UNMUTE, 0);
-    }
-    env_timer_after(d->opt.env, &d->silences_timer, 0);
-}
-
-void dispatcher_muting_changed(struct dispatcher *d)
-{
-    d->has_muting_changed = true;
-    if (d->state == DISPATCHER_RUNNING && !timer_is_set(&d->silences_timer))
-        env_timer_after(d->opt.env, &d->silences_timer, UNMUTE_DELAY);
+    schedule_tick(g, TICK_REGULAR,
+                  notified == g->notify.integration_count ? g->notify.group_interval : 0);
 }
 
 // ---- running the ticks -------------------------------------------------------------------------
@@ -337,8 +240,8 @@ void dispatcher_muting_changed(struct dispatcher *d)
 // old alert waited does not hold back what upstream would have sent before it.
 static time_ns flush_tick(const struct group *g)
 {
-    time_ns now = env_now(env_of(g)), arrived_at = g->schedule.old_alert_at;
-    return arrived_at && muting_is_on(g->route, env_of(g), now) && group_has_open_episode(g)
+    time_ns now = env_now(group_env(g)), arrived_at = g->schedule.old_alert_at;
+    return arrived_at && muting_is_on(g->route, group_env(g), now) && group_has_open_episode(g)
                ? arrived_at
                : now;
 }
@@ -348,11 +251,11 @@ static time_ns flush_tick(const struct group *g)
 static enum group_flush_kind advance_regular_tick(struct group *g)
 {
     struct group_schedule *s = &g->schedule;
-    time_ns now = env_now(env_of(g)), phase = s->old_alert_at ?: now;
+    time_ns now = env_now(group_env(g)), phase = s->old_alert_at ?: now;
     dur_ns interval = g->notify.group_interval;
     bool is_between = s->old_alert_at && sub_saturated(now, phase) < interval;
     dur_ns wait = s->old_alert_at ? time_to_phase(g, phase) : interval;
-    s->due[TICK_REGULAR] = add_saturated(env_mono(env_of(g)), wait);
+    s->due[TICK_REGULAR] = add_saturated(env_mono(group_env(g)), wait);
     s->due[TICK_RECORD] = MONO_NEVER;
     s->old_alert_at = 0;
     g->notify.flush_phase = phase;
@@ -365,21 +268,19 @@ static void run_ticks(struct group *g)
     s->due[TICK_WAITS] = MONO_NEVER;
     if (g->notify.has_wait && !g->rerouted) // first, so that a flush sees the result
         (g->escalation ? escalation_check : fallback_check)(g);
-    mono_ns now = env_mono(env_of(g));
+    mono_ns now = env_mono(group_env(g));
     if (earliest_tick(s) > now || s->due[TICK_WAITS] <= now) {
         arm(g);
         return;
     }
-    bool is_regular = group_next_tick(g) <= now;
+    bool is_regular = next_regular_tick(g) <= now;
     if (!is_regular && s->due[TICK_RECORD] <= now) {
         s->due[TICK_RECORD] = add_saturated(now, g->notify.group_interval);
         arm(g);
-        group_flush(g, FLUSH_RECORD, env_now(env_of(g)));
+        group_flush(g, FLUSH_RECORD, env_now(group_env(g)));
         return;
     }
-    bool was_muted = s->due[TICK_UNMUTE] != MONO_NEVER;
-    s->due[TICK_UNMUTE] = MONO_NEVER;
-    if (!is_regular && s->due[TICK_CONFIRM] > now && !has_been_unmuted(g)) {
+    if (!is_regular && s->due[TICK_CONFIRM] > now && !unmute_check(g)) {
         arm(g);
         return;
     }
@@ -389,11 +290,7 @@ static void run_ticks(struct group *g)
         s->due[TICK_PEER_PHASE] = MONO_NEVER;
     if (s->state == GROUP_WAITING)
         s->state = GROUP_ACTIVE;
-    s->was_time_muted = false;
-    for (size_t i = 0; was_muted && i < g->entry_count; i++) {
-        struct alert_mark *mark = &g->entries[i]->mark;
-        mark->was_silenced = mark->was_acknowledged = mark->was_held = false;
-    }
+    unmute_flush_begins(g);
     await_confirmation(g);
     arm(g);
     if (!g->rerouted || rerouted_tick(g->rerouted))
@@ -414,12 +311,11 @@ void schedule_start(struct dispatcher *d)
 {
     list_init(&d->ready);
     timer_init(&d->flush_timer, on_ready, d);
-    timer_init(&d->silences_timer, on_silences_slice, d);
+    unmute_start(d);
 }
 
 void schedule_stop(struct dispatcher *d)
 {
     env_timer_cancel(d->opt.env, &d->flush_timer);
-    env_timer_cancel(d->opt.env, &d->silences_timer);
-    map_walk_end(&d->silences_walk);
+    unmute_stop(d);
 }

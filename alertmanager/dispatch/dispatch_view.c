@@ -69,7 +69,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
     if (wait)
         schedule_extra_flush(g, wait);
     if (is_held)
-        schedule_hold_check(g, a);
+        unmute_watch_hold(g, a);
     if (is_resolved)
         alerts_record_expiry(alerts, a);
     const struct ack *ack = is_resolved ? NULL : acks_find(g->dispatcher->opt.acks, a->labels);

@@ -82,7 +82,7 @@ static void mark_time_muted(const struct muting *m, struct group *g, bool is_mut
 {
     const struct route *r = group_route(g);
     if (is_muted)
-        group_time_muted(g);
+        group_time_muted(g, how);
     if (!m->on_newly_muted || r->active_names.count + r->mute_names.count == 0)
         return;
     for (size_t i = 0; i < group_alert_count(g); i++) {

@@ -188,6 +188,7 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .acks = am->acks,
         .waits = am->waits,
         .start_at = add_saturated(am->started_mono, am->opt.dispatch_start_delay),
+        .unmute_delay_max = am->opt.dispatch_unmute_delay_max,
         .old_alerts_skip_wait = am->opt.dispatch_old_alerts_skip_wait,
         .is_safe_mode = am->opt.safe_mode != SAFE_MODE_OFF,
         .stats = &am->delivery.dispatch_stats,

@@ -85,6 +85,9 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
         F("dispatch.old-alerts-skip-wait", FLAG_BOOL, dispatch_old_alerts_skip_wait, NULL,
           "Notify a new group at once if an alert's startsAt is older than group_wait, as upstream "
           "does. An inhibiting alert may then arrive too late."),
+        F("dispatch.max-unmute-delay", FLAG_DUR, dispatch_unmute_delay_max, "5m",
+          "How long an alert waits at most for its group's next flush after a silence or time "
+          "interval has ended. With 1s, it is notified at once."),
         F("dispatch.give-up-after", FLAG_DUR, dispatch_give_up_after, "1h",
           "How long after an alert has resolved its undelivered firing notification is retried."),
         F("history.retention", FLAG_DUR, history_retention, "30d",
@@ -346,6 +349,8 @@ bool am_options_check(struct am_options *o, struct err *err)
         return err_set(err, ERR_INVALID, OPTIONS_ERROR "%s must be positive%s", durations[i].field,
                        durations[i].is_cluster ? " when clustering is enabled" : "");
     }
+    if (o->dispatch_unmute_delay_max < 0)
+        return err_set(err, ERR_INVALID, "--dispatch.max-unmute-delay must not be negative");
     if (o->history_retention < 0)
         return err_set(err, ERR_INVALID, "--history.retention must not be negative");
     if (o->history_bytes_max < (int64_t)HISTORY_DB_BYTES_MIN)

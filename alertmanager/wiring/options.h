@@ -27,6 +27,7 @@ struct am_options {
     dur_ns alerts_gc_interval;
     int64_t alerts_per_name_limit;
     dur_ns dispatch_maintenance_interval, dispatch_start_delay, dispatch_give_up_after;
+    dur_ns dispatch_unmute_delay_max;
     bool dispatch_old_alerts_skip_wait;
 
     dur_ns history_retention;

@@ -223,6 +223,7 @@ static inline void world_init_with(struct world *w, const char *text, dur_ns sta
                                              .ledger = &w->rig.ledger,
                                              .waits = waits_new(&w->fake.env, NULL, NULL),
                                              .start_at = env_mono(&w->fake.env) + start_delay,
+                                             .unmute_delay_max = DUR_MINUTES(5),
                                              .stats = &w->stats,
                                              .on_flush_failed = on_flush_failed,
                                              .on_grouped = on_grouped,

@@ -276,7 +276,7 @@ static void the_end_of_a_silence_reminds_first_and_waits_again(UNUSED void **sta
     run_until(&w, 100);
     reload(&w);
     run_until(&w, 300);
-    check_told(&w, "0.0: r 1; 200.0: r 1; 260.0: q 1; ");
+    check_told(&w, "0.0: r 1; 220.0: r 1; 280.0: q 1; ");
     end(&w);
 }
 
@@ -666,7 +666,7 @@ static void a_silence_cancels_the_fallback(UNUSED void **state)
     run_until(&w, 250);
     check_told(&w, "");
     run_until(&w, 300);
-    check_told(&w, "261.0: q 1; ");
+    check_told(&w, "270.0: q 1; ");
     end(&w);
 }
 
