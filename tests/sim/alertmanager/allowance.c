@@ -86,6 +86,8 @@ static const struct {
         "former startsAt."},
     [ALLOW_REPORTED_OUTAGE] = {"reported-outage", POLICY,
         "An outage between two flushes is listed as resolved, without \"firing\"."},
+    [ALLOW_OUTAGE_REPORTED_ONCE] = {"outage-reported-once", POLICY,
+        "As in upstream, it is not if the alert was resolved in the group's last notification."},
     [ALLOW_ONE_PAIR_FOR_BACKLOG] = {"one-pair-for-backlog", POLICY,
         "One \"firing\" and one \"resolved\" stand for several owed episodes."},
     [ALLOW_NO_FLUSH_AFTER_INHIBITION] = {"no-flush-after-inhibition", POLICY,

@@ -12,8 +12,23 @@
 
 // ---- firing ------------------------------------------------------------------------------------
 
+// The end of an acknowledgement is flushed at once. That of a silence or time interval waits for
+// the regular flush, up to a limit, and not beyond the route's active interval.
+static mono_ns flush_after_unmuting(const struct inbox *in, size_t alert, mono_ns unmuted)
+{
+    const struct plan *p = in->truth->plan;
+    dur_ns delay = MIN(p->unmute_delay_max, in->route->group_interval);
+    mono_ns soon = unmuted + UNMUTE_TIME + p->kind->clock_error_max;
+    if (!periods_overlap(&in->alerts[alert]->muted.possibly,
+                         (struct period){unmuted - delay, unmuted}))
+        return soon;
+    if (in->route->schedule == ACTIVE_DURING)
+        return MAX(soon, MIN(soon + delay, in->route->time_interval.until));
+    return soon + delay;
+}
+
 // An alert that a flush has found withheld by a silence, a time interval or an acknowledgement, and
-// by nothing else, gets an extra flush when that ends.
+// by nothing else, gets a flush when that ends.
 static mono_ns firing_flush(const struct inbox *in, size_t alert, struct period firing,
                             mono_ns unmuted)
 {
@@ -22,9 +37,7 @@ static mono_ns firing_flush(const struct inbox *in, size_t alert, struct period 
     if (periods_overlap(inhibited, firing) && allows(in->truth, ALLOW_NO_FLUSH_AFTER_INHIBITION))
         periods_remove_all(&waiting, inhibited);
     mono_ns since = periods_find(&waiting, unmuted)->from, regular = due_regular_flush(in, since);
-    return since == unmuted
-               ? regular
-               : MAX(regular, unmuted + UNMUTE_TIME + in->truth->plan->kind->clock_error_max);
+    return since == unmuted ? regular : MAX(regular, flush_after_unmuting(in, alert, unmuted));
 }
 
 // The episode may resolve before the deadline. Only muting, an edit or, on an escalation, an

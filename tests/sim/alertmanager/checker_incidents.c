@@ -59,9 +59,11 @@ static void check_opening(struct checker *c, const struct inbox *in, size_t aler
     const struct truth *t = in->truth;
     const struct truth_episode *e = &t->alerts[alert].episodes[episode];
     mono_ns opened = due_group_opened(in, e->possibly.from);
-    mono_ns flush = e->surely.from + in->route->group_wait;
     bool is_old = opened == e->possibly.from &&
                   t->plan->backdating > in->route->group_wait + t->plan->kind->clock_error_max;
+    bool is_surely_old = is_old && !t->plan->kind->has_wrong_clock;
+    mono_ns flush =
+        e->surely.from + (is_surely_old ? inbox_old_alert_wait(in) : in->route->group_wait);
     struct period seen = {opened, is_old ? e->surely.from + TRANSIT_TIME : flush};
     if (opened == FOREVER || seen.until >= e->surely.until ||
         !periods_cover(&in->alerts[alert]->notifiable.surely, seen))
@@ -123,6 +125,22 @@ static bool has_former_start(const struct truth *t, size_t alert, size_t episode
     return episode > 0 && e[-1].expires && e->firing.from - p->backdating <= e[-1].firing.until;
 }
 
+// Whether upstream's last notification before the episode would have listed the alert as resolved.
+// Tocsin's lists a resent resolution only in some cases.
+static bool was_resolved_in_last(const struct inbox *in, size_t alert, size_t episode)
+{
+    const struct truth_episode *e = &in->truth->alerts[alert].episodes[episode];
+    const struct plan *p = in->truth->plan;
+    const struct notification *last = NULL;
+    for (size_t i = 0; i < in->accepted_count && in->accepted[i]->at < e->surely.from; i++)
+        last = in->accepted[i];
+    if (!last || episode == 0 || last->alerts[alert].status != NOT_LISTED)
+        return last && last->alerts[alert].status == AS_RESOLVED;
+    dur_ns resent_for = plan_has(p, WITH_VMALERT) ? DUR_MINUTES(15) : p->resolved_resend_time;
+    return inbox_last_listing(in, last, alert) &&
+           last->at < due_regular_flush(in, e[-1].possibly.until + resent_for);
+}
+
 // Only the next flush tries to report it. With the former startsAt, its resolution looks like
 // another sender's for the episode before.
 static void check_outage(struct checker *c, const struct inbox *in, size_t alert, size_t episode)
@@ -134,6 +152,8 @@ static void check_outage(struct checker *c, const struct inbox *in, size_t alert
     struct period pending = {fired.from, due};
     if (due >= gap.until || !periods_cover(&in->alerts[alert]->notifiable.surely, pending) ||
         !fires_throughout(in, pending))
+        return;
+    if (was_resolved_in_last(in, alert, episode) && allows(in->truth, ALLOW_OUTAGE_REPORTED_ONCE))
         return;
     bool may_be_missed = may_flush_fail(in, pending) || has_former_start(in->truth, alert, episode);
     if (in->webhook->max_alerts == 1 && allows(in->truth, ALLOW_RESOLVED_WAITS_FOR_ROOM))

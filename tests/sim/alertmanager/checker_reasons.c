@@ -71,7 +71,7 @@ static bool may_have_got_firing(const struct inbox *in, size_t alert, struct per
             (in->requests[i]->response == GOT_200 || allows(in->truth, ALLOW_RESOLVED_IN_DOUBT)))
             return true;
     }
-    within.from = MAX(within.from, in->first_alert_at + in->route->group_wait);
+    within.from = MAX(within.from, inbox_earliest_flush(in));
     const struct truth_alert *a = &in->truth->alerts[alert];
     history_each_fault (f, in->truth->history) {
         if ((f->kind != FAULT_KILLED && f->kind != FAULT_NO_CONNECTION) ||
@@ -136,12 +136,15 @@ static bool is_resolved_news(const struct inbox *in, const struct notification *
            (last ? has_returned_during(in, last, n, alert) : may_take_removed_entry(in, n, alert));
 }
 
-// An outage between two flushes is reported beside a firing alert. To the peers, a contested
-// resolution is the start of another outage.
-static bool reports_outage(const struct inbox *in, const struct notification *n)
+// An outage between two flushes is reported beside a firing alert, unless the previous
+// notification has listed that alert as resolved. To the peers, a contested resolution is the start
+// of another outage.
+static bool reports_outage(const struct inbox *in, const struct notification *previous,
+                           const struct notification *n)
 {
     for (size_t a = 0; a < in->truth->plan->alert_count && n->firing_count > 0; a++) {
-        if (n->alerts[a].status != AS_RESOLVED)
+        if (n->alerts[a].status != AS_RESOLVED ||
+            (previous && previous->alerts[a].status == AS_RESOLVED))
             continue;
         const struct notification *last = inbox_last_listing(in, n, a);
         if (is_first_listing(in, n, a) ||
@@ -266,7 +269,8 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
     bool is_misdated =
         excuse_is_log_misdated(in, n) && allows(in->truth, ALLOW_WRONG_CLOCK_DUPLICATE);
     const char *excuse = is_misdated ? "a wrong clock" : excuse_find(in, n);
-    bool is_news = has_news(in, previous, n) || reports_outage(in, n) || closes_minimal(in, n) ||
+    bool is_news = has_news(in, previous, n) || reports_outage(in, previous, n) ||
+                   closes_minimal(in, n) ||
                    (n->truncated_count == 0 && is_whole_resolution_owed(in, previous));
     if (is_repeat && !is_news && !excuse && checker_is_all_acknowledged(in, n))
         checker_report(c, in, n->at, "acknowledged-repeat", "am-%zu repeats acknowledged alerts",
@@ -337,8 +341,7 @@ static void check_group_wait(struct checker *c, const struct inbox *in,
                              const struct notification *first)
 {
     struct period waited = {in->first_alert_at, first->at};
-    if (waited.until - waited.from >=
-        in->route->group_wait - 2 * in->truth->plan->kind->clock_error_max)
+    if (first->at >= inbox_earliest_flush(in) - 2 * in->truth->plan->kind->clock_error_max)
         return;
     history_each_fault (f, in->truth->history) {
         if ((fault_is_restart(f) || f->kind == FAULT_CLOCK_AHEAD) &&
@@ -363,8 +366,10 @@ static void check_group_wait(struct checker *c, const struct inbox *in,
 static bool has_only_regular_flushes(const struct inbox *in)
 {
     const struct plan *p = in->truth->plan;
-    return p->peer_count == 1 && p->version_count == 1 && p->silence_count == 0 &&
-           p->response_time_max == 0 && in->route->schedule == ALWAYS_ACTIVE &&
+    bool may_unmute_early = p->unmute_delay_max <= in->route->group_interval &&
+                            (p->silence_count > 0 || in->route->schedule != ALWAYS_ACTIVE);
+    return p->peer_count == 1 && p->version_count == 1 && !may_unmute_early &&
+           p->response_time_max == 0 && in->route->schedule != ACTIVE_DURING &&
            !in->route->twin_minute && !inbox_has_wait(in) && in->truth->history->fault_count == 0;
 }
 

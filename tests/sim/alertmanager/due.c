@@ -19,7 +19,9 @@ mono_ns due_regular_flush(const struct inbox *in, mono_ns changed)
     const struct plan *p = in->truth->plan;
     mono_ns first = in->first_alert_at + in->route->group_wait;
     if (changed < first && p->version_count == 1 && !inbox_has_wait(in))
-        return first;
+        return changed < inbox_earliest_flush(in)
+                   ? first
+                   : MAX(first, changed + in->route->group_interval + p->response_time_max);
     return changed + flush_wait(in) + p->response_time_max;
 }
 

@@ -391,3 +391,15 @@ struct periods inbox_firing_elsewhere(const struct inbox *in, const struct notif
     }
     return set;
 }
+
+// A group that is built by a reload, or by a peer that joins, judges an alert's age at that time.
+mono_ns inbox_earliest_flush(const struct inbox *in)
+{
+    const struct plan *p = in->truth->plan;
+    dur_ns wait = in->route->group_wait, age = p->backdating + p->clock_error;
+    if (plan_has(p, WITH_VMALERT) || plan_has(p, WITH_REUSED_START))
+        age = wait;
+    if (age < wait && p->version_count == 1 && in->truth->history->fault_count == 0)
+        age = 0;
+    return in->first_alert_at + MAX(inbox_old_alert_wait(in), wait - age);
+}

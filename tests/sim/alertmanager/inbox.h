@@ -44,6 +44,15 @@ static inline bool inbox_has_wait(const struct inbox *in)
     return in->is_fallback || in->route->is_escalation;
 }
 
+// How long after its arrival an old alert is first flushed.
+static inline dur_ns inbox_old_alert_wait(const struct inbox *in)
+{
+    return inbox_has_wait(in) ? in->route->group_wait : MIN(in->route->group_wait, DUR_SECONDS(30));
+}
+
+// The earliest time at which the group can be flushed.
+mono_ns inbox_earliest_flush(const struct inbox *in);
+
 // Whether n has the form of a minimal message, and directly follows repeated rejections.
 bool inbox_may_be_minimal(const struct inbox *in, const struct notification *n);
 // Whether the alert may be among those that max_alerts has cut from n.

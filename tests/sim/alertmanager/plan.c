@@ -78,6 +78,9 @@ static void draw_timers(struct plan *p, struct rand *r)
         p->pace = plan_peer_wait(p) + draw_seconds(r, DUR_SECONDS(10), DUR_SECONDS(60));
         p->resend_interval = draw_seconds(r, DUR_SECONDS(25), DUR_SECONDS(60));
     }
+    static const dur_ns UNMUTE_DELAYS[] = {DUR_MINUTES(5), DUR_SECONDS(1), DUR_MINUTES(5),
+                                           DUR_SECONDS(20), DUR_MINUTES(5)};
+    p->unmute_delay_max = UNMUTE_DELAYS[p->seed % ARRAY_LEN(UNMUTE_DELAYS)];
     // Probes are most of the cost of a cluster, so long runs probe less often.
     p->probe_interval = CLAMP(p->pace / 40, DUR_SECONDS(1), DUR_SECONDS(5));
     p->lifetime = p->resend_interval * (draw_chance(r, 70) ? 4 : 12);

@@ -159,6 +159,7 @@ struct plan {
     const struct world_kind *kind;
     uint64_t features;
     size_t peer_count;
+    dur_ns unmute_delay_max;
     dur_ns peer_timeout, probe_interval;
     bool has_peer_names, has_peer_dns;
     bool has_changing_annotations; // of the scripted sender, with each post

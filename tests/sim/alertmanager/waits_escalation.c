@@ -75,7 +75,7 @@ static mono_ns earliest_page(const struct level *l, size_t alert)
     for (const struct inbox *other = l->in->all; other; other = other->next) {
         is_paged |= always_pages(other, alert);
         if (is_on_call(other, alert))
-            at = MIN(at, other->first_alert_at + other->route->group_wait);
+            at = MIN(at, inbox_earliest_flush(other));
     }
     return is_paged ? at : 0;
 }
