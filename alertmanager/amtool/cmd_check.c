@@ -2,11 +2,15 @@
 // amtool check-config: loads configurations as the server would, and test-renders their templated
 // fields. The server itself accepts a field whose template fails: it then sends notifications
 // without that text, or cannot send them if the field is the destination.
+//
+// A deployment may check the configuration before it installs the template files. While a pattern
+// matches no file, an undefined template is therefore only a warning.
 #include "alertmanager/amtool/load.h"
 #include "alertmanager/config/field_check.h"
 #include "alertmanager/config/overlay.h"
 #include "alertmanager/config/warnings.h"
 #include "base/env/env.h"
+#include "base/env/files.h"
 #include "base/service/zones.h"
 #include "notify/templates/tplfuncs.h"
 
@@ -15,9 +19,10 @@ struct check {
     const struct templates *builtin;
     const struct tplfuncs_context *clock;
     str path;
-    size_t problems; // problems in the current file
-    size_t failed;   // the number of files that failed
-    size_t warnings; // in all files
+    struct buf empty_patterns; // its template patterns that match no file, as a quoted list
+    size_t problems;           // problems in the current file
+    size_t failed;             // the number of files that failed
+    size_t warnings;           // in all files
     struct warning_options warning_options;
 };
 
@@ -28,6 +33,8 @@ static void on_field_problem(void *owner, const struct field_problem *p)
     bool fails = p->verdict == TEXT_FAILS;
     buf_printf(out, "  %s: %.*s:%u:%u: %.*s: %.*s", fails ? "FAILED" : "WARNING", STR(p->file),
                p->line, p->column, STR(p->field), STR(p->error));
+    if (p->verdict == TEXT_LACKS_TEMPLATE)
+        buf_printf(out, "; no file matches %.*s", STR(buf_str(&c->empty_patterns)));
     if (p->receiver.n)
         buf_printf(out, " (receiver \"%.*s\")", STR(p->receiver));
     buf_put_c(out, '\n');
@@ -43,6 +50,17 @@ static bool on_file_failure(void *owner, const struct err *err)
     return true;
 }
 
+static void put_empty_patterns(struct env *env, const struct str_list *patterns, struct buf *out)
+{
+    defer(arena_done) struct arena mem = {0};
+    for (size_t i = 0; i < patterns->count; i++) {
+        str *paths;
+        size_t count;
+        if (env_glob(env, patterns->items[i], &mem, &paths, &count, NULL) && count == 0)
+            buf_printf(out, "%s\"%.*s\"", out->n ? ", " : "", STR(patterns->items[i]));
+    }
+}
+
 // Prints the problems that it finds, and returns false if any of them is a failure.
 static bool check_templates(struct check *c, const struct str_list *patterns,
                             const struct config_sources *sources)
@@ -50,8 +68,12 @@ static bool check_templates(struct check *c, const struct str_list *patterns,
     struct templates sets;
     c->problems = 0;
     templates_load_most(&sets, c->builtin, c->amtool->env, patterns, on_file_failure, c);
-    struct text_checker texts = {.clock = c->clock, .are_templates_missing = c->problems > 0};
+    put_empty_patterns(c->amtool->env, patterns, &c->empty_patterns);
+    struct text_checker texts = {.clock = c->clock,
+                                 .are_templates_missing = c->problems > 0,
+                                 .may_templates_follow = c->empty_patterns.n > 0};
     field_check(sources, &sets, &texts, on_field_problem, c);
+    buf_done(&c->empty_patterns);
     text_checker_done(&texts);
     templates_done(&sets);
     return c->problems == 0;

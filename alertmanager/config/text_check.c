@@ -68,9 +68,11 @@ static enum text_verdict check(struct text_checker *c, const struct tpl_set *set
     defer(tpl_set_free_p) struct tpl_set *compiled = tpl_compile(set, text, why);
     if (!compiled)
         return TEXT_FAILS;
-    if (!tpl_check_calls(compiled, S(""), why))
-        return c->are_templates_missing ? TEXT_IS_GOOD : TEXT_FAILS;
-    return render_all(c, compiled, why);
+    if (tpl_check_calls(compiled, S(""), why))
+        return render_all(c, compiled, why);
+    if (c->are_templates_missing)
+        return TEXT_IS_GOOD;
+    return c->may_templates_follow ? TEXT_LACKS_TEMPLATE : TEXT_FAILS;
 }
 
 enum text_verdict text_check(struct text_checker *c, const struct tpl_set *set, str text,

@@ -10,9 +10,10 @@
 
 struct tplfuncs_context;
 
-struct text_checker { // set the first four members, and zero the rest
+struct text_checker { // set the first five members, and zero the rest
     const struct tplfuncs_context *clock;
     bool are_templates_missing; // some files failed to load, so calls of unknown templates pass
+    bool may_templates_follow;  // some files may not be installed yet
     size_t texts_max;           // the most texts to try; further ones pass unchecked; 0: unlimited
     const struct tpl_limits *limits; // for one rendering; NULL: the defaults
 
@@ -29,7 +30,8 @@ enum text_verdict {
     // A function rejected the sample's data (an index out of range, a label that is not a number),
     // or a limit was reached. Real alerts may work.
     TEXT_MAY_FAIL,
-    TEXT_FAILS, // it does not parse, calls an undefined template, or misuses the data
+    TEXT_LACKS_TEMPLATE, // it calls an undefined template, and `may_templates_follow` is set
+    TEXT_FAILS,          // it does not parse, calls an undefined template, or misuses the data
 };
 
 // *why gets the template's error. If only one sample fails, it has a prefix such as "with resolved
