@@ -179,9 +179,11 @@ bool cmd_check_config(struct amtool *t, struct err *err)
     struct check c = {.amtool = t, .warning_options.env = t->env};
     for (size_t i = 0; i < t->check.disabled.count; i++) {
         enum warning_check check;
-        if (!warning_check_find(t->check.disabled.items[i], &check, err))
-            return err_wrap(err, "--disable");
-        c.warning_options.is_disabled[check] = true;
+        struct err unknown = ERR_INIT; // A later release may have the check.
+        if (warning_check_find(t->check.disabled.items[i], &check, &unknown))
+            c.warning_options.is_disabled[check] = true;
+        else
+            buf_printf(&t->notes, "--disable: ignoring the %.*s\n", STR(err_str(&unknown)));
     }
     if (files.count == 0) {
         if (t->world->is_stdin_interactive)

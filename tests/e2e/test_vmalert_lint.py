@@ -131,11 +131,17 @@ class Lint(unittest.TestCase):
         self.assertEqual([finding[k] for k in ("line", "column", "endColumn", "group", "rule", "severity", "key")],
                          [7, 20, 31, "g", "Busy", "warning", "summary"])
 
+    def test_an_unknown_check_is_ignored(self):
+        self.write("b.yml", FAILS)
+        run = self.lint("-disable=x,never-matches", "-format=json", "b.yml")
+        self.assertEqual((run.returncode, run.stderr), (0, '-disable: ignoring the unknown check "x"\n'))
+        self.assertEqual(json.loads(run.stdout)["findings"], [])
+        self.assertEqual(self.lint("-disable=x", "b.yml").returncode, 1)
+
     def test_wrong_command_lines(self):
         self.write("a.yml", CLEAN)
         self.write("broken.tpl", "{{")
-        for args, cause in [([], "no rule files"), (["-disable=x", "a.yml"], 'unknown check "x"'),
-                            (["-disable=datasource", "a.yml"], "omit -datasource.url"),
+        for args, cause in [([], "no rule files"), (["-disable=datasource", "a.yml"], "omit -datasource.url"),
                             (["-format=xml", "a.yml"], "xml"), (["-concurrency=0", "a.yml"], "-concurrency"),
                             (["-notifier.url=x", "a.yml"], "not defined"), (["-external.label=a", "a.yml"], "missing '='"),
                             (["-rule.templates=broken.tpl", "a.yml"], "broken.tpl")]:

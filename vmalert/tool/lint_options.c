@@ -133,9 +133,12 @@ static bool take_given(struct lint_options *opt, const struct given *given, stru
 {
     for (size_t i = 0; i < given->disable.count; i++) {
         enum lint_check check;
-        if (!lint_check_find(str_trim(given->disable.items[i]), &check))
-            return err_set(err, ERR_INVALID, "-disable: unknown check \"%.*s\"",
-                           STR(given->disable.items[i]));
+        if (!lint_check_find(str_trim(given->disable.items[i]), &check)) {
+            // A later release may have the check.
+            buf_printf(&opt->notes, "-disable: ignoring the unknown check \"%.*s\"\n",
+                       STR(given->disable.items[i]));
+            continue;
+        }
         if (check == LINT_DATASOURCE) // A failed query must never look like a clean result.
             return err_set(err, ERR_INVALID, "-disable: to send no queries, omit -datasource.url");
         opt->is_disabled[check] = true;
@@ -171,6 +174,7 @@ bool lint_options_parse(struct lint_options *opt, int argc, char *const *argv, s
     int count = split_arguments(flags, argc, argv, flag_args, &files);
     if (!flags_parse(flags, count, flag_args, mem, NULL, err))
         return false;
+    opt->notes = (struct buf){.mem = mem};
     opt->sources = joined(mem, opt->vmalert.rule, files);
     return opt->wants_help || take_given(opt, given, err);
 }

@@ -9,6 +9,7 @@ struct lint_options {
     struct vmalert_options vmalert; // The caller sets the members that are not flags.
     struct flag_strs sources;       // files, patterns, directories and URLs
     bool is_disabled[LINT_CHECK_COUNT];
+    struct buf notes; // lines for standard error, in the arena of lint_options_parse
     bool wants_json, wants_help;
     uint32_t concurrency;
 };

@@ -320,6 +320,7 @@ static int lint_main(int argc, char **argv)
         console_write(stdout, buf_str(&text));
         status = 0;
     } else {
+        console_write(stderr, buf_str(&options.notes));
         status = run_lint(&p, &options, &err);
     }
     if (status == EXIT_USAGE) {

@@ -567,8 +567,9 @@ static void warnings_fail_check_config_only_with_the_flag(void **state)
     assert_true(tool_run_line(&w, "check-config --fail-on-warnings --disable=never-active "
                                   "--disable=shadowed-route am.yml"));
     check_error(&w, "");
-    assert_false(tool_run_line(&w, "check-config --disable=shadow am.yml"));
-    assert_true(str_starts(buf_str(&w.err), S("--disable: unknown check \"shadow\"; the checks")));
+    assert_true(tool_run_line(&w, "check-config --fail-on-warnings --disable=shadow "
+                                  "--disable=shadowed-route am.yml"));
+    assert_true(str_starts(buf_str(&w.err), S("--disable: ignoring the unknown check \"shadow\"")));
     tool_world_done(&w);
 }
 
