@@ -21,6 +21,7 @@ RELEASED = ROOT / "tests/reference/released.txt"
 FILES = {
     "good.yml": "route: {receiver: a}\nreceivers: [{name: a, webhook_configs: [{url: 'http://127.0.0.1:1/'}]}]",
     "unused.yml": "route: {receiver: a, routes: [{receiver: a}, {receiver: b}]}\nreceivers: [{name: a}, {name: b}]",
+    "inherits.yml": "route: {receiver: a, routes: [{matchers: [x=y]}, {receiver: b}]}\nreceivers: [{name: a}, {name: b}]",
     "bad.yml": "route: {receiver: missing}",
     "rules.yml": "groups: [{name: g, rules: [{alert: A, expr: up == 0}]}]",
     "bad-rules.yml": "groups: [{name: g, rules: [{alert: A, expr: up ==}]}]",
@@ -34,6 +35,7 @@ EXIT_CODES = {  # as 0.2.1 has them
     "amtool check-config bad.yml": 1,
     "amtool check-config unused.yml": 0,
     "amtool check-config --fail-on-warnings good.yml": 0,
+    "amtool check-config --fail-on-warnings inherits.yml": 0,
     "amtool check-config --fail-on-warnings unused.yml": 1,
     "amtool config routes test --config.file=good.yml --verify.receivers=a x=y": 0,
     "amtool config routes test --config.file=good.yml --verify.receivers=b x=y": 1,
