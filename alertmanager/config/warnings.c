@@ -89,7 +89,7 @@ void warner_add(struct warner *w, struct warning warning)
 {
     if (warner_wants(w, warning.check) && ++w->counts[warning.check] <= WARNINGS_PER_CHECK_MAX)
         add_finding(w, warning,
-                    warning.check >= WARNING_FIRST_GUESS ? DIAGNOSTIC_INFO : DIAGNOSTIC_WARNING);
+                    warning.check >= WARNING_FIRST_INFO ? DIAGNOSTIC_INFO : DIAGNOSTIC_WARNING);
 }
 
 static void report_limit(struct warner *w, enum warning_check check)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // warnings.h: finds the mistakes in a valid configuration that lose notifications.
 //
-// A warning can fail a user's CI, so it must be a near-certain mistake. What may be intended has
-// the level "info". docs/reference/config-warnings.md describes the checks.
+// A warning can fail a user's CI, so no release adds one: a new finding belongs to a check of the
+// level "info". docs/reference/config-warnings.md describes the checks.
 //
 // Time is about linear in the size of the configuration, and WARNING_STEPS_MAX bounds it where it
 // is not. A check that reaches one of the limits adds a finding of level "info" that says so.
@@ -34,7 +34,7 @@ enum warning_check {
     WARNING_UNCONFINED_INHIBITION,
     WARNING_EMPTY_RECEIVER,
     WARNING_INVALID_SETTING,
-    // The remaining checks guess at what is meant, so their level is "info".
+    // The remaining checks have the level "info". New ones go here.
     WARNING_STRAY_DASH,
     WARNING_DOUBTFUL_MATCHER,
     WARNING_DOUBTFUL_ROUTE,
@@ -42,7 +42,7 @@ enum warning_check {
     WARNING_DOUBTFUL_RECEIVER,
     WARNING_PARSED_TEXT,
 };
-#define WARNING_FIRST_GUESS WARNING_STRAY_DASH
+#define WARNING_FIRST_INFO  WARNING_STRAY_DASH
 #define WARNING_CHECK_COUNT (WARNING_PARSED_TEXT + 1)
 
 str warning_check_name(enum warning_check check); // such as "shadowed-route"

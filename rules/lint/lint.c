@@ -5,34 +5,39 @@
 #include "base/core/vec.h"
 #include "base/text/json/json_writer.h"
 
-static const char *const CHECK_NAMES[LINT_CHECK_COUNT] = {
-    [LINT_TEMPLATE_LABEL] = "template-label",
-    [LINT_NEVER_MATCHES] = "never-matches",
-    [LINT_VALUE_IN_LABEL] = "value-in-label",
-    [LINT_EMPTY_QUERY] = "empty-query",
-    [LINT_TEMPLATE_ERROR] = "template-error",
-    [LINT_DUPLICATE_RECORD] = "duplicate-record",
-    [LINT_RECORD_ORDER] = "record-order",
-    [LINT_COMMENT] = "comment",
-    [LINT_DATASOURCE] = "datasource",
-    [LINT_NO_SERIES] = "no-series",
-    [LINT_MANY_TO_MANY] = "many-to-many",
-    [LINT_RATE_OF_GAUGE] = "rate-of-gauge",
-    [LINT_SHORT_RANGE] = "short-range",
-    [LINT_SLOW_RULE] = "slow-rule",
-    [LINT_FIRING_COUNT] = "firing-count",
-    [LINT_SYNTAX] = "syntax",
-    [LINT_MISSING_LE] = "missing-le",
-    [LINT_NEVER_TRUE] = "never-true",
-    [LINT_RATIO_AS_PERCENT] = "ratio-as-percent",
-    [LINT_PATTERN_AS_TEXT] = "pattern-as-text",
-    [LINT_CONFLICTING_FILTERS] = "conflicting-filters",
-    [LINT_FOR_EXCEEDS_WINDOW] = "for-exceeds-window",
-    [LINT_ALWAYS_FIRES] = "always-fires",
-    [LINT_CUT_TIME_RANGE] = "cut-time-range",
-    [LINT_DUPLICATE_KEY] = "duplicate-key",
-    [LINT_NO_MATCH] = "no-match",
-    [LINT_NO_LABEL] = "no-label",
+// Scripts depend on the exit code and on the counts of errors and warnings, so a new finding
+// belongs to a check with DIAGNOSTIC_INFO.
+static const struct {
+    const char *name;
+    enum diagnostic_level severity_max;
+} CHECKS[LINT_CHECK_COUNT] = {
+    [LINT_TEMPLATE_LABEL] = {"template-label", DIAGNOSTIC_WARNING},
+    [LINT_NEVER_MATCHES] = {"never-matches", DIAGNOSTIC_ERROR},
+    [LINT_VALUE_IN_LABEL] = {"value-in-label", DIAGNOSTIC_WARNING},
+    [LINT_EMPTY_QUERY] = {"empty-query", DIAGNOSTIC_WARNING},
+    [LINT_TEMPLATE_ERROR] = {"template-error", DIAGNOSTIC_WARNING},
+    [LINT_DUPLICATE_RECORD] = {"duplicate-record", DIAGNOSTIC_WARNING},
+    [LINT_RECORD_ORDER] = {"record-order", DIAGNOSTIC_WARNING},
+    [LINT_COMMENT] = {"comment", DIAGNOSTIC_WARNING},
+    [LINT_DATASOURCE] = {"datasource", DIAGNOSTIC_ERROR},
+    [LINT_NO_SERIES] = {"no-series", DIAGNOSTIC_WARNING},
+    [LINT_MANY_TO_MANY] = {"many-to-many", DIAGNOSTIC_ERROR},
+    [LINT_RATE_OF_GAUGE] = {"rate-of-gauge", DIAGNOSTIC_WARNING},
+    [LINT_SHORT_RANGE] = {"short-range", DIAGNOSTIC_WARNING},
+    [LINT_SLOW_RULE] = {"slow-rule", DIAGNOSTIC_WARNING},
+    [LINT_FIRING_COUNT] = {"firing-count", DIAGNOSTIC_INFO},
+    [LINT_SYNTAX] = {"syntax", DIAGNOSTIC_ERROR},
+    [LINT_MISSING_LE] = {"missing-le", DIAGNOSTIC_WARNING},
+    [LINT_NEVER_TRUE] = {"never-true", DIAGNOSTIC_WARNING},
+    [LINT_RATIO_AS_PERCENT] = {"ratio-as-percent", DIAGNOSTIC_WARNING},
+    [LINT_PATTERN_AS_TEXT] = {"pattern-as-text", DIAGNOSTIC_WARNING},
+    [LINT_CONFLICTING_FILTERS] = {"conflicting-filters", DIAGNOSTIC_WARNING},
+    [LINT_FOR_EXCEEDS_WINDOW] = {"for-exceeds-window", DIAGNOSTIC_WARNING},
+    [LINT_ALWAYS_FIRES] = {"always-fires", DIAGNOSTIC_WARNING},
+    [LINT_CUT_TIME_RANGE] = {"cut-time-range", DIAGNOSTIC_WARNING},
+    [LINT_DUPLICATE_KEY] = {"duplicate-key", DIAGNOSTIC_WARNING},
+    [LINT_NO_MATCH] = {"no-match", DIAGNOSTIC_WARNING},
+    [LINT_NO_LABEL] = {"no-label", DIAGNOSTIC_WARNING},
 };
 
 static const char *const FIELD_NAMES[] = {[LINT_IN_EXPR] = "expr",
@@ -42,7 +47,7 @@ static const char *const FIELD_NAMES[] = {[LINT_IN_EXPR] = "expr",
 
 str lint_check_name(enum lint_check check)
 {
-    return str_c(CHECK_NAMES[check]);
+    return str_c(CHECKS[check].name);
 }
 
 bool lint_check_find(str name, enum lint_check *ret)
@@ -79,6 +84,7 @@ void lint_findings_add(struct lint_findings *list, const struct lint_finding *fi
         return;
     vec_push_in(list, &list->mem, *finding);
     struct lint_finding *copy = &list->items[list->count - 1];
+    copy->severity = MIN(finding->severity, CHECKS[finding->check].severity_max);
     copy->span.key = arena_str(&list->mem, finding->span.key);
     copy->message = arena_str(&list->mem, finding->message);
     copy->advice = arena_str(&list->mem, finding->advice);

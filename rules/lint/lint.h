@@ -84,7 +84,8 @@ struct lint_findings { // a zeroed list is empty
 // Returns whether the check is enabled both in this list and for this rule.
 bool lint_findings_wants(const struct lint_findings *list, const struct rule_conf *rule,
                          enum lint_check check);
-// Adds a copy of the finding and its texts, unless its check is disabled.
+// Adds a copy of the finding and its texts, unless its check is disabled. The severity is limited
+// to the highest that the check was released with.
 void lint_findings_add(struct lint_findings *list, const struct lint_finding *finding);
 void lint_findings_done(struct lint_findings *list);
 

@@ -498,6 +498,19 @@ static void large_trees_are_checked_within_the_limits(UNUSED void **state)
     world_done(&w);
 }
 
+// This list never grows, since a further warning would fail a file that a release has accepted.
+static void only_released_checks_are_warnings(UNUSED void **state)
+{
+    defer(buf_done) struct buf names = {0};
+    for (enum warning_check check = 0; check < WARNING_FIRST_INFO; check++)
+        buf_printf(&names, "%.*s ", STR(warning_check_name(check)));
+    check_str(buf_str(&names),
+              S("shadowed-route impossible-matchers lone-escalation always-muted never-active "
+                "broad-inhibition unexpanded-variable empty-include unused-receiver "
+                "mistyped-matcher mistyped-label early-escalation ineffective-inhibition "
+                "reversed-inhibition unconfined-inhibition empty-receiver invalid-setting "));
+}
+
 int test_warnings(void)
 {
     const struct CMUnitTest tests[] = {
@@ -516,6 +529,7 @@ int test_warnings(void)
         cmocka_unit_test(variables_are_found),
         cmocka_unit_test(warnings_name_the_other_place_and_no_secret),
         cmocka_unit_test(large_trees_are_checked_within_the_limits),
+        cmocka_unit_test(only_released_checks_are_warnings),
     };
     return run_group("warnings", tests);
 }

@@ -122,6 +122,27 @@ static void messages_and_advice(UNUSED void **state)
     recorded_check(RULES_EXPECTED "lint_messages.cases", lint, &(bool){true});
 }
 
+// These lists never grow, since scripts depend on the exit code and on the number of warnings.
+static void only_released_checks_exceed_info(UNUSED void **state)
+{
+    defer(lint_findings_done) struct lint_findings list = {0};
+    defer(buf_done) struct buf errors = {0}, warnings = {0};
+    const struct rule_conf rule = {0};
+    for (enum lint_check check = 0; check < LINT_CHECK_COUNT; check++) {
+        lint_findings_add(&list, &(struct lint_finding){check, DIAGNOSTIC_ERROR, .rule = &rule});
+        enum diagnostic_level level = list.items[check].severity;
+        if (level != DIAGNOSTIC_INFO)
+            buf_printf(level == DIAGNOSTIC_ERROR ? &errors : &warnings, "%.*s ",
+                       STR(lint_check_name(check)));
+    }
+    check_str(buf_str(&errors), S("syntax never-matches datasource many-to-many "));
+    check_str(buf_str(&warnings),
+              S("template-label value-in-label empty-query template-error duplicate-record "
+                "record-order missing-le never-true ratio-as-percent pattern-as-text "
+                "conflicting-filters for-exceeds-window always-fires cut-time-range duplicate-key "
+                "comment no-series no-match no-label rate-of-gauge short-range slow-rule "));
+}
+
 int test_lint_tables(void)
 {
     const struct CMUnitTest tests[] = {
@@ -129,6 +150,7 @@ int test_lint_tables(void)
         cmocka_unit_test(queries_that_have_a_result),
         cmocka_unit_test(findings_and_near_misses),
         cmocka_unit_test(messages_and_advice),
+        cmocka_unit_test(only_released_checks_exceed_info),
     };
     return run_group("lint_tables", tests);
 }
