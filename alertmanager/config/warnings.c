@@ -31,6 +31,7 @@ str warning_check_name(enum warning_check check)
         [WARNING_DOUBTFUL_ROUTE] = "doubtful-route",
         [WARNING_DOUBTFUL_INHIBITION] = "doubtful-inhibition",
         [WARNING_DOUBTFUL_RECEIVER] = "doubtful-receiver",
+        [WARNING_DOUBTFUL_INTERVAL] = "doubtful-interval",
         [WARNING_PARSED_TEXT] = "parsed-text",
     };
     return str_c(NAMES[check]);
@@ -157,6 +158,7 @@ void config_warnings(const struct config *config, const struct warning_options *
         w.steps[check].left = WARNING_STEPS_MAX;
     warn_of_routes(&w);
     warn_of_inhibitions(&w);
+    warn_of_end_times(&w);
     warn_of_variables(&w);
     for (size_t i = 0; i < config->sources.empty_patterns.count; i++)
         warner_add(&w, (struct warning){.check = WARNING_EMPTY_INCLUDE,

@@ -41,5 +41,6 @@ void warn_of_inhibitions(struct warner *w);
 void warn_of_receiver(struct warner *w, const struct config_receiver *r);
 void warn_of_settings(struct warner *w);
 void warn_of_time_intervals(struct warner *w, const struct route *r);
+void warn_of_end_times(struct warner *w);
 void warn_of_payloads(struct warner *w, const struct config_receiver *r);
 void warn_of_variables(struct warner *w);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds routes whose time intervals leave no time to notify.
+// Finds routes whose time intervals leave no time to notify, and ranges that end a minute early.
 //
 // The search goes through the coming days until it finds a minute in which the route is active and
 // not muted. The first such minute of a day is at midnight, at the start of an active range or at
@@ -164,5 +164,36 @@ void warn_of_time_intervals(struct warner *w, const struct route *r)
                                        config_key_node(r->node, "mute_time_intervals"), r, message,
                                        S("each list item of an interval mutes on its own; to "
                                          "combine weekdays and times, write them in one item")});
+    }
+}
+
+// ---- the last minute of a day ------------------------------------------------------------------
+
+// Returns the first `end_time` with this text among the ranges of an interval, or NULL.
+static const struct yaml_node *find_end_time(const struct yaml_node *interval, str text)
+{
+    const struct yaml_node *times = yaml_get(interval, S("times"));
+    for (size_t i = 0; times && i < times->count; i++) {
+        const struct yaml_node *end = yaml_get(times->items[i], S("end_time"));
+        if (end && str_eq(end->text, text))
+            return end;
+    }
+    return NULL;
+}
+
+void warn_of_end_times(struct warner *w)
+{
+    map_each (const struct named_interval, named, &w->config->intervals_by_name) {
+        const struct yaml_node *list = yaml_get(named->node, S("time_intervals"));
+        for (size_t i = 0; list && i < list->count; i++) {
+            const struct yaml_node *end = find_end_time(list->items[i], S("23:59"));
+            if (!end || find_end_time(list->items[i], S("24:00")))
+                continue;
+            str message = arena_printf(
+                &w->mem, "this range of \"%.*s\" leaves out the last minute of the day",
+                STR(named->name));
+            warner_add(w, (struct warning){WARNING_DOUBTFUL_INTERVAL, end, NULL, message,
+                                           S("the end is exclusive; write 24:00 for midnight")});
+        }
     }
 }

@@ -273,7 +273,7 @@ static void routes_that_are_always_muted_are_found(UNUSED void **state)
         {"{days_of_month: ['1:-1'], months: ['1:12']}", MUTED},
 
         {"", ""},
-        {"{" TIMES("00:00", "23:59") "}", ""},
+        {"{" TIMES("00:00", "23:58") "}", ""},
         {"{weekdays: ['monday:saturday']}", ""},
         {"{days_of_month: ['1:30']}", ""},
         {"{years: ['2026:2027']}", ""},
@@ -302,11 +302,30 @@ static void routes_that_are_never_active_are_found(UNUSED void **state)
 
         {"{}", ""},
         {"{years: ['2030']}", ""},
-        {"{years: ['2025']}, {" TIMES("23:58", "23:59") "}", ""},
+        {"{years: ['2025']}, {" TIMES("23:59", "24:00") "}", ""},
         {"{months: [february], days_of_month: ['29'], weekdays: [thursday]}", ""},
     };
     check_rows(RECEIVERS "route: {receiver: a, routes: [{active_time_intervals: [t]}]}" INTERVAL,
                "]}]", ROWS, ARRAY_LEN(ROWS));
+}
+
+#define EARLY_END "doubtful-interval time_intervals[0].time_intervals"
+
+static void ranges_that_end_a_minute_early_are_found(UNUSED void **state)
+{
+    static const struct row ROWS[] = {
+        {"{times: [{start_time: 00:00, end_time: 07:00}, {start_time: 22:00, end_time: 23:59}]}",
+         EARLY_END "[0].times[1].end_time"},
+        {"{weekdays: [sunday], " TIMES("00:00", "24:00") "}, {" TIMES("22:00", "23:59") "}",
+         EARLY_END "[1].times[0].end_time"},
+
+        {"{" TIMES("22:00", "24:00") "}", ""},
+        {"{times: [{start_time: 22:00, end_time: 23:59}, {start_time: 23:59, end_time: 24:00}]}",
+         ""},
+        {"null, {times: null}, {times: []}, {times: [null]}", ""},
+    };
+    check_rows(RECEIVERS "route: {receiver: a}" INTERVAL, "]}, {name: empty}]", ROWS,
+               ARRAY_LEN(ROWS));
 }
 
 static void inhibition_rules_are_checked(UNUSED void **state)
@@ -523,6 +542,7 @@ int test_warnings(void)
         cmocka_unit_test(no_alert_reaches_a_reported_route),
         cmocka_unit_test(routes_that_are_always_muted_are_found),
         cmocka_unit_test(routes_that_are_never_active_are_found),
+        cmocka_unit_test(ranges_that_end_a_minute_early_are_found),
         cmocka_unit_test(inhibition_rules_are_checked),
         cmocka_unit_test(unused_receivers_are_found),
         cmocka_unit_test(texts_that_may_become_objects_are_found),
