@@ -8,7 +8,7 @@
 #include "alertmanager/amtool/load.h"
 #include "alertmanager/config/field_check.h"
 #include "alertmanager/config/overlay.h"
-#include "alertmanager/config/warnings.h"
+#include "alertmanager/config/warnings/warnings.h"
 #include "base/env/env.h"
 #include "base/env/files.h"
 #include "base/service/zones.h"

@@ -33,7 +33,7 @@ struct am_runtime {
     struct list node; // in am->reload.retired, once another runtime is active
     struct am *am;
     struct config *config;
-    struct config_findings warnings; // config/warnings.h; sorted
+    struct config_findings warnings; // config/warnings/warnings.h; sorted
     struct route_list warned_routes; // the route of each warning, or NULL, by its `number`
     struct templates templates;
     struct tplcache *texts, *html_texts; // caches of compiled templated fields

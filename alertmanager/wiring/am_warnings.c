@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds the warnings about a configuration when it is applied, keeps them for the web UI, and logs
 // the first few.
-#include "alertmanager/config/warnings.h"
+#include "alertmanager/config/warnings/warnings.h"
 #include "alertmanager/wiring/am.h"
 
 #define LOGGED_MAX 5

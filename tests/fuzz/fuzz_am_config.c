@@ -8,7 +8,7 @@
 // its overlay. Variables are expanded. What does not load must have an error with a place.
 #include "alertmanager/config/config.h"
 #include "alertmanager/config/overlay.h"
-#include "alertmanager/config/warnings.h"
+#include "alertmanager/config/warnings/warnings.h"
 #include "tests/support/fake_env.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

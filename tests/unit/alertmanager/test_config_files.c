@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Errors with their places, environment variables and included files.
-#include "alertmanager/config/warnings.h"
+#include "alertmanager/config/warnings/warnings.h"
 
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"

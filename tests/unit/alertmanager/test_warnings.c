@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The warnings about a configuration: what triggers each, and the near misses that do not.
-#include "alertmanager/config/warnings.h"
+#include "alertmanager/config/warnings/warnings.h"
 
 #include "base/core/rand.h"
 #include "tests/support/check.h"

@@ -2,7 +2,7 @@
 // warnings_internal.h: what the files of warnings.h share.
 #pragma once
 #include "alertmanager/config/condition.h"
-#include "alertmanager/config/warnings.h"
+#include "alertmanager/config/warnings/warnings.h"
 
 struct warner {
     const struct config *config;

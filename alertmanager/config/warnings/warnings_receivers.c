@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds receivers that no route leads to, and those that are empty by mistake.
-#include "alertmanager/config/warnings_internal.h"
+#include "alertmanager/config/warnings/warnings_internal.h"
 
 // The names of receivers that are meant to drop their alerts, and of those that are meant not to.
 #define DROPS                                                                                      \

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds routes that no alert reaches, and escalations that are an alert's first notification.
-#include "alertmanager/config/warnings_internal.h"
+#include "alertmanager/config/warnings/warnings_internal.h"
 #include "base/core/hash.h"
 
 #define NEVER INT64_MAX

@@ -3,7 +3,7 @@
 //
 // Only literal values are judged: a template depends on the alert, and in CI a variable is a dummy.
 // No message quotes a value, which may be a secret.
-#include "alertmanager/config/warnings_internal.h"
+#include "alertmanager/config/warnings/warnings_internal.h"
 #include "base/text/yaml/yaml_print.h"
 #include "notify/integrations/email/mail_address.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds matchers and label names that are valid, but do not say what their author meant.
-#include "alertmanager/config/warnings_internal.h"
+#include "alertmanager/config/warnings/warnings_internal.h"
 #include "base/text/typo_distance.h"
 
 #define CERTAIN WARNING_MISTYPED_MATCHER

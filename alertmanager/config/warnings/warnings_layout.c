@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds the keys of a route that a dash or the indentation has put in the wrong place.
-#include "alertmanager/config/warnings_internal.h"
+#include "alertmanager/config/warnings/warnings_internal.h"
 
 static bool has_key(const struct route *r, const char *key)
 {

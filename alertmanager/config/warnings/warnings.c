@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/config/warnings.h"
+#include "alertmanager/config/warnings/warnings.h"
 
-#include "alertmanager/config/warnings_internal.h"
+#include "alertmanager/config/warnings/warnings_internal.h"
 
 #define QUOTED_MATCHERS_MAX 4
 #define QUOTED_BYTES_MAX    100 // of one matcher

@@ -7,8 +7,8 @@
 // Time is about linear in the size of the configuration, and WARNING_STEPS_MAX bounds it where it
 // is not. A check that reaches one of the limits adds a finding of level "info" that says so.
 //
-// Files: warnings.c (reporting), a warnings_*.c for each subject, and condition.[ch], which reasons
-// about matchers.
+// Files: warnings.c (reporting) and a warnings_*.c for each subject. They share the reasoning about
+// matchers with the loader (config/condition.h).
 #pragma once
 #include "alertmanager/config/config.h"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds inhibition rules that mute too much, or nothing.
-#include "alertmanager/config/warnings_internal.h"
+#include "alertmanager/config/warnings/warnings_internal.h"
 
 static bool is_possible(struct warner *w, struct terms terms, const char *subject)
 {

@@ -4,7 +4,7 @@
 // The search goes through the coming days until it finds a minute in which the route is active and
 // not muted. The first such minute of a day is at midnight, at the start of an active range or at
 // the end of a muted one, so only those are tried. All times are wall-clock times of one zone.
-#include "alertmanager/config/warnings_internal.h"
+#include "alertmanager/config/warnings/warnings_internal.h"
 
 #define CONTAINS_STEPS 6 // the cost of time_interval_contains, besides one step for each range
 #define DAY            DUR_HOURS(24)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Finds the texts in a webhook's payload that may be sent as objects (payload.h).
-#include "alertmanager/config/warnings_internal.h"
+#include "alertmanager/config/warnings/warnings_internal.h"
 #include "notify/integrations/webhook.h"
 
 static bool is_meant_as_json(str text)
