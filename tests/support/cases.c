@@ -26,12 +26,17 @@ static const char *const UNRECORDED[] = {
 static const char *outside_dir; // NULL while the project's cases run
 static bool has_used_cases;
 
+static const char *outside_dir_setting(void)
+{
+    const char *dir = getenv("CASES_DIR");
+    return dir && *dir ? dir : "../shared/cases";
+}
+
 bool cases_switch_to_outside(void)
 {
     if (outside_dir || !has_used_cases)
         return false;
-    const char *dir = getenv("CASES_DIR");
-    outside_dir = dir && *dir ? dir : "../shared/cases";
+    outside_dir = outside_dir_setting();
     if (access(outside_dir, F_OK) != 0)
         return false;
     print_message("Running the additional cases in %s\n", outside_dir);
@@ -85,13 +90,20 @@ static bool is_unrecorded(const char *topic)
     return false;
 }
 
+static bool has_outside_cases(const char *topic)
+{
+    defer(arena_done) struct arena mem = {0};
+    return access(arena_printf(&mem, "%s/%s.json", outside_dir_setting(), topic).p, F_OK) == 0;
+}
+
 struct case_file case_file_open(const char *topic)
 {
     struct case_file f = {0};
     has_used_cases = true;
     snprintf(f.path, sizeof(f.path), "%s/%s.json", cases_dir(), topic);
     if ((outside_dir || is_unrecorded(topic)) && access(f.path, F_OK) != 0) {
-        print_message("%s: no cases in %s\n", topic, cases_dir());
+        bool is_skipped = !outside_dir && !has_outside_cases(topic);
+        print_message("%s%s: no cases in %s\n", is_skipped ? "SKIPPED: " : "", topic, cases_dir());
         return f;
     }
     defer(arena_done) struct arena mem = {0};
