@@ -190,14 +190,6 @@ static str take_lines(str *text, str prefix)
     return str_slice(all, 0, all.n - text->n);
 }
 
-static void rewrite(const char *path, str text)
-{
-    FILE *file = fopen(path, "wb");
-    assert_non_null(file);
-    assert_int_equal(fwrite(text.p, 1, text.n, file), text.n);
-    fclose(file);
-}
-
 static void play_file(void **state)
 {
     const char *path = *state;
@@ -214,8 +206,8 @@ static void play_file(void **state)
             fprintf(stderr, "%.*s\n want:\n%.*s got:\n%.*s", STR(line), STR(want), STR(got));
     }
     bool is_same = str_eq(buf_str(&played), buf_str(&text));
-    if (!is_same && getenv("REWRITE_DIALOGUES"))
-        rewrite(path, buf_str(&played));
+    if (!is_same)
+        recorded_rewrite_if_asked(path, buf_str(&played));
     dialogue_free(p.dialogue);
     buf_done(&p.out);
     arena_done(&p.mem);
