@@ -3,6 +3,7 @@
 once the disk is back it has everything."""
 
 import resource
+import threading
 import time
 import unittest
 
@@ -11,6 +12,7 @@ from harness import World, alert, am_config, holds, request, rfc3339, under_load
 
 ANSWER_MAX = 5  # seconds that the disk is given
 SOON = 2  # an answer that does not wait for it
+SYNC_SECONDS = 1  # less than any deadline for the disk
 
 
 def silence(am, name):
@@ -97,6 +99,57 @@ class Disk(unittest.TestCase):
             am.terminate()
             self.assertEqual(am.wait_exit(ANSWER_MAX + 3 * SOON), 1)
             self.assertIn("The disk does not respond", am.log())
+
+
+class Syncs(unittest.TestCase):
+    """Each state is durable when docs/internals/storage.md says so. Only the syncs of its journal hang."""
+
+    def start(self, state):
+        world = self.enterContext(World())
+        self.sink = world.sink()
+        config = am_config(self.sink.url("am"), group_wait="10ms", group_interval="100ms")
+        self.am = world.alertmanager("am", config, cluster=False)
+        self.disk = HangingDisk(world, self.am, f"{state}.journal", calls="syncs")
+        self.addCleanup(self.am.start().stop)
+
+    def check_waits(self, act):
+        """Load only makes `act` slower, so it cannot fail this check."""
+        act("First")  # After this the journal is open, which takes syncs too.
+        self.disk.hang()
+        start = time.monotonic()
+        recovery = threading.Timer(SYNC_SECONDS, self.disk.go_on)
+        recovery.start()
+        self.addCleanup(recovery.join)
+        act("Second")
+        self.assertGreaterEqual(time.monotonic() - start, SYNC_SECONDS)
+
+    def notify(self, name, count=1):
+        for i in range(count):
+            self.am.post_alerts([alert(name, ends_in=600, host=str(i))])
+            self.sink.wait(i + 1, alive=[self.am], name=name)
+
+    def test_a_silence_before_the_response(self):
+        self.start("silences")
+        self.check_waits(lambda name: silence(self.am, name))
+
+    def test_an_acknowledgement_before_the_response(self):
+        self.start("acks.state")
+        alerts = {name: alert(name, ends_in=600) for name in ("First", "Second")}
+        self.am.post_alerts(list(alerts.values()))
+        self.check_waits(lambda name: request("POST", self.am.address, "/api/v2/acknowledgements",
+                                              {"alerts": [alerts[name]], "createdBy": "test"}))
+
+    def test_an_alert_before_the_response(self):
+        self.start("alerts.state")
+        self.check_waits(lambda name: self.am.post_alerts([alert(name, ends_in=600)]))
+
+    def test_the_ledger_before_a_notification(self):
+        self.start("ledger.state")
+        self.check_waits(self.notify)
+
+    def test_the_notification_log_before_the_next_notification(self):
+        self.start("nflog")
+        self.check_waits(lambda name: self.notify(name, count=2))
 
 
 if __name__ == "__main__":
