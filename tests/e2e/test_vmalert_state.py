@@ -10,8 +10,9 @@ import pathlib
 import shutil
 import unittest
 
+import json_server
 from hanging_disk import HangingDisk
-from harness import World, free_port, wait_for
+from harness import World, alert, free_port, wait_for
 from state_files import OBEYING_PERMISSIONS, set_permissions
 
 DATA = pathlib.Path(__file__).parent / "data"
@@ -78,6 +79,19 @@ class State(unittest.TestCase):
             vmalert.stop()
             self.assertNotIn("cannot write", vmalert.log())
         self.assertEqual(os.path.getsize(f"{path}.set-aside.unreadable"), len(whole))
+
+    def test_without_a_directory_the_notifier_is_read_with_its_credentials(self):
+        def notifier(_url, headers, _body):
+            if headers["Authorization"] != "Bearer token":
+                return 401, {}
+            return 200, [alert("A", starts_in=-600, ends_in=3600, alertgroup="g")]
+
+        result = {"status": "success", "data": {"resultType": "vector", "result": [{"metric": {}, "value": [1, "1"]}]}}
+        vmalert = self.world.vmalert("vmalert", "groups: [{name: g, interval: 1s, rules: [{alert: A, expr: up, for: 1h}]}]",
+                                     json_server.serve(self, lambda *_: (200, result)), [json_server.serve(self, notifier)],
+                                     flags=["-notifier.bearerToken=token"]).start()
+        wait_for("the restored alert", lambda: ("g", "A", "firing") in alerts(vmalert), alive=[vmalert])
+        vmalert.stop()
 
     def test_a_directory_has_one_process(self):
         first = stored(self.world, "first").start()
