@@ -135,6 +135,17 @@ class WithMocks(Case):
         for secret in ("eu-password", basic, "eu-header-value", "other-token"):
             self.assertNotIn(secret, shown)
 
+    def test_only_a_fault_of_the_server_leads_to_a_replica(self):
+        names = ("400", "429", "499", "500", "503")
+        address = json_server.serve(self, lambda url, *_: (int(url.path.split("/")[1]), {}))
+        config = self.configure(*({"name": "s" + n, "url": f"http://{address}/{n}", "replica_urls": [self.eu.url]}
+                                  for n in names))
+        # With a short interval, a slow response would lead to the replica too.
+        rules = self.write_groups(*(group(n, datasource="s" + n, interval="1h") for n in names))
+        v = self.vmalert(config, rules, "-group.maxStartDelay=1ms").start()
+        self.wait_firing({"429": "eu", "500": "eu", "503": "eu"})
+        wait_for("the errors", lambda: {n for n, g in self.groups(v).items() if g["rules"][0]["lastError"]} == {"400", "499"})
+
     def test_nothing_shows_without_the_flag(self):
         v = self.vmalert(self.write_groups(group("A"))).start()
         self.wait_firing({"A": "main"})
