@@ -13,8 +13,9 @@
 //      again;
 //   3. otherwise the incident's own group, which has no alerts and only closes it.
 //
-// A receiver with another name may reach other people at the same destination. It takes over what
-// the former one was owed, and is notified of the firing alerts again.
+// A receiver with another name may reach other people at the same destination. For the alerts
+// that are routed to it, it takes over what the former one was owed, and is notified of the firing
+// alerts again.
 //
 // Nothing of this is stored: every dispatcher derives it from the ledger and the alerts.
 #pragma once

@@ -92,12 +92,13 @@ static const struct integration *find_replacement(const struct config *c,
     return NULL;
 }
 
-static struct ledger_record *inherit(const struct integration *in, const struct ledger_record *from)
+// Returns the integration's record under the group key of `r`.
+static struct ledger_record *open_beside(const struct ledger_record *r,
+                                         const struct integration *in)
 {
-    struct ledger_record *to = ledger_open(from->ledger, from->key.group_key, in);
-    ledger_sync(to, NULL);
-    ledger_inherit(to, from);
-    return to;
+    struct ledger_record *other = ledger_open(r->ledger, r->key.group_key, in);
+    ledger_sync(other, NULL);
+    return other;
 }
 
 // Returns one of the alert's groups that has this integration, or NULL.
@@ -123,17 +124,17 @@ static bool has_moved(const struct dispatcher *d, const struct alert *a,
     return r && r->key.idx != in->idx && r->key.idx != LEDGER_IDX_NONE;
 }
 
-static void pass_to_replacement(struct dispatcher *d, const struct rerouted_incident *o,
+static void pass_to_replacement(struct dispatcher *d, struct ledger_record *r,
                                 const struct alert *a)
 {
-    const struct integration *in = find_replacement(d->opt.config, o->record);
+    const struct integration *in = find_replacement(d->opt.config, r);
     // Clear the record's index, so that an integration that is later added at this index does not
     // take the record over too.
-    o->record->key.idx = LEDGER_IDX_NONE;
-    ledger_changed(o->record);
+    r->key.idx = LEDGER_IDX_NONE;
+    ledger_changed(r);
     if (!in || has_moved(d, a, in))
         return;
-    inherit(in, o->record);
+    ledger_inherit(open_beside(r, in), r);
     rerouted_search_soon(d);
 }
 
@@ -167,8 +168,6 @@ static struct rerouted_incident *rerouted_get(struct dispatcher *d, struct ledge
     if (o->integration)
         ledger_open(d->opt.ledger, r->key.group_key, o->integration);
     ledger_sync(r, NULL);
-    if (!o->integration)
-        pass_to_replacement(d, o, a);
     if (o->group->route != o->home && r->group_interval > 0)
         o->group->notify.group_interval = r->group_interval;
     schedule_rerouted(o->group, r);
@@ -182,48 +181,70 @@ static bool may_inherit(const struct group *g, const struct rerouted_incident *o
            !o->home && g->notify.group_labels == o->group->notify.group_labels;
 }
 
-// Returns an integration with the record's destination, or NULL. It prefers a receiver that gets
-// the alert without the wait of an escalation or a fallback.
-static const struct integration *
-find_successor(const struct config *c, const struct ledger_record *r, struct group_entry *placement)
+// How well an integration of another receiver stands for a record's destination.
+enum likeness { UNLIKE, LIKE_BUT_FOR_SECRETS, LIKE_BUT_FOR_WAIT, ALIKE };
+
+// An escalation must not get an ordinary page before its wait is over.
+static enum likeness likeness_of(const struct route *route, const struct integration *in,
+                                 const struct ledger_record *r)
 {
-    const struct integration *in = NULL;
-    for (struct group_entry *m = placement; m && !in; m = entry_next(m)) {
-        if (m->alert && !m->group->notify.has_wait)
-            in = integration_in(m->group->route->receiver, r);
-    }
-    for (size_t i = 0; !in && i < c->receiver_count; i++)
-        in = integration_in(&c->receivers[i], r);
-    return in;
+    if (route->is_escalation && !r->is_escalation)
+        return UNLIKE;
+    if (ledger_identity(in->destination) == ledger_identity(r->destination))
+        return route_has_wait(route) == r->is_escalation ? ALIKE : LIKE_BUT_FOR_WAIT;
+    return ledger_differ_only_in_secrets(in->destination, r->destination) ? LIKE_BUT_FOR_SECRETS
+                                                                          : UNLIKE;
 }
 
-static void index_record(struct dispatcher *d, struct ledger_record *r);
-
-// Passes the record on if its destination has moved to another receiver; returns whether it has.
-static bool pass_to_successor(struct dispatcher *d, struct ledger_record *r,
-                              struct group_entry *placement)
+// Returns the integration that has the record's destination among the alert's present receivers, or
+// NULL. Other receivers do not count, since teams may share a URL or key. If the record's receiver
+// is gone, it may have been renamed while its token was rotated.
+static const struct integration *
+find_successor(const struct config *c, const struct ledger_record *r, const struct alert *a)
 {
-    const struct config *c = d->opt.config;
-    const struct integration *in = find_integration(c, r) ? NULL : find_successor(c, r, placement);
+    defer(route_list_done) struct route_list routes = {0};
+    route_match_with_fallbacks(c->route, a->labels, &routes);
+    const struct integration *best = NULL;
+    enum likeness to_beat =
+        config_find_receiver(c, r->key.receiver) ? LIKE_BUT_FOR_SECRETS : UNLIKE;
+    for (size_t i = 0; i < routes.count; i++) {
+        const struct config_receiver *receiver = routes.items[i]->receiver;
+        for (size_t k = 0; k < receiver->integration_count; k++) {
+            enum likeness likeness = likeness_of(routes.items[i], receiver->integrations[k], r);
+            if (likeness > to_beat) {
+                to_beat = likeness;
+                best = receiver->integrations[k];
+            }
+        }
+    }
+    return best;
+}
+
+// Passes on what is owed to a destination that has left its receiver: to the integration that
+// replaces it there, and to the alert's successor. Returns the successor's record, or else `r`.
+static struct ledger_record *pass_on(struct dispatcher *d, struct ledger_record *r,
+                                     const struct alert *a, uint64_t hash)
+{
+    pass_to_replacement(d, r, a);
+    const struct integration *in = find_successor(d->opt.config, r, a);
     if (!in)
-        return false;
-    struct ledger_record *successor = inherit(in, r);
+        return r;
+    struct ledger_record *successor = open_beside(r, in);
+    ledger_pass_episode(successor, r, hash);
     delivery_minimal_inherit(successor, r);
-    index_record(d, successor);
-    ledger_retire(r);
-    return true;
+    return successor;
 }
 
 static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r, uint64_t hash)
 {
+    if (!find_integration(d->opt.config, r))
+        r = pass_on(d, r, a, hash);
     struct group_entry *placement = placement_find(d, a->labels);
     for (struct group_entry *m = placement; m; m = entry_next(m)) {
         if (m->alert && str_eq(m->group->notify.group_key, r->key.group_key) &&
             is_home(m->group->route, r))
             return;
     }
-    if (pass_to_successor(d, r, placement))
-        return;
     struct rerouted_incident *o = rerouted_get(d, r, a);
     rerouted_add_alert(o, a->labels);
     for (struct group_entry *m = placement; m; m = entry_next(m)) {

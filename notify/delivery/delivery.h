@@ -54,7 +54,7 @@ bool delivery_may_overtake(const struct ledger_record *r, const struct ledger_ep
 // Like ledger_move, but also moves the deliveries under way. At most one of the two records may
 // have its `sender` set.
 void delivery_move_record(struct ledger_record *to, struct ledger_record *from);
-// Call it after ledger_inherit, if both records have one destination. `to` then closes the
+// Call it after ledger_pass_episode. `to` then closes the
 // incidents that the minimal notifications of `from` have opened.
 void delivery_minimal_inherit(struct ledger_record *to, const struct ledger_record *from);
 // Call it when a notification log entry has changed the record. The record's deliveries that have

@@ -264,26 +264,65 @@ void ledger_move(struct ledger_record *to, struct ledger_record *from)
     ledger_changed(from);
 }
 
+static void inherit_episode(struct ledger_episode *e, const struct ledger_episode *from)
+{
+    bool is_outdated = e->state == EPISODE_UNSENT || (!episode_is_shown(e) && e->at < from->at);
+    bool is_taken = e->state == EPISODE_NONE
+                        ? episode_is_open(from) || from->state == EPISODE_CLOSED
+                        : episode_is_open(from) && is_outdated;
+    if (!is_taken)
+        return;
+    *e = *from;
+    e->origin = ORIGIN_FIRST;
+    if (e->state == EPISODE_SENT)
+        e->state = EPISODE_OPEN;
+}
+
+static void inherit_route(struct ledger_record *to, const struct ledger_record *from)
+{
+    to->group_interval = from->group_interval;
+    to->is_escalation = from->is_escalation;
+    ledger_changed(to);
+}
+
 void ledger_inherit(struct ledger_record *to, const struct ledger_record *from)
+{
+    struct ledger_edit edit = {.record = to};
+    for (size_t i = 0; i < from->count; i++)
+        inherit_episode(ledger_edit(&edit, from->episodes[i].hash), &from->episodes[i]);
+    ledger_edit_end(&edit);
+    inherit_route(to, from);
+}
+
+// Gives `to` an episode that owes nothing for each one of `from`. Inserting them one by one would
+// take quadratic time.
+static void add_finished_copies(struct ledger_record *to, const struct ledger_record *from)
 {
     struct ledger_edit edit = {.record = to};
     for (size_t i = 0; i < from->count; i++) {
         struct ledger_episode *e = ledger_edit(&edit, from->episodes[i].hash);
-        bool is_outdated =
-            e->state == EPISODE_UNSENT || (!episode_is_shown(e) && e->at < from->episodes[i].at);
-        bool is_known = episode_is_open(&from->episodes[i]) ||
-                        (from->episodes[i].state == EPISODE_CLOSED && e->state == EPISODE_NONE);
-        if ((e->state != EPISODE_NONE && !is_outdated) || !is_known)
+        if (e->state != EPISODE_NONE)
             continue;
         *e = from->episodes[i];
-        e->origin = ORIGIN_FIRST;
-        if (e->state == EPISODE_SENT)
-            e->state = EPISODE_OPEN;
+        if (e->state != EPISODE_CLOSED)
+            e->state = EPISODE_UNSENT;
     }
     ledger_edit_end(&edit);
-    to->group_interval = from->group_interval;
-    to->is_escalation = from->is_escalation;
-    ledger_changed(to);
+}
+
+void ledger_pass_episode(struct ledger_record *to, struct ledger_record *from, uint64_t hash)
+{
+    const struct ledger_options *opt = &from->ledger->opt;
+    struct ledger_episode *passed = episode_find(from, hash);
+    if (!passed)
+        return;
+    if (!episode_find(to, hash))
+        add_finished_copies(to, from);
+    inherit_episode(episode_find(to, hash), passed);
+    inherit_route(to, from);
+    passed->state = EPISODE_UNSENT;
+    passed->seen_s = ledger_seconds(add_saturated(env_now(opt->env), opt->retention));
+    ledger_changed(from);
 }
 
 bool ledger_cancel_sent(struct ledger_record *r, const struct ledger_record *other)
@@ -302,16 +341,6 @@ bool ledger_cancel_sent(struct ledger_record *r, const struct ledger_record *oth
     }
     r->count = compact(r->episodes, r->count);
     return sent_count > 0 && sent_count == owed_count;
-}
-
-void ledger_retire(struct ledger_record *r)
-{
-    const struct ledger_options *opt = &r->ledger->opt;
-    for (size_t i = 0; i < r->count; i++) {
-        r->episodes[i].state = EPISODE_UNSENT;
-        r->episodes[i].seen_s = ledger_seconds(add_saturated(env_now(opt->env), opt->retention));
-    }
-    ledger_changed(r);
 }
 
 // ---- durability --------------------------------------------------------------------------------

@@ -172,14 +172,13 @@ void ledger_move(struct ledger_record *to, struct ledger_record *from);
 // Notifications that `from` was owed are then owed to `to`, and alerts that `from` showed as firing
 // are treated as possibly shown by `to`.
 void ledger_inherit(struct ledger_record *to, const struct ledger_record *from);
+// The same for one episode. `from` then has it as unsent, for as long as the log may list it, so
+// that its receiver is notified again if an edit brings that back.
+void ledger_pass_episode(struct ledger_record *to, struct ledger_record *from, uint64_t hash);
 
 // Cancels each "firing" that `r` owes and `other` has sent. The two records are one incident's,
 // under different group keys. `other` may be NULL. Returns whether those were all of r's debts.
 bool ledger_cancel_sent(struct ledger_record *r, const struct ledger_record *other);
-
-// Marks all episodes as unsent, for as long as the log may have an entry that lists them. If an
-// edit brings the record's receiver back, it is then notified again.
-void ledger_retire(struct ledger_record *r);
 
 static inline uint32_t ledger_seconds(time_ns t)
 {

@@ -154,10 +154,10 @@ static inline struct config *load_config(struct world *w, const char *text)
         config_load(str_c(text), S("am.yml"), &(struct config_options){.env = &w->fake.env}, &err);
     check_err(&err, "");
     // Each receiver gets an integration of the test's own; the first letter is its destination.
-    // The receiver "pair" gets two.
+    // A capital letter is that destination with another token. "pair" gets two, and "none" none.
     for (size_t i = 0; i < c->receiver_count; i++) {
         struct config_receiver *r = &c->receivers[i];
-        r->integration_count = str_eq(r->name, S("pair")) ? 2 : 1;
+        r->integration_count = str_eq(r->name, S("pair")) ? 2 : !str_eq(r->name, S("none"));
         const struct integration **list =
             arena_array(&c->mem, const struct integration *, r->integration_count);
         for (uint32_t k = 0; k < r->integration_count; k++) {
@@ -165,7 +165,8 @@ static inline struct config *load_config(struct world *w, const char *text)
             *in = (struct integration){.ops = &TEST_OPS,
                                        .receiver = r->name,
                                        .idx = k,
-                                       .destination = (uint8_t)r->name.p[k],
+                                       .destination = (uint64_t)(r->name.p[k] | 0x20) << 32 |
+                                                      (uint8_t)r->name.p[k],
                                        .send_resolved = true};
             list[k] = in;
         }

@@ -306,6 +306,47 @@ static void a_removed_route_keeps_its_group_interval(UNUSED void **state)
     world_done(&w);
 }
 
+// At the edit, `r` has got alert 1 and is owed alert 2. Both resolve at `ends_s`.
+static void check_owed(double ends_s, const char *text, const char *notified)
+{
+    struct world w;
+    world_init_with(&w, FIRST, 0);
+    w.failing = "r";
+    put(&w, "n=1 a=1", 0, ends_s);
+    run_until(&w, 3);
+    w.fails_until = TIME_MAX;
+    put(&w, "n=2 a=1", 3, ends_s);
+    run_until(&w, 8);
+    check_told(&w, "2.0: r 1; ");
+    w.fails_until = 0;
+    edit(&w, text);
+    run_until(&w, 90);
+    check_told(&w, notified);
+    world_done(&w);
+}
+
+static void a_receiver_that_only_shares_the_destination_gets_nothing(UNUSED void **state)
+{
+    check_owed(7, RENAMED("a=2"), "");
+}
+
+static void each_alert_passes_to_its_own_receiver(UNUSED void **state)
+{
+    check_owed(
+        7,
+        ROUTES(
+            "{receiver: r1, matchers: [n=1]}, {receiver: r2, matchers: [n=2]}") "receivers: [name: "
+                                                                                "q, name: r1, "
+                                                                                "name: r2]",
+        "8.0: r1 -1; 8.0: r2 2; 12.0: r2 -2; ");
+}
+
+static void a_renamed_receiver_with_a_rotated_token_gets_what_is_owed(UNUSED void **state)
+{
+    check_owed(7, ROUTES("{receiver: R, matchers: [a=1]}") "receivers: [name: q, name: R]",
+               "9.0: R -1 2; 13.0: R -2; ");
+}
+
 int test_dispatch_edits(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -325,6 +366,9 @@ int test_dispatch_edits(void)
         cmocka_unit_test(both_twin_routes_continue_the_incident),
         cmocka_unit_test(a_failure_of_a_removed_route_names_its_receiver),
         cmocka_unit_test(a_removed_route_keeps_its_group_interval),
+        cmocka_unit_test(a_receiver_that_only_shares_the_destination_gets_nothing),
+        cmocka_unit_test(each_alert_passes_to_its_own_receiver),
+        cmocka_unit_test(a_renamed_receiver_with_a_rotated_token_gets_what_is_owed),
     };
     return run_group("dispatch_edits", tests);
 }
