@@ -83,13 +83,15 @@ struct notify_alert {
     bool is_overdue;      // restored, past its endsAt, and no sender has resent it in time
     bool is_acknowledged; // it fires, and a person has acknowledged this period of firing
     bool is_waiting;      // it fires, and its escalation's or fallback's wait is not over
-    bool is_withdrawn;    // the page was answered or accepted, which cancels what either still owes
+    // An owed "firing" is cancelled: the page before the wait was answered or accepted, or an edit
+    // has routed the alert to nobody.
+    bool is_withdrawn;
     // The alert fires, and a person had acknowledged an earlier period of firing.
     bool follows_acknowledged;
     bool is_unlisted; // no request has listed it as firing; set by plan_make
     bool is_cut;      // the notification has no room for it; set by plan_leave_out
     enum notify_evidence evidence : 8;
-    enum notify_mute mute : 8; // set by mute_alerts
+    enum notify_mute mute : 8; // set by the group or by mute_alerts
     enum notify_role role : 8; // set by plan_make
 };
 

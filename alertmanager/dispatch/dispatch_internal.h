@@ -361,6 +361,8 @@ struct rerouted_alert {
 // Appends a struct rerouted_alert to `out` for each alert that the group's notifications must
 // include although it is routed elsewhere. Returns their number.
 size_t group_put_rerouted_alerts(const struct group *g, struct buf *out);
+// Sets `mute` and is_withdrawn of such an alert, by the routes that it has now.
+void rerouted_apply(const struct group *g, struct notify_alert *a, time_ns now);
 // Called whenever o->group is due for a flush. Returns false if no flush is needed, in which case
 // that group may have been freed.
 bool rerouted_tick(struct rerouted_incident *o);

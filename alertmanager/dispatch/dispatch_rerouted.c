@@ -2,6 +2,7 @@
 // Decides which group flushes a rerouted incident (see dispatch_rerouted.h), and with which alerts.
 #include "alertmanager/dispatch/dispatch_rerouted.h"
 
+#include "alertmanager/dispatch/muting.h"
 #include "base/core/alloc.h"
 #include "notify/delivery/delivery.h"
 
@@ -215,6 +216,24 @@ size_t group_put_rerouted_alerts(const struct group *g, struct buf *out)
         }
     }
     return out->n / sizeof(struct rerouted_alert);
+}
+
+void rerouted_apply(const struct group *g, struct notify_alert *a, time_ns now)
+{
+    defer(route_list_done) struct route_list routes = {0};
+    route_match_with_fallbacks(g->dispatcher->opt.config->route, a->labels, &routes);
+    size_t integration_count = 0, own_count = 0, muted_count = 0;
+    for (size_t i = 0; i < routes.count; i++) {
+        const struct route *route = routes.items[i];
+        integration_count += route->receiver->integration_count;
+        if (str_eq(route->receiver->name, g->notify.receiver)) {
+            own_count++;
+            muted_count += muting_is_on(route, group_env(g), now);
+        }
+    }
+    a->is_withdrawn = integration_count == 0;
+    if (own_count > 0 && muted_count == own_count)
+        a->mute = MUTE_BY_ROUTE;
 }
 
 size_t group_count_sent_elsewhere(const struct notify_group *n, const struct ledger_record *r)

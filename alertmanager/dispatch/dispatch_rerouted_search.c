@@ -66,12 +66,17 @@ static bool is_other_twin(const void *item, const void *route)
     return item != route && route_is_twin(item, route);
 }
 
-// Returns the route whose time intervals hold for a rerouted incident. Those of one twin do not.
-static const struct route *timing_route(const struct dispatcher *d, const struct route *home)
+// Returns the route for a rerouted incident's own group. The time intervals of `home` do not hold
+// if it has a twin, or if the alert now has another group at that receiver (see rerouted_apply).
+static const struct route *timing_route(const struct dispatcher *d, const struct route *home,
+                                        const struct group *present)
 {
-    bool is_alone = home && !map_find(&d->rerouted.routes, hash_seeded(d->seed, home->key),
-                                      is_other_twin, home);
-    return is_alone ? home : d->opt.config->route;
+    const struct route *root = d->opt.config->route;
+    const struct route *route = home ?: present && present->route->primary ? present->route : root;
+    bool has_intervals = route->active_names.count + route->mute_names.count > 0;
+    bool has_twin =
+        map_find(&d->rerouted.routes, hash_seeded(d->seed, route->key), is_other_twin, route);
+    return has_twin || (has_intervals && present && present->route != route) ? root : route;
 }
 
 // ---- matching ----------------------------------------------------------------------------------
@@ -152,9 +157,8 @@ static struct rerouted_incident *rerouted_get(struct dispatcher *d, struct ledge
     o->record = r;
     o->integration = find_integration(d->opt.config, r);
     o->home = find_home(d, r);
-    const struct group *like = o->home ? NULL : find_group_with(d, a, o->integration);
-    const struct route *route = like && like->route->primary ? like->route : o->home;
-    o->group = group_create(d, timing_route(d, route), labels, r->key.group_key);
+    const struct route *route = timing_route(d, o->home, find_group_with(d, a, o->integration));
+    o->group = group_create(d, route, labels, r->key.group_key);
     o->group->notify.is_escalation |= r->is_escalation;
     o->group->notify.has_wait |= r->is_escalation;
     o->group->rerouted = o;

@@ -146,6 +146,7 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
         refs->alerts[i] = alert_ref(rerouted->alert);
         ret->items[i] = show(g, rerouted->alert, rerouted->hash, now, &ret->mem);
         ret->items[i].only_for = rerouted->record;
+        rerouted_apply(g, &ret->items[i], now);
     }
     for (size_t i = 0; n->has_wait && i < g->entry_count; i++)
         (g->escalation ? escalation_apply : fallback_apply)(g, &ret->items[i]);

@@ -347,6 +347,21 @@ static void a_renamed_receiver_with_a_rotated_token_gets_what_is_owed(UNUSED voi
                "9.0: R -1 2; 13.0: R -2; ");
 }
 
+static void what_is_owed_obeys_the_time_intervals_of_the_present_route(UNUSED void **state)
+{
+    check_owed(7,
+               ROUTES("{receiver: r, matchers: [a!=2], group_by: [n], mute_time_intervals: [t]}")
+                   RECEIVERS "time_intervals: [{name: t, time_intervals: [times: [{start_time: "
+                             "'00:00', end_time: '00:01'}]]}]",
+               "62.0: r 2; 66.0: r -2; ");
+}
+
+static void an_empty_receiver_cancels_the_page_but_not_the_resolution(UNUSED void **state)
+{
+    check_owed(20, ROUTES("{receiver: none}") "receivers: [name: q, name: r, name: none]",
+               "22.0: r -1; ");
+}
+
 int test_dispatch_edits(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -369,6 +384,8 @@ int test_dispatch_edits(void)
         cmocka_unit_test(a_receiver_that_only_shares_the_destination_gets_nothing),
         cmocka_unit_test(each_alert_passes_to_its_own_receiver),
         cmocka_unit_test(a_renamed_receiver_with_a_rotated_token_gets_what_is_owed),
+        cmocka_unit_test(what_is_owed_obeys_the_time_intervals_of_the_present_route),
+        cmocka_unit_test(an_empty_receiver_cancels_the_page_but_not_the_resolution),
     };
     return run_group("dispatch_edits", tests);
 }
