@@ -442,6 +442,7 @@ struct integration {
     // in the receiver, and does not depend on the integration's position there.
     uint64_t destination;
     str destination_template; // those of them that are templates, joined; usually empty
+    uint64_t connection;      // a hash of its URL or mail server, and its proxy and TLS settings
     bool send_resolved, send_resolved_when_muted;
     dur_ns timeout;   // the configured limit for one request; 0: only the attempt's deadline
     const void *conf; // the kind's own struct, e.g. struct webhook_conf

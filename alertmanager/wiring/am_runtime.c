@@ -11,6 +11,7 @@
 #include "alertmanager/wiring/receiver_test.h"
 #include "alertmanager/wiring/version.h"
 #include "base/core/alloc.h"
+#include "notify/delivery/delivery.h"
 #include "notify/templates/tplcache.h"
 
 // ---- hooks of the pipeline ---------------------------------------------------------------------
@@ -243,11 +244,32 @@ static void free_oldest(struct am *am)
         am_runtime_free(list_item(am->reload.retired.next, struct am_runtime, node));
 }
 
+// A receiver that is gone may only have been renamed, so its requests are awaited.
+static bool has_other_connection(const struct integration *in, const void *config)
+{
+    const struct config_receiver *receiver = config_find_receiver(config, in->receiver);
+    for (size_t i = 0; receiver && i < receiver->integration_count; i++) {
+        if (receiver->integrations[i]->connection == in->connection)
+            return false;
+    }
+    return receiver != NULL;
+}
+
+// An edit of a URL, a proxy or TLS settings may be the repair for a request that hangs.
+static void abandon_outdated_requests(struct am *am)
+{
+    list_each (node, &am->reload.retired) {
+        const struct am_runtime *r = list_item(node, struct am_runtime, node);
+        delivery_abandon_requests(r->pipeline, has_other_connection, am->runtime->config);
+    }
+}
+
 void am_runtime_retire(struct am_runtime *r)
 {
     list_append(&r->am->reload.retired, &r->node);
     dispatcher_drain(r->dispatcher, on_drained, r);
     dispatcher_forget_alerts(r->dispatcher);
+    abandon_outdated_requests(r->am);
     inhibitor_free(take(&r->inhibitor));
     free_oldest(r->am);
 }

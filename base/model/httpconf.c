@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/model/httpconf.h"
 
+#include "base/core/hash.h"
+
 bool httpconf_parse_tls_version(str text, enum httpconf_tls_version *ret)
 {
     static const char *const NAMES[] = {"", "TLS10", "TLS11", "TLS12", "TLS13"};
@@ -71,4 +73,35 @@ struct httpconf_proxy httpconf_copy_proxy(const struct httpconf_proxy *proxy, st
     copy.connect_headers =
         httpconf_copy_headers(proxy->connect_headers, proxy->connect_header_count, mem);
     return copy;
+}
+
+static uint64_t hash_secret(uint64_t hash, struct httpconf_secret secret)
+{
+    return hash_seeded(hash_seeded(hash, secret.text), secret.file);
+}
+
+uint64_t httpconf_hash_tls(uint64_t hash, const struct httpconf_tls *tls)
+{
+    const unsigned choices[] = {tls->insecure_skip_verify, tls->min_version, tls->max_version};
+    hash = hash_secret(hash_secret(hash_secret(hash, tls->ca), tls->cert), tls->key);
+    return hash_seeded(hash_seeded(hash, tls->server_name), str_from(choices, sizeof(choices)));
+}
+
+static uint64_t hash_proxy(uint64_t hash, const struct httpconf_proxy *proxy)
+{
+    for (size_t i = 0; i < proxy->connect_header_count; i++) {
+        const struct httpconf_header *header = &proxy->connect_headers[i];
+        hash = hash_secret(hash_seeded(hash, header->name), header->value);
+    }
+    return hash_seeded(hash_seeded(hash + proxy->from_environment, proxy->url), proxy->no_proxy);
+}
+
+uint64_t httpconf_hash_connection(uint64_t hash, const struct httpconf *conf)
+{
+    const struct httpconf_oauth2 *oauth2 = conf->oauth2;
+    if (oauth2) {
+        hash = hash_seeded(hash, oauth2->token_url);
+        hash = hash_proxy(httpconf_hash_tls(hash, &oauth2->tls), &oauth2->proxy);
+    }
+    return hash_proxy(httpconf_hash_tls(hash, &conf->tls), &conf->proxy);
 }

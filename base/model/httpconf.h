@@ -128,6 +128,11 @@ bool httpconf_parse_tls_version(str text, enum httpconf_tls_version *ret);
 // copied unchanged.
 str httpconf_canonical_name(str name, struct arena *mem);
 
+// These continue `hash` with the TLS settings, and with all TLS and proxy settings. Files count by
+// their paths.
+uint64_t httpconf_hash_tls(uint64_t hash, const struct httpconf_tls *tls);
+uint64_t httpconf_hash_connection(uint64_t hash, const struct httpconf *conf);
+
 // Deep copies, allocated in `mem`.
 const struct httpconf_header *httpconf_copy_headers(const struct httpconf_header *headers,
                                                     size_t count, struct arena *mem);

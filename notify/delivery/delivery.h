@@ -44,6 +44,11 @@ void delivery_cancel(struct delivery *d); // on_done is not called; NULL is fine
 // Makes the delivery end after its current request. Returns false if there is none; the caller then
 // cancels it.
 bool delivery_drain(struct delivery *d);
+// Ends the draining deliveries of the integrations for which `is_outdated` is true, without
+// awaiting their responses. What they had to send stays owed.
+void delivery_abandon_requests(struct pipeline *p,
+                               bool (*is_outdated)(const struct integration *, const void *arg),
+                               const void *arg);
 
 void delivery_wake(void *delivery); // makes a waiting delivery check its condition again
 

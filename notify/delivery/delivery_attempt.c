@@ -391,3 +391,14 @@ bool delivery_drain(struct delivery *d)
     }
     return true;
 }
+
+void delivery_abandon_requests(struct pipeline *p,
+                               bool (*is_outdated)(const struct integration *, const void *arg),
+                               const void *arg)
+{
+    list_each_safe (node, &p->deliveries) {
+        struct delivery *d = list_item(node, struct delivery, in_pipeline);
+        if (d->attempt.request && is_outdated(d->opt.integration, arg))
+            delivery_end(d, NULL);
+    }
+}

@@ -3,6 +3,7 @@
 // changing how it is computed makes every firing alert be notified again.
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/core/alloc.h"
+#include "base/core/hash.h"
 #include "base/model/httpconf.h"
 #include "base/text/codec/cursor.h"
 #include "base/text/codec/digest.h"
@@ -86,4 +87,15 @@ struct receiver_server receiver_server(enum receiver_kind_id kind, const void *c
     return (struct receiver_server){
         .url = ((const struct yaml_url *)((const char *)conf + url->offset))->text,
         .url_file = file->type == SETTING_FILE ? setting_text(file, conf, NULL) : S("")};
+}
+
+uint64_t receiver_connection(enum receiver_kind_id kind, const struct integration_conf *conf)
+{
+    struct receiver_server server = receiver_server(kind, conf);
+    if (server.host.n > 0)
+        return hash_seeded(server.smtp_hash, server.host);
+    defer(arena_done) struct arena mem = {0};
+    uint64_t hash =
+        hash_seeded(hash_seeded(0, url_without_password(server.url, &mem)), server.url_file);
+    return httpconf_hash_connection(hash, conf->http ?: &(struct httpconf){0});
 }

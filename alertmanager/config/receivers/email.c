@@ -3,6 +3,7 @@
 
 #include "alertmanager/config/config_httpconf.h"
 #include "alertmanager/config/receivers/kinds.h"
+#include "base/core/hash.h"
 #include "base/model/tlsconf.h"
 
 static void set_defaults(UNUSED struct yaml_binder *b, void *to)
@@ -177,7 +178,16 @@ const struct yaml_struct EMAIL_YAML = {.type_name = "config.plain",
 
 static struct receiver_server server(const void *conf)
 {
-    return (struct receiver_server){.host = ((const struct email_conf *)conf)->smarthost.host};
+    const struct email_conf *c = conf;
+    const bool modes[] = {c->require_tls.value, c->force_implicit_tls.is_set,
+                          c->force_implicit_tls.value};
+    uint64_t hash = hash_seeded(hash_seeded(0, c->smarthost.port), str_from(modes, sizeof(modes)));
+    const struct tlsconf *t = c->tls;
+    if (t)
+        hash = httpconf_hash_tls(
+            hash, &(struct httpconf_tls){t->ca, t->cert, t->key, t->server_name,
+                                         t->insecure_skip_verify, t->min_version, t->max_version});
+    return (struct receiver_server){.host = c->smarthost.host, .smtp_hash = hash};
 }
 
 const struct receiver_kind RECEIVER_EMAIL = {.ops = &EMAIL_OPS,

@@ -19,10 +19,11 @@ struct receiver_setting {
 #define SETTING(type, kind, member) {SETTING_##type, offsetof(struct kind##_conf, member)}
 // clang-format on
 
-// The server that an integration connects to. At most one member is set.
+// The server that an integration connects to. At most one of the first three is set.
 struct receiver_server {
     str url, url_file;
-    str host; // an SMTP server
+    str host;           // an SMTP server
+    uint64_t smtp_hash; // of its port and TLS settings
 };
 
 // One kind of integration. Its settings are parsed with the field table <ID>_YAML, into a struct
@@ -73,6 +74,8 @@ void receiver_visit_recipient(enum receiver_kind_id kind, const struct integrati
                               receiver_setting_fn *visit, void *owner);
 
 struct receiver_server receiver_server(enum receiver_kind_id kind, const void *conf);
+// Returns integration.connection.
+uint64_t receiver_connection(enum receiver_kind_id kind, const struct integration_conf *conf);
 
 // ---- for the tables of fields ------------------------------------------------------------------
 
