@@ -23,7 +23,7 @@ struct tzone;
 
 enum notify_evidence {
     EVIDENCE_OBSERVED, // a sender posted this version, here or to a peer
-    EVIDENCE_RESTORED, // loaded from the disk, and senders have had time to correct it
+    EVIDENCE_RESTORED, // loaded from the disk, and the peers have had time to correct it
     // The alert may be outdated, as after a restore. It causes no notification until senders or
     // peers have had time to update it.
     EVIDENCE_UNCONFIRMED,

@@ -207,9 +207,14 @@ static void await_confirmation(struct group *g)
     g->schedule.due[TICK_CONFIRM] = MONO_NEVER;
     if (alerts_stats(g->dispatcher->opt.alerts).unconfirmed == 0)
         return;
+    bool is_settled = pipeline_is_settled(g->dispatcher->opt.pipeline);
     for (size_t i = 0; i < g->entry_count; i++) {
         const struct alert_restored *r = alert_restored(g->entries[i]->alert);
-        if (r && r->confirm_by > now)
+        if (!r)
+            continue;
+        if (!is_settled)
+            schedule_tick(g, TICK_CONFIRM, CONFIRM_DELAY);
+        else if (r->confirm_by > now && alert_is_resolved(&r->alert, now))
             schedule_tick(g, TICK_CONFIRM, r->confirm_by - now);
     }
 }
@@ -269,6 +274,8 @@ static void run_ticks(struct group *g)
     if (g->notify.has_wait && !g->rerouted) // first, so that a flush sees the result
         (g->escalation ? escalation_check : fallback_check)(g);
     mono_ns now = env_mono(group_env(g));
+    if (s->due[TICK_CONFIRM] <= now && !pipeline_is_settled(g->dispatcher->opt.pipeline))
+        s->due[TICK_CONFIRM] = now + CONFIRM_DELAY;
     if (earliest_tick(s) > now || s->due[TICK_WAITS] <= now) {
         arm(g);
         return;

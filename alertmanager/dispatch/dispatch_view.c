@@ -25,10 +25,9 @@ static bool may_have_peers(const struct group *g)
     return pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline);
 }
 
-// Returns how far a notification may rely on the alert's state. A firing alert that was loaded from
-// disk may be notified once its senders have had time to correct it, and only until its original
-// endsAt. A resolved alert from disk waits for that time only if there may be peers, since one of
-// them may know that the alert has fired again.
+// Returns how far a notification may rely on the alert's state. One that was loaded from disk waits
+// until the peers have settled, since they may know better. If it fires, it counts until its
+// sender's endsAt. Its resolution waits for a resend while a peer cannot be asked.
 static enum notify_evidence evidence_of(const struct group *g, const struct alert *a, time_ns now)
 {
     const struct alert_restored *r = alert_restored(a);
@@ -37,9 +36,12 @@ static enum notify_evidence evidence_of(const struct group *g, const struct aler
         return EVIDENCE_LOCAL;
     if (!r)
         return EVIDENCE_OBSERVED;
-    bool is_unconfirmed = alert_is_resolved(a, now) ? now < r->confirm_by && may_have_peers(g)
-                                                    : now < r->confirm_by || now >= r->promised_end;
-    return is_unconfirmed ? EVIDENCE_UNCONFIRMED : EVIDENCE_RESTORED;
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    bool is_in_doubt = alert_is_resolved(a, now)
+                           ? now < r->confirm_by && alerts_reach(opt->alerts) != REACH_ALL
+                           : now >= r->promised_end;
+    return is_in_doubt || !pipeline_is_settled(opt->pipeline) ? EVIDENCE_UNCONFIRMED
+                                                              : EVIDENCE_RESTORED;
 }
 
 // Returns whether `ack` applies to the alert. On an escalation route it also schedules a flush for

@@ -9,8 +9,7 @@
 // time from its last post to its endsAt.
 // - It fires for four more lifetimes (one if it was posted without endsAt), at most ALERT_HOLD_MAX,
 //   however old its endsAt is.
-// - It causes no new notification before its senders have had time to resend it
-//   (ALERT_CONFIRM_MAX).
+// - It is notified like any other until its original endsAt.
 // - It inhibits until its original endsAt, or for a third of a lifetime if that is later.
 // - It is left out of notifications once its original endsAt and the time for a resend have both
 //   passed.

@@ -27,6 +27,7 @@ struct world {
     struct notify_counters counters;
     uint64_t suppressed[NOTIFY_SUPPRESSION_COUNT];
     bool has_peers;
+    time_ns settles_at;
     dur_ns old_news; // for how long a member may wait that tells what was true before
     struct dispatch_stats stats;
     struct dispatcher_options options;
@@ -111,6 +112,12 @@ static const struct integration_ops TEST_OPS = {
 static inline bool has_peers(void *owner)
 {
     return ((struct world *)owner)->has_peers;
+}
+
+static inline bool is_settled(void *owner)
+{
+    const struct world *w = owner;
+    return w->fake.now >= w->settles_at;
 }
 
 static inline dur_ns old_news(void *owner)
@@ -208,7 +215,10 @@ static inline void world_init_with(struct world *w, const char *text, dur_ns sta
     w->pipeline_options = (struct pipeline_options){
         .env = &w->fake.env,
         .muters = muting_muters(&w->muting),
-        .cluster = {.owner = w, .has_peers = has_peers, .stale_send_window = old_news},
+        .cluster = {.owner = w,
+                    .is_settled = is_settled,
+                    .has_peers = has_peers,
+                    .stale_send_window = old_news},
         .ledger = &w->rig.ledger,
         .counters = counters_of,
         .counters_owner = w,

@@ -34,16 +34,15 @@ static void restore(struct world *w, const char *n, struct was was)
     restore_marked(w, n, was, UNMARKED);
 }
 
-static void is_told_when_its_sender_has_had_time_to_speak(void **state)
+static void is_notified_once_the_peers_have_settled(void **state)
 {
     (void)state;
     struct world w;
     world_init(&w);
     restore(&w, "1", (struct was){-100, 90, 100, 20});
-    run_until(&w, 19.5);
-    check_told(&w, "");
-    run_until(&w, 50);
-    check_told(&w, "20.0: 1; 32.0: 1; 44.0: 1; ");
+    w.settles_at = at(&w, 5);
+    run_until(&w, 20);
+    check_told(&w, "5.0: 1; 16.0: 1; ");
     world_done(&w);
 }
 
@@ -90,7 +89,7 @@ static void is_told_again_when_its_end_may_have_been_told(void **state)
         struct world w;
         world_init(&w);
         peer_notifies(&w, "1");
-        w.has_peers = true;
+        alerts_set_reach(w.alerts, REACH_SOME);
         restore_marked(&w, "1", (struct was){-100, -10, -5, 20},
                        is_owed ? SENT_RESOLVED : UNMARKED);
         run_until(&w, 1);
@@ -108,7 +107,7 @@ static void is_notified_soon_after_its_sender_has_confirmed_it(void **state)
     world_init(&w);
     peer_notifies(&w, "1");
     restore(&w, "1", (struct was){-100, 40, 90, 20});
-    restore(&w, "2", (struct was){-100, 40, 90, 30});
+    restore(&w, "2", (struct was){-100, -10, 90, 30});
     run_until(&w, 5);
     put(&w, "n=1", -100, 5); // it is over
     run_until(&w, 10);
@@ -119,19 +118,19 @@ static void is_notified_soon_after_its_sender_has_confirmed_it(void **state)
     world_done(&w);
 }
 
-static void each_has_its_own_time(void **state)
+static void a_resolution_waits_only_while_a_peer_cannot_be_asked(UNUSED void **state)
 {
-    (void)state;
-    struct world w;
-    world_init_with(&w,
-                    "route: {receiver: r, group_wait: 2s, group_interval: 60s, repeat_interval: "
-                    "10m}\n" RECEIVERS,
-                    0);
-    restore(&w, "1", (struct was){-100, 500, 500, 10});
-    restore(&w, "2", (struct was){-100, 500, 500, 30});
-    run_until(&w, 100);
-    check_told(&w, "10.0: 1; 30.0: 1 2; ");
-    world_done(&w);
+    for (enum peers_reach reach = REACH_ALL; reach <= REACH_SOME; reach++) {
+        struct world w;
+        world_init(&w);
+        w.has_peers = true;
+        alerts_set_reach(w.alerts, reach);
+        peer_notifies(&w, "1");
+        restore(&w, "1", (struct was){-100, -100, -100, 21});
+        run_until(&w, 30);
+        check_told(&w, reach == REACH_ALL ? "0.0: -1; " : "21.0: -1; ");
+        world_done(&w);
+    }
 }
 
 static void news_of_others_does_not_make_it_news(void **state)
@@ -223,13 +222,13 @@ static void a_later_start_after_a_hold_pages_unless_a_peer_had_it_firing(UNUSED 
 int test_dispatch_restored(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(is_told_when_its_sender_has_had_time_to_speak),
+        cmocka_unit_test(is_notified_once_the_peers_have_settled),
         cmocka_unit_test(is_not_told_past_its_promise),
         cmocka_unit_test(is_told_as_over_when_nobody_speaks_of_it),
         cmocka_unit_test(is_told_as_over_when_it_may_have_been_told),
         cmocka_unit_test(is_told_again_when_its_end_may_have_been_told),
         cmocka_unit_test(is_notified_soon_after_its_sender_has_confirmed_it),
-        cmocka_unit_test(each_has_its_own_time),
+        cmocka_unit_test(a_resolution_waits_only_while_a_peer_cannot_be_asked),
         cmocka_unit_test(a_peer_that_stops_while_unreachable_has_time_to_restart),
         cmocka_unit_test(a_later_start_after_a_hold_pages_unless_a_peer_had_it_firing),
         cmocka_unit_test(an_expiry_that_all_peers_have_confirmed_is_not_held),
