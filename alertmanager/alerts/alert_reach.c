@@ -43,17 +43,23 @@ enum peers_reach alert_reach_get(const struct alert_reach *r)
     return r->unasked_until == MONO_NEVER ? REACH_REPLICATING : REACH_ALL;
 }
 
-bool alert_reach_holds(const struct alert_reach *r, const struct alert *a, time_ns now)
+// Returns whether a peer that could not be asked until `until` may have a later endsAt.
+static bool is_unconfirmed(const struct alert_reach *r, const struct alert *a, mono_ns until)
 {
-    if (a->ends_at.t > now || a->ends_at.t <= a->updated_at || a->is_restored ||
-        sub_saturated(now, a->ends_at.t) >= alert_hold(a))
-        return false;
-    // A machine may be restarted to repair its network. That peer has never responded.
-    if (a->is_replica && r->stopped_at && env_mono(r->env) - r->stopped_at < alert_lifetime(a))
-        return true;
-    mono_ns until = a->is_replica ? r->unasked_until : r->unreachable_until;
     return until != 0 && a->ends_at.t > r->confirmed_until &&
            env_mono(r->env) - r->query_time < until;
+}
+
+bool alert_reach_holds(const struct alert_reach *r, const struct alert *a, time_ns now)
+{
+    if (a->ends_at.t > now || a->ends_at.t <= a->updated_at)
+        return false;
+    bool is_recent = sub_saturated(now, a->ends_at.t) < alert_hold(a);
+    if (is_unconfirmed(r, a, r->unreachable_until))
+        return is_recent || a->is_replica || a->is_restored;
+    // A machine may be restarted to repair its network. That peer has never responded.
+    bool may_restart = r->stopped_at && env_mono(r->env) - r->stopped_at < alert_lifetime(a);
+    return a->is_replica && (may_restart || (is_recent && is_unconfirmed(r, a, r->unasked_until)));
 }
 
 time_ns alert_reach_agreed_until(const struct alert_reach *r, time_ns asked_until)

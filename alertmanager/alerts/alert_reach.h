@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // alert_reach.h: what the alert store may conclude while it cannot ask all its peers.
 //
-// A peer that cannot be asked may be getting the resends. An alert that expires meanwhile is held,
-// as long as one from the disk: it no longer inhibits, but it is not over.
+// A peer that cannot be asked may be getting the resends. An alert that expires meanwhile is held:
+// it no longer inhibits, but it is not over. If a sender has posted it here, that lasts for
+// alert_hold. A copy from a peer or from the disk is held for as long as a peer is unreachable,
+// since its senders may post only there. Copies are relayed, so any peer may be their source.
 //
 // Thread: core.
 #pragma once

@@ -105,6 +105,7 @@ class Peers(OnCall):
         b.post_alerts([report])
         self.sink.wait(1)
         with partition(peers):
+            a.post_alerts([{**report, "endsAt": rfc3339(5)}])
             b.post_alerts([{**report, "endsAt": rfc3339(3600)}])
             self.sink.wait(1, seconds=60, status="resolved")
         wait_for("the correction", lambda: self.statuses()[-1] == "firing" and a.alerts(), 60)

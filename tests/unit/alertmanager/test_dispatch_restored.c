@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Alerts from before a restart: when they are told, and when not.
+#include "alertmanager/states/alert_quota.h"
 #include "tests/unit/alertmanager/dispatch_world.h"
 
 struct was { // in seconds on the world's clock
@@ -219,6 +220,26 @@ static void a_later_start_after_a_hold_pages_unless_a_peer_had_it_firing(UNUSED 
     }
 }
 
+static void a_copy_is_held_for_as_long_as_a_peer_is_unreachable(UNUSED void **state)
+{
+    for (enum alert_origin origin = ORIGIN_SENDER; origin <= ORIGIN_DISK; origin++) {
+        struct world w;
+        world_init_with(&w, "route: {receiver: r, group_wait: 0s, group_interval: 60s}\n" RECEIVERS,
+                        0);
+        if (origin == ORIGIN_DISK)
+            restore(&w, "1", (struct was){0, 10, 40, 3});
+        else
+            put(&w, "n=1", 0, 40);
+        alerts_next(w.alerts, &(size_t){0})->is_replica = origin == ORIGIN_PEER;
+        alerts_set_reach(w.alerts, REACH_SOME);
+        run_until(&w, 5000);
+        alerts_set_reach(w.alerts, REACH_ALL);
+        run_until(&w, 5100);
+        check_told(&w, origin == ORIGIN_SENDER ? "0.0: 1; 200.0: -1; " : "0.0: 1; 5005.0: -1; ");
+        world_done(&w);
+    }
+}
+
 int test_dispatch_restored(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -234,6 +255,7 @@ int test_dispatch_restored(void)
         cmocka_unit_test(an_expiry_that_all_peers_have_confirmed_is_not_held),
         cmocka_unit_test(news_of_others_does_not_make_it_news),
         cmocka_unit_test(the_end_of_a_hold_causes_a_flush),
+        cmocka_unit_test(a_copy_is_held_for_as_long_as_a_peer_is_unreachable),
     };
     return run_group("dispatch_restored", tests);
 }
