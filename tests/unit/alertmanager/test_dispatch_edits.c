@@ -353,7 +353,7 @@ static void what_is_owed_obeys_the_time_intervals_of_the_present_route(UNUSED vo
                ROUTES("{receiver: r, matchers: [a!=2], group_by: [n], mute_time_intervals: [t]}")
                    RECEIVERS "time_intervals: [{name: t, time_intervals: [times: [{start_time: "
                              "'00:00', end_time: '00:01'}]]}]",
-               "62.0: r 2; 66.0: r -2; ");
+               "62.0: r -1 2; 66.0: r -2; ");
 }
 
 static void an_empty_receiver_cancels_the_page_but_not_the_resolution(UNUSED void **state)

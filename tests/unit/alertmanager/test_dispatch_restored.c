@@ -90,7 +90,7 @@ static void is_told_again_when_its_end_may_have_been_told(void **state)
         struct world w;
         world_init(&w);
         peer_notifies(&w, "1");
-        alerts_set_reach(w.alerts, REACH_SOME);
+        alerts_set_reach(w.alerts, REACH_REPLICATING);
         restore_marked(&w, "1", (struct was){-100, -10, -5, 20},
                        is_owed ? SENT_RESOLVED : UNMARKED);
         run_until(&w, 1);
@@ -129,7 +129,7 @@ static void a_resolution_waits_only_while_a_peer_cannot_be_asked(UNUSED void **s
         peer_notifies(&w, "1");
         restore(&w, "1", (struct was){-100, -100, -100, 21});
         run_until(&w, 30);
-        check_told(&w, reach == REACH_ALL ? "0.0: -1; " : "21.0: -1; ");
+        check_told(&w, reach == REACH_ALL ? "4.0: -1; " : "21.0: -1; ");
         world_done(&w);
     }
 }
