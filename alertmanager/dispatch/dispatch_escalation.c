@@ -13,7 +13,6 @@
 
 #define CHECK_SLICE        4096
 #define RESOLUTION_LAG_MAX DUR_SECONDS(2)
-#define PAGE_LEAD          DUR_SECONDS(2) // of a delayed page over an escalation that is due
 
 static mono_ns now_of(const struct group *g)
 {
@@ -140,10 +139,21 @@ void escalation_import(struct group *g, const struct alert *a, mono_ns since)
 
 static bool pages(const struct group *g)
 {
-    struct env *env = g->dispatcher->opt.env;
     return !g->notify.has_wait && g->notify.integration_count > 0 &&
-           !muting_is_on(g->route, env, env_now(env));
+           !muting_is_on(g->route, group_env(g), schedule_muting_time(g));
 }
+
+static struct group_entry *next_paging(struct group_entry *m)
+{
+    while (m && !(m->alert && pages(m->group)))
+        m = entry_next(m);
+    return m;
+}
+
+// Iterates over the alert's entries in the groups that page the person on call.
+#define each_paging_entry(m, g, a)                                                                 \
+    for (struct group_entry *m = next_paging(placement_find((g)->dispatcher, (a)->labels)); (m);   \
+         (m) = next_paging(entry_next(m)))
 
 // Returns whether a flush of the group has found the alert's page due.
 static bool was_page_due(const struct group *g, const struct alert *a, uint64_t hash)
@@ -160,59 +170,65 @@ static bool was_page_due(const struct group *g, const struct alert *a, uint64_t 
     return false;
 }
 
-// Returns when the last of the alert's pages and reminders is due that a silence or time interval
-// has left to a later flush, or TIME_MIN if there is none.
-static mono_ns delayed_page_at(const struct group *g, const struct labels *labels, uint64_t hash)
+// Returns whether a silence or time interval has left the page or reminder to a later flush.
+static bool is_page_delayed(const struct group_entry *m, uint64_t hash)
 {
-    mono_ns at = TIME_MIN;
-    for (struct group_entry *m = placement_find(g->dispatcher, labels); m; m = entry_next(m)) {
-        if (!m->alert || !pages(m->group))
-            continue;
-        bool was_time_muted = m->group->schedule.time_muting != TIME_UNMUTED;
-        if (m->mark.was_silenced || (was_time_muted && !was_page_due(m->group, m->alert, hash)))
-            at = MAX(at, unmute_flush_at(m->group));
-    }
-    return at;
+    return m->mark.was_silenced || (m->group->schedule.time_muting != TIME_UNMUTED &&
+                                    !was_page_due(m->group, m->alert, hash));
 }
 
-// Returns `at`, or MONO_NEVER if a time interval mutes the escalation then.
-static mono_ns unless_muted(const struct group *g, mono_ns at)
+static bool is_muted_at(const struct group *g, mono_ns at)
 {
-    struct env *env = group_env(g);
-    return muting_is_on(g->route, env, add_saturated(at, env_epoch(env))) ? MONO_NEVER : at;
+    return muting_is_on(g->route, group_env(g), add_saturated(at, env_epoch(group_env(g))));
 }
 
-// Returns when the alert's first page is due. If no other route pages, that is now. The result is
-// MONO_NEVER while a time interval leaves that open.
+// No wait begins during the escalation's own mute interval. If only the page would be muted, it
+// cannot be delayed.
+static mono_ns delayed_page_at(const struct group *g, const struct group *pager)
+{
+    mono_ns at = unmute_flush_at(pager);
+    if (is_muted_at(g, at))
+        return MONO_NEVER;
+    return is_muted_at(pager, at) ? now_of(g) : at;
+}
+
+// Returns when the alert's first page is due, or the last of its delayed ones. If no other route
+// pages, that is now, or MONO_NEVER while a time interval mutes the escalation too.
 static mono_ns first_page_at(const struct group *g, const struct alert *a, uint64_t hash)
 {
-    mono_ns delayed_at = delayed_page_at(g, a->labels, hash);
+    mono_ns at = MONO_NEVER, delayed_at = TIME_MIN;
+    each_paging_entry(m, g, a)
+    {
+        if (is_page_delayed(m, hash))
+            delayed_at = MAX(delayed_at, delayed_page_at(g, m->group));
+        at = MIN(at, group_is_planning(m->group) || was_page_due(m->group, a, hash)
+                         ? now_of(g)
+                         : group_next_tick(m->group));
+    }
     if (delayed_at != TIME_MIN)
-        return unless_muted(g, delayed_at);
-    mono_ns at = MONO_NEVER;
-    for (struct group_entry *m = placement_find(g->dispatcher, a->labels); m; m = entry_next(m)) {
-        if (m->alert && pages(m->group))
-            at = MIN(at, group_is_planning(m->group) || was_page_due(m->group, a, hash)
-                             ? now_of(g)
-                             : group_next_tick(m->group));
-    }
-    return at == MONO_NEVER ? unless_muted(g, now_of(g)) : at;
+        return delayed_at;
+    return at == MONO_NEVER && !is_muted_at(g, now_of(g)) ? now_of(g) : at;
 }
 
-static void watch_silence(const struct group *g, const struct alert *a)
+// While the wait runs, the escalation could overtake a delayed page.
+static void flush_delayed_pages(const struct group *g, const struct alert *a, uint64_t hash)
 {
-    for (struct group_entry *m = placement_find(g->dispatcher, a->labels); m; m = entry_next(m)) {
-        if (m->alert && pages(m->group))
-            unmute_watch_silence(m);
+    each_paging_entry(m, g, a)
+    {
+        if (is_page_delayed(m, hash))
+            schedule_extra_flush(m->group, 0);
     }
 }
 
-// The reminder after a silence waits, as any notification after one does.
+// The reminder after a silence or time interval waits, as any notification after one does.
 static void flush_for_reminder(const struct group *g, const struct alert *a, const struct wait *w)
 {
-    for (struct group_entry *m = placement_find(g->dispatcher, a->labels); m; m = entry_next(m)) {
-        bool follows_silence = w->end == WAIT_MUTED && m->mark.was_silenced;
-        if (m->alert && !follows_silence && pages(m->group) && was_page_due(m->group, a, w->alert))
+    each_paging_entry(m, g, a)
+    {
+        bool was_muted = m->mark.was_silenced || m->group->schedule.time_muting != TIME_UNMUTED;
+        if (w->end == WAIT_MUTED && was_muted)
+            unmute_watch_silence(m);
+        else if (was_page_due(m->group, a, w->alert))
             schedule_extra_flush(m->group, 0);
     }
 }
@@ -258,7 +274,7 @@ static enum wait_end answer_of(struct group *g, const struct alert *a, time_ns n
     if (m->is_inhibited(m->owner, &g->notify, a->labels))
         return WAIT_MUTED;
     if (m->is_silenced(m->owner, &g->notify, a->labels)) {
-        watch_silence(g, a);
+        each_paging_entry(paging, g, a) unmute_watch_silence(paging);
         return WAIT_MUTED;
     }
     const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);
@@ -362,6 +378,8 @@ static void share(struct group *g, struct group_entry *m, time_ns now)
                since != MONO_NEVER) {
         join(&w, since, now_of(g));
         waits_put(g->dispatcher->opt.waits, &w);
+        if (since <= now_of(g))
+            flush_delayed_pages(g, m->alert, w.alert);
     }
 }
 
@@ -447,27 +465,14 @@ void escalation_flush_begins(struct group *g)
     }
 }
 
-// A wait may be over before a delayed page has left, if another alert or route has begun it.
-// Returns whether that is so, and then flushes the group again after the page.
-static bool awaits_delayed_page(struct group *g, const struct notify_alert *a, const struct wait *w)
-{
-    if (a->is_resolved || !wait_is_running(w))
-        return false;
-    mono_ns page_at = delayed_page_at(g, a->labels, a->hash);
-    if (page_at == TIME_MIN)
-        return false;
-    schedule_extra_flush(g, MAX(page_at - now_of(g), 0) + PAGE_LEAD);
-    return true;
-}
-
 // After an answer, a level that has the alert is paged again. A peer's page counts for that if it
 // was a little early.
-void escalation_apply(struct group *g, struct notify_alert *a)
+void escalation_apply(const struct group *g, struct notify_alert *a)
 {
     struct wait w = find_wait(g, a->labels, a->hash);
     dur_ns margin = MIN(w.length / 2, 2 * waits_check_interval(g));
     mono_ns since = g->escalation->since;
-    bool is_due = is_over(g, since) && !awaits_delayed_page(g, a, &w);
+    bool is_due = is_over(g, since);
     a->is_waiting = !is_due && !a->is_resolved;
     a->is_withdrawn = !is_due && is_answer(w.end) && !wait_is_running(&w);
     if (is_due && !a->is_resolved && wait_is_running(&w) &&

@@ -91,7 +91,7 @@ static void end_primary_episode(const struct group *g, uint64_t hash)
     }
 }
 
-void fallback_apply(struct group *g, struct notify_alert *a)
+void fallback_apply(const struct group *g, struct notify_alert *a)
 {
     struct debt debt = debt_of(g, a->labels, a->hash);
     bool is_due = add_saturated(debt.since, g->route->wait) <= env_mono(g->dispatcher->opt.env);

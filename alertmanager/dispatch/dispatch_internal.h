@@ -245,6 +245,8 @@ void schedule_resume(struct group *g, const struct ledger_record *r,
 // Schedules the first flush of a group that was created only to resolve rerouted alerts.
 void schedule_rerouted(struct group *g, const struct ledger_record *r);
 void schedule_follow_peer(struct group *g, const struct ledger_record *r);
+// Returns the time by which a flush that begins now judges the route's time intervals.
+time_ns schedule_muting_time(const struct group *g);
 void schedule_start(struct dispatcher *d); // sets up the dispatcher's timers
 void schedule_stop(struct dispatcher *d);
 
@@ -300,7 +302,7 @@ void waits_import(struct group *g, const struct alert *a); // from an earlier re
 void escalation_init(struct group *g);
 void escalation_check(struct group *g);
 void escalation_flush_begins(struct group *g);
-void escalation_apply(struct group *g, struct notify_alert *a);
+void escalation_apply(const struct group *g, struct notify_alert *a);
 bool escalation_needs(const struct group *g, const struct labels *labels);
 mono_ns escalation_due_at(const struct group *g, const struct labels *labels);
 void escalation_import(struct group *g, const struct alert *a, mono_ns since);
@@ -310,7 +312,7 @@ time_ns escalation_reminder_at(const struct dispatcher *d, const struct ack *ack
                                const struct notify_alert *a, time_ns now);
 
 void fallback_check(struct group *g);
-void fallback_apply(struct group *g, struct notify_alert *a);
+void fallback_apply(const struct group *g, struct notify_alert *a);
 bool fallback_needs(const struct group *g, const struct labels *labels);
 mono_ns fallback_due_at(const struct group *g, const struct labels *labels);
 void fallback_import(struct group *g, const struct alert *a, mono_ns since);

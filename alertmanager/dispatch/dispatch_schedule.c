@@ -241,9 +241,9 @@ void schedule_wait_over(struct group *g, time_ns since)
 
 // ---- running the ticks -------------------------------------------------------------------------
 
-// Returns the time by which a flush judges the route's time intervals. One that has begun while an
-// old alert waited does not hold back what upstream would have sent before it.
-static time_ns flush_tick(const struct group *g)
+// A time interval that has begun while an old alert waited does not hold back what upstream would
+// have sent before it.
+time_ns schedule_muting_time(const struct group *g)
 {
     time_ns now = env_now(group_env(g)), arrived_at = g->schedule.old_alert_at;
     return arrived_at && muting_is_on(g->route, group_env(g), now) && group_has_open_episode(g)
@@ -291,7 +291,7 @@ static void run_ticks(struct group *g)
         arm(g);
         return;
     }
-    time_ns tick = flush_tick(g);
+    time_ns tick = schedule_muting_time(g);
     enum group_flush_kind kind = is_regular ? advance_regular_tick(g) : FLUSH_EXTRA;
     if (s->due[TICK_PEER_PHASE] <= now)
         s->due[TICK_PEER_PHASE] = MONO_NEVER;

@@ -10,7 +10,8 @@
 // The time from the end of a silence to its check. Editing a silence may expire it just before its
 // replacement is created.
 #define CHECK_DELAY    DUR_SECONDS(1)
-#define SILENCES_SLICE 4096 // the most groups checked for unmuting in one loop iteration
+#define CLOSING_MARGIN DUR_SECONDS(10) // from the last flush of an active interval to its end
+#define SILENCES_SLICE 4096            // the most groups checked for unmuting in one loop iteration
 
 // ---- scheduling the checks ---------------------------------------------------------------------
 
@@ -46,7 +47,8 @@ static void on_silences_slice(void *owner)
                 dispatcher_muting_changed(d);
             return;
         }
-        if (g->schedule.due[TICK_UNMUTE_CHECK] != MONO_NEVER)
+        const mono_ns *due = g->schedule.due;
+        if (MIN(due[TICK_UNMUTE_CHECK], due[TICK_UNMUTE_LIMIT]) != MONO_NEVER)
             schedule_tick(g, TICK_UNMUTE_CHECK, 0);
     }
     env_timer_after(d->opt.env, &d->silences_timer, 0);
@@ -119,12 +121,22 @@ mono_ns unmute_flush_at(const struct group *g)
     return MIN(MIN(group_next_tick(g), g->schedule.due[TICK_CONFIRM]), latest);
 }
 
-// Returns whether the route's active intervals are over by the next flush. The gap between two mute
-// intervals does not count, since it is rarely meant.
-static bool misses_active_interval(const struct group *g)
+// Returns how long the flush may be delayed. An active interval that would be over by then gets it
+// at once if it has just begun, and otherwise before its end. The gap between two mute intervals
+// gets none, since it is rarely meant.
+static dur_ns time_to_limit(const struct group *g)
 {
-    time_ns at = add_saturated(unmute_flush_at(g), env_epoch(group_env(g)) + CHECK_DELAY);
-    return g->schedule.time_muting != TIME_MUTED && muting_is_inactive(g->route, group_env(g), at);
+    struct env *env = group_env(g);
+    time_ns now = env_now(env),
+            flush_at = add_saturated(unmute_flush_at(g), env_epoch(env) + CHECK_DELAY);
+    if (g->schedule.time_muting == TIME_MUTED || !muting_is_inactive(g->route, env, flush_at))
+        return delay_max(g) - CHECK_DELAY;
+    if (g->schedule.time_muting == TIME_INACTIVE)
+        return 0;
+    time_ns ends_at = now - now % DUR_MINUTES(1);
+    while (ends_at < flush_at && !muting_is_inactive(g->route, env, ends_at))
+        ends_at += DUR_MINUTES(1);
+    return ends_at - CLOSING_MARGIN - now;
 }
 
 // ---- the check ---------------------------------------------------------------------------------
@@ -162,8 +174,8 @@ bool unmute_check(struct group *g)
         due[TICK_UNMUTE_LIMIT] = MONO_NEVER;
         return found == FLUSH_NOW;
     }
-    schedule_tick(g, TICK_UNMUTE_LIMIT, delay_max(g) - CHECK_DELAY);
-    return due[TICK_UNMUTE_LIMIT] <= env_mono(group_env(g)) || misses_active_interval(g);
+    schedule_tick(g, TICK_UNMUTE_LIMIT, time_to_limit(g));
+    return due[TICK_UNMUTE_LIMIT] <= env_mono(group_env(g));
 }
 
 void unmute_flush_begins(struct group *g)

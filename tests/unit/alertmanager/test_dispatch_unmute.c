@@ -89,7 +89,7 @@ static void an_active_interval_gets_a_flush_before_it_closes(UNUSED void **state
                         .want = "610.0: r 1; "});
     play((struct scene){.config = ROUTES("5m", "{active_time_intervals: [first]}"),
                         .silenced_until_s = 330,
-                        .want = "331.0: r 1; "});
+                        .want = "350.0: r 1; "});
 }
 
 static void the_wait_counts_from_the_delayed_page(UNUSED void **state)
@@ -113,15 +113,28 @@ static void the_reminder_waits_although_no_flush_saw_the_silence(UNUSED void **s
                         .want = "10.0: r 1; 400.0: r 1; 460.0: q 1; "});
 }
 
-static void a_wait_that_is_over_does_not_overtake_the_delayed_page(UNUSED void **state)
+static void a_page_is_not_delayed_if_the_escalation_could_overtake_it(UNUSED void **state)
 {
     play((struct scene){.config = ROUTES("5m", PAGER("") LEAD("2m", "")),
                         .silenced_until_s = 100,
                         .has_second_alert = true,
-                        .want = "10.0: r 2; 130.0: q 2; 310.0: r 1 2; 312.0: q 1 2; "});
+                        .want = "10.0: r 2; 100.0: r 1 2; 130.0: q 1 2; "});
     play(
         (struct scene){.config = ROUTES("5m", PAGER("mute_time_intervals: [first]") LEAD("7m", "")),
-                       .want = "610.0: r 1; 612.0: q 1; "});
+                       .want = "364.0: r 1; 420.0: q 1; "});
+    play(
+        (struct scene){.config = ROUTES("5m", PAGER("mute_time_intervals: [later]") LEAD("1m", "")),
+                       .silenced_until_s = 400,
+                       .want = "400.0: r 1; 460.0: q 1; "});
+}
+
+static void the_reminder_of_a_silence_that_ends_at_night_waits_for_the_morning(UNUSED void **state)
+{
+    play((struct scene){.config = ROUTES("5m", PAGER("mute_time_intervals: [later]")
+                                                   LEAD("1m", "mute_time_intervals: [later]")),
+                        .silenced_from_s = 20,
+                        .silenced_until_s = 700,
+                        .want = "10.0: r 1; 1510.0: r 1; 1570.0: q 1; "});
 }
 
 int test_dispatch_unmute(void)
@@ -134,7 +147,8 @@ int test_dispatch_unmute(void)
         cmocka_unit_test(an_active_interval_gets_a_flush_before_it_closes),
         cmocka_unit_test(the_wait_counts_from_the_delayed_page),
         cmocka_unit_test(the_reminder_waits_although_no_flush_saw_the_silence),
-        cmocka_unit_test(a_wait_that_is_over_does_not_overtake_the_delayed_page),
+        cmocka_unit_test(a_page_is_not_delayed_if_the_escalation_could_overtake_it),
+        cmocka_unit_test(the_reminder_of_a_silence_that_ends_at_night_waits_for_the_morning),
     };
     return run_group("dispatch_unmute", tests);
 }
