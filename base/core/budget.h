@@ -17,7 +17,7 @@
 // Each class may fill the budget up to its share, so a class with a larger share still finds room
 // when the others have none.
 enum budget_class {
-    BUDGET_LOAD,      // 85 % of load_bytes: stored state, while the process starts
+    BUDGET_LOAD,      // 95 % of load_bytes: stored state, while the process starts
     BUDGET_STATE,     // 85 %: long-lived data, such as alerts, series and queues
     BUDGET_WORK,      // 95 %: short-lived data, such as request bodies and notifications
     BUDGET_ESSENTIAL, // 100 %: small data that must fit during an alert storm, such as a silence
