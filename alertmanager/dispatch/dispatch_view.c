@@ -31,12 +31,12 @@ static bool may_have_peers(const struct group *g)
 static enum notify_evidence evidence_of(const struct group *g, const struct alert *a, time_ns now)
 {
     const struct alert_restored *r = alert_restored(a);
-    if (g->dispatcher->opt.is_safe_mode && (r || a->is_replica) && alert_is_resolved(a, now) &&
-        !alert_is_resolution(a) && may_have_peers(g))
-        return EVIDENCE_LOCAL;
     if (!r)
         return EVIDENCE_OBSERVED;
     const struct dispatcher_options *opt = &g->dispatcher->opt;
+    if (opt->is_safe_mode && alert_is_resolved(a, now) && !alert_is_resolution(a) &&
+        may_have_peers(g))
+        return EVIDENCE_LOCAL;
     bool is_in_doubt = alert_is_resolved(a, now)
                            ? now < r->confirm_by && alerts_reach(opt->alerts) != REACH_ALL
                            : now >= r->promised_end;
@@ -97,8 +97,6 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         .follows_acknowledged = ack && ack_precedes(ack, a),
         .evidence = wait || is_held ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
     };
-    if (g->dispatcher->opt.is_safe_mode && a->is_replica && !has_ended && may_have_peers(g))
-        shown.updated_at = a->starts_at.t; // from the disk; a peer may have logged its resolution
     if (!is_resolved && !g->escalation && (ack || !waits_is_empty(g->dispatcher->opt.waits)))
         shown.due_at = escalation_reminder_at(g->dispatcher, ack, &shown, now);
     return shown;

@@ -19,8 +19,7 @@
 // copies automatically, since they cannot know which of the alerts have been resolved and dropped
 // meanwhile.
 //
-// Safe mode keeps such copies too. With SAFE_MODE_ON, the firing alerts that have not expired are
-// loaded as if a sender had just posted them, and the others as usual.
+// Safe mode keeps such copies too.
 //
 // While disk writes fail, alerts are kept in memory only. No POST waits for the disk longer than
 // JOURNAL_RESPONSE_MAX.

@@ -190,14 +190,6 @@ static dur_ns confirm_within(dur_ns lifetime)
     return MIN(lifetime / 3, ALERT_CONFIRM_MAX);
 }
 
-// Safe mode has no ledger, and so takes an alert that has not expired for a new post. That gets one
-// lifetime, since it inhibits and is notified like any other.
-static bool becomes_plain_post(const struct alert_log *log, const struct alert_restored *v,
-                               time_ns now)
-{
-    return log->opt.safe_mode && v->promised_end > MAX(now, v->alert.updated_at);
-}
-
 // Sets the deadlines of a restored alert. Returns false if it ended more than `retention` ago.
 static bool extend_after_restart(const struct alert_log *log, struct alert_restored *v, time_ns now)
 {
@@ -213,26 +205,13 @@ static bool extend_after_restart(const struct alert_log *log, struct alert_resto
         return true;
     }
     dur_ns lifetime = MIN(sub_saturated(a->ends_at.t, a->updated_at), ALERT_HOLD_MAX);
-    dur_ns hold = becomes_plain_post(log, v, now) ? lifetime : alert_hold(a);
+    dur_ns hold = alert_hold(a);
     if (a->is_timeout && a->updated_at > now) // endsAt came from a local clock that was ahead
         a->ends_at.t = v->promised_end = add_saturated(now, lifetime);
     a->ends_at.t = MAX(a->ends_at.t, add_saturated(now, hold));
     v->confirm_by = add_saturated(now, confirm_within(lifetime));
     v->inhibits_until = MAX(v->promised_end, add_saturated(now, lifetime / 3));
     return true;
-}
-
-// Turns a restored alert into one that was just posted, for safe mode. The extended endsAt stays,
-// since the stored one lacks the latest resends.
-static struct alert *as_plain_post(struct alert_restored *takes, time_ns now)
-{
-    defer(alert_unref_p) struct alert *stored = &takes->alert;
-    struct alert *a = alert_copy(stored);
-    a->updated_at = now;
-    a->is_remembered = false;
-    a->is_replica = true; // its sender may post only to a peer
-    alert_set_changed_at(a, now);
-    return a;
 }
 
 // Passes one loaded alert to the alert store. Returns false if the store has no room for it.
@@ -242,9 +221,7 @@ static bool restore(struct alert_log *log, struct alert_restored *takes, time_ns
         version_free(takes);
         return true;
     }
-    struct alert *a =
-        becomes_plain_post(log, takes, now) ? as_plain_post(takes, now) : &takes->alert;
-    bool is_taken = log->holder.restore(log->holder.owner, a, NULL);
+    bool is_taken = log->holder.restore(log->holder.owner, &takes->alert, NULL);
     log->stats.restored += is_taken;
     return is_taken;
 }

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Crash reports and safe mode. A signal from the test stands for a bug."""
 
-import datetime
 import pathlib
 import shutil
 import signal
@@ -140,13 +139,6 @@ class Alertmanager(OnCall):
         a.stop()
         a.start()
         self.sink.wait(1, status="resolved")
-
-    def test_a_loaded_alert_gets_one_lifetime(self):
-        am = self.single()
-        am.post_alerts([alert("Down", 600, host="a")])
-        crash(am, 3)
-        ends_at = datetime.datetime.fromisoformat(am.alerts()[0]["endsAt"])
-        self.assertLess(ends_at.timestamp(), time.time() + 601)
 
     def test_peers_in_safe_mode_notify_an_expiry_after_the_hold(self):
         peers = self.cluster("ab")
