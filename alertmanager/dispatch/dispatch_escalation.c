@@ -197,8 +197,7 @@ static mono_ns delayed_page_at(const struct group *g, const struct group *pager)
 static mono_ns first_page_at(const struct group *g, const struct alert *a, uint64_t hash)
 {
     mono_ns at = MONO_NEVER, delayed_at = TIME_MIN;
-    each_paging_entry(m, g, a)
-    {
+    each_paging_entry (m, g, a) {
         if (is_page_delayed(m, hash))
             delayed_at = MAX(delayed_at, delayed_page_at(g, m->group));
         at = MIN(at, group_is_planning(m->group) || was_page_due(m->group, a, hash)
@@ -213,8 +212,7 @@ static mono_ns first_page_at(const struct group *g, const struct alert *a, uint6
 // While the wait runs, the escalation could overtake a delayed page.
 static void flush_delayed_pages(const struct group *g, const struct alert *a, uint64_t hash)
 {
-    each_paging_entry(m, g, a)
-    {
+    each_paging_entry (m, g, a) {
         if (is_page_delayed(m, hash))
             schedule_extra_flush(m->group, 0);
     }
@@ -223,8 +221,7 @@ static void flush_delayed_pages(const struct group *g, const struct alert *a, ui
 // The reminder after a silence or time interval waits, as any notification after one does.
 static void flush_for_reminder(const struct group *g, const struct alert *a, const struct wait *w)
 {
-    each_paging_entry(m, g, a)
-    {
+    each_paging_entry (m, g, a) {
         bool was_muted = m->mark.was_silenced || m->group->schedule.time_muting != TIME_UNMUTED;
         if (w->end == WAIT_MUTED && was_muted)
             unmute_watch_silence(m);
@@ -274,7 +271,8 @@ static enum wait_end answer_of(struct group *g, const struct alert *a, time_ns n
     if (m->is_inhibited(m->owner, &g->notify, a->labels))
         return WAIT_MUTED;
     if (m->is_silenced(m->owner, &g->notify, a->labels)) {
-        each_paging_entry(paging, g, a) unmute_watch_silence(paging);
+        each_paging_entry (paging, g, a)
+            unmute_watch_silence(paging);
         return WAIT_MUTED;
     }
     const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);
