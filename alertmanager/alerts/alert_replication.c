@@ -155,11 +155,11 @@ static bool next_record(void *owner, struct map_walk *walk, struct channel_recor
     return a != NULL;
 }
 
-// Encodes the debts and their alert into r->debts. Returns an empty text if there is nothing to
-// send.
+// Encodes the debts and their alert into r->debts. Returns an empty text if the alert is too
+// large.
 static str encode_debts(struct alert_replication *r, const struct alert *a, str debts)
 {
-    str replica = debts.n > 0 ? encode(r, a, WHOLE) : S("");
+    str replica = encode(r, a, WHOLE);
     if (replica.n == 0)
         return replica;
     buf_clear(&r->debts);
@@ -182,8 +182,9 @@ static bool next_debts(void *owner, struct map_walk *walk, struct channel_record
     if (!a)
         return false;
     buf_clear(&r->framed);
-    r->opt.put_debts(r->opt.owner, a, &r->framed);
-    *ret = (struct channel_record){encode_debts(r, a, buf_str(&r->framed)), a->updated_at};
+    bool is_owed = r->opt.put_debts(r->opt.owner, a, &r->framed);
+    *ret = (struct channel_record){is_owed ? encode_debts(r, a, buf_str(&r->framed)) : S(""),
+                                   a->updated_at};
     return true;
 }
 
@@ -257,6 +258,8 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
     }
     bool is_taken = effect == REPLICA_TAKEN || effect == REPLICA_AMENDED;
     ++*(is_taken ? &r->stats.taken : is_alike ? &r->stats.known : &r->stats.other_routes);
+    if (is_alike && in->has_debts && replica->is_only_compared) // the peer has restored it
+        alerts_adopt_restored(r->opt.alerts, copy);
     struct alert *a = alerts_find(r->opt.alerts, copy->labels);
     if (!a)
         return;

@@ -25,8 +25,9 @@ struct alert_replication_options {
     struct label_store *labels;
     struct alerts *alerts; // must outlive the alert_replication
     struct cluster *cluster;
-    // Encode and merge what is owed for a stored alert. merge_debts returns false for bad input.
-    void (*put_debts)(void *owner, const struct alert *a, struct buf *out);
+    // Encode and merge what is owed for a stored alert. put_debts returns whether a new peer needs
+    // the alert for that, and merge_debts false for bad input.
+    bool (*put_debts)(void *owner, const struct alert *a, struct buf *out);
     bool (*merge_debts)(void *owner, struct alert *a, str debts, time_ns epoch);
     // Called for a peer's copy of the stored alert's current episode, with its start by that peer's
     // clock.

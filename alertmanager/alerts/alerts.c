@@ -534,6 +534,22 @@ bool alerts_merge(struct alerts *s, struct alert *replica,
     return (u.known || find_room(s, u.next, ORIGIN_PEER, NULL)) && store_update(s, &u);
 }
 
+void alerts_adopt_restored(struct alerts *s, const struct alert *replica)
+{
+    if (alerts_find(s, replica->labels) ||
+        alert_merge_states_find(&s->merge_states, replica->labels) ||
+        !find_room(s, replica, ORIGIN_PEER, NULL))
+        return;
+    struct alert_restored *copy = alert_restored_copy(replica);
+    defer(end_update) struct alert_update u;
+    begin_update(s, &u, NULL, &copy->alert, env_now(s->opt.env));
+    alert_restored_hold(copy, u.now);
+    copy->inhibits_until = copy->promised_end;
+    u.merge_state = alert_merge_state_implied(u.next);
+    if (store_update(s, &u) && s->opt.log)
+        alert_log_put(s->opt.log, u.next);
+}
+
 static void move_time(time_ns *t, dur_ns by)
 {
     if (*t != TIME_UNSET)

@@ -113,6 +113,9 @@ void alerts_on_post(struct alerts *s, alerts_post_fn *on_post /* or NULL */, voi
 bool alerts_merge(struct alerts *s, struct alert *replica /* takes */,
                   const struct alert_merge_state *merge_state, bool may_take,
                   enum replica_effect *ret);
+// Stores a copy of an alert that a peer has restored, also as restored, unless this store knows the
+// alert or its resolution.
+void alerts_adopt_restored(struct alerts *s, const struct alert *replica);
 struct alert_merge_state alerts_merge_state_of(const struct alerts *s,
                                                const struct alert *a); // `a` must be stored
 

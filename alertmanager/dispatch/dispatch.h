@@ -118,7 +118,9 @@ void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels);
 
 // ---- debts: the "firing" notifications that are owed for an alert -------------------------------
 
-void dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out);
+// Returns whether the peers need the alert: it has debts, or is restored and may yet owe
+// "resolved".
+bool dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out);
 // `a` is the stored alert, and `epoch` the local time at which the peer's monotonic clock was 0.
 // Returns false if `debts` is malformed.
 bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts, time_ns epoch);

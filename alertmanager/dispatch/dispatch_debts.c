@@ -58,10 +58,11 @@ static void put_debt(const struct group *g, size_t i, const struct ledger_episod
 
 // A new peer finds the debt of a firing alert by its own flush, unless the log shows the alert.
 // For a fallback it also needs the time.
-void dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out)
+bool dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out)
 {
     bool is_resolved = alert_is_resolved(a, env_now(d->opt.env));
     uint64_t hash = labels_xxh64(a->labels);
+    bool is_open = rerouted_need(d, a->labels);
     for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
         if (!m->alert)
             continue;
@@ -70,8 +71,10 @@ void dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, str
             const struct ledger_episode *e = ledger_episode(r, hash);
             if (is_shareable(m->group, r, e) && (is_resolved || e->may_be_open || e->owed_since))
                 put_debt(m->group, i, e, out);
+            is_open |= episode_is_open(e);
         }
     }
+    return out->n > 0 || (a->is_restored && is_open);
 }
 
 // A peer may have joined since a debt was shared, so a shutdown shares all of them.
@@ -143,6 +146,13 @@ void dispatcher_share_debts(struct dispatcher *d)
 {
     map_each (struct group, g, &d->groups)
         group_share_debts(g, NULL);
+    // A restored alert may have been notified only after the peers had joined.
+    const struct alert *a;
+    for (size_t i = 0; d->opt.share_debts && (a = alerts_next(d->opt.alerts, &i)) != NULL;) {
+        defer(buf_done) struct buf debts = {0};
+        if (a->is_restored && dispatcher_put_debts(d, a, &debts))
+            d->opt.share_debts(d->opt.owner, a, buf_str(&debts));
+    }
 }
 
 // ---- from the peers ----------------------------------------------------------------------------

@@ -161,14 +161,20 @@ struct alert *alert_new_after(const struct alert *known, struct labels *labels,
     return alert_make(sizeof(struct alert), known, labels, d, updated_at);
 }
 
-struct alert *alert_copy(const struct alert *a)
+static struct alert *copy_into(size_t bytes, const struct alert *a)
 {
-    struct alert *copy = slab_alloc(&a->labels->names->store->symbols.slab, sizeof(*copy));
+    struct alert *copy = slab_alloc(&a->labels->names->store->symbols.slab, bytes);
     *copy = *a;
     labels_ref(copy->labels);
     labels_ref(copy->annotations);
     symbol_ref(copy->generator_url);
     copy->refs = 1;
+    return copy;
+}
+
+struct alert *alert_copy(const struct alert *a)
+{
+    struct alert *copy = copy_into(sizeof(*copy), a);
     copy->is_restored = false;
     return copy;
 }
@@ -216,15 +222,39 @@ bool alert_has_same_wording(const struct alert *a, const struct alert *b)
     return is_same_wording(symbol_str(a->generator_url), symbol_str(b->generator_url));
 }
 
+static struct alert_restored *mark_restored(struct alert *a)
+{
+    struct alert_restored *r = container_of(a, struct alert_restored, alert);
+    a->is_restored = true;
+    a->is_replica = false;
+    r->promised_end = r->confirm_by = r->inhibits_until = a->ends_at.t;
+    r->may_have_sent_firing = r->may_have_sent_resolved = false;
+    return r;
+}
+
 struct alert_restored *alert_restored_new(const struct alert *known, struct labels *labels,
                                           const struct alert_draft *d, time_ns updated_at)
 {
-    struct alert_restored *r = container_of(alert_make(sizeof(*r), known, labels, d, updated_at),
-                                            struct alert_restored, alert);
-    r->alert.is_restored = true;
-    r->promised_end = r->confirm_by = r->inhibits_until = d->ends_at.t;
-    r->may_have_sent_firing = r->may_have_sent_resolved = false;
-    return r;
+    return mark_restored(alert_make(sizeof(struct alert_restored), known, labels, d, updated_at));
+}
+
+struct alert_restored *alert_restored_copy(const struct alert *a)
+{
+    return mark_restored(copy_into(sizeof(struct alert_restored), a));
+}
+
+// Prometheus and vmalert resend four times per lifetime, so a third of it is enough for a resend.
+void alert_restored_hold(struct alert_restored *r, time_ns now)
+{
+    struct alert *a = &r->alert;
+    dur_ns lifetime = MIN(alert_lifetime(a), ALERT_HOLD_MAX), hold = alert_hold(a);
+    if (lifetime <= 0)
+        return;
+    if (a->is_timeout && a->updated_at > now) // endsAt came from a local clock that was ahead
+        a->ends_at.t = r->promised_end = add_saturated(now, lifetime);
+    a->ends_at.t = MAX(a->ends_at.t, add_saturated(now, hold));
+    r->confirm_by = add_saturated(now, MIN(lifetime / 3, ALERT_CONFIRM_MAX));
+    r->inhibits_until = MAX(r->promised_end, add_saturated(now, lifetime / 3));
 }
 
 // ---- merging -----------------------------------------------------------------------------------

@@ -111,7 +111,8 @@ static inline bool alert_outlasts(const struct alert *a, const struct alert *kno
     return sub_saturated(a->ends_at.t, a->updated_at) > mul_saturated(lifetime, 2);
 }
 
-#define ALERT_HOLD_MAX DUR_HOURS(1)
+#define ALERT_HOLD_MAX    DUR_HOURS(1)
+#define ALERT_CONFIRM_MAX DUR_MINUTES(2) // the longest wait for a resend; see confirm_by
 
 // Returns how long a firing alert is kept without a post, after a restart or in a partition: four
 // lifetimes, from its last post to its endsAt. A Prometheus that has restarted may keep the alert
@@ -195,6 +196,9 @@ bool alert_has_same_wording(const struct alert *a, const struct alert *b);
 struct alert_restored *alert_restored_new(const struct alert *known,
                                           struct labels *labels /* takes */,
                                           const struct alert_draft *d, time_ns updated_at);
+struct alert_restored *alert_restored_copy(const struct alert *a); // for one that a peer has loaded
+// Gives a firing alert the times that alert_log.h describes, counted from `now`.
+void alert_restored_hold(struct alert_restored *r, time_ns now);
 
 // ---- merging -----------------------------------------------------------------------------------
 

@@ -36,8 +36,6 @@ struct alert;
 struct alert_log;
 struct label_store;
 
-#define ALERT_CONFIRM_MAX DUR_MINUTES(2)
-
 struct alert_log_options {
     struct env *env;
     struct label_store *labels;

@@ -182,14 +182,6 @@ void alert_log_forget_loaded(struct alert_log *log)
 
 // ---- restoring ----------------------------------------------------------------------------------
 
-// Returns the time within which a running sender resends an alert; `lifetime` is the time from a
-// post to its endsAt. Prometheus and vmalert resend four times per lifetime, so a third of it is
-// enough.
-static dur_ns confirm_within(dur_ns lifetime)
-{
-    return MIN(lifetime / 3, ALERT_CONFIRM_MAX);
-}
-
 // Sets the deadlines of a restored alert. Returns false if it ended more than `retention` ago.
 static bool extend_after_restart(const struct alert_log *log, struct alert_restored *v, time_ns now)
 {
@@ -201,16 +193,9 @@ static bool extend_after_restart(const struct alert_log *log, struct alert_resto
     alert_set_changed_at(a, has_ended ? a->updated_at : a->starts_at.t);
     if (has_ended) {
         a->has_expired = a->ends_at.t == a->updated_at;
-        v->confirm_by = add_saturated(now, confirm_within(log->opt.resolve_timeout));
-        return true;
+        v->confirm_by = add_saturated(now, MIN(log->opt.resolve_timeout / 3, ALERT_CONFIRM_MAX));
     }
-    dur_ns lifetime = MIN(sub_saturated(a->ends_at.t, a->updated_at), ALERT_HOLD_MAX);
-    dur_ns hold = alert_hold(a);
-    if (a->is_timeout && a->updated_at > now) // endsAt came from a local clock that was ahead
-        a->ends_at.t = v->promised_end = add_saturated(now, lifetime);
-    a->ends_at.t = MAX(a->ends_at.t, add_saturated(now, hold));
-    v->confirm_by = add_saturated(now, confirm_within(lifetime));
-    v->inhibits_until = MAX(v->promised_end, add_saturated(now, lifetime / 3));
+    alert_restored_hold(v, now);
     return true;
 }
 

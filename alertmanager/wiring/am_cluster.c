@@ -122,11 +122,10 @@ static void on_silence_changed(void *owner, const struct silence *silence)
 
 // ---- alerts and their debts --------------------------------------------------------------------
 
-static void put_debts(void *owner, const struct alert *a, struct buf *out)
+static bool put_debts(void *owner, const struct alert *a, struct buf *out)
 {
     struct am *am = owner;
-    if (am->runtime)
-        dispatcher_put_debts(am->runtime->dispatcher, a, out);
+    return am->runtime && dispatcher_put_debts(am->runtime->dispatcher, a, out);
 }
 
 static bool merge_debts(void *owner, struct alert *a, str debts, time_ns epoch)

@@ -125,6 +125,23 @@ class Peers(OnCall):
         self.sink.answers[TEAM] = 200
         self.assertEqual([hosts(m) for m in self.sink.wait(2)], [{"x": "firing"}, {"x": "resolved"}])
 
+    def test_a_restored_alert_outlives_every_disk_only_if_something_is_owed(self):
+        peers = self.cluster("ab")
+        peers[0].introduce(peers[1:])
+        self.silence(peers[0], "quiet")
+        self.fire(peers[0], "x", "quiet")
+        self.sink.wait(1)
+        for am in peers:
+            am.stop()
+        self.settle([am.start() for am in peers])
+        for am in peers:
+            am.stop()
+            shutil.rmtree(am.data)
+            am.start()
+            self.settle(peers)
+            wait_for("the restored alert", am.alerts)
+        self.assertEqual([[a["labels"]["host"] for a in am.alerts()] for am in peers], [["x"], ["x"]])
+
     def test_a_request_that_arrives_after_the_resolution_is_corrected(self):
         a, _ = self.cluster("ab")
         self.fire(a, "x", "y")
