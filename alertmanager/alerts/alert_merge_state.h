@@ -60,7 +60,6 @@ struct alert_merge_state {
     // Until this time the resolved alert stays in the store, because a sender that cannot evaluate
     // its rule still resends the alert as firing.
     time_ns remembered_until;
-    time_ns dropped_start; // the latest startsAt with which the alert has left the store
 };
 
 // Returns the default merge state, which is computed from the alert alone and need not be stored.

@@ -175,9 +175,6 @@ static void store_resolution(struct alert_update *u)
     if (h->is_relayed && u->known && u->known->ends_at.t == ends_at &&
         u->next->starts_at.t == ends_at)
         u->next->starts_at = u->known->starts_at;
-    // A redundant sender's later startsAt would make its resend look like a further episode.
-    if (!u->known && is_of_resolved_episode(h, u->next))
-        u->next->starts_at.t = MIN(u->next->starts_at.t, h->dropped_start);
     h->is_relayed = false;
     h->clock_shift = 0;
     merge_with_known(u);

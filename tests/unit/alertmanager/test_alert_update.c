@@ -112,7 +112,7 @@ static const struct {
     {"R8: relayed first", "0:0..240 @100 0:..100 0>1 1:..100", "resent; resolved 0..100"},
     {"R8: resent", OUTAGE "@160 0:0..90", "resent; resolved 0..90"},
     {"R8: another replica's", OUTAGE "@110 0:0..105", "changed; resolved 0..105"},
-    {"R8: dropped", OUTAGE "@86400 0:10..90", "resent; resolved 0..90"},
+    {"R8: dropped", OUTAGE "@86400 0:10..90", "resent; resolved 10..90"},
     {"R8: dropped, a later episode", OUTAGE "@86400 0:95..190", "resent; resolved 95..190"},
     {"R8: dropped, an earlier episode", OUTAGE "@86400 0:-90..-10", "resent; resolved -90..-10"},
     {"R8: dropped twice", OUTAGE "@40000 0:-90..-10 @80000 0:10..90", "resent; resolved 0..90"},
