@@ -64,8 +64,6 @@ struct notify_alert {
     uint64_t hash;      // labels_xxh64
     time_ns updated_at; // when this version arrived, or all peers last agreed that it fires
     time_ns changed_at; // when the alert began to fire, or resolved, by this peer's clock
-    // When its report arrived, if that has just been read after a pause; otherwise 0.
-    time_ns late_report_at;
     // The destination needs a notification about the alert that is later than this; 0: none. For a
     // firing alert that is a repeat. A resolved alert is notified as if it had been seen firing.
     time_ns due_at;

@@ -21,8 +21,6 @@
 #define EXPIRY_RECHECK   DUR_SECONDS(1)
 // If expired_until is further in the past, the process was paused.
 #define PAUSE_LAG_MIN DUR_SECONDS(2)
-// A peer that has the resolution of a report that was read late sends it within this time.
-#define PEERS_RESPOND_WITHIN DUR_SECONDS(2)
 
 struct alerts {
     struct alerts_options opt;
@@ -621,14 +619,6 @@ time_ns alerts_confirmed_at(const struct alerts *s, const struct alert *a, time_
     if (a->is_restored || alert_is_resolved(a, now))
         return a->updated_at;
     return MAX(alert_reach_agreed_until(&s->reach, MIN(now, s->expired_until)), a->updated_at);
-}
-
-time_ns alerts_late_report_at(const struct alerts *s, const struct alert *a, time_ns now)
-{
-    if (!a->has_merge_state || sub_saturated(now, a->updated_at) >= PEERS_RESPOND_WITHIN)
-        return 0;
-    struct alert_merge_state h = alerts_merge_state_of(s, a);
-    return h.waited > 0 ? alert_arrived_at(a, &h) : 0;
 }
 
 bool alerts_is_over(const struct alerts *s, const struct alert *a, time_ns now)

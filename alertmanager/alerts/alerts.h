@@ -138,9 +138,6 @@ bool alerts_is_held(const struct alerts *s, const struct alert *a, time_ns now);
 // Returns until when this version is known to be right. For a firing alert that is a moment ago if
 // all peers can be asked, since each would have passed on a resolution.
 time_ns alerts_confirmed_at(const struct alerts *s, const struct alert *a, time_ns now);
-// Returns when a report arrived that has waited during a pause. Returns 0 for any other report, and
-// once the peers have had time to respond with its resolution.
-time_ns alerts_late_report_at(const struct alerts *s, const struct alert *a, time_ns now);
 
 // Has the alert resolved, or expired with no later endsAt at any peer?
 bool alerts_is_over(const struct alerts *s, const struct alert *a, time_ns now);

@@ -66,14 +66,11 @@ static enum episode_origin origin_after(const struct ledger_episode *previous, t
 
 // Returns whether the firing alert `a` is an outdated copy: the resolution of the same episode was
 // recorded in `e` after `a` was posted. That happens when a peer notifies the resolution first.
-// A report that was read late counts from its arrival only until "resolved" is sent. After that,
-// e->at is the time of that notification, and the next outage may have begun before it.
 static bool is_outdated_firing(const struct ledger_episode *e, const struct notify_alert *a)
 {
     bool is_same_episode = e->starts_at == TIME_UNSET ? a->evidence != EVIDENCE_OBSERVED
                                                       : e->starts_at >= a->starts_at.t;
-    bool counts_arrival = a->late_report_at && e->state == EPISODE_RESOLVING;
-    return is_same_episode && e->at > (counts_arrival ? a->late_report_at : a->updated_at);
+    return is_same_episode && e->at > a->updated_at;
 }
 
 // Returns whether the resolved alert `a` is an outdated copy: `e` is a later episode, which was

@@ -318,16 +318,6 @@ static void a_new_peer_takes_the_earlier_of_two_close_starts(void **state)
     assert_int_equal(alert_of(&w->at[1])->starts_at.t, first_start);
 }
 
-static void a_report_is_late_until_the_peers_could_respond(void **state)
-{
-    struct peers *w = *state;
-    struct peer *p = &w->at[0];
-    run_until(w, 40);
-    post(w, 0, (struct post){10, 250, .waited = 30});
-    assert_int_equal(alerts_late_report_at(p->alerts, alert_of(p), time_at(w, 41)), time_at(w, 10));
-    assert_int_equal(alerts_late_report_at(p->alerts, alert_of(p), time_at(w, 42)), 0);
-}
-
 static void an_expiry_waits_for_the_peers(void **state)
 {
     struct peers *w = *state;
@@ -349,7 +339,6 @@ int test_alert_update(void)
         peers_test(disagreeing_replicas_cause_one_pair_each),
         peers_test(a_resolution_is_kept_while_a_sender_remembers_its_episode),
         peers_test(a_new_peer_takes_the_earlier_of_two_close_starts),
-        peers_test(a_report_is_late_until_the_peers_could_respond),
         peers_test(an_expiry_waits_for_the_peers),
     };
     return run_group("alert_update", tests);

@@ -10,8 +10,7 @@
 //   a state                 a peer's log entry has that episode
 //   debt, and a state       a peer shares that debt; the last notification was at n
 //
-// An alert has startsAt s, endsAt e, the time of its change t, its arrival u, due_at d, and
-// late_report_at l.
+// An alert has startsAt s, endsAt e, the time of its change t, its arrival u, and due_at d.
 #include "notify/ledger/episode.h"
 #include "notify/ledger/ledger.h"
 #include "tests/support/check.h"
@@ -30,11 +29,6 @@ static const struct {
      "RESOLVING s10 t90 relisted open NEW_RESOLVED"},
     {"E1: too old, and muted anyway", "OWED s10 t20", "resolved s10 t30 inhibited",
      "UNSENT s10 t30 MUTED"},
-    {"E2: read late", "RESOLVING s10 t30", "fires s10 t99 l20", "RESOLVING s10 t30 OMITTED"},
-    {"E2: read late, the next outage", "RESOLVING s10 t30", "fires s10 t99 l40",
-     "OWED s10 t98 same open NEW_FIRING"},
-    {"E2: read late, after \"resolved\"", "CLOSED s10 t30", "fires s10 t99 l20",
-     "OWED s10 t98 same NEW_FIRING"},
     {"E2", "CLOSED s10 t30", "fires s10 t20 u25", "CLOSED s10 t30 OMITTED"},
     {"E3", "SENT s10 t20", "fires s40 t45 follows", "OWED s40 t45 new open NEW_FIRING"},
     {"E3: held", "SENT s10 t20 held", "fires s40 t45", "OWED s40 t45 new open NEW_FIRING"},
@@ -250,7 +244,6 @@ static struct notify_alert alert_of(const char *text)
                                  .ends_at.t = time_named(text, 'e', TIME_UNSET),
                                  .changed_at = time_named(text, 't', 0),
                                  .updated_at = time_named(text, 'u', DUR_SECONDS(NOW)),
-                                 .late_report_at = time_named(text, 'l', 0),
                                  .is_resolved = has_word(text, "resolved"),
                                  .due_at = time_named(text, 'd', 0),
                                  .only_for = has_word(text, "rerouted") ? &record : NULL,
