@@ -644,8 +644,8 @@ void delivery_move_record(struct ledger_record *to, struct ledger_record *from)
         return;
     if (from->sender) {
         to->sender = take(&from->sender);
-        to->intent = from->intent;
-        from->intent = INTENT_NONE;
+        to->has_intent = from->has_intent;
+        from->has_intent = false;
     }
     for (struct list *node; (node = list_take_first(&from->deliveries)) != NULL;) {
         struct delivery *d = list_item(node, struct delivery, in_record);

@@ -146,8 +146,6 @@ static void on_failed(struct delivery *d, const struct notify_result *result)
     d->opt.record->unanswered_at = result->unanswered_at ?: d->opt.record->unanswered_at;
     if (result->has_no_response)
         record_no_response(d);
-    else if (d->attempt.plan.counts[ROLE_NEW_RESOLVED] > 0)
-        ledger_intent_fail(d->opt.record);
     if (is_refusal(result))
         on_refused(d, result->retry_after, now);
     dur_ns pause =

@@ -290,9 +290,7 @@ static bool awaits_resend(const struct ledger_episode *e, const struct notify_al
 enum notify_role episode_role(const struct ledger_episode *e, const struct notify_alert *a,
                               const struct episode_policy *policy)
 {
-    // A restored resolution waits for a resend, unless the destination probably has it already.
-    bool is_interrupted = e->state == EPISODE_RESOLVING && e->may_be_closed;
-    bool is_resolved = a->is_resolved && (a->evidence != EVIDENCE_UNCONFIRMED || is_interrupted);
+    bool is_resolved = a->is_resolved && a->evidence != EVIDENCE_UNCONFIRMED;
     bool is_resolution_due = is_resolved && e->state == EPISODE_RESOLVING;
     bool must_close =
         is_resolution_due || (is_resolved && episode_owes_firing(e) && e->may_be_open);

@@ -100,7 +100,6 @@ struct ledger_episode {
     bool was_lacking : 1; // this peer sent the last notification, and did not have the alert
     bool was_held : 1;    // a flush saw it held and unmuted; its return or end is not notified yet
     bool expired_unmuted : 1; // likewise, and it has not returned; no log entry resets this
-    bool may_be_closed : 1;   // this process crashed during the request with its resolution
 };
 
 struct episode_policy {

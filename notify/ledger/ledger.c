@@ -383,27 +383,18 @@ void ledger_save(struct ledger *l)
 bool ledger_intent_is_durable(struct ledger_record *r, struct waiter *w)
 {
     const struct ledger_store *store = &r->ledger->store;
-    if (!store->put || (r->intent != INTENT_NONE && !list_is_linked(&r->unsaved)))
+    if (!store->put || (r->has_intent && !list_is_linked(&r->unsaved)))
         return true;
-    if (r->intent == INTENT_NONE)
-        r->intent = INTENT_SENDING;
+    r->has_intent = true;
     record_save(r);
     return store->is_durable(store->owner, w);
 }
 
-void ledger_intent_fail(struct ledger_record *r)
-{
-    if (r->intent != INTENT_SENDING)
-        return;
-    r->intent = INTENT_FAILING;
-    ledger_changed(r);
-}
-
 void ledger_intent_end(struct ledger_record *r)
 {
-    if (r->intent != INTENT_NONE)
+    if (r->has_intent)
         ledger_changed(r);
-    r->intent = INTENT_NONE;
+    r->has_intent = false;
 }
 
 // ---- upkeep ------------------------------------------------------------------------------------

@@ -39,13 +39,6 @@ struct ledger_rejections {
     bool is_whole_owed;     // the last notification was reduced, and does not stand for the whole
 };
 
-// After a crash, the stored intent shows what the destination may have got.
-enum ledger_intent {
-    INTENT_NONE,
-    INTENT_SENDING, // a request is under way, and may deliver all that is owed
-    INTENT_FAILING, // likewise, but a request with the resolutions has failed before
-};
-
 struct ledger_record {
     struct ledger *ledger;
     // The key under which the destination and the peers know the group. Its group_key_alt is empty.
@@ -67,7 +60,7 @@ struct ledger_record {
     uint32_t merged_idx;
     uint64_t number; // a sequence number; of two stored copies, the higher one wins
     bool is_firing;  // `last` showed a firing alert, and the group has not been empty since
-    enum ledger_intent intent : 8;
+    bool has_intent; // a request is under way, so after a crash all that is owed may have arrived
 
     // The remaining members are not stored on the disk.
     bool sends_resolved; // integration.send_resolved, once an integration has opened the record
@@ -190,11 +183,10 @@ static inline uint32_t ledger_seconds(time_ns t)
 void ledger_changed(struct ledger_record *r); // schedules saving it within LEDGER_SAVE_DELAY
 void ledger_save(struct ledger *l);           // saves all changed records now
 
-// Call it before a request. Sets r->intent, and returns true if the record is already on the
+// Call it before a request. Sets r->has_intent, and returns true if the record is already on the
 // disk with that intent. Otherwise `w` is woken when the record has been written.
 bool ledger_intent_is_durable(struct ledger_record *r, struct waiter *w);
-void ledger_intent_fail(struct ledger_record *r); // see INTENT_FAILING
-void ledger_intent_end(struct ledger_record *r);  // call it once all outcomes are recorded
+void ledger_intent_end(struct ledger_record *r); // call it once all outcomes are recorded
 
 dur_ns ledger_finished_kept(const struct ledger *l);
 // Starts a garbage collection, which runs in time slices. It drops the state of an alert (its

@@ -9,7 +9,7 @@
 #define EPISODE_BYTES_MIN 12
 #define OWED_MEMO         S("tocsin.owed")
 
-enum { HAS_INTENT = 1, IS_FIRING = 2, IS_ESCALATION = 4, IS_SENDING = 8 };
+enum { HAS_INTENT = 1, IS_FIRING = 2, IS_ESCALATION = 4 }; // 0.3.0 also writes 8
 enum {
     STATE_BITS = 0x0f,
     ORIGIN_SHIFT = 4,
@@ -230,9 +230,8 @@ void ledger_record_put(struct buf *out, const struct ledger_record *r)
     buf_put_uvarint(out, r->kind_count);
     put_u64(out, r->destination);
     buf_put_uvarint(out, (uint64_t)r->group_interval);
-    int flags = (r->intent != INTENT_NONE ? HAS_INTENT : 0) | (r->is_firing ? IS_FIRING : 0) |
-                (r->is_escalation ? IS_ESCALATION : 0) |
-                (r->intent == INTENT_SENDING ? IS_SENDING : 0);
+    int flags = (r->has_intent ? HAS_INTENT : 0) | (r->is_firing ? IS_FIRING : 0) |
+                (r->is_escalation ? IS_ESCALATION : 0);
     buf_put_c(out, (char)flags);
     put_notification(out, &r->last);
     put_difference(out, r->log_version, r->last.version);
@@ -255,8 +254,7 @@ static void read_head(struct cursor *c, struct ledger_record *r)
     r->destination = cursor_u64le(c);
     r->group_interval = (dur_ns)cursor_uvarint(c);
     uint8_t flags = cursor_u8(c);
-    if (flags & HAS_INTENT)
-        r->intent = flags & IS_SENDING ? INTENT_SENDING : INTENT_FAILING;
+    r->has_intent = flags & HAS_INTENT;
     r->is_firing = flags & IS_FIRING;
     r->is_escalation = flags & IS_ESCALATION;
     r->last = read_notification(c);
@@ -276,8 +274,7 @@ static void read_episodes(struct cursor *c, struct ledger_record *r)
     while (r->count < count && ledger_episode_read(c, &e)) {
         if (r->count > 0 && e.hash <= r->episodes[r->count - 1].hash)
             break;
-        e.may_be_closed = r->intent == INTENT_SENDING && e.state == EPISODE_RESOLVING;
-        if (r->intent != INTENT_NONE && episode_owes_firing(&e)) {
+        if (r->has_intent && episode_owes_firing(&e)) {
             e.may_be_open = true;
             e.is_unlisted = false;
         }

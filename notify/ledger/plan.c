@@ -70,7 +70,7 @@ struct findings {
     size_t sent_count; // the alerts in EPISODE_SENT that this peer has
     bool may_repeat;
     bool has_muted_firing;       // the destination shows a muted alert, and will get its resolution
-    bool has_resolution;         // a new one; an unconfirmed one only joins another notification
+    bool has_resolution;         // a new one
     bool has_usual_resolution;   // one that upstream sends too
     bool has_side_resolution;    // one under a former group key, or to a fallback
     time_ns replica_resolved_at; // of the first resolution, if only peers got them; otherwise 0
@@ -218,7 +218,7 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
             MAX(plan->remind_at, has_returned ? in->record->last.sent_at + 1 : a->due_at);
     } else if (a->role == ROLE_RESOLVED && !ledger_last_had_resolved(in->record, e)) {
         found->mentioned_at = MAX(found->mentioned_at, a->changed_at);
-    } else if (a->role == ROLE_NEW_RESOLVED && a->evidence != EVIDENCE_UNCONFIRMED) {
+    } else if (a->role == ROLE_NEW_RESOLVED) {
         bool is_side = a->only_for || in->group->put_fallback_reason;
         found->replica_resolved_at =
             MIN(found->replica_resolved_at, a->is_replica ? a->changed_at : 0);

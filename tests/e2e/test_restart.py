@@ -92,8 +92,8 @@ class Restart(unittest.TestCase):
             holds("one message of each kind", lambda: len(sink.find()) == 2, GROUP_INTERVAL * 2)
             am.stop()
 
-    def test_only_an_interrupted_resolution_is_listed_before_its_resend(self):
-        for response, attempts, listed in (("never", 1, ["Ends", "New"]), (503, 3, ["New"])):
+    def test_a_stored_resolution_needs_no_resend(self):
+        for response, attempts in (("never", 1), (503, 3)):
             with self.subTest(response=response), World() as world:
                 sink = world.sink()
                 config = am_config(sink.url("am"), group_by="team", group_wait="100ms", group_interval="1s")
@@ -112,8 +112,7 @@ class Restart(unittest.TestCase):
                 sink.answers.clear()
                 am.start()
                 wait_for("the peer", lambda am=am: am.is_settled(2), alive=[am])
-                am.post_alerts([alert("New")])
-                self.assertEqual(sink.wait(2, alive=[am])[1].names, listed)
+                self.assertEqual(sink.wait(2, alive=[am])[1].status, "resolved")
 
     def test_an_owed_escalation_outlasts_its_route(self):
         """The same receiver's first page must not count as the escalation."""

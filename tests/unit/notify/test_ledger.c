@@ -132,7 +132,7 @@ static void change_alert(struct rig *r, char how, char name)
 //   +a fires   *a fires with its old startsAt   -a resolves   ?a is a restored copy   /a is unknown
 //   #a is silenced   ~a is inhibited   .a is unmuted   xa expires, or is the copy that did
 //   !a is held
-//   =aB a flush must plan this   ok it is accepted   timeout   intent   fail   crash   hour   gc
+//   =aB a flush must plan this   ok it is accepted   timeout   intent   crash   hour   gc
 //   swap: the other peer acts from now on   merge: the other peer's last entry arrives
 static void play(struct rig *r, const char *script)
 {
@@ -151,9 +151,7 @@ static void play(struct rig *r, const char *script)
         } else if (str_eq(word, S("timeout"))) {
             plan_note_no_response(&p->input, &p->plan, &p->alerts);
         } else if (str_eq(word, S("intent"))) {
-            p->input.record->intent = INTENT_SENDING;
-        } else if (str_eq(word, S("fail"))) {
-            ledger_intent_fail(p->input.record);
+            p->input.record->has_intent = true;
         } else if (str_eq(word, S("crash"))) {
             crash(r, p);
         } else if (str_eq(word, S("gc"))) {
@@ -197,7 +195,6 @@ static const struct {
     {UNWANTED, "+a =a ok +b -b ="},
     {WANTED, "+a =a timeout #a = .a -a =A"},
     {WANTED, "+a =a intent crash #a = .a -a =A"},
-    {WANTED, "+a =a intent fail crash #a = .a -a =A"},
     {WANTED, "+a =a crash #a = .a -a ="},
     {WANTED, "+a =a ok #a -a = .a =A ok ="},
     {WANTED, "+a =a ok -a =A hour hour gc =A"},
@@ -212,14 +209,11 @@ static const struct {
     {WANTED, "+a =a ?a =a"},
     {WANTED, "+a -a ?a = +b =b"},
     {WANTED, "+a =a -a =a +a ?a =a ok *a ="},
-    // A restored resolution that was under way joins another notification, and causes none.
-    {WANTED, "+a +b =ab ok -a =Ab intent crash ?a = +c =Abc ok -a ="},
-    {WANTED, "+a +b =ab ok -a =Ab intent crash ?a -b =AB ok -a ="},
-    {WANTED, "+a =a ok -a =A intent crash ?a = -a =A"},
+    // A restored resolution that is unconfirmed stays owed, and is not listed.
     {WANTED, "+a +b =ab ok -a =Ab crash ?a +c =bc ok -a =Abc"},
-    {WANTED, "+a +b =ab ok -a =Ab intent fail crash ?a +c =bc ok -a =Abc"},
+    {WANTED, "+a +b =ab ok -a =Ab intent crash ?a +c =bc ok -a =Abc"},
     {WANTED, "+a =a ok -a =A intent crash swap +a =a ok swap merge -a ?a +b =b"},
-    {WANTED_WHEN_MUTED, "+a =a ok #a -a =A intent crash ?a = +b =Ab"},
+    {WANTED_WHEN_MUTED, "+a =a ok #a -a =A intent crash ?a = +b =b"},
     // Peers.
     {WANTED, "+a =a ok +b =ab -b swap merge =aB ok swap merge =ab ok swap merge =aB"},
     {WANTED, "+a =a swap =a ok swap merge ="},
