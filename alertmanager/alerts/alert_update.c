@@ -62,34 +62,14 @@ void alert_update_recall_resolution(struct alert_update *u)
 
 // ---- firing reports ----------------------------------------------------------------------------
 
-// Returns whether a firing report may have been sent before the resolution that a peer has already
-// forwarded. A sender posts to each peer on a separate connection, so its resolution can get here
-// through a peer sooner than its last firing report gets here directly.
-//
-// Such a report is only recognised after a pause, since it may otherwise be the sender's next
-// outage. Its endsAt is no later than the alert's was while firing. The endsAt is not compared if
-// the local clock is behind, because a peer with such a clock takes the resolution for a firing
-// report and merges the two.
-static bool is_overtaken_report(const struct alert_update *u)
-{
-    const struct alert_merge_state *h = &u->merge_state;
-    dur_ns late_max = h->clock_lag >= CLOCK_TOLERANCE ? LATE_POST_MAX : 0;
-    time_ns until = MAX(add_saturated(h->resolution_seen_at, late_max), u->resuming_until);
-    return u->next->updated_at < until && !u->next->is_timeout &&
-           (u->next->ends_at.t <= add_saturated(h->promised_until, SAME_POST_WITHIN) ||
-            h->clock_lag >= CLOCK_TOLERANCE);
-}
-
-// Returns whether a post that seems to fire is made obsolete by the known resolution. Either the
-// post is itself a resolution, whose endsAt is in the future only because the local clock is
-// behind, or it is a firing report that was sent before the resolution.
+// Returns whether a post that seems to fire is a resolution of the resolved episode, whose endsAt
+// is in the future only because the local clock is behind.
 static bool is_covered_by_resolution(const struct alert_update *u)
 {
     const struct alert_merge_state *h = &u->merge_state;
     time_ns end = u->next->ends_at.t;
-    bool is_misread = end <= add_saturated(u->now, h->clock_lag);
-    return end == h->resolved_at || (is_of_resolved_episode(h, u->next) &&
-                                     (is_misread || (h->is_relayed && is_overtaken_report(u))));
+    return end == h->resolved_at ||
+           (is_of_resolved_episode(h, u->next) && end <= add_saturated(u->now, h->clock_lag));
 }
 
 // Redundant senders evaluate for the same times, so the report of one may start exactly where the

@@ -19,8 +19,7 @@
 //                   or the reverse; at this peer or another
 //
 // F1  resolved      the resolution, which looks like a report because the     ignored
-//                   local clock is behind; or, after a pause, a report that
-//                   may be older than the resolution that a peer forwarded
+//                   local clock is behind
 // F2  any           a remembered report of an episode that has ended          ignored
 // F3  firing        a report                                                  merged as upstream
 // F4  not firing    a report                                                  fires
@@ -81,9 +80,6 @@ struct alert_update {
     // An alert with a later endsAt has not expired yet, because the peers have not been asked for a
     // resend.
     time_ns expired_until;
-    // A post that was read before this time may have waited in the socket while the process was
-    // paused.
-    time_ns resuming_until;
 };
 
 enum post_effect {

@@ -19,8 +19,6 @@
 #define BACKLOG_GAP_MAX  DUR_SECONDS(1)
 #define BACKLOG_WAIT_MAX DUR_SECONDS(10)
 #define EXPIRY_RECHECK   DUR_SECONDS(1)
-// If expired_until is further in the past, the process was paused.
-#define PAUSE_LAG_MIN DUR_SECONDS(2)
 
 struct alerts {
     struct alerts_options opt;
@@ -38,8 +36,7 @@ struct alerts {
     void *post_owner;
     alerts_episode_fn *on_episode;
     void *episode_owner;
-    // Copied into each struct alert_update, which describes them.
-    time_ns expired_until, resuming_until;
+    time_ns expired_until; // see struct alert_update
     struct alert_reach reach;
     time_ns epoch;                        // env_epoch at the last alerts_follow_clock
     time_ns last_put_at, previous_put_at; // of two different requests
@@ -329,9 +326,6 @@ static void begin_update(struct alerts *s, struct alert_update *u, struct alert 
     u->expired_until = s->expired_until;
     if (known && alerts_is_held(s, known, now) && continues_held(known, next, now))
         u->expired_until = MIN(u->expired_until, known->ends_at.t - 1);
-    if (now - PAUSE_LAG_MIN > s->expired_until)
-        s->resuming_until = now + 1;
-    u->resuming_until = s->resuming_until;
 }
 
 static void end_update(struct alert_update *u)
@@ -565,7 +559,6 @@ void alerts_follow_clock(struct alerts *s)
     s->stats.clock_jumps++;
     alert_merge_states_forget_clock_lag(&s->merge_states);
     move_time(&s->expired_until, jump);
-    move_time(&s->resuming_until, jump);
     struct alert *a;
     for (size_t i = 0; (a = alerts_next(s, &i)) != NULL;) {
         if (a->is_restored || a->ends_at.t <= a->updated_at)

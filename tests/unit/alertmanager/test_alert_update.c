@@ -35,7 +35,7 @@ static const struct {
     {"F1: a later endsAt", OUTAGE "1?70 @200 0>1 1:0..301", "changed; firing 0..301"},
     {"F1: a later episode", OUTAGE "1?70 @200 0>1 1:95..300", "changed; firing 95..300"},
     {"F1: the order is known", OUTAGE "0>1 1:0..90 1:0..300", "changed; firing 0..300"},
-    {"F1", OUTAGE "1?70 @200 0>1 1:0..300", "ignored; resolved 0..90"},
+    {"F1: after a pause", OUTAGE "1?70 @200 0>1 1:0..300 1:0..90", "changed; resolved 0..90"},
     {"F1: a clock that is behind", "1-3600 " OUTAGE "0>1 @200 1:0..90", "ignored; resolved"},
 
     {"F1: another replica's", "1-3600 " OUTAGE "0>1 @900 1:0..890", "ignored; resolved"},
