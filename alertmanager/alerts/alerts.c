@@ -625,24 +625,10 @@ bool alerts_inhibits(const struct alerts *s, const struct alert *a, time_ns now)
                           : !alert_is_over(a, now, s->expired_until);
 }
 
-// Returns whether a resolution that was just posted may really be the alert's first firing report.
-// If the local clock is ahead, the report's endsAt has already passed, and only a peer's copy of
-// the alert shows that it fires. The copy gets EXPIRY_RECHECK to arrive.
-static bool may_be_misread(const struct alerts *s, const struct alert *a, time_ns now)
-{
-    if (!alerts_are_replicated(s) || a->is_replica || a->is_restored || !alert_is_resolution(a) ||
-        sub_saturated(now, a->updated_at) >= EXPIRY_RECHECK)
-        return false;
-    struct alert_merge_state h = alerts_merge_state_of(s, a);
-    return h.version == a->starts_at.t && h.promised_until < a->ends_at.t;
-}
-
 dur_ns alerts_awaits_peers(const struct alerts *s, const struct alert *a, time_ns now)
 {
     if (alert_is_resolved(a, now))
-        return alert_is_over(a, now, s->expired_until) && !may_be_misread(s, a, now)
-                   ? 0
-                   : EXPIRY_RECHECK;
+        return alert_is_over(a, now, s->expired_until) ? 0 : EXPIRY_RECHECK;
     if (!a->is_replica)
         return 0;
     mono_ns until = MIN(s->backlog_until, s->backlog_began_at + BACKLOG_WAIT_MAX);
