@@ -10,6 +10,15 @@ bool episode_owes_firing(const struct ledger_episode *e)
     return e->state == EPISODE_OWED || e->state == EPISODE_OWED_RESOLVED;
 }
 
+void episode_clear_stale_flags(struct ledger_episode *e)
+{
+    bool is_owed = episode_owes_firing(e);
+    e->may_be_open &= is_owed || e->state == EPISODE_CLOSED;
+    e->has_fallen_back &= is_owed;
+    e->is_early &= is_owed && !e->has_fallen_back;
+    e->was_lacking &= e->state == EPISODE_SENT;
+}
+
 bool episode_is_debt(const struct ledger_episode *e)
 {
     return episode_owes_firing(e) && e->origin != ORIGIN_RELISTED;
@@ -220,6 +229,7 @@ static void observe_resolved(struct ledger_episode *e, const struct notify_alert
             return;
         e->state = state_after_resolution(e, a, policy, now);
         e->is_unlisted &= e->state != EPISODE_CLOSED;
+        e->may_be_open = false;
         break;
     }
     e->at = MIN(MAX(e->at, a->changed_at), now);
@@ -446,6 +456,7 @@ struct ledger_episode episode_as_logged(struct ledger_episode e)
     bool was_closed = episode_owes_firing(&e) && !e.may_be_open && !e.is_unlisted;
     if (!was_closed || (e.state == EPISODE_OWED && e.origin != ORIGIN_NEW_START)) {
         e.state = episode_logged_state(&e);
+        episode_clear_stale_flags(&e);
         return e;
     }
     e.starts_at -= e.state == EPISODE_OWED; // "resolved" was about an earlier episode

@@ -115,6 +115,8 @@ struct episode_policy {
     time_ns sent_at; // of the last accepted notification
 };
 
+void episode_clear_stale_flags(struct ledger_episode *e); // those that its state does not have
+
 bool episode_owes_firing(const struct ledger_episode *e);
 // Like episode_owes_firing, but false for an episode that was delivered and is only listed again.
 bool episode_is_debt(const struct ledger_episode *e);

@@ -192,6 +192,7 @@ static uint32_t compact(struct ledger_episode *episodes, size_t count)
 {
     uint32_t kept = 0;
     for (size_t i = 0; i < count; i++) {
+        episode_clear_stale_flags(&episodes[i]);
         if (episodes[i].state != EPISODE_NONE &&
             (kept == 0 || episodes[kept - 1].hash != episodes[i].hash))
             episodes[kept++] = episodes[i];
@@ -223,6 +224,7 @@ void ledger_set_episode(struct ledger_record *r, const struct ledger_episode *e)
             *at = at[-1];
     }
     *at = *e;
+    episode_clear_stale_flags(at);
 }
 
 // Returns whether notification `a` is later than `b`. Versions are compared before sent_at, because
@@ -244,6 +246,7 @@ void ledger_move(struct ledger_record *to, struct ledger_record *from)
         else if (episode_logged_state(moved) == moved->state)
             episode_merge(e, *moved);
         moved->state = EPISODE_UNSENT;
+        episode_clear_stale_flags(moved);
     }
     ledger_edit_end(&edit);
     // Leave nothing behind: the old token may be restored while these alerts still fire.
@@ -321,6 +324,7 @@ void ledger_pass_episode(struct ledger_record *to, struct ledger_record *from, u
     inherit_episode(episode_find(to, hash), passed);
     inherit_route(to, from);
     passed->state = EPISODE_UNSENT;
+    episode_clear_stale_flags(passed);
     passed->seen_s = ledger_seconds(add_saturated(env_now(opt->env), opt->retention));
     ledger_changed(from);
 }

@@ -443,6 +443,7 @@ static void expire_unlisted(const struct plan_input *in, const struct plan *plan
             (e->at < kept_since || e->starts_at == TIME_UNSET || plan_firing_count(plan) == 0)) {
             e->state = EPISODE_OPEN;
             e->at = plan->made_at;
+            episode_clear_stale_flags(e);
         }
     }
 }
