@@ -268,7 +268,7 @@ static void check_resolved(struct checker *c, const struct inbox *in, size_t ind
             periods_overlap(&in->alerts[alert]->muted.possibly, pending) &&
             allows(in->truth, ALLOW_MUTED_RESOLUTION))
             return;
-        if (due < gap.until && (periods_cover(&in->configured.surely, pending) ||
+        if (due < gap.until && (inbox_keeps_destination(in, alert, pending) ||
                                 !allows(in->truth, ALLOW_REMOVED_DESTINATION))) {
             checker_expect(c, in,
                            (struct expectation){"resolved", alert, e, due,

@@ -82,12 +82,13 @@ static bool completes_rejected_flush(const struct request *r)
 static bool is_surely_muted(const struct request *r, size_t alert)
 {
     const struct inbox_alert *a = r->inbox->alerts[alert];
-    if (!r->is_informed || (!periods_cover(&a->routed.surely, r->composed) &&
-                            allows(r->inbox->truth, ALLOW_FORMER_ROUTE_UNMUTED)))
+    if (!r->is_informed)
         return is_surely_silenced(r, alert);
     if (r->inbox->route->schedule != ALWAYS_ACTIVE &&
-        (completes_flush(r) || completes_rejected_flush(r)) &&
-        allows(r->inbox->truth, ALLOW_RETRY_IN_TIME_INTERVAL))
+        ((!periods_cover(&a->of_receiver.surely, r->composed) &&
+          allows(r->inbox->truth, ALLOW_FORMER_ROUTE_UNMUTED)) ||
+         ((completes_flush(r) || completes_rejected_flush(r)) &&
+          allows(r->inbox->truth, ALLOW_RETRY_IN_TIME_INTERVAL))))
         return is_surely_silenced(r, alert) ||
                periods_cover(&r->inbox->truth->alerts[alert].inhibited.surely, r->composed);
     return periods_cover(&a->muted.surely, r->composed);
@@ -208,6 +209,18 @@ static void check_resolved(const struct request *r, size_t alert)
     else if (!in->webhook->send_resolved_when_muted && is_surely_muted(r, alert) &&
              !may_be_muted_during_hold(r, alert))
         report(r, "muted", alert, "is listed as resolved while it is muted");
+}
+
+// A receiver with another name may be another team, although it has the same URL.
+static bool was_routed_to_receiver(const struct request *r, size_t alert)
+{
+    const struct truth *t = r->inbox->truth;
+    for (size_t v = 0; v < t->plan->version_count && t->rollouts[v].from < r->n->at; v++) {
+        if (inbox_has_route_in(r->inbox, alert, v) &&
+            t->plan->versions[v].setup.webhooks[r->inbox->destination].receiver == r->n->receiver)
+            return true;
+    }
+    return false;
 }
 
 // After an edit, an alert stays with its former destination until that has the resolution.
@@ -391,7 +404,7 @@ static void check_alert(const struct request *r, size_t alert)
         if (is_missing(r, alert) && is_part_of_incident(r, alert) &&
             !inbox_may_have_cut(r->inbox, r->n, alert) && !inbox_may_be_minimal(r->inbox, r->n))
             report(r, "incomplete", alert, "fires unmuted and is not listed");
-    } else if (!belongs_here(r, alert)) {
+    } else if (!belongs_here(r, alert) || !was_routed_to_receiver(r, alert)) {
         report(r, "misrouted", alert, "does not belong to this group and destination");
     } else if (r->n->alerts[alert].status == AS_FIRING) {
         check_firing(r, alert);

@@ -23,9 +23,10 @@ static void add_alert(struct inbox *in, size_t alert, unsigned group_by, struct 
     const struct truth_alert *truth = &in->truth->alerts[alert];
     struct inbox_alert *a = arena_new(mem, struct inbox_alert);
     in->alerts[alert] = a;
-    unsigned versions = 0;
+    unsigned versions = 0, receiver_versions = 0;
     for (size_t v = 0; v < p->version_count; v++) {
         const struct setup *s = &p->versions[v].setup;
+        receiver_versions |= (unsigned)inbox_has_route_in(in, alert, v) << v;
         if (mask_has(setup_routes_of(s, &p->alerts[alert].labels), in->route_index) &&
             s->routes[in->route_index].group_by == group_by) {
             versions |= (unsigned)setup_delivers(s, in->route_index, in->destination) << v;
@@ -35,6 +36,7 @@ static void add_alert(struct inbox *in, size_t alert, unsigned group_by, struct 
         }
     }
     a->routed = truth_versions_loaded(in->truth, versions);
+    a->of_receiver = truth_versions_loaded(in->truth, receiver_versions);
     a->muted = truth->silenced;
     periods_add_all(&a->muted.surely, &truth->inhibited.surely);
     periods_add_all(&a->muted.possibly, &truth->inhibited.possibly);
@@ -151,6 +153,24 @@ struct inbox *inboxes_build(const struct truth *truth, struct arena *mem)
 bool inbox_may_have(const struct inbox *in, size_t alert)
 {
     return in->alerts[alert]->routed.possibly.count > 0;
+}
+
+bool inbox_has_route_in(const struct inbox *in, size_t alert, size_t version)
+{
+    const struct plan *p = in->truth->plan;
+    const struct setup *s = &p->versions[version].setup;
+    return mask_has(setup_routes_of(s, &p->alerts[alert].labels), in->route_index) &&
+           setup_delivers(s, in->route_index, in->destination);
+}
+
+bool inbox_keeps_destination(const struct inbox *in, size_t alert, struct period p)
+{
+    for (size_t v = 1; v < in->truth->plan->version_count; v++) {
+        if (inbox_is_renamed_by(in, v) && !inbox_has_route_in(in, alert, v) &&
+            in->truth->rollouts[v].from < p.until)
+            return false;
+    }
+    return periods_cover(&in->configured.surely, p);
 }
 
 bool inbox_owns(const struct inbox *in, const struct notification *n)

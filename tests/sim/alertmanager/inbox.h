@@ -7,10 +7,11 @@
 #include "tests/sim/alertmanager/truth.h"
 
 struct inbox_alert {
-    bool is_of_route;         // in this group in some version, whatever its destinations are then
-    struct bounds routed;     // to this inbox
-    struct bounds muted;      // by a silence, an inhibition or a time interval
-    struct bounds notifiable; // routed and not muted, whether it fires or not
+    bool is_of_route;          // in this group in some version, whatever its destinations are then
+    struct bounds routed;      // to this inbox
+    struct bounds of_receiver; // likewise, whatever its group labels are
+    struct bounds muted;       // by a silence, an inhibition or a time interval
+    struct bounds notifiable;  // routed and not muted, whether it fires or not
     struct bounds *waited[PLAN_EPISODES_MAX]; // [episode][peer]: its wait (waits.h) is over
 };
 
@@ -37,6 +38,11 @@ struct inbox {
 // Every inbox of every version of the configuration, as a list in mem.
 struct inbox *inboxes_build(const struct truth *truth, struct arena *mem);
 bool inbox_may_have(const struct inbox *in, size_t alert); // in some version
+// Whether that version routes the alert to the destination, under any group labels.
+bool inbox_has_route_in(const struct inbox *in, size_t alert, size_t version);
+// Whether the destination stays the alert's throughout p. A renamed receiver counts as removed for
+// the alerts that are not routed to it.
+bool inbox_keeps_destination(const struct inbox *in, size_t alert, struct period p);
 bool inbox_owns(const struct inbox *in, const struct notification *n);
 
 static inline bool inbox_has_wait(const struct inbox *in)

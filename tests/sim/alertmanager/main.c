@@ -42,6 +42,7 @@ struct batch { // in memory that the processes of all jobs share
     bool prints_timeline, prints_all_groups, prints_posts, counts_allowances;
     atomic_ullong seeds_using[ALLOWANCES];
     atomic_ullong seeds, violating_seeds, requests, excused_duplicates;
+    atomic_ullong digest; // of all events and requests; a change of structure alone keeps it
 };
 
 static void print_verdict(const struct plan *plan, const struct violation *first)
@@ -143,6 +144,7 @@ static void check_seed(uint64_t seed, void *owner)
     if (batch->prints_timeline || first)
         print_verdict(&run->plan, first);
     batch->seeds++;
+    batch->digest += sim_trace_hash(run->world) + run->history.requests_hash;
     batch->violating_seeds += first != NULL;
     batch->requests += run->history.notification_count;
     batch->excused_duplicates += checker.excused_count;
@@ -207,8 +209,9 @@ int main(int argc, char **argv)
     if (batch->counts_allowances)
         print_allowances(batch);
     printf("sim_alertmanager: %llu seeds checked, %llu with violations; "
-           "%llu requests, %llu excused duplicates\n",
-           batch->seeds, batch->violating_seeds, batch->requests, batch->excused_duplicates);
+           "%llu requests, %llu excused duplicates; digest %016llx\n",
+           batch->seeds, batch->violating_seeds, batch->requests, batch->excused_duplicates,
+           batch->digest);
     if (status != 0)
         return status;
     if (batch->seeds == 0)

@@ -58,7 +58,30 @@ static void draw_twin_routes(struct plan *p)
     }
 }
 
-// The name of the receiver in a request says which of the two is meant, so no edit changes those.
+static bool may_reach(const struct plan *p, const struct plan_alert *a, size_t destination)
+{
+    for (size_t v = 0; v < p->version_count; v++) {
+        const struct setup *s = &p->versions[v].setup;
+        for (size_t route = 0; route < s->route_count; route++) {
+            if (mask_has(setup_routes_of(s, &a->labels), route) &&
+                setup_delivers(s, route, destination))
+                return true;
+        }
+    }
+    return false;
+}
+
+static bool have_common_alert(const struct plan *p, const size_t pair[2])
+{
+    for (size_t a = 0; a < p->alert_count; a++) {
+        if (may_reach(p, &p->alerts[a], pair[0]) && may_reach(p, &p->alerts[a], pair[1]))
+            return true;
+    }
+    return false;
+}
+
+// The name of the receiver in a request says which of the two is meant, so no edit renames them.
+// One may be removed if they have no alert in common, and the other must then inherit nothing.
 static void draw_shared_url(struct plan *p)
 {
     struct rand r;
@@ -66,12 +89,14 @@ static void draw_shared_url(struct plan *p)
     const struct setup *first = &p->versions[0].setup,
                        *last = &p->versions[p->version_count - 1].setup;
     const size_t pair[] = {0, rand_below(&r, first->webhook_count)};
-    if (!draw_chance(&r, 20) || first->webhooks[0].receiver == first->webhooks[pair[1]].receiver)
+    bool has_removal = last->webhooks[0].is_removed || last->webhooks[pair[1]].is_removed;
+    if ((has_removal ? have_common_alert(p, pair) : !draw_chance(&r, 20)) ||
+        first->webhooks[0].receiver == first->webhooks[pair[1]].receiver)
         return;
     for (size_t i = 0; i < ARRAY_LEN(pair); i++) {
         const struct setup_webhook *before = &first->webhooks[pair[i]],
                                    *after = &last->webhooks[pair[i]];
-        if (before->is_removed || after->is_removed || before->receiver != after->receiver)
+        if (before->is_removed || before->receiver != after->receiver)
             return;
     }
     p->features |= (uint64_t)1 << WITH_SHARED_URLS;

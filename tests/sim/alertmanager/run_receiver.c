@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The webhook server behind all destinations. It records every request.
+#include "base/core/hash.h"
 #include "base/text/json/json.h"
 #include "tests/sim/alertmanager/run.h"
 
@@ -142,6 +143,7 @@ static void on_request(void *owner, const struct http_exchange *x, struct sim_ht
 {
     struct run *run = owner;
     struct history *h = &run->history;
+    h->requests_hash = hash_seeded(h->requests_hash, x->body);
     if (str_eq(x->path, S(CHAT_PATH))) {
         answer->body = S("ok");
         return;

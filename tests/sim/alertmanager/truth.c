@@ -96,6 +96,7 @@ static mono_ns last_restored(const struct truth *t, size_t alert, size_t episode
 // moment in which a process ends, make one seem so.
 static mono_ns held_until(const struct truth *t, mono_ns ends_at)
 {
+    bool may_be_copy = !plan_posts_to_every_peer(t->plan) || t->plan->kind->interrupts_peers;
     mono_ns until = ends_at;
     history_each_fault (f, t->history) {
         bool lasts =
@@ -108,7 +109,7 @@ static mono_ns held_until(const struct truth *t, mono_ns ends_at)
     }
     bool is_held =
         t->plan->peer_count > 1 && until > ends_at && allows(t, ALLOW_HELD_WHILE_UNREACHABLE);
-    return is_held ? MIN(until, ends_at + plan_hold(t->plan)) : ends_at;
+    return is_held ? MIN(until, may_be_copy ? FOREVER : ends_at + plan_hold(t->plan)) : ends_at;
 }
 
 // How long after its endsAt an alert may still fire, while the peers ask each other about it.
@@ -193,12 +194,29 @@ static bool stops_holder(const struct truth *t, const struct fault *f, size_t al
     return false;
 }
 
+// Whether the peer has only copies of the alert until then, and its peers all replicate.
+static bool has_only_copies(const struct truth *t, size_t alert, size_t peer, mono_ns until)
+{
+    history_each_fault (f, t->history) {
+        if (fault_stops_replication(f))
+            return false;
+    }
+    history_each_post (post, t->history) {
+        if (post->at < until && mask_has(post->peers, peer) &&
+            report_is_firing(&post->alerts[alert]))
+            return false;
+    }
+    return true;
+}
+
 // The part of a period without news in which a peer may notify the expiry. A peer that does not run
 // gets no resends, so nothing is held for it.
-static struct period after_hold(const struct truth *t, size_t alert, struct period expired)
+static struct period after_hold(const struct truth *t, size_t alert, size_t peer,
+                                struct period expired)
 {
     mono_ns from = expired.from + plan_hold(t->plan) - t->plan->lifetime;
-    if (from >= expired.until || !allows(t, ALLOW_EXPIRY_AFTER_HOLD))
+    if (from >= expired.until || has_only_copies(t, alert, peer, expired.until) ||
+        !allows(t, ALLOW_EXPIRY_AFTER_HOLD))
         from = expired.until;
     history_each_fault (f, t->history) {
         if (stops_holder(t, f, alert, expired) && allows(t, ALLOW_EXPIRY_WITHOUT_HOLDER))
@@ -214,7 +232,7 @@ static void add_episode(struct truth *t, size_t alert, size_t episode)
     mono_ns ends_at = last_ends_at(t, alert, episode);
     mono_ns restored = last_restored(t, alert, episode, ends_at);
     mono_ns expiry = MAX(ends_at, restored + plan_hold(p));
-    expiry = MAX(expiry + expiry_delay(t, expiry), held_until(t, ends_at));
+    expiry = MAX(expiry + expiry_delay(t, expiry), held_until(t, expiry));
     // A restored alert past its endsAt inhibits for a third of its lifetime.
     mono_ns inhibition_expiry = MAX(ends_at, restored + p->lifetime / 3);
     inhibition_expiry += expiry_delay(t, inhibition_expiry);
@@ -246,7 +264,7 @@ static void add_episode(struct truth *t, size_t alert, size_t episode)
         periods_add_all(&t->uninformed[peer], &expired);
         periods_add_all(&a->may_be_held, &expired);
         for (size_t i = 0; i < expired.count; i++)
-            periods_add(&a->may_expire[peer], after_hold(t, alert, expired.items[i]));
+            periods_add(&a->may_expire[peer], after_hold(t, alert, peer, expired.items[i]));
     }
 }
 

@@ -139,20 +139,28 @@ struct stretches {
     size_t count;
 };
 
-// How long after it begins to fire unanswered the alert's page is due at the latest.
-static dur_ns page_delay(const struct level *l, size_t alert)
+// How long after it begins to fire unanswered, at `from`, the alert's page is due at the latest.
+// After a silence or time interval, the last of the delayed pages counts.
+static dur_ns page_delay(const struct level *l, size_t alert, mono_ns from)
 {
     const struct plan *p = l->truth->plan;
-    dur_ns shortest = FOREVER, longest = 0;
+    dur_ns shortest = FOREVER, longest = 0, delayed = 0;
     for (const struct inbox *other = l->in->all; other; other = other->next) {
         dur_ns wait = MAX(other->route->group_wait, other->route->group_interval);
         if (always_pages(other, alert))
             shortest = MIN(shortest, wait);
-        if (is_on_call(other, alert))
-            longest = MAX(longest, wait);
+        if (!is_on_call(other, alert))
+            continue;
+        longest = MAX(longest, wait);
+        dur_ns delay = MIN(p->unmute_delay_max, other->route->group_interval);
+        struct period before = {from - l->notice - delay, from};
+        if (periods_overlap(&other->alerts[alert]->muted.possibly, before) ||
+            (other->route->twin_minute &&
+             period_has(before, DUR_MINUTES(other->route->twin_minute))))
+            delayed = MAX(delayed, delay);
     }
     bool may_have_only_chat = p->versions[0].setup.has_chat && plan_has(p, WITH_EDITS);
-    return MIN(shortest, may_have_only_chat ? plan_flush_wait_max(p) : longest);
+    return MAX(delayed, MIN(shortest, may_have_only_chat ? plan_flush_wait_max(p) : longest));
 }
 
 // When the alert has this route, whatever its matchers, grouping and receiver are.
@@ -199,10 +207,11 @@ static mono_ns bridges_until(const struct level *l, const struct truth_episode *
     struct period gap = {p.until, p.until + l->length - l->notice};
     struct periods over = periods_within(&l->in->may_be_over, gap);
     if (p.until != e->surely.until || periods_overlap(&l->may_be_answered, gap) ||
-        periods_overlap(&l->blind, gap))
+        (periods_overlap(&l->blind, gap) && allows(t, ALLOW_WAIT_ENDS_UNSEEN)))
         return p.until;
     for (size_t v = 1; v < t->plan->version_count; v++) {
-        if (t->plan->versions[v].edit && period_overlaps(t->rollouts[v], gap))
+        if (t->plan->versions[v].edit && period_overlaps(t->rollouts[v], gap) &&
+            allows(t, ALLOW_WAIT_ENDS_BY_EDIT))
             return p.until;
     }
     bool may_have_escalated = false;
@@ -235,7 +244,7 @@ static void add_stretches(const struct level *l, size_t alert, size_t episode,
         if (i == 0 || p.from > e->surely.until ||
             !is_undone(l, alert, (struct period){fires.items[i - 1].until, fires.items[i].from}))
             paged_by = FOREVER;
-        paged_by = MIN(paged_by, p.from + page_delay(l, alert));
+        paged_by = MIN(paged_by, p.from + page_delay(l, alert, p.from));
         struct periods here = periods_within(&l->in->alerts[alert]->routed.surely, p);
         for (size_t k = 0; k < here.count && all->count < ARRAY_LEN(all->items); k++)
             all->items[all->count++] = (struct stretch){alert, episode, here.items[k], paged_by,

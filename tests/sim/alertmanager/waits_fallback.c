@@ -171,7 +171,7 @@ static mono_ns has_debt_until(const struct waiter *w, const struct notification 
         bool is_given_back = is_shared && periods_cover(&t->spread.same_routes, return_time) &&
                              f->kind != FAULT_SAFE_MODE;
         if ((f->disk != SAME_DISK || f->kind == FAULT_SAFE_MODE) && mask_has(f->peers, w->peer) &&
-            f->period.until > n->at && !is_given_back)
+            f->period.until > n->at && !is_given_back && allows(t, ALLOW_DEBT_LOST_WITH_DISK))
             return f->period.from;
     }
     return FOREVER;
