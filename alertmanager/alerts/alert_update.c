@@ -62,14 +62,23 @@ void alert_update_recall_resolution(struct alert_update *u)
 
 // ---- firing reports ----------------------------------------------------------------------------
 
+// Returns whether a post that seems to fire may be the resolution that a peer has just forwarded.
+// If the local clock is behind, that post was merged with the last report, and so has its endsAt.
+static bool is_merged_resolution(const struct alert_update *u)
+{
+    const struct alert_merge_state *h = &u->merge_state;
+    return h->clock_lag >= CLOCK_TOLERANCE && h->is_relayed && !u->next->is_timeout &&
+           u->next->updated_at < add_saturated(h->resolution_seen_at, LATE_POST_MAX);
+}
+
 // Returns whether a post that seems to fire is a resolution of the resolved episode, whose endsAt
 // is in the future only because the local clock is behind.
 static bool is_covered_by_resolution(const struct alert_update *u)
 {
     const struct alert_merge_state *h = &u->merge_state;
     time_ns end = u->next->ends_at.t;
-    return end == h->resolved_at ||
-           (is_of_resolved_episode(h, u->next) && end <= add_saturated(u->now, h->clock_lag));
+    bool is_misread = end <= add_saturated(u->now, h->clock_lag) || is_merged_resolution(u);
+    return end == h->resolved_at || (is_of_resolved_episode(h, u->next) && is_misread);
 }
 
 // Redundant senders evaluate for the same times, so the report of one may start exactly where the

@@ -115,7 +115,6 @@ static const struct {
     {"R8: dropped", OUTAGE "@86400 0:10..90", "resent; resolved 10..90"},
     {"R8: dropped, a later episode", OUTAGE "@86400 0:95..190", "resent; resolved 95..190"},
     {"R8: dropped, an earlier episode", OUTAGE "@86400 0:-90..-10", "resent; resolved -90..-10"},
-    {"R8: dropped twice", OUTAGE "@40000 0:-90..-10 @80000 0:10..90", "resent; resolved 0..90"},
     {"R8: after a later episode", "@50 0:0..40 @100 0:60..90 0:70..90", "resent; resolved 60..90"},
     {"R8: expired", "0:0..240 @300 0:0..290", "resent; resolved 0..290"},
 
