@@ -54,6 +54,30 @@ enum notify_role {
 };
 #define NOTIFY_ROLE_COUNT (ROLE_OMITTED + 1)
 
+// The destination gets "firing" for the first time.
+static inline bool role_is_page(enum notify_role role)
+{
+    return role <= ROLE_LATE_FIRING;
+}
+
+// The destination is owed this "firing" or "resolved".
+static inline bool role_is_change(enum notify_role role)
+{
+    return role <= ROLE_NEW_RESOLVED;
+}
+
+// The destination shows the alert as firing before or after the notification.
+static inline bool role_concerns_incident(enum notify_role role)
+{
+    return role <= ROLE_FIRING;
+}
+
+// The alert is listed, and not only because its resolution was resent.
+static inline bool role_is_fact(enum notify_role role)
+{
+    return role <= ROLE_RESOLVED;
+}
+
 // One alert as a notification shows it. Its pointers are borrowed from its notify_alerts list.
 struct notify_alert {
     const struct labels *labels;

@@ -69,7 +69,8 @@ bool dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, str
         for (size_t i = 0; i < m->group->notify.integration_count; i++) {
             const struct ledger_record *r = group_record(m->group, i);
             const struct ledger_episode *e = ledger_episode(r, hash);
-            if (is_shareable(m->group, r, e) && (is_resolved || e->may_be_open || e->owed_since))
+            if (is_shareable(m->group, r, e) &&
+                (is_resolved || episode_may_be_open(e) || e->owed_since))
                 put_debt(m->group, i, e, out);
             is_open |= episode_is_open(e);
         }
@@ -99,7 +100,7 @@ static bool share_debt(struct group *g, size_t i, struct ledger_edit *edit, cons
     struct ledger_episode *e = ledger_edit(edit, labels_xxh64(a->labels));
     if (!is_shareable(g, edit->record, e) || !is_unshared(g, e))
         return false;
-    e->is_shared = true;
+    episode_mark_shared(e);
     defer(buf_done) struct buf debt = {0};
     put_debt(g, i, e, &debt);
     opt->share_debts(opt->owner, a, buf_str(&debt));
@@ -213,7 +214,7 @@ bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts, ti
             !episode_is_debt(&debt) || debt.hash != labels_xxh64(a->labels))
             return false;
         debt.at = MIN(add_saturated(debt.at, epoch), now);
-        debt.seen_s = ledger_seconds(now);
+        episode_see(&debt, now);
         // A rerouted incident has this peer's own copy of the debt.
         if (!adopt_by(d, a, creditor_id, creditor, &debt) && !rerouted_need(d, a->labels))
             adopt_by(d, a, destination_id, destination, &debt);

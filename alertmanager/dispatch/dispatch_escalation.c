@@ -164,7 +164,7 @@ static bool was_page_due(const struct group *g, const struct alert *a, uint64_t 
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_record(g, i);
         const struct ledger_episode *e = ledger_episode(r, hash);
-        if (episode_is_sent(e, &shown) || (episode_owes_firing(e) && !e->is_early))
+        if (episode_is_sent(e, &shown) || (episode_owes_firing(e) && e->stage != STAGE_EARLY))
             return true;
     }
     return false;

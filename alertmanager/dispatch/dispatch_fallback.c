@@ -24,7 +24,7 @@ static bool has_accepted(const struct group *g, const struct ledger_episode *deb
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_record(g, i);
         const struct ledger_episode *e = ledger_episode(r, debt->hash);
-        if (e->at < debt->at || (e->state != EPISODE_SENT && e->state != EPISODE_RESOLVING))
+        if (e->at < debt->at || !episode_is_delivered(e))
             return false;
     }
     return true;
@@ -37,15 +37,17 @@ static void add_record(struct debt *debt, struct ledger_record *r)
     struct ledger_episode e = *ledger_episode(r, debt->hash);
     if (!episode_owes_firing(&e) && !episode_owed_since(&e))
         return;
-    if (!e.has_fallen_back && episode_owes_firing(&e) && has_accepted(debt->fallback, &e)) {
-        e.has_fallen_back = true;
-        ledger_set_episode(r, &e);
-        ledger_changed(r);
-    }
     debt->exists = true;
     debt->since = MIN(debt->since, episode_owed_since(&e) ?: MONO_NEVER);
-    if (episode_owes_firing(&e) && !e.has_fallen_back)
+    if (!episode_owes_firing(&e) || e.stage == STAGE_FALLEN_BACK)
+        return;
+    if (has_accepted(debt->fallback, &e)) {
+        episode_fall_back(&e);
+        ledger_set_episode(r, &e);
+        ledger_changed(r);
+    } else {
         debt->changed_at = MAX(debt->changed_at, e.at);
+    }
 }
 
 static bool add_rerouted(const void *incident, const void *debt)
@@ -83,7 +85,7 @@ static void end_primary_episode(const struct group *g, uint64_t hash)
     for (size_t i = 0; primary && i < primary->notify.integration_count; i++) {
         struct ledger_record *r = group_record(primary, i);
         struct ledger_episode e = *ledger_episode(r, hash);
-        if (e.state != EPISODE_OWED || !e.has_fallen_back)
+        if (e.state != EPISODE_OWED || e.stage != STAGE_FALLEN_BACK)
             continue;
         episode_resolve_owed(&e);
         ledger_set_episode(r, &e);
@@ -165,7 +167,7 @@ void fallback_import(struct group *g, const struct alert *a, mono_ns since)
         struct ledger_episode e = *ledger_episode(r, labels_xxh64(a->labels));
         if (!episode_owes_firing(&e))
             continue;
-        e.owed_since = since;
+        episode_date_page(&e, since);
         ledger_set_episode(r, &e);
         ledger_changed(r);
     }

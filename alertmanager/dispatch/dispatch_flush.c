@@ -255,8 +255,8 @@ void group_import_marks(struct group *g, const struct alert_restored *restored)
             continue;
         struct ledger_edit edit = {.record = r};
         struct ledger_episode *e = ledger_edit(&edit, hash);
-        e->state = EPISODE_OPEN;
-        e->seen_s = ledger_seconds(now);
+        episode_doubt(e);
+        episode_see(e, now);
         ledger_edit_end(&edit);
         ledger_changed(r);
     }

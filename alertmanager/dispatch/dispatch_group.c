@@ -196,9 +196,9 @@ static void forget_hold(struct group *g, const struct alert *a)
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         struct ledger_record *r = group_record(g, i);
         struct ledger_episode e = *ledger_episode(r, labels_xxh64(a->labels));
-        if (!e.was_held && !e.expired_unmuted)
+        if (e.state == EPISODE_NONE)
             continue;
-        e.was_held = e.expired_unmuted = false;
+        episode_forget_hold(&e);
         ledger_set_episode(r, &e);
     }
 }

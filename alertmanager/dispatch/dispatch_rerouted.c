@@ -196,7 +196,7 @@ struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_
 static bool is_listed(const struct group *g, const struct rerouted_alert *item)
 {
     const struct ledger_episode *e = ledger_episode(item->record, item->hash);
-    if (g->rerouted || (e->state != EPISODE_SENT && e->state != EPISODE_OPEN))
+    if (g->rerouted || !episode_awaits_resolution(e))
         return episode_is_open(e);
     return alerts_is_over(g->dispatcher->opt.alerts, item->alert, env_now(g->dispatcher->opt.env));
 }
@@ -264,13 +264,13 @@ static void drop_finished(struct rerouted_incident *o)
         struct ledger_episode *e = ledger_edit(&edit, labels_xxh64(labels));
         if (a && !o->integration && e->state == EPISODE_SENT &&
             alerts_is_over(opt->alerts, a, env_now(opt->env))) {
-            e->state = EPISODE_SUPPRESSED;
+            episode_suppress(e);
             ledger_changed(o->record);
         }
         if (!a || (o->integration ? !episode_is_shown(e) : e->state != EPISODE_SENT))
             remove_alert(o, labels);
         else if (episode_is_open(e))
-            e->seen_s = ledger_seconds(env_now(opt->env));
+            episode_see(e, env_now(opt->env));
     }
     ledger_edit_end(&edit);
 }

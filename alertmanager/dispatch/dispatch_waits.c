@@ -62,7 +62,7 @@ void waits_import(struct group *g, const struct alert *a)
     time_ns since = sub_saturated(counted_at, state == OVER ? g->route->wait : e.starts_at);
     (g->escalation ? escalation_import
                    : fallback_import)(g, a, sub_saturated(since, env_epoch(opt->env)));
-    e.state = EPISODE_CLOSED; // the next start does not import it again
+    episode_close(&e); // the next start does not import it again
     ledger_set_episode(r, &e);
     ledger_changed(r);
 }

@@ -192,7 +192,7 @@ static uint32_t compact(struct ledger_episode *episodes, size_t count)
 {
     uint32_t kept = 0;
     for (size_t i = 0; i < count; i++) {
-        episode_clear_stale_flags(&episodes[i]);
+        invariant(episode_is_legal(&episodes[i]));
         if (episodes[i].state != EPISODE_NONE &&
             (kept == 0 || episodes[kept - 1].hash != episodes[i].hash))
             episodes[kept++] = episodes[i];
@@ -224,7 +224,7 @@ void ledger_set_episode(struct ledger_record *r, const struct ledger_episode *e)
             *at = at[-1];
     }
     *at = *e;
-    episode_clear_stale_flags(at);
+    invariant(episode_is_legal(e));
 }
 
 // Returns whether notification `a` is later than `b`. Versions are compared before sent_at, because
@@ -239,15 +239,8 @@ void ledger_move(struct ledger_record *to, struct ledger_record *from)
     if (!invariant(to != from && !from->sender))
         return;
     struct ledger_edit edit = {.record = to};
-    for (size_t i = 0; i < from->count; i++) {
-        struct ledger_episode *moved = &from->episodes[i], *e = ledger_edit(&edit, moved->hash);
-        if (e->state == EPISODE_NONE || (episode_owes_firing(moved) && moved->at > e->at))
-            *e = *moved;
-        else if (episode_logged_state(moved) == moved->state)
-            episode_merge(e, *moved);
-        moved->state = EPISODE_UNSENT;
-        episode_clear_stale_flags(moved);
-    }
+    for (size_t i = 0; i < from->count; i++)
+        episode_move(ledger_edit(&edit, from->episodes[i].hash), &from->episodes[i]);
     ledger_edit_end(&edit);
     // Leave nothing behind: the old token may be restored while these alerts still fire.
     if (ledger_identity(to->destination) != ledger_identity(from->destination))
@@ -267,20 +260,6 @@ void ledger_move(struct ledger_record *to, struct ledger_record *from)
     ledger_changed(from);
 }
 
-static void inherit_episode(struct ledger_episode *e, const struct ledger_episode *from)
-{
-    bool is_outdated = e->state == EPISODE_UNSENT || (!episode_is_shown(e) && e->at < from->at);
-    bool is_taken = e->state == EPISODE_NONE
-                        ? episode_is_open(from) || from->state == EPISODE_CLOSED
-                        : episode_is_open(from) && is_outdated;
-    if (!is_taken)
-        return;
-    *e = *from;
-    e->origin = ORIGIN_FIRST;
-    if (e->state == EPISODE_SENT)
-        e->state = EPISODE_OPEN;
-}
-
 static void inherit_route(struct ledger_record *to, const struct ledger_record *from)
 {
     to->group_interval = from->group_interval;
@@ -292,7 +271,7 @@ void ledger_inherit(struct ledger_record *to, const struct ledger_record *from)
 {
     struct ledger_edit edit = {.record = to};
     for (size_t i = 0; i < from->count; i++)
-        inherit_episode(ledger_edit(&edit, from->episodes[i].hash), &from->episodes[i]);
+        episode_inherit(ledger_edit(&edit, from->episodes[i].hash), &from->episodes[i]);
     ledger_edit_end(&edit);
     inherit_route(to, from);
 }
@@ -308,7 +287,7 @@ static void add_finished_copies(struct ledger_record *to, const struct ledger_re
             continue;
         *e = from->episodes[i];
         if (e->state != EPISODE_CLOSED)
-            e->state = EPISODE_UNSENT;
+            episode_retire(e);
     }
     ledger_edit_end(&edit);
 }
@@ -321,11 +300,10 @@ void ledger_pass_episode(struct ledger_record *to, struct ledger_record *from, u
         return;
     if (!episode_find(to, hash))
         add_finished_copies(to, from);
-    inherit_episode(episode_find(to, hash), passed);
+    episode_inherit(episode_find(to, hash), passed);
     inherit_route(to, from);
-    passed->state = EPISODE_UNSENT;
-    episode_clear_stale_flags(passed);
-    passed->seen_s = ledger_seconds(add_saturated(env_now(opt->env), opt->retention));
+    episode_retire(passed);
+    episode_see(passed, add_saturated(env_now(opt->env), opt->retention));
     ledger_changed(from);
 }
 
@@ -412,14 +390,15 @@ static void record_gc(struct ledger_record *r, time_ns now)
 {
     struct ledger *l = r->ledger;
     dur_ns finished_kept = ledger_finished_kept(l);
+    uint32_t kept_count = 0;
     for (size_t i = 0; i < r->count; i++) {
         struct ledger_episode *e = &r->episodes[i];
         bool is_needed = episode_is_open(e) || (r->is_firing && ledger_last_had_resolved(r, e));
         dur_ns kept = is_needed ? MAX(l->opt.retention, finished_kept) : finished_kept;
-        if (now - DUR_SECONDS(e->seen_s) > kept)
-            e->state = EPISODE_NONE;
+        if (now - DUR_SECONDS(e->seen_s) <= kept)
+            r->episodes[kept_count++] = *e;
     }
-    r->count = compact(r->episodes, r->count);
+    r->count = kept_count;
     if (r->count > 0 || r->refs > 0)
         return;
     map_remove_item(&l->records, key_hash(l, &r->key), r);

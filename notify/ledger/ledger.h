@@ -173,11 +173,6 @@ void ledger_pass_episode(struct ledger_record *to, struct ledger_record *from, u
 // under different group keys. `other` may be NULL. Returns whether those were all of r's debts.
 bool ledger_cancel_sent(struct ledger_record *r, const struct ledger_record *other);
 
-static inline uint32_t ledger_seconds(time_ns t)
-{
-    return (uint32_t)CLAMP(t / DUR_SECONDS(1), 0, (int64_t)UINT32_MAX);
-}
-
 // ---- durability and upkeep ---------------------------------------------------------------------
 
 void ledger_changed(struct ledger_record *r); // schedules saving it within LEDGER_SAVE_DELAY

@@ -115,8 +115,7 @@ struct merge {
 static bool is_closed_too_early(const struct merge *m, const struct ledger_episode *logged,
                                 const struct ledger_episode *e)
 {
-    return logged->state == EPISODE_CLOSED &&
-           (e->state == EPISODE_SENT || e->state == EPISODE_RESOLVING) &&
+    return logged->state == EPISODE_CLOSED && episode_is_delivered(e) &&
            logged->starts_at <= e->starts_at && logged->at < e->at && e->at < m->accepted_at &&
            sub_saturated(m->sent_at, logged->at) > PLAN_TO_REQUEST_MAX;
 }
@@ -139,7 +138,7 @@ static bool has_reopened(const struct merge *m, const struct ledger_episode *log
                          const struct ledger_episode *e)
 {
     const struct ledger_record *r = m->edit.record;
-    bool is_closed = episode_owes_firing(e) ? !e->may_be_open : e->state == EPISODE_CLOSED;
+    bool is_closed = episode_owes_firing(e) ? !episode_may_be_open(e) : e->state == EPISODE_CLOSED;
     return is_closed && logged->state == EPISODE_SENT && m->has_episodes && m->knows_local &&
            r->sends_resolved && logged->starts_at == e->starts_at && logged->at >= m->listed_since;
 }
@@ -150,9 +149,8 @@ static bool was_cut(const struct merge *m, const struct ledger_episode *logged,
                     const struct ledger_episode *e)
 {
     const struct ledger_record *r = m->edit.record;
-    return logged->state == EPISODE_CLOSED && logged->may_be_open && r->sends_resolved &&
-           r->has_max_alerts && (e->state == EPISODE_SENT || e->state == EPISODE_OPEN) &&
-           !e->is_unlisted && logged->starts_at >= e->starts_at;
+    return logged->caveat == CAVEAT_CUT && r->sends_resolved && r->has_max_alerts &&
+           episode_awaits_resolution(e) && !e->is_unlisted && logged->starts_at >= e->starts_at;
 }
 
 static void merge_episode(struct merge *m, struct ledger_episode logged)
@@ -167,17 +165,17 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
     // If the "firing" may have arrived last, the episode is open. Its time is moved past the
     // "resolved", so that later entries that repeat the "resolved" do not close it either.
     if (is_reopened || have_crossed(m, e, &logged))
-        logged.at = MAX(logged.at, e->at + 1);
+        episode_outlast(&logged, e);
     struct ledger_episode shown = *e;
-    if (e->state == EPISODE_RESOLVING) { // the last notification may have listed it as firing
-        shown.state = EPISODE_SENT;
-        shown.at = r->last.sent_at;
-    }
-    bool is_cut = was_cut(m, &logged, &shown);
-    if (is_cut)
-        e->state = EPISODE_RESOLVING;
-    if (is_cut || have_crossed(m, &logged, &shown))
-        e->at = MAX(e->at, logged.at + 1);
+    if (e->state == EPISODE_RESOLVING) // the last notification may have listed it as firing
+        shown = (struct ledger_episode){.state = EPISODE_SENT,
+                                        .starts_at = e->starts_at,
+                                        .at = r->last.sent_at,
+                                        .is_unlisted = e->is_unlisted};
+    if (was_cut(m, &logged, &shown))
+        episode_owe_cut_resolution(e, &logged);
+    else if (have_crossed(m, &logged, &shown))
+        episode_outlast(e, &logged);
     else if (episode_logged_state(&logged) == logged.state && !is_closed_too_early(m, &logged, e))
         episode_merge(e, logged);
 }
@@ -232,7 +230,7 @@ static void doubt_unmentioned(struct merge *m)
         struct ledger_episode *e = &r->episodes[i];
         if (m->is_mentioned[i] || e->state != EPISODE_SENT || e->at > m->sent_at)
             continue;
-        e->state = EPISODE_OPEN;
+        episode_doubt(e);
         r->is_log_stale |= r->is_last_own && m->has_episodes; // no other entry has it now
     }
 }
@@ -344,7 +342,7 @@ static struct notify_log_entry make_entry(const struct ledger_record *r, bool is
         struct ledger_episode e = episode_as_logged(r->episodes[i]);
         if (e.state == EPISODE_NONE || (!episode_is_open(&e) && e.seen_s < since_s))
             continue;
-        if (e.state == EPISODE_SENT || e.state == EPISODE_RESOLVING)
+        if (episode_is_delivered(&e))
             firing[entry.firing_count++] = e.hash;
         else if (e.state == EPISODE_CLOSED)
             resolved[entry.resolved_count++] = e.hash;

@@ -14,7 +14,7 @@ enum {
     STATE_BITS = 0x0f,
     ORIGIN_SHIFT = 4,
     ORIGIN_BITS = 0x03,
-    MAY_BE_OPEN = 0x40,
+    MAY_BE_OPEN_OR_CUT = 0x40,   // 0.3.0 may also set it in states that have neither caveat
     IS_EARLY_OR_UNLISTED = 0x80, // the first while "firing" is owed, and otherwise the second
 
 };
@@ -69,10 +69,11 @@ struct ledger_episode ledger_episode_first(const struct ledger_notification *las
 void ledger_episode_put(struct buf *out, struct ledger_episode *previous,
                         const struct ledger_episode *e)
 {
-    bool has_last_bit = episode_owes_firing(e) ? e->is_early : e->is_unlisted;
+    bool has_last_bit = episode_owes_firing(e) ? e->stage == STAGE_EARLY : e->is_unlisted;
+    bool has_caveat = episode_may_be_open(e) || e->caveat == CAVEAT_CUT;
     put_u64(out, e->hash);
     buf_put_c(out,
-              (char)(e->state | e->origin << ORIGIN_SHIFT | (e->may_be_open ? MAY_BE_OPEN : 0) |
+              (char)(e->state | e->origin << ORIGIN_SHIFT | (has_caveat ? MAY_BE_OPEN_OR_CUT : 0) |
                      (has_last_bit ? IS_EARLY_OR_UNLISTED : 0)));
     put_difference(out, e->starts_at, previous->starts_at);
     put_difference(out, e->at, previous->at);
@@ -95,23 +96,30 @@ bool ledger_episode_read(struct cursor *c, struct ledger_episode *previous)
         cursor_fail(c);
     e->state = (enum episode_state)state;
     e->origin = (enum episode_origin)origin;
-    e->may_be_open = bits & MAY_BE_OPEN;
-    e->is_early = episode_owes_firing(e) && bits & IS_EARLY_OR_UNLISTED;
-    e->is_unlisted = episode_owes_firing(e) ? !e->may_be_open : bits & IS_EARLY_OR_UNLISTED;
+    if (episode_owes_firing(e)) {
+        e->caveat = bits & MAY_BE_OPEN_OR_CUT ? CAVEAT_MAY_BE_OPEN : CAVEAT_NONE;
+        e->stage = bits & IS_EARLY_OR_UNLISTED ? STAGE_EARLY : STAGE_DUE;
+        e->is_unlisted = !episode_may_be_open(e);
+    } else {
+        e->caveat = state == EPISODE_CLOSED && bits & MAY_BE_OPEN_OR_CUT ? CAVEAT_CUT : CAVEAT_NONE;
+        e->stage = STAGE_DUE;
+        e->is_unlisted = bits & IS_EARLY_OR_UNLISTED;
+    }
     return !c->failed;
 }
 
 void ledger_owed_since_put(struct buf *out, const struct ledger_episode *e, dur_ns shift)
 {
     put_difference(out, episode_owed_since(e) ? add_saturated(e->owed_since, shift) : 0, 0);
-    buf_put_c(out, (char)e->has_fallen_back);
+    buf_put_c(out, (char)(e->stage == STAGE_FALLEN_BACK));
 }
 
 bool ledger_owed_since_read(struct cursor *c, struct ledger_episode *e, dur_ns shift)
 {
     int64_t since = read_difference(c, 0);
     e->owed_since = since ? add_saturated(since, shift) : 0;
-    e->has_fallen_back = cursor_u8(c);
+    if (cursor_u8(c))
+        episode_fall_back(e);
     return !c->failed;
 }
 
@@ -274,10 +282,8 @@ static void read_episodes(struct cursor *c, struct ledger_record *r)
     while (r->count < count && ledger_episode_read(c, &e)) {
         if (r->count > 0 && e.hash <= r->episodes[r->count - 1].hash)
             break;
-        if (r->has_intent && episode_owes_firing(&e)) {
-            e.may_be_open = true;
-            e.is_unlisted = false;
-        }
+        if (r->has_intent)
+            episode_note_crash(&e);
         r->episodes[r->count++] = e;
     }
     if (r->count < count || cursor_left(c) > 0)
@@ -300,7 +306,7 @@ const struct ledger_record *ledger_record_peek(struct ledger *l, str bytes, uint
 static bool may_have_paged(const struct ledger_record *r)
 {
     for (size_t i = 0; i < r->count; i++) {
-        if (episode_owes_firing(&r->episodes[i]) && r->episodes[i].may_be_open)
+        if (episode_may_be_open(&r->episodes[i]))
             return true;
     }
     return false;

@@ -56,7 +56,7 @@ void ledger_episode_put(struct buf *out, struct ledger_episode *previous,
                         const struct ledger_episode *e);
 bool ledger_episode_read(struct cursor *c, struct ledger_episode *previous); // false at the end
 
-// These encode owed_since and has_fallen_back, and add `shift` to the time.
+// These encode owed_since and STAGE_FALLEN_BACK, and add `shift` to the time.
 void ledger_owed_since_put(struct buf *out, const struct ledger_episode *e, dur_ns shift);
 bool ledger_owed_since_read(struct cursor *c, struct ledger_episode *e, dur_ns shift);
 

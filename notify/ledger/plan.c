@@ -192,17 +192,15 @@ static bool is_repeated(const struct notify_alert *a)
 static void date_page(const struct plan_input *in, const struct notify_alert *a,
                       struct ledger_episode *e)
 {
-    mono_ns now = env_mono(in->record->ledger->opt.env) ?: -1, before = e->owed_since;
+    mono_ns now = env_mono(in->record->ledger->opt.env) ?: -1, since = e->owed_since;
     bool is_reminder = is_repeated(a) && a->due_at > in->record->last.sent_at;
     if (a->mute == MUTE_NONE && (episode_owes_firing(e) || is_reminder))
-        e->owed_since = MIN(e->owed_since ?: now, now);
+        since = MIN(since ?: now, now);
     else if (a->mute != MUTE_BY_ROUTE &&
              (a->mute != MUTE_NONE || a->evidence != EVIDENCE_UNCONFIRMED))
-        e->owed_since = 0;
-    if (e->owed_since == before)
-        return;
-    e->is_shared = false;
-    ledger_changed(in->record);
+        since = 0;
+    if (episode_date_page(e, since))
+        ledger_changed(in->record);
 }
 
 static void count_alert(const struct plan_input *in, const struct notify_alert *a,
@@ -213,7 +211,7 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
     plan->acknowledged_count += a->is_acknowledged;
     if (is_repeated(a)) {
         found->may_repeat = true;
-        bool has_returned = e->was_lacking || (e->was_held && !a->is_held);
+        bool has_returned = a->was_lacking || (e->was_held && !a->is_held);
         plan->remind_at =
             MAX(plan->remind_at, has_returned ? in->record->last.sent_at + 1 : a->due_at);
     } else if (a->role == ROLE_RESOLVED && !ledger_last_had_resolved(in->record, e)) {
@@ -227,8 +225,7 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
         found->has_usual_resolution |= !is_side && a->mute == MUTE_NONE;
     } else if (a->role == ROLE_MUTED && a->mute != MUTE_NONE && !a->is_resolved &&
                in->integration->send_resolved_when_muted) {
-        enum episode_state known = episode_logged_state(e);
-        found->has_muted_firing |= known == EPISODE_SENT || known == EPISODE_OPEN;
+        found->has_muted_firing |= episode_awaits_resolution(e) || episode_may_be_open(e);
     }
 }
 
@@ -281,11 +278,9 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
         UNZEROED struct notify_alert copy;
         const struct notify_alert *seen = as_seen_by(in, e, a, &copy);
         given_up += !episode_observe(e, seen, &policy, plan.made_at);
-        if (before.state != EPISODE_CLOSED || e->state != EPISODE_CLOSED)
-            e->seen_s = ledger_seconds(plan.made_at);
         a->role = episode_role(e, seen, &policy);
         a->is_unlisted = e->is_unlisted;
-        a->was_lacking = e->was_lacking;
+        a->was_lacking = e->caveat == CAVEAT_LACKING;
         if (is_left_out(in, a->role) || waits_for_room(in, &plan, a))
             a->role = ROLE_OMITTED;
         count_alert(in, a, e, &plan, &found);
@@ -326,7 +321,6 @@ void plan_owe_early(struct ledger_record *r, const struct notify_alerts *alerts)
             continue;
         struct ledger_episode *e = ledger_edit(&edit, a->hash);
         episode_owe_early(e, a, now);
-        e->seen_s = ledger_seconds(now);
     }
     ledger_edit_end(&edit);
     ledger_changed(r);
@@ -369,7 +363,7 @@ void plan_leave_out(struct notify_alerts *alerts, const struct notify_message *s
                 a->role = ROLE_DEFERRED;
         } else if (!a->is_cut) {
             bool must_close = a->role == ROLE_NEW_RESOLVED && !a->is_unlisted;
-            if (rest >= PLAN_DEFER ? a->role < ROLE_FIRING
+            if (rest >= PLAN_DEFER ? role_is_change(a->role)
                                    : rest == PLAN_DEFER_RESOLVED && must_close)
                 a->role = ROLE_DEFERRED;
             else if (rest >= PLAN_DEFER && a->role == ROLE_RESOLVED)
@@ -395,7 +389,7 @@ str plan_idempotency_key(const struct ledger_record *r, const struct notify_aler
     size_t n = 0;
     for (size_t i = 0; i < count; i++) {
         const struct notify_alert *a = &alerts[i];
-        if (a->role <= ROLE_RESOLVED)
+        if (role_is_fact(a->role))
             facts[n++] = (struct fact){a->hash, a->starts_at.t, a->is_resolved};
     }
     sort_by_hash(facts, n, sizeof(*facts));
@@ -421,31 +415,21 @@ static void record_outcome(struct ledger_record *r, const struct plan *plan,
         outcome(e, &alerts->items[i], plan->made_at);
         if (e->state != EPISODE_CLOSED ||
             (outcome == episode_delivered && alerts->items[i].role != ROLE_MUTED))
-            e->seen_s = MAX(e->seen_s, ledger_seconds(plan->sent_at));
+            episode_see(e, MAX(DUR_SECONDS(e->seen_s), plan->sent_at));
     }
     ledger_edit_end(&edit);
     ledger_changed(r);
 }
 
-// After a delivered notification, marks the sent episodes that it did not list as EPISODE_OPEN. A
-// firing alert that only a peer knows is an exception and stays EPISODE_SENT; otherwise the two
-// peers would keep notifying in turn. The exception ends after repeat_interval, when this peer gets
-// the alert, or when a notification has no firing alert. It does not apply to an episode from a log
-// entry that has only hashes, since such an entry may list alerts that resolved long ago.
+// A firing alert that only a peer knows stays sent for repeat_interval, unless this notification
+// has closed the incident.
 static void expire_unlisted(const struct plan_input *in, const struct plan *plan, bool is_whole)
 {
-    time_ns kept_since = sub_saturated(plan->made_at, in->group->repeat_interval);
-    for (size_t i = 0; i < in->record->count; i++) {
-        struct ledger_episode *e = &in->record->episodes[i];
-        e->was_lacking = is_whole && e->state == EPISODE_SENT && e->at < plan->made_at &&
-                         e->seen_s < ledger_seconds(plan->made_at);
-        if (e->state == EPISODE_SENT && e->at < plan->made_at &&
-            (e->at < kept_since || e->starts_at == TIME_UNSET || plan_firing_count(plan) == 0)) {
-            e->state = EPISODE_OPEN;
-            e->at = plan->made_at;
-            episode_clear_stale_flags(e);
-        }
-    }
+    time_ns kept_since = plan_firing_count(plan) > 0
+                             ? sub_saturated(plan->made_at, in->group->repeat_interval)
+                             : TIME_MAX;
+    for (size_t i = 0; i < in->record->count; i++)
+        episode_check_listed(&in->record->episodes[i], plan->made_at, kept_since, is_whole);
 }
 
 static bool is_any_cut(const struct notify_alerts *alerts)

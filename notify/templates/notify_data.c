@@ -59,7 +59,7 @@ struct tpldata *notify_data(const struct integration *integration, const struct 
             .generator_url = a->generator_url,
             .fingerprint = fingerprint_text(a->labels->fingerprint, mem),
             .acknowledged_by = a->acknowledged_by,
-            .is_known = a->role >= ROLE_FIRING,
+            .is_known = !role_is_change(a->role),
         };
     }
     struct ack_link *link = arena_new(mem, struct ack_link);

@@ -2,13 +2,15 @@
 // The rows of episode.h. A case has an episode, an input at second 100, and the result.
 //
 // An episode is its state and then words: s10 is its startsAt (s-: unknown), t20 its time `at`,
-// "open" is may_be_open, and "new", "same" or "relisted" its origin. A flush last saw it at 30. An
-// input is one of:
+// "open" is CAVEAT_MAY_BE_OPEN, and "new", "same" or "relisted" its origin. A flush last saw it
+// at 30. An input is one of:
 //
 //   fires, resolved         a flush sees the alert; the result ends with the alert's role
 //   delivered, unanswered   a request with the alert in a role, which was planned at second 50
 //   a state                 a peer's log entry has that episode
 //   debt, and a state       a peer shares that debt; the last notification was at n
+//   lacked                  the request did not have the alert; k is kept_since
+//   crossed, moved or inherited, and a state: the other episode of E24 to E28
 //
 // An alert has startsAt s, endsAt e, the time of its change t, its arrival u, and due_at d.
 #include "notify/ledger/episode.h"
@@ -183,6 +185,16 @@ static const struct {
     {"E22: after it, with the same start", "RESOLVING s10 t30", "debt OWED s10 t45 same n20",
      "OWED s10 t45 same open"},
     {"E22: owed already", "OWED s40 t45", "debt OWED s10 t20", "OWED s40 t45"},
+    {"E23", "SENT s10 t20", "lacked k20", "SENT s10 t20"},
+    {"E23: too long ago", "SENT s10 t20", "lacked k21", "OPEN s10 t50"},
+    {"E23: from upstream", "SENT s- t20", "lacked k20", "OPEN s- t50"},
+    {"E23: listed", "SENT s10 t50", "lacked k99", "SENT s10 t50"},
+    {"E24", "SENT s10 t20", "crossed CLOSED s10 t30", "SENT s10 t31"},
+    {"E25", "SENT s10 t20", "crossed CLOSED s10 t30 cut", "RESOLVING s10 t31"},
+    {"E27", "CLOSED s10 t20", "moved OWED s30 t40", "OWED s30 t40"},
+    {"E27: paid", "SENT s30 t45", "moved OWED s30 t40", "SENT s30 t45"},
+    {"E28", "UNSENT s10 t45", "inherited SENT s30 t40 new", "OPEN s30 t40"},
+    {"E28: closed since", "CLOSED s30 t45", "inherited OWED s30 t40", "CLOSED s30 t45"},
 };
 
 // In the order of their enums.
@@ -229,9 +241,10 @@ static struct ledger_episode episode_of(const char *text)
                                    .seen_s = 30,
                                    .state = choice(text, STATES, ARRAY_LEN(STATES)),
                                    .origin = choice(text, ORIGINS, ARRAY_LEN(ORIGINS)),
-                                   .may_be_open = has_word(text, "open"),
+                                   .caveat =
+                                       has_word(text, "open") ? CAVEAT_MAY_BE_OPEN : CAVEAT_NONE,
                                    .was_held = has_word(text, "held"),
-                                   .is_early = has_word(text, "early"),
+                                   .stage = has_word(text, "early") ? STAGE_EARLY : STAGE_DUE,
                                    .is_unlisted = has_word(text, "unlisted")};
 }
 
@@ -265,7 +278,7 @@ static void put_episode(struct buf *out, const struct ledger_episode *e)
     else
         buf_printf(out, " s%lld", (long long)(e->starts_at / DUR_SECONDS(1)));
     buf_printf(out, " t%lld%s%s%s", (long long)((e->at + DUR_SECONDS(1) - 1) / DUR_SECONDS(1)),
-               e->origin ? " " : "", ORIGINS[e->origin], e->may_be_open ? " open" : "");
+               e->origin ? " " : "", ORIGINS[e->origin], episode_may_be_open(e) ? " open" : "");
     if (e->is_unlisted && !episode_owes_firing(e))
         buf_put(out, S(" unlisted"));
 }
@@ -280,6 +293,7 @@ static void play(struct ledger_episode e, const char *input, struct buf *out)
         .late_firing_since = DUR_SECONDS(95),
         .sent_at = time_named(input, 'n', TIME_MAX)};
     const struct notify_alert a = alert_of(input);
+    struct ledger_episode other = episode_of(input);
     bool is_flush = a.is_resolved || has_word(input, "fires"), is_given_up = false;
     if (is_flush)
         is_given_up = !episode_observe(&e, &a, &policy, DUR_SECONDS(NOW));
@@ -289,10 +303,19 @@ static void play(struct ledger_episode e, const char *input, struct buf *out)
         episode_note_no_response(&e, &a, DUR_SECONDS(PLANNED_AT));
     else if (has_word(input, "debt"))
         episode_adopt(&e, episode_of(input), time_named(input, 'n', DUR_SECONDS(NOW)));
+    else if (has_word(input, "lacked"))
+        episode_check_listed(&e, DUR_SECONDS(PLANNED_AT), time_named(input, 'k', 0), true);
+    else if (has_word(input, "crossed"))
+        (a.is_cut ? episode_owe_cut_resolution : episode_outlast)(&e, &other);
+    else if (has_word(input, "moved"))
+        episode_move(&e, &other);
+    else if (has_word(input, "inherited"))
+        episode_inherit(&e, &other);
     else if (has_word(input, "logged"))
         e = episode_as_logged(e);
     else
         episode_merge(&e, episode_of(input));
+    assert_true(episode_is_legal(&e));
     put_episode(out, &e);
     if (is_flush)
         buf_printf(out, " %s%s", ROLES[episode_role(&e, &a, &policy)],
