@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+// alerts_internal.h: the alert store's state, and what its files share.
+#pragma once
+#include "alertmanager/alerts/alert_limit.h"
+#include "alertmanager/alerts/alerts.h"
+#include "alertmanager/states/alert_quota.h"
+#include "base/model/labels_map.h"
+
+struct alerts {
+    struct alerts_options opt;
+    struct labels_map alerts;
+    uint64_t *bits; // alerts_value_bits of each alert, by labels_number
+    struct alert_merge_states merge_states;
+    struct list subscribers;
+    struct alert_limit limit;
+    struct alert_quota quota;
+    struct alert_shedding shedding;
+    uint64_t reserved_bytes; // memory budget reserved for the merge states of alerts that resolve
+    struct alerts_stats stats;
+
+    alerts_post_fn *on_post;
+    void *post_owner;
+    alerts_episode_fn *on_episode;
+    void *episode_owner;
+    time_ns expired_until; // see struct alert_update
+    struct alert_reach reach;
+    time_ns epoch;                        // env_epoch at the last alerts_follow_clock
+    time_ns last_put_at, previous_put_at; // of two different requests
+    mono_ns backlog_began_at, backlog_until;
+
+    struct log log; // component=provider
+    struct timer gc_timer;
+    bool is_gc_stopped;
+    size_t gc_cursor;
+    mono_ns gc_started_at;
+};
+
+// alerts_put.c
+void alerts_save_merge_state(struct alerts *s, struct alert *a, const struct alert_update *u);
+void alerts_reserve_merge_states(struct alerts *s); // after the number of alerts has changed
+
+// alerts_episodes.c
+void alerts_report_change(struct alerts *s, const struct alert_update *u);
+void alerts_report_expiry(struct alerts *s, struct alert *a);
+
+// alerts_expiry.c
+void alerts_extend_backlog(struct alerts *s); // a peer is still sending its alerts
+
+// alerts_gc.c
+void alerts_start_gc(struct alerts *s);
+void alerts_collect_soon(struct alerts *s);
