@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// delivery_internal.h: the state machine of a delivery. delivery.c has the waits before a request,
+// delivery_internal.h: the state machine of a delivery. delivery.c starts and ends one,
+// delivery_scope.c knows what is still due, delivery_waits.c has the waits before a request,
 // delivery_memory.c asks the memory budget, delivery_form.c decides which alerts a request lists,
 // delivery_attempt.c has the request, and delivery_report.c metrics, spans, log lines and
 // decisions.
@@ -34,6 +35,18 @@ enum delivery_state {
     SENDING,    // the request may have arrived
     LOGGING,    // the destination has accepted it; the log entry is written to the disk
 };
+
+static inline bool state_is_waiting(enum delivery_state state)
+{
+    return state < CONNECTING && state != MUTING;
+}
+
+// Time in a local queue counts neither towards the deadline nor towards CLAIM_PATIENCE, so that a
+// delivery keeps its place however long the queue is.
+static inline bool state_is_queued(enum delivery_state state)
+{
+    return state == AWAIT_SLOT || state == AWAIT_MEMORY;
+}
 
 // The alerts that the delivery has to notify; it ends when they are notified. Alerts that change
 // after the flush are included in its notifications, but do not keep it running.
@@ -149,10 +162,21 @@ static inline struct egress *delivery_egress(const struct delivery *d)
 void delivery_enter(struct delivery *d, enum delivery_state state, mono_ns until);
 void delivery_end(struct delivery *d, const struct err *err); // err is NULL on success
 void delivery_fail(struct delivery *d, const char *how);      // ends with retries.error
+void delivery_stop_being_sender(struct delivery *d);
+
+// ---- delivery_scope.c --------------------------------------------------------------------------
 
 #define ROLE_BIT(role) (1U << (role))
 void delivery_set_scope(struct delivery *d, const struct notify_alerts *alerts,
                         unsigned firing_roles, unsigned resolved_roles);
+bool delivery_is_firing_due(const struct delivery *d);
+bool delivery_is_due(const struct delivery *d);
+bool delivery_is_still_due(struct delivery *d); // the same, after reading the log where needed
+
+// ---- delivery_waits.c --------------------------------------------------------------------------
+
+void delivery_begin_waits(struct delivery *d);
+void delivery_on_timer(void *owner);
 // Returns whether a peer has sent, or may have sent, the notification. Called before the first
 // byte.
 bool delivery_is_overtaken(struct delivery *d);
