@@ -318,8 +318,8 @@ static void count_alert(struct group_entry *placement, time_ns now, size_t ret[A
 {
     enum alert_state highest = ALERT_UNPROCESSED;
     bool is_firing = false;
-    for (struct group_entry *m = placement; m; m = entry_next(m)) {
-        if (!m->alert || alert_is_resolved(m->alert, now))
+    each_group_entry (m, placement) {
+        if (alert_is_resolved(m->alert, now))
             continue;
         is_firing = true;
         highest = MAX(highest, alert_mark_state(&m->mark));

@@ -63,9 +63,7 @@ bool dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, str
     bool is_resolved = alert_is_resolved(a, env_now(d->opt.env));
     uint64_t hash = labels_xxh64(a->labels);
     bool is_open = rerouted_need(d, a->labels);
-    for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
-        if (!m->alert)
-            continue;
+    each_group_entry (m, placement_find(d, a->labels)) {
         for (size_t i = 0; i < m->group->notify.integration_count; i++) {
             const struct ledger_record *r = group_record(m->group, i);
             const struct ledger_episode *e = ledger_episode(r, hash);

@@ -143,11 +143,13 @@ static bool pages(const struct group *g)
            !muting_is_on(g->route, group_env(g), schedule_muting_time(g));
 }
 
-static struct group_entry *next_paging(struct group_entry *m)
+static struct group_entry *next_paging(struct group_entry *from)
 {
-    while (m && !(m->alert && pages(m->group)))
-        m = entry_next(m);
-    return m;
+    each_group_entry (m, from) {
+        if (pages(m->group))
+            return m;
+    }
+    return NULL;
 }
 
 // Iterates over the alert's entries in the groups that page the person on call.
@@ -242,8 +244,8 @@ time_ns escalation_reminder_at(const struct dispatcher *d, const struct ack *ack
                                const struct notify_alert *a, time_ns now)
 {
     time_ns at = 0;
-    for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
-        if (!m->alert || !m->group->escalation)
+    each_group_entry (m, placement_find(d, a->labels)) {
+        if (!m->group->escalation)
             continue;
         if (ack && ack->state == ACK_ACTIVE && ack->ends_at <= now && !a->follows_acknowledged)
             at = MAX(at, ack->ends_at);

@@ -63,11 +63,9 @@ static struct debt debt_of(const struct group *g, const struct labels *labels, u
 {
     const struct group *primary = primary_of(g);
     struct debt debt = {.fallback = g, .hash = hash, .since = MONO_NEVER};
-    for (size_t i = 0; primary && i < primary->notify.integration_count; i++) {
-        struct ledger_record *r = group_record(primary, i);
-        if (r)
-            add_record(&debt, r);
-    }
+    struct ledger_record *r;
+    for (size_t i = 0; (r = group_next_record(primary, &i)) != NULL;)
+        add_record(&debt, r);
     map_find(&g->dispatcher->rerouted.by_alert, labels_hash(labels), add_rerouted, &debt);
     return debt;
 }
@@ -82,8 +80,8 @@ mono_ns fallback_due_at(const struct group *g, const struct labels *labels)
 static void end_primary_episode(const struct group *g, uint64_t hash)
 {
     const struct group *primary = primary_of(g);
-    for (size_t i = 0; primary && i < primary->notify.integration_count; i++) {
-        struct ledger_record *r = group_record(primary, i);
+    struct ledger_record *r;
+    for (size_t i = 0; (r = group_next_record(primary, &i)) != NULL;) {
         struct ledger_episode e = *ledger_episode(r, hash);
         if (e.state != EPISODE_OWED || e.stage != STAGE_FALLEN_BACK)
             continue;
@@ -127,8 +125,9 @@ static bool owes_page(const struct ledger_record *r)
 
 static bool may_have_debts(const struct group *g, const struct group *primary)
 {
-    for (size_t i = 0; primary && i < primary->notify.integration_count; i++) {
-        if (owes_page(group_record(primary, i)))
+    const struct ledger_record *r;
+    for (size_t i = 0; (r = group_next_record(primary, &i)) != NULL;) {
+        if (owes_page(r))
             return true;
     }
     return g->dispatcher->rerouted.by_alert.count > 0;
@@ -162,8 +161,8 @@ void fallback_check(struct group *g)
 void fallback_import(struct group *g, const struct alert *a, mono_ns since)
 {
     const struct group *primary = primary_of(g);
-    for (size_t i = 0; primary && i < primary->notify.integration_count; i++) {
-        struct ledger_record *r = group_record(primary, i);
+    struct ledger_record *r;
+    for (size_t i = 0; (r = group_next_record(primary, &i)) != NULL;) {
         struct ledger_episode e = *ledger_episode(r, labels_xxh64(a->labels));
         if (!episode_owes_firing(&e))
             continue;

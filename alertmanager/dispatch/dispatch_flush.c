@@ -25,10 +25,10 @@ struct group_flush {
 static bool is_needed(const struct group *g, const struct alert *a)
 {
     uint64_t hash = labels_xxh64(a->labels);
-    for (size_t i = 0; i < g->notify.integration_count; i++) {
-        const struct ledger_record *r = group_record(g, i);
-        const struct ledger_episode *e = r ? ledger_episode(r, hash) : NULL;
-        if (e && (episode_is_open(e) || episode_owes_expiry(e) || delivery_may_overtake(r, e)))
+    const struct ledger_record *r;
+    for (size_t i = 0; (r = group_next_record(g, &i)) != NULL;) {
+        const struct ledger_episode *e = ledger_episode(r, hash);
+        if (episode_is_open(e) || episode_owes_expiry(e) || delivery_may_overtake(r, e))
             return true;
     }
     return g->notify.has_wait && (g->escalation ? escalation_needs : fallback_needs)(g, a->labels);

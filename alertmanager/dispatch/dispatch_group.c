@@ -124,11 +124,21 @@ struct ledger_record *group_own_record(const struct group *g, size_t i)
     return ledger_find(g->dispatcher->opt.ledger, &key, in->destination);
 }
 
+struct ledger_record *group_next_record(const struct group *g, size_t *i)
+{
+    while (g && *i < g->notify.integration_count) {
+        struct ledger_record *r = group_record(g, (*i)++);
+        if (r)
+            return r;
+    }
+    return NULL;
+}
+
 bool group_has_open_episode(const struct group *g)
 {
-    for (size_t i = 0; i < g->notify.integration_count; i++) {
-        const struct ledger_record *r = group_record(g, i);
-        if (r && ledger_has_open_episode(r))
+    const struct ledger_record *r;
+    for (size_t i = 0; (r = group_next_record(g, &i)) != NULL;) {
+        if (ledger_has_open_episode(r))
             return true;
     }
     return false;
@@ -278,8 +288,8 @@ void group_sort(struct group *g)
 
 struct group_entry *group_find_entry(const struct group *g, const struct labels *labels)
 {
-    for (struct group_entry *m = placement_find(g->dispatcher, labels); m; m = entry_next(m)) {
-        if (m->alert && m->group == g)
+    each_group_entry (m, placement_find(g->dispatcher, labels)) {
+        if (m->group == g)
             return m;
     }
     return NULL;

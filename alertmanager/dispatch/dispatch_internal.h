@@ -41,6 +41,18 @@ static inline struct group_entry *entry_next(struct group_entry *m)
     return m->is_last ? NULL : m + 1;
 }
 
+static inline struct group_entry *entry_first_grouped(struct group_entry *m)
+{
+    while (m && !m->alert)
+        m = entry_next(m);
+    return m;
+}
+
+// Iterates over the entries of a placement, which may be NULL, whose alert is in its group.
+#define each_group_entry(m, placement)                                                             \
+    for (struct group_entry *m = entry_first_grouped(placement); (m);                              \
+         (m) = entry_first_grouped(entry_next(m)))
+
 enum group_state {
     GROUP_IDLE,    // has only resolved alerts, and no notification about them is due
     GROUP_WAITING, // group_wait runs, from the arrival of the first firing alert
@@ -221,6 +233,9 @@ struct group_entry *group_find_entry(const struct group *g, const struct labels 
 struct ledger_record *group_own_record(const struct group *g, size_t i);
 bool group_has_open_episode(const struct group *g); // at any destination
 
+// Returns the next group_record that exists, from the integration *i on, or NULL. `g` may be NULL.
+struct ledger_record *group_next_record(const struct group *g, size_t *i);
+
 // ---- dispatch_schedule.c -----------------------------------------------------------------------
 
 void schedule_init(struct group *g);
@@ -288,8 +303,8 @@ void group_share_debts(struct group *g, struct slice *slice); // NULL: without a
 #define WAITS_CHECK_INTERVAL_MIN DUR_SECONDS(1)
 
 dur_ns waits_check_interval(const struct group *g);
-void waits_check_soon(struct group *g); // after an alert has changed; any group, or NULL
-void waits_check_fallback_of(const struct group *g);       // after its debts may have changed
+void waits_check_soon(struct group *g);              // after an alert has changed; for any group
+void waits_check_fallback_of(const struct group *g); // after its debts may have changed
 void waits_import(struct group *g, const struct alert *a); // from an earlier release's ledger
 
 // ---- dispatch_escalation.c, dispatch_fallback.c ------------------------------------------------

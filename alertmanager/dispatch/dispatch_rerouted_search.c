@@ -110,8 +110,8 @@ static struct ledger_record *open_beside(const struct ledger_record *r,
 static const struct group *find_group_with(const struct dispatcher *d, const struct alert *a,
                                            const struct integration *in)
 {
-    for (struct group_entry *m = in ? placement_find(d, a->labels) : NULL; m; m = entry_next(m)) {
-        if (m->alert && str_eq(m->group->notify.receiver, in->receiver))
+    each_group_entry (m, in ? placement_find(d, a->labels) : NULL) {
+        if (str_eq(m->group->notify.receiver, in->receiver))
             return m->group;
     }
     return NULL;
@@ -244,20 +244,19 @@ static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r
     if (!find_integration(d->opt.config, r))
         r = pass_on(d, r, a, hash);
     struct group_entry *placement = placement_find(d, a->labels);
-    for (struct group_entry *m = placement; m; m = entry_next(m)) {
-        if (m->alert && str_eq(m->group->notify.group_key, r->key.group_key) &&
-            is_home(m->group->route, r))
+    each_group_entry (m, placement) {
+        if (str_eq(m->group->notify.group_key, r->key.group_key) && is_home(m->group->route, r))
             return;
     }
     struct rerouted_incident *o = rerouted_get(d, r, a);
     rerouted_add_alert(o, a->labels);
-    for (struct group_entry *m = placement; m; m = entry_next(m)) {
-        if (!m->alert || !may_inherit(m->group, o))
+    each_group_entry (m, placement) {
+        if (!may_inherit(m->group, o))
             continue;
         const struct ledger_episode *e = ledger_episode(r, hash);
         // A new peer may have flushed the group before it found this incident.
         struct ledger_record *own = group_own_record_beside(m->group, o);
-        if (own && e->state == EPISODE_SENT && ledger_episode(own, hash)->state == EPISODE_OWED)
+        if (e->state == EPISODE_SENT && ledger_episode(own, hash)->state == EPISODE_OWED)
             ledger_cancel_sent(own, r);
         if (rerouted_yields_to(o, own))
             continue;
@@ -422,9 +421,9 @@ void rerouted_group_flushed(struct group *g, time_ns began_at)
     if (!g->has_merged_entry)
         return;
     g->has_merged_entry = false;
-    for (size_t i = 0; i < g->notify.integration_count; i++) {
-        const struct ledger_record *r = group_record(g, i);
-        for (size_t k = 0; r && k < r->count; k++) {
+    const struct ledger_record *r;
+    for (size_t i = 0; (r = group_next_record(g, &i)) != NULL;) {
+        for (size_t k = 0; k < r->count; k++) {
             const struct ledger_episode *e = &r->episodes[k];
             if (!episode_is_open(e))
                 continue;

@@ -230,10 +230,9 @@ void schedule_wait_over(struct group *g, time_ns since)
 {
     time_ns recently = MAX(sub_saturated(env_now(group_env(g)), g->notify.group_interval), since);
     size_t notified = 0;
-    for (size_t i = 0; i < g->notify.integration_count; i++) {
-        const struct ledger_record *r = group_record(g, i);
-        notified += r && r->is_firing && r->last.sent_at > recently;
-    }
+    const struct ledger_record *r;
+    for (size_t i = 0; (r = group_next_record(g, &i)) != NULL;)
+        notified += r->is_firing && r->last.sent_at > recently;
     g->schedule.state = GROUP_ACTIVE;
     schedule_tick(g, TICK_REGULAR,
                   notified == g->notify.integration_count ? g->notify.group_interval : 0);

@@ -184,11 +184,11 @@ static void search_route(void *owner, const struct route *route)
     struct firing_search *s = owner;
     const struct group *g =
         dispatcher_find(s->group->dispatcher, route, s->group->notify.group_labels);
-    for (size_t i = 0; g && !s->is_found && i < g->notify.integration_count; i++) {
-        const struct ledger_record *r = group_record(g, i);
-        s->is_found = r && r != s->record &&
-                      ledger_identity(r->destination) == ledger_identity(s->record->destination) &&
-                      has_firing_in(g, r);
+    const struct ledger_record *r;
+    for (size_t i = 0; (r = group_next_record(g, &i)) != NULL;) {
+        s->is_found |= r != s->record &&
+                       ledger_identity(r->destination) == ledger_identity(s->record->destination) &&
+                       has_firing_in(g, r);
     }
 }
 

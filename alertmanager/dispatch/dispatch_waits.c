@@ -16,7 +16,7 @@ dur_ns waits_check_interval(const struct group *g)
 // One check serves all changes within its delay, which grows with the cost of a check.
 void waits_check_soon(struct group *g)
 {
-    if (g && g->notify.has_wait)
+    if (g->notify.has_wait)
         schedule_waits_check(g,
                              MIN(DUR_MS(g->entry_count / ALERTS_PER_MS), WAITS_CHECK_INTERVAL_MIN));
 }
@@ -32,10 +32,10 @@ void waits_check_fallback_of(const struct group *g)
 
 void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels)
 {
-    for (struct group_entry *m = placement_find(d, labels); m; m = entry_next(m)) {
-        if (m->alert && m->group->escalation)
+    each_group_entry (m, placement_find(d, labels)) {
+        if (m->group->escalation)
             m->group->escalation->ack_changed_at = env_mono(d->opt.env);
-        waits_check_soon(m->alert ? m->group : NULL);
+        waits_check_soon(m->group);
     }
     dispatcher_muting_changed(d);
 }

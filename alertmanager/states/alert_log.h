@@ -55,7 +55,7 @@ struct alert_log_stats {
 // ERR_IO if an existing file can be neither read nor renamed.
 struct alert_log *alert_log_open(const struct alert_log_options *opt, struct journal_report *report,
                                  struct err *err);
-// The log's interface to the alert store (alertmanager/alerts/alerts.c), which must outlive it.
+// The log's interface to the alert store (alertmanager/alerts/alerts.h), which must outlive it.
 struct alert_holder {
     // Adds a restored alert to the store. Returns false if there is no room for it.
     bool (*restore)(void *owner, struct alert *a /* takes */, struct err *err);

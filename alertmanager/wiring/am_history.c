@@ -236,7 +236,7 @@ void am_history_muted(void *owner, const struct route *route, const struct label
 
 static bool is_shown(const struct notify_alert *a)
 {
-    return a->role <= ROLE_RESOLVED;
+    return role_is_fact(a->role);
 }
 
 static bool have_all(const struct notify_alerts *alerts, str name, str value)

@@ -66,7 +66,7 @@ static enum notify_role role_of(const struct plan_input *in, const struct notify
     if (a->mute != MUTE_NONE)
         return ROLE_MUTED;
     // Without send_resolved, the last word to the others about a closed alert was "firing".
-    bool is_shown = has_closed || e->state == EPISODE_SENT || e->state == EPISODE_RESOLVING;
+    bool is_shown = has_closed || episode_is_delivered(e);
     return is_shown ? ROLE_FIRING : ROLE_OMITTED;
 }
 

@@ -263,7 +263,7 @@ static void claim_or_send(struct search *x, struct state *t, int i)
     STEP(x, t, " %c %s %s.", 'A' + i, may_send ? "sends" : "wishes to send", contents[t->content]);
 }
 
-// As on_iteration and look in notify/delivery/delivery.c: the log, the others' claims, then our
+// As in notify/delivery/delivery_waits.c: the log, the others' claims, then our
 // own.
 static void look(struct search *x, const struct state *s, int i)
 {

@@ -28,7 +28,8 @@ from mutations import HAS_DIFFERED, IS_ON, IS_REACHED, Mutation
 
 ROOT = Path(__file__).resolve().parents[2]
 FOLDERS = ("alertmanager", "base", "gossip", "notify", "rules", "vmalert")
-RULE_FILES = ("alertmanager/alerts/alert_update.c", "alertmanager/alerts/alert_update_replica.c", "notify/ledger/episode.c")
+RULE_FILES = ("alertmanager/alerts/alert_update.c", "alertmanager/alerts/alert_update_replica.c", "notify/ledger/episode.c",
+              "notify/ledger/episode_query.c")
 RULE_TESTS = ("unit_alertmanager test_alert_update", "unit_alertmanager test_alert_replica", "unit_notify test_episode")
 WAITING = ("e2e_", "interop_", "trial_")  # tests that mostly wait for timers
 WAITING_JOBS = 10
