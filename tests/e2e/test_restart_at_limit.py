@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A restart under an unchanged, full cgroup loads every alert that was accepted."""
+
+import unittest
+from pathlib import Path
+
+import cgroup
+from harness import World, alert, am_config, request
+
+LIMIT_MIB = 48
+
+
+def post(am, name, numbers):
+    alerts = [{**alert(name, 3600, node=str(i)), "annotations": {"text": f"{name} {i} ".ljust(7000, "x")}} for i in numbers]
+    return request("POST", am.address, "/api/v2/alerts", alerts).status == 200
+
+
+class FullBudget(unittest.TestCase):
+    def test_a_storm_and_then_many_small_names(self):
+        world = self.enterContext(World())
+        if b"__asan_init" in Path(world.program("alertmanager")).read_bytes():
+            self.skipTest("AddressSanitizer needs more memory than the limit; --extended runs this test")
+        am = world.alertmanager("am", am_config(world.sink().url("am")), cluster=False)
+        try:
+            self.enterContext(cgroup.limited(am, LIMIT_MIB))
+        except cgroup.Unavailable as error:
+            self.skipTest(f"no cgroup can be made: {error}")
+        am.start()
+        self.assertFalse(all(post(am, "Storm", range(first, first + 8)) for first in range(0, 10000, 8)))
+        self.assertFalse(all([post(am, f"Other{number}", range(8)) for number in range(400)]))
+        for end in (am.kill, am.stop):
+            end()
+            am.start()
+            self.assertEqual(am.metric("tocsin_state_records_not_loaded"), 0)
+            self.assertTrue(am.alerts("?filter=alertname%3DOther0"))
+
+
+if __name__ == "__main__":
+    unittest.main()
