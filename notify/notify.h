@@ -106,7 +106,7 @@ struct notify_alert {
     bool is_acknowledged; // it fires, and a person has acknowledged this period of firing
     bool is_waiting;      // it fires, and its escalation's or fallback's wait is not over
     // An owed "firing" is cancelled: the page before the wait was answered or accepted, or an edit
-    // has routed the alert to nobody.
+    // has routed the alert only to empty receivers.
     bool is_withdrawn;
     // The alert fires, and a person had acknowledged an earlier period of firing.
     bool follows_acknowledged;

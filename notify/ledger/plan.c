@@ -74,7 +74,7 @@ struct findings {
     bool has_usual_resolution;   // one that upstream sends too
     bool has_side_resolution;    // one under a former group key, or to a fallback
     time_ns replica_resolved_at; // of the first resolution, if only peers got them; otherwise 0
-    time_ns mentioned_at;        // the last resolution in ROLE_RESOLVED that is news
+    time_ns mentioned_at;        // the last resolution in ROLE_RESOLVED that is a change
 };
 
 // Returns whether to leave the resolutions to the peer that the sender has posted them to, because

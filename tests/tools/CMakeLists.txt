@@ -45,7 +45,7 @@ function(tocsin_build preset cost)
 endfunction()
 
 tocsin_build(dev 4000)
-tocsin_build(opt 3000 paths_alertmanager paths_vmalert sim_alertmanager gossip_lab)
+tocsin_build(opt 3000 paths_alertmanager paths_vmalert sim_alertmanager gossip_lab alertmanager)
 tocsin_build(tsan 2000 unit_base_io)
 tocsin_build(fuzz 1000 fuzzers)
 
@@ -66,6 +66,9 @@ foreach(program alertmanager vmalert)
   tocsin_preset_test(instructions_${program} opt
     COMMAND ${CMAKE_SOURCE_DIR}/tests/bench/instructions.py ${builds}/opt/bin/paths_${program})
 endforeach()
+
+tocsin_preset_test(restart_at_limit opt COMMAND env TOCSIN_BIN=${builds}/opt/bin
+  ${PYTHON3} -B tests/e2e/run_test.py tests/e2e/restart_at_limit.py)
 
 # Without options the program runs 1,500 seeds.
 tocsin_preset_test(sim_alertmanager_opt opt COMMAND ${builds}/opt/bin/sim_alertmanager)

@@ -162,7 +162,7 @@ FAULTS = [
     Fault("fallback-comes-late", "alertmanager/config/route.c",
           "r->wait = conf->after.value;", "r->wait = conf->after.value / 4 * 5;"),
     Fault("fallback-watches-one-integration", "alertmanager/dispatch/dispatch_fallback.c",
-          "        if (r)\n", "        if (r && i == 0)\n"),
+          "add_record(&debt, r);", "if (i == 1) add_record(&debt, r);"),
     Fault("fallback-skips-resolved-alerts", "alertmanager/dispatch/dispatch_fallback.c",
           "a->due_at = debt.changed_at;", "a->due_at = 0;"),
     Fault("fallback-for-failed-repeats", "notify/ledger/plan.c",

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A restart under an unchanged, full cgroup loads every alert that was accepted."""
+"""A restart under an unchanged, full cgroup loads every alert that was accepted.
+
+It runs on the optimised build, since AddressSanitizer needs more memory than the limit.
+"""
 
 import unittest
-from pathlib import Path
 
 import cgroup
 from harness import World, alert, am_config, request
@@ -18,8 +20,6 @@ def post(am, name, numbers):
 class FullBudget(unittest.TestCase):
     def test_a_storm_and_then_many_small_names(self):
         world = self.enterContext(World())
-        if b"__asan_init" in Path(world.program("alertmanager")).read_bytes():
-            self.skipTest("AddressSanitizer needs more memory than the limit; --extended runs this test")
         am = world.alertmanager("am", am_config(world.sink().url("am")), cluster=False)
         try:
             self.enterContext(cgroup.limited(am, LIMIT_MIB))
