@@ -102,7 +102,7 @@ static bool admits(struct alerts_loaded *all, const struct alert_record *r,
     uint64_t bytes = v ? alert_quota_bytes(&v->alert) : r->draft.label_count * LABEL_BYTES;
     if (known && (known->version || !v)) {
         uint64_t held = known->version ? alert_quota_bytes(&known->version->alert) : bytes;
-        return bytes <= held || budget_take(all->quota.budget, BUDGET_LOAD, bytes - held);
+        return bytes <= held || budget_take(all->quota.budget, BUDGET_LOAD_ALERTS, bytes - held);
     }
     struct alert_usage usage = alert_quota_usage(&all->quota, draft_name(&r->draft));
     return alert_quota_admits(&all->quota, ORIGIN_DISK, usage, bytes);

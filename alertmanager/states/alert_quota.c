@@ -59,18 +59,28 @@ static uint64_t essential_count(const struct alert_quota *q)
                ESSENTIAL_ALERTS_MAX);
 }
 
+// Returns how much of the budget must stay free for a stored alert whose name holds `total`. Large
+// names were admitted up to 85 %, and small ones may have filled the rest afterwards.
+static uint64_t load_margin(const struct alert_quota *q, uint64_t total)
+{
+    uint64_t whole = budget_share(q->budget, BUDGET_LOAD_ALERTS);
+    if (total <= ALERT_QUOTA_SMALL_BYTES)
+        return whole / 100 * (essential_count(q) > 0 ? 2 : 8);
+    uint64_t margin = whole - budget_share(q->budget, BUDGET_LOAD) + total / 16;
+    return MAX(margin - MIN(margin, q->small_bytes), whole / 100);
+}
+
 bool alert_quota_admits(struct alert_quota *q, enum alert_origin origin, struct alert_usage held,
                         uint64_t bytes)
 {
     uint64_t total = held.bytes + bytes, essential = essential_count(q);
-    uint64_t tenth =
-        budget_share(q->budget, origin == ORIGIN_DISK ? BUDGET_LOAD : BUDGET_STATE) / 10;
+    uint64_t tenth = budget_share(q->budget, BUDGET_STATE) / 10;
     uint64_t crowding = essential < ESSENTIAL_ALERTS_MAX ? tenth / 2 : 0;
     bool is_small = total <= ALERT_QUOTA_SMALL_BYTES;
     bool is_essential = is_small && held.count < essential;
     if (origin == ORIGIN_DISK)
-        return budget_take_leaving(q->budget, BUDGET_LOAD, bytes,
-                                   is_essential ? 0 : crowding + total / 16);
+        return budget_take_leaving(q->budget, BUDGET_LOAD_ALERTS, bytes,
+                                   is_essential ? 0 : load_margin(q, total));
     if (is_essential)
         return budget_take(q->budget, BUDGET_ESSENTIAL, bytes);
     if (is_small)
@@ -94,6 +104,14 @@ bool alert_quota_admits_closing(struct alert_quota *q, uint64_t bytes)
     return true;
 }
 
+static uint64_t small_bytes_of(const struct name *name)
+{
+    const struct alert_usage *u = &name->usage;
+    return u->bytes <= ALERT_QUOTA_SMALL_BYTES
+               ? MAX(u->bytes, MIN(u->count, (size_t)ESSENTIAL_ALERTS_MAX) * ESSENTIAL_ALERT_BYTES)
+               : 0;
+}
+
 void alert_quota_add(struct alert_quota *q, const struct alert *a)
 {
     str text = alert_name(a);
@@ -105,8 +123,10 @@ void alert_quota_add(struct alert_quota *q, const struct alert *a)
             memcpy(name->text, text.p, text.n);
         map_insert(&q->names, hash_seeded(q->seed, text), name);
     }
+    tally_subtract(q->small_bytes, small_bytes_of(name));
     name->usage.count++;
     name->usage.bytes += alert_quota_bytes(a);
+    q->small_bytes += small_bytes_of(name);
 }
 
 void alert_quota_remove(struct alert_quota *q, const struct alert *a)
@@ -116,8 +136,11 @@ void alert_quota_remove(struct alert_quota *q, const struct alert *a)
     uint64_t bytes = alert_quota_bytes(a);
     if (!invariant(name != NULL))
         return;
+    tally_subtract(q->small_bytes, small_bytes_of(name));
     tally_subtract(name->usage.bytes, bytes);
-    if (--name->usage.count > 0)
+    name->usage.count--;
+    q->small_bytes += small_bytes_of(name);
+    if (name->usage.count > 0)
         return;
     map_remove_item(&q->names, hash_seeded(q->seed, text), name);
     mem_free(name);

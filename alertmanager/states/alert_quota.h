@@ -24,13 +24,15 @@
 
 // Where an alert comes from. For a posted alert, a quarter of the memory that its alert name uses
 // must stay free. For an alert from a peer or from disk, which has been admitted once already, a
-// sixteenth is enough. Peers therefore keep the same alerts, and a restart keeps them all.
+// sixteenth is enough. Peers therefore keep the same alerts. At a start, what the small
+// names hold does not count against the large ones, so that a restart keeps them all.
 enum alert_origin { ORIGIN_SENDER, ORIGIN_PEER, ORIGIN_DISK };
 
 struct alert_quota {
     struct budget *budget;
     uint64_t seed;          // the hash seed, needed because senders choose the names
     uint64_t closing_bytes; // admitted by alert_quota_admits_closing since memory became short
+    uint64_t small_bytes;   // held by the names of up to ALERT_QUOTA_SMALL_BYTES, with their groups
     struct map names;
 };
 

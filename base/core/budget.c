@@ -7,9 +7,12 @@
 
 static uint64_t share_of(const struct budget *b, enum budget_class class)
 {
-    static const unsigned PERCENT[] = {
-        [BUDGET_LOAD] = 95, [BUDGET_STATE] = 85, [BUDGET_WORK] = 95, [BUDGET_ESSENTIAL] = 100};
-    return (class == BUDGET_LOAD ? b->load_bytes : b->bytes) / 100 * PERCENT[class];
+    static const unsigned PERCENT[] = {[BUDGET_LOAD] = 85,
+                                       [BUDGET_LOAD_ALERTS] = 100,
+                                       [BUDGET_STATE] = 85,
+                                       [BUDGET_WORK] = 95,
+                                       [BUDGET_ESSENTIAL] = 100};
+    return (class <= BUDGET_LOAD_ALERTS ? b->load_bytes : b->bytes) / 100 * PERCENT[class];
 }
 
 uint64_t budget_share(const struct budget *b, enum budget_class class)

@@ -17,10 +17,11 @@
 // Each class may fill the budget up to its share, so a class with a larger share still finds room
 // when the others have none.
 enum budget_class {
-    BUDGET_LOAD,      // 95 % of load_bytes: stored state, while the process starts
-    BUDGET_STATE,     // 85 %: long-lived data, such as alerts, series and queues
-    BUDGET_WORK,      // 95 %: short-lived data, such as request bodies and notifications
-    BUDGET_ESSENTIAL, // 100 %: small data that must fit during an alert storm, such as a silence
+    BUDGET_LOAD,        // 85 % of load_bytes: stored state, while the process starts
+    BUDGET_LOAD_ALERTS, // 100 % of load_bytes: stored alerts, which were admitted beyond 85 %
+    BUDGET_STATE,       // 85 %: long-lived data, such as alerts, series and queues
+    BUDGET_WORK,        // 95 %: short-lived data, such as request bodies and notifications
+    BUDGET_ESSENTIAL,   // 100 %: small data that must fit during an alert storm, such as a silence
 };
 
 struct budget {

@@ -627,7 +627,7 @@ static void crash_with_room(struct world *w, struct test_budget *budget, uint64_
     world_free(w);
     fake_env_reboot(&w->fake);
     w->fake.env.budget = test_budget_init(budget, 100 << 20);
-    budget->used = budget_share(&budget->budget, BUDGET_LOAD) - bytes;
+    budget->used = budget_share(&budget->budget, BUDGET_LOAD_ALERTS) - bytes;
     budget_measure(&budget->budget);
     world_open(w);
 }
