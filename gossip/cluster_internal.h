@@ -109,6 +109,8 @@ void discovery_done(struct cluster *c);
 void discovery_join(struct cluster *c);
 void discovery_on_join(struct cluster *c, const struct member *m);
 void discovery_on_leave(struct cluster *c, const struct member *m);
+// Returns whether a peer that was named at the start has neither responded nor failed yet.
+bool discovery_awaits_first_contact(const struct cluster *c);
 // Is any peer's address not a loopback address?
 bool discovery_has_remote_peer(const struct cluster *c);
 // Returns whether the flags or a search name the normalised address.

@@ -246,6 +246,15 @@ static void log_join_errors(struct cluster *c)
     log_warn(&c->env->log, "unable to join gossip mesh", LOG_STR("err", buf_str(&text)));
 }
 
+bool discovery_awaits_first_contact(const struct cluster *c)
+{
+    list_each (node, &c->discovery.dials) {
+        if (list_item(node, struct dial, link)->purpose == DIAL_JOIN)
+            return true;
+    }
+    return false;
+}
+
 static void join_ended(struct cluster *c)
 {
     struct discovery *p = &c->discovery;

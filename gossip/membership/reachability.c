@@ -22,7 +22,7 @@ static struct peer_counts count_peers(const struct cluster *c)
 
 bool cluster_has_unreachable_peer(const struct cluster *c)
 {
-    return count_peers(c).unreachable > 0;
+    return count_peers(c).unreachable > 0 || discovery_awaits_first_contact(c);
 }
 
 void reachability_update(struct cluster *c)

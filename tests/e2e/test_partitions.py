@@ -7,6 +7,7 @@ The test has its own network namespace, where routing rules drop the packets of 
 import contextlib
 import json
 import shutil
+import socket
 import threading
 import time
 from pathlib import Path
@@ -109,6 +110,16 @@ class Peers(OnCall):
             b.post_alerts([{**report, "endsAt": rfc3339(3600)}])
             self.sink.wait(1, seconds=60, status="resolved")
         wait_for("the correction", lambda: self.statuses()[-1] == "firing" and a.alerts(), 60)
+
+    def test_a_named_peer_that_has_not_responded_since_the_start_is_unreachable(self):
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        b = self.world.alertmanager("b", self.config(), flags=[*FLAGS, "--cluster.tcp-timeout=10m",
+                                                               f"--cluster.peer=127.0.0.1:{silent.getsockname()[1]}"]).start()
+        self.settle([b])
+        b.post_alerts([alert("Other", 4, host="y")])
+        self.sink.wait(1, name="Other")
+        wait_for("the expiry", lambda: not b.alerts())
+        holds("no resolved notification", lambda: not self.sink.find(name="Other", status="resolved"), 3)
 
     def test_an_owed_page_outlives_every_disk(self):
         peers = self.cluster("ab")
