@@ -31,12 +31,23 @@ static const struct integration *find_integration(const struct config *c,
     return integration_in(config_find_receiver(c, r->key.receiver), r);
 }
 
+static bool has_key_of(const struct route *route, const struct ledger_record *r)
+{
+    return str_starts(r->key.group_key, route->key) &&
+           str_starts(str_skip(r->key.group_key, route->key.n), S(":{"));
+}
+
+static bool shares_incident(const void *item, const void *record)
+{
+    const struct route *route = item;
+    return has_key_of(route, record) && integration_in(route->receiver, record);
+}
+
 static bool is_home(const void *item, const void *record)
 {
     const struct route *route = item;
     const struct ledger_record *r = record;
-    return str_starts(r->key.group_key, route->key) &&
-           str_eq(route->receiver->name, r->key.receiver) && integration_in(route->receiver, r);
+    return str_eq(route->receiver->name, r->key.receiver) && shares_incident(route, r);
 }
 
 static void index_route(void *owner, const struct route *route)
@@ -45,20 +56,26 @@ static void index_route(void *owner, const struct route *route)
     map_insert(&d->rerouted.routes, hash_seeded(d->seed, route->key), (void *)route);
 }
 
-// Returns the route that the record's group key belongs to, or NULL. A group key is "<route
-// key>:{<labels>}". Both parts may contain ":{", so each occurrence is tried.
-static const struct route *find_home(struct dispatcher *d, const struct ledger_record *r)
+// Returns a route with the record's group key for which `fits` is true, or NULL. A group key is
+// "<route key>:{<labels>}". Both parts may contain ":{", so each occurrence is tried.
+static const struct route *find_route(struct dispatcher *d, const struct ledger_record *r,
+                                      typeof(is_home) *fits)
 {
-    const struct route *home = NULL;
+    const struct route *route = NULL;
     str key = r->key.group_key;
     if (d->rerouted.routes.count == 0)
         route_walk(d->opt.config->route, index_route, d);
-    for (size_t i = 0; !home && i + 1 < key.n; i++) {
-        if (key.p[i] == ':' && key.p[i + 1] == '{')
-            home = map_find(&d->rerouted.routes, hash_seeded(d->seed, str_slice(key, 0, i)),
-                            is_home, r);
+    for (size_t i = 0; !route && i < key.n; i++) {
+        if (str_starts(str_skip(key, i), S(":{")))
+            route =
+                map_find(&d->rerouted.routes, hash_seeded(d->seed, str_slice(key, 0, i)), fits, r);
     }
-    return home;
+    return route;
+}
+
+static const struct route *find_home(struct dispatcher *d, const struct ledger_record *r)
+{
+    return find_route(d, r, is_home);
 }
 
 static bool is_other_twin(const void *item, const void *route)
@@ -178,11 +195,28 @@ static struct rerouted_incident *rerouted_get(struct dispatcher *d, struct ledge
     return o;
 }
 
+static bool is_continued_sibling(const void *item, const void *incident)
+{
+    const struct rerouted_incident *other = item, *o = incident;
+    return other != o && other->heir &&
+           str_eq(other->record->key.group_key, o->record->key.group_key);
+}
+
+// Returns whether another group notifies the destination under the incident's key. If two did, the
+// "resolved" of one would close the other's incident, as after a receiver is split.
+static bool is_key_in_use(struct dispatcher *d, const struct rerouted_incident *o)
+{
+    uint64_t hash = rerouted_hash(o->group->notify.group_labels, o->record->destination);
+    return find_route(d, o->record, shares_incident) ||
+           map_find(&d->rerouted.all, hash, is_continued_sibling, o);
+}
+
 // Returns whether the group may take over the ledger record of a removed route.
 static bool may_inherit(const struct group *g, const struct rerouted_incident *o)
 {
     return o->integration && o->integration == integration_in(g->route->receiver, o->record) &&
-           !o->home && g->notify.group_labels == o->group->notify.group_labels;
+           g->notify.group_labels == o->group->notify.group_labels &&
+           !is_key_in_use(g->dispatcher, o);
 }
 
 // How well an integration of another receiver stands for a record's destination.
@@ -196,8 +230,9 @@ static enum likeness likeness_of(const struct route *route, const struct integra
         return UNLIKE;
     if (ledger_identity(in->destination) == ledger_identity(r->destination))
         return route_has_wait(route) == r->is_escalation ? ALIKE : LIKE_BUT_FOR_WAIT;
-    return ledger_differ_only_in_secrets(in->destination, r->destination) ? LIKE_BUT_FOR_SECRETS
-                                                                          : UNLIKE;
+    return has_key_of(route, r) && ledger_differ_only_in_secrets(in->destination, r->destination)
+               ? LIKE_BUT_FOR_SECRETS
+               : UNLIKE;
 }
 
 // Returns the integration that has the record's destination among the alert's present receivers, or

@@ -362,6 +362,38 @@ static void an_empty_receiver_cancels_the_page_but_not_the_resolution(UNUSED voi
                "22.0: r -1; ");
 }
 
+static void another_routes_receiver_with_another_token_gets_nothing(UNUSED void **state)
+{
+    check_owed(7, ROUTES("{receiver: R, matchers: [a!=2]}") "receivers: [name: q, name: R]", "");
+}
+
+static void only_one_part_of_a_split_receiver_continues_the_incident(UNUSED void **state)
+{
+    const char *const edits[] = {
+        ROUTES(
+            "{receiver: r2, matchers: [n=2]}, {receiver: r1, matchers: [a=1]}") "receivers: [name: "
+                                                                                "q, name: r1, "
+                                                                                "name: r2]",
+        ROUTES(
+            "{receiver: r2, matchers: [n=2]}, {receiver: r1, matchers: [n=1]}") "receivers: [name: "
+                                                                                "q, name: r1, "
+                                                                                "name: r2]",
+    };
+    for (size_t i = 0; i < ARRAY_LEN(edits); i++) {
+        struct world w;
+        world_init_with(&w, FIRST, 0);
+        put(&w, "n=1 a=1", 0, 100);
+        put(&w, "n=2 a=1", 0, 100);
+        run_until(&w, 3);
+        edit(&w, edits[i]);
+        run_until(&w, 20);
+        assert_true(str_contains(buf_str(&w.keys), S("r1 " OLD_KEY)));
+        assert_true(str_contains(buf_str(&w.keys), S("r2 {}/{n=\"2\"}:{}")));
+        assert_false(str_contains(buf_str(&w.keys), S("r2 " OLD_KEY)));
+        world_done(&w);
+    }
+}
+
 int test_dispatch_edits(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -386,6 +418,8 @@ int test_dispatch_edits(void)
         cmocka_unit_test(a_renamed_receiver_with_a_rotated_token_gets_what_is_owed),
         cmocka_unit_test(what_is_owed_obeys_the_time_intervals_of_the_present_route),
         cmocka_unit_test(an_empty_receiver_cancels_the_page_but_not_the_resolution),
+        cmocka_unit_test(another_routes_receiver_with_another_token_gets_nothing),
+        cmocka_unit_test(only_one_part_of_a_split_receiver_continues_the_incident),
     };
     return run_group("dispatch_edits", tests);
 }
