@@ -118,8 +118,8 @@ void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels);
 
 // ---- debts: the "firing" notifications that are owed for an alert -------------------------------
 
-// Returns whether the peers need the alert: it has debts, or is restored and may yet owe
-// "resolved".
+// Returns whether the peers need the alert: it has debts, or it is restored and may yet owe
+// "resolved" or inhibit an alert that is passed on.
 bool dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out);
 // `a` is the stored alert, and `epoch` the local time at which the peer's monotonic clock was 0.
 // Returns false if `debts` is malformed.

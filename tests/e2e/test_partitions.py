@@ -137,10 +137,11 @@ class Peers(OnCall):
         self.assertEqual([hosts(m) for m in self.sink.wait(2)], [{"x": "firing"}, {"x": "resolved"}])
 
     def test_a_restored_alert_outlives_every_disk_only_if_something_is_owed(self):
-        peers = self.cluster("ab")
+        rule = {"source_matchers": ["host=source"], "target_matchers": ["host=target"]}
+        peers = self.cluster("ab", json.dumps({**json.loads(self.config()), "inhibit_rules": [rule]}))
         peers[0].introduce(peers[1:])
-        self.silence(peers[0], "quiet")
-        self.fire(peers[0], "x", "quiet")
+        self.silence(peers[0], "quiet|source")
+        self.fire(peers[0], "x", "quiet", "source")
         self.sink.wait(1)
         for am in peers:
             am.stop()
@@ -150,8 +151,8 @@ class Peers(OnCall):
             shutil.rmtree(am.data)
             am.start()
             self.settle(peers)
-            wait_for("the restored alert", am.alerts)
-        self.assertEqual([[a["labels"]["host"] for a in am.alerts()] for am in peers], [["x"], ["x"]])
+            wait_for("the restored alerts", lambda am=am: len(am.alerts()) >= 2)
+        self.assertEqual([{a["labels"]["host"] for a in am.alerts()} for am in peers], [{"x", "source"}] * 2)
 
     def test_a_request_that_arrives_after_the_resolution_is_corrected(self):
         a, _ = self.cluster("ab")
