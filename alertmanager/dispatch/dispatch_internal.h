@@ -205,6 +205,13 @@ static inline struct env *group_env(const struct group *g)
     return g->dispatcher->opt.env;
 }
 
+// Returns whether there are peers, or some may still appear because the cluster has not settled.
+static inline bool group_may_have_peers(const struct group *g)
+{
+    const struct pipeline *pipeline = g->dispatcher->opt.pipeline;
+    return pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline);
+}
+
 // ---- dispatch.c, dispatch_peers.c --------------------------------------------------------------
 
 struct group_entry *placement_find(const struct dispatcher *d, const struct labels *labels);

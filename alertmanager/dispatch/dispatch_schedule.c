@@ -137,7 +137,6 @@ static void flush_if_old(struct group *g, const struct alert *firing)
 
 void schedule_resume(struct group *g, const struct ledger_record *r, const struct ledger_episode *e)
 {
-    const struct pipeline *pipeline = g->dispatcher->opt.pipeline;
     bool is_owed = episode_owes_firing(e) || e->state == EPISODE_RESOLVING;
     if (!episode_is_open(e))
         return;
@@ -149,7 +148,7 @@ void schedule_resume(struct group *g, const struct ledger_record *r, const struc
     }
     g->schedule.state = GROUP_ACTIVE;
     schedule_tick(g, TICK_REGULAR, is_owed ? 0 : time_to_phase(g, r->last.flush_phase));
-    if (pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline))
+    if (group_may_have_peers(g))
         schedule_follow_peer(g, r);
 }
 
@@ -170,8 +169,7 @@ void schedule_alert(struct group *g, const struct alert *a)
         schedule_tick(g, TICK_REGULAR, group_wait_left(g, alert_changed_at(a, now)));
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_own_record(g, i);
-        if (r)
-            schedule_resume(g, r, ledger_episode(r, labels_xxh64(a->labels)));
+        schedule_resume(g, r, ledger_episode(r, labels_xxh64(a->labels)));
     }
     if (is_firing && g->schedule.state == GROUP_WAITING)
         flush_if_old(g, a);
@@ -197,8 +195,8 @@ void schedule_extra_flush(struct group *g, dur_ns wait)
 
 void schedule_confirmed(struct group *g)
 {
-    if (g->notify.flush_id > 0 && group_is_active(g))
-        schedule_tick(g, TICK_CONFIRM, CONFIRM_DELAY);
+    if (g->notify.flush_id > 0)
+        schedule_extra_flush(g, CONFIRM_DELAY);
 }
 
 static void await_confirmation(struct group *g)

@@ -18,13 +18,6 @@ struct alert_refs { // the references that keep a notify_alerts list valid
     struct alert *alerts[];
 };
 
-// Returns whether there are peers, or some may still appear because the cluster has not settled.
-static bool may_have_peers(const struct group *g)
-{
-    const struct pipeline *pipeline = g->dispatcher->opt.pipeline;
-    return pipeline_has_peers(pipeline) || !pipeline_is_settled(pipeline);
-}
-
 // Returns how far a notification may rely on the alert's state. One that was loaded from disk waits
 // until the peers have settled, since they may know better. If it fires, it counts until its
 // sender's endsAt. Its resolution waits for a resend while a peer cannot be asked.
@@ -35,7 +28,7 @@ static enum notify_evidence evidence_of(const struct group *g, const struct aler
         return EVIDENCE_OBSERVED;
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     if (opt->is_safe_mode && alert_is_resolved(a, now) && !alert_is_resolution(a) &&
-        may_have_peers(g))
+        group_may_have_peers(g))
         return EVIDENCE_LOCAL;
     bool is_in_doubt = alert_is_resolved(a, now)
                            ? now < r->confirm_by && alerts_reach(opt->alerts) != REACH_ALL
