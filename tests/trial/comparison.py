@@ -3,22 +3,32 @@
 
 A breach is a mistake of Tocsin's that upstream did not make, or a message that is untrue of its group. The trial waits for
 Tocsin at each checkpoint, so a slow machine causes none. The figures use the same margins for both sides, and fail nothing.
+They count an episode once, however many destinations it has.
 """
 
 import math
-from collections import Counter
-from collections.abc import Iterator
-from typing import NamedTuple
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
 
 import routes
 from incidents import Incidents, Page, end_of_clear_period
-from record import Finding, Record, Span, cover, overlap
+from plan import SPLITS
+from record import Finding, Notification, Record, Span, cover
 from timers import TRANSIT_SECONDS
 
+Episode = tuple[routes.Alert, float]  # with its start
 
-class Figures(NamedTuple):
-    counts: Counter[str]
-    delays: list[float]  # from the start of an episode to its page, where both sides sent it and nothing was in the way
+
+def by_episode(mistakes: Iterable[tuple[Episode, str]]) -> dict[Episode, set[str]]:
+    """The destinations at which each episode has the mistake."""
+    destinations = defaultdict(set)
+    for episode, destination in mistakes:
+        destinations[episode].add(destination)
+    return destinations
+
+
+def figure(name: str, *destinations: str) -> str:
+    return f"{name}, special" if all(destination in routes.SPECIAL for destination in destinations) else name
 
 
 class History:
@@ -50,17 +60,31 @@ class History:
         return {page for moment in self.moments for page in moment.missing_pages()
                 if page not in self.last.paged and due(moment, page) <= self.last.now}
 
-    def left_open(self) -> set[tuple[str, routes.Labels, float]]:
-        """The incidents that stayed open until their alerts fired again or the trial ended, although there was time."""
-        found = set()
+    def paged(self) -> set[Episode]:
+        return {(page.alert, page.start) for page in self.last.paged}
+
+    def losses(self) -> Iterator[str]:
+        """The worst that has happened to each episode with a lost page."""
+        paged = self.paged()
+        for episode, destinations in by_episode(((page.alert, page.start), page.destination) for page in self.lost()).items():
+            if episode not in paged:
+                yield "lost everywhere"
+            else:
+                yield "lost at size limit" if destinations <= routes.SIZE_LIMITS.keys() else "lost somewhere"
+
+    def left_open(self) -> Iterator[tuple[Episode, str]]:
+        """The last episodes of incidents that stayed open until they fired again or the trial ended, although there was time."""
         for moment in self.moments:
             for destination, incident, resolved_at in moment.left_open():
                 labels, incidents = incident.subject, self.last.receivers[destination].incidents
                 until = min((e.start for e in self.last.members(labels) if e.start > moment.now), default=self.last.now)
                 if until - resolved_at >= self.record.timers.delivery and any(
                         (i.subject, i.start) == (labels, incident.start) and i.end > until for i in incidents):
-                    found.add((destination, labels, incident.start))
-        return found
+                    yield from (((e.subject, e.start), destination) for e in moment.members(labels) if e.end == resolved_at)
+
+    def falsely_resolved(self) -> Iterator[tuple[Episode, str]]:
+        return (((alert, episode.start), finding.destination) for finding in self.last.false_resolutions()
+                for alert in finding.alerts for episode in self.last.episodes(alert) if episode.covers(finding.at, finding.at))
 
     def late_pages(self) -> int:
         return sum(at > self.due(page) and not self.last.may_continue(self.last.episode(page))
@@ -75,39 +99,57 @@ class History:
 
         return sum(is_late(destination, i) for destination, receiver in self.last.receivers.items() for i in receiver.incidents)
 
-    def duplicates(self) -> int:
-        """Delivered notifications that list nothing beyond the former one of their group, and are no repeat."""
-        count, previous = 0, {}
+    def duplicates(self) -> Iterator[str]:
+        """Of each duplicate, whether it was avoidable, or new to its peer's part of a split cluster."""
+        groups: dict[tuple, list[Notification]] = defaultdict(list)
         for n in self.last.requests:
             if n.is_accepted and n.destination not in routes.MAX_ALERTS:  # The change may be in an alert that was cut.
-                group = n.destination, n.receiver, n.group_labels
-                content = {(self.last.episode_of(listed), listed.status) for listed in n.alerts}
-                at, known = previous.get(group, (0, set()))
-                is_repeat = n.destination in routes.REPEATING and n.at - at >= self.record.timers.repeat - TRANSIT_SECONDS
-                count += content <= known and not is_repeat
-                previous[group] = n.at, content
-        return count
+                former = groups[n.destination, n.receiver, n.group_labels]
+                if former and self.is_duplicate(n, former[-1]):
+                    known = [other for other in former if not self.is_split_between(other, n)]
+                    yield figure("avoidable" if known and self.is_duplicate(n, known[-1]) else "split", n.destination)
+                former.append(n)
 
-    def lost_races(self, other: "History") -> int:
-        """Pages and closed incidents that only the other side has, and that this one did not owe."""
+    def is_duplicate(self, notification: Notification, former: Notification) -> bool:
+        """Whether it lists nothing new, and is neither a repeat nor the first notification after a muting."""
+        content, known = ({(self.last.episode_of(listed), listed.status) for listed in n.alerts} for n in (notification, former))
+        is_repeat = (notification.destination in routes.REPEATING and
+                     notification.at - former.at >= self.record.timers.repeat - TRANSIT_SECONDS)
+        is_unmuted = any(former.at < span.end <= notification.at
+                         for alert in notification.firing for span in self.last.suppressions(alert))
+        return content <= known and not is_repeat and not is_unmuted
+
+    def is_split_between(self, first: Notification, second: Notification) -> bool:
+        for span in self.record.partitions:
+            fault, peer = span.subject
+            has_lasted = span.covers(first.at + TRANSIT_SECONDS, second.at - TRANSIT_SECONDS)
+            if fault in SPLITS and has_lasted and (first.peer == peer) != (second.peer == peer):
+                return True
+        return False
+
+    def lost_races(self, other: "History") -> set[Episode]:
+        """The episodes that only the other side has notified, and that this one did not owe."""
         last = self.last
-        pages = [page for page in other.last.paged.keys() - last.paged.keys() - self.lost()
-                 if other.last.paged[page] + last.timers.delivery <= last.now
-                 and not cover(last.suppressions(page.alert), page.start, min(last.episode(page).end, last.now))]
-        incidents = [i for destination, receiver in last.receivers.items() for i in receiver.open.values()
-                     if not cover(last.members(i.subject), last.now, last.now) and not last.resolved_at(destination, i.subject)
-                     and has_closed(other.last, destination, i.subject, i.start)]
-        return len(pages) + len(incidents)
+        notified = {(page.alert, page.start) for page, at in other.last.paged.items() if at + last.timers.delivery <= last.now
+                    and not cover(last.suppressions(page.alert), page.start, min(last.episode(page).end, last.now))}
+        return notified - self.paged() - {(page.alert, page.start) for page in self.lost()}
 
-    def figures(self, other: "History") -> Figures:
-        paged, others = self.last.paged, other.last.paged
-        counts = Counter({
-            "pages": len(paged), "lost": len(self.lost()), "left open": len(self.left_open()),
-            "false resolved": len(list(self.last.false_resolutions())), "untrue": len(list(self.last.untrue_messages())),
-            "late": self.late_pages() + self.late_resolutions(),
-            "duplicate": self.duplicates(), "lost races": self.lost_races(other)})
-        return Figures(counts, [at - page.start for page, at in paged.items()
-                                if page in others and not overlap(self.obstacles(page), page.start, max(at, others[page]))])
+    def open_by_timing(self, other: "History") -> int:
+        """The incidents that only the other side has closed, and that this one did not have to."""
+        last = self.last
+        return sum(not cover(last.members(i.subject), last.now, last.now) and not last.resolved_at(destination, i.subject)
+                   and has_closed(other.last, destination, i.subject, i.start)
+                   for destination, receiver in last.receivers.items() for i in receiver.open.values())
+
+    def figures(self, other: "History") -> Counter[str]:
+        counts = Counter({"paged": len(self.paged()), "notifications": sum(n.is_accepted for n in self.last.requests),
+                          "late": self.late_pages() + self.late_resolutions(), "lost races": len(self.lost_races(other)),
+                          "open by timing": self.open_by_timing(other)})
+        counts.update([*self.losses(), *self.duplicates()])
+        counts.update(figure("untrue", finding.destination) for finding in self.last.untrue_messages())
+        for name, mistakes in (("left open", self.left_open()), ("false resolved", self.falsely_resolved())):
+            counts.update(figure(name, *destinations) for destinations in by_episode(mistakes).values())
+        return counts
 
 
 def has_closed(side: Incidents, destination: str, labels: routes.Labels, since: float) -> bool:

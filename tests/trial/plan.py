@@ -23,6 +23,7 @@ FAULTS = ("rolling-restart", "kill", "kill-all", "empty-volume", "freeze", "relo
           "sender-restart", *EDITS)
 NETWORK_FAULTS = ("isolated-peer", "isolated-machine", "gossip-cut", "two-zones", "udp-blocked", "one-way", "packet-loss",
                   "senders-miss-one", "senders-reach-one", "receivers-unreachable")
+SPLITS = ("gossip-cut", "two-zones", "one-way")  # Both parts of the cluster still reach the receivers.
 ERRORS = {"none": 10, "400": 4, "500": 3, "429": 2, "429-for-long": 0.5}  # with their weights
 ROUNDS = 6
 ROUND_LENGTH = 4  # The changes of a round are spread over this time.

@@ -92,7 +92,7 @@ class Record:
     configs: list[Span] = field(default_factory=list)  # of a set of edits
     interruptions: list[Span] = field(default_factory=list)  # of a peer that is killed or frozen
     outages: list[Span] = field(default_factory=list)  # of an Outage
-    partitions: list[Span] = field(default_factory=list)  # of a network fault
+    partitions: list[Span] = field(default_factory=list)  # of (network fault, affected peer)
     stalls: list[Span] = field(default_factory=list)  # of what was slow without a fault of the plan
     starts: list[float] = field(default_factory=list)  # of peers
     posts: list[Span] = field(default_factory=list)  # of (peer, back-dated alert): an accepted POST of it as firing

@@ -8,20 +8,46 @@ from datetime import datetime, timezone
 from typing import NamedTuple
 
 from checker import Checker
-from comparison import Figures, History, breaches
+from comparison import History, breaches
 from plan import Plan
 from record import Finding, Record
 
 FINDINGS_SHOWN = 3  # of each kind
 CRASH = re.compile(r"^(\S+) (?:crashed|ended by itself|ended with code)", re.MULTILINE)  # in the failures of harness.Process
 SIDES = ("Tocsin", "upstream")
-COLUMNS = ("pages", "lost", "left open", "false resolved", "untrue", "late", "duplicate", "crashed", "lost races")
+ROWS = {"paged": "Outages that reached a destination",
+        "lost everywhere": "Outages that reached none",
+        "lost somewhere": "Outages that missed a destination, and reached another",
+        "lost at size limit": "Outages that missed only mocks with a size limit",
+        "lost races": "Outages that only the other side notified, by timing",
+        "left open": "Outages whose incident stayed open",
+        "left open, special": "  and others, only at special mocks",
+        "false resolved": "Outages whose incident closed while they fired",
+        "false resolved, special": "  and others, only at special mocks",
+        "notifications": "Notifications, at each destination",
+        "avoidable": "Avoidable duplicates",
+        "avoidable, special": "  and others, at special mocks",
+        "split": "Duplicates from the two parts of a split cluster",
+        "split, special": "  and others, at special mocks",
+        "untrue": "Notifications that are not true of their whole group",
+        "untrue, special": "  and others, at special mocks",
+        "late": "Late pages and resolutions, at each destination",
+        "open by timing": "Incidents that only the other side closed, near a muting",
+        "crashed": "Crashed processes"}
 
 
 class Result(NamedTuple):
     kinds: set[str]  # of findings; none if the trial passed
-    figures: list[Figures]  # of SIDES
+    figures: list[Counter[str]]  # of SIDES, by the keys of ROWS
     lines: list[str]
+
+
+class Recording(NamedTuple):
+    seed: int
+    plan: Plan
+    tocsin: Record
+    upstream: Record
+    seconds: float
 
 
 def clock(at: float) -> str:
@@ -52,7 +78,8 @@ def describe(findings: list[Finding], tocsin: Record, upstream: Record) -> list[
     return [*lines, f"The timeline of the first of {len(findings)} findings:", timeline(tocsin, upstream, findings[0])]
 
 
-def judge(seed: int, plan: Plan, tocsin: Record, upstream: Record, seconds: float) -> Result:
+def judge(recording: Recording) -> Result:
+    seed, plan, tocsin, upstream, seconds = recording
     checker, first, second = Checker(tocsin), History(tocsin), History(upstream)
     findings, skips = checker.findings(), []
     if checker.is_conclusive():
@@ -61,9 +88,9 @@ def judge(seed: int, plan: Plan, tocsin: Record, upstream: Record, seconds: floa
         skips.append(f"SKIPPED: seed {seed} is only checked for crashes, since the machine stalled for too long")
     if upstream.failures:
         skips.append(f"SKIPPED: seed {seed} is only partly compared, since upstream failed: {upstream.failures[0][1]}")
-    figures = [Figures(Counter(), []) for _ in SIDES] if skips else [first.figures(second), second.figures(first)]
+    figures = [Counter() for _ in SIDES] if skips else [first.figures(second), second.figures(first)]
     for side, record in zip(figures, (tocsin, upstream)):
-        side.counts["crashed"] = len({name for _, text in record.failures for name in CRASH.findall(text)})
+        side["crashed"] = len({name for _, text in record.failures for name in CRASH.findall(text)})
     headline = (f"seed {seed} {'FAILED' if findings else 'passed'} in {seconds:.0f} s: {plan.sender}; "
                 f"{', '.join(map(str, plan.rounds))}; {len(tocsin.episodes)} episodes, "
                 f"{sum(n.is_accepted for n in tocsin.notifications)} notifications, {len(tocsin.stalls)} stalls")
@@ -71,15 +98,18 @@ def judge(seed: int, plan: Plan, tocsin: Record, upstream: Record, seconds: floa
     return Result({finding.kind for finding in findings}, figures, [headline, *skips, *details])
 
 
+def table(rows: list[list[str]]) -> str:
+    first, *widths = [max(map(len, column)) for column in zip(*rows)]
+    return "\n".join("  ".join([title.ljust(first), *map(str.rjust, cells, widths)]).rstrip() for title, *cells in rows)
+
+
+def closing_line(kinds_of_seeds: list[set[str]]) -> str:
+    counts = Counter(kind for kinds in kinds_of_seeds for kind in sorted(kinds))
+    return "; ".join([f"{kinds_of_seeds.count(set())} of {len(kinds_of_seeds)} seeds passed",
+                      *(f"{kind} in {count}" for kind, count in counts.most_common())])
+
+
 def summary(results: list[Result]) -> str:
-    rows = [["", *COLUMNS, "median delay", "p95 delay"]]
-    for i, side in enumerate(SIDES):
-        counts = sum((result.figures[i].counts for result in results), Counter())
-        delays = sorted(delay for result in results for delay in result.figures[i].delays)
-        rows.append([side, *(str(counts[column]) for column in COLUMNS),
-                     *(f"{delays[int(len(delays) * share)]:.1f} s" if delays else "-" for share in (0.5, 0.95))])
-    widths = [max(map(len, column)) for column in zip(*rows)]
-    kinds = Counter(kind for result in results for kind in sorted(result.kinds))
-    verdict = [f"{sum(not result.kinds for result in results)} of {len(results)} seeds passed",
-               *(f"{kind} in {count}" for kind, count in kinds.most_common())]
-    return "\n".join([*("  ".join(map(str.rjust, row, widths)) for row in rows), "; ".join(verdict)])
+    totals = [sum(side, Counter()) for side in zip(*(result.figures for result in results))]
+    rows = [[title, *(str(side[key]) for side in totals)] for key, title in ROWS.items()]
+    return "\n".join([table([["", *SIDES], *rows]), closing_line([result.kinds for result in results])])

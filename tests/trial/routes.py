@@ -30,6 +30,7 @@ SIZE_LIMITS = {"by-labels-small": 2, "by-alert-small": 3, "limited": 4}  # in al
 DESK = ("by-key", "by-labels", "by-summary", "by-alert", "overwriting", "relay", *MAX_ALERTS)
 TRACKING_RECEIVERS = {"day-desk": DESK, "night-desk": DESK, "small": ("by-labels-small", "by-alert-small"), "push": ("limited",)}
 TRACKING = (*DESK, *SIZE_LIMITS)
+SPECIAL = (*MAX_ALERTS, *SIZE_LIMITS, "relay", "by-summary")  # Their limits and quirks are counted apart from the faults.
 
 BATCH = "RackDown"  # Its alerts fire and resolve together, and each has its own summary.
 BACK_DATED = "Panic"  # Its alerts are posted as vmalert posts those of a log rule. Each opens its groups of TRACKING.

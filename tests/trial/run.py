@@ -62,7 +62,7 @@ def run(seed: int, options: argparse.Namespace) -> report.Result:
     tocsin = Record(timers._replace(settle=options.settle or timers.settle), configs=[Span(frozenset(), 0)])
     upstream = tocsin.other_side()
     directories = play(plan, (tocsin, upstream), options)
-    result = report.judge(seed, plan, tocsin, upstream, time.time() - began)
+    result = report.judge(report.Recording(seed, plan, tocsin, upstream, time.time() - began))
     if result.kinds:
         result.lines.append(f"Replay: {replay_command(seed, options)}")
     if options.keep:

@@ -35,15 +35,58 @@ class Comparison(unittest.TestCase):
 
     def expect_counts(self, column: str, tocsin: int, upstream: int) -> None:
         first, second = History(self.tocsin), History(self.upstream)
-        self.assertEqual((first.figures(second).counts[column], second.figures(first).counts[column]), (tocsin, upstream))
+        self.assertEqual((first.figures(second)[column], second.figures(first)[column]), (tocsin, upstream))
 
     def test_a_lost_page_is_a_breach_once_upstream_delivers_it(self):
         self.fire(A)
         self.expect()
         self.by_upstream(2, "by-key", [A])
         self.expect("lost")
-        destinations = len(routes.TRACKING) + len(("chat", "mail"))
-        self.expect_counts("lost", destinations, destinations - 1)
+
+    def test_an_outage_is_counted_once_by_its_worst_loss(self):
+        self.fire(A)
+        self.by_upstream(2, "by-key", [A])
+        self.expect_counts("lost everywhere", 1, 0)
+        self.expect_counts("lost somewhere", 0, 1)
+        self.expect_counts("lost at size limit", 0, 0)
+        for destination in (*routes.DESK, "chat", "mail"):
+            self.by_upstream(2, destination, [A])
+        self.expect_counts("lost somewhere", 0, 0)
+        self.expect_counts("lost at size limit", 0, 1)
+        self.expect_counts("paged", 0, 1)
+
+    def test_a_mistake_only_at_special_mocks_is_counted_apart(self):
+        self.fire(A, end=25)
+        self.by_both(2, "by-key-cut", [A])
+        self.by_upstream(2, "by-key", [A])
+        self.by_upstream(2, "by-alert", [A])
+        self.expect_counts("left open", 0, 1)
+        self.expect_counts("left open, special", 1, 0)
+
+    def test_each_part_of_a_split_cluster_may_notify_once(self):
+        self.fire(A)
+        self.tocsin.partitions.append(Span(("gossip-cut", "am-0"), 0, 15))
+        self.by_both(2, "by-key", [A])
+        self.by_both(4, "by-key", [A], peer="am-1")
+        self.by_upstream(6, "by-key", [A], peer="am-2")
+        self.expect_counts("split", 1, 1)
+        self.expect_counts("avoidable", 0, 1)
+
+    def test_a_duplicate_after_a_split_or_with_packet_loss_is_avoidable(self):
+        self.fire(A)
+        self.by_both(2, "by-key", [A])
+        self.by_tocsin(19, "by-key", [A], peer="am-1")
+        for fault in (Span(("gossip-cut", "am-0"), 0, 15), Span(("packet-loss", "am-0"), 0, 30)):
+            self.tocsin.partitions[:] = [fault]
+            self.expect_counts("avoidable", 1, 0)
+
+    def test_one_notification_after_a_silence_is_no_duplicate(self):
+        self.fire(A)
+        self.tocsin.silences.append(Span("node=n0", 5, 10))
+        self.by_both(2, "by-key", [A])
+        self.by_both(11, "by-key", [A])
+        self.by_upstream(13, "by-key", [A])
+        self.expect_counts("avoidable", 0, 1)
 
     def test_the_incident_of_a_minimal_notification_must_close_too(self):
         self.fire(A, B, end=21)
@@ -130,7 +173,7 @@ class Comparison(unittest.TestCase):
         self.expect_counts("left open", 1, 0)
         self.tocsin.silences.append(Span("node=n0", 26.5))
         self.expect()
-        self.expect_counts("lost races", 1, 0)
+        self.expect_counts("open by timing", 1, 0)
 
     def test_a_muted_alert_keeps_no_incident_open(self):
         self.fire(A)
@@ -150,7 +193,7 @@ class Comparison(unittest.TestCase):
         self.by_tocsin(50, "by-key", [], [A])
         self.expect()
         self.expect_counts("late", 1, 0)
-        self.expect_counts("duplicate", 0, 1)
+        self.expect_counts("avoidable", 0, 1)
 
     def test_an_untrue_message_is_a_breach_whatever_upstream_sends(self):
         self.fire(A)

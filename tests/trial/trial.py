@@ -162,7 +162,7 @@ class Trial:
         self.recover("pager")
 
     def disconnect(self, fault: str, victim: str) -> None:
-        self.record.partitions.append(Span(fault, time.time()))
+        self.record.partitions.append(Span((fault, victim), time.time()))
         self.on_sides("disconnect", fault, victim)
 
     def reconnect(self) -> None:
