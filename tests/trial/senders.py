@@ -9,6 +9,7 @@ import subprocess
 import threading
 import time
 import urllib.parse
+from collections.abc import Sequence
 from datetime import datetime, timezone
 from typing import Any
 
@@ -27,6 +28,10 @@ CONNECT_SECONDS = 2  # Retransmissions would otherwise deliver an outdated post 
 
 def timestamp(at: float) -> str:
     return datetime.fromtimestamp(at, timezone.utc).isoformat()
+
+
+def parse_time(text: str) -> float:
+    return datetime.fromisoformat(text).timestamp()
 
 
 class Script:
@@ -74,8 +79,8 @@ class Script:
 class Datasource:
     """Each alert is a series that is 1 while it fires. vmalert queries these, and Prometheus scrapes them."""
 
-    def __init__(self, record: Record, lock: threading.Lock):
-        self.record, self.lock = record, lock
+    def __init__(self, record: Record, lock: threading.Lock, alerts: Sequence[Alert]):
+        self.record, self.lock, self.alerts = record, lock, alerts
 
     def respond(self, request: Request) -> Response:
         url = urllib.parse.urlsplit(request.path)
@@ -88,15 +93,18 @@ class Datasource:
     def scrape(self) -> Response:
         """Samples have timestamps, so that a scrape that times out does not make them stale and resolve their alerts."""
         now = time.time()
-        firing = self.firing(now)
+        firing = set(self.firing(now))
         body = "".join(f'{a.alertname}{{service="{a.service}",node="{a.node}",severity="{a.severity}"}} '
-                       f'{int(a in firing)} {math.ceil(now * 1000)}\n' for a in EVALUATED)
+                       f'{int(a in firing)} {math.ceil(now * 1000)}\n' for a in self.alerts)
         return Response(200, {"Content-Type": "text/plain; version=0.0.4"}, body)
 
+    def select(self, expression: str, at: float) -> list[Alert]:
+        return [alert for alert in self.firing(at) if alert.alertname == expression.split()[0]]
+
     def query(self, parameters: dict[str, str]) -> Response:
-        when, name = parameters["time"], parameters["query"].split()[0]
-        at = int(when) if when.isdigit() else datetime.fromisoformat(when).timestamp()
-        result = [{"metric": alert._asdict(), "value": [at, "1"]} for alert in self.firing(at) if alert.alertname == name]
+        when = parameters["time"]
+        at = int(when) if when.isdigit() else parse_time(when)
+        result = [{"metric": alert._asdict(), "value": [at, "1"]} for alert in self.select(parameters["query"], at)]
         return Response(200, {}, json.dumps({"status": "success", "data": {"resultType": "vector", "result": result}}))
 
 
@@ -105,38 +113,52 @@ def has_flag(program: str, flag: str) -> bool:
     return flag in usage.stdout + usage.stderr
 
 
-class Evaluator(Process):
-    """A vmalert or a Prometheus, with one rule for each alert name."""
+def rule_groups(timers: Timers) -> list[dict[str, Any]]:
+    """Those of a trial with faults: one rule for each alert name."""
+    rules = [{"alert": rule, "expr": f"{rule} == 1", "annotations": {"summary": summary(rule, "{{ $labels.node }}")}}
+             for rule in sorted({alert.alertname for alert in EVALUATED})]
+    return [{"name": "trial", "interval": f"{timers.evaluation}s", "rules": rules}]
 
-    def __init__(self, world: World, host: Host, kind: str, program: str, ours: bool, timers: Timers, datasource: str,
-                 peers: list[str]):
-        name, interval, resend = host.name, f"{timers.evaluation}s", f"{timers.lifetime // 4}s"
+
+def timing_flags(kind: str, program: str, timers: Timers) -> list[str]:
+    """Those of a trial with faults. It turns vmalert's delay off, so only the quiet day measures the time to a page."""
+    resend = f"{timers.lifetime // 4}s"
+    if kind == "prometheus":
+        return [f"--rules.alert.resend-delay={resend}"]
+    return [f"-rule.resendDelay={resend}", *(["-rule.evalDelay=0s"] if has_flag(program, "-rule.evalDelay") else [])]
+
+
+class Evaluator(Process):
+    """A vmalert or a Prometheus. With `is_replica`, the latter has an external label, which shifts the phase of its scrapes."""
+
+    def __init__(self, world: World, host: Host, kind: str, program: str, ours: bool, rules_path: str, scrape_interval: int,
+                 datasource: str, peers: list[str], more_flags: Sequence[str], is_replica: bool = False):
+        name = host.name
         self.address = f"{host.ip}:{free_port()}"
-        rules = [{"alert": rule, "expr": f"{rule} == 1", "annotations": {"summary": summary(rule, "{{ $labels.node }}")}}
-                 for rule in sorted({alert.alertname for alert in EVALUATED})]
-        rules_path = world.write(f"{name}.rules",
-                                 json.dumps({"groups": [{"name": "trial", "interval": interval, "rules": rules}]}))
         if kind == "vmalert":
-            self.counter = "vmalert_iteration_total"
-            flags = [f"-httpListenAddr={self.address}", f"-rule={rules_path}", f"-rule.resendDelay={resend}",
-                     "-disableAlertgroupLabel", f"-datasource.url=http://{datasource}",
-                     *(f"-notifier.url=http://{peer}" for peer in peers)]
+            self.counter, self.discoveries = "vmalert_iteration_total", []
+            flags = [f"-httpListenAddr={self.address}", f"-rule={rules_path}", "-disableAlertgroupLabel",
+                     f"-datasource.url=http://{datasource}", *(f"-notifier.url=http://{peer}" for peer in peers)]
             flags += [f"-storageDataPath={name}.data"] if ours else []
-            flags += ["-rule.evalDelay=0s"] if ours or has_flag(program, "-rule.evalDelay") else []
         else:
             self.counter = "prometheus_rule_group_iterations_total"
+            self.discoveries = ["prometheus_notifications_alertmanagers_discovered", "prometheus_tsdb_head_series"]
             config = world.write(f"{name}.yml", json.dumps({
+                "global": {"external_labels": {"replica": name} if is_replica else {}},
                 "rule_files": [rules_path],
-                "scrape_configs": [{"job_name": "truth", "scrape_interval": interval,
+                "scrape_configs": [{"job_name": "truth", "scrape_interval": f"{scrape_interval}s",
                                     "static_configs": [{"targets": [datasource]}]}],
-                "alerting": {"alert_relabel_configs": [{"action": "labeldrop", "regex": "job|instance"}],
+                "alerting": {"alert_relabel_configs": [{"action": "labeldrop", "regex": "job|instance|replica"}],
                              "alertmanagers": [{"timeout": "2s", "static_configs": [{"targets": peers}]}]}}))
-            flags = [f"--web.listen-address={self.address}", f"--storage.tsdb.path={name}.data",
-                     f"--config.file={config}", f"--rules.alert.resend-delay={resend}"]
-        super().__init__(world, name, [*host.prefix, program, *flags], ours)
+            flags = [f"--web.listen-address={self.address}", f"--storage.tsdb.path={name}.data", f"--config.file={config}"]
+        super().__init__(world, name, [*host.prefix, program, *flags, *more_flags], ours)
 
     def evaluations(self) -> float:
         return metric_sum(self.address, self.counter)
+
+    def is_sending(self) -> bool:
+        """A Prometheus evaluates before it has found its target and its Alertmanagers."""
+        return all(metric_sum(self.address, metric) for metric in (self.counter, *self.discoveries))
 
 
 def wait_evaluated(evaluators: list[Evaluator], timers: Timers) -> None:

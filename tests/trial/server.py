@@ -26,6 +26,7 @@ class Response(NamedTuple):
     code: int
     headers: dict[str, str]
     body: str = ""
+    delay: float = 0  # in seconds
 
     def encode(self) -> bytes:
         headers = "".join(f"{name}: {value}\r\n" for name, value in {**self.headers, "Content-Length": len(self.body)}.items())
@@ -59,4 +60,7 @@ class Server(contextlib.AbstractContextManager):
         with contextlib.closing(writer), contextlib.suppress(OSError, EOFError, asyncio.CancelledError):
             while True:
                 request = await read_request(reader)
-                writer.write((Response(200, {}) if request.path == HEALTH_PATH else self.respond(request)).encode())
+                response = Response(200, {}) if request.path == HEALTH_PATH else self.respond(request)
+                if response.delay:
+                    await asyncio.sleep(response.delay)
+                writer.write(response.encode())

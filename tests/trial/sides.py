@@ -10,21 +10,20 @@ import shutil
 import signal
 import threading
 import time
-from collections.abc import Callable
-from datetime import datetime
+from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple
 
 import routes
 import senders
+import stalls
 from harness import Alertmanager, Failure, Reply, World, alert, request, rfc3339, wait_for
 from network import Host, Loopback, Namespaces
-from plan import EVALUATORS, PEERS, Plan
+from plan import EVALUATED, EVALUATORS, PEERS, Plan
 from receivers import Responder
 from record import Listed, Notification, Record, Span, State, latest
 from routes import Alert
-from server import HEALTH_PATH, Request, Response, Server
+from server import Request, Response, Server
 
-STALL_SECONDS, PROBE_SECONDS = 1.25, 0.5
 TIGHT_MIB, AMPLE_MIB = 48, 1024  # The memory limit is this much above what an idle peer uses.
 STORM_BATCH, STORM_BATCHES_MAX = 100, 200
 
@@ -36,11 +35,25 @@ class Programs(NamedTuple):
 
 
 class Peer(Alertmanager):
-    def __init__(self, world: World, host: Host, program: str, config: str, is_upstream: bool, flags: list[str]):
-        super().__init__(world, host.name, config, packaged=is_upstream, flags=flags)
+    def __init__(self, world: World, host: Host, program: str, config: str, is_upstream: bool, flags: list[str],
+                 cluster: bool = True):
+        super().__init__(world, host.name, config, packaged=is_upstream, cluster=cluster, flags=flags)
         self.address, self.gossip, *arguments = (
             text.replace("127.0.0.1:", f"{host.ip}:") for text in (self.address, self.gossip, *self.argv[1:]))
         self.argv = [*host.prefix, program, *arguments]
+
+
+def parse_listed(item: dict[str, Any]) -> Listed:
+    return Listed(Alert(**item["labels"]), item["status"], senders.parse_time(item["startsAt"]))
+
+
+def parse_notification(webhook: Request, peers: Iterable[Peer], parse_alert: Callable[[dict[str, Any]], Listed]) -> Notification:
+    body = json.loads(webhook.body)
+    sender = next(peer.name for peer in peers if body["externalURL"].endswith(peer.address))
+    return Notification(
+        time.time(), sender, webhook.path[1:], body["groupKey"], frozenset(body["groupLabels"].items()),
+        webhook.headers.get("idempotency-key", ""), list(map(parse_alert, body["alerts"])), body["status"], body["receiver"],
+        frozenset(body["commonLabels"].items()), body["commonAnnotations"].get("summary", ""), body["truncatedAlerts"])
 
 
 class Side(contextlib.ExitStack):
@@ -73,12 +86,14 @@ class Side(contextlib.ExitStack):
         self.wait_cluster()
 
     def start_evaluators(self, kind: str) -> None:
-        datasource = self.enter_context(Server(self.network.services_ip, senders.Datasource(self.record, self.lock).respond))
+        datasource, program = senders.Datasource(self.record, self.lock, EVALUATED), getattr(self.programs, kind)
+        server = self.enter_context(Server(self.network.services_ip, datasource.respond))
+        flags = senders.timing_flags(kind, program, self.timers)
         for name in EVALUATORS:
+            rules_path = self.world.write(f"{name}.rules", json.dumps({"groups": senders.rule_groups(self.timers)}))
             self.evaluators[name] = senders.Evaluator(
-                self.world, self.network.host(name), kind, getattr(self.programs, kind),
-                kind == "vmalert" and not self.is_upstream, self.timers, datasource.address,
-                [peer.address for peer in self.peers.values()])
+                self.world, self.network.host(name), kind, program, kind == "vmalert" and not self.is_upstream, rules_path,
+                self.timers.evaluation, server.address, [peer.address for peer in self.peers.values()], flags)
         self.start_sender(*EVALUATORS)
 
     def in_background(self, function: Callable[..., None], *arguments: Any) -> None:
@@ -115,22 +130,16 @@ class Side(contextlib.ExitStack):
     # ---- notifications --------------------------------------------------------------------------
 
     def receive(self, webhook: Request) -> Response:
-        body = json.loads(webhook.body)
-        sender = next(name for name, peer in self.peers.items() if body["externalURL"].endswith(peer.address))
         with self.lock:
-            notification = Notification(
-                time.time(), sender, webhook.path[1:], body["groupKey"], frozenset(body["groupLabels"].items()),
-                webhook.headers.get("idempotency-key", ""), list(map(self.listed, body["alerts"])), body["status"],
-                body["receiver"], frozenset(body["commonLabels"].items()), body["commonAnnotations"].get("summary", ""),
-                body["truncatedAlerts"])
+            notification = parse_notification(webhook, self.peers.values(), self.listed)
             headers = self.responder.respond(notification)
             self.record.notifications.append(notification)
         return Response(notification.response, headers)
 
     def listed(self, item: dict[str, Any]) -> Listed:
-        subject = Alert(**item["labels"])
-        shift = self.timers.back_dating if subject.alertname == routes.BACK_DATED else 0
-        return Listed(subject, item["status"], datetime.fromisoformat(item["startsAt"]).timestamp() + shift)
+        listed = parse_listed(item)
+        shift = self.timers.back_dating if listed.alert.alertname == routes.BACK_DATED else 0
+        return listed._replace(starts_at=listed.starts_at + shift)
 
     # ---- steps ----------------------------------------------------------------------------------
 
@@ -239,14 +248,13 @@ class Tocsin(Side):
         for peer in self.peers.values():
             peer.argv[:0] = environment
         super().start_all()
-        for name, server in (self.peers | self.evaluators | {"the receiver": self.webhooks}).items():
-            self.in_background(self.watch, name, lambda address=server.address: request("GET", address, HEALTH_PATH))
-        self.in_background(self.watch, "the disk", self.sync_disk)
+        servers = self.peers | self.evaluators | {"the receiver": self.webhooks}
+        stalls.watch(self.record, {name: server.address for name, server in servers.items()}, self.world.folder, self.closing)
 
     def start(self, peer: str) -> None:
         began = time.time()
         super().start(peer)
-        self.note_stall(peer, began)
+        stalls.note(self.record, peer, began)
 
     def memory_limit(self) -> list[str]:
         """A command prefix. An idle peer is measured first, since one with sanitizers uses several times as much."""
@@ -258,25 +266,6 @@ class Tocsin(Side):
         used = int(idle.start().metric("tocsin_memory_used_bytes"))
         idle.stop()
         return [*prefix, f"GOMEMLIMIT={used + ((TIGHT_MIB if self.plan.is_memory_tight else AMPLE_MIB) << 20)}"]
-
-    def watch(self, subject: str, probe: Callable[[], Any]) -> None:
-        """Records a stall whenever the probe, or this process, is slow although the plan has not frozen the subject."""
-        while not self.closing.is_set():
-            began = time.time()
-            time.sleep(PROBE_SECONDS)
-            with contextlib.suppress(OSError, http.client.HTTPException):
-                probe()
-            if not any(span.subject == subject and span.overlaps(began, time.time()) for span in self.record.interruptions):
-                self.note_stall(subject, began)
-
-    def note_stall(self, subject: str, began: float) -> None:
-        if time.time() - began > STALL_SECONDS:
-            self.record.stalls.append(Span(subject, began, time.time()))
-
-    def sync_disk(self) -> None:
-        with open(os.path.join(self.world.folder, "probe"), "ab", buffering=0) as file:
-            file.write(b".")
-            os.fsync(file.fileno())
 
     def states(self, peer: Alertmanager) -> dict[Alert, State]:
         return {Alert(**a["labels"]): State(a["status"]["state"] == "suppressed", "acknowledgement" in a)
