@@ -12,3 +12,8 @@ endforeach()
 # Under TOCSIN_NIGHTLY the first seed is another one each time.
 add_test(NAME trial_many COMMAND ${run} --count 60 CONFIGURATIONS nightly)
 set_tests_properties(trial_many PROPERTIES LABELS trial COST 100)
+
+# A quiet day takes three minutes, or 40 with production timers.
+add_test(NAME trial_quiet_day_short COMMAND ${run} --quiet-day)
+add_test(NAME trial_quiet_day_production COMMAND ${run} --quiet-day --timers production CONFIGURATIONS nightly)
+set_tests_properties(trial_quiet_day_short trial_quiet_day_production PROPERTIES LABELS trial COST 100)

@@ -42,3 +42,19 @@ SHORT = Timers(evaluation=1, lifetime=40, group_wait=1, group_interval=2, repeat
 PRODUCTION = Timers(evaluation=30, lifetime=240, group_wait=30, group_interval=300, repeat=1200, escalation=600, fallback=180,
                     peer_timeout=15, resolve_timeout=300, settle=1200)
 TIMERS = {"short": SHORT, "production": PRODUCTION}
+
+
+class Pace(NamedTuple):
+    """The timers of a quiet day."""
+    speed: int  # The times of scenes.py are divided by this.
+    evaluation: int
+    group_wait: float
+    group_interval: float
+    flags: dict[str, tuple[str, ...]]  # by program
+
+
+# The short timers are no multiples of the evaluation interval, so that few flushes race with a post.
+PACES = {"production": Pace(speed=1, evaluation=30, group_wait=30, group_interval=300, flags={}),
+         "short": Pace(speed=15, evaluation=2, group_wait=3, group_interval=20.7, flags={
+             "alertmanager": ("--cluster.peer-timeout=4s", *SHORT.flags), "prometheus": ("--rules.alert.resend-delay=6s",),
+             "vmalert": ("-rule.evalDelay=3s", "-rule.resendDelay=6s")})}
