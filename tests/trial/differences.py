@@ -142,13 +142,22 @@ class Pair:
         if surplus := side.count(added) - upstream.count(saved):
             yield Difference(Measure.MESSAGES, surplus)
         if repeats := sum(map(side.is_repeat, side.all)) - sum(map(upstream.is_repeat, upstream.all)):
-            yield Difference(Measure.REPEATS, repeats, Reason.PUNCTUAL_REPEAT if repeats > 0 else None)
+            yield Difference(Measure.REPEATS, repeats, self.why_repeats(repeats))
+
+    def why_repeats(self, surplus: int) -> Reason | None:
+        """repeat_interval counts from the gathered page, so each destination's first repeat is due just after a flush."""
+        if surplus > 0:
+            return Reason.PUNCTUAL_REPEAT
+        repeating = {n.destination for n in self.side.all if self.side.is_repeat(n)}
+        return Reason.GATHERED if self.setting.gathering and -surplus <= len(repeating) else None
 
     def why_later(self, change: Change, delay: float) -> Reason | None:
         is_gathered = delay <= self.setting.gathering + self.setting.tolerance
         return Reason.GATHERED if is_gathered and self.upstream.opens_group(self.upstream.first[change]) else None
 
     def why_earlier(self, change: Change) -> Reason | None:
+        if self.setting.kind == "short-active-interval":
+            return Reason.ACTIVE_INTERVAL
         if self.is_gathered(self.side.first[change]):
             return Reason.GATHERED
         return Reason.FIRES_AGAIN if self.fires_again(change) else None
@@ -159,8 +168,6 @@ class Pair:
             return None
         if change.status == "resolved":
             return Reason.OWED_RESOLUTION if change._replace(status="firing") in self.side.first else None
-        if setting.kind == "short-active-interval":
-            return Reason.ACTIVE_INTERVAL
         if setting.kind == "long-group-interval":
             waits = [notification.at - silence.end for silence in setting.truth.suppressions(change.episode.subject)]
             return Reason.UNMUTED if all(0 <= wait <= UNMUTE_SECONDS + setting.tolerance for wait in waits) else None

@@ -143,7 +143,9 @@ class QuietDay(contextlib.ExitStack):
         return Response(200, {})
 
     def note_post(self, chains: list[Chain], post: Request) -> Response:
-        """The senders take this server for one more Alertmanager."""
+        """The senders take this server for one more Alertmanager. A vmalert whose queries are slow also reads its alerts."""
+        if not post.body:
+            return Response(200, {}, "[]")
         now = time.time()
         for item in json.loads(post.body):
             listed = parse_listed({**item, "status": "firing" if parse_time(item["endsAt"]) > now else "resolved"})

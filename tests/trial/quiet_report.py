@@ -15,8 +15,9 @@ from typing import NamedTuple
 from checker import STALL_SECONDS_MAX
 from differences import Measure, Pair, Reason, Setting
 from quiet_record import CHAINS, CONTROL, SENDERS, SIDES, TOCSIN, UPSTREAM, Chain, Day
-from record import Notification
+from record import Notification, Span
 from report import closing_line, table
+from routes import Alert
 from scenes import INHIBITED_KINDS, KINDS, SIMULTANEOUS_KINDS, WITH_RESOLVED, Scene
 from timers import TRANSIT_SECONDS
 from truth import Truth
@@ -82,14 +83,23 @@ class Judge:
         """A stall that delays a group's first flush shifts all its later ones, so it widens the whole day's tolerance."""
         setting = Setting(self.truth, self.day.pace, chain.sender, scene.kind, TRANSIT_SECONDS + self.longest_stall)
         side, upstream = (self.notifications[each, scene.name] for each in (chain, chain._replace(side=UPSTREAM)))
-        until = self.first_return(chain, scene, upstream) if self.day.keeps_empty_groups else math.inf
+        until = self.first_return(chain, scene) if self.day.keeps_empty_groups else math.inf
         return Pair(setting, [n for n in side if n.at < until], [n for n in upstream if n.at < until])
 
-    def first_return(self, chain: Chain, scene: Scene, upstream: list[Notification]) -> float:
-        """When an alert of the scene first arrived after one of upstream's groups had resolved."""
-        resolved_at = min((n.at for n in upstream if n.status == "resolved"), default=math.inf)
-        return min((at for listed, at in self.day.posts[chain].items()
-                    if at > resolved_at and listed.alert.service == scene.name and listed.status == "firing"), default=math.inf)
+    def first_return(self, chain: Chain, scene: Scene) -> float:
+        """When an alert first arrived, or a silence ended, after all alerts of one of the scene's groups had resolved."""
+        posts = sorted((at, listed) for listed, at in self.day.posts[chain].items() if listed.alert.service == scene.name)
+        returns = [at for at, listed in posts if listed.status == "firing"]
+        returns += [silence.end for silence in self.silences(scene.name)]
+        statuses: dict[str, dict[Alert, str]] = defaultdict(dict)  # by severity, which decides the group
+        for at, (alert, status, _) in posts:
+            statuses[alert.severity][alert] = status
+            if "firing" not in statuses[alert.severity].values():
+                return min((later for later in returns if later > at), default=math.inf)
+        return math.inf
+
+    def silences(self, scene_name: str) -> list[Span]:
+        return [silence for silence in self.day.record.silences if silence.subject == f"service={scene_name}"]
 
     def systematic(self, sender: str, kind: str) -> Iterator[Systematic]:
         tocsin, control = ({scene.name: self.pair(Chain(sender, side), scene).unintended() for scene in self.scenes[kind]}
@@ -107,7 +117,7 @@ class Judge:
 
     def timeline(self, sender: str, name: str) -> str:
         day = self.day
-        lines = [(at, text) for silence in day.record.silences if silence.subject == f"service={name}"
+        lines = [(at, text) for silence in self.silences(name)
                  for at, text in ((silence.start, "the silence begins"), (silence.end, "the silence ends"))]
         for side in (TOCSIN, UPSTREAM):
             lines += [(at, f"{side} gets {listed.alert} {listed.alert.severity} {listed.status}")
@@ -132,7 +142,7 @@ def judge(day: Day, shown_scene: str | None = None) -> Result:
     if day.shares_vmalert:
         lines.insert(0, "Tocsin's vmalerts posted to all sides.")
     if day.keeps_empty_groups:
-        lines.insert(0, "Each scene is compared until a resolved group fires again, since upstream is older than 0.32.")
+        lines.insert(0, "Upstream is older than 0.32, so a scene ends when a resolved group fires again or is unmuted.")
     if shown_scene:
         lines += [verdict.timeline(sender, shown_scene) for sender in SENDERS]
     headline = (f"seed {day.seed} {'FAILED' if kinds else 'passed'}: a quiet day of {len(day.scenes)} scenes, "

@@ -66,6 +66,7 @@ class Judgement(unittest.TestCase):
                 ("single", "vmalert", None, 100, [FEWER, MISSING]), ("silenced-before-page", "vmalert", 80, 100, [EARLIER]),
                 ("old-alert", "prometheus", 130, 100, [Reason.GATHERED]), ("old-alert", "vmalert", None, 100, [FEWER, MISSING]),
                 ("gap-in-mute-interval", "vmalert", 100, None, [MORE, EXTRA]),
+                ("short-active-interval", "vmalert", 60, 100, [Reason.ACTIVE_INTERVAL]),
                 ("short-active-interval", "vmalert", 100, None, [Reason.ACTIVE_INTERVAL])):
             with self.subTest(page):
                 self.page(*page)
@@ -140,6 +141,14 @@ class Judgement(unittest.TestCase):
                     self.send([TOCSIN], at, [A])
                 self.expect(*differences)
 
+    def test_gathering_may_cost_one_repeat(self):
+        self.page("repeat", "vmalert", 130, 100)
+        self.send(UPSTREAMS, 1000, [A])
+        self.send(UPSTREAMS, 1900, [A])
+        self.expect(Reason.GATHERED, "fewer repeats")
+        self.send([TOCSIN], 1300, [A])
+        self.expect(Reason.GATHERED)
+
     def test_an_unmuted_alert_waits_five_minutes_at_most(self):
         for at, differences in ((800, [Reason.UNMUTED]), (400, [MORE, EXTRA]), (900, [MORE, EXTRA])):
             with self.subTest(at):
@@ -148,10 +157,14 @@ class Judgement(unittest.TestCase):
                 self.expect(*differences)
 
     def test_an_old_upstream_is_compared_until_a_resolved_group_fires_again(self):
-        self.page("flapping", "prometheus", 100, 100)
+        self.begin("flapping")
+        self.fire(A, end=300)
         self.fire(B, 410)
+        self.send(SIDES, 100, [A])
         self.send(SIDES, 400, [], [A])
-        self.day.posts[Chain(self.sender, TOCSIN)] = {Listed(e.subject, "firing", 0): e.start for e in self.day.record.episodes}
+        self.day.posts[Chain(self.sender, TOCSIN)] = {
+            Listed(episode.subject, status, episode.start): at for episode in self.day.record.episodes
+            for status, at in (("firing", episode.start), ("resolved", episode.end))}
         self.send([TOCSIN], 440, [B])
         self.send(UPSTREAMS, 700, [B])
         self.expect(EARLIER)
