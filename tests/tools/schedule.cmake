@@ -42,6 +42,9 @@ set_tests_properties(sim_gossip sim_rate_limits sim_vmalert sim_vmalert_senders 
   PROPERTIES LABELS slow)
 ]])
 
+# It needs most of a CPU, and skips its comparison on a saturated machine.
+string(APPEND script "set_tests_properties(trial_quiet_day_short PROPERTIES RUN_SERIAL ON)\n")
+
 # Their nightly forms load every CPU, and fail if an evaluation or a gossip probe is late.
 string(APPEND script [[
 if("$ENV{TOCSIN_NIGHTLY}" STREQUAL 1)

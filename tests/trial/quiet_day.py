@@ -77,6 +77,7 @@ class QuietDay(contextlib.ExitStack):
         for seconds, step in sorted(self.steps(), key=lambda pair: pair[0]):
             sleep_until(self.day.time_of(seconds))
             step()
+            stalls.note(self.day.record, "the script", self.day.time_of(seconds))
         sleep_until(self.day.ended)
         self.closing.set()
         self.world.stop_all()

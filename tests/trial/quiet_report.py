@@ -23,6 +23,7 @@ from timers import TRANSIT_SECONDS
 from truth import Truth
 
 SYSTEMATIC_SHARE = 1 / 3  # of the scenes of a kind, beyond those in which the control differs
+STALLED_SHARE_MAX = 0.05  # of the day
 
 
 class Systematic(NamedTuple):
@@ -79,6 +80,14 @@ class Judge:
                 if notification.at < day.ended:
                     self.notifications[chain, dict(notification.group_labels)["service"]].append(notification)
 
+    def is_conclusive(self) -> bool:
+        """During many short stalls, each side falls behind its senders by more than any one of them."""
+        stalled = until = 0.0
+        for stall in sorted(self.day.record.stalls, key=lambda stall: stall.start):
+            stalled += max(0, stall.end - max(stall.start, until))
+            until = max(until, stall.end)
+        return self.longest_stall <= STALL_SECONDS_MAX and stalled <= STALLED_SHARE_MAX * (self.day.ended - self.day.began)
+
     def pair(self, chain: Chain, scene: Scene) -> Pair:
         """A stall that delays a group's first flush shifts all its later ones, so it widens the whole day's tolerance."""
         setting = Setting(self.truth, self.day.pace, chain.sender, scene.kind, TRANSIT_SECONDS + self.longest_stall)
@@ -133,7 +142,7 @@ def judge(day: Day, shown_scene: str | None = None) -> Result:
     failures = [text for _, text in day.record.failures] or [f"{c} sent nothing" for c in CHAINS if not day.notifications[c]]
     if failures:
         kinds, lines = {"process"}, [f"process: {text}" for text in failures]
-    elif verdict.longest_stall > min(STALL_SECONDS_MAX, day.pace.group_interval / 3):
+    elif not verdict.is_conclusive():
         lines = [f"SKIPPED: seed {day.seed} is only checked for crashes, since the machine stalled for too long"]
     else:
         found = [each for sender in SENDERS for kind in verdict.scenes for each in verdict.systematic(sender, kind)]

@@ -183,6 +183,13 @@ class Judgement(unittest.TestCase):
         self.day.record.failures.append((300, "am-0 crashed"))
         self.assertEqual(quiet_report.judge(self.day).kinds, {"process"})
 
+    def test_many_short_stalls_skip_the_comparison_unless_they_coincide(self):
+        self.page("single", "prometheus", 130, 100)
+        self.day.record.stalls = [Span("am-0", 100, 102) for _ in range(100)]
+        self.expect(LATER)
+        self.day.record.stalls = [Span("am-0", at, at + 2) for at in range(0, 1000, 10)]
+        self.assertIn("SKIPPED", quiet_report.judge(self.day).lines[1])
+
     def test_a_day_without_notifications_fails(self):
         self.assertEqual(quiet_report.judge(Day(1, PACES["short"], scenes.make_scenes(1))).kinds, {"process"})
 
