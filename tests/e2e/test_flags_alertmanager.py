@@ -16,9 +16,9 @@ def post_silence(am, comment="planned"):
 
 
 class Flags(FlagCase):
-    def alertmanager(self, *flags, group_wait="1h"):
+    def alertmanager(self, *flags, group_wait="1h", **timers):
         self.sink = self.world.sink()
-        config = am_config(self.sink.url("am"), group_wait=group_wait)
+        config = am_config(self.sink.url("am"), group_wait=group_wait, **timers)
         return self.world.alertmanager(next(self.names), config, cluster=False, flags=flags)
 
     def test_silences_are_limited_logged_and_removed(self):
@@ -50,6 +50,14 @@ class Flags(FlagCase):
         am = self.alertmanager("--dispatch.start-delay=1h", group_wait="0s").start()
         am.post_alerts([alert("Early")])
         holds("no notification", lambda: not self.sink.attempts, 1)
+
+    def test_the_page_after_a_silence_is_not_delayed(self):
+        am = self.alertmanager("--dispatch.max-unmute-delay=0s", group_wait="0s", group_interval="1h").start()
+        silence = post_silence(am).json()["silenceID"]
+        am.post_alerts([alert("Muted", a="b")])
+        holds("no notification", lambda: not self.sink.attempts, 1)
+        request("DELETE", am.address, f"/api/v2/silence/{silence}")
+        self.assertEqual(self.sink.wait(1, alive=[am])[0].status, "firing")
 
     def test_the_prefix_and_other_origins(self):
         am = self.alertmanager("--web.route-prefix=/inner", "--web.cors.origin=https://(a|b).example")

@@ -120,7 +120,11 @@ class Replication(unittest.TestCase):
         self.expect_notified(["firing"], self.settle(peers))
 
     def test_a_peer_that_never_had_an_alert_resolves_the_restored_copies(self):
+        """The alert is silenced, since a restored alert is passed on if a notification is owed for it."""
         peers = self.cluster("a")
+        self.call(peers[0], "/api/v2/silences", {
+            "matchers": [{"name": "alertname", "value": "Down", "isRegex": False}], "createdBy": "ann",
+            "comment": "planned", "startsAt": rfc3339(), "endsAt": rfc3339(3600)})
         self.post(peers[0], "Down")
         peers[0].stop()
         peers[0].start()
