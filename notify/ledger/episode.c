@@ -563,18 +563,23 @@ void episode_move(struct ledger_episode *e, struct ledger_episode *from)
     episode_retire(from);
 }
 
-// E28
+// E28. While a rename is rolled out, peers notify the destination under both names.
 void episode_inherit(struct ledger_episode *e, const struct ledger_episode *from)
 {
-    bool is_outdated = episode_is_unsent(e) || (e->state == EPISODE_CLOSED && e->at < from->at);
+    bool was_listed = episode_is_delivered(from) && !from->is_unlisted;
+    bool is_outdated = episode_is_unsent(e) || (e->state == EPISODE_CLOSED && e->at < from->at) ||
+                       (e->caveat == CAVEAT_CUT && was_listed);
     bool is_taken = from->state == EPISODE_CLOSED ? e->state == EPISODE_NONE
                                                   : episode_is_open(from) && is_outdated;
-    if (!is_taken)
-        return;
-    *e = *from;
-    e->origin = ORIGIN_FIRST;
-    if (e->state == EPISODE_SENT)
-        episode_doubt(e);
+    if (is_taken) {
+        *e = *from;
+        e->origin = ORIGIN_FIRST;
+        if (e->state == EPISODE_SENT)
+            episode_doubt(e);
+    } else if (was_listed && episode_is_shown(e)) {
+        e->is_unlisted = false;
+        set_caveat(e, CAVEAT_MAY_BE_OPEN, true);
+    }
 }
 
 // E29

@@ -57,6 +57,7 @@
 // E26  any          a log entry lacks it, or an old file has a mark   OPEN
 // E27  any          an edit changes its group key or a URL's token    moved, and then E29
 // E28  not shown    an edit gives it another destination's episode    that one; OPEN for SENT
+//      shown        likewise, and a request has listed that one       the destination may show it
 // E29  any          an edit has passed it to another record           UNSENT
 // E30  SENT         it resolves, and its destination is removed       SUPPRESSED
 // E31  UNSENT       it is a wait of release 0.2.1, and is imported    CLOSED

@@ -2,7 +2,7 @@
 // The rows of episode.h. A case has an episode, an input at second 100, and the result.
 //
 // An episode is its state and then words: s10 is its startsAt (s-: unknown), t20 its time `at`,
-// "open" is CAVEAT_MAY_BE_OPEN, and "new", "same" or "relisted" its origin. A flush last saw it
+// "open" and "cut" are caveats, and "new", "same" or "relisted" its origin. A flush last saw it
 // at 30. An input is one of:
 //
 //   fires, resolved         a flush sees the alert; the result ends with the alert's role
@@ -194,6 +194,11 @@ static const struct {
     {"E27", "CLOSED s10 t20", "moved OWED s30 t40", "OWED s30 t40"},
     {"E27: paid", "SENT s30 t45", "moved OWED s30 t40", "SENT s30 t45"},
     {"E28", "UNSENT s10 t45", "inherited SENT s30 t40 new", "OPEN s30 t40"},
+    {"E28: listed under the former name", "SENT s10 t45 unlisted", "inherited SENT s10 t40",
+     "SENT s10 t45"},
+    {"E28: also owed", "OWED s10 t20 unlisted", "inherited SENT s10 t40", "OWED s10 t20 open"},
+    {"E28: owed under both names", "OWED s10 t20", "inherited OWED s10 t20", "OWED s10 t20"},
+    {"E28: the resolution was cut", "CLOSED s10 t45 cut", "inherited SENT s10 t40", "OPEN s10 t40"},
     {"E28: closed since", "CLOSED s30 t45", "inherited OWED s30 t40", "CLOSED s30 t45"},
 };
 
@@ -241,8 +246,9 @@ static struct ledger_episode episode_of(const char *text)
                                    .seen_s = 30,
                                    .state = choice(text, STATES, ARRAY_LEN(STATES)),
                                    .origin = choice(text, ORIGINS, ARRAY_LEN(ORIGINS)),
-                                   .caveat =
-                                       has_word(text, "open") ? CAVEAT_MAY_BE_OPEN : CAVEAT_NONE,
+                                   .caveat = has_word(text, "open")  ? CAVEAT_MAY_BE_OPEN
+                                             : has_word(text, "cut") ? CAVEAT_CUT
+                                                                     : CAVEAT_NONE,
                                    .was_held = has_word(text, "held"),
                                    .stage = has_word(text, "early") ? STAGE_EARLY : STAGE_DUE,
                                    .is_unlisted = has_word(text, "unlisted")};
