@@ -71,7 +71,7 @@ bool dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, str
 {
     bool is_resolved = alert_is_resolved(a, env_now(d->opt.env));
     uint64_t hash = labels_xxh64(a->labels);
-    bool is_open = rerouted_need(d, a->labels);
+    bool is_open = false;
     each_group_entry (m, placement_find(d, a->labels)) {
         for (size_t i = 0; i < m->group->notify.integration_count; i++) {
             const struct ledger_record *r = group_record(m->group, i);
@@ -82,7 +82,8 @@ bool dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, str
             is_open |= episode_is_open(e);
         }
     }
-    return out->n > 0 || (a->is_restored && (is_open || may_inhibit(d->opt.config, a)));
+    return out->n > 0 || (a->is_restored && (is_open || rerouted_need(d, a->labels) ||
+                                             may_inhibit(d->opt.config, a)));
 }
 
 // A peer may have joined since a debt was shared, so a shutdown shares all of them.

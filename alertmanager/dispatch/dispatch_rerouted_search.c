@@ -89,7 +89,9 @@ static const struct route *timing_route(const struct dispatcher *d, const struct
                                         const struct group *present)
 {
     const struct route *root = d->opt.config->route;
-    const struct route *route = home ?: present && present->route->primary ? present->route : root;
+    const struct route *route = home;
+    if (!home)
+        route = present && present->route->primary ? present->route : root;
     bool has_intervals = route->active_names.count + route->mute_names.count > 0;
     bool has_twin =
         map_find(&d->rerouted.routes, hash_seeded(d->seed, route->key), is_other_twin, route);
@@ -222,15 +224,17 @@ static bool may_inherit(const struct group *g, const struct rerouted_incident *o
 // How well an integration of another receiver stands for a record's destination.
 enum likeness { UNLIKE, LIKE_BUT_FOR_SECRETS, LIKE_BUT_FOR_WAIT, ALIKE };
 
-// An escalation must not get an ordinary page before its wait is over.
+// An escalation must not get an ordinary page before its wait is over. Another token on another
+// route may be another team's, which gets an owed page, but no resolution of what it never got.
 static enum likeness likeness_of(const struct route *route, const struct integration *in,
-                                 const struct ledger_record *r)
+                                 const struct ledger_record *r, const struct ledger_episode *e)
 {
     if (route->is_escalation && !r->is_escalation)
         return UNLIKE;
     if (ledger_identity(in->destination) == ledger_identity(r->destination))
         return route_has_wait(route) == r->is_escalation ? ALIKE : LIKE_BUT_FOR_WAIT;
-    return has_key_of(route, r) && ledger_differ_only_in_secrets(in->destination, r->destination)
+    bool may_be_rotated = has_key_of(route, r) || episode_is_debt(e);
+    return may_be_rotated && ledger_differ_only_in_secrets(in->destination, r->destination)
                ? LIKE_BUT_FOR_SECRETS
                : UNLIKE;
 }
@@ -238,8 +242,10 @@ static enum likeness likeness_of(const struct route *route, const struct integra
 // Returns the integration that has the record's destination among the alert's present receivers, or
 // NULL. Other receivers do not count, since teams may share a URL or key. If the record's receiver
 // is gone, it may have been renamed while its token was rotated.
-static const struct integration *
-find_successor(const struct config *c, const struct ledger_record *r, const struct alert *a)
+static const struct integration *find_successor(const struct config *c,
+                                                const struct ledger_record *r,
+                                                const struct alert *a,
+                                                const struct ledger_episode *e)
 {
     defer(route_list_done) struct route_list routes = {0};
     route_match_with_fallbacks(c->route, a->labels, &routes);
@@ -249,7 +255,7 @@ find_successor(const struct config *c, const struct ledger_record *r, const stru
     for (size_t i = 0; i < routes.count; i++) {
         const struct config_receiver *receiver = routes.items[i]->receiver;
         for (size_t k = 0; k < receiver->integration_count; k++) {
-            enum likeness likeness = likeness_of(routes.items[i], receiver->integrations[k], r);
+            enum likeness likeness = likeness_of(routes.items[i], receiver->integrations[k], r, e);
             if (likeness > to_beat) {
                 to_beat = likeness;
                 best = receiver->integrations[k];
@@ -265,7 +271,7 @@ static struct ledger_record *pass_on(struct dispatcher *d, struct ledger_record 
                                      const struct alert *a, uint64_t hash)
 {
     pass_to_replacement(d, r, a);
-    const struct integration *in = find_successor(d->opt.config, r, a);
+    const struct integration *in = find_successor(d->opt.config, r, a, ledger_episode(r, hash));
     if (!in)
         return r;
     struct ledger_record *successor = open_beside(r, in);

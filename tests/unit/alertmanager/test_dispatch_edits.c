@@ -362,9 +362,10 @@ static void an_empty_receiver_cancels_the_page_but_not_the_resolution(UNUSED voi
                "22.0: r -1; ");
 }
 
-static void another_routes_receiver_with_another_token_gets_nothing(UNUSED void **state)
+static void another_routes_receiver_with_another_token_gets_the_owed_pages(UNUSED void **state)
 {
-    check_owed(7, ROUTES("{receiver: R, matchers: [a!=2]}") "receivers: [name: q, name: R]", "");
+    check_owed(7, ROUTES("{receiver: R, matchers: [a!=2]}") "receivers: [name: q, name: R]",
+               "8.0: R -1 2; 12.0: R -2; ");
 }
 
 static void only_one_part_of_a_split_receiver_continues_the_incident(UNUSED void **state)
@@ -394,6 +395,18 @@ static void only_one_part_of_a_split_receiver_continues_the_incident(UNUSED void
     }
 }
 
+static void another_routes_receiver_with_another_token_gets_no_resolution(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, FIRST, 0);
+    put(&w, "n=1 a=1", 0, 3);
+    run_until(&w, 4);
+    edit(&w, ROUTES("{receiver: R, matchers: [a!=2]}") "receivers: [name: q, name: R]");
+    run_until(&w, 30);
+    check_told(&w, "2.0: 1; ");
+    world_done(&w);
+}
+
 int test_dispatch_edits(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -418,8 +431,9 @@ int test_dispatch_edits(void)
         cmocka_unit_test(a_renamed_receiver_with_a_rotated_token_gets_what_is_owed),
         cmocka_unit_test(what_is_owed_obeys_the_time_intervals_of_the_present_route),
         cmocka_unit_test(an_empty_receiver_cancels_the_page_but_not_the_resolution),
-        cmocka_unit_test(another_routes_receiver_with_another_token_gets_nothing),
+        cmocka_unit_test(another_routes_receiver_with_another_token_gets_the_owed_pages),
         cmocka_unit_test(only_one_part_of_a_split_receiver_continues_the_incident),
+        cmocka_unit_test(another_routes_receiver_with_another_token_gets_no_resolution),
     };
     return run_group("dispatch_edits", tests);
 }
