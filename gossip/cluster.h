@@ -184,8 +184,11 @@ bool cluster_is_caught_up(struct cluster *c, struct waiter *w);
 // may hold unread updates.
 mono_ns cluster_woke_at(struct cluster *c);
 
+#define NO_PEER_LOST (-1)
+
 // A peer is unreachable if it does not respond, but has not left and does not refuse connections.
-bool cluster_has_unreachable_peer(const struct cluster *c);
+// Returns a time after which none of those has responded, or NO_PEER_LOST if there is none.
+mono_ns cluster_lost_peer_at(const struct cluster *c);
 // Returns since when more peers are unreachable than not, or 0.
 mono_ns cluster_isolated_since(struct cluster *c);
 // Makes cluster_is_caught_up query the unreachable peers too, for a few seconds. Call it on a sign

@@ -36,6 +36,16 @@ void alert_reach_count_peers(struct alert_reach *r, size_t count)
         r->peer_count = count;
 }
 
+// A peer that is back still counts until it has sent its alerts.
+void alert_reach_date_lost_peer(struct alert_reach *r, mono_ns lost_at)
+{
+    mono_ns now = env_mono(r->env);
+    if (lost_at < r->lost_at && now - r->lost_checked_at < EXCHANGE_TIME)
+        return;
+    r->lost_at = lost_at;
+    r->lost_checked_at = now;
+}
+
 enum peers_reach alert_reach_get(const struct alert_reach *r)
 {
     if (r->unreachable_until == MONO_NEVER)
@@ -50,13 +60,19 @@ static bool is_unconfirmed(const struct alert_reach *r, const struct alert *a, m
            env_mono(r->env) - r->query_time < until;
 }
 
+static bool may_be_from_lost_peer(const struct alert_reach *r, const struct alert *a, time_ns now)
+{
+    return (a->is_replica || a->is_restored) &&
+           sub_saturated(now, a->updated_at) >= env_mono(r->env) - r->lost_at;
+}
+
 bool alert_reach_holds(const struct alert_reach *r, const struct alert *a, time_ns now)
 {
     if (a->ends_at.t > now || a->ends_at.t <= a->updated_at)
         return false;
     bool is_recent = sub_saturated(now, a->ends_at.t) < alert_hold(a);
     if (is_unconfirmed(r, a, r->unreachable_until))
-        return is_recent || a->is_replica || a->is_restored;
+        return is_recent || may_be_from_lost_peer(r, a, now);
     // A machine may be restarted to repair its network. That peer has never responded.
     bool may_restart = r->stopped_at && env_mono(r->env) - r->stopped_at < alert_lifetime(a);
     return a->is_replica && (may_restart || (is_recent && is_unconfirmed(r, a, r->unasked_until)));

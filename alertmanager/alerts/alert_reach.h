@@ -3,8 +3,9 @@
 //
 // A peer that cannot be asked may be getting the resends. An alert that expires meanwhile is held:
 // it no longer inhibits, but it is not over. If a sender has posted it here, that lasts for
-// alert_hold. A copy from a peer or from the disk is held for as long as a peer is unreachable,
-// since its senders may post only there. Copies are relayed, so any peer may be their source.
+// alert_hold. A copy from a peer or from the disk is held for as long as its source is unreachable,
+// since its senders may post only there. Copies are relayed, so that may be any peer that was lost
+// after the copy's last post.
 //
 // Thread: core.
 #pragma once
@@ -21,6 +22,8 @@ enum peers_reach {
 struct alert_reach {
     struct env *env;
     mono_ns unreachable_since; // when a peer last became unreachable
+    // No unreachable peer has responded after lost_at, as was last found at lost_checked_at.
+    mono_ns lost_at, lost_checked_at;
     // Until when a peer was unreachable, and until when one was that or did not replicate.
     // MONO_NEVER: it still is; 0: never.
     mono_ns unreachable_until, unasked_until;
@@ -39,6 +42,8 @@ void alert_reach_set(struct alert_reach *r, enum peers_reach reach, bool is_repl
                      size_t alert_count);
 // Call it before alert_reach_set while no peer is unreachable.
 void alert_reach_count_peers(struct alert_reach *r, size_t count);
+// Call it every second while one is, with the result of cluster_lost_peer_at.
+void alert_reach_date_lost_peer(struct alert_reach *r, mono_ns lost_at);
 enum peers_reach alert_reach_get(const struct alert_reach *r);
 
 bool alert_reach_holds(const struct alert_reach *r, const struct alert *a, time_ns now);

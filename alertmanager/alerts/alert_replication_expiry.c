@@ -89,15 +89,24 @@ static void set_reach(struct alert_replication *r, enum peers_reach reach)
     alerts_set_reach(r->opt.alerts, reach);
 }
 
+static void lose_peer(struct alert_replication *r, mono_ns lost_at)
+{
+    alerts_date_lost_peer(r->opt.alerts, lost_at);
+    set_reach(r, REACH_SOME);
+}
+
 void expiry_watch_reach(void *replication)
 {
     struct alert_replication *r = replication;
     bool do_all_replicate =
         channel_peer_count(r->channel) + 1 == cluster_member_count(r->opt.cluster);
-    bool has_unreachable = cluster_has_unreachable_peer(r->opt.cluster);
-    if (!has_unreachable)
+    mono_ns lost_at = cluster_lost_peer_at(r->opt.cluster);
+    if (lost_at == NO_PEER_LOST) {
         alerts_count_peers(r->opt.alerts, cluster_member_count(r->opt.cluster));
-    set_reach(r, has_unreachable ? REACH_SOME : do_all_replicate ? REACH_ALL : REACH_REPLICATING);
+        set_reach(r, do_all_replicate ? REACH_ALL : REACH_REPLICATING);
+    } else {
+        lose_peer(r, lost_at);
+    }
     env_timer_after(r->opt.env, &r->reach_timer, EXPIRY_ROUND_INTERVAL);
 }
 
@@ -176,7 +185,7 @@ static void on_responses(void *owner)
 {
     struct alert_replication *r = owner;
     if (!channel_query_is_complete(r->channel))
-        set_reach(r, REACH_SOME); // sooner than probes find that out
+        lose_peer(r, env_mono(r->opt.env)); // sooner than probes find that out
     enter(r, EXPIRY_SCANNING, env_mono(r->opt.env));
 }
 

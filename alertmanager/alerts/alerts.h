@@ -132,6 +132,7 @@ bool alerts_are_replicated(const struct alerts *s); // is any peer replicating a
 
 // alert_reach.h explains the hold.
 void alerts_count_peers(struct alerts *s, size_t count);
+void alerts_date_lost_peer(struct alerts *s, mono_ns lost_at);
 void alerts_set_reach(struct alerts *s, enum peers_reach reach);
 enum peers_reach alerts_reach(const struct alerts *s);
 bool alerts_is_held(const struct alerts *s, const struct alert *a, time_ns now);

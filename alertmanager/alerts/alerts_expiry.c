@@ -57,6 +57,11 @@ void alerts_count_peers(struct alerts *s, size_t count)
     alert_reach_count_peers(&s->reach, count);
 }
 
+void alerts_date_lost_peer(struct alerts *s, mono_ns lost_at)
+{
+    alert_reach_date_lost_peer(&s->reach, lost_at);
+}
+
 void alerts_set_reach(struct alerts *s, enum peers_reach reach)
 {
     alert_reach_set(&s->reach, reach, alerts_are_replicated(s), s->alerts.count);

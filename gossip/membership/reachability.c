@@ -5,24 +5,36 @@
 
 struct peer_counts {
     size_t reached, unreachable;
+    mono_ns lost_at; // see cluster_lost_peer_at
 };
+
+static void count_unreachable(struct peer_counts *n, mono_ns since)
+{
+    n->unreachable++;
+    n->lost_at = MAX(n->lost_at, since);
+}
 
 static struct peer_counts count_peers(const struct cluster *c)
 {
-    struct peer_counts n = {0};
+    struct peer_counts n = {.lost_at = NO_PEER_LOST};
     list_each (node, &c->replication.peers) {
         const struct peer *p = list_item(node, struct peer, node);
-        n.reached += peer_is_responsive(p);
-        n.unreachable += !peer_is_responsive(p) && !p->is_refused;
+        if (peer_is_responsive(p))
+            n.reached++;
+        else if (!p->is_refused)
+            count_unreachable(&n, env_mono(c->env));
     }
-    list_each (node, &c->discovery.failed)
-        n.unreachable += list_item(node, struct failed_peer, link)->is_unreachable;
+    list_each (node, &c->discovery.failed) {
+        const struct failed_peer *f = list_item(node, struct failed_peer, link);
+        if (f->is_unreachable)
+            count_unreachable(&n, f->since);
+    }
     return n;
 }
 
-bool cluster_has_unreachable_peer(const struct cluster *c)
+mono_ns cluster_lost_peer_at(const struct cluster *c)
 {
-    return count_peers(c).unreachable > 0 || discovery_awaits_first_contact(c);
+    return discovery_awaits_first_contact(c) ? env_mono(c->env) : count_peers(c).lost_at;
 }
 
 void reachability_update(struct cluster *c)

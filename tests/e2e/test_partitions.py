@@ -121,6 +121,15 @@ class Peers(OnCall):
         wait_for("the expiry", lambda: not b.alerts())
         holds("no resolved notification", lambda: not self.sink.find(name="Other", status="resolved"), 3)
 
+    def test_a_peer_that_was_lost_before_the_post_holds_no_copy_for_long(self):
+        a, b, c = self.cluster("abc")
+        with partition([c]):
+            wait_for("c to be declared dead", lambda: len(a.peer_names()) == 2, 90)
+            b.post_alerts([alert("Down", 5, host="x")])
+            self.sink.wait(1)
+            b.stop()
+            self.sink.wait(1, seconds=90, status="resolved")
+
     def test_an_owed_page_outlives_every_disk(self):
         peers = self.cluster("ab")
         peers[0].introduce(peers[1:])

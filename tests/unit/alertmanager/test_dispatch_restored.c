@@ -220,7 +220,7 @@ static void a_later_start_after_a_hold_pages_unless_a_peer_had_it_firing(UNUSED 
     }
 }
 
-static void a_copy_is_held_for_as_long_as_a_peer_is_unreachable(UNUSED void **state)
+static void a_copy_is_held_for_as_long_as_its_source_is_unreachable(UNUSED void **state)
 {
     for (enum alert_origin origin = ORIGIN_SENDER; origin <= ORIGIN_DISK; origin++) {
         struct world w;
@@ -231,6 +231,7 @@ static void a_copy_is_held_for_as_long_as_a_peer_is_unreachable(UNUSED void **st
         else
             put(&w, "n=1", 0, 40);
         alerts_next(w.alerts, &(size_t){0})->is_replica = origin == ORIGIN_PEER;
+        alerts_date_lost_peer(w.alerts, env_mono(&w.fake.env));
         alerts_set_reach(w.alerts, REACH_SOME);
         run_until(&w, 5000);
         alerts_set_reach(w.alerts, REACH_ALL);
@@ -238,6 +239,23 @@ static void a_copy_is_held_for_as_long_as_a_peer_is_unreachable(UNUSED void **st
         check_told(&w, origin == ORIGIN_SENDER ? "0.0: 1; 200.0: -1; " : "0.0: 1; 5005.0: -1; ");
         world_done(&w);
     }
+}
+
+static void a_peer_that_was_lost_before_the_post_is_not_its_source(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, "route: {receiver: r, group_wait: 0s, group_interval: 60s}\n" RECEIVERS, 0);
+    mono_ns start = env_mono(&w.fake.env);
+    alerts_set_reach(w.alerts, REACH_SOME);
+    run_until(&w, 10);
+    put(&w, "n=1", 10, 50);
+    alerts_next(w.alerts, &(size_t){0})->is_replica = true;
+    for (int s = 20; s < 1100; s++) { // the source is unreachable too, until second 1000
+        run_until(&w, s);
+        alerts_date_lost_peer(w.alerts, s < 1000 ? start + DUR_SECONDS(20) : start);
+    }
+    check_told(&w, "10.0: 1; 1010.0: -1; ");
+    world_done(&w);
 }
 
 int test_dispatch_restored(void)
@@ -255,7 +273,8 @@ int test_dispatch_restored(void)
         cmocka_unit_test(an_expiry_that_all_peers_have_confirmed_is_not_held),
         cmocka_unit_test(news_of_others_does_not_make_it_news),
         cmocka_unit_test(the_end_of_a_hold_causes_a_flush),
-        cmocka_unit_test(a_copy_is_held_for_as_long_as_a_peer_is_unreachable),
+        cmocka_unit_test(a_copy_is_held_for_as_long_as_its_source_is_unreachable),
+        cmocka_unit_test(a_peer_that_was_lost_before_the_post_is_not_its_source),
     };
     return run_group("dispatch_restored", tests);
 }
