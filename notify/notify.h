@@ -186,8 +186,7 @@ struct notify_group {
     struct labels *(*route_labels)(struct notify_group *, const struct notify_alerts *);
     // Returns the ledger record that a flush uses for a destination. That is normally `own`, the
     // record under the current group key. After an edit of the route it may be the record of an
-    // incident that is still open under the former key. If this function is NULL, `own` is always
-    // used.
+    // incident that is still open under the former key.
     struct ledger_record *(*choose_record)(struct notify_group *, struct ledger_record *own);
     // Returns whether the record's destination has a firing alert from another group with the same
     // group labels. Only called for a fallback, and for alerts with only_for.
@@ -196,7 +195,7 @@ struct notify_group {
     // edit. Only called for alerts with is_replica.
     size_t (*count_sent_elsewhere)(const struct notify_group *, const struct ledger_record *);
     // Returns whether another route with the same group key and receiver is not muted by a time
-    // interval. Such twins, as for day and night, share their ledger records. May be NULL.
+    // interval. Such twins, as for day and night, share their ledger records.
     bool (*has_active_twin)(const struct notify_group *);
     // Writes why a fallback receiver is notified. NULL for other groups.
     void (*put_fallback_reason)(struct notify_group *, struct buf *out);
@@ -204,7 +203,7 @@ struct notify_group {
 
 // ---- muting (implemented by inhibition and silences) -------------------------------------------
 
-struct notify_muters { // a NULL function mutes nothing
+struct notify_muters {
     void *owner;
     bool (*is_inhibited)(void *owner, struct notify_group *, const struct labels *);
     bool (*is_silenced)(void *owner, struct notify_group *, const struct labels *);
@@ -215,7 +214,7 @@ struct notify_muters { // a NULL function mutes nothing
 
 // ---- cluster (implemented over gossip/) ---------------------------------------------------------
 
-struct notify_cluster { // without a cluster: all functions NULL, position 0, settled
+struct notify_cluster { // standalone.h has the one of a process without gossip
     void *owner;
     bool (*is_settled)(void *owner);
     void (*wait_settled)(void *owner, struct waiter *w); // wakes w once the cluster has settled
@@ -285,7 +284,7 @@ struct notify_log {
     struct notify_log_write *(*write)(void *owner, const struct notify_log_key *,
                                       const struct notify_log_update *, time_ns *version);
     void (*forget)(struct notify_log_write *); // drops the callback; the write continues
-    // Counts one query for the metrics, per flush and integration. May be NULL.
+    // Counts one query for the metrics, per flush and integration.
     void (*count)(void *owner, bool has_entry);
 };
 

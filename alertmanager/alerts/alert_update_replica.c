@@ -123,9 +123,12 @@ static void repost_own(struct alert_update *u, const struct alert_merge_state *o
     post.next->updated_at = MAX(u->known->updated_at, u->next->updated_at);
     post.waited =
         post.next->updated_at - MAX(alert_arrived_at(u->known, own_state), u->next->updated_at);
-    bool is_ignored = alert_update_by_post(&post) == POST_IGNORED;
-    alert_unref(is_ignored ? post.next : u->next);
-    u->next = is_ignored ? u->next : post.next;
+    if (alert_update_by_post(&post) == POST_IGNORED) {
+        alert_unref(post.next);
+    } else {
+        alert_unref(u->next);
+        u->next = post.next;
+    }
     u->merge_state = post.merge_state;
 }
 

@@ -5,6 +5,7 @@
 #include "alertmanager/wiring/peer_searches.h"
 #include "notify/delivery/delivery.h"
 #include "notify/ledger/ledger_log.h"
+#include "notify/standalone.h"
 
 // ---- states ------------------------------------------------------------------------------------
 
@@ -403,7 +404,7 @@ static bool seeks_peers(void *owner, mono_ns network_worked_at)
 struct notify_cluster am_notify_cluster(struct am *am)
 {
     if (!am->cluster)
-        return (struct notify_cluster){0};
+        return NOTIFY_STANDALONE;
     return (struct notify_cluster){
         .owner = am,
         .is_settled = is_settled,

@@ -84,7 +84,7 @@ static void add_rate_limits(const struct am *am, struct arena *mem, struct healt
         struct health_problem *t = NULL;
         for (size_t k = 0; k < ret->count && !t; k++)
             t = str_eq(ret->items[k].name, name) ? &ret->items[k] : NULL;
-        if (!t && !outages_has(&am->delivery.outages, in))
+        if (!t && !outages_find(&am->delivery.outages, in))
             t = add(ret, PROBLEM_RECEIVER);
         if (!t)
             continue;

@@ -72,7 +72,7 @@ static bool local_has_key(const void *item, const void *key)
 
 static struct peer_claim *others_find(const struct claims *all, uint64_t key)
 {
-    return all && all->others.count ? map_find(&all->others, key, others_has_key, &key) : NULL;
+    return all->others.count ? map_find(&all->others, key, others_has_key, &key) : NULL;
 }
 
 bool claims_peer_has(const struct claims *all, uint64_t key)
@@ -230,7 +230,7 @@ static void on_timer(void *owner)
 static size_t listeners(const struct claims *all, size_t *ret_ahead)
 {
     *ret_ahead = 0;
-    return all && all->out.count ? all->out.count(all->out.owner, ret_ahead) : 0;
+    return all->out.count ? all->out.count(all->out.owner, ret_ahead) : 0;
 }
 
 // Returns whether the local claim `c` must wait for the peer's claim `o`. The claim that has

@@ -89,9 +89,9 @@ void claims_done(struct claims *all); // all local claims must have ended
 // Processes a peer's message. Error: ERR_SYNTAX.
 bool claims_receive(struct claims *all, str message, struct err *err);
 
-bool claims_peer_has(const struct claims *all, uint64_t key); // `all` may be NULL
+bool claims_peer_has(const struct claims *all, uint64_t key);
 
-// A local claim, embedded in its delivery or throttle. If `all` is NULL, it never waits and is
+// A local claim, embedded in its delivery or throttle. Without peers, it never waits and is
 // never announced.
 struct claim {
     struct claims *all;

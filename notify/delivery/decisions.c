@@ -134,7 +134,7 @@ void decisions_record(struct decisions *all, const struct notify_log_key *key,
                       const struct labels *group_labels, const struct decision *what,
                       const struct err *why)
 {
-    struct decided *d = all ? find_or_add(all, key, group_labels, what->kind) : NULL;
+    struct decided *d = find_or_add(all, key, group_labels, what->kind);
     if (!d)
         return;
     struct decision made = *what;
@@ -166,8 +166,7 @@ void decisions_record(struct decisions *all, const struct notify_log_key *key,
 void decisions_withdraw(struct decisions *all, const struct notify_log_key *key,
                         enum decision_kind kind)
 {
-    struct decided *d =
-        all ? map_find(&all->subjects, notify_log_key_hash(all->seed, key), has_key, key) : NULL;
+    struct decided *d = map_find(&all->subjects, notify_log_key_hash(all->seed, key), has_key, key);
     if (!d || d->count == 0 || last_of(d)->kind != kind)
         return;
     drop(d, d->count - 1);

@@ -77,7 +77,7 @@ struct decisions {
 void decisions_init(struct decisions *all, struct env *env, uint64_t seed);
 void decisions_done(struct decisions *all);
 
-// Records a decision of the pipeline, or a peer's notification from the log. `all` may be NULL.
+// Records a decision of the pipeline, or a peer's notification from the log.
 // This sets `at` and `times`, and `since` if it is 0. The error is copied.
 void decisions_record(struct decisions *all, const struct notify_log_key *key,
                       const struct labels *group_labels, const struct decision *what,

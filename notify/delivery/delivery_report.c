@@ -119,7 +119,7 @@ static void log_result(const struct delivery *d, const struct notify_result *res
                   LOG_ATTRS(LOG_INT("attempts", attempts), LOG_DUR("duration", took),
                             LOG_INT("numAlerts", d->attempt.alert_count)));
     else
-        log_write(&log, outages_has(d->opt.pipeline->opt.outages, in) ? LOG_DEBUG : LOG_WARN,
+        log_write(&log, outages_find(d->opt.pipeline->opt.outages, in) ? LOG_DEBUG : LOG_WARN,
                   LOG_WHERE,
                   result->may_retry ? S("Notify attempt failed, will retry later")
                                     : S("Notify attempt failed"),

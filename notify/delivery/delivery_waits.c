@@ -29,7 +29,7 @@ static const struct notify_cluster *cluster_of(const struct delivery *d)
 static bool has_paused_since(const struct delivery *d, mono_ns at)
 {
     const struct notify_cluster *c = cluster_of(d);
-    return d->position.pauses < PAUSES_MAX && c->woke_at && c->woke_at(c->owner) > at;
+    return d->position.pauses < PAUSES_MAX && c->woke_at(c->owner) > at;
 }
 
 static struct claim_wait claim_wait_of(const struct delivery *d)
@@ -140,7 +140,7 @@ static bool has_peer_state(struct delivery *d, mono_ns now)
 {
     const struct notify_cluster *c = cluster_of(d);
     struct delivery_position *p = &d->position;
-    if (!c->is_caught_up || (p->asked_at && !has_paused_since(d, p->asked_at)))
+    if (p->asked_at && !has_paused_since(d, p->asked_at))
         return true;
     p->pauses += p->asked_at != 0;
     p->asked_at = now;
@@ -185,7 +185,7 @@ static bool seeks_peers(struct delivery *d)
 {
     const struct notify_cluster *c = cluster_of(d);
     struct delivery_position *p = &d->position;
-    if (!c->seeks_peers || d->is_draining ||
+    if (d->is_draining ||
         !c->seeks_peers(c->owner, MAX(delivery_egress(d)->responded_at, p->sought_at)))
         return false;
     p->sought_at = env_mono(delivery_env(d));
@@ -236,7 +236,7 @@ static void mute_and_plan(struct delivery *d, mono_ns now)
     if (!a->alerts.items) {
         group->collect(group, env_now(delivery_env(d)), &a->alerts);
         d->memory.alert_count = a->alerts.total;
-        a->route_labels = group->route_labels ? group->route_labels(group, &a->alerts) : NULL;
+        a->route_labels = group->route_labels(group, &a->alerts);
     }
     if (!mute_alerts(d->opt.pipeline, group, muting_time(d), &a->alerts, &a->muting, NULL)) {
         delivery_enter(d, MUTING, now);

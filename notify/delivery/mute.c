@@ -7,6 +7,13 @@
 typedef bool muted_fn(void *owner, struct notify_group *, const struct labels *);
 typedef bool gate_fn(void *owner, struct notify_group *, time_ns now);
 
+static const enum notify_mute MUTES[NOTIFY_SUPPRESSION_COUNT] = {
+    [SUPPRESSED_INHIBITION] = MUTE_INHIBITED,
+    [SUPPRESSED_ACTIVE_INTERVAL] = MUTE_BY_ROUTE,
+    [SUPPRESSED_MUTE_INTERVAL] = MUTE_BY_ROUTE,
+    [SUPPRESSED_SILENCE] = MUTE_SILENCED,
+};
+
 static void count_dropped(struct notify_alerts *alerts, size_t count,
                           enum notify_suppression reason, uint64_t *suppressed)
 {
@@ -17,9 +24,7 @@ static void count_dropped(struct notify_alerts *alerts, size_t count,
     alerts->count -= count;
     alerts->muted = alerts->items + alerts->count;
     for (size_t i = 0; i < count; i++)
-        alerts->muted[i].mute = reason == SUPPRESSED_SILENCE      ? MUTE_SILENCED
-                                : reason == SUPPRESSED_INHIBITION ? MUTE_INHIBITED
-                                                                  : MUTE_BY_ROUTE;
+        alerts->muted[i].mute = MUTES[reason];
 }
 
 static void end_span(struct span *s, size_t muted, enum notify_suppression reason)
@@ -39,8 +44,6 @@ static bool drop_muted(const struct pipeline *p, muted_fn *is_muted, struct noti
                        struct notify_alerts *alerts, struct mute_progress *at, struct slice *slice,
                        enum notify_suppression reason, uint64_t *suppressed)
 {
-    if (!is_muted)
-        return true;
     if (!at->span)
         at->span = pipeline_span(at->parent, "notify.MuteStage.Exec", alerts->count);
     for (; at->next < alerts->count; at->next++) {
@@ -64,7 +67,7 @@ static void drop_all_if(const struct pipeline *p, gate_fn *is_closed, struct not
                         time_ns now, struct notify_alerts *alerts, const struct mute_progress *at,
                         enum notify_suppression reason, uint64_t *suppressed)
 {
-    if (alerts->count == 0 || !is_closed)
+    if (alerts->count == 0)
         return;
     const char *name = reason == SUPPRESSED_MUTE_INTERVAL ? "notify.TimeMuteStage.Exec"
                                                           : "notify.TimeActiveStage.Exec";
@@ -82,7 +85,7 @@ static bool find_silenced_resolved(const struct notify_muters *m, struct notify_
                                    struct notify_alerts *alerts, struct mute_progress *at,
                                    struct slice *slice)
 {
-    for (; m->is_silenced && at->next < alerts->muted_count; at->next++) {
+    for (; at->next < alerts->muted_count; at->next++) {
         struct notify_alert *a = &alerts->muted[at->next];
         if (!a->is_resolved)
             continue;

@@ -71,14 +71,14 @@ static uint64_t hash_of_integration(const struct outages *o, const struct integr
 
 static struct outage *find(const struct outages *o, const struct integration *in)
 {
-    if (!o || o->items.count == 0) // the usual case
+    if (o->items.count == 0) // the usual case
         return NULL;
     return map_find(&o->items, hash_of_integration(o, in), is_of, in);
 }
 
-bool outages_has(const struct outages *o, const struct integration *in)
+const struct outage *outages_find(const struct outages *o, const struct integration *in)
 {
-    return find(o, in) != NULL;
+    return find(o, in);
 }
 
 static bool is_key(const void *item, const void *key)
@@ -129,8 +129,6 @@ static void end_if_over(struct outages *o, struct outage *x)
 void outages_failed(struct outages *o, const struct integration *in, str group_key,
                     time_ns started_at, const struct err *why)
 {
-    if (!o)
-        return;
     struct outage *x = find(o, in);
     if (!x)
         x = begin(o, in, started_at);

@@ -33,7 +33,7 @@ struct outages {
 void outages_init(struct outages *o, struct env *env);
 void outages_done(struct outages *o);
 
-// The pipeline reports each attempt with these. `o` may be NULL.
+// The pipeline reports each attempt with these.
 void outages_failed(struct outages *o, const struct integration *in, str group_key,
                     time_ns started_at, const struct err *why);
 void outages_delivered(struct outages *o, const struct integration *in, str group_key);
@@ -48,7 +48,7 @@ void outages_settled(struct outages *o, const struct integration *in, str group_
 void outages_reloaded(struct outages *o, bool (*is_there)(void *owner, const struct outage *),
                       void *owner);
 
-bool outages_has(const struct outages *o, const struct integration *in); // `o` may be NULL
+const struct outage *outages_find(const struct outages *o, const struct integration *in); // or NULL
 
 // Logs a failed flush. If it only repeats what was logged about the receiver's outages within the
 // last hour, the level is debug.

@@ -78,11 +78,9 @@ const struct notify_muters *pipeline_muters(const struct pipeline *p)
 
 const char *pipeline_last_error(const struct pipeline *p, const struct integration *in)
 {
-    const struct outage *x;
-    for (size_t i = 0; p->opt.outages && (x = map_next(&p->opt.outages->items, &i)) != NULL;) {
-        if (outage_is_of(x, in))
-            return x->error;
-    }
+    const struct outage *x = outages_find(p->opt.outages, in);
+    if (x)
+        return x->error;
     return pipeline_limited_count(p, in) > 0 ? "the destination has a rate limit" : NULL;
 }
 
@@ -107,25 +105,25 @@ void pipeline_report_waits(struct pipeline *p, const struct notify_group *group,
 bool pipeline_is_settled(const struct pipeline *p)
 {
     const struct notify_cluster *c = &p->opt.cluster;
-    return !c->is_settled || c->is_settled(c->owner);
+    return c->is_settled(c->owner);
 }
 
 bool pipeline_has_peers(const struct pipeline *p)
 {
     const struct notify_cluster *c = &p->opt.cluster;
-    return c->has_peers && c->has_peers(c->owner);
+    return c->has_peers(c->owner);
 }
 
 dur_ns pipeline_stale_send_window(const struct pipeline *p)
 {
     const struct notify_cluster *c = &p->opt.cluster;
-    return c->stale_send_window ? c->stale_send_window(c->owner) : 0;
+    return c->stale_send_window(c->owner);
 }
 
 uint32_t pipeline_position(const struct pipeline *p)
 {
     const struct notify_cluster *c = &p->opt.cluster;
-    return c->position ? c->position(c->owner) : 0;
+    return c->position(c->owner);
 }
 
 // Each position adds one peer timeout. The extra delay while gossip probes fail (health_delay) is
@@ -133,7 +131,7 @@ uint32_t pipeline_position(const struct pipeline *p)
 dur_ns pipeline_position_wait(const struct pipeline *p, uint32_t position)
 {
     const struct notify_cluster *c = &p->opt.cluster;
-    dur_ns health_delay = c->health_delay ? c->health_delay(c->owner) : 0;
+    dur_ns health_delay = c->health_delay(c->owner);
     return add_saturated(mul_saturated(position, c->peer_timeout),
                          MIN(health_delay, c->peer_timeout / 2));
 }
@@ -202,10 +200,10 @@ static void open_records(struct flush *f)
         f->parts[i].record = ledger_open(ledger, group->group_key, group->integrations[i]);
     for (size_t i = 0; i < f->part_count; i++) {
         bool has_entry = ledger_sync(f->parts[i].record, group);
-        if (log->count && !f->only_records && f->alerts.count > 0)
+        if (!f->only_records && f->alerts.count > 0)
             log->count(log->owner, has_entry);
     }
-    for (size_t i = 0; i < f->part_count && group->choose_record; i++)
+    for (size_t i = 0; i < f->part_count; i++)
         f->parts[i].record = group->choose_record(group, f->parts[i].record);
 }
 

@@ -58,9 +58,9 @@ struct pipeline_options {
     struct notify_counters *(*counters)(void *owner, const struct integration *);
     void *counters_owner;
     uint64_t *suppressed;        // [NOTIFY_SUPPRESSION_COUNT]
-    struct outages *outages;     // gets the result of each attempt; may be NULL
-    struct decisions *decisions; // gets each decision; may be NULL
-    struct claims *claims;       // shared by the whole process; NULL without a cluster
+    struct outages *outages;     // gets the result of each attempt
+    struct decisions *decisions; // gets each decision
+    struct claims *claims;       // shared by the whole process
     struct delivery_observer observer;
 };
 
@@ -111,8 +111,7 @@ const char *pipeline_last_error(const struct pipeline *p, const struct integrati
 void pipeline_report_waits(struct pipeline *p, const struct notify_group *group, uint32_t count,
                            time_ns due_at);
 
-// These call the functions of notify_cluster with the same names. Without a cluster they return
-// true, false and 0.
+// These call the functions of notify_cluster with the same names.
 bool pipeline_is_settled(const struct pipeline *p);
 bool pipeline_has_peers(const struct pipeline *p);
 dur_ns pipeline_stale_send_window(const struct pipeline *p);

@@ -82,7 +82,7 @@ uint64_t throttle_destination(const struct integration *in, struct notify_group 
     if (in->destination_template.n == 0 || alerts->total == 0)
         return in->destination;
     defer(arena_done) struct arena mem = {0};
-    struct labels *route_labels = group->route_labels ? group->route_labels(group, alerts) : NULL;
+    struct labels *route_labels = group->route_labels(group, alerts);
     const struct notify_message m = {.group = group,
                                      .alerts = alerts->items,
                                      .alert_count = 1,

@@ -251,7 +251,7 @@ static bool is_left_to_twin(const struct notify_group *group, struct notify_aler
 {
     const uint32_t *muted = alerts->muted_by;
     if (muted[SUPPRESSED_ACTIVE_INTERVAL] + muted[SUPPRESSED_MUTE_INTERVAL] == 0 ||
-        !group->has_active_twin || !group->has_active_twin(group))
+        !group->has_active_twin(group))
         return false;
     for (size_t i = 0; i < alerts->total; i++)
         alerts->items[i].role = ROLE_MUTED;

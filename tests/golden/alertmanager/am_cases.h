@@ -138,7 +138,7 @@ static inline void am_groups_init(struct am_groups *g, struct am_case *c, struct
     g->alerts = alerts_new(&(struct alerts_options){
         .env = &c->fake.env, .labels = &c->labels, .gc_interval = DUR_HOURS(1)});
     ledger_rig_init(&g->rig, &c->fake.env);
-    g->pipeline = pipeline_new(&(struct pipeline_options){.env = &c->fake.env});
+    g->pipeline = pipeline_new(ledger_rig_complete(&g->rig, &(struct pipeline_options){0}));
     g->dispatcher = dispatcher_new(&(struct dispatcher_options){.env = &c->fake.env,
                                                                 .config = config,
                                                                 .alerts = g->alerts,

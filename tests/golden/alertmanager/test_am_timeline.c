@@ -228,14 +228,9 @@ static void init(struct timeline *t)
         .env = env, .labels = &t->c.labels, .gc_interval = DUR_MINUTES(30)});
     t->muting = (struct muting){.env = env, .silenced_for = silenced_for, .owner = t};
     ledger_rig_init(&t->rig, env);
-    t->pipeline = pipeline_new(&(struct pipeline_options){
-        .env = env,
-        .muters = muting_muters(&t->muting),
-        .ledger = &t->rig.ledger,
-        .egress = &t->rig.egress,
-        .counters = counters_of,
-        .counters_owner = t,
-    });
+    struct pipeline_options options = {
+        .muters = muting_muters(&t->muting), .counters = counters_of, .counters_owner = t};
+    t->pipeline = pipeline_new(ledger_rig_complete(&t->rig, &options));
     start(t);
 }
 

@@ -213,18 +213,16 @@ static inline void world_init_with(struct world *w, const char *text, dur_ns sta
     list_init(&w->retired);
     ledger_rig_init(&w->rig, &w->fake.env);
     w->pipeline_options = (struct pipeline_options){
-        .env = &w->fake.env,
         .muters = muting_muters(&w->muting),
-        .cluster = {.owner = w,
-                    .is_settled = is_settled,
-                    .has_peers = has_peers,
-                    .stale_send_window = old_news},
-        .ledger = &w->rig.ledger,
         .counters = counters_of,
         .counters_owner = w,
         .suppressed = w->suppressed,
-        .egress = &w->rig.egress,
     };
+    struct notify_cluster *cluster = &ledger_rig_complete(&w->rig, &w->pipeline_options)->cluster;
+    cluster->owner = w;
+    cluster->is_settled = is_settled;
+    cluster->has_peers = has_peers;
+    cluster->stale_send_window = old_news;
     w->pipeline = pipeline_new(&w->pipeline_options);
     w->options = (struct dispatcher_options){.env = &w->fake.env,
                                              .config = w->config,

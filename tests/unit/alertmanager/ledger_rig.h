@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// ledger_rig.h: a ledger over a real notification log, both without a disk.
+// ledger_rig.h: a ledger over a real notification log, both without a disk, and the other
+// parts that the pipelines of a process share.
 #pragma once
 #include "alertmanager/wiring/nflog_adapter.h"
-#include "notify/delivery/egress.h"
-#include "notify/ledger/ledger.h"
+#include "notify/delivery/pipeline.h"
+#include "notify/standalone.h"
 
 struct ledger_rig {
     struct nflog_adapter adapter;
     struct ledger ledger;
     struct map egress;
+    struct outages outages;
+    struct decisions decisions;
+    struct claims claims;
 };
 
 static inline void ledger_rig_init(struct ledger_rig *r, struct env *env)
@@ -18,10 +22,30 @@ static inline void ledger_rig_init(struct ledger_rig *r, struct env *env)
         nflog_adapter_init(&r->adapter, env, nflog_new(env, &options, NULL, NULL));
     ledger_init(&r->ledger, &(struct ledger_options){env, log, DUR_HOURS(1), options.retention});
     r->egress = (struct map){0};
+    outages_init(&r->outages, env);
+    decisions_init(&r->decisions, env, 1);
+    claims_init(&r->claims, env);
+}
+
+// Adds the rig's parts and a cluster without peers.
+static inline struct pipeline_options *ledger_rig_complete(struct ledger_rig *r,
+                                                           struct pipeline_options *opt)
+{
+    opt->env = r->ledger.opt.env;
+    opt->cluster = NOTIFY_STANDALONE;
+    opt->ledger = &r->ledger;
+    opt->egress = &r->egress;
+    opt->outages = &r->outages;
+    opt->decisions = &r->decisions;
+    opt->claims = &r->claims;
+    return opt;
 }
 
 static inline void ledger_rig_done(struct ledger_rig *r)
 {
+    claims_done(&r->claims);
+    decisions_done(&r->decisions);
+    outages_done(&r->outages);
     egress_done(&r->egress);
     ledger_done(&r->ledger);
     nflog_adapter_done(&r->adapter);

@@ -6,6 +6,7 @@
 #include "notify/delivery/mute.h"
 #include "notify/delivery/pipeline_internal.h"
 #include "notify/ledger/ledger_log.h"
+#include "notify/standalone.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
 #include "tests/support/test_budget.h"
@@ -188,6 +189,33 @@ static inline void log_forget(struct notify_log_write *w)
     w->is_forgotten = true;
 }
 
+static inline bool is_never_inhibited(UNUSED void *owner, UNUSED struct notify_group *g,
+                                      UNUSED const struct labels *labels)
+{
+    return false;
+}
+
+static inline bool is_never_inactive(UNUSED void *owner, UNUSED struct notify_group *g,
+                                     UNUSED time_ns now)
+{
+    return false;
+}
+
+static inline bool has_no_twin(UNUSED const struct notify_group *g)
+{
+    return false;
+}
+
+static inline struct ledger_record *choose_own(UNUSED struct notify_group *g,
+                                               struct ledger_record *own)
+{
+    return own;
+}
+
+static inline void log_count(UNUSED void *owner, UNUSED bool has_entry)
+{
+}
+
 static inline bool is_time_muted(void *owner, UNUSED struct notify_group *g, UNUSED time_ns now)
 {
     return ((const struct rig *)owner)->is_time_muted;
@@ -361,16 +389,22 @@ static inline struct rig *rig_new(void)
         .collect = collect,
         .release = release,
         .route_labels = route_labels,
+        .choose_record = choose_own,
+        .has_active_twin = has_no_twin,
         .integrations = r->receivers,
     };
     claims_start(r);
     ledger_init(&r->ledger, &(struct ledger_options){&r->fake.env,
-                                                     {r, log_find, log_put, log_forget, NULL},
+                                                     {r, log_find, log_put, log_forget, log_count},
                                                      DUR_HOURS(1),
                                                      DUR_HOURS(120)});
     r->pipeline = pipeline_new(&(struct pipeline_options){
         .env = &r->fake.env,
-        .muters = {.owner = r, .is_silenced = is_silenced, .is_time_muted = is_time_muted},
+        .muters = {.owner = r,
+                   .is_inhibited = is_never_inhibited,
+                   .is_silenced = is_silenced,
+                   .is_inactive = is_never_inactive,
+                   .is_time_muted = is_time_muted},
         .cluster = {.owner = r,
                     .is_settled = is_settled,
                     .wait_settled = wait_settled,
@@ -379,7 +413,9 @@ static inline struct rig *rig_new(void)
                     .health_delay = hesitation,
                     .stale_send_window = old_news,
                     .is_caught_up = is_caught_up,
-                    .woke_at = woke_at},
+                    .woke_at = woke_at,
+                    .has_peers = NOTIFY_STANDALONE.has_peers,
+                    .seeks_peers = NOTIFY_STANDALONE.seeks_peers},
         .ledger = &r->ledger,
         .egress = &r->egress,
         .counters = counters,
