@@ -86,6 +86,7 @@ static void init_shared(struct vmalert *v)
     v->shared.counters = &v->counters;
     v->shared.outages = &v->outages;
     v->shared.unrecorded = &v->unrecorded;
+    v->shared.datasource_healths = &v->datasource_healths;
     v->shared.log_positions = &v->log_positions;
     v->hooks.owner = v;
     v->hooks.on_iteration = vmalert_metrics_iteration;
@@ -308,7 +309,8 @@ void vmalert_free(struct vmalert *v)
     datasources_done(&v->datasources.query);
     http_datasource_free(v->datasources.remote_read);
     recent_values_done(&v->outages);
-    recent_values_done(&v->unrecorded);
+    unrecorded_done(&v->unrecorded);
+    datasource_healths_done(&v->datasource_healths);
     recent_values_done(&v->log_positions);
     rule_texts_done(&v->config.link);
     findings_retire_templates(&v->findings, v->config.templates);

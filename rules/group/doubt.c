@@ -3,12 +3,12 @@
 
 #include "base/core/hash.h"
 #include "base/text/codec/cursor.h"
-#include "rules/syntax/expr_check.h"
 
 // A reader of a range needs two new samples, which remote write and the storage delay.
 #define UNRECORDED_INTERVALS 3
 #define UNRECORDED_DELAY     DUR_SECONDS(10)
-#define DISTANCE_MAX         8 // ends the doubt of rules that read each other's series
+#define DISTANCE_MAX         8              // ends the doubt of rules that read each other's series
+#define RECOVERY_MIN         DUR_SECONDS(5) // a shorter one is within the usual delay of samples
 
 // ---- outages -----------------------------------------------------------------------------------
 
@@ -53,8 +53,10 @@ void doubt_take(const struct rules_shared *shared, str encoded)
 void doubt_begin_iteration(struct outage *outage, const struct rule *first_rule)
 {
     const struct rules_shared *shared = first_rule->shared;
-    if (first_rule->updates.count == 0)
+    if (first_rule->updates.count == 0 && shared->datasource_healths) {
+        outage->health = datasource_health_of(shared->datasource_healths, first_rule->group);
         outage->recovers_until = recovers_until(shared, xxh64(first_rule->group->datasource));
+    }
     outage->is_recovering = env_mono(shared->env) < outage->recovers_until;
 }
 
@@ -68,75 +70,83 @@ static bool shows_outage(const struct evaluation *e)
     return last && e->duration > MAX(r->group->interval, 4 * last->duration);
 }
 
+// A heartbeat succeeds without the storage.
+static void follow_datasource(const struct evaluation *e, struct datasource_health *h, mono_ns now)
+{
+    if (e->duration > any_rule_base(&e->rule)->group->interval)
+        datasource_health_fail(h, QUERY_HUNG, now - e->duration);
+    else if (e->has_no_response && e->err.detail != ERR_DETAIL_QUERY)
+        datasource_health_fail(h, QUERY_FAILED, now - e->duration);
+    if (!e->has_no_response && (e->rule.recording || e->rule.alerting->reads_series))
+        datasource_health_succeed(h, now);
+}
+
 static void follow_outage(const struct evaluation *e, struct outage *o, mono_ns now)
 {
+    follow_datasource(e, o->health, now);
     if (!o->since && shows_outage(e))
         o->since = now - e->duration ?: -1;
     if (!o->since)
         return;
     const struct rule *r = any_rule_base(&e->rule);
-    dur_ns length = now - o->since;
-    mono_ns until = now + MIN(length, DATASOURCE_RECOVERY_MAX);
+    dur_ns length = now - o->since, interval = r->group->interval;
+    mono_ns until = MIN(now + length, datasource_health_recovers_until(o->health, now));
+    if (!e->has_no_response)
+        o->since = 0;
+    if (until - now < MIN(interval / 4, RECOVERY_MIN))
+        return;
     share_outage(r->shared, xxh64(r->group->datasource), until);
-    if (e->has_no_response)
+    if (e->has_no_response || (length / 3 < interval / 2 && now < o->flaps_until))
         return;
-    o->since = 0;
-    if (length / 3 < r->group->interval / 2 && now < o->flaps_until)
-        return;
-    o->flaps_until = now + 3 * MIN(length, r->group->interval);
+    o->flaps_until = now + 3 * MIN(length, interval);
     o->recovers_until = MAX(o->recovers_until, until);
     o->is_recovering = true;
-}
-
-// ---- series that were not recorded -------------------------------------------------------------
-
-// Returns the rule's distance from the nearest one that has failed to record, or INT64_MAX.
-static int64_t find_unrecorded(struct rule *r, mono_ns now)
-{
-    const struct recent_values *unrecorded = r->shared->unrecorded;
-    int64_t distance = INT64_MAX;
-    if (!unrecorded || now >= unrecorded->until || r->group->type != RULE_PROMETHEUS)
-        return distance;
-    r->read_metrics = r->read_metrics ?: rule_expr_metric_hashes(r->conf->expr);
-    for (const uint64_t *hash = r->read_metrics; *hash; hash++) {
-        const struct recent_value *found = recent_values_find(unrecorded, *hash, now);
-        distance = MIN(distance, found ? found->value + 1 : INT64_MAX);
-    }
-    return distance;
 }
 
 void doubt_assess(struct evaluation *e, struct outage *outage)
 {
     struct rule *r = any_rule_base(&e->rule);
     const struct rules_shared *shared = r->shared;
-    mono_ns now = env_mono(shared->env);
-    follow_outage(e, outage, now);
-    e->doubt_distance = outage->is_recovering ? 0 : find_unrecorded(r, now);
+    if (outage->health)
+        follow_outage(e, outage, env_mono(shared->env));
+    if (!outage->is_recovering && shared->unrecorded && !e->has_no_response)
+        e->gap = unrecorded_find(shared->unrecorded, r);
     if (e->result.freshness != DATA_FRESH)
         e->hold = shared->failure_hold;
-    else if (e->doubt_distance != INT64_MAX)
+    else if (outage->is_recovering || e->gap.until)
         e->hold = MIN(shared->failure_hold, DOUBT_HOLD_MAX);
     if (e->result.is_partial)
         e->hold = MAX(e->hold, shared->partial_response_hold);
-    if (e->hold > 0 && e->doubt_distance == INT64_MAX)
-        e->doubt_distance = 0;
 }
 
-void doubt_note_unrecorded(const struct any_rule *rule, int64_t distance)
+// ---- series that were not recorded -------------------------------------------------------------
+
+static struct recording_gap gap_from_now(const struct rule *r)
 {
-    const struct rule *r = any_rule_base(rule);
-    struct recent_values *unrecorded = r->shared->unrecorded;
-    if (!unrecorded || distance > DISTANCE_MAX ||
-        (rule->alerting && rule->alerting->alerts.count == 0))
-        return;
-    mono_ns now = env_mono(r->shared->env);
-    struct recent_value item = {
-        .key = xxh64(rule->alerting ? S("ALERTS") : r->conf->name),
-        .value = distance,
-        .until = add_saturated(now + UNRECORDED_DELAY,
-                               mul_saturated(r->group->interval, UNRECORDED_INTERVALS)),
-    };
-    const struct recent_value *known = recent_values_find(unrecorded, item.key, now);
-    item.until = MAX(item.until, known ? known->until : 0);
-    recent_values_put(unrecorded, item, now);
+    dur_ns intervals = mul_saturated(r->group->interval, UNRECORDED_INTERVALS);
+    return (struct recording_gap){
+        .until = add_saturated(env_mono(r->shared->env) + UNRECORDED_DELAY, intervals)};
+}
+
+void doubt_note_unrecorded(const struct any_rule *rule)
+{
+    struct rule *r = any_rule_base(rule);
+    if (r->shared->unrecorded && (rule->recording || rule->alerting->alerts.count > 0))
+        unrecorded_put(r->shared->unrecorded, r, gap_from_now(r));
+}
+
+// The margin of a gap counts once along a chain. Each further rule only adds the interval in which
+// it reads the new samples, and the storage's delay if its own series have ended.
+void doubt_pass_on(const struct evaluation *e)
+{
+    struct rule *r = any_rule_base(&e->rule);
+    if (!e->gap.until) {
+        doubt_note_unrecorded(&e->rule);
+    } else if (e->gap.distance < DISTANCE_MAX) {
+        dur_ns delay = e->result.count == 0 ? UNRECORDED_DELAY : 0;
+        mono_ns until = add_saturated(e->gap.until, add_saturated(r->group->interval, delay));
+        unrecorded_put(
+            r->shared->unrecorded, r,
+            (struct recording_gap){MIN(until, gap_from_now(r).until), e->gap.distance + 1});
+    }
 }

@@ -4,17 +4,19 @@
 // Doubt delays the resolution of a firing alert, and does nothing else. The longest hold applies:
 //
 //   the response is partial                                       partial_response_hold
-//   the datasource has just had an outage                         DOUBT_HOLD_MAX
-//   the rule reads a metric that this process failed to record    DOUBT_HOLD_MAX
+//   the group has just met an outage (datasource_health.h)        DOUBT_HOLD_MAX
+//   the rule reads series that were not recorded (unrecorded.h)   DOUBT_HOLD_MAX
 //   the datasource's freshness check fails, or has just done so   failure_hold
 //
 // A failure_hold of 0 switches the last three off.
 #pragma once
+#include "rules/group/datasource_health.h"
 #include "rules/group/evaluation.h"
 
 #define DOUBT_HOLD_MAX DUR_MINUTES(10)
 
-struct outage {    // of a datasource, as one group sees it; zeroed at first
+struct outage {                       // of a datasource, as one group sees it; zeroed at first
+    struct datasource_health *health; // as all groups see it; NULL: not tracked
     mono_ns since; // when the first query without a response began; 0: there is none
     mono_ns recovers_until;
     mono_ns flaps_until; // until then, another outage of a single interval does not count
@@ -29,9 +31,10 @@ void doubt_put(const struct rule *r, struct buf *out);
 void doubt_take(const struct rules_shared *shared, str encoded);
 
 // Call it when the rule's query has ended, with or without a response. Sets e->hold and
-// e->doubt_distance.
+// e->gap.
 void doubt_assess(struct evaluation *e, struct outage *outage);
 
 // Records that the rule's series may be missing from the datasource for the next intervals.
-// `distance` is the number of recording rules that lie between it and the cause.
-void doubt_note_unrecorded(const struct any_rule *rule, int64_t distance);
+void doubt_note_unrecorded(const struct any_rule *rule);
+// The same for a recording rule whose response was in doubt.
+void doubt_pass_on(const struct evaluation *e);

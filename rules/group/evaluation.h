@@ -2,6 +2,7 @@
 // evaluation.h: one evaluation of one rule. It runs the rule's query and the queries of its
 // templates, updates the rule's state, and produces the series to write.
 #pragma once
+#include "rules/group/unrecorded.h"
 #include "rules/rule/alerting.h"
 #include "rules/rule/recording.h"
 
@@ -36,9 +37,9 @@ struct evaluation {
     // The outcome, which on_done reads. If err is set, the evaluation failed and produces no
     // series.
     struct err err;
-    dur_ns hold;            // 0 unless the response is in doubt (doubt.h)
-    int64_t doubt_distance; // for doubt_note_unrecorded, if it is
-    bool has_no_response;   // the failure is that the datasource gave no result
+    dur_ns hold;              // 0 unless the response is in doubt (doubt.h)
+    struct recording_gap gap; // in the series that the rule reads, if that is the cause
+    bool has_no_response;     // the failure is that the datasource gave no result
 
     time_ns started_at;
     dur_ns duration; // how long the query took

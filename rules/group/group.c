@@ -457,7 +457,7 @@ static void on_tick(void *owner)
     g->has_pending_tick = true;
     for (size_t i = 0; i < g->rule_count; i++) {
         if (group_rule_late_since(g, &g->rules[i]) != TIME_UNSET)
-            doubt_note_unrecorded(&g->rules[i], 0);
+            doubt_note_unrecorded(&g->rules[i]);
     }
 }
 
@@ -520,10 +520,12 @@ void group_start(struct group *g)
     start_after(g, now, delay);
 }
 
-void group_note_downtime(const struct group *g)
+void group_note_downtime(const struct group *g, time_ns since)
 {
+    if (sub_saturated(g->eval_ts, since) < g->conf->interval)
+        return;
     for (size_t i = 0; i < g->rule_count; i++)
-        doubt_note_unrecorded(&g->rules[i], 0);
+        doubt_note_unrecorded(&g->rules[i]);
 }
 
 void group_take_over(struct group *g, dur_ns gap)
@@ -531,8 +533,8 @@ void group_take_over(struct group *g, dur_ns gap)
     time_ns evaluated_at =
         sub_saturated(env_now(g->shared->env), add_saturated(gap, g->conf->interval));
     g->logs_read_until = group_query_ts(g->conf, g->shared->eval_delay, evaluated_at);
-    group_note_downtime(g);
     group_start(g);
+    group_note_downtime(g, TIME_MIN);
 }
 
 void group_resume(struct group *g, time_ns eval_ts)

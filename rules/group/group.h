@@ -119,8 +119,9 @@ void group_start(struct group *g);
 // eval_ts. If that time has passed, the group evaluates at once.
 void group_resume(struct group *g, time_ns eval_ts);
 
-// Declares that the series of the recording rules have a gap, since no vmalert has evaluated them.
-void group_note_downtime(const struct group *g);
+// Declares that no vmalert has run the group since that time. If it has missed an evaluation, the
+// series of its recording rules have a gap. Call it after group_start.
+void group_note_downtime(const struct group *g, time_ns since);
 
 // Like group_start, for a group that another vmalert may have evaluated until `gap` ago.
 void group_take_over(struct group *g, dur_ns gap);

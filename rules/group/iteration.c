@@ -189,7 +189,7 @@ static bool push_series(struct slot *s)
         s->has_series = evaluation_series(s->evaluation, &series);
         if (series.count &&
             !hooks->push(hooks->owner, series.items, series.count, s->pushed_count, &err))
-            doubt_note_unrecorded(&s->evaluation->rule, 0);
+            doubt_note_unrecorded(&s->evaluation->rule);
         if (err.code != ERR_NONE && !s->is_push_rejected) {
             log_failure(s, RULE_REMOTE_WRITE, &err);
             s->is_push_rejected = true;
@@ -248,9 +248,9 @@ static void note_unrecorded(const struct group_hooks *hooks, const struct evalua
     if (is_invalid && failing_for > 2 * DOUBT_HOLD_MAX)
         return;
     if (e->err.code != ERR_NONE || (hooks->is_write_behind && hooks->is_write_behind(hooks->owner)))
-        doubt_note_unrecorded(&e->rule, 0);
+        doubt_note_unrecorded(&e->rule);
     else if (e->hold > 0 && e->rule.recording)
-        doubt_note_unrecorded(&e->rule, e->doubt_distance);
+        doubt_pass_on(e);
 }
 
 static void on_read_late(void *owner, struct evaluation *e)

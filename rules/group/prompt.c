@@ -71,11 +71,6 @@ static struct recorder *find_recorder(const struct group *g, uint64_t key, uintp
     return c;
 }
 
-static const uint64_t *read_metrics(struct rule *r)
-{
-    return r->read_metrics = r->read_metrics ?: rule_expr_metric_hashes(r->conf->expr);
-}
-
 // Only the name counts, since what a log rule records is read from another datasource.
 static void add_delayed_metrics(struct map *delayed, struct group *g)
 {
@@ -95,7 +90,7 @@ static bool reads_any(const struct group *g, const struct map *metrics)
     bool is_found = false;
     for (size_t i = 0; i < g->conf->rule_count && !is_found; i++) {
         uint64_t *parsed = g->is_resting ? rule_expr_metric_hashes(g->conf->rules[i].expr) : NULL;
-        for (const uint64_t *h = parsed ?: read_metrics(any_rule_base(&g->rules[i])); *h; h++)
+        for (const uint64_t *h = parsed ?: rule_read_metrics(any_rule_base(&g->rules[i])); *h; h++)
             is_found |= map_find(metrics, *h, map_eq_any, NULL) != NULL;
         mem_free(parsed);
     }
@@ -154,7 +149,7 @@ static bool is_aligned(const struct group *g)
     for (size_t i = 0; i < g->rule_count && g->shared->recorders->count > 0; i++) {
         if (g->rules[i].recording)
             return true;
-        for (const uint64_t *hash = read_metrics(any_rule_base(&g->rules[i])); *hash; hash++) {
+        for (const uint64_t *hash = rule_read_metrics(any_rule_base(&g->rules[i])); *hash; hash++) {
             if (recorders_of(g, metric_key(g->conf, *hash)))
                 return true;
         }
@@ -334,7 +329,7 @@ static time_ns ready_ts(struct prompt_round *p, struct rule *r)
         return r->progress.ts + g->conf->interval;
     if (g->hooks->is_write_behind(g->hooks->owner))
         return p->ts;
-    for (const uint64_t *hash = read_metrics(r); *hash; hash++) {
+    for (const uint64_t *hash = rule_read_metrics(r); *hash; hash++) {
         const struct recorder *c = recorders_of(g, metric_key(g->conf, *hash));
         for (; c && c->count <= AWAITED_COUNT_MAX; c = c->next) {
             if (waits_for(p, r, self, c))

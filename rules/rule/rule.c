@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "rules/logsql/logsql.h"
+#include "rules/syntax/expr_check.h"
 
 #define UPDATE_ENTRIES_MAX 100000
 
@@ -146,6 +147,7 @@ void rule_init(struct rule *r, const struct rules_shared *shared, struct rule_fi
 void rule_done(struct rule *r)
 {
     mem_free(r->read_metrics);
+    labels_unref(r->fixed_labels);
     mem_free(r->notes);
     rule_updates_done(&r->updates);
     mem_free(r->labels.items);
@@ -156,9 +158,15 @@ void rule_update_conf(struct rule *r, struct rule_files *files, const struct gro
                       const struct rule_conf *conf)
 {
     struct rule_files *old = r->files;
+    labels_unref(take(&r->fixed_labels));
     rule_updates_done(&r->updates);
     set_conf(r, files, group, conf);
     rule_files_unref(old);
+}
+
+const uint64_t *rule_read_metrics(struct rule *r)
+{
+    return r->read_metrics = r->read_metrics ?: rule_expr_metric_hashes(r->conf->expr);
 }
 
 struct query_request rule_group_request(const struct group_conf *g, str expr, time_ns ts)

@@ -73,7 +73,9 @@ struct rules_shared {
     // The counters of the process. Never NULL.
     struct rules_counters *counters;
     // Each may be NULL. See rules/group/doubt.h and log_position.h.
-    struct recent_values *outages, *unrecorded, *log_positions;
+    struct recent_values *outages, *log_positions;
+    struct unrecorded *unrecorded;
+    struct map *datasource_healths;
     // Called when an alert becomes active or inactive, or its times or its rule change. May be
     // NULL.
     void (*on_alerts_changed)(void *owner);
@@ -127,10 +129,11 @@ struct rule {
     const struct group_conf *group;
     struct yaml_str_map labels; // rule labels override group labels, which override external ones
     struct rule_updates updates;
-    struct span_place trace; // the span of the latest evaluation
-    uint64_t errors;         // evaluations that failed, template errors included
-    time_ns good_at;         // when the last successful evaluation started, or TIME_UNSET
-    uint64_t *read_metrics;  // rule_expr_metric_hashes, once it is needed; owned
+    struct span_place trace;     // the span of the latest evaluation
+    uint64_t errors;             // evaluations that failed, template errors included
+    time_ns good_at;             // when the last successful evaluation started, or TIME_UNSET
+    uint64_t *read_metrics;      // caches rule_read_metrics; owned
+    struct labels *fixed_labels; // a cache of rules/group/unrecorded.c; a reference, or NULL
     struct rule_progress progress;
 
     // The outcome of the last evaluation.
@@ -151,6 +154,8 @@ void rule_done(struct rule *r);
 // differ. Clears the history of recent evaluations (r->updates).
 void rule_update_conf(struct rule *r, struct rule_files *files, const struct group_conf *group,
                       const struct rule_conf *conf);
+// Returns rule_expr_metric_hashes of a MetricsQL rule, which owns the result.
+const uint64_t *rule_read_metrics(struct rule *r);
 // Builds an instant query with the group's type, tenant, parameters and headers.
 struct query_request rule_group_request(const struct group_conf *g, str expr, time_ns ts);
 // Builds the request for the rule's own expression, or for a query of one of its templates.

@@ -215,6 +215,15 @@ static void mark_restored(struct alerting_rule *r, time_ns written_at)
     }
 }
 
+static bool has_missing(const struct alerting_rule *r)
+{
+    map_each (const struct rule_alert, a, &r->alerts) {
+        if (a->missing_since != TIME_UNSET)
+            return true;
+    }
+    return false;
+}
+
 static bool decode_record(void *owner, str record, struct err *err)
 {
     struct decoder *d = owner;
@@ -248,6 +257,8 @@ static bool decode_record(void *owner, str record, struct err *err)
     alerting_pause_pending(r);
     mark_restored(r, head.written_at);
     d->report->is_too_large |= d->quota.is_exceeded;
+    d->report->recorded_until =
+        MIN(d->report->recorded_until, has_missing(r) ? TIME_MIN : head.written_at);
     d->report->restored += r->alerts.count;
     detached_alerts_add_stored(d->detached, r, &head.identity);
     return true;
@@ -259,7 +270,7 @@ void state_decode(struct file_reader *file, const struct rules_shared *shared, d
     struct decoder d = {shared, lookback, into, ret,
                         .quota = {.budget = shared->env->budget, .is_loading = true}};
     struct frames_scan scan;
-    *ret = (struct state_report){0};
+    *ret = (struct state_report){.recorded_until = TIME_MAX};
     frames_read(file, KIND, decode_record, &d, &scan);
     ret->damage = scan.damage;
     // The file is replaced atomically, so a torn or empty one is damaged.

@@ -47,7 +47,8 @@ struct state_report {
     size_t restored;   // the number of alerts restored
     size_t outdated;   // the number of records whose write time is more than `lookback` from now
     bool is_too_large; // Alerts of the largest rules were omitted for lack of memory.
-    struct err damage; // the first damage found, or ERR_NONE
+    time_ns recorded_until; // see state_file_recorded_until
+    struct err damage;      // the first damage found, or ERR_NONE
 };
 
 // Adds the alerts of every intact record to the detached alerts, up to each rule's memory quota.

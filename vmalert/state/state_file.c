@@ -16,6 +16,7 @@ struct state_file {
     struct state_file_options opt;
     struct arena mem;
     str path;
+    time_ns recorded_until;
 
     enum writer_state state;
     struct timer timer; // fires for the next write, the next slice, or a write that takes too long
@@ -76,6 +77,7 @@ static void load(struct state_file *f, struct detached_alerts *into)
     }
     defer(file_reader_done) struct file_reader file = file_reader_open(f->env, f->path);
     state_decode(&file, f->opt.shared, f->opt.lookback, into, &report);
+    f->recorded_until = report.recorded_until;
     if (file.err.code != ERR_NONE)
         set_aside(f, ".unreadable",
                   arena_printf(&f->mem,
@@ -93,6 +95,11 @@ static void load(struct state_file *f, struct detached_alerts *into)
         set_aside(f, "", "memory limit reached: alerts of the largest rules are not restored");
     if (report.is_too_large || file.err.code != ERR_NONE || report.damage.code != ERR_NONE)
         metric_set(f->lost_at, dur_to_seconds(env_now(f->env)));
+}
+
+time_ns state_file_recorded_until(const struct state_file *f)
+{
+    return f->recorded_until;
 }
 
 // ---- writing -----------------------------------------------------------------------------------

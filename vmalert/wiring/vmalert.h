@@ -153,8 +153,11 @@ struct vmalert {
     // Rule evaluation.
     struct label_store labels;
     struct rules_counters counters;
-    struct recent_values outages, unrecorded, log_positions; // of `shared`
-    struct map recorders;                                    // the same
+    // `shared` points to these.
+    struct recent_values outages, log_positions;
+    struct unrecorded unrecorded;
+    struct map datasource_healths;
+    struct map recorders; // the same
     struct rules_shared shared;
     struct group_hooks hooks;
     struct vmalert_config config;

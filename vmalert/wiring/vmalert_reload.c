@@ -7,6 +7,7 @@
 #include "rules/group/prompt.h"
 #include "vmalert/cluster/shares.h"
 #include "vmalert/load/rule_urls.h"
+#include "vmalert/state/state_file.h"
 #include "vmalert/wiring/vmalert.h"
 
 // A directory that has lost all its rules may be in the middle of a replacement, so its groups keep
@@ -144,7 +145,7 @@ void vmalert_start_groups(void *owner)
     bool has_stored_alerts = detached_alerts_count(v->detached) > 0;
     apply_files(v, take(&v->config.first_files), false);
     for (size_t i = 0; i < v->group_count && has_stored_alerts; i++)
-        group_note_downtime(v->groups[i]);
+        group_note_downtime(v->groups[i], state_file_recorded_until(v->state));
 }
 
 void vmalert_free_groups(struct vmalert *v)

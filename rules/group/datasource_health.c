@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/group/datasource_health.h"
+
+#include "base/core/alloc.h"
+#include "base/core/hash.h"
+
+#define OUTAGE_FAILURES 2
+
+struct datasource_health *datasource_health_of(struct map *all, const struct group_conf *g)
+{
+    uint64_t key = hash_mix(xxh64(g->datasource), xxh64(g->tenant) + g->type);
+    struct datasource_health *h = map_find(all, key, map_eq_any, NULL);
+    if (!h) {
+        h = mem_new(struct datasource_health);
+        map_insert(all, key, h);
+    }
+    return h;
+}
+
+void datasource_healths_done(struct map *all)
+{
+    map_each (struct datasource_health, h, all)
+        mem_free(h);
+    map_done(all);
+}
+
+void datasource_health_fail(struct datasource_health *h, enum query_fault fault, mono_ns started_at)
+{
+    if (h->failure_count == 0 || started_at < h->failing_since)
+        h->failing_since = MAX(started_at, h->responded_at);
+    h->failure_count = MIN(h->failure_count + fault, (uint32_t)OUTAGE_FAILURES);
+}
+
+void datasource_health_succeed(struct datasource_health *h, mono_ns now)
+{
+    *h = (struct datasource_health){.responded_at = now,
+                                    .recovers_until = datasource_health_recovers_until(h, now)};
+}
+
+mono_ns datasource_health_recovers_until(const struct datasource_health *h, mono_ns now)
+{
+    if (h->failure_count < OUTAGE_FAILURES)
+        return h->recovers_until;
+    dur_ns earlier = MAX(h->recovers_until - h->failing_since, 0);
+    return now + MIN(earlier + now - h->failing_since, DATASOURCE_RECOVERY_MAX);
+}
