@@ -29,6 +29,30 @@ static const struct rule *base_rule(const struct evaluation *e)
 
 // ---- queries of templates ----------------------------------------------------------------------
 
+static query_done_fn on_template_query;
+
+void query_pool_init(struct query_pool *pool, size_t size)
+{
+    pool->free_count = size;
+    list_init(&pool->waiting);
+}
+
+static void start_waiting(struct query_pool *pool)
+{
+    for (; pool->free_count > 0 && !list_is_empty(&pool->waiting); pool->free_count--) {
+        struct evaluation *e =
+            list_item(list_take_first(&pool->waiting), struct evaluation, in_pool);
+        size_t at = e->next_open++;
+        struct query_request request = rule_request(base_rule(e), e->queries.items[at].expr, e->ts);
+        request.held_bytes = e->quota.bytes;
+        struct template_query *t = &e->open[at];
+        *t = (struct template_query){.evaluation = e, .at = at};
+        t->query = e->datasource->start(e->datasource->owner, &request, on_template_query, t);
+        if (e->next_open < e->open_slots)
+            list_append(&pool->waiting, &e->in_pool);
+    }
+}
+
 static void on_template_query(void *owner, const struct query_outcome *outcome,
                               const struct err *err)
 {
@@ -46,6 +70,8 @@ static void on_template_query(void *owner, const struct query_outcome *outcome,
     } else {
         q->error = arena_str(&e->mem, err_str(err));
     }
+    e->pool->free_count++;
+    start_waiting(e->pool);
     // If a template's query runs out of memory, the whole evaluation fails. Other errors are
     // rendered into the template's output, but that could change labels, and so resolve the rule's
     // alerts.
@@ -61,7 +87,7 @@ static void on_template_query(void *owner, const struct query_outcome *outcome,
     }
 }
 
-// Starts the template queries that have not run yet. e->open has one entry per rule_query, in the
+// Queues the template queries that have not run yet. e->open has one entry per rule_query, in the
 // same order. It is reallocated here, so the pointers to earlier results are updated.
 static void start_pending(struct evaluation *e)
 {
@@ -72,25 +98,22 @@ static void start_pending(struct evaluation *e)
         if (qs->items[i].result)
             qs->items[i].result = &all[i].result;
     }
-    size_t first = e->open_slots;
     e->open = all;
     e->open_slots = qs->count;
-    e->open_count = qs->count - first;
+    e->open_count = qs->count - e->next_open;
     qs->pending_count = 0;
-    for (size_t i = first; i < qs->count; i++) {
-        struct query_request request = rule_request(base_rule(e), qs->items[i].expr, e->ts);
-        request.held_bytes = e->quota.bytes;
-        all[i] = (struct template_query){.evaluation = e, .at = i};
-        all[i].query =
-            e->datasource->start(e->datasource->owner, &request, on_template_query, &all[i]);
-    }
+    list_append(&e->pool->waiting, &e->in_pool);
+    start_waiting(e->pool);
 }
 
 static void cancel_template_queries(struct evaluation *e)
 {
-    for (size_t i = 0; i < e->open_slots; i++) {
-        if (e->open[i].query)
-            e->datasource->cancel(take(&e->open[i].query));
+    list_remove(&e->in_pool);
+    for (size_t i = 0; i < e->next_open; i++) {
+        if (!e->open[i].query)
+            continue;
+        e->datasource->cancel(take(&e->open[i].query));
+        e->pool->free_count++;
     }
 }
 
@@ -121,6 +144,7 @@ static void evaluation_end(struct evaluation *e)
     if (e->has_no_response && !e->rule.alerting)
         name_query(e);
     cancel_template_queries(e);
+    start_waiting(e->pool);
     if (e->current_ts) {
         e->on_done(e->owner, e);
         return;
@@ -269,6 +293,8 @@ struct evaluation *evaluation_start(struct any_rule rule, const struct datasourc
     e->on_done = on_done;
     e->owner = owner;
     e->queries.mem = &e->mem;
+    query_pool_init(&e->own_pool, TEMPLATE_QUERIES_MAX);
+    e->pool = &e->own_pool;
     e->started_at = env_now(base_rule(e)->shared->env);
     base_rule(e)->shared->counters->executions++;
     begin_spans(e);
@@ -330,7 +356,7 @@ void evaluation_free(struct evaluation *e)
     if (e->query)
         e->datasource->cancel(e->query);
     cancel_template_queries(e);
-    for (size_t i = 0; i < e->open_slots; i++)
+    for (size_t i = 0; i < e->next_open; i++)
         arena_done(&e->open[i].mem);
     stale_list_done(&e->stale);
     free_memory(env, &e->mem);

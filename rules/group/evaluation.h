@@ -16,6 +16,15 @@ static inline struct rule *any_rule_base(const struct any_rule *r)
     return r->alerting ? &r->alerting->rule : &r->recording->rule;
 }
 
+#define TEMPLATE_QUERIES_MAX 8
+
+struct query_pool { // bounds the template queries that some evaluations run at once
+    size_t free_count;
+    struct list waiting; // struct evaluation; they take turns
+};
+
+void query_pool_init(struct query_pool *pool, size_t size);
+
 struct evaluation;
 struct outage;
 typedef void evaluation_done_fn(void *owner, struct evaluation *e);
@@ -29,7 +38,8 @@ struct evaluation {
     void *owner;
 
     // The caller may set these right after evaluation_start.
-    struct outage *outage; // NULL: no response is in doubt
+    struct query_pool *pool; // `own_pool` by default
+    struct outage *outage;   // NULL: no response is in doubt
     // If not 0, `ts` is the end of a missed interval of the logs, and this that of the current one.
     // Such an evaluation only fires alerts.
     time_ns current_ts;
@@ -57,9 +67,12 @@ struct evaluation {
     struct err template_err;
     struct timer timer; // schedules the next time slice
     struct rule_queries queries;
-    struct template_query *open; // one entry for each started template query
+    struct template_query *open; // one entry for each template query that is due
     size_t open_slots;           // the length of `open`
-    size_t open_count;           // entries of `open` that still wait for a response
+    size_t next_open;            // the first entry that has not been started
+    size_t open_count;           // entries of `open` that have no response yet
+    struct query_pool own_pool;
+    struct list in_pool;
     uint32_t rounds;
 };
 

@@ -33,6 +33,7 @@ struct iteration {
     struct slot *slots; // one for each concurrent evaluation
     size_t slot_count;
     size_t next_rule, open_count;
+    struct query_pool template_queries;
     struct prompt_round *prompt; // replaces next_rule; NULL without prompt evaluation
     time_ns late_ts; // the end of the missed interval that the rules read now; 0: the current one
     dur_ns current_took;
@@ -313,6 +314,7 @@ static void start_rule(struct slot *s, time_ns ts)
     timer_init(&s->timer, hand_over, s);
     s->evaluation = evaluation_start(g->rules[s->rule], &g->hooks->datasource, ts, g->conf->limit,
                                      it->late_ts ? on_read_late : on_evaluated, s);
+    s->evaluation->pool = &it->template_queries;
     if (it->late_ts)
         s->evaluation->current_ts = it->ts;
     else
@@ -360,6 +362,7 @@ struct iteration *iteration_start(struct group *g, time_ns ts, void (*on_done)(v
     memset(it->slots, 0, it->slot_count * sizeof(*it->slots));
     for (size_t i = 0; i < it->slot_count; i++)
         it->slots[i].iteration = it;
+    query_pool_init(&it->template_queries, MAX(g->conf->concurrency, TEMPLATE_QUERIES_MAX));
     if (g->is_prompt)
         it->prompt = prompt_round_new(g, ts, on_begin, it);
     timer_init(&it->timer, on_begin, it);
