@@ -309,6 +309,7 @@ void vmalert_free(struct vmalert *v)
     datasources_done(&v->datasources.query);
     http_datasource_free(v->datasources.remote_read);
     recent_values_done(&v->outages);
+    recent_values_done(&v->recorded_metrics);
     unrecorded_done(&v->unrecorded);
     datasource_healths_done(&v->datasource_healths);
     recent_values_done(&v->log_positions);

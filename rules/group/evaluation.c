@@ -2,6 +2,7 @@
 #include "rules/group/evaluation.h"
 
 #include "base/core/alloc.h"
+#include "base/core/hash.h"
 #include "base/env/work.h"
 #include "base/text/unicode.h"
 #include "base/trace/span.h"
@@ -10,6 +11,7 @@
 #define STEPS_PER_SLICE  1024 // a step looks at one series or alert
 #define SERIES_AT_ONCE   16
 #define BYTES_FREED_HERE ((size_t)4 << 20)
+#define RECORDED_KEPT    DUR_HOURS(1) // beyond the next evaluation, which a hanging query may delay
 
 struct template_query {
     struct evaluation *evaluation;
@@ -281,6 +283,23 @@ static void end_spans(struct evaluation *e)
     span_end(e->span);
 }
 
+// Keeps rules_shared.recorded_metrics, and returns whether the rule reads one of them.
+static bool follow_recorded(struct rule *r)
+{
+    struct recent_values *recorded = r->shared->recorded_metrics;
+    mono_ns now = env_mono(r->shared->env);
+    mono_ns until = add_saturated(now + RECORDED_KEPT, r->group->interval);
+    if (r->conf->is_recording)
+        recent_values_put(recorded, (struct recent_value){xxh64(r->conf->name), .until = until},
+                          now);
+    if (r->group->type != RULE_PROMETHEUS)
+        return false;
+    const uint64_t *name = rule_read_metrics(r);
+    while (*name && !recent_values_find(recorded, *name, now))
+        name++;
+    return *name != 0;
+}
+
 struct evaluation *evaluation_start(struct any_rule rule, const struct datasource *ds, time_ns ts,
                                     int64_t limit, evaluation_done_fn *on_done, void *owner)
 {
@@ -300,6 +319,8 @@ struct evaluation *evaluation_start(struct any_rule rule, const struct datasourc
     begin_spans(e);
     struct query_request request = rule_request(base_rule(e), base_rule(e)->conf->expr, ts);
     request.series_max = limit > 0 ? (uint64_t)MAX(limit, LIMIT_CHECKED_SERIES_MAX) : 0;
+    request.reads_recorded =
+        base_rule(e)->shared->recorded_metrics && follow_recorded(any_rule_base(&rule));
     e->query = ds->start(ds->owner, &request, on_query, e);
     return e;
 }

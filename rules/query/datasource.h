@@ -36,8 +36,9 @@ struct query_request {
     // For VictoriaLogs: the expression has no time filter of its own, so the request limits it to
     // the interval that ends at ts. Only such expressions allow range queries.
     bool interval_is_filter;
-    bool is_prompt; // VictoriaMetrics must not replace a recent `ts` with an earlier one
-    bool is_range;  // use start, end and step instead of ts
+    bool is_prompt;      // VictoriaMetrics must not replace a recent `ts` with an earlier one
+    bool reads_recorded; // see rules_shared.recorded_metrics
+    bool is_range;       // use start, end and step instead of ts
     time_ns start, end;
     dur_ns step;
     // If the result has more series than this, a datasource may only count them. 0: unlimited.

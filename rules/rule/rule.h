@@ -76,6 +76,8 @@ struct rules_shared {
     struct recent_values *outages, *log_positions;
     struct unrecorded *unrecorded;
     struct map *datasource_healths;
+    // The metrics that this process records. NULL unless a datasource has servers that lack them.
+    struct recent_values *recorded_metrics;
     // Called when an alert becomes active or inactive, or its times or its rule change. May be
     // NULL.
     void (*on_alerts_changed)(void *owner);

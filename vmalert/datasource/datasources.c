@@ -9,7 +9,8 @@
 #define PATIENCE_MAX    DUR_SECONDS(15)
 // A query that is too expensive fails everywhere, so it is not sent to all addresses of a host.
 #define ADDRESSES_TRIED_MAX 3
-#define OVERTAKEN_MAX       3 // one slow rule does not move the others
+#define OVERTAKEN_MAX       3 // one slow rule or failed query does not move the others
+#define RETURN_PAUSE        DUR_SECONDS(10)
 
 struct attempt {
     struct failover *failover;
@@ -24,7 +25,8 @@ struct failover { // one query, with its requests to the servers
     struct attempt attempts[2]; // the second runs beside the first
     uint8_t tried_counts[DATASOURCE_SERVERS_MAX];
     size_t first_server;
-    bool is_check; // of that server's freshness, so only its addresses are tried
+    bool is_check;  // of that server's freshness, so only its addresses are tried
+    bool is_return; // it tries the first server again
     mono_ns started_at;
     struct timer timer;
     query_done_fn *on_done;
@@ -43,7 +45,8 @@ bool datasources_add(struct datasources *all, struct env *env, const struct data
 {
     if (opt->replica_count >= DATASOURCE_SERVERS_MAX)
         return err_set(err, ERR_LIMIT, "more than %d servers", DATASOURCE_SERVERS_MAX);
-    vec_push(all, (struct named_datasource){.env = env, .name = opt->name});
+    vec_push(all,
+             (struct named_datasource){.env = env, .name = opt->name, .first_url = opt->http.url});
     struct named_datasource *d = &all->items[all->count - 1];
     struct http_datasource_options http = opt->http;
     struct query_request check = opt->freshness_query;
@@ -84,6 +87,25 @@ void datasources_start_checks(struct datasources *all)
     }
 }
 
+bool datasources_set_write_url(struct datasources *all, str url, struct recording_target target)
+{
+    bool is_first_server = false;
+    for (size_t i = 0; i < all->count; i++) {
+        struct named_datasource *d = &all->items[i];
+        if (d->server_count == 1)
+            continue;
+        log_printf(&d->env->log, LOG_WARN, LOG_WHERE,
+                   "datasource \"%.*s\" has %zu servers, but -remoteWrite.url is given once; "
+                   "alerts on recorded series cannot fire on a server that does not get them",
+                   STR(shown_name(d)), d->server_count);
+        if (str_eq_nocase(url_cut(url).host, url_cut(d->first_url).host)) {
+            d->target = target;
+            is_first_server = true;
+        }
+    }
+    return is_first_server;
+}
+
 const struct named_datasource *datasources_find(const struct datasources *all, str name)
 {
     for (size_t i = 0; i < all->count; i++) {
@@ -105,6 +127,9 @@ static void switch_to(struct named_datasource *d, size_t server, const char *why
     log_printf(&d->env->log, LOG_WARN, LOG_WHERE,
                "datasource \"%.*s\": server %zu %s; queries go to server %zu", STR(shown_name(d)),
                d->current + 1, why, server + 1);
+    if (d->current == 0)
+        d->left_at = env_mono(d->env);
+    d->returns_at = env_mono(d->env) + RETURN_PAUSE;
     d->current = server;
     d->overtaken = 0;
 }
@@ -117,6 +142,32 @@ static void leave_stale_server(struct named_datasource *d)
         switch_to(d, i, "is stale");
         d->recovers_until = env_mono(d->env) + SWITCH_RECOVERY;
     }
+}
+
+// Returns the server that gets a query first. Now and then, that is one to which queries may
+// return.
+static size_t choose_server(struct named_datasource *d)
+{
+    if (d->current == 0 || !d->target.has_recordings || env_mono(d->env) < d->returns_at ||
+        is_stale(d, 0) || !d->target.has_recordings(d->target.owner))
+        return d->current;
+    d->returns_at = env_mono(d->env) + RETURN_PAUSE;
+    return 0;
+}
+
+// A server that keeps being left for a moment must not keep every response in doubt.
+static void return_to_first(struct named_datasource *d)
+{
+    mono_ns now = env_mono(d->env);
+    dur_ns away = now - d->left_at;
+    if (!d->recovers_until || now > d->recovers_until + SWITCH_RECOVERY)
+        d->recovers_until = now + MIN(away, DATASOURCE_RECOVERY_MAX);
+    switch_to(d, 0, "lacks the recorded series");
+}
+
+static bool may_lack_recorded(const struct failover *f, size_t server)
+{
+    return f->request.reads_recorded && server != 0 && f->datasource->target.has_recordings;
 }
 
 // Returns the next server for the query, or SIZE_MAX. A stale one does not stand in for a fresh
@@ -190,12 +241,15 @@ static void on_slow(void *owner)
 static void follow_success(const struct failover *f, size_t server)
 {
     struct named_datasource *d = f->datasource;
+    if (f->is_return && server == 0 && d->current != 0)
+        return_to_first(d);
+    if (d->current != f->first_server || f->is_check)
+        return;
+    bool is_slow = f->attempts[0].query && f->attempts[0].server == d->current;
     if (server == d->current)
         d->overtaken -= d->overtaken > 0;
-    else if (!f->attempts[0].query || f->attempts[0].server != d->current)
-        switch_to(d, server, "has failed a query");
     else if (++d->overtaken == OVERTAKEN_MAX)
-        switch_to(d, server, "is slow");
+        switch_to(d, server, is_slow ? "is slow" : "fails");
 }
 
 static void finish(struct failover *f, size_t server, struct query_outcome outcome,
@@ -205,12 +259,11 @@ static void finish(struct failover *f, size_t server, struct query_outcome outco
     struct query_result result;
     if (outcome.result) {
         result = *outcome.result;
+        result.is_partial |= may_lack_recorded(f, server);
         result.freshness = freshness_of(d->servers[server].freshness);
         if (result.freshness == DATA_FRESH && f->started_at < d->recovers_until)
             result.freshness = DATA_RECOVERING;
         outcome.result = &result;
-        if (d->current == f->first_server && !f->is_check)
-            follow_success(f, server);
     }
     outcome.duration = env_mono(d->env) - f->started_at;
     query_done_fn *on_done = f->on_done;
@@ -219,19 +272,39 @@ static void finish(struct failover *f, size_t server, struct query_outcome outco
     on_done(owner, &outcome, err);
 }
 
+// While the first server is in use, an empty result of one without the recorded series does not
+// stand in for it. Unlike a failure, that result would reset pending alerts.
+static void on_result(struct failover *f, size_t server, const struct query_outcome *outcome,
+                      const struct err *err)
+{
+    follow_success(f, server);
+    if (f->datasource->current != 0 || outcome->result->count > 0 ||
+        !may_lack_recorded(f, server)) {
+        finish(f, server, *outcome, err);
+    } else if (!f->attempts[0].query && !f->attempts[1].query) {
+        struct err failure = ERR_INIT;
+        err_set(&failure, ERR_IO, "server 1 has failed, and server %zu lacks the recorded series",
+                server + 1);
+        finish(f, server, (struct query_outcome){0}, &failure);
+    }
+}
+
 static void on_attempt(void *owner, const struct query_outcome *outcome, const struct err *err)
 {
     struct attempt *a = owner;
     struct failover *f = a->failover;
     a->query = NULL;
+    if (outcome->result) {
+        on_result(f, a->server, outcome, err);
+        return;
+    }
     bool is_servers_fault =
-        !outcome->result && err->code != ERR_BUDGET &&
+        err->code != ERR_BUDGET &&
         (outcome->status == 0 || outcome->status == 429 || outcome->status >= 500);
     size_t server = is_servers_fault ? next_server(f) : SIZE_MAX;
     if (server != SIZE_MAX)
         send_to(f, server);
-    else if (outcome->result ||
-             (!f->attempts[0].query && !(is_servers_fault && f->attempts[1].query)))
+    else if (!f->attempts[0].query && !(is_servers_fault && f->attempts[1].query))
         finish(f, a->server, *outcome, err);
 }
 
@@ -282,11 +355,12 @@ static struct query *start(void *owner, const struct query_request *r, query_don
     struct failover *f = mem_alloc(sizeof(*f));
     *f = (struct failover){.datasource = d,
                            .request = *r,
-                           .first_server = checked == SIZE_MAX ? d->current : checked,
+                           .first_server = checked == SIZE_MAX ? choose_server(d) : checked,
                            .is_check = checked != SIZE_MAX,
                            .started_at = env_mono(d->env),
                            .on_done = on_done,
                            .owner = done_owner};
+    f->is_return = !f->is_check && f->first_server != d->current;
     timer_init(&f->timer, on_slow, f);
     if (has_other_servers(d))
         copy_request(&f->request, &f->mem);

@@ -5,8 +5,12 @@
 // A datasource may have several servers with the same data: a list of URLs, or the addresses of a
 // dns+ or srv+ host. A query that gets a 5xx or 429, no response, or none within a quarter of its
 // interval is also sent to another one. The first request goes on, at most one more runs beside it,
-// and the first success counts. Of a list, one server gets all queries until it fails, is stale, or
-// is too slow for most of them.
+// and the first success counts. Of a list, one server gets all queries until it is stale, or
+// fails or is too slow for most of them.
+//
+// A server that was down may have a gap, so queries do not return to it. The exception is a first
+// server that alone gets this process's recorded series. What the others respond about those series
+// counts as partial.
 //
 // Thread: core.
 #pragma once
@@ -21,13 +25,22 @@ struct datasource_server {
     struct freshness *freshness; // NULL: there is no check
 };
 
+struct recording_target { // remote write, if it goes only to the first server; otherwise zeroed
+    // Returns whether this process records series, and has written all of them.
+    bool (*has_recordings)(void *owner);
+    void *owner;
+};
+
 struct named_datasource {
     struct env *env;
     str name; // empty: the datasource of -datasource.url
     struct datasource_server servers[DATASOURCE_SERVERS_MAX];
     size_t server_count, current;
-    size_t overtaken;       // queries that another server answered sooner than it, less the others
-    mono_ns recovers_until; // after a stale server, whose last responses may have lacked data
+    str first_url;          // borrowed
+    size_t overtaken;       // queries that another server has answered for it, less the others
+    mono_ns recovers_until; // after a stale server, or a return to the first one
+    struct recording_target target;
+    mono_ns left_at, returns_at; // when queries left the first server, and when one tries it again
 };
 
 struct datasources { // A zeroed struct is an empty set.
@@ -48,6 +61,9 @@ bool datasources_add(struct datasources *all, struct env *env, const struct data
                      struct err *err);
 void datasources_done(struct datasources *all); // no query may be in flight
 void datasources_start_checks(struct datasources *all);
+// Declares the only URL of remote write, and warns of datasources with several servers. Returns
+// whether it belongs to the first server of such a datasource.
+bool datasources_set_write_url(struct datasources *all, str url, struct recording_target target);
 
 const struct named_datasource *datasources_find(const struct datasources *all, str name); // or NULL
 

@@ -171,6 +171,12 @@ static bool is_behind(void *owner)
     return true;
 }
 
+static bool has_recordings(void *owner)
+{
+    const struct vmalert *v = owner;
+    return env_mono(v->env) < v->recorded_metrics.until && !is_behind(owner);
+}
+
 static void flush(void *owner)
 {
     const struct vmalert *v = owner;
@@ -206,6 +212,10 @@ bool vmalert_write_init(struct vmalert *v, struct err *err)
             return err_wrap(err, "failed to init remoteWrite");
     }
     warn_of_strays(v);
+    if (v->write.count == 1 &&
+        datasources_set_write_url(&v->datasources.query, v->write.items[0].opt.url,
+                                  (struct recording_target){has_recordings, v}))
+        v->shared.recorded_metrics = &v->recorded_metrics;
     if (v->write.count > 0) {
         v->hooks.push = push_series;
         v->hooks.is_write_behind = is_behind;
