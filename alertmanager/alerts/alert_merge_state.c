@@ -116,6 +116,7 @@ void alert_merge_states_drop_alert(struct alert_merge_states *all, const struct 
         remove_item(all, item);
         return;
     }
+    item->merge_state.starts_at = a->starts_at.t;
     set_tombstone(all, item,
                   CLAMP(item->merge_state.promised_until, add_saturated(now, TOMBSTONE_KEPT_MIN),
                         add_saturated(now, TOMBSTONE_KEPT_MAX)));

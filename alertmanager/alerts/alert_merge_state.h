@@ -60,6 +60,7 @@ struct alert_merge_state {
     // Until this time the resolved alert stays in the store, because a sender that cannot evaluate
     // its rule still resends the alert as firing.
     time_ns remembered_until;
+    time_ns starts_at; // of the alert; only a tombstone has it
 };
 
 // Returns the default merge state, which is computed from the alert alone and need not be stored.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Applies a sender's post to the stored alert. P1, F1 to F4 and R1 to R8 refer to the table of
+// Applies a sender's post to the stored alert. P1, P2, F1 to F4 and R1 to R8 refer to the table of
 // rules in alert_update.h.
 #include "alertmanager/alerts/alert_update.h"
 
@@ -145,6 +145,9 @@ static enum post_effect on_firing(struct alert_update *u)
 {
     if (is_covered_by_resolution(u)) // F1
         return POST_IGNORED;
+    if (u->marks.returned_at) // it is observed, unless the alert has resolved before the return
+        u->next->is_remembered = u->merge_state.phase == PHASE_RESOLVED &&
+                                 u->merge_state.resolved_at <= u->marks.returned_at;
     if (u->next->is_remembered && is_of_finished_episode(u)) // F2
         return ignore_remembered(u);
     return alert_update_is_firing(u, u->known) ? extend_firing(u) : start_firing(u); // F3, F4
@@ -286,8 +289,17 @@ static bool is_overtaken(const struct alert_update *u)
     return arrival(u) + doubt < alert_arrived_at(u->known, &u->merge_state);
 }
 
+// Returns whether another replica has read the post's log events in time.
+static bool are_events_known(const struct alert_update *u)
+{
+    time_ns start = u->known ? u->known->starts_at.t : u->merge_state.starts_at;
+    return start <= u->marks.events_from && u->marks.events_until < u->merge_state.resolved_at;
+}
+
 enum post_effect alert_update_by_post(struct alert_update *u)
 {
+    if (u->marks.events_from && are_events_known(u)) // P2
+        return POST_IGNORED;
     bool is_resolution = alert_is_resolved(u->next, u->now);
     if (u->known && is_resolution != alert_is_resolution(u->known) && is_overtaken(u)) // P1
         return POST_IGNORED;

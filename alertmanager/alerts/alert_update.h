@@ -17,10 +17,13 @@
 //     stored alert  post                                                      result
 // P1  any           a report that arrived before the stored resolution did,   ignored
 //                   or the reverse; at this peer or another
+// P2  any           log events that were read late, and lie within the        ignored
+//                   stored episode
 //
 // F1  resolved      the resolution, which looks like a report because the     ignored
 //                   local clock is behind
-// F2  any           a remembered report of an episode that has ended          ignored
+// F2  any           a remembered report of an episode that has ended; one     ignored
+//                   whose series has returned since the resolution
 // F3  firing        a report                                                  merged as upstream
 // F4  not firing    a report                                                  fires
 //
@@ -75,6 +78,7 @@ struct alert_update {
     struct alert *next;  // the incoming alert; owned by the update, which may change or replace it
     time_ns given_start; // its startsAt before the merge
     dur_ns waited; // how long the post waited in the socket before it was read at next->updated_at
+    struct draft_marks marks;
     bool may_be_delayed; // see alert_reach_may_have_delayed
     time_ns now;
     // An alert with a later endsAt has not expired yet, because the peers have not been asked for a

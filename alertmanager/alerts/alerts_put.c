@@ -166,6 +166,7 @@ static void begin_update(struct alerts *s, struct alert_update *u, struct alert 
     u->next = next;
     u->given_start = next->starts_at.t;
     u->waited = 0;
+    u->marks = (struct draft_marks){0};
     u->may_be_delayed = false;
     u->now = now;
     u->expired_until = s->expired_until;
@@ -253,6 +254,7 @@ static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns no
     defer(end_update) struct alert_update u;
     begin_update(s, &u, known, alert_new_after(known, labels, d, now), now);
     u.waited = d->waited;
+    u.marks = d->marks;
     if (known && s->reach.unreachable_until != 0) {
         alert_reach_note_post(&s->reach, known, s->previous_put_at, now);
         u.may_be_delayed = alert_reach_may_have_delayed(&s->reach, known, d->ends_at.t);

@@ -181,6 +181,8 @@ static void decode_alert(struct decoder *d, const json *v, struct alert_draft *a
             seen->generator_url = member;
         } else if (str_eq(key, S("remembered"))) { // upstream ignores it, so any value is valid
             a->is_remembered = json_is_bool(member) && json_bool(member);
+        } else if (json_is_string(member)) {
+            draft_marks_set(&a->marks, key, json_str(member));
         }
     }
     if (has_problem(d))

@@ -62,7 +62,7 @@ static struct alert_draft read_alert(struct json_reader *r, struct last_alert *l
             a.generator_url = json_read_str(r);
         else if (str_eq(key, S("remembered")))
             a.is_remembered = str_eq(json_read_raw(r), S("true"));
-        else
+        else if (!draft_marks_set(&a.marks, key, json_read_str(r)))
             json_reader_fail(r);
     }
     if (!a.labels || (a.generator_url.n && !api_uri_is_valid(a.generator_url, &last->origin)))

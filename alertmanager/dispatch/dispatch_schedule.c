@@ -118,7 +118,8 @@ static dur_ns old_alert_wait_left(const struct group *g, time_ns arrived_at)
 
 static bool is_old_at(const struct group *g, const struct alert *a, time_ns at)
 {
-    return !g->notify.has_wait && sub_saturated(at, a->starts_at.t) > g->route->group_wait;
+    return !g->notify.has_wait &&
+           sub_saturated(at + DUR_SECONDS(a->early_s), a->starts_at.t) > g->route->group_wait;
 }
 
 // Schedules the flush that upstream makes at once for an old alert (dispatch.h). After a reload,

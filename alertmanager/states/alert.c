@@ -126,6 +126,24 @@ bool alert_draft_complete(struct alert_draft *d, struct zoned_time now, dur_ns r
     return d->hash || draft_check(d, mode, err);
 }
 
+bool draft_marks_set(struct draft_marks *marks, str key, str value)
+{
+    struct zoned_time at;
+    time_ns t = time_parse_rfc3339(value, &at) ? at.t : 0;
+    uint64_t seconds;
+    if (str_eq(key, S("returnedAt")))
+        marks->returned_at = t;
+    else if (str_eq(key, S("eventsFrom")))
+        marks->events_from = t;
+    else if (str_eq(key, S("eventsUntil")))
+        marks->events_until = t;
+    else if (str_eq(key, S("earlySeconds")))
+        marks->early_s = str_to_u64(value, &seconds) ? (uint8_t)MIN(seconds, ALERT_EARLY_S_MAX) : 0;
+    else
+        return false;
+    return true;
+}
+
 struct labels *alert_draft_labels(struct label_store *store, const struct alert_draft *d)
 {
     return d->hash ? labels_get_hashed(store, d->labels, d->label_count, d->hash)
@@ -151,6 +169,7 @@ static struct alert *alert_make(size_t bytes, const struct alert *known, struct 
         .refs = 1,
         .is_timeout = d->is_timeout,
         .is_remembered = d->is_remembered,
+        .early_s = d->marks.early_s,
     };
     return a;
 }

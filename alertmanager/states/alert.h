@@ -23,14 +23,16 @@ struct alert {
     bool has_expired : 1;      // a flush has seen ends_at pass, and has set updated_at to it
     bool has_merge_state : 1;  // the store's alert_merge_states has an entry for the alert
     bool has_second_start : 1; // a post with a later startsAt has been merged into this episode
-    uint32_t refs : 27;
+    uint32_t early_s : 7;      // see draft_marks; neither stored nor replicated
+    uint32_t refs : 20;
     bool is_timeout : 1;  // ends_at was set by resolve_timeout, not by the sender
     bool is_restored : 1; // loaded from the disk; part of a struct alert_restored
     // How long before updated_at the alert entered its current state, firing or resolved.
     uint32_t age_ms : 30;
 };
 
-#define ALERT_AGE_MS_MAX ((1 << 30) - 1) // 12 days
+#define ALERT_EARLY_S_MAX 127
+#define ALERT_AGE_MS_MAX  ((1 << 30) - 1) // 12 days
 
 // The longest expected delay between a sender's evaluation time and its post. vmalert's default
 // delay is half of this.
@@ -150,6 +152,17 @@ void alert_prefetch(struct alert *const *alerts, size_t count, size_t at);
 
 // ---- drafts: alerts as a sender posts them ------------------------------------------------------
 
+// What Tocsin's vmalert adds to a post: docs/internals/wire/alerts.md. Each is 0 if it is not
+// given.
+struct draft_marks {
+    time_ns returned_at, events_from, events_until;
+    uint8_t early_s;
+};
+
+// Returns false if the key names no mark. A malformed value counts as not given, as upstream
+// ignores it.
+bool draft_marks_set(struct draft_marks *marks, str key, str value);
+
 // Everything is borrowed. A time that was not given is TIME_UNSET.
 struct alert_draft {
     struct label *labels; // in any order; completing sorts them and drops empty values
@@ -159,6 +172,7 @@ struct alert_draft {
     struct zoned_time starts_at, ends_at;
     str generator_url;
     dur_ns waited; // how long the post had waited unread at the `now` of alert_draft_complete
+    struct draft_marks marks;
     bool is_remembered;
     bool is_utf8;    // all strings are known to be valid UTF-8
     bool is_timeout; // set by alert_draft_complete

@@ -223,8 +223,9 @@ static void assess(struct evaluation *e)
     // The intervals that are read once more would fire the alerts again right after they resolve.
     bool rereads = e->rule.alerting && e->rule.alerting->log_position.doubted;
     e->moves.hold = !e->hold && rereads ? base_rule(e)->shared->failure_hold : e->hold;
-    e->moves.is_late = e->current_ts != 0;
-    if (e->moves.is_late)
+    e->moves.late_ts = e->current_ts ? e->ts : 0;
+    e->moves.lead = e->lead;
+    if (e->moves.late_ts)
         drop_zeros(&e->result);
 }
 

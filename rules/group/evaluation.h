@@ -43,6 +43,7 @@ struct evaluation {
     // If not 0, `ts` is the end of a missed interval of the logs, and this that of the current one.
     // Such an evaluation only fires alerts.
     time_ns current_ts;
+    dur_ns lead; // see prompt_lead
 
     // The outcome, which on_done reads. If err is set, the evaluation failed and produces no
     // series.

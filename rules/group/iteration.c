@@ -314,6 +314,7 @@ static void start_rule(struct slot *s, time_ns ts)
     timer_init(&s->timer, hand_over, s);
     s->evaluation = evaluation_start(g->rules[s->rule], &g->hooks->datasource, ts, g->conf->limit,
                                      it->late_ts ? on_read_late : on_evaluated, s);
+    s->evaluation->lead = it->prompt ? prompt_lead(g, it->ts) : 0;
     s->evaluation->pool = &it->template_queries;
     if (it->late_ts)
         s->evaluation->current_ts = it->ts;

@@ -184,6 +184,13 @@ time_ns prompt_query_ts(const struct group *g, time_ns eval_ts)
     return time_truncate(ts, g->conf->interval) + g->prompt_shift;
 }
 
+dur_ns prompt_lead(const struct group *g, time_ns ts)
+{
+    dur_ns usual_age = add_saturated(g->shared->eval_delay, usual_wait(g, ts - g->prompt_shift));
+    dur_ns lead = MAX(sub_saturated(usual_age, g->eval_ts - ts), 0);
+    return add_saturated(lead, DUR_SECONDS(1) - 1) / DUR_SECONDS(1) * DUR_SECONDS(1);
+}
+
 // ---- probes ------------------------------------------------------------------------------------
 
 static mono_ns mono_now(const struct prompt_round *p)

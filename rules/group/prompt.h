@@ -21,6 +21,9 @@ void prompt_set_groups(struct map *recorders, struct group *const *groups, size_
 // Updates g->prompt_shift, and returns when the newest timestamp that is complete at `now` is due.
 time_ns prompt_plan(struct group *g, time_ns now);
 time_ns prompt_query_ts(const struct group *g, time_ns eval_ts);
+// Returns how much older a new alert would be when it is posted without the flag, in whole seconds.
+// Its startsAt is backdated by that, since a notifier pages a brief alert only if it arrives old.
+dur_ns prompt_lead(const struct group *g, time_ns ts);
 
 struct prompt_round; // decides which rule of an iteration runs next
 

@@ -208,6 +208,7 @@ void alerting_delete(struct alerting_rule *r, struct rule_alert *a)
 {
     if (a->start != TIME_UNSET)
         remember_id(r, a->id);
+    r->deleted_end = MAX(r->deleted_end, a->resolved_at);
     map_remove_item(&r->alerts, a->id, a);
     rule_alert_unref(a);
 }
@@ -295,15 +296,53 @@ time_ns alert_resumed_active_at(const struct rule_alert *a, time_ns now, dur_ns 
     return add_saturated(a->active_at, MAX(missed, 0) * interval);
 }
 
+// Another replica may have resolved the alert while this one could not observe it. Only a missing
+// series restarts the time, since failed queries count towards `for`.
+static void mark_return(const struct rule *r, struct rule_alert *a, time_ns ts)
+{
+    struct alert_marks *m = &a->marks;
+    bool was_missing = a->missing_since != TIME_UNSET;
+    bool was_unobserved =
+        a->is_remembered || a->is_unconfirmed || r->streaks[RULE_EXECUTION].count > 0;
+    if (was_missing || (was_unobserved && !m->returned_at)) {
+        m->returned_at = ts;
+        m->was_missing = was_missing;
+    }
+    if (m->returned_at && sub_saturated(ts, m->returned_at) >= r->conf->for_ns) {
+        m->returned_at = 0;
+        m->was_missing = false;
+        a->missed_by = ALERT_TO_ALL; // the notifiers may have ignored it
+    }
+}
+
+// Another replica may have read these intervals in time. If this process has itself kept the alert
+// firing through one of them, an episode at the notifier does not show that.
+static void mark_events(struct rule_alert *a, time_ns late_ts)
+{
+    struct alert_marks *m = &a->marks;
+    if (a->state == ALERT_INACTIVE) {
+        bool was_firing = a->start <= late_ts && late_ts < a->resolved_at;
+        m->events_from = m->events_until = was_firing ? 0 : late_ts;
+    } else if (m->events_from) {
+        m->events_from = MIN(m->events_from, late_ts); // 0 for the current interval
+        m->events_until = MAX(m->events_until, late_ts);
+        a->is_late = late_ts != 0;
+        a->missed_by = ALERT_TO_ALL; // the notifiers may have dropped it
+    }
+}
+
 static void take_input(struct alerting_rule *r, const struct alert_input *in, double value,
-                       bool is_late, time_ns ts)
+                       time_ns late_ts, time_ns ts)
 {
     struct rule_alert *a = in->active ? in->active : alerting_find(r, in->id);
     if (!a)
         a = alert_new(r, in);
-    if (is_late && a->state == ALERT_FIRING && a->missing_since == TIME_UNSET)
+    mark_events(a, late_ts);
+    if (late_ts && a->state == ALERT_FIRING && a->missing_since == TIME_UNSET)
         return; // a later interval has returned it
-    a->is_late = is_late;
+    a->is_late = late_ts != 0;
+    if (a->state == ALERT_FIRING && (r->rule.conf->for_ns > 0 || a->marks.returned_at))
+        mark_return(&r->rule, a, ts);
     // Report a change unless the alert simply keeps firing. A pending alert changes with every
     // evaluation, because the time for which it has been pending grows.
     if (a->state != ALERT_FIRING || a->keep_firing_since != TIME_UNSET)
@@ -343,8 +382,9 @@ static bool is_held(struct rule_alert *a, dur_ns hold, time_ns ts)
 // later. The limit keeps a clock that was far ahead from holding the alert.
 static bool fires_after(const struct rule *r, const struct rule_alert *a, time_ns ts)
 {
-    return a->state == ALERT_FIRING && ts < a->start &&
-           sub_saturated(a->start, ts) <= add_saturated(r->shared->eval_delay, r->group->interval);
+    time_ns start = MAX(a->start, a->active_at);
+    return a->state == ALERT_FIRING && ts < start &&
+           sub_saturated(start, ts) <= add_saturated(r->shared->eval_delay, r->group->interval);
 }
 
 static void end_series(const struct rule_alert *a, enum stale_kind state, struct stale_list *stale)
@@ -359,6 +399,8 @@ static void resolve(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
     rule_debug_alert(&r->rule, ts, a->id, a->labels, "FIRING => INACTIVE");
     a->state = ALERT_INACTIVE;
     a->resolved_at = ts;
+    a->marks = (struct alert_marks){.events_from = a->marks.events_from,
+                                    .events_until = a->marks.events_until};
     a->owed_to = ALERT_TO_ALL;
     end_series(a, STALE_ALERTS_FIRING, stale);
     rules_note_alerts_changed(r->rule.shared);
@@ -395,6 +437,17 @@ static void move_absent(struct alerting_rule *r, struct rule_alert *a, time_ns t
     }
 }
 
+// No episode starts before the previous one has ended. Until the rule's first evaluation, another
+// process may have ended one.
+static void backdate(const struct alerting_rule *r, struct rule_alert *a, dur_ns lead)
+{
+    time_ns wanted = sub_saturated(a->start, lead);
+    time_ns ended_at = MAX(r->complete_at, MAX(a->resolved_at, r->deleted_end));
+    if (r->complete_at != TIME_UNSET)
+        a->start = CLAMP(ended_at + DUR_SECONDS(1), wanted, a->start);
+    a->marks.early_s = (uint8_t)MIN((a->start - wanted) / DUR_SECONDS(1), UINT8_MAX);
+}
+
 static void fire(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
                  struct stale_list *stale)
 {
@@ -412,14 +465,15 @@ static void fire(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
 static void move_alert(struct alerting_rule *r, struct rule_alert *a, const struct alert_moves *m,
                        time_ns ts, struct stale_list *stale)
 {
-    bool is_kept = m->is_late || a->is_late; // a late alert fires for at least one whole interval
-    a->is_late &= m->is_late;
+    bool is_kept = m->late_ts || a->is_late; // a late alert fires for at least one whole interval
+    a->is_late &= m->late_ts != 0;
     if (!a->is_seen) {
         if (!is_kept && !fires_after(&r->rule, a, ts) && !is_held(a, m->hold, ts))
             move_absent(r, a, ts, stale);
     } else if (a->state == ALERT_PENDING &&
                sub_saturated(ts, a->active_at) >= r->rule.conf->for_ns) {
         fire(r, a, ts, stale);
+        backdate(r, a, m->lead);
     }
 }
 
@@ -551,7 +605,7 @@ bool alerting_apply_slice(struct alerting_rule *r, const struct query_result *re
         case ALERT_STEP_TAKE:
             if (m->next < result->count) {
                 take_input(r, &inputs[m->next], result->series[m->next].samples[0].value,
-                           m->is_late, ts);
+                           m->late_ts, ts);
                 release_growth(m, result->count - m->next++);
                 break;
             }

@@ -33,6 +33,17 @@ enum rule_alert_state { ALERT_INACTIVE, ALERT_PENDING, ALERT_FIRING };
 
 str rule_alert_state_str(enum rule_alert_state s);
 
+// What posts say about an alert beyond upstream's fields: docs/internals/wire/alerts.md. Each is 0
+// unless it applies, and none is stored.
+struct alert_marks {
+    // The evaluation that returned the firing alert after others could not, until `for` has passed.
+    time_ns returned_at;
+    // The first and the last missed interval of the logs, if only such intervals have fired it.
+    time_ns events_from, events_until;
+    uint8_t early_s;  // the part of alert_moves.lead by which `start` could not be backdated
+    bool was_missing; // from a response before returned_at
+};
+
 struct rule_alert {
     uint64_t id;
     uint32_t refs; // one for the rule, and one for each entry in a notifier's queue
@@ -50,6 +61,7 @@ struct rule_alert {
     // Each of these times is TIME_UNSET until its event has happened.
     time_ns active_at, start, end, resolved_at, last_sent, keep_firing_since;
     time_ns missing_since; // since when it has been missing from responses that are in doubt
+    struct alert_marks marks;
     // When another process last evaluated the pending alert. TIME_UNSET once this process has
     // evaluated it.
     time_ns paused_at;
@@ -82,6 +94,7 @@ struct alerting_rule {
     // The time of the first evaluation with a complete response, or TIME_UNSET. An alert that
     // becomes active after it cannot predate this process.
     time_ns complete_at;
+    time_ns deleted_end; // the latest resolved_at of a deleted alert
 };
 
 struct alerting_rule *alerting_new(const struct rules_shared *shared, struct rule_files *files,
@@ -164,8 +177,11 @@ bool alerting_prepare(struct alerting_rule *r, const struct query_result *result
 enum alert_step { ALERT_STEP_FORGET, ALERT_STEP_CHECK, ALERT_STEP_TAKE, ALERT_STEP_MOVE };
 
 struct alert_moves {
-    dur_ns hold;  // how long a firing alert may be missing; set by the caller, as is is_late
-    bool is_late; // the result is that of a missed interval of the logs
+    // The caller sets these three.
+    dur_ns hold;     // how long a firing alert may be missing
+    time_ns late_ts; // the end of the missed interval of the logs that the result is about, or 0
+    dur_ns lead;     // see prompt_lead
+
     enum alert_step step;
     size_t next;     // the index of the next input, or the position in the rule's alerts
     struct map seen; // inputs without an active alert, by ID

@@ -110,6 +110,32 @@ static str time_json(struct written_time *last, time_ns t, struct env *env)
     return buf_str(&last->text);
 }
 
+static void put_mark_time(struct buf *b, const char *name, time_ns t)
+{
+    buf_printf(b, ",\"%s\":\"", name);
+    buf_put_time(b, t, 0, FRACTION_SHORTEST);
+    buf_put_c(b, '"');
+}
+
+static void put_marks(struct buf *b, const struct rule_alert *a)
+{
+    const struct alert_marks *m = &a->marks;
+    if (m->returned_at && !a->is_remembered)
+        put_mark_time(b, "returnedAt", m->returned_at);
+    if (m->events_from) {
+        put_mark_time(b, "eventsFrom", m->events_from);
+        put_mark_time(b, "eventsUntil", m->events_until);
+    }
+    if (m->early_s)
+        buf_printf(b, ",\"earlySeconds\":\"%d\"", m->early_s);
+}
+
+// A notifier that does not know returnedAt must not reopen an alert whose series was missing.
+static bool is_sent_as_remembered(const struct rule_alert *a)
+{
+    return a->is_remembered || a->marks.was_missing;
+}
+
 // The spaces after two of the colons are upstream's.
 static void put_alert(struct buf *b, const struct rule_alert *a, const struct label_list *labels,
                       const struct alert_writer *w, struct drafts *d)
@@ -128,6 +154,7 @@ static void put_alert(struct buf *b, const struct rule_alert *a, const struct la
     put_pairs(b, labels->items, labels->count);
     buf_put(b, S(",\"annotations\": "));
     put_pairs(b, a->annotations, a->annotation_count);
+    put_marks(b, a);
     buf_put_c(b, '}');
 }
 
@@ -167,8 +194,8 @@ struct notices *notices_new(struct alert_batch *batch, const struct relabel *rel
                                       .end = due->alert->end,
                                       .episode = due->alert->episode,
                                       .is_firing = due->alert->state == ALERT_FIRING,
-                                      .is_remembered = due->alert->is_remembered};
-        if (due->alert->is_remembered)
+                                      .is_remembered = is_sent_as_remembered(due->alert)};
+        if (n->items[i].is_remembered)
             n->lifetime = group_alert_lifetime(w->group);
         arena_rewind(&batch->mem, mark);
         if (i == 0) // reserve room for the other alerts, assuming that they have a similar size
