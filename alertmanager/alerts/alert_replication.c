@@ -116,6 +116,7 @@ static bool may_send_texts(struct alert_replication *r, const struct alert *a)
            r->texts_sent++ < TEXTS_PER_SECOND_MAX;
 }
 
+// A peer that gets only the remembered posts of an inhibitor would release its targets.
 static bool is_resend_needed(struct alert_replication *r, const struct alert *known,
                              const struct alert *a)
 {
@@ -123,6 +124,8 @@ static bool is_resend_needed(struct alert_replication *r, const struct alert *kn
         return false;
     dur_ns left = sub_saturated(known->ends_at.t, a->updated_at);
     return left < EXPIRY_QUERIED_WITHIN || alert_outlasts(a, known) ||
+           (a->is_remembered != known->is_remembered &&
+            config_may_inhibit(r->routing.config, a->labels)) ||
            (a->annotations != known->annotations && may_send_texts(r, a));
 }
 

@@ -167,6 +167,15 @@ static bool is_receiver(const void *item, const void *key)
     return str_eq(((const struct config_receiver *)item)->name, *(const str *)key);
 }
 
+bool config_may_inhibit(const struct config *c, const struct labels *labels)
+{
+    for (size_t i = 0; c && i < c->rule_count; i++) {
+        if (matchers_match(&c->rules[i].source, labels))
+            return true;
+    }
+    return false;
+}
+
 const struct config_receiver *config_find_receiver(const struct config *c, str name)
 {
     return map_find(&c->receivers_by_name, config_name_hash(name), is_receiver, &name);

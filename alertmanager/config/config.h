@@ -374,6 +374,8 @@ DEFER_PTR(struct config, config_unref)
 
 // Returns the receiver with this name, or NULL.
 const struct config_receiver *config_find_receiver(const struct config *c, str name);
+// Returns whether the labels match the source side of an inhibition rule. `c` may be NULL.
+bool config_may_inhibit(const struct config *c, const struct labels *labels);
 // Returns the time interval with this name, or NULL.
 const struct named_interval *config_find_interval(const struct config *c, str name);
 enum name_mode config_name_mode(enum matcher_mode m); // how label names are validated in this mode

@@ -56,15 +56,6 @@ static void put_debt(const struct group *g, size_t i, const struct ledger_episod
     ledger_owed_since_put(out, e, 0);
 }
 
-static bool may_inhibit(const struct config *c, const struct alert *a)
-{
-    for (size_t i = 0; i < c->rule_count; i++) {
-        if (matchers_match(&c->rules[i].source, a->labels))
-            return true;
-    }
-    return false;
-}
-
 // A new peer finds the debt of a firing alert by its own flush, unless the log shows the alert.
 // For a fallback it also needs the time.
 bool dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out)
@@ -83,7 +74,7 @@ bool dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, str
         }
     }
     return out->n > 0 || (a->is_restored && (is_open || rerouted_need(d, a->labels) ||
-                                             may_inhibit(d->opt.config, a)));
+                                             config_may_inhibit(d->opt.config, a->labels)));
 }
 
 // A peer may have joined since a debt was shared, so a shutdown shares all of them.

@@ -27,8 +27,14 @@ struct source { // an alert as a source of one rule
 struct known {
     struct labels *labels;
     struct alert *alert; // newest version
+    time_ns observed_at; // the last post that was not remembered; 0: before the last reload
     uint32_t source_count;
     struct source sources[];
+};
+
+struct target { // of a remembered source; it has been observed from `since` until `until`
+    struct labels *labels;
+    time_ns since, until; // `until` is its endsAt while the latest post is observed
 };
 
 struct inhibitor {
@@ -38,6 +44,8 @@ struct inhibitor {
     struct matcher_table *by_source, *by_target; // indexes of the rules by their matchers
     struct map known;                            // struct known, by labels
     struct map sets;                             // struct source_set, by rule and values
+    struct map targets;                          // struct target, by labels
+    time_ns remembered_until;                    // the latest endsAt of a remembered source
     uint32_t *matching;                          // scratch: rules that an alert is a source of
     struct label *equal; // scratch: as long as the longest list of equal labels
 };
@@ -45,6 +53,8 @@ struct inhibitor {
 static void load(void *owner, struct alert *a);
 static void on_alert(void *owner, struct alert *a, bool is_created);
 static void on_dropped(void *owner, struct alert *a);
+static const struct known *find_inhibiting(struct inhibitor *in, const struct labels *labels,
+                                           time_ns now, uint32_t *ret_rule);
 
 struct inhibitor *inhibitor_new(const struct inhibitor_options *opt)
 {
@@ -133,6 +143,69 @@ static void source_remove(struct inhibitor *in, struct source *source)
     mem_free(set);
 }
 
+// ---- targets of remembered sources --------------------------------------------------------------
+
+static bool is_target_of(const void *item, const void *labels)
+{
+    return ((const struct target *)item)->labels == labels;
+}
+
+static struct target *target_find(const struct inhibitor *in, const struct labels *labels)
+{
+    return map_find(&in->targets, labels_hash(labels), is_target_of, labels);
+}
+
+static void target_free(struct inhibitor *in, struct target *t)
+{
+    if (!t)
+        return;
+    map_remove_item(&in->targets, labels_hash(t->labels), t);
+    labels_unref(t->labels);
+    mem_free(t);
+}
+
+// A short gap is one failed query, or the resend of a replica that cannot evaluate the rule.
+static void observe_target(struct inhibitor *in, struct target *t, const struct alert *a)
+{
+    const struct known *source = find_inhibiting(in, a->labels, a->updated_at, &(uint32_t){0});
+    if (source && !source->alert->is_remembered) {
+        target_free(in, t);
+        return;
+    }
+    if (source && (!t || t->since <= source->observed_at ||
+                   t->until < a->updated_at - alert_lifetime(a) / 2)) {
+        target_free(in, t);
+        t = mem_new(struct target);
+        *t = (struct target){labels_ref(a->labels), .since = a->updated_at};
+        map_insert(&in->targets, labels_hash(a->labels), t);
+    }
+    if (t)
+        t->until = a->ends_at.t;
+}
+
+static void follow_target(struct inhibitor *in, const struct alert *a)
+{
+    struct target *t = target_find(in, a->labels);
+    if (!a->is_remembered && !alert_is_resolution(a))
+        observe_target(in, t, a);
+    else if (t)
+        t->until = MIN(t->until, a->updated_at);
+}
+
+static bool has_released(const struct inhibitor *in, const struct known *source,
+                         const struct labels *labels, time_ns now)
+{
+    const struct target *t = source->alert->is_remembered ? target_find(in, labels) : NULL;
+    return t && t->since > source->observed_at &&
+           MIN(t->until, now) - t->since >= alert_lifetime(source->alert);
+}
+
+void inhibitor_take_over(struct inhibitor *in, struct inhibitor *previous)
+{
+    in->targets = previous->targets;
+    previous->targets = (struct map){0};
+}
+
 // ---- callbacks of the alert store ---------------------------------------------------------------
 
 static bool has_labels(const void *item, const void *key)
@@ -177,11 +250,8 @@ static void known_free(struct inhibitor *in, struct known *k)
     mem_free(k);
 }
 
-static void on_alert(void *owner, struct alert *a, bool is_created)
+static void follow_source(struct inhibitor *in, struct alert *a, bool is_created)
 {
-    struct inhibitor *in = owner;
-    if (in->opt.rule_count == 0)
-        return;
     struct known *k = map_find(&in->known, labels_hash(a->labels), has_labels, a->labels);
     if (!k && is_created) // older alerts come through the loading walk
         k = known_new(in, a->labels);
@@ -189,6 +259,10 @@ static void on_alert(void *owner, struct alert *a, bool is_created)
         return;
     alert_unref(k->alert);
     k->alert = alert_ref(a);
+    if (a->is_remembered)
+        in->remembered_until = MAX(in->remembered_until, a->ends_at.t);
+    else
+        k->observed_at = a->updated_at;
     if (alerts_is_over(in->opt.alerts, a, env_now(in->opt.env)))
         return;
     for (uint32_t i = 0; i < k->source_count; i++) {
@@ -198,9 +272,19 @@ static void on_alert(void *owner, struct alert *a, bool is_created)
     }
 }
 
+static void on_alert(void *owner, struct alert *a, bool is_created)
+{
+    struct inhibitor *in = owner;
+    if (in->opt.rule_count == 0)
+        return;
+    follow_source(in, a, is_created);
+    if (a->updated_at < in->remembered_until)
+        follow_target(in, a);
+}
+
 static void load(void *owner, struct alert *a)
 {
-    on_alert(owner, a, true);
+    follow_source(owner, a, true);
 }
 
 static void on_dropped(void *owner, struct alert *a)
@@ -209,6 +293,7 @@ static void on_dropped(void *owner, struct alert *a)
     struct known *k = map_remove(&in->known, labels_hash(a->labels), has_labels, a->labels);
     if (k)
         known_free(in, k);
+    target_free(in, target_find(in, a->labels));
 }
 
 void inhibitor_free(struct inhibitor *in)
@@ -220,6 +305,9 @@ void inhibitor_free(struct inhibitor *in)
     map_each (struct known, k, &in->known)
         known_free(in, k);
     map_done(&in->known);
+    map_each (struct target, t, &in->targets)
+        target_free(in, t);
+    map_done(&in->targets);
     invariant(in->sets.count == 0);
     map_done(&in->sets);
     matcher_table_free(in->by_source);
@@ -233,52 +321,59 @@ void inhibitor_free(struct inhibitor *in)
 
 // Returns the first alert in `sources` that currently inhibits, or NULL. Resolved sources are
 // removed from the list on the way, so that later queries do not visit them again.
-static const struct alert *first_firing(const struct inhibitor *in, struct list *sources,
-                                        time_ns now)
+static const struct known *first_firing(const struct inhibitor *in, struct list *sources,
+                                        const struct labels *labels, time_ns now)
 {
-    while (!list_is_empty(sources)) {
-        const struct source *source = list_item(sources->next, struct source, node);
-        if (alerts_inhibits(in->opt.alerts, source->known->alert, now))
-            return source->known->alert;
-        list_remove(sources->next);
+    list_each_safe (node, sources) {
+        const struct known *k = list_item(node, struct source, node)->known;
+        if (!alerts_inhibits(in->opt.alerts, k->alert, now))
+            list_remove(node);
+        else if (!has_released(in, k, labels, now))
+            return k;
     }
     return NULL;
 }
 
 // An alert that matches both sides of a rule is not inhibited by other such alerts, nor by itself.
-static const struct alert *find_source(struct inhibitor *in, uint32_t rule,
+static const struct known *find_source(struct inhibitor *in, uint32_t rule,
                                        const struct labels *labels, time_ns now)
 {
     struct source_set *set = set_find(in, rule, labels);
     if (!set)
         return NULL;
-    const struct alert *source = first_firing(in, &set->only_source, now);
+    const struct known *source = first_firing(in, &set->only_source, labels, now);
     if (source || list_is_empty(&set->both_sides) ||
         matchers_match(&in->opt.rules[rule].source, labels))
         return source;
-    return first_firing(in, &set->both_sides, now);
+    return first_firing(in, &set->both_sides, labels, now);
+}
+
+static const struct known *find_inhibiting(struct inhibitor *in, const struct labels *labels,
+                                           time_ns now, uint32_t *ret_rule)
+{
+    if (in->known.count == 0)
+        return NULL;
+    struct matcher_rows rules = matcher_table_candidates(in->by_target, labels);
+    for (size_t i = 0; i < rules.count; i++) {
+        *ret_rule = rules.items[i];
+        if (!matchers_match(&in->opt.rules[*ret_rule].target, labels))
+            continue;
+        const struct known *source = find_source(in, *ret_rule, labels, now);
+        if (source)
+            return source;
+    }
+    return NULL;
 }
 
 bool inhibitor_mutes(struct inhibitor *in, const struct labels *labels, time_ns now,
                      struct inhibit_hit *ret)
 {
     alerts_walk_finish(&in->loading);
-    if (in->known.count == 0)
-        return false;
-    struct matcher_rows rules = matcher_table_candidates(in->by_target, labels);
-    for (size_t i = 0; i < rules.count; i++) {
-        uint32_t r = rules.items[i];
-        const struct inhibit_rule *rule = &in->opt.rules[r];
-        if (!matchers_match(&rule->target, labels))
-            continue;
-        const struct alert *source = find_source(in, r, labels, now);
-        if (!source)
-            continue;
-        if (ret)
-            *ret = (struct inhibit_hit){rule, source};
-        return true;
-    }
-    return false;
+    uint32_t rule;
+    const struct known *source = find_inhibiting(in, labels, now, &rule);
+    if (source && ret)
+        *ret = (struct inhibit_hit){&in->opt.rules[rule], source->alert};
+    return source != NULL;
 }
 
 struct inhibitor_stats inhibitor_stats(const struct inhibitor *in)

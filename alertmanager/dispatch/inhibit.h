@@ -10,6 +10,10 @@
 // linked again when it fires. A query therefore costs one lookup per rule that targets the alert,
 // however many sources there are.
 //
+// vmalert resends an alert as "remembered" while its rule fails. Such a source releases a target
+// that has been observed for the source's whole lifetime, in which the source was not. An outage of
+// the datasource releases nothing, since the targets are remembered too.
+//
 // Thread: core. Memory: about 60 bytes per source, and 40 for each rule that it is one of.
 #pragma once
 #include "alertmanager/alerts/alerts.h"
@@ -30,6 +34,8 @@ struct inhibitor_options {
 
 struct inhibitor *inhibitor_new(const struct inhibitor_options *opt);
 void inhibitor_free(struct inhibitor *i); // NULL is fine
+// Moves what is known about the targets of remembered sources, at a reload.
+void inhibitor_take_over(struct inhibitor *i, struct inhibitor *previous);
 
 struct inhibit_hit {
     const struct inhibit_rule *rule;

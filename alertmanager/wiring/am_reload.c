@@ -177,6 +177,7 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh)
         alert_replication_set_config(am->replication, fresh->config);
     if (old) {
         file_checks_free(take(&old->files));
+        inhibitor_take_over(fresh->inhibitor, old->inhibitor);
         dispatcher_move_waiters(old->dispatcher, fresh->dispatcher);
         am_runtime_retire(old);
     }
