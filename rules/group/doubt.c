@@ -121,18 +121,30 @@ void doubt_assess(struct evaluation *e, struct outage *outage)
 
 // ---- series that were not recorded -------------------------------------------------------------
 
-static struct recording_gap gap_from_now(const struct rule *r)
+static struct recording_gap gap_from_now(const struct rule *r, int64_t interval_count)
 {
-    dur_ns intervals = mul_saturated(r->group->interval, UNRECORDED_INTERVALS);
+    dur_ns intervals = mul_saturated(r->group->interval, interval_count);
     return (struct recording_gap){
         .until = add_saturated(env_mono(r->shared->env) + UNRECORDED_DELAY, intervals)};
 }
 
-void doubt_note_unrecorded(const struct any_rule *rule)
+static void note_gap(const struct any_rule *rule, int64_t interval_count)
 {
     struct rule *r = any_rule_base(rule);
     if (r->shared->unrecorded && (rule->recording || rule->alerting->alerts.count > 0))
-        unrecorded_put(r->shared->unrecorded, r, gap_from_now(r));
+        unrecorded_put(r->shared->unrecorded, r, gap_from_now(r, interval_count));
+}
+
+void doubt_note_unrecorded(const struct any_rule *rule)
+{
+    note_gap(rule, UNRECORDED_INTERVALS);
+}
+
+// The next sample closes a gap of one.
+void doubt_note_failure(const struct evaluation *e)
+{
+    bool is_first = any_rule_base(&e->rule)->streaks[RULE_EXECUTION].count == 0;
+    note_gap(&e->rule, is_first ? 1 : UNRECORDED_INTERVALS);
 }
 
 // The margin of a gap counts once along a chain. Each further rule only adds the interval in which
@@ -147,6 +159,7 @@ void doubt_pass_on(const struct evaluation *e)
         mono_ns until = add_saturated(e->gap.until, add_saturated(r->group->interval, delay));
         unrecorded_put(
             r->shared->unrecorded, r,
-            (struct recording_gap){MIN(until, gap_from_now(r).until), e->gap.distance + 1});
+            (struct recording_gap){MIN(until, gap_from_now(r, UNRECORDED_INTERVALS).until),
+                                   e->gap.distance + 1});
     }
 }

@@ -36,5 +36,6 @@ void doubt_assess(struct evaluation *e, struct outage *outage);
 
 // Records that the rule's series may be missing from the datasource for the next intervals.
 void doubt_note_unrecorded(const struct any_rule *rule);
-// The same for a recording rule whose response was in doubt.
+// The same for a rule that has failed, and for a recording rule whose response was in doubt.
+void doubt_note_failure(const struct evaluation *e);
 void doubt_pass_on(const struct evaluation *e);

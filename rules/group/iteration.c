@@ -248,8 +248,10 @@ static void note_unrecorded(const struct group_hooks *hooks, const struct evalua
         e->has_no_response ? e->err.detail == ERR_DETAIL_QUERY : e->err.code != ERR_NONE;
     if (is_invalid && failing_for > 2 * DOUBT_HOLD_MAX)
         return;
-    if (e->err.code != ERR_NONE || (hooks->is_write_behind && hooks->is_write_behind(hooks->owner)))
+    if (hooks->is_write_behind && hooks->is_write_behind(hooks->owner))
         doubt_note_unrecorded(&e->rule);
+    else if (e->err.code != ERR_NONE)
+        doubt_note_failure(e);
     else if (e->hold > 0 && e->rule.recording)
         doubt_pass_on(e);
 }

@@ -315,14 +315,21 @@ static void mark_return(const struct rule *r, struct rule_alert *a, time_ns ts)
     }
 }
 
-// Another replica may have read these intervals in time. If this process has itself kept the alert
-// firing through one of them, an episode at the notifier does not show that.
-static void mark_events(struct rule_alert *a, time_ns late_ts)
+// Returns whether the alert only kept firing through the interval because the one before it was
+// missed too. Its event may then be a separate one.
+static bool was_remembered_at(const struct alerting_rule *r, const struct rule_alert *a,
+                              time_ns late_ts)
+{
+    return a->state == ALERT_INACTIVE && a->start < late_ts && late_ts < a->resolved_at &&
+           log_position_missed_before(r, late_ts) == late_ts - r->rule.group->interval;
+}
+
+// Another replica may have read these intervals in time, which an episode at the notifier shows.
+static void mark_events(const struct alerting_rule *r, struct rule_alert *a, time_ns late_ts)
 {
     struct alert_marks *m = &a->marks;
-    if (a->state == ALERT_INACTIVE) {
-        bool was_firing = a->start <= late_ts && late_ts < a->resolved_at;
-        m->events_from = m->events_until = was_firing ? 0 : late_ts;
+    if (a->state == ALERT_INACTIVE || a->missing_since != TIME_UNSET) {
+        m->events_from = m->events_until = was_remembered_at(r, a, late_ts) ? 0 : late_ts;
     } else if (m->events_from) {
         m->events_from = MIN(m->events_from, late_ts); // 0 for the current interval
         m->events_until = MAX(m->events_until, late_ts);
@@ -337,7 +344,7 @@ static void take_input(struct alerting_rule *r, const struct alert_input *in, do
     struct rule_alert *a = in->active ? in->active : alerting_find(r, in->id);
     if (!a)
         a = alert_new(r, in);
-    mark_events(a, late_ts);
+    mark_events(r, a, late_ts);
     if (late_ts && a->state == ALERT_FIRING && a->missing_since == TIME_UNSET)
         return; // a later interval has returned it
     a->is_late = late_ts != 0;

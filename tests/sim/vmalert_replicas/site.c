@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/sim/vmalert_replicas/site.h"
+
+#include "alertmanager/app.h"
+#include "base/text/json/json.h"
+#include "base/text/web/url.h"
+#include "tests/sim/seeds.h"
+
+static time_ns parse_time(str text)
+{
+    struct zoned_time at;
+    assert_true(time_parse_rfc3339(text, &at));
+    return at.t;
+}
+
+static void on_request(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
+{
+    const struct site_server *server = owner;
+    struct site *s = server->site;
+    struct url_params params;
+    url_params_parse(x->query, &s->mem, &params);
+    struct site_query q = {url_param_first(&params, S("query"), NULL),
+                           .server = (size_t)(server - s->servers)};
+    if (q.expr.n == 0) {
+        answer->status = s->is_write_failing ? 503 : 204;
+        return;
+    }
+    str end = url_param_first(&params, S("end"), NULL);
+    q.step =
+        (parse_time(end.n ? end : url_param_first(&params, S("time"), NULL)) - s->epoch) / STEP;
+    struct site_response r = s->respond(s, &q);
+    struct buf body = {.mem = &s->mem};
+    buf_put(&body, S("{\"status\":\"success\",\"data\":{\"resultType\":\"vector\",\"result\":["));
+    for (size_t i = 0; i < r.count; i++)
+        buf_printf(&body, "%s{\"metric\":{\"n\":\"%zu\"},\"value\":[1,\"1\"]}", i ? "," : "", i);
+    buf_put(&body, S("]}}"));
+    *answer =
+        (struct sim_http_answer){.delay = r.delay, .status = r.status, .body = buf_str(&body)};
+}
+
+static void on_notification(void *owner, const struct http_exchange *x,
+                            UNUSED struct sim_http_answer *answer)
+{
+    struct site *s = owner;
+    json_each (alert, json_get(json_parse(x->body, false, &s->mem, NULL), S("alerts"))) {
+        const struct site_message m = {
+            .name = arena_str(&s->mem,
+                              json_str(json_get(json_get(alert, S("labels")), S("alertname")))),
+            .is_firing = str_eq(json_str(json_get(alert, S("status"))), S("firing")),
+            .at = sim_now(s->world),
+            .starts_at = parse_time(json_str(json_get(alert, S("startsAt")))),
+            .ends_at = parse_time(json_str(json_get(alert, S("endsAt")))),
+        };
+        vec_push(&s->messages, m);
+    }
+}
+
+static void start_alertmanager(struct site *s)
+{
+    s->am_node = sim_node_new(s->world, "am", "10.0.0.20");
+    sim_disk_put(
+        s->am_node, "/am.yml",
+        arena_printf(
+            &s->mem,
+            "route: {receiver: r, group_by: ['...'], group_wait: %s, group_interval: 2s}\n"
+            "receivers: [{name: r, webhook_configs: [url: 'http://10.0.0.30']}]\n"
+            "inhibit_rules:\n"
+            "- {source_matchers: [alertname=Source], target_matchers: [alertname=Target]}\n",
+            s->group_wait ?: "1s"));
+    struct am_options opt = am_options_default(&s->mem);
+    opt.config_file = S("/am.yml");
+    opt.storage_path = S("/data");
+    opt.hostname = S("am");
+    opt.cluster_listen = S("");
+    struct err err = ERR_INIT;
+    s->am = am_new(sim_node_env(s->am_node), &opt, &err);
+    check_err(&err, "");
+}
+
+void site_open(struct site *s, uint64_t seed)
+{
+    s->world = sim_world_new(&(struct sim_options){.seed = seed, .log_level = seeds_log_level()});
+    s->epoch = sim_true_time(s->world);
+    for (size_t i = 0; i < ARRAY_LEN(s->replicas); i++) {
+        s->servers[i].site = s;
+        sim_http_service(s->world, i ? "ds2" : "ds1", i ? "10.0.0.11" : "10.0.0.10", 8428,
+                         on_request, &s->servers[i]);
+        s->replicas[i].node =
+            sim_node_new(s->world, i ? "vm2" : "vm1", i ? "10.0.0.2" : "10.0.0.1");
+        // The path decides when in its interval a group is evaluated.
+        str path = arena_printf(&s->mem, "/rules/%llu.yml",
+                                (unsigned long long)sim_random_below(s->world, 1000));
+        sim_disk_put(s->replicas[i].node, arena_c(&s->mem, path), str_c(s->rules));
+    }
+    sim_http_service(s->world, "webhook", "10.0.0.30", 80, on_notification, s);
+    start_alertmanager(s);
+}
+
+void site_close(struct site *s)
+{
+    for (size_t i = 0; i < ARRAY_LEN(s->replicas); i++) {
+        if (s->replicas[i].app)
+            site_stop(s, i);
+    }
+    sim_node_crash(s->am_node);
+    am_free(s->am);
+    sim_world_free(s->world);
+    vec_done(&s->messages);
+    arena_done(&s->mem);
+}
+
+void site_reload_alertmanager(struct site *s)
+{
+    am_reload(s->am, NULL);
+}
+
+int64_t site_step(const struct site *s)
+{
+    return sim_now(s->world) / STEP;
+}
+
+void site_run_to(struct site *s, int64_t step)
+{
+    sim_run(s->world, MAX(step * STEP - sim_now(s->world), 0));
+}
+
+void site_expect(const struct site *s, const char *name, const char *messages)
+{
+    defer(buf_done) struct buf got = {0};
+    for (size_t i = 0; i < s->messages.count; i++) {
+        if (str_eq(s->messages.items[i].name, str_c(name)))
+            buf_put_c(&got, s->messages.items[i].is_firing ? 'F' : 'r');
+    }
+    if (!str_eq(buf_str(&got), str_c(messages)))
+        panic("%s at step %lld: expected \"%s\", got \"%.*s\"", name, (long long)site_step(s),
+              messages, STR(buf_str(&got)));
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+// Starts and stops the vmalerts.
+#include "tests/sim/vmalert_replicas/site.h"
+#include "vmalert/app.h"
+
+void site_start(struct site *s, size_t replica, const char *flags)
+{
+    str line = arena_printf(&s->mem,
+                            "vmalert -rule=/rules/*.yml -evaluationInterval=10s -rule.evalDelay=0s "
+                            "-storageDataPath=/data "
+                            "-notifier.url=http://10.0.0.20:9093 -remoteWrite.url=" SERVER_1
+                            " -datasource.url=%s %s",
+                            replica ? SERVER_2 : SERVER_1, flags);
+    char *argv[16];
+    int argc = 0;
+    for (str word; line.n > 0; argv[argc++] = arena_c(&s->mem, word))
+        str_cut(line, ' ', &word, &line);
+    struct err err = ERR_INIT;
+    struct vmalert_options *opt = arena_new(&s->mem, struct vmalert_options);
+    struct flags known = vmalert_flags(opt, &s->mem);
+    assert_true(flags_parse(&known, argc, argv, &s->mem, NULL, &err));
+    opt->hostname = S("vm");
+    opt->mem = &s->mem;
+    s->replicas[replica].app = vmalert_new(sim_node_env(s->replicas[replica].node), opt, &err);
+    check_err(&err, "");
+}
+
+static void on_stopped(void *has_stopped)
+{
+    *(bool *)has_stopped = true;
+}
+
+void site_stop(struct site *s, size_t replica)
+{
+    struct site_replica *r = &s->replicas[replica];
+    bool has_stopped = false;
+    vmalert_stop(r->app, on_stopped, &has_stopped);
+    while (!has_stopped)
+        sim_run(s->world, DUR_MS(100));
+    vmalert_free(take(&r->app));
+}
