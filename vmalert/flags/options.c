@@ -244,7 +244,7 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "times "
           "the interval"),
         F("rule.promptDelay", FLAG_DUR, rule_prompt_delay, "0",
-          "Evaluate rules as soon as their data is this old, such as 5s, and rules that read "
+          "Evaluate rules as soon as their data is this old, such as 15s, and rules that read "
           "recorded series in the same round. At most -rule.evalDelay is used; 0: off"),
         F("rule.resendDelay", FLAG_DUR, rule_resend_delay, "0",
           "Minimum time between two resends of one alert; 0: every evaluation"),
