@@ -197,7 +197,9 @@ class Checker(Truth):
                    for began in beginnings) or overlap(self.record.interruptions, at - RECOVERY_SECONDS, at)
 
     def falsehood(self, notification: Notification, listed: Listed) -> str | None:
-        """G4. The first "firing" of an episode may be a backlog, and senders may disagree once about its resolution."""
+        """G4. The first "firing" of an episode may be a backlog, even after a mention as resolved, which settles nothing.
+
+        Senders may disagree once about its resolution."""
         at, since, episode = notification.at, self.horizon(notification.at), self.episode_of(listed)
         if not episode or at < episode.start:
             return "is no episode"
@@ -207,7 +209,7 @@ class Checker(Truth):
             return "is suppressed"
         statuses = self.statuses(notification, listed)
         reopenings = list(zip(statuses, statuses[1:] + ["firing"])).count(("resolved", "firing"))
-        if (statuses and episode.end <= since or reopenings > 1) and not self.may_duplicate(notification):
+        if ("firing" in statuses and episode.end <= since or reopenings > 1) and not self.may_duplicate(notification):
             return "has resolved"
         return None
 

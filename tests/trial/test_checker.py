@@ -104,12 +104,16 @@ class Findings(unittest.TestCase):
         self.checkpoint(30)
         self.expect("lost-page", "chat")
 
-    @unittest.expectedFailure
-    def test_the_retry_of_that_backlog_is_allowed(self):
-        """The checker demands this retry, and also reports it as a false state."""
+    def test_the_retry_of_that_backlog_is_allowed_once_and_must_be_closed(self):
         self.reject_a_page_after_its_mention()
         self.notify(20, "chat", DISK._replace(node="n1")).alerts.append(Listed(DISK, "firing", 3))
         self.expect()
+        self.checkpoint(25)
+        self.expect("unclosed-incident", "chat")
+        self.notify(22, "chat", DISK._replace(node="n1")).alerts.append(Listed(DISK, "resolved", 3))
+        self.expect()
+        self.notify(30, "chat", DISK._replace(node="n1")).alerts.append(Listed(DISK, "firing", 3))
+        self.expect("false-state", "chat")
 
     def test_a_rejected_fallback_is_owed_until_the_first_receiver_accepts(self):
         self.fire(ERRORS, end=15)
