@@ -33,6 +33,7 @@ class Checker(Truth):
         if self.is_conclusive():
             found += [finding for checkpoint in self.record.checkpoints for finding in self.outstanding(checkpoint)]
             found += [finding for at in self.record.fallbacks_due for finding in self.missing_fallbacks(at)]
+            found += [finding for at in self.record.regions_due for finding in self.withheld_in_cut(at)]
             found += [finding for notification in self.accepted for finding in self.wrong(notification)]
         return sorted(found, key=lambda finding: finding.at)
 
@@ -87,8 +88,8 @@ class Checker(Truth):
                 if not (is_replaced or self.has_got(destination, episode, at)):
                     yield Finding("lost-page", at, "was rejected, and has resolved since", destination, (alert,))
 
-    def has_got(self, destination: str, episode: Span, before: float) -> bool:
-        return any(listed.status == "firing" and self.episode_of(listed) is episode
+    def has_got(self, destination: str, episode: Span, before: float, status: str = "firing") -> bool:
+        return any(listed.status == status and self.episode_of(listed) is episode
                    for _, listed in self.history(destination, episode.subject, before))
 
     def missing_fallbacks(self, at: float) -> Iterator[Finding]:
@@ -103,6 +104,22 @@ class Checker(Truth):
             has_fallen_back = any(n.at > first.at for n, _ in self.history(routes.FALLBACK, alert, at))
             if not (last.is_accepted or was_shown or has_fallen_back):
                 yield Finding("missing-fallback", at, "is rejected by the pager", routes.FALLBACK, (alert,))
+
+    def withheld_in_cut(self, at: float) -> Iterator[Finding]:
+        """G1 and G3: what was posted to a region is notified while the cut lasts.
+
+        It need not be the last notification, since the other region lists what it holds as firing."""
+        since = self.horizon(at)
+        for episode in self.record.episodes:
+            alert, is_firing = episode.subject, episode.end > at
+            if not episode.overlaps(since, at) or overlap(self.suppressions(alert), since, at):
+                continue
+            for destination, _ in routes.targets(frozenset(), alert):
+                is_paged, is_closed = (self.has_got(destination, episode, at, status) for status in ("firing", "resolved"))
+                if is_firing and not is_paged and destination not in routes.ESCALATING:
+                    yield Finding("lost-page", at, "fires during the cut", destination, (alert,))
+                if not is_firing and is_paged and not is_closed and destination not in routes.WITHOUT_RESOLVED:
+                    yield Finding("unclosed-incident", at, "has resolved during the cut", destination, (alert,))
 
     def unclosed(self, at: float) -> Iterator[Finding]:
         """G3: a destination has got "resolved" under each group key under which it got "firing"."""

@@ -11,10 +11,12 @@ Plans have no datasource outage, no `for`, no restart of Prometheus, no wrong ti
 import itertools
 import math
 import random
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from routes import BACK_DATED, BATCH, DESTINATIONS, EDITS, Alert
+from timers import Timers
 
 PEERS = ("am-0", "am-1", "am-2")
 EVALUATORS = ("sender-0", "sender-1")
@@ -25,6 +27,7 @@ NETWORK_FAULTS = ("isolated-peer", "isolated-machine", "gossip-cut", "two-zones"
                   "senders-miss-one", "senders-reach-one", "receivers-unreachable")
 SPLITS = ("gossip-cut", "two-zones", "one-way")  # Both parts of the cluster still reach the receivers.
 ERRORS = {"none": 10, "400": 4, "500": 3, "429": 2, "429-for-long": 0.5}  # with their weights
+HOLD_LIFETIMES = 4  # for which a peer holds an expired alert that was posted to it
 ROUNDS = 6
 ROUND_LENGTH = 4  # The changes of a round are spread over this time.
 
@@ -62,11 +65,21 @@ class Plan:
     sender: str
     is_memory_tight: bool
     rounds: list[Round]
+    remote_peer: str = ""  # With regions, it forms one with the first evaluator, and the rest forms the other.
+
+    def is_remote(self, subject: str | Alert) -> bool:
+        """Of a peer, an evaluator or an alert. Each region has one service to itself, and the others span both."""
+        if isinstance(subject, Alert):
+            return {"db": True, "web": False}.get(subject.service, int(subject.node[-1]) % 2 == 0)
+        return subject in (self.remote_peer, EVALUATORS[0])
+
+    def share_region(self, host: str, subject: str | Alert) -> bool:
+        return not self.remote_peer or self.is_remote(host) == self.is_remote(subject)
 
 
 class Planner:
-    def __init__(self, seed: int):
-        self.random = random.Random(seed)
+    def __init__(self, seed: int, alerts: Sequence[Alert] = ALERTS):
+        self.random, self.alerts = random.Random(seed), alerts
         self.firing: list[Alert] = []
         self.acknowledged: list[Alert] = []
         self.silences: list[str] = []
@@ -87,20 +100,33 @@ class Planner:
                  *self.fault_steps(fault, victim), *self.error_steps(errors)]
         return Round(fault, errors, sorted(steps, key=lambda step: step.at))
 
-    def alert_steps(self, peer: str) -> list[Step]:
-        starting = self.some([alert for alert in ALERTS if alert not in self.firing], 7 if self.firing else 18)
+    def long_cut(self, victim: str, timers: Timers) -> Round:
+        """Alerts change as it begins, and again when the other region's have expired and an ordinary hold would be over."""
+        late = ((1 + HOLD_LIFETIMES) * timers.lifetime + timers.delivery) / timers.evaluation
+        changes = [step._replace(at=offset + step.at) for offset in (0, late) for step in self.episode_steps()]
+        changes.sort(key=lambda step: step.at)
+        return Round("regions-cut", "none", [Step(0, "disconnect", ("gossip-cut", victim)), *changes,
+                                             Step(changes[-1].at, "await_regions"), Step(changes[-1].at, "reconnect")])
+
+    def episode_steps(self) -> list[Step]:
+        starting = self.some([alert for alert in self.alerts if alert not in self.firing], 7 if self.firing else 18)
         ending = self.some(self.firing, 6)
         fired = {alert: self.step("fire", alert) for alert in starting}
         steps = [*fired.values(), *(self.step("resolve", alert) for alert in ending)]
         brief = starting.pop()
         steps.append(Step(fired[brief].at + self.random.uniform(1, 5), "resolve", (brief,)))
         self.firing = [alert for alert in self.firing + starting if alert not in ending]
+        self.acknowledged = [alert for alert in self.acknowledged if alert in self.firing]
+        return steps
 
-        undone = self.some([alert for alert in self.acknowledged if alert in self.firing], self.random.randrange(2))
+    def alert_steps(self, peer: str) -> list[Step]:
+        steps = self.episode_steps()
+        fired = {step.arguments[0]: step.at for step in steps if step.verb == "fire"}
+        undone = self.some(self.acknowledged, self.random.randrange(2))
         seen = self.some([alert for alert in self.firing if alert.severity == "page" and alert not in self.acknowledged], 3)
         steps += [self.step("undo", alert, peer) for alert in undone]
-        steps += [self.step("acknowledge", alert, peer, after=fired[alert].at if alert in fired else 0) for alert in seen]
-        self.acknowledged = [alert for alert in self.acknowledged + seen if alert in self.firing and alert not in undone]
+        steps += [self.step("acknowledge", alert, peer, after=fired.get(alert, 0)) for alert in seen]
+        self.acknowledged = [alert for alert in self.acknowledged + seen if alert not in undone]
         return steps
 
     def rack_steps(self) -> list[Step]:
@@ -181,3 +207,11 @@ def make_plan(seed: int, has_network_faults: bool = False) -> Plan:
     possible += 2 * NETWORK_FAULTS if has_network_faults else ()
     faults = ["storm" if is_memory_tight else "none", *planner.random.choices(possible, k=ROUNDS - 1)]
     return Plan(sender, is_memory_tight, [planner.round(fault) for fault in faults])
+
+
+def make_regional_plan(seed: int, timers: Timers) -> Plan:
+    """It has no inhibitions: upstream has none between regions, and a held alert does not inhibit."""
+    planner = Planner(seed, [alert for alert in ALERTS if alert.alertname in SEVERITIES])
+    remote_peer = planner.random.choice(PEERS)
+    rounds = [planner.round("none"), planner.long_cut(remote_peer, timers), planner.round("none")]
+    return Plan(SENDERS[seed % len(SENDERS)], False, rounds, remote_peer)

@@ -97,6 +97,7 @@ class Record:
     starts: list[float] = field(default_factory=list)  # of peers
     posts: list[Span] = field(default_factory=list)  # of (peer, back-dated alert): an accepted POST of it as firing
     fallbacks_due: list[float] = field(default_factory=list)  # the pager had been down for long enough
+    regions_due: list[float] = field(default_factory=list)  # each region had had the time to notify its changes during a cut
     notifications: list[Notification] = field(default_factory=list)
     checkpoints: list[Checkpoint] = field(default_factory=list)
     steps: list[tuple[float, str]] = field(default_factory=list)

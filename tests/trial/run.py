@@ -29,7 +29,7 @@ import harness  # noqa: E402
 import network  # noqa: E402
 import quiet_report  # noqa: E402
 import report  # noqa: E402
-from plan import ROUNDS, Plan, make_plan  # noqa: E402
+from plan import ROUNDS, Plan, make_plan, make_regional_plan  # noqa: E402
 from quiet_day import QuietDay  # noqa: E402
 from quiet_record import Day  # noqa: E402
 from record import Record, Span  # noqa: E402
@@ -69,7 +69,8 @@ def play(plan: Plan, records: tuple[Record, Record], options: argparse.Namespace
 
 
 def record_faults(seed: int, options: argparse.Namespace) -> tuple[report.Recording, list[str]]:
-    plan, timers, began = make_plan(seed, options.network), TIMERS[options.timers], time.time()
+    timers, began = TIMERS[options.timers], time.time()
+    plan = make_regional_plan(seed, timers) if options.regions else make_plan(seed, options.network)
     del plan.rounds[options.rounds:]
     tocsin = Record(timers._replace(settle=options.settle or timers.settle), configs=[Span(frozenset(), 0)])
     upstream = tocsin.other_side()
@@ -136,6 +137,7 @@ def make_parser() -> argparse.ArgumentParser:
         parser.add_argument(flag, type=os.path.abspath, default=default, metavar="PATH", help="default: %(default)s")
     parser.add_argument("--timers", choices=TIMERS, default="short")
     parser.add_argument("--network", action="store_true", help="add network faults; needs nftables, and root or user namespaces")
+    parser.add_argument("--regions", action="store_true", help="with --network: regional senders, and a long cut")
     parser.add_argument("--rounds", type=int, choices=range(1, ROUNDS + 1), default=ROUNDS, help="end after this round")
     parser.add_argument("--settle", type=float, metavar="SECONDS", help="how long a round waits for Tocsin's notifications")
     parser.add_argument("--quiet-day", action="store_true", help="play everyday scenes without faults")
@@ -151,6 +153,8 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     if options.quiet_day and (options.network or options.settle or options.rounds != ROUNDS):
         parser.error("a quiet day has no --network, --rounds or --settle")
+    if options.regions and not options.network:
+        parser.error("--regions needs --network")
     for directory in options.judge or ():
         if not Path(directory, RECORDING).is_file():
             parser.error(f"{directory} has no {RECORDING}")

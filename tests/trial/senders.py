@@ -9,7 +9,7 @@ import subprocess
 import threading
 import time
 import urllib.parse
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from datetime import datetime, timezone
 from typing import Any
 
@@ -35,13 +35,10 @@ def parse_time(text: str) -> float:
 
 
 class Script:
-    """Posts each change to one peer. It resends what fires, and what has resolved in this round.
+    """Posts each change of its alerts to one peer. It resends what fires, and what has resolved in this round."""
 
-    Beside evaluators it posts only the back-dated alerts, since neither Prometheus nor Debian's vmalert has -rule.evalDelay.
-    """
-
-    def __init__(self, record: Record, lock: threading.Lock, peer: Alertmanager, source_ip: str, posts_all: bool):
-        self.record, self.lock, self.peer, self.source_ip, self.posts_all = record, lock, peer, source_ip, posts_all
+    def __init__(self, record: Record, lock: threading.Lock, peer: Alertmanager, source_ip: str, is_own: Callable[[Alert], bool]):
+        self.record, self.lock, self.peer, self.source_ip, self.is_own = record, lock, peer, source_ip, is_own
 
     def run(self, closing: threading.Event) -> None:
         record, posted, posted_at = self.record, [], 0.0
@@ -49,7 +46,7 @@ class Script:
             with self.lock:
                 now, since = time.time(), min(posted_at, record.checkpoints[-1].at) if record.checkpoints else 0
                 episodes = [(e.subject, e.start, e.end if e.end <= now else math.inf) for e in record.episodes
-                            if e.end > since and (self.posts_all or e.subject.alertname == BACK_DATED)]
+                            if e.end > since and self.is_own(e.subject)]
             if episodes and (episodes != posted or now - posted_at > SCRIPT_RESEND_INTERVALS * record.timers.evaluation):
                 with contextlib.suppress(OSError, http.client.HTTPException):
                     if self.post([self.postable(*episode) for episode in episodes]) == 200:
@@ -99,7 +96,7 @@ class Datasource:
         return Response(200, {"Content-Type": "text/plain; version=0.0.4"}, body)
 
     def select(self, expression: str, at: float) -> list[Alert]:
-        return [alert for alert in self.firing(at) if alert.alertname == expression.split()[0]]
+        return [alert for alert in self.firing(at) if alert.alertname == expression.split()[0] and alert in self.alerts]
 
     def query(self, parameters: dict[str, str]) -> Response:
         when = parameters["time"]

@@ -2,6 +2,7 @@
 """One side of a trial: three Alertmanagers with their senders and receivers, Tocsin's or upstream's."""
 
 import contextlib
+import functools
 import http.client
 import itertools
 import json
@@ -79,21 +80,28 @@ class Side(contextlib.ExitStack):
         for name, peer in self.peers.items():
             peer.introduce(self.peers.values())
             self.start(name)
-            script = senders.Script(self.record, self.lock, peer, self.network.script_ip, self.plan.sender == "script")
+            is_own = functools.partial(self.is_scripted, name)
+            script = senders.Script(self.record, self.lock, peer, self.network.script_ip, is_own)
             self.in_background(script.run, self.closing)
         if self.plan.sender != "script":
             self.start_evaluators(self.plan.sender)
         self.wait_cluster()
 
+    def is_scripted(self, peer: str, subject: Alert) -> bool:
+        """Back-dated alerts always are, since neither Prometheus nor Debian's vmalert has -rule.evalDelay."""
+        return (self.plan.sender == "script" or subject.alertname == routes.BACK_DATED) and self.plan.share_region(peer, subject)
+
     def start_evaluators(self, kind: str) -> None:
-        datasource, program = senders.Datasource(self.record, self.lock, EVALUATED), getattr(self.programs, kind)
-        server = self.enter_context(Server(self.network.services_ip, datasource.respond))
+        program = getattr(self.programs, kind)
         flags = senders.timing_flags(kind, program, self.timers)
         for name in EVALUATORS:
+            datasource = senders.Datasource(self.record, self.lock, [a for a in EVALUATED if self.plan.share_region(name, a)])
+            server = self.enter_context(Server(self.network.services_ip, datasource.respond))
+            peers = [peer.address for peer in self.peers.values() if self.plan.share_region(name, peer.name)]
             rules_path = self.world.write(f"{name}.rules", json.dumps({"groups": senders.rule_groups(self.timers)}))
             self.evaluators[name] = senders.Evaluator(
                 self.world, self.network.host(name), kind, program, kind == "vmalert" and not self.is_upstream, rules_path,
-                self.timers.evaluation, server.address, [peer.address for peer in self.peers.values()], flags)
+                self.timers.evaluation, server.address, peers, flags)
         self.start_sender(*EVALUATORS)
 
     def in_background(self, function: Callable[..., None], *arguments: Any) -> None:

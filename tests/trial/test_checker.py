@@ -11,6 +11,7 @@ import routes
 from checker import Checker
 from record import Checkpoint, Listed, Notification, Record, Span, State
 from routes import Alert
+from timers import TIMERS
 
 DISK = Alert("DiskFull", "web", "n0", "warning")
 ERRORS = Alert("HighErrors", "web", "n0", "page")
@@ -171,6 +172,26 @@ class Findings(unittest.TestCase):
         self.notify(5, "chat", DISK, "resolved")
         self.expect("false-state", "chat")
 
+    def test_a_cut_excuses_no_false_resolution(self):
+        self.fire(DISK)
+        self.record.partitions.append(Span(("gossip-cut", "am-0"), 5, 220))
+        self.notify(205, "chat", DISK, "resolved")
+        self.expect("false-state", "chat")
+
+    def test_a_page_may_not_wait_for_the_end_of_a_cut(self):
+        self.record.episodes.append(Span(DISK, 10))
+        self.notify(11, "chat", DISK)
+        self.record.regions_due.append(220)
+        self.notify(221, "mail", DISK)
+        self.expect("lost-page", "mail", "ticket")
+
+    def test_a_resolution_may_not_wait_for_the_end_of_a_cut(self):
+        self.fire(DISK, end=10)
+        self.notify(11, "chat", DISK, "resolved")
+        self.record.regions_due.append(220)
+        self.notify(221, "ticket", DISK, "resolved")
+        self.expect("unclosed-incident", "ticket")
+
     def test_firing_after_the_resolution_is_confirmed(self):
         self.fire(DISK, end=5)
         self.close(6, DISK)
@@ -298,6 +319,17 @@ class Plans(unittest.TestCase):
         self.assertEqual({p.sender for p in plans}, set(plan.SENDERS))
         self.assertEqual({round_.fault for p in plans for round_ in p.rounds}, {*plan.FAULTS, "storm", "none"})
         self.assertEqual({round_.errors for p in plans for round_ in p.rounds}, set(plan.ERRORS) - {"429-for-long"})
+
+    def test_each_alert_has_the_evaluator_and_peers_of_one_region(self):
+        regional, hosts = plan.Plan("vmalert", False, [], remote_peer="am-1"), plan.PEERS + plan.EVALUATORS
+        self.assertEqual({tuple(host for host in hosts if regional.share_region(host, alert)) for alert in plan.EVALUATED},
+                         {("am-1", "sender-0"), ("am-0", "am-2", "sender-1")})
+
+    def test_the_cut_between_regions_outlasts_the_expiry_and_an_ordinary_hold(self):
+        for timers in TIMERS.values():
+            first, *_, last = plan.make_regional_plan(1, timers).rounds[1].steps
+            self.assertEqual((first.verb, last.verb), ("disconnect", "reconnect"))
+            self.assertGreater((last.at - first.at) * timers.evaluation, 5 * timers.lifetime + timers.delivery)
 
     def test_network_faults_are_an_option(self):
         for is_asked in (False, True):

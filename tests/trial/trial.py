@@ -5,7 +5,7 @@ import contextlib
 import http.client
 import threading
 import time
-from collections.abc import Hashable, Iterator
+from collections.abc import Callable, Hashable, Iterator
 from concurrent.futures import Executor
 from typing import Any
 
@@ -14,7 +14,7 @@ from checker import Checker
 from harness import Failure, under_load
 from incidents import Incidents
 from plan import Plan, Round, Step
-from record import Checkpoint, Outage, Record, Span, latest
+from record import Checkpoint, Finding, Outage, Record, Span, latest
 from routes import Alert
 from sides import Tocsin, Upstream
 
@@ -151,14 +151,21 @@ class Trial:
     def throttle(self, retry_after: int, intervals: float) -> None:
         self.record.outages.append(self.lasting(Outage(routes.TRACKING, 429, retry_after=retry_after), intervals))
 
-    def await_fallbacks(self) -> None:
-        """The pager recovers once the fallback has got what it has rejected, or else when the time is up."""
+    def await_none(self, missing: Callable[[Checker, float], Iterator[Finding]]) -> float:
+        """Returns the moment at which nothing is missing, or else the time is up."""
         for is_late in self.polls():
             with self.lock:
                 now = time.time()
-            if is_late or not list(Checker(self.record).missing_fallbacks(now)):
+            if is_late or not list(missing(Checker(self.record), now)):
                 break
-        self.record.fallbacks_due.append(now)
+        return now
+
+    def await_regions(self) -> None:
+        self.record.regions_due.append(self.await_none(Checker.withheld_in_cut))
+
+    def await_fallbacks(self) -> None:
+        """The pager recovers once the fallback has got what it has rejected."""
+        self.record.fallbacks_due.append(self.await_none(Checker.missing_fallbacks))
         self.recover("pager")
 
     def disconnect(self, fault: str, victim: str) -> None:
