@@ -13,6 +13,12 @@ endforeach()
 add_test(NAME trial_many COMMAND ${run} --count 60 CONFIGURATIONS nightly)
 set_tests_properties(trial_many PROPERTIES LABELS trial COST 100)
 
+foreach(scene rate-limit dead-receiver)
+  string(MAKE_C_IDENTIFIER trial_backlog_${scene} test)
+  add_test(NAME ${test} COMMAND ${run} --backlog ${scene} CONFIGURATIONS nightly)
+  set_tests_properties(${test} PROPERTIES LABELS trial COST 100)
+endforeach()
+
 # A quiet day takes three minutes, or 40 with production timers.
 add_test(NAME trial_quiet_day_short COMMAND ${run} --quiet-day)
 add_test(NAME trial_quiet_day_production COMMAND ${run} --quiet-day --timers production CONFIGURATIONS nightly)

@@ -16,9 +16,9 @@ class Responder:
     """Decides the responses of one side's destinations."""
 
     def __init__(self, outages: list[Span], interval: float):
-        self.outages, self.rate = outages, REQUESTS_PER_INTERVAL / interval
+        self.outages, self.rate, self.burst = outages, REQUESTS_PER_INTERVAL / interval, float(BURST)
         self.requests: Counter[tuple[Span, str, Labels]] = Counter()
-        self.allowance, self.refilled_at = float(BURST), 0.0
+        self.allowance, self.refilled_at = self.burst, 0.0
 
     def respond(self, notification: Notification) -> dict[str, str]:
         """Sets the notification's outcome, and returns the headers. A relay's 400 is about one dead recipient of several."""
@@ -31,7 +31,7 @@ class Responder:
         """Like ntfy's: all groups share the allowance, and a request that fails afterwards has used it too."""
         if notification.destination != "limited":
             return None
-        self.allowance = min(BURST, self.allowance + (notification.at - self.refilled_at) * self.rate)
+        self.allowance = min(self.burst, self.allowance + (notification.at - self.refilled_at) * self.rate)
         self.refilled_at = notification.at
         if self.allowance < 1:
             return 429, math.ceil((1 - self.allowance) / self.rate)

@@ -25,6 +25,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parent.parent / "e2e"))
 
+import backlogs  # noqa: E402
 import harness  # noqa: E402
 import network  # noqa: E402
 import quiet_report  # noqa: E402
@@ -39,7 +40,7 @@ from timers import PACES, TIMERS  # noqa: E402
 from trial import Trial, recording_failure  # noqa: E402
 
 RECORDING = "recording.pickle"
-Result = report.Result | quiet_report.Result
+Result = report.Result | quiet_report.Result | backlogs.Result
 
 
 def programs(options: argparse.Namespace) -> tuple[Programs, Programs]:
@@ -52,19 +53,23 @@ def close(world: harness.World, record: Record) -> None:
         world.close()
 
 
-def play(plan: Plan, records: tuple[Record, Record], options: argparse.Namespace) -> list[str]:
+def play(seed: int, plan: Plan, records: tuple[Record, Record], options: argparse.Namespace) -> list[str]:
     """Fills Tocsin's and upstream's record, and returns their directories."""
     if options.network:
         network.become_router()
     lock, sides = threading.Lock(), []
+    kinds = (backlogs.Tocsin, backlogs.Upstream) if options.backlog else (Tocsin, Upstream)
     with ThreadPoolExecutor(1) as upstream_thread, contextlib.ExitStack() as stack:
-        for number, (kind, paths, record) in enumerate(zip((Tocsin, Upstream), programs(options), records)):
+        for number, (kind, paths, record) in enumerate(zip(kinds, programs(options), records)):
             world = harness.World(options.bin, options.keep)
             stack.callback(close, world, record)
             hosts = network.Namespaces(world, number) if options.network else network.Loopback()
             sides.append(stack.enter_context(kind(world, hosts, paths, plan, record, lock)))
         with recording_failure(records[0]):
-            Trial(plan, *sides, lock, upstream_thread).run()
+            if options.backlog:
+                backlogs.BacklogTrial(plan, *sides, lock, upstream_thread).run_scene(options.backlog, seed)
+            else:
+                Trial(plan, *sides, lock, upstream_thread).run()
     return [side.world.folder for side in sides]
 
 
@@ -74,10 +79,16 @@ def record_faults(seed: int, options: argparse.Namespace) -> tuple[report.Record
     del plan.rounds[options.rounds:]
     tocsin = Record(timers._replace(settle=options.settle or timers.settle), configs=[Span(frozenset(), 0)])
     upstream = tocsin.other_side()
-    directories = play(plan, (tocsin, upstream), options)
+    directories = play(seed, plan, (tocsin, upstream), options)
     if options.keep:
         Path(directories[0], "timeline").write_text(report.timeline(tocsin, upstream) + "\n")
     return report.Recording(seed, plan, tocsin, upstream, time.time() - began), directories
+
+
+def record_backlog(seed: int, options: argparse.Namespace) -> tuple[backlogs.Recording, list[str]]:
+    tocsin = Record(backlogs.TIMERS[options.timers])
+    records = tocsin, tocsin.other_side()
+    return backlogs.Recording(seed, options.backlog, *records), play(seed, Plan("script", False, []), records, options)
 
 
 def record_quiet_day(seed: int, options: argparse.Namespace) -> tuple[Day, list[str]]:
@@ -89,12 +100,15 @@ def record_quiet_day(seed: int, options: argparse.Namespace) -> tuple[Day, list[
     return day, [world.folder]
 
 
-def judge(recording: report.Recording | Day, options: argparse.Namespace) -> Result:
+def judge(recording: report.Recording | backlogs.Recording | Day, options: argparse.Namespace) -> Result:
+    if isinstance(recording, backlogs.Recording):
+        return backlogs.judge(recording)
     return quiet_report.judge(recording, options.scene) if isinstance(recording, Day) else report.judge(recording)
 
 
 def run(seed: int, options: argparse.Namespace) -> Result:
-    recording, directories = (record_quiet_day if options.quiet_day else record_faults)(seed, options)
+    record = record_quiet_day if options.quiet_day else record_backlog if options.backlog else record_faults
+    recording, directories = record(seed, options)
     if options.keep:  # This comes first, so that an error in the judge does not cost the run.
         Path(directories[0], RECORDING).write_bytes(pickle.dumps(recording))
         print(f"seed {seed}: the recording and the logs are in", ", upstream's logs in ".join(directories), flush=True)
@@ -140,7 +154,9 @@ def make_parser() -> argparse.ArgumentParser:
     parser.add_argument("--regions", action="store_true", help="with --network: regional senders, and a long cut")
     parser.add_argument("--rounds", type=int, choices=range(1, ROUNDS + 1), default=ROUNDS, help="end after this round")
     parser.add_argument("--settle", type=float, metavar="SECONDS", help="how long a round waits for Tocsin's notifications")
-    parser.add_argument("--quiet-day", action="store_true", help="play everyday scenes without faults")
+    mode = parser.add_mutually_exclusive_group()
+    mode.add_argument("--backlog", choices=backlogs.SCENES, help="play this scene with many resolved groups")
+    mode.add_argument("--quiet-day", action="store_true", help="play everyday scenes without faults")
     parser.add_argument("--scene", metavar="NAME", help="print the timeline of this scene of a quiet day, such as flapping-3")
     parser.add_argument("--keep", action="store_true", help="keep the recording, and the logs and data of the processes")
     parser.add_argument("--judge", nargs="+", metavar="DIRECTORY",
@@ -151,8 +167,8 @@ def make_parser() -> argparse.ArgumentParser:
 def parse_options() -> argparse.Namespace:
     parser = make_parser()
     options = parser.parse_args()
-    if options.quiet_day and (options.network or options.settle or options.rounds != ROUNDS):
-        parser.error("a quiet day has no --network, --rounds or --settle")
+    if (options.quiet_day or options.backlog) and (options.network or options.settle or options.rounds != ROUNDS):
+        parser.error("a quiet day or a backlog has no --network, --rounds or --settle")
     if options.regions and not options.network:
         parser.error("--regions needs --network")
     for directory in options.judge or ():
@@ -171,7 +187,7 @@ def main() -> int:
         for result in pending:
             print(*result.lines, sep="\n", flush=True)
             results.append(result)
-    for mode in (report, quiet_report):
+    for mode in (report, quiet_report, backlogs):
         if of_mode := [result for result in results if isinstance(result, mode.Result)]:
             print(mode.summary(of_mode))
     return 1 if any(result.kinds for result in results) else 0
