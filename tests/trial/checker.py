@@ -10,6 +10,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 
 import routes
+from plan import is_remote
 from record import Checkpoint, Finding, Listed, Notification, Record, Span, cover, overlap
 from routes import Alert
 from timers import RECOVERY_SECONDS, TRANSIT_SECONDS
@@ -118,8 +119,17 @@ class Checker(Truth):
                 is_paged, is_closed = (self.has_got(destination, episode, at, status) for status in ("firing", "resolved"))
                 if is_firing and not is_paged and destination not in routes.ESCALATING:
                     yield Finding("lost-page", at, "fires during the cut", destination, (alert,))
-                if not is_firing and is_paged and not is_closed and destination not in routes.WITHOUT_RESOLVED:
+                lacks_resolved = not (is_firing or is_closed or destination in routes.WITHOUT_RESOLVED)
+                if lacks_resolved and self.is_page_known_in_region(destination, episode, at):
                     yield Finding("unclosed-incident", at, "has resolved during the cut", destination, (alert,))
+
+    def is_page_known_in_region(self, destination: str, episode: Span, at: float) -> bool:
+        """If only the other region has paged, during the cut, no peer knows of both the page and the resolution."""
+        cut = next(span for span in self.record.partitions if span.covers(at, at))
+        _, remote_peer = cut.subject
+        return any(n.at < cut.start or is_remote(n.peer, remote_peer) == is_remote(episode.subject, remote_peer)
+                   for n, listed in self.history(destination, episode.subject, at)
+                   if listed.status == "firing" and self.episode_of(listed) is episode)
 
     def unclosed(self, at: float) -> Iterator[Finding]:
         """G3: a destination has got "resolved" under each group key under which it got "firing"."""

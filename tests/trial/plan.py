@@ -67,14 +67,15 @@ class Plan:
     rounds: list[Round]
     remote_peer: str = ""  # With regions, it forms one with the first evaluator, and the rest forms the other.
 
-    def is_remote(self, subject: str | Alert) -> bool:
-        """Of a peer, an evaluator or an alert. Each region has one service to itself, and the others span both."""
-        if isinstance(subject, Alert):
-            return {"db": True, "web": False}.get(subject.service, int(subject.node[-1]) % 2 == 0)
-        return subject in (self.remote_peer, EVALUATORS[0])
-
     def share_region(self, host: str, subject: str | Alert) -> bool:
-        return not self.remote_peer or self.is_remote(host) == self.is_remote(subject)
+        return not self.remote_peer or is_remote(host, self.remote_peer) == is_remote(subject, self.remote_peer)
+
+
+def is_remote(subject: str | Alert, remote_peer: str) -> bool:
+    """Of a peer, an evaluator or an alert. Each region has one service to itself, and the others span both."""
+    if isinstance(subject, Alert):
+        return {"db": True, "web": False}.get(subject.service, int(subject.node[-1]) % 2 == 0)
+    return subject in (remote_peer, EVALUATORS[0])
 
 
 class Planner:

@@ -187,10 +187,23 @@ class Findings(unittest.TestCase):
 
     def test_a_resolution_may_not_wait_for_the_end_of_a_cut(self):
         self.fire(DISK, end=10)
+        self.record.partitions.append(Span(("gossip-cut", "am-0"), 5, 220.5))
         self.notify(11, "chat", DISK, "resolved")
         self.record.regions_due.append(220)
         self.notify(221, "ticket", DISK, "resolved")
         self.expect("unclosed-incident", "ticket")
+
+    def test_only_a_page_of_the_other_region_stays_open_until_the_cut_ends(self):
+        self.record.episodes.append(Span(ERRORS, 0, 10))
+        self.record.partitions.append(Span(("gossip-cut", "am-0"), 5, 220.5))
+        self.record.regions_due.append(220)
+        escalation = self.notify(20, "lead-pager", ERRORS)
+        escalation.peer = "am-1"
+        self.expect("unclosed-incident", "lead-pager")
+        escalation.peer = "am-0"
+        self.expect()
+        self.checkpoint(230)
+        self.expect("unclosed-incident", "lead-pager")
 
     def test_firing_after_the_resolution_is_confirmed(self):
         self.fire(DISK, end=5)
