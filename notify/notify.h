@@ -194,6 +194,8 @@ struct notify_group {
     // Returns how many alerts that the record shows as sent are firing in other groups after an
     // edit. Only called for alerts with is_replica.
     size_t (*count_sent_elsewhere)(const struct notify_group *, const struct ledger_record *);
+    // Returns whether the record owes "firing" for an alert that has not resolved.
+    bool (*owes_live_page)(const struct notify_group *, const struct ledger_record *);
     // Returns whether another route with the same group key and receiver is not muted by a time
     // interval. Such twins, as for day and night, share their ledger records.
     bool (*has_active_twin)(const struct notify_group *);
@@ -431,9 +433,15 @@ struct notify_context {
 
 struct notify_attempt; // defined by each integration
 
+struct notify_rate {          // a limit that the configuration declares; see delivery/rate.h
+    uint64_t requests, burst; // 1 ≤ burst ≤ requests
+    dur_ns per;
+};
+
 struct integration_shape {
     size_t alerts_max; // max_alerts; 0: none
     bool takes_parts;  // a program reads its alerts as data, so they may arrive in several requests
+    const struct notify_rate *rate; // NULL: none
 };
 
 struct integration_ops {

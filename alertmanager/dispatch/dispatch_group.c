@@ -70,6 +70,7 @@ static void describe(struct group *g, struct labels *group_labels, str group_key
         .release = group_release,
         .route_labels = group_render,
         .choose_record = group_choose_record,
+        .owes_live_page = group_owes_live_page,
         .has_active_twin = group_has_active_twin,
         .count_sent_elsewhere = group_count_sent_elsewhere,
         .fires_elsewhere = group_fires_elsewhere,

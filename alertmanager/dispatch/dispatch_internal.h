@@ -346,6 +346,7 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
 void group_release(struct notify_group *n, struct notify_alerts *alerts);
 bool group_fires_elsewhere(const struct notify_group *n, const struct ledger_record *r);
 struct group *group_active_twin(const struct group *g); // or NULL
+bool group_owes_live_page(const struct notify_group *n, const struct ledger_record *r);
 bool group_has_active_twin(const struct notify_group *n);
 struct labels *group_render(struct notify_group *n, const struct notify_alerts *alerts);
 

@@ -153,6 +153,22 @@ void group_release(UNUSED struct notify_group *n, struct notify_alerts *alerts)
     *alerts = (struct notify_alerts){0};
 }
 
+// The record is as old as the last flush, so the alerts that have resolved since are subtracted.
+bool group_owes_live_page(const struct notify_group *n, const struct ledger_record *r)
+{
+    const struct group *g = container_of(n, const struct group, notify);
+    time_ns now = env_now(group_env(g));
+    size_t count = 0;
+    for (size_t i = 0; i < r->count; i++)
+        count += r->episodes[i].state == EPISODE_OWED;
+    for (size_t i = 0; i < g->entry_count; i++) {
+        const struct alert *a = g->entries[i]->alert;
+        if (alerts_is_over(g->dispatcher->opt.alerts, a, now))
+            count -= ledger_episode(r, labels_xxh64(a->labels))->state == EPISODE_OWED;
+    }
+    return count > 0;
+}
+
 static bool has_firing_in(const struct group *g, const struct ledger_record *r)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;

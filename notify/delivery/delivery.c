@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The lifecycle of a delivery, and the changes of its state.
 #include "base/core/alloc.h"
-#include "base/core/hash.h"
 #include "base/core/invariant.h"
 #include "notify/delivery/delivery_internal.h"
 #include "notify/delivery/throttle.h"
@@ -101,38 +100,6 @@ static bool may_be_contradicted(const struct delivery_options *opt)
     return window > 0 && sub_saturated(opt->tick, opt->record->last.sent_at) < window;
 }
 
-// Returns the key of the queue in which the delivery waits for a slot (slots.h): a hash of the
-// route and an alert name. The name is that of the most important alert, by the order of enum
-// notify_role.
-static uint64_t flow_key(const struct delivery_options *opt, const struct notify_alerts *alerts)
-{
-    const struct notify_alert *first = alerts->items;
-    for (size_t i = 1; i < alerts->total && first->role != ROLE_NEW_FIRING; i++)
-        first = alerts->items[i].role < first->role ? &alerts->items[i] : first;
-    str name = alerts->total ? labels_value(first->labels, S("alertname"), NULL) : S("");
-    return hash_seeded(hash_seeded(opt->record->ledger->seed, opt->group->route_id), name);
-}
-
-// An earlier delivery that is sending will include the page of `d`, and so takes its urgency.
-static void lend_urgency(const struct delivery *d)
-{
-    struct delivery *earlier = d->opt.record->sender;
-    if (!earlier || earlier->slot.urgency <= d->slot.urgency)
-        return;
-    earlier->slot.urgency = d->slot.urgency;
-    earlier->slot.flow_key = d->slot.flow_key;
-    if (earlier->slot.state == SLOT_WAITING) {
-        slot_release(&earlier->opt.pipeline->slots, &earlier->slot);
-        delivery_wake(earlier);
-    }
-}
-
-static enum slot_urgency urgency_of(const struct plan *plan, const struct ledger_record *r)
-{
-    bool has_new_alert = plan->counts[ROLE_NEW_FIRING] + plan->counts[ROLE_LATE_FIRING] > 0;
-    return has_new_alert || plan->remind_at > r->last.sent_at ? SLOT_PAGE : SLOT_ROUTINE;
-}
-
 static void interrupt_catch_up(struct delivery *sender)
 {
     if (sender && sender->scope.is_catch_up && state_is_waiting(sender->state))
@@ -144,10 +111,9 @@ static struct delivery *delivery_new(const struct delivery_options *opt,
 {
     struct delivery *d = mem_new(struct delivery);
     d->opt = *opt;
-    d->slot =
-        (struct slot){.owner = d,
-                      .destination = throttle_destination(opt->integration, opt->group, alerts),
-                      .flow_key = flow_key(opt, alerts)};
+    d->destination = throttle_destination(opt->integration, opt->group, alerts);
+    d->slot = (struct slot){
+        .owner = d, .destination = d->destination, .flow_key = delivery_flow_key(opt, alerts)};
     d->memory.alert_count = alerts->total;
     d->waiter = (struct waiter){.on_done = delivery_wake, .owner = d};
     d->claim = (struct claim){.all = opt->pipeline->opt.claims,
@@ -170,6 +136,7 @@ struct delivery *delivery_start(const struct delivery_options *opt, struct notif
     // that the incident under the former key is closed, and would also notify under the new key.
     if (plan.reason == NOTIFY_NONE || str_eq(opt->record->key.group_key, opt->group->group_key))
         ledger_log_amendment(opt->record, opt->group);
+    delivery_lend_urgency(opt, &plan, alerts);
     bool is_idle = plan.reason == NOTIFY_NONE && !may_be_contradicted(opt);
     if (is_idle ? !delivery_catch_up_is_owed(opt, alerts) || is_under_way(opt, true)
                 : plan.reason != NOTIFY_NONE && !plan.has_changed && is_under_way(opt, false))
@@ -183,8 +150,7 @@ struct delivery *delivery_start(const struct delivery_options *opt, struct notif
         delivery_set_scope(d, alerts, NEW_FIRING_ROLES, ROLE_BIT(ROLE_NEW_RESOLVED));
     d->scope.is_repeat = plan_is_repeat_due(&in);
     d->scope.remind_at = plan.remind_at;
-    d->slot.urgency = urgency_of(&plan, opt->record);
-    lend_urgency(d);
+    d->slot.urgency = delivery_urgency(&plan, opt->record);
     if (is_idle)
         delivery_catch_up_begin(d);
     else

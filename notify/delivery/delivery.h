@@ -50,7 +50,8 @@ void delivery_abandon_requests(struct pipeline *p,
                                bool (*is_outdated)(const struct integration *, const void *arg),
                                const void *arg);
 
-void delivery_wake(void *delivery); // makes a waiting delivery check its condition again
+void delivery_wake(void *delivery);    // makes a waiting delivery check its condition again
+bool delivery_is_live(void *delivery); // whether it is about alerts that still fire
 
 // Returns whether a request is under way that was planned before the episode's last change, or
 // that may list a "firing" which was cancelled since.

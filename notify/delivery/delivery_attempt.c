@@ -3,16 +3,12 @@
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "notify/delivery/delivery_internal.h"
-#include "notify/delivery/throttle.h"
 #include "notify/ledger/deferrals.h"
 #include "notify/ledger/ledger_log.h"
 #include "notify/ledger/ledger_wire.h"
 
 // The most notifications that one delivery sends; the next flush sends the rest.
 #define PARTS_MAX 32
-// How often one notification pauses a destination that accepts others. After that the limit is
-// taken for its own, and it waits alone.
-#define PAUSES_CAUSED_MAX 2
 
 const struct backoff DELIVERY_BACKOFF = {.first = DUR_MS(500),
                                          .max = DUR_SECONDS(60),
@@ -82,13 +78,8 @@ static void on_logged(void *owner, const struct err *err)
 static void on_delivered(struct delivery *d, const struct notify_result *result)
 {
     const struct plan_input in = delivery_plan_input(&d->opt);
-    struct egress *limit = egress_find(d->opt.pipeline->opt.egress, d->slot.destination);
     delivery_egress(d)->is_stalled = false;
-    if (limit)
-        pace_accepted(&limit->pace, d->attempt.started_at, env_mono(delivery_env(d)));
-    slot_note_response(&d->slot, false);
-    in.record->pauses_caused = 0;
-    in.record->is_refused = false;
+    delivery_queue_note_result(d, result);
     claim_delivered(&d->claim);
     if (d->scope.is_catch_up) {
         span_end(take(&d->report.step));
@@ -113,28 +104,6 @@ static void record_no_response(struct delivery *d)
     plan_note_no_response(&in, &d->attempt.plan, &d->attempt.alerts);
 }
 
-// A timeout may carry the failure of an earlier attempt; see cut_off.
-static bool is_refusal(const struct notify_result *result)
-{
-    return result->may_retry && result->err.code != ERR_TIMEOUT &&
-           (result->failure == FAILURE_RATE_LIMITED || result->retry_after > 0);
-}
-
-static void on_refused(struct delivery *d, dur_ns retry_after, mono_ns now)
-{
-    struct pace *pace = &egress_of(d->opt.pipeline->opt.egress, d->slot.destination)->pace;
-    d->opt.record->is_refused = true;
-    // A queued delivery has no deadline, but alerts on the counter of failures must still fire.
-    if (d->queued_at && now - d->queued_at >= pipeline_flush_time(d->opt.group))
-        delivery_report_failure(d);
-    d->queued_at = 0;
-    if (!pace_is_probing(pace, now) && ++d->opt.record->pauses_caused > PAUSES_CAUSED_MAX)
-        return;
-    pace_refused(pace, d->attempt.started_at, now, retry_after);
-    slot_note_response(&d->slot, true);
-    throttle_update(d->opt.pipeline, d->slot.destination);
-}
-
 static void on_failed(struct delivery *d, const struct notify_result *result)
 {
     struct env *env = delivery_env(d);
@@ -146,8 +115,7 @@ static void on_failed(struct delivery *d, const struct notify_result *result)
     d->opt.record->unanswered_at = result->unanswered_at ?: d->opt.record->unanswered_at;
     if (result->has_no_response)
         record_no_response(d);
-    if (is_refusal(result))
-        on_refused(d, result->retry_after, now);
+    delivery_queue_note_result(d, result);
     dur_ns pause =
         retry_pause(env, retries->count - retries->reductions - 1, now - d->attempt.started_at);
     if (result->retry_after > 0)
@@ -360,6 +328,7 @@ void delivery_attempt_start(struct delivery *d)
     delivery_form_apply(d, &message);
     a->key = message.key;
     a->alert_count = message.alert_count;
+    delivery_queue_note_start(d);
     delivery_report_attempt(d);
     message.span = d->report.step;
     await_response(d, CONNECTING);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // delivery_internal.h: the state machine of a delivery. delivery.c starts and ends one,
 // delivery_scope.c knows what is still due, delivery_waits.c has the waits before a request,
+// delivery_queue.c chooses its queue,
 // delivery_memory.c asks the memory budget, delivery_form.c decides which alerts a request lists,
 // delivery_attempt.c has the request, and delivery_report.c metrics, spans, log lines and
 // decisions.
@@ -127,10 +128,12 @@ struct delivery {
     struct delivery_scope scope;
     struct delivery_position position;
     struct claim claim;
+    uint64_t destination; // see throttle_destination
     struct slot slot;
     // The start of the wait in AWAIT_SLOT or AWAIT_MEMORY. That wait is later added to the
     // deadline.
     mono_ns queued_at;
+    dur_ns queued_for; // all such waits since a failure was last counted
     struct delivery_memory memory;
     struct delivery_attempt attempt;
     struct delivery_retries retries;
@@ -180,6 +183,18 @@ void delivery_on_timer(void *owner);
 // Returns whether a peer has sent, or may have sent, the notification. Called before the first
 // byte.
 bool delivery_is_overtaken(struct delivery *d);
+
+// ---- delivery_queue.c --------------------------------------------------------------------------
+
+// Returns a hash of the route and an alert name, for slot.flow_key.
+uint64_t delivery_flow_key(const struct delivery_options *opt, const struct notify_alerts *alerts);
+enum slot_urgency delivery_urgency(const struct plan *plan, const struct ledger_record *r);
+// An earlier delivery of the record will include the plan's page, and so takes its place.
+void delivery_lend_urgency(const struct delivery_options *opt, const struct plan *plan,
+                           const struct notify_alerts *alerts);
+bool delivery_has_slot(struct delivery *d); // if not, it waits for one
+void delivery_queue_note_start(struct delivery *d);
+void delivery_queue_note_result(struct delivery *d, const struct notify_result *result);
 
 // ---- delivery_memory.c -------------------------------------------------------------------------
 

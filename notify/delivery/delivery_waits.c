@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A delivery's waits before a request, and the events that end them.
 #include "notify/delivery/delivery_internal.h"
-#include "notify/delivery/throttle.h"
 #include "notify/ledger/ledger_log.h"
 
 #define INTENT_WAIT_MAX DUR_SECONDS(1) // a slow disk must not hold back a notification
@@ -84,6 +83,7 @@ static void discount_time_in_queue(struct delivery *d, mono_ns now)
     dur_ns waited = now - d->queued_at;
     d->opt.deadline = add_saturated(d->opt.deadline, waited);
     d->retries.next_at += waited;
+    d->queued_for += waited;
     p->ready_at = MIN(p->ready_at + waited, now); // a new position may have moved it meanwhile
     p->latest_at = MAX(p->latest_at, p->ready_at);
     if (!is_limited(d))
@@ -91,15 +91,6 @@ static void discount_time_in_queue(struct delivery *d, mono_ns now)
     d->claim.failures = 0;    // the throttles decide which peer goes first
     if (waited > CLAIM_LEASE) // the peers have been working through the same queue
         p->asked_at = 0;
-}
-
-static bool has_slot(struct delivery *d)
-{
-    struct pipeline *p = d->opt.pipeline;
-    d->slot.is_untried = d->slot.urgency == SLOT_PAGE && !d->opt.record->is_refused;
-    if (throttle_update(p, d->slot.destination) && d->slot.state == SLOT_HELD)
-        slot_release(&p->slots, &d->slot);
-    return slot_take(&p->slots, &d->slot, d->opt.integration);
 }
 
 // Returns the next wait that is needed before the alerts are collected, or MUTING if there is none.
@@ -129,7 +120,7 @@ static struct step step_before_plan(struct delivery *d, mono_ns now)
         return (struct step){AWAIT_PEER_CLAIM, until};
     // After these two waits the delivery only needs a slot (slots.h), so it gets one before it
     // collects the alerts. A plan that was made without a slot would be discarded.
-    if ((d->state == AWAIT_INTENT || d->state == AWAIT_SLOT) && !has_slot(d))
+    if ((d->state == AWAIT_INTENT || d->state == AWAIT_SLOT) && !delivery_has_slot(d))
         return step_into_queue(d, (struct step){AWAIT_SLOT, MONO_NEVER}, now);
     until = delivery_memory_wait(d, now);
     return until ? step_into_queue(d, (struct step){AWAIT_MEMORY, until}, now)
@@ -173,7 +164,7 @@ static struct step step_after_plan(struct delivery *d, mono_ns now)
     }
     if (!has_durable_intent(d))
         return (struct step){AWAIT_INTENT, now + INTENT_WAIT_MAX};
-    if (!has_slot(d))
+    if (!delivery_has_slot(d))
         return step_into_queue(d, (struct step){AWAIT_SLOT, MONO_NEVER}, now);
     dur_ns wait = claim_take(&d->claim);
     return (struct step){wait ? AWAIT_OWN_CLAIM : CONNECTING, now + wait};

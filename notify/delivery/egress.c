@@ -29,7 +29,8 @@ struct egress *egress_of(struct map *all, uint64_t destination)
 void egress_gc(struct map *all, mono_ns now)
 {
     map_each (struct egress, e, all) {
-        if (now - e->connected_at > KEPT && !pace_is_limited(&e->pace, now)) {
+        if (now - MAX(e->connected_at, e->usage.recovers_at) > KEPT &&
+            !pace_is_limited(&e->pace, now)) {
             map_remove_item(all, e->destination, e);
             mem_free(e);
         }

@@ -5,16 +5,23 @@
 // claims if its requests hang. One slow request does not show that they do, since other requests to
 // the destination may succeed meanwhile.
 //
-// Thread: core. Memory: 88 bytes per destination; egress_gc drops those unused for a day.
+// Thread: core. Memory: 144 bytes per destination; egress_gc drops those unused for a day.
 #pragma once
 #include "base/core/map.h"
 #include "notify/delivery/pace.h"
+#include "notify/delivery/rate.h"
+
+#define OUTAGE_GROUPS 4 // fewer may fail for reasons of their own
 
 struct egress {
     uint64_t destination;
     mono_ns connected_at, responded_at; // the latest times among all requests; 0: never
     bool is_stalled;                    // a request hung, and none has succeeded since
     struct pace pace;
+    struct rate_usage usage;
+    // Of a backlog (throttle.h): the groups that have failed since the last success.
+    uint64_t failed[OUTAGE_GROUPS];
+    size_t failed_count;
 };
 
 // Finds or creates a destination's state in `all`, which is shared by the whole process. The result

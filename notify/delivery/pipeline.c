@@ -37,7 +37,7 @@ struct pipeline *pipeline_new(const struct pipeline_options *opt)
     p->opt = *opt;
     list_init(&p->deliveries);
     list_init(&p->large);
-    slots_init(&p->slots, opt->env->budget, delivery_wake);
+    slots_init(&p->slots, opt->env->budget, delivery_wake, delivery_is_live);
     return p;
 }
 

@@ -10,6 +10,7 @@
 #define ATTEMPT_BYTES ((uint64_t)32 << 10) // what an attempt allocates before it has a connection
 
 #define REFUSALS_MAX 2 // see slots_gate_pass
+#define LIVE_RUN_MIN 4 // so many live slots of a flow pass before one that is over gets a turn
 
 struct queue_key {
     const struct integration *integration;
@@ -36,14 +37,17 @@ struct slot_flow {
     struct slot_queue *queue;
     uint64_t hash;
     enum slot_urgency urgency;
-    size_t held;
-    struct list waiting; // struct slot, oldest first
+    size_t held, waiting;
+    struct list live,
+        over;          // struct slot, oldest first; a slot is live until its turn shows otherwise
+    uint64_t live_run; // turns since one went to `over`
     struct list in_queue;
 };
 
-void slots_init(struct slots *all, struct budget *budget, void (*on_granted)(void *slot_owner))
+void slots_init(struct slots *all, struct budget *budget, void (*on_granted)(void *slot_owner),
+                bool (*is_live)(void *slot_owner))
 {
-    *all = (struct slots){.budget = budget, .on_granted = on_granted};
+    *all = (struct slots){.budget = budget, .on_granted = on_granted, .is_live = is_live};
     for (size_t kind = 0; kind < SLOT_KINDS; kind++)
         list_init(&all->ready[kind]);
 }
@@ -118,7 +122,8 @@ static struct slot_flow *flow_get(struct slots *all, struct slot_queue *q, const
         return f;
     f = mem_new(struct slot_flow);
     *f = (struct slot_flow){.queue = q, .hash = hash, .urgency = slot->urgency};
-    list_init(&f->waiting);
+    list_init(&f->live);
+    list_init(&f->over);
     q->flow_count++;
     map_insert(&all->flows, hash, f);
     return f;
@@ -158,7 +163,7 @@ static void relist(struct slots *all, struct slot_flow *f)
 {
     struct slot_queue *q = f->queue;
     set_linked(&q->flows[f->urgency][f->held ? SLOT_FURTHER : SLOT_FIRST], &f->in_queue,
-               !list_is_empty(&f->waiting));
+               f->waiting > 0);
     relist_queue(all, q);
     if (q->gate)
         q->gate->on_changed(q->gate);
@@ -183,15 +188,32 @@ static bool is_lesser_turn(uint64_t turn)
     return turn % 2 == 1 && hash_mix(1, turn) % 4 == 0;
 }
 
-static struct slot *next_slot(struct slot_queue *q, enum slot_urgency urgency, enum slot_kind kind)
+static struct slot *next_in_flow(const struct slots *all, struct slot_flow *f)
+{
+    bool is_over_due = ++f->live_run > LIVE_RUN_MIN && is_lesser_turn(f->queue->turn + 1);
+    if (!is_over_due || list_is_empty(&f->over)) {
+        list_each_safe (node, &f->live) {
+            struct slot *slot = list_item(node, struct slot, node);
+            if (f->waiting == 1 || all->is_live(slot->owner))
+                return slot;
+            slot->is_over = true;
+            list_remove(node);
+            list_append(&f->over, node);
+        }
+    }
+    f->live_run = 0;
+    return list_item(f->over.next, struct slot, node);
+}
+
+static struct slot *next_slot(const struct slots *all, struct slot_queue *q,
+                              enum slot_urgency urgency, enum slot_kind kind)
 {
     const struct list *flows = &q->flows[urgency][kind];
     if (kind == SLOT_FIRST)
         q->is_newest_next = !q->is_newest_next;
     bool is_newest = kind == SLOT_FIRST && !q->is_newest_next;
-    const struct slot_flow *f =
-        list_item(is_newest ? flows->prev : flows->next, struct slot_flow, in_queue);
-    return list_item(f->waiting.next, struct slot, node);
+    return next_in_flow(
+        all, list_item(is_newest ? flows->prev : flows->next, struct slot_flow, in_queue));
 }
 
 static void grant_to(struct slots *all, struct slot *slot, enum slot_kind kind)
@@ -209,6 +231,7 @@ static void grant_to(struct slots *all, struct slot *slot, enum slot_kind kind)
     q->held++;
     q->turn++;
     f->held++;
+    tally_subtract(f->waiting, 1);
     list_remove(&f->in_queue);
     relist(all, f);
     if (has_waited)
@@ -221,7 +244,7 @@ static void grant_next(struct slots *all, enum slot_kind kind)
     struct slot_queue *q = list_item(in_ready - kind, struct slot_queue, in_ready[0]);
     bool is_routine = could_use(q, SLOT_ROUTINE, kind) &&
                       (!could_use(q, SLOT_PAGE, kind) || is_lesser_turn(q->turn));
-    grant_to(all, next_slot(q, is_routine ? SLOT_ROUTINE : SLOT_PAGE, kind), kind);
+    grant_to(all, next_slot(all, q, is_routine ? SLOT_ROUTINE : SLOT_PAGE, kind), kind);
 }
 
 // Grants slots while the limits allow. No timer is needed for the rest: a delivery only keeps
@@ -244,7 +267,9 @@ bool slot_take(struct slots *all, struct slot *slot, const struct integration *i
     slot->state = SLOT_REQUESTED;
     slot->flow = flow_get(all, queue_get(all, integration, gate), slot);
     set_linked(&slot->flow->queue->untried, &slot->in_untried, gate && slot->is_untried);
-    list_append(&slot->flow->waiting, &slot->node);
+    slot->is_over = slot->is_over && !all->is_live(slot->owner); // for a retry
+    list_append(slot->is_over ? &slot->flow->over : &slot->flow->live, &slot->node);
+    slot->flow->waiting++;
     all->waiting++;
     slot->flow->queue->waiting++;
     relist(all, slot->flow);
@@ -268,12 +293,13 @@ void slot_release(struct slots *all, struct slot *slot)
     } else {
         tally_subtract(all->waiting, 1);
         tally_subtract(f->queue->waiting, 1);
+        tally_subtract(f->waiting, 1);
         list_remove(&slot->node);
         list_remove(&slot->in_untried);
     }
     slot->state = SLOT_NONE;
     relist(all, f);
-    if (f->held == 0 && list_is_empty(&f->waiting))
+    if (f->held + f->waiting == 0)
         flow_free(all, f);
     grant(all);
 }
@@ -357,7 +383,7 @@ bool slots_gate_pass(struct slots *all, struct slot_gate *gate, bool is_probe)
     bool is_untried = q->takes_untried && urgency == SLOT_PAGE && !list_is_empty(&q->untried);
     grant_to(all,
              is_untried ? list_item(q->untried.prev, struct slot, in_untried)
-                        : next_slot(q, urgency, kind),
+                        : next_slot(all, q, urgency, kind),
              kind);
     return true;
 }
@@ -387,9 +413,14 @@ void slot_note_response(const struct slot *slot, bool is_refusal)
         q->takes_untried = q->refusals >= REFUSALS_MAX && !is_lesser_turn(q->turn);
 }
 
+static bool has_rate_limit(const struct slot_queue *q)
+{
+    return q->gate && q->gate->is_rate_limit;
+}
+
 bool slot_is_gated(const struct slot *slot)
 {
-    return slot->flow && slot->flow->queue->gate;
+    return has_rate_limit(slot->flow->queue);
 }
 
 const struct integration *slots_next_gated(const struct slots *all, size_t *index,
@@ -398,7 +429,7 @@ const struct integration *slots_next_gated(const struct slots *all, size_t *inde
     for (const struct slot_queue *q;
          all->gates.count && (q = map_next(&all->queues, index)) != NULL;) {
         *ret_count = q->waiting;
-        if (q->gate && q->waiting > 0)
+        if (has_rate_limit(q) && q->waiting > 0)
             return q->key.integration;
     }
     return NULL;

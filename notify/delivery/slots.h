@@ -10,7 +10,8 @@
 //                          does not delay a later alert either
 //   further slots          are granted round-robin among the flows
 //
-// Pages go before other notifications, which get about every eighth turn. When the total or the
+// Pages go before other notifications, which get about every eighth turn. Within a flow, what
+// still fires likewise goes before what is over. When the total or the
 // memory budget is the limit, the integrations are served round-robin.
 //
 // While a destination has a gate, its deliveries have queues of their own, and get a slot only when
@@ -47,6 +48,7 @@ struct slots {
     struct list ready[SLOT_KINDS]; // integrations that could use a slot of that kind
     size_t held[SLOT_KINDS], waiting;
     void (*on_granted)(void *slot_owner); // must not take or release slots
+    bool (*is_live)(void *slot_owner);    // asked when the slot could be granted
 };
 
 enum slot_state { SLOT_NONE, SLOT_REQUESTED /* inside slot_take */, SLOT_WAITING, SLOT_HELD };
@@ -57,6 +59,7 @@ struct slot { // embedded in its owner
     uint64_t flow_key;         // a hash of the route and alert name, which selects the flow
     enum slot_urgency urgency; // selects the flow too
     bool is_untried;           // a page whose group has not been refused
+    bool is_over;              // it was not live at its turn, and waits behind the others
     enum slot_state state;
     enum slot_kind kind;    // valid in SLOT_HELD
     struct slot_flow *flow; // NULL in SLOT_NONE
@@ -64,7 +67,8 @@ struct slot { // embedded in its owner
     struct list in_untried;
 };
 
-void slots_init(struct slots *all, struct budget *budget, void (*on_granted)(void *slot_owner));
+void slots_init(struct slots *all, struct budget *budget, void (*on_granted)(void *slot_owner),
+                bool (*is_live)(void *slot_owner));
 void slots_done(struct slots *all); // no slot may be held or waited for
 
 // Returns true if the slot is held. Otherwise it joins the queue, or keeps its place there, and
@@ -74,8 +78,9 @@ void slot_release(struct slots *all, struct slot *slot); // also ends a wait; SL
 
 // ---- gates -------------------------------------------------------------------------------------
 
-struct slot_gate { // embedded in its owner, which sets the first two members
+struct slot_gate { // embedded in its owner, which sets the first three members
     uint64_t destination;
+    bool is_rate_limit;                     // and not an outage
     void (*on_changed)(struct slot_gate *); // a slot was requested or released; must not pass any
     struct list queues; // the integrations that hold or want a slot, in the order of their turns
     uint64_t turn;
@@ -92,7 +97,7 @@ bool slot_gate_has_untried(const struct slot_gate *gate);
 size_t slot_gate_held(const struct slot_gate *gate);
 
 void slot_note_response(const struct slot *slot, bool is_refusal); // the slot is held
-bool slot_is_gated(const struct slot *slot);
-// Iterates like map_next over the queues that wait at a gate. An integration may have several.
+bool slot_is_gated(const struct slot *slot); // whether the waiting slot has a rate limit
+// Iterates like map_next over the queues that wait for one. An integration may have several.
 const struct integration *slots_next_gated(const struct slots *all, size_t *index,
                                            size_t *ret_count);

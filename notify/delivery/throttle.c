@@ -6,21 +6,31 @@
 #include "notify/templates/notify_data.h"
 
 #define UNTRIED_PAUSE_MAX DUR_SECONDS(10)
+#define OUTAGE_PAUSE      DUR_SECONDS(5)
+#define RATE_PATIENCE     DUR_SECONDS(10) // for an accepted request, before a peer may take over
 
 struct throttle {
     struct slot_gate gate;
     struct pipeline *pipeline;
     struct timer timer;
     struct claim claim;
+    const struct notify_rate *rate; // NULL: none is declared
+    mono_ns charged_until; // until then, the peers must know that this one has used the rate
 };
 
-// Returns the destination's pace, which a peer's claim limits too.
-static struct pace *current_pace(const struct pipeline *p, uint64_t destination, mono_ns now)
+static struct throttle *throttle_find(const struct pipeline *p, uint64_t destination)
 {
-    struct pace *pace = &egress_of(p->opt.egress, destination)->pace;
+    _Static_assert(offsetof(struct throttle, gate) == 0, "NULL stays NULL");
+    return (struct throttle *)slots_gate_find(&p->slots, destination);
+}
+
+// Returns the destination's state. A peer's claim limits its pace too.
+static struct egress *current_egress(const struct pipeline *p, uint64_t destination, mono_ns now)
+{
+    struct egress *e = egress_of(p->opt.egress, destination);
     if (claims_peer_has(p->opt.claims, destination))
-        pace_limit(pace, now);
-    return pace;
+        pace_limit(&e->pace, now);
+    return e;
 }
 
 static void throttle_free(struct throttle *t)
@@ -31,41 +41,64 @@ static void throttle_free(struct throttle *t)
     mem_free(t);
 }
 
-// A peer that gets nothing through makes no peer wait that does.
-static void announce(struct throttle *t, const struct pace *pace, mono_ns now)
+// Announces this peer's queue, and returns until when it leaves the destination to another peer. A
+// peer that gets nothing through makes no peer wait that does.
+static mono_ns share_pace(struct throttle *t, const struct pace *pace, mono_ns now)
 {
     t->claim.failures = !pace->accepted_at || now - pace->accepted_at > RETRY_AFTER_MAX;
     if (pace->refused_at)
         claim_resume(&t->claim);
     else
         claim_end(&t->claim);
+    return pace->accepted == 0 && claim_is_preceded(&t->claim) ? pace->refused_at + RETRY_AFTER_MAX
+                                                               : 0;
 }
 
-static mono_ns next_request_at(const struct throttle *t, const struct pace *pace)
+// The same for a declared rate, which has no room for probes.
+static void share_rate(struct throttle *t, struct egress *e, mono_ns now)
 {
-    mono_ns at = pace_next_at(pace, slot_gate_held(&t->gate));
-    bool yields = pace->accepted == 0 && claim_is_preceded(&t->claim);
-    return yields ? MAX(at, pace->refused_at + RETRY_AFTER_MAX) : at;
+    bool joins_peer =
+        t->claim.state == CLAIM_RELEASED && claims_peer_has(t->claim.all, t->claim.key);
+    t->claim.failures =
+        e->usage.unaccepted_since && now - e->usage.unaccepted_since > RATE_PATIENCE;
+    claim_resume(&t->claim);
+    bool yields = t->claim.failures == 0 && claim_is_preceded(&t->claim);
+    if (joins_peer || yields)
+        rate_use_up(t->rate, &e->usage, now + CLAIM_RENEWAL);
+}
+
+static mono_ns next_request_at(const struct throttle *t, const struct egress *e)
+{
+    size_t under_way = slot_gate_held(&t->gate);
+    mono_ns at = pace_next_at(&e->pace, under_way);
+    return t->rate ? MAX(at, rate_next_at(t->rate, &e->usage, under_way, e->pace.started_at)) : at;
 }
 
 static void on_timer(void *owner)
 {
     struct throttle *t = owner;
     struct pipeline *p = t->pipeline;
-    mono_ns now = env_mono(p->opt.env), at;
-    struct pace *pace = current_pace(p, t->gate.destination, now);
+    mono_ns now = env_mono(p->opt.env), at, yields_until = 0;
+    struct egress *e = current_egress(p, t->gate.destination, now);
+    struct pace *pace = &e->pace;
     // Refused deliveries are outside the queue until the pause has ended.
-    bool is_unused = list_is_empty(&t->gate.queues) && now >= pace->resumes_at + CLAIM_PASS;
-    if (is_unused || !pace_is_limited(pace, now)) {
+    bool is_unused = list_is_empty(&t->gate.queues) &&
+                     now >= MAX(pace->resumes_at + CLAIM_PASS, t->charged_until);
+    if (is_unused || !(t->rate || pace_is_limited(pace, now))) {
         throttle_free(t);
         return;
     }
-    announce(t, pace, now);
+    if (t->rate)
+        share_rate(t, e, now);
+    else
+        yields_until = share_pace(t, pace, now);
     if (now >= pace->refused_at + UNTRIED_PAUSE_MAX && slot_gate_has_untried(&t->gate))
         pace->resumes_at = MIN(pace->resumes_at, now);
-    while ((at = next_request_at(t, pace)) <= now &&
-           slots_gate_pass(&p->slots, &t->gate, pace->accepted == 0))
+    while ((at = MAX(next_request_at(t, e), yields_until)) <= now &&
+           slots_gate_pass(&p->slots, &t->gate, pace->accepted == 0)) {
         pace->started_at = now;
+        e->usage.unaccepted_since = e->usage.unaccepted_since ?: now;
+    }
     // The peers' claims may change meanwhile.
     env_timer_set(p->opt.env, &t->timer, MIN(at > now ? at : MONO_NEVER, now + CLAIM_RENEWAL));
 }
@@ -95,22 +128,89 @@ uint64_t throttle_destination(const struct integration *in, struct notify_group 
     return hash_mix(in->destination, xxh64(text));
 }
 
-bool throttle_update(struct pipeline *p, uint64_t destination)
+static struct throttle *throttle_new(struct pipeline *p, const struct egress *e)
+{
+    struct throttle *t = mem_new(struct throttle);
+    *t = (struct throttle){.gate = {e->destination, .is_rate_limit = e->failed_count == 0,
+                                    .on_changed = on_gate_changed},
+                           .pipeline = p,
+                           .claim = {.all = p->opt.claims, .key = e->destination}};
+    timer_init(&t->timer, on_timer, t);
+    slots_gate_close(&p->slots, &t->gate);
+    on_gate_changed(&t->gate);
+    return t;
+}
+
+bool throttle_update(struct pipeline *p, uint64_t destination, const struct notify_rate *rate)
 {
     mono_ns now = env_mono(p->opt.env);
-    if (!egress_find(p->opt.egress, destination) && !claims_peer_has(p->opt.claims, destination))
+    if (!rate && !egress_find(p->opt.egress, destination) &&
+        !claims_peer_has(p->opt.claims, destination))
         return false;
-    const struct pace *pace = current_pace(p, destination, now);
-    if (pace_is_limited(pace, now) && !slots_gate_find(&p->slots, destination)) {
-        struct throttle *t = mem_new(struct throttle);
-        *t = (struct throttle){.gate = {.destination = destination, .on_changed = on_gate_changed},
-                               .pipeline = p,
-                               .claim = {.all = p->opt.claims, .key = destination}};
-        timer_init(&t->timer, on_timer, t);
-        slots_gate_close(&p->slots, &t->gate);
-        on_gate_changed(&t->gate);
+    const struct egress *e = current_egress(p, destination, now);
+    if (rate || pace_is_limited(&e->pace, now)) {
+        struct throttle *t = throttle_find(p, destination) ?: throttle_new(p, e);
+        t->rate = t->rate ?: rate;
     }
-    return now < pace->resumes_at;
+    return now < e->pace.resumes_at;
+}
+
+void throttle_charge(struct pipeline *p, uint64_t destination)
+{
+    struct throttle *t = throttle_find(p, destination);
+    if (!t || !t->rate)
+        return;
+    struct rate_usage *usage = &egress_of(p->opt.egress, destination)->usage;
+    rate_charge(t->rate, usage, env_mono(p->opt.env));
+    t->charged_until = usage->recovers_at;
+}
+
+void throttle_accepted(struct pipeline *p, uint64_t destination, mono_ns started_at)
+{
+    struct egress *e = egress_find(p->opt.egress, destination);
+    if (!e)
+        return;
+    pace_accepted(&e->pace, started_at, env_mono(p->opt.env));
+    e->usage.unaccepted_since = 0;
+}
+
+// ---- outages -----------------------------------------------------------------------------------
+
+void throttle_failed(struct pipeline *p, uint64_t backlog, uint64_t group)
+{
+    struct egress *e = egress_of(p->opt.egress, backlog);
+    for (size_t i = 0; e->failed_count < OUTAGE_GROUPS; i++) {
+        if (i == e->failed_count)
+            e->failed[e->failed_count++] = group;
+        if (e->failed[i] == group)
+            return;
+    }
+    if (!throttle_has_outage(p, backlog))
+        throttle_pause_backlog(p, backlog);
+}
+
+void throttle_pause_backlog(struct pipeline *p, uint64_t backlog)
+{
+    mono_ns now = env_mono(p->opt.env);
+    egress_of(p->opt.egress, backlog)->pace =
+        (struct pace){.resumes_at = now + OUTAGE_PAUSE, .refused_at = now};
+}
+
+void throttle_end_outage(struct pipeline *p, uint64_t backlog)
+{
+    struct egress *e = egress_find(p->opt.egress, backlog);
+    if (!e)
+        return;
+    *e = (struct egress){.destination = backlog};
+    struct throttle *t = throttle_find(p, backlog);
+    if (t)
+        throttle_free(t);
+}
+
+bool throttle_has_outage(const struct pipeline *p, uint64_t backlog)
+{
+    const struct egress *e = egress_find(p->opt.egress, backlog);
+    return e && pace_is_limited(&e->pace, env_mono(p->opt.env));
 }
 
 void throttles_done(struct pipeline *p)

@@ -11,6 +11,12 @@
 // then begin with one probe, since the limit may apply only to that peer's address. If they are
 // refused too, they leave the queue to the first of them, and probe once a minute.
 //
+// A declared rate (rate.h) is shared likewise. The first peer with a queue uses it, for as long as
+// its requests are accepted.
+//
+// In an outage, the destination's backlog counts as a destination of its own, which is paused after
+// each probe. Live pages are not part of it.
+//
 // Thread: core. The pace outlives a reload (egress.h); the throttles belong to their pipeline.
 #pragma once
 #include "notify/delivery/pipeline_internal.h"
@@ -21,6 +27,16 @@ uint64_t throttle_destination(const struct integration *in, struct notify_group 
                               const struct notify_alerts *alerts);
 
 // Starts the destination's throttle if it needs one. Call it before a slot is taken, and after a
-// refusal. Returns whether the destination is paused.
-bool throttle_update(struct pipeline *p, uint64_t destination);
+// refusal. Returns whether the destination is paused. `rate` may be NULL.
+bool throttle_update(struct pipeline *p, uint64_t destination, const struct notify_rate *rate);
+void throttle_charge(struct pipeline *p, uint64_t destination); // a written request has ended
+void throttle_accepted(struct pipeline *p, uint64_t destination, mono_ns started_at);
+
+// An outage begins when a request fails after OUTAGE_GROUPS groups have, without a success in
+// between.
+void throttle_failed(struct pipeline *p, uint64_t backlog, uint64_t group);
+void throttle_pause_backlog(struct pipeline *p, uint64_t backlog); // a probe has started
+void throttle_end_outage(struct pipeline *p, uint64_t backlog);
+bool throttle_has_outage(const struct pipeline *p, uint64_t backlog);
+
 void throttles_done(struct pipeline *p);

@@ -331,7 +331,8 @@ static size_t data_alerts_max(const struct integration *integration)
 static struct integration_shape shape(const struct integration *integration)
 {
     const struct webhook_conf *conf = integration->conf;
-    return (struct integration_shape){(size_t)conf->max_alerts, .takes_parts = !conf->payload};
+    return (struct integration_shape){(size_t)conf->max_alerts, .takes_parts = !conf->payload,
+                                      .rate = conf->rate_limit};
 }
 
 const struct integration_ops WEBHOOK_OPS = {.name = S_INIT("webhook"),

@@ -23,6 +23,7 @@ struct webhook_conf {
     struct str_list string_keys; // the payload's strings below these keys are not parsed as YAML
     str method;                  // empty: POST
     const struct webhook_response *response; // NULL: the status alone decides
+    const struct notify_rate *rate_limit;    // NULL: none
 };
 
 extern const struct integration_ops WEBHOOK_OPS;

@@ -4,6 +4,8 @@
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/text/web/secrets.h"
 
+#define RATE_REQUESTS_MAX 10000
+
 // A URL that contains a template is only checked for template syntax.
 static bool bind_template_url(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
@@ -43,6 +45,28 @@ static const struct yaml_struct RESPONSE_YAML = {.type_name = "webhook.Response"
                                                  .fields = RESPONSE_FIELDS,
                                                  .check = check_response};
 
+static bool check_rate(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
+{
+    struct notify_rate *r = to;
+    r->burst = MAX(r->burst, 1U);
+    if (r->requests < 1 || r->requests > RATE_REQUESTS_MAX)
+        return yaml_fail(b, "rate_limit: requests must be from 1 to %d", RATE_REQUESTS_MAX);
+    if (r->per < DUR_MS(1) || r->per > DUR_DAYS(1))
+        return yaml_fail(b, "rate_limit: per must be from 1ms to 1d");
+    return r->burst <= r->requests || yaml_fail(b, "rate_limit: burst must not exceed requests");
+}
+
+static const struct yaml_field RATE_FIELDS[] = {
+    YAML_FIELD(struct notify_rate, requests, "requests", YAML_T_UINT),
+    YAML_FIELD(struct notify_rate, per, "per", YAML_T_CUSTOM, YAML_DUR_PROMETHEUS),
+    YAML_FIELD(struct notify_rate, burst, "burst", YAML_T_UINT),
+    {0},
+};
+static const struct yaml_struct RATE_YAML = {.type_name = "webhook.RateLimit",
+                                             .bytes = sizeof(struct notify_rate),
+                                             .fields = RATE_FIELDS,
+                                             .check = check_rate};
+
 static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
 {
     const struct webhook_conf *c = to;
@@ -66,6 +90,7 @@ static const struct yaml_field FIELDS[] = {
     YAML_FIELD(struct webhook_conf, string_keys, "string_keys", YAML_T_STRS, OMIT),
     YAML_FIELD(struct webhook_conf, method, "method", YAML_T_STR, OMIT),
     YAML_FIELD(struct webhook_conf, response, "response", YAML_T_PTR, .sub = &RESPONSE_YAML, OMIT),
+    YAML_FIELD(struct webhook_conf, rate_limit, "rate_limit", YAML_T_PTR, .sub = &RATE_YAML, OMIT),
     {0},
 };
 const struct yaml_struct WEBHOOK_YAML = {.type_name = "webhook.plain",

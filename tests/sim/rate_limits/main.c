@@ -232,6 +232,142 @@ static void the_queue_is_shown_while_it_lasts(UNUSED void **state)
     scene_free(s);
 }
 
+// ---- backlogs ----------------------------------------------------------------------------------
+
+static void fire_and_resolve(struct scene *s, struct batch batch, dur_ns length)
+{
+    scene_post(s, batch);
+    sim_run(s->world, length);
+    batch.is_resolved = true;
+    scene_post(s, batch);
+}
+
+static void a_live_page_goes_before_a_storm_that_is_over(UNUSED void **state)
+{
+    struct scene *s = scene_new((struct limit){1, .period = DUR_SECONDS(1), .is_bucket = true});
+    const struct batch storm = {"Storm", "chat", .count = 600};
+    fire_and_resolve(s, storm, DUR_MINUTES(2));
+    for (size_t i = 0; i < 40; i++) {
+        check_page(s, (struct batch){i % 2 ? "Page" : "Storm", "chat", 900 + i, .count = 1},
+                   DUR_SECONDS(5));
+        sim_run(s->world, DUR_MS(370) * (dur_ns)(i % 7));
+    }
+    scene_await(s, storm);
+    scene_free(s);
+}
+
+static void what_is_over_does_not_starve(UNUSED void **state)
+{
+    struct scene *s = scene_new((struct limit){FIVE_IN_TWO_SECONDS});
+    const struct batch over = {"Storm", "chat", .count = 40};
+    fire_and_resolve(s, over, GROUP_WAIT + DUR_SECONDS(1));
+    scene_post(s, (struct batch){"Storm", "chat", .first = 100, .count = 800});
+    assert_in_range(scene_await(s, over), least_time(s, 80), least_time(s, 600));
+    scene_free(s);
+}
+
+static const struct limit DEAD = {NUMBERS, DUR_MS(1), .banned_below = NUMBERS, .status = 502};
+
+static size_t failures_in(struct scene *s, dur_ns time)
+{
+    size_t before = s->refused;
+    sim_run(s->world, time);
+    return s->refused - before;
+}
+
+static void a_backlog_shares_one_probe(UNUSED void **state)
+{
+    struct scene *s = scene_new(DEAD);
+    struct batch backlog = STORM;
+    fire_and_resolve(s, backlog, 2 * GROUP_INTERVAL);
+    for (int i = 0; i < 8; i++) {
+        s->limit.response_time = i >= 2 && i < 6 ? DUR_SECONDS(25) : 0;
+        assert_in_range(failures_in(s, DUR_MINUTES(1)), 10, 20);
+    }
+    assert_false(str_contains(scene_get(s, "/api/v2/troubles"), S("rate limit")));
+    s->limit.banned_below = 0;
+    assert_in_range(scene_await(s, backlog), 0, DUR_SECONDS(10));
+    backlog.is_resolved = true;
+    assert_in_range(scene_await(s, backlog), 0, 2 * GROUP_INTERVAL);
+    assert_int_equal(scene_duplicates(s), 0);
+    scene_free(s);
+}
+
+static void live_pages_and_fallbacks_wait_for_no_probe(UNUSED void **state)
+{
+    struct scene *s = scene_new(DEAD);
+    mono_ns due_at = sim_now(s->world) + GROUP_WAIT + FALLBACK_AFTER;
+    fire_and_resolve(s, (struct batch){"Storm", "guarded", .count = 100}, GROUP_INTERVAL);
+    sim_run(s->world, DUR_MINUTES(1));
+    for (size_t i = 0; i < 100; i++)
+        assert_in_range(s->fallback[i].at, due_at, due_at + DUR_SECONDS(2));
+    s->limit.banned_below = 99;
+    const struct batch again = {"Storm", "guarded", .first = 99, .count = 1};
+    scene_post(s, again);
+    assert_in_range(scene_await(s, again), 0, GROUP_WAIT + DUR_SECONDS(1));
+    scene_free(s);
+}
+
+static void rejections_and_single_groups_begin_no_outage(UNUSED void **state)
+{
+    const struct limit limits[] = {{NUMBERS, DUR_MS(1), .banned_below = 50, .status = 500},
+                                   {NUMBERS, DUR_MS(1), .banned_below = 3, .status = 502}};
+    for (size_t i = 0; i < ARRAY_LEN(limits); i++) {
+        struct scene *s = scene_new(limits[i]);
+        struct batch page = PAGE;
+        check_page(s, page, DUR_SECONDS(1));
+        fire_and_resolve(s, (struct batch){"Page", "chat", .count = s->limit.banned_below},
+                         GROUP_INTERVAL / 2);
+        page.is_resolved = true;
+        scene_post(s, page);
+        assert_in_range(scene_await(s, page), 0, GROUP_INTERVAL / 2 + DUR_SECONDS(1));
+        scene_free(s);
+    }
+}
+
+// ---- declared rates ----------------------------------------------------------------------------
+
+static void check_declared(void (*disturb)(struct scene *))
+{
+    struct scene *s = scene_new((struct limit){20, DUR_MINUTES(1), .status = 400});
+    const struct batch storm = {"Storm", "declared", .count = 80};
+    scene_post(s, storm);
+    sim_run(s->world, GROUP_WAIT + DUR_SECONDS(1));
+    assert_int_equal(s->accepted, 5);
+    sim_run(s->world, DUR_MINUTES(1));
+    disturb(s);
+    assert_in_range(scene_await(s, storm), DUR_MINUTES(3), DUR_MINUTES(5));
+    for (size_t i = 0; i < storm.count; i++) {
+        size_t count = 0;
+        for (size_t k = 0; k < storm.count; k++)
+            count += s->firing[k].at >= s->firing[i].at &&
+                     s->firing[k].at < s->firing[i].at + DUR_MINUTES(1);
+        assert_in_range(count, 1, 20);
+    }
+    assert_int_equal(s->refused > 0, s->limit.bans_first_peer);
+    assert_int_equal(scene_duplicates(s), 0);
+    scene_free(s);
+}
+
+static void post_declared_page(struct scene *s)
+{
+    check_page(s, (struct batch){"Page", "declared", .first = 999, .count = 1}, DUR_SECONDS(8));
+}
+
+static void cut_off_first_peer(struct scene *s)
+{
+    s->limit.bans_first_peer = true;
+    s->limit.status = 502;
+}
+
+static void the_cluster_keeps_a_declared_rate(UNUSED void **state)
+{
+    check_declared(post_declared_page);
+    check_declared(reload);
+    check_declared(kill_first_peer);
+    check_declared(cut_off_first_peer);
+}
+
 int main(int argc, char **argv)
 {
     if (argc == 2)
@@ -256,6 +392,12 @@ int main(int argc, char **argv)
         cmocka_unit_test(pages_go_before_resolutions_which_do_not_starve),
         cmocka_unit_test(time_in_the_queue_counts_towards_the_fallback),
         cmocka_unit_test(the_queue_is_shown_while_it_lasts),
+        cmocka_unit_test(a_live_page_goes_before_a_storm_that_is_over),
+        cmocka_unit_test(what_is_over_does_not_starve),
+        cmocka_unit_test(a_backlog_shares_one_probe),
+        cmocka_unit_test(live_pages_and_fallbacks_wait_for_no_probe),
+        cmocka_unit_test(rejections_and_single_groups_begin_no_outage),
+        cmocka_unit_test(the_cluster_keeps_a_declared_rate),
     };
     return run_group("rate_limits", tests);
 }

@@ -16,7 +16,10 @@ static const char CONFIG[] =
     "  - {receiver: other, matchers: [to=other]}\n"
     "  - {receiver: guarded, matchers: [to=guarded]}\n"
     "  - {receiver: channels, matchers: [to=channels]}\n"
+    "  - {receiver: declared, matchers: [to=declared]}\n"
     "receivers:\n"
+    "- name: declared\n"
+    "  webhook_configs: [{url: 'http://10.0.1.1', rate_limit: {requests: 20, per: 1m, burst: 5}}]\n"
     "- {name: channels, webhook_configs: [{url: 'http://10.0.1.1/{{.CommonLabels.alertname}}'}]}\n"
     "- {name: chat, webhook_configs: &chat [{url: 'http://10.0.1.1/chat'}]}\n"
     "- {name: other, webhook_configs: *chat}\n"
@@ -82,9 +85,9 @@ static void on_request(void *owner, const struct http_exchange *x, struct sim_ht
         return;
     }
     s->refused++;
-    answer->status = 429;
+    answer->status = s->limit.status ?: 429;
     long long seconds = (wait - 1) / DUR_SECONDS(1) + 1;
-    if (!s->limit.is_silent)
+    if (!s->limit.is_silent && !s->limit.status)
         answer->header =
             (struct http_header){S("Retry-After"), arena_printf(&s->mem, "%lld", seconds)};
 }

@@ -3,12 +3,12 @@
 //
 // Each alert has a number, and a group of its own. The receivers "chat" and "other" have the
 // service's URL; "guarded" has it too, and a fallback without a limit. The URL of "channels" has
-// the alert name.
+// the alert name. "declared" declares 20 requests a minute, 5 of them at once.
 #pragma once
 #include "tests/sim/sim_env.h"
 
 #define PEERS          3
-#define NUMBERS        1000
+#define NUMBERS        1500
 #define GROUP_WAIT     DUR_SECONDS(5)
 #define GROUP_INTERVAL DUR_SECONDS(30)
 #define FALLBACK_AFTER DUR_MINUTES(1)
@@ -22,6 +22,7 @@ struct limit {
     bool bans_first_peer;
     size_t banned_below; // alerts with a lower number are always refused
     dur_ns response_time;
+    int status; // of a request that is not accepted; 0: 429
 };
 
 struct arrivals {

@@ -201,6 +201,12 @@ static inline bool is_never_inactive(UNUSED void *owner, UNUSED struct notify_gr
     return false;
 }
 
+static inline bool is_always_live(UNUSED const struct notify_group *g,
+                                  UNUSED const struct ledger_record *r)
+{
+    return true;
+}
+
 static inline bool has_no_twin(UNUSED const struct notify_group *g)
 {
     return false;
@@ -390,6 +396,7 @@ static inline struct rig *rig_new(void)
         .release = release,
         .route_labels = route_labels,
         .choose_record = choose_own,
+        .owes_live_page = is_always_live,
         .has_active_twin = has_no_twin,
         .integrations = r->receivers,
     };

@@ -30,10 +30,15 @@ static void on_granted(void *owner)
     assert_non_null(r->granted);
 }
 
+static bool is_live(UNUSED void *owner)
+{
+    return true;
+}
+
 static struct rig *rig_new(struct budget *budget)
 {
     struct rig *r = mem_new(struct rig);
-    slots_init(&r->all, budget, on_granted);
+    slots_init(&r->all, budget, on_granted, is_live);
     return r;
 }
 

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+// rate.h: when a destination with a declared rate gets its next request.
+//
+// This is the generic cell rate algorithm (ITU-T I.371). A request is charged when it ends, since
+// it has arrived by then. No delay on its way can therefore bring two requests closer together.
+#pragma once
+#include "notify/notify.h"
+
+struct rate_usage {
+    mono_ns recovers_at;      // when a whole burst is allowed again
+    mono_ns unaccepted_since; // the first request since the last accepted one; 0: none
+};
+
+// With this time between them, and a burst, no period has more than `requests`.
+static inline dur_ns rate_spacing(const struct notify_rate *r)
+{
+    return r->per / (dur_ns)(r->requests - r->burst + 1);
+}
+
+// Returns when another request may start beside `under_way` others, of which the last has started
+// at `started_at`.
+static inline mono_ns rate_next_at(const struct notify_rate *r, const struct rate_usage *u,
+                                   size_t under_way, mono_ns started_at)
+{
+    return MAX(u->recovers_at, started_at) +
+           rate_spacing(r) * ((dur_ns)under_way + 1 - (dur_ns)r->burst);
+}
+
+static inline void rate_charge(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
+{
+    u->recovers_at = MAX(u->recovers_at, now) + rate_spacing(r);
+}
+
+// Call it while a peer uses the rate.
+static inline void rate_use_up(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
+{
+    u->recovers_at = MAX(u->recovers_at, now + rate_spacing(r) * (dur_ns)r->burst);
+}
