@@ -159,8 +159,7 @@ bool inbox_has_route_in(const struct inbox *in, size_t alert, size_t version)
 {
     const struct plan *p = in->truth->plan;
     const struct setup *s = &p->versions[version].setup;
-    return mask_has(setup_routes_of(s, &p->alerts[alert].labels), in->route_index) &&
-           setup_delivers(s, in->route_index, in->destination);
+    return mask_has(setup_routes_to(s, &p->alerts[alert].labels, in->destination), in->route_index);
 }
 
 bool inbox_keeps_destination(const struct inbox *in, size_t alert, struct period p)

@@ -61,12 +61,8 @@ static void draw_twin_routes(struct plan *p)
 static bool may_reach(const struct plan *p, const struct plan_alert *a, size_t destination)
 {
     for (size_t v = 0; v < p->version_count; v++) {
-        const struct setup *s = &p->versions[v].setup;
-        for (size_t route = 0; route < s->route_count; route++) {
-            if (mask_has(setup_routes_of(s, &a->labels), route) &&
-                setup_delivers(s, route, destination))
-                return true;
-        }
+        if (setup_routes_to(&p->versions[v].setup, &a->labels, destination) != 0)
+            return true;
     }
     return false;
 }

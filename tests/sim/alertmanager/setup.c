@@ -56,6 +56,15 @@ bool setup_delivers(const struct setup *s, size_t route, size_t destination)
             (r->has_chain && receiver == r->fallback + SETUP_CHAIN_STEP));
 }
 
+unsigned setup_routes_to(const struct setup *s, const struct setup_labels *labels,
+                         size_t destination)
+{
+    unsigned routes = 0;
+    for (size_t route = 0; route < s->route_count; route++)
+        routes |= (unsigned)setup_delivers(s, route, destination) << route;
+    return routes & setup_routes_of(s, labels);
+}
+
 bool setup_inhibits(const struct setup *s, const struct setup_labels *source,
                     const struct setup_labels *target)
 {

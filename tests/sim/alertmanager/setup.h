@@ -94,6 +94,9 @@ bool setup_labels_agree(const struct setup_labels *a, const struct setup_labels 
 unsigned setup_routes_of(const struct setup *s, const struct setup_labels *labels);
 bool setup_has_destination(const struct setup *s, size_t destination);
 bool setup_delivers(const struct setup *s, size_t route, size_t destination); // or its fallback
+// The routes that deliver an alert with these labels to the destination.
+unsigned setup_routes_to(const struct setup *s, const struct setup_labels *labels,
+                         size_t destination);
 bool setup_inhibits(const struct setup *s, const struct setup_labels *source,
                     const struct setup_labels *target);
 
