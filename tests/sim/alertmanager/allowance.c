@@ -58,7 +58,7 @@ static const struct {
     [ALLOW_AMBIGUOUS_RESOLUTION] = {"ambiguous-resolution", INHERENT,
         "A sender's resolution fits two episodes, and ends the later one."},
     [ALLOW_REMOVED_DESTINATION] = {"removed-destination", INHERENT,
-        "A destination that was removed, or renamed without the alert, gets no \"resolved\"."},
+        "A destination that was removed gets no \"resolved\"."},
     [ALLOW_EXPIRY_AFTER_HOLD] = {"expiry-after-hold", INHERENT,
         "A firing alert is resolved when a peer has lost its sender for longer than the hold."},
     [ALLOW_EXPIRY_WITHOUT_HOLDER] = {"expiry-without-holder", INHERENT,
@@ -174,6 +174,9 @@ static const struct {
         "An open incident changes its group key after a fault or rollout."},
     [ALLOW_FORMER_KEY_OMITS] = {"former-key-omits", DEFECT,
         "Notifications under a former group key lack firing alerts."},
+    [ALLOW_RENAME_LEAVES_OPEN] = {"rename-leaves-open", DEFECT,
+        "An incident stays open if its receiver is renamed, and the alert is not routed to the new "
+        "name."},
     [ALLOW_REMOVED_ENTRY_TAKEN] = {"removed-entry-taken", REPEAT_AFTER_EDIT,
         "\"Resolved\" goes to the integration at the position of a removed one."},
     [ALLOW_FORMER_ROUTE_UNMUTED] = {"former-route-unmuted", POLICY,

@@ -268,8 +268,9 @@ static void check_resolved(struct checker *c, const struct inbox *in, size_t ind
             periods_overlap(&in->alerts[alert]->muted.possibly, pending) &&
             allows(in->truth, ALLOW_MUTED_RESOLUTION))
             return;
-        if (due < gap.until && (inbox_keeps_destination(in, alert, pending) ||
-                                !allows(in->truth, ALLOW_REMOVED_DESTINATION))) {
+        if (due < gap.until && !inbox_may_be_removed(in, pending) &&
+            !inbox_may_be_renamed_without(
+                in, alert, (struct period){inbox_composed_within(in, n).from, due})) {
             checker_expect(c, in,
                            (struct expectation){"resolved", alert, e, due,
                                                 resolved_arrived(in, index, alert)});

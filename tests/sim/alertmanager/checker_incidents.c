@@ -270,11 +270,15 @@ static void check_left_open(struct checker *c, const struct inbox *in,
     mono_ns due = due_first(in, excuse_peers_that_know(in, last), over, flush);
     if (due >= FOREVER || (due >= t->history->end && allows(t, ALLOW_DUE_AFTER_END)))
         return;
-    bool is_removed = !periods_cover(&in->configured.surely, (struct period){last->at, due});
-    for (size_t alert = 0; alert < t->plan->alert_count; alert++)
-        is_removed |= inbox_may_have(in, alert) && inbox_may_notify_firing(in, last, alert) &&
-                      !inbox_keeps_destination(in, alert, (struct period){last->at, due});
-    if (!(is_removed && allows(t, ALLOW_REMOVED_DESTINATION)) && !may_end_muted(in, last, due))
+    if (inbox_may_be_removed(in, (struct period){last->at, due}))
+        return;
+    struct period open = {inbox_composed_within(in, last).from, due};
+    for (size_t alert = 0; alert < t->plan->alert_count; alert++) {
+        if (inbox_may_have(in, alert) && inbox_may_notify_firing(in, last, alert) &&
+            inbox_may_be_renamed_without(in, alert, open))
+            return;
+    }
+    if (!may_end_muted(in, last, due))
         checker_report(c, in, due, "left-open",
                        "all alerts are over, and the status is firing since %.1f s",
                        dur_to_seconds(last->at));

@@ -162,14 +162,20 @@ bool inbox_has_route_in(const struct inbox *in, size_t alert, size_t version)
     return mask_has(setup_routes_to(s, &p->alerts[alert].labels, in->destination), in->route_index);
 }
 
-bool inbox_keeps_destination(const struct inbox *in, size_t alert, struct period p)
+bool inbox_may_be_removed(const struct inbox *in, struct period p)
+{
+    return !periods_cover(&in->configured.surely, p) &&
+           allows(in->truth, ALLOW_REMOVED_DESTINATION);
+}
+
+bool inbox_may_be_renamed_without(const struct inbox *in, size_t alert, struct period p)
 {
     for (size_t v = 1; v < in->truth->plan->version_count; v++) {
         if (inbox_is_renamed_by(in, v) && !inbox_has_route_in(in, alert, v) &&
-            in->truth->rollouts[v].from < p.until)
-            return false;
+            period_overlaps(in->truth->rollouts[v], p))
+            return allows(in->truth, ALLOW_RENAME_LEAVES_OPEN);
     }
-    return periods_cover(&in->configured.surely, p);
+    return false;
 }
 
 bool inbox_owns(const struct inbox *in, const struct notification *n)

@@ -40,9 +40,10 @@ struct inbox *inboxes_build(const struct truth *truth, struct arena *mem);
 bool inbox_may_have(const struct inbox *in, size_t alert); // in some version
 // Whether that version routes the alert to the destination, under any group labels.
 bool inbox_has_route_in(const struct inbox *in, size_t alert, size_t version);
-// Whether the destination stays the alert's throughout p. A renamed receiver counts as removed for
-// the alerts that are not routed to it.
-bool inbox_keeps_destination(const struct inbox *in, size_t alert, struct period p);
+// These excuse a missing "resolved": within p the destination is removed, or its receiver gets a
+// name to which the alert is not routed.
+bool inbox_may_be_removed(const struct inbox *in, struct period p);
+bool inbox_may_be_renamed_without(const struct inbox *in, size_t alert, struct period p);
 bool inbox_owns(const struct inbox *in, const struct notification *n);
 
 static inline bool inbox_has_wait(const struct inbox *in)
