@@ -93,11 +93,12 @@ static mono_ns last_restored(const struct truth *t, size_t alert, size_t episode
 }
 
 // An alert that no flush has seen expire is held while a peer is unreachable. Bad links, and the
-// moment in which a process ends, make one seem so.
+// moment in which a process ends, make one seem so. The hold has a limit, which a copy exceeds only
+// while a fault continues that began within it. Bad links cut no peer off for that long.
 static mono_ns held_until(const struct truth *t, mono_ns ends_at)
 {
     bool may_be_copy = !plan_posts_to_every_peer(t->plan) || t->plan->kind->interrupts_peers;
-    mono_ns until = ends_at;
+    mono_ns until = ends_at, limit = ends_at + plan_hold(t->plan);
     history_each_fault (f, t->history) {
         bool lasts =
             f->kind == FAULT_PARTITION || f->kind == FAULT_PAUSED || f->kind == FAULT_BAD_LINKS;
@@ -106,10 +107,12 @@ static mono_ns held_until(const struct truth *t, mono_ns ends_at)
             continue;
         until =
             MAX(until, (lasts ? f->period.until + REJOIN_TIME : f->period.from) + EXCHANGE_TIME);
+        if (may_be_copy && f->kind != FAULT_BAD_LINKS && f->period.from <= limit)
+            limit = MAX(limit, until);
     }
     bool is_held =
         t->plan->peer_count > 1 && until > ends_at && allows(t, ALLOW_HELD_WHILE_UNREACHABLE);
-    return is_held ? MIN(until, may_be_copy ? FOREVER : ends_at + plan_hold(t->plan)) : ends_at;
+    return is_held ? MIN(until, limit) : ends_at;
 }
 
 // How long after its endsAt an alert may still fire, while the peers ask each other about it.
