@@ -252,6 +252,20 @@ static mono_ns resolution_due(const struct inbox *in, const struct notification 
     }
 }
 
+// Returns the episode's first notification, if that is a late "firing" that max_alerts has cut.
+static const struct notification *cut_late_firing(const struct inbox *in, size_t alert,
+                                                  size_t episode)
+{
+    struct period fired = in->truth->alerts[alert].episodes[episode].surely;
+    for (size_t i = 0; i < in->accepted_count; i++) {
+        const struct notification *n = in->accepted[i];
+        if (n->at > fired.from)
+            return n->at >= fired.until && n->is_firing && inbox_may_have_cut(in, n, alert) ? n
+                                                                                            : NULL;
+    }
+    return NULL;
+}
+
 // The resolution is due in the first gap that lasts until the deadline.
 static void check_resolved(struct checker *c, const struct inbox *in, size_t index, size_t alert)
 {
@@ -260,6 +274,9 @@ static void check_resolved(struct checker *c, const struct inbox *in, size_t ind
     for (size_t e = n->alerts[alert].episode; e < a->episode_count; e++) {
         struct period gap = truth_gap_after(a, e);
         mono_ns due = resolution_due(in, n, alert, e);
+        const struct notification *cut = cut_late_firing(in, alert, e);
+        if (cut && cut->at < due && e > n->alerts[alert].episode)
+            due = MAX(due, resolution_due(in, cut, alert, e));
         const struct notification *late = inbox_last_late_firing(in, MIN(due, gap.until), alert);
         if (late && late->at > n->at) // the deadline counts from that one
             return;

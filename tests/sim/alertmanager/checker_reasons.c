@@ -221,8 +221,16 @@ static bool has_missed_gap(const struct inbox *in, const struct notification *pr
            allows(in->truth, ALLOW_UNINFORMED_PEER);
 }
 
+static bool repeats_resolution(const struct inbox *in, const struct notification *n, size_t alert)
+{
+    const struct notification *last = inbox_last_listing_under_key(in, n, alert);
+    return last && last->alerts[alert].status == AS_RESOLVED &&
+           last->alerts[alert].episode == n->alerts[alert].episode &&
+           !is_resolved_news(in, n, alert);
+}
+
 // Whether a receiver loses nothing by dropping n after `previous`. It does not need the resolution
-// of an alert that it has never heard of.
+// of an alert that it has never heard of, nor one that it already has.
 static bool is_dispensable(const struct inbox *in, const struct notification *previous,
                            const struct notification *n)
 {
@@ -230,7 +238,8 @@ static bool is_dispensable(const struct inbox *in, const struct notification *pr
     struct notification needed = *n;
     needed.alerts = memcpy(mentions, n->alerts, in->truth->plan->alert_count * sizeof(*mentions));
     for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
-        if (n->alerts[a].status == AS_RESOLVED && !inbox_last_listing(in, n, a))
+        if (n->alerts[a].status == AS_RESOLVED &&
+            (!inbox_last_listing(in, n, a) || repeats_resolution(in, n, a)))
             needed.alerts[a].status = NOT_LISTED;
         if (n->alerts[a].status == AS_FIRING && has_missed_gap(in, previous, n, a))
             needed.alerts[a].episode = previous->alerts[a].episode;

@@ -249,7 +249,8 @@ static void add_episode(struct truth *t, size_t alert, size_t episode)
         (struct period){firing.from, MAX(believed_until(t, alert, episode, expiry),
                                          held ? MAX(held, held_until(t, d.held_until)) : 0)};
     e->may_end_held =
-        p->alerts[alert].episodes[episode].expires && held_until(t, ends_at) > ends_at;
+        p->alerts[alert].episodes[episode].expires &&
+        (held_until(t, firing.until) > firing.until || held_until(t, ends_at) > ends_at);
     e->contested = d.contested;
     e->last_start = MAX(firing.until, d.contested_by + TRANSIT_TIME);
     e->remembered_until = d.remembered_until;
