@@ -10,6 +10,8 @@
 #include "tests/sim/alertmanager/history.h"
 #include "tests/sim/sim_env.h"
 
+#define RUN_DOUBT_MAX DUR_MINUTES(5) // after an outage: docs/reference/alert-state.md
+
 struct run_peer {
     struct run *run;
     size_t index;
@@ -21,6 +23,7 @@ struct run_peer {
     bool is_stopping, is_paused;
     bool is_reload_pending; // until the pause ends
     bool has_wrong_clock, is_isolated, is_in_safe_mode;
+    bool has_started_in_safe_mode;
 };
 
 struct run_sender {   // the scripted one
@@ -28,6 +31,13 @@ struct run_sender {   // the scripted one
     unsigned peers;   // of that round
     size_t turn;      // the peer that it uses, or that the balancer used last
     bool has_stopped;
+};
+
+// What the failed queries of one vmalert mean for the responses that follow.
+struct run_doubt {
+    mono_ns failing_since; // 0: its last query has succeeded
+    struct period outage; // in which one process, with the same rules, has failed in every interval
+    mono_ns surely_until, possibly_until; // a missing series is held
 };
 
 struct run_vmalert {
@@ -40,11 +50,17 @@ struct run_vmalert {
     const struct plan_change *restart; // under way; NULL: none
     size_t edit_count, move_count;
     mono_ns changed_at;
+    struct env_ops ops; // of its process, which show its requests to the model
+    const struct env_ops *machine_ops;
+    mono_ns busy_until;  // with a query, and the posts that follow
+    mono_ns answered_at; // its last query
+    struct run_doubt doubt;
     struct run_vmalert_alert { // what it must conclude from the responses so far
         struct report report;
         size_t first_episode; // of the firing period as it sees it
         mono_ns resolved_at;
-        time_ns missing_since; // from responses in doubt, by the time of their queries; 0: not
+        time_ns missing_since;  // from responses in doubt, by the time of their queries; 0: not
+        struct post *undecided; // of the last response, if vmalert may hold or resolve the alert
     } alerts[PLAN_ALERTS_MAX];
 };
 
@@ -111,8 +127,7 @@ void run_add_readers(struct run *run);
 void run_add_vmalerts(struct run *run);
 void run_finish_vmalerts(struct run *run); // runs until they agree; the plan gets what they saw
 void run_kill_vmalerts(struct run *run);
-bool run_vmalert_is_in_doubt(const struct run_vmalert *v); // during or after an outage
-bool run_vmalert_is_evaluating(const struct run_vmalert *v);
+void run_note_request(struct run_vmalert *v, const struct http_request *request); // as it leaves
 void run_add_datasource(struct run_vmalert *v, str ip);
 void run_forget_resolved(struct run_vmalert *v); // as its restart does
 void run_check_failover(const struct run *run);  // panics if a blind member has kept the group

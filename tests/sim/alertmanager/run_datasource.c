@@ -4,11 +4,17 @@
 // The history gets the posts that must follow from the datasource's responses, not those that the
 // vmalerts make. For the checker, an episode starts and ends with the first response that shows it.
 // Edits and restarts change nothing in the model, and two members are one sender.
+//
+// After failed queries vmalert may hold an alert whose series is missing, and after an outage it
+// must. Only where both are allowed does the model follow what vmalert posts.
+#include "base/env/http_client.h"
 #include "base/text/web/url.h"
 #include "tests/sim/alertmanager/run.h"
 
 #define RESOLVED_RESEND_TIME DUR_MINUTES(12) // vmalert's 15 minutes, less its evaluation delay
 #define HOLD_TIME            DUR_MINUTES(10)
+#define OUTAGE_INTERVALS     2           // from the first failed query to the last
+#define REACTION_TIME        DUR_MS(200) // from a response to the requests that follow it
 #define FAILOVER_INTERVALS   4
 #define FAILOVER_SLACK       DUR_SECONDS(40) // twice the members' timeout
 
@@ -38,6 +44,42 @@ static size_t observe_firing(struct run_observed *o, size_t planned, mono_ns at)
     return o->alert.episode_count - 1;
 }
 
+// ---- doubt -------------------------------------------------------------------------------------
+
+static struct run_vmalert *sender_of(struct run_vmalert *v)
+{
+    return plan_has(&v->run->plan, WITH_SHARDS) ? &v->run->vmalerts[0] : v;
+}
+
+// Doubt lasts as long as the failures did.
+static mono_ns doubt_end(struct period failures)
+{
+    return failures.until + MIN(failures.until - failures.from, RUN_DOUBT_MAX);
+}
+
+// `at` is the time of the response. vmalert decides once for all rules of an evaluation.
+static void follow_failures(struct run_vmalert *v, mono_ns at, bool has_failed)
+{
+    struct run_doubt *own = &v->doubt, *shared = &sender_of(v)->doubt;
+    dur_ns interval = v->run->plan.resend_interval;
+    dur_ns evaluation_time = SETUP_VALUES * (v->planned->response_time + REACTION_TIME);
+    if (!has_failed && !own->failing_since)
+        return;
+    mono_ns since = own->failing_since ?: sim_now(v->run->world);
+    shared->possibly_until =
+        MAX(shared->possibly_until, doubt_end((struct period){since, at}) + evaluation_time);
+    own->failing_since = has_failed ? since : 0;
+    if (!has_failed)
+        return;
+    if (own->outage.from <= v->changed_at || at > own->outage.until + interval + REACTION_TIME)
+        own->outage.from = at;
+    own->outage.until = at;
+    if (at - own->outage.from >= OUTAGE_INTERVALS * interval - REACTION_TIME)
+        shared->surely_until = MAX(shared->surely_until, doubt_end(own->outage) - REACTION_TIME);
+}
+
+// ---- what vmalert must post --------------------------------------------------------------------
+
 static bool is_held(struct run_vmalert_alert *a, const struct http_exchange *x)
 {
     defer(arena_done) struct arena mem = {0};
@@ -50,39 +92,91 @@ static bool is_held(struct run_vmalert_alert *a, const struct http_exchange *x)
     return ts.t - a->missing_since < HOLD_TIME;
 }
 
-// What the replica posts about an alert after a response that arrives at `at`.
+// What follows from a response without the series, if that is not in doubt.
+static struct report resolve(struct run_vmalert *sender, size_t alert, mono_ns at)
+{
+    struct run_observed *o = &sender->run->observed[alert];
+    struct run_vmalert_alert *a = &sender->alerts[alert];
+    if (report_is_firing(&a->report)) {
+        size_t latest = o->alert.episode_count - 1;
+        a->report =
+            (struct report){SEEN_RESOLVED, latest, a->first_episode != latest, .ends_at = at};
+        a->resolved_at = at;
+    }
+    if (at <= a->resolved_at) // earlier if the other shard asked first, and is slower
+        observe_end(o, a->report.episode, at);
+    bool is_sent = a->resolved_at != 0 && at <= a->resolved_at + RESOLVED_RESEND_TIME;
+    return is_sent ? a->report : (struct report){0};
+}
+
+// What the replica reports about an alert in the post that follows a response.
 static struct report evaluate(struct run_vmalert *v, const struct http_exchange *x, size_t alert,
-                              mono_ns at, bool is_blind)
+                              struct post *post, bool is_blind)
 {
     const struct plan *p = &v->run->plan;
     struct run_observed *o = &v->run->observed[alert];
-    struct run_vmalert *sender = plan_has(p, WITH_SHARDS) ? &v->run->vmalerts[0] : v;
+    struct run_vmalert *sender = sender_of(v);
     struct run_vmalert_alert *a = &sender->alerts[alert];
     const struct plan_episode *e =
         episode_at(&p->alerts[alert], sim_now(v->run->world) - v->planned->lag);
-    bool was_firing = a->report.status == SEEN_FIRING || a->report.status == REMEMBERED_FIRING;
-    bool is_in_doubt = is_blind || run_vmalert_is_in_doubt(v);
+    bool was_firing = report_is_firing(&a->report);
+    a->undecided = NULL;
     if (e && !(is_blind && plan_selects(v->planned->hidden_alerts, alert))) {
-        size_t episode = observe_firing(o, (size_t)(e - p->alerts[alert].episodes), at);
+        size_t episode = observe_firing(o, (size_t)(e - p->alerts[alert].episodes), post->at);
         a->missing_since = 0;
         a->first_episode = was_firing ? a->first_episode : episode;
-        a->report =
-            (struct report){SEEN_FIRING, episode, .has_former_start = a->first_episode != episode};
-    } else if (was_firing && (is_blind || (is_in_doubt && is_held(a, x)))) {
-        a->report.status = REMEMBERED_FIRING;
-    } else if (was_firing) {
-        size_t latest = o->alert.episode_count - 1;
-        a->report =
-            (struct report){SEEN_RESOLVED, latest, .has_former_start = a->first_episode != latest};
-        a->resolved_at = at;
-        observe_end(o, a->report.episode, at);
-    } else if (!is_in_doubt && at < a->resolved_at) { // the other shard asked first, and is slower
-        observe_end(o, a->report.episode, at);
-    } else if (is_in_doubt || a->resolved_at == 0 || at > a->resolved_at + RESOLVED_RESEND_TIME) {
-        return (struct report){0};
+        a->report = (struct report){SEEN_FIRING, episode, a->first_episode != episode,
+                                    .ends_at = post->at + p->lifetime};
+        return a->report;
     }
-    a->report.ends_at = report_is_firing(&a->report) ? at + p->lifetime : a->resolved_at;
+    if (!is_blind && (post->at >= sender->doubt.possibly_until || (was_firing && !is_held(a, x))))
+        return resolve(sender, alert, post->at);
+    if (!is_blind && post->at >= sender->doubt.surely_until)
+        a->undecided = post;
+    if (!was_firing)
+        return (struct report){0};
+    a->report.status = REMEMBERED_FIRING;
+    a->report.ends_at = post->at + p->lifetime;
     return a->report;
+}
+
+// The retry of an earlier episode's resolution decides nothing.
+static void note_posted(struct run_vmalert *sender, const json *posted)
+{
+    size_t episode, alert = run_identify_alert(sender->run, posted, &episode);
+    struct run_vmalert_alert *a = &sender->alerts[alert];
+    struct zoned_time end;
+    if (!a->undecided || json_get(posted, S("remembered")) ||
+        !time_parse_rfc3339(json_str(json_get(posted, S("endsAt"))), &end) ||
+        end.t > sim_true_time(sender->run->world) || end.t < a->missing_since)
+        return;
+    struct post *post = take(&a->undecided);
+    post->alerts[alert] = resolve(sender, alert, post->at);
+}
+
+void run_note_request(struct run_vmalert *v, const struct http_request *request)
+{
+    if (str_find_str(request->url, S("/api/v1/query")) != STR_NONE)
+        v->busy_until = sim_now(v->run->world) + v->planned->response_time + REACTION_TIME;
+    if (!str_ends(request->url, S("/api/v2/alerts")) || !str_eq(request->method, S("POST")) ||
+        !sender_of(v)->doubt.possibly_until)
+        return;
+    defer(arena_done) struct arena mem = {0};
+    const json *body = json_parse(request->body, false, &mem, NULL);
+    if (!body)
+        panic("a post is not JSON: %.*s", STR(request->body));
+    json_each (posted, body)
+        note_posted(sender_of(v), posted);
+}
+
+// ---- the datasource ----------------------------------------------------------------------------
+
+// A shard member's probe is a single query, whose result is discarded. In an evaluation each query
+// directly follows the previous response, apart from that of the first rule, which has no alerts.
+static bool is_probe(const struct run_vmalert *v)
+{
+    return plan_has(&v->run->plan, WITH_SHARDS) &&
+           sim_now(v->run->world) > v->answered_at + REACTION_TIME;
 }
 
 // The value of a series is the number of its episode.
@@ -95,27 +189,37 @@ static void put_series(struct buf *out, struct run *run, size_t alert, size_t ep
 }
 
 // The expression of a rule is its alert name.
+static void evaluate_rule(struct run_vmalert *v, const struct http_exchange *x, bool is_blind,
+                          struct buf *result)
+{
+    struct run *run = v->run;
+    run_record_post(run, &(struct post){.at = sim_now(run->world) + v->planned->response_time,
+                                        .peers = UINT32_MAX});
+    struct post *post = run->history.last_post;
+    if (!is_blind)
+        run->evaluated_at = post->at;
+    follow_failures(v, post->at, is_blind && plan_has(&run->plan, WITH_QUERY_ERRORS));
+    for (size_t i = 0; i < run->plan.alert_count; i++) {
+        size_t name = run->plan.alerts[i].labels.values[ALERTNAME];
+        if (str_find_str(x->query, str_c(setup_label_value(ALERTNAME, name))) == STR_NONE)
+            continue;
+        post->alerts[i] = evaluate(v, x, i, post, is_blind);
+        if (post->alerts[i].status == SEEN_FIRING)
+            put_series(result, run, i, post->alerts[i].episode);
+    }
+}
+
 static void on_query(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
 {
     struct run_vmalert *v = owner;
     struct run *run = v->run;
     bool is_blind = period_has(v->planned->blind, sim_now(run->world));
-    answer->delay = v->planned->response_time;
-    struct post post = {.at = sim_now(run->world) + answer->delay, .peers = UINT32_MAX};
     defer(buf_done) struct buf result = {0};
-    bool is_probe = !run_vmalert_is_evaluating(v); // its result is discarded
     run_check_failover(run);
-    if (!is_probe && !is_blind)
-        run->evaluated_at = post.at;
-    for (size_t i = 0; i < run->plan.alert_count && !is_probe; i++) {
-        size_t name = run->plan.alerts[i].labels.values[ALERTNAME];
-        if (str_find_str(x->query, str_c(setup_label_value(ALERTNAME, name))) == STR_NONE)
-            continue;
-        post.alerts[i] = evaluate(v, x, i, post.at, is_blind);
-        if (post.alerts[i].status == SEEN_FIRING)
-            put_series(&result, run, i, post.alerts[i].episode);
-    }
-    run_record_post(run, &post);
+    if (!is_probe(v))
+        evaluate_rule(v, x, is_blind, &result);
+    answer->delay = v->planned->response_time;
+    v->answered_at = sim_now(run->world) + answer->delay;
     if (is_blind && plan_has(&run->plan, WITH_QUERY_ERRORS)) {
         answer->status = 503;
         return;

@@ -62,6 +62,7 @@ static void start(struct run_peer *p)
     opt.cluster_peer_timeout = plan->peer_timeout;
     opt.cluster_probe_interval = plan->probe_interval;
     opt.dispatch_unmute_delay_max = plan->unmute_delay_max;
+    p->has_started_in_safe_mode = p->is_in_safe_mode;
     opt.safe_mode = p->is_in_safe_mode ? SAFE_MODE_ON : SAFE_MODE_OFF;
     if (plan->kind->has_unnamed_peer)
         opt.web_user_header = S("X-User"); // restricts the API

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What reads from the programs at any site: a scraper, the web UI and amtool. A request may get no
 // response, but a response must be a success, and valid JSON where it is from the API.
-#include "alertmanager/app.h"
 #include "base/env/http_client.h"
 #include "tests/sim/alertmanager/run.h"
 
@@ -54,7 +53,7 @@ static void on_response(void *owner, const struct http_response *response,
     const struct read *r = owner;
     if (!response || (response->status == 503 && r->peer && (r->peer->is_stopping || !r->peer->am)))
         return;
-    if (r->peer && r->peer->am && r->peer->am->opt.safe_mode &&
+    if (r->peer && r->peer->has_started_in_safe_mode &&
         str_find_str(response->body, S("off in safe mode")) != STR_NONE)
         return;
     defer(arena_done) struct arena scratch = {0};

@@ -28,6 +28,8 @@ static void write_rules(const struct run_vmalert *v)
     defer(buf_done) struct buf text = {0};
     buf_printf(&text, "groups:\n- name: all\n  interval: %.0fs\n  rules:\n",
                dur_to_seconds(v->run->plan.resend_interval));
+    if (plan_has(&v->run->plan, WITH_SHARDS)) // see is_probe in run_datasource.c
+        buf_put(&text, S("  - {alert: First, expr: First}\n"));
     for (size_t i = 0; i < SETUP_VALUES; i++) {
         const char *name = setup_label_value(ALERTNAME, i);
         buf_printf(&text, "  - {alert: %s, expr: %s", name, name);
@@ -41,6 +43,14 @@ static void write_rules(const struct run_vmalert *v)
 static uint64_t measure_memory(UNUSED void *owner)
 {
     return IDLE_BYTES;
+}
+
+static struct http_call *send_request(struct env *env, const struct http_request *request,
+                                      http_done_fn *on_done, void *owner)
+{
+    struct run_vmalert *v = container_of(env->ops, struct run_vmalert, ops);
+    run_note_request(v, request);
+    return v->machine_ops->http(env, request, on_done, owner);
 }
 
 static void start(struct run_vmalert *v)
@@ -75,6 +85,10 @@ static void start(struct run_vmalert *v)
     opt->flags = flags;
     opt->evaluates_rules = true;
     struct env *env = sim_node_env(v->machine);
+    v->machine_ops = env->ops;
+    v->ops = *env->ops;
+    v->ops.http = send_request;
+    env->ops = &v->ops;
     v->budget = (struct budget){
         .bytes = BUDGET_BYTES, .load_bytes = BUDGET_BYTES, .measure = measure_memory};
     budget_measure(&v->budget);
@@ -82,18 +96,6 @@ static void start(struct run_vmalert *v)
     v->app = vmalert_new(env, opt, &err);
     if (!v->app)
         panic("vmalert does not start: %.*s", STR(err_str(&err)));
-}
-
-bool run_vmalert_is_evaluating(const struct run_vmalert *v)
-{
-    return v->app && v->app->group_count > 0 && v->app->groups[0]->iteration;
-}
-
-// tests/sim/vmalert and vmalert_states check how long that lasts.
-bool run_vmalert_is_in_doubt(const struct run_vmalert *v)
-{
-    const struct outage *outage = &v->app->groups[0]->outage;
-    return plan_has(&v->run->plan, WITH_QUERY_ERRORS) && (outage->since || outage->is_recovering);
 }
 
 // ---- edits and restarts ------------------------------------------------------------------------
@@ -139,6 +141,7 @@ static void make_change(struct run_vmalert *v, const struct plan_change *change)
         return;
     case KILL_VMALERT:
         v->restart = change;
+        v->doubt.surely_until = 0; // it may not be stored yet
         sim_node_crash(v->machine);
         finish_exit(v);
         return;
@@ -149,7 +152,7 @@ static void make_change(struct run_vmalert *v, const struct plan_change *change)
 static bool may_change(const struct run_vmalert *v)
 {
     const struct run_vmalert *other = &v->run->vmalerts[1 - index_of(v)];
-    return !v->restart && !run_vmalert_is_evaluating(v) &&
+    return !v->restart && sim_now(v->run->world) >= v->busy_until &&
            !(other->restart && plan_has(&v->run->plan, WITH_SHARDS));
 }
 
@@ -202,8 +205,7 @@ void run_finish_vmalerts(struct run *run)
     if (!have_made_all_changes(run) &&
         !sim_run_until(run->world, have_made_all_changes, run, DUR_HOURS(1)))
         panic("a vmalert does not stop");
-    dur_ns recovery =
-        plan_has(p, WITH_QUERY_ERRORS) ? DATASOURCE_RECOVERY_MAX + p->resend_interval : 0;
+    dur_ns recovery = plan_has(p, WITH_QUERY_ERRORS) ? RUN_DOUBT_MAX + p->resend_interval : 0;
     sim_run(run->world, p->replicas[1].lag + recovery + 2 * p->resend_interval);
     run_check_failover(run);
     for (size_t i = 0; i < p->alert_count; i++) {
