@@ -37,6 +37,7 @@ void checker_run(struct checker *c, const struct plan *plan, const struct histor
         if (inbox_has_wait(in))
             checker_check_waits(c, in);
     }
+    checker_check_restarts(c);
     if (plan_has(plan, WITH_STORM))
         checker_check_storm(c);
 }

@@ -46,6 +46,7 @@ void checker_check_escalation(struct checker *c,
                               const struct inbox *in);               // despite an acknowledgement?
 void checker_check_waits(struct checker *c, const struct inbox *in); // was the whole wait served?
 void checker_check_incidents(struct checker *c, const struct inbox *in); // do they open and close?
+void checker_check_restarts(struct checker *c);
 void checker_check_storm(struct checker *c);
 
 // Whether n's peer surely knew an acknowledgement of every alert that n lists as firing.

@@ -89,6 +89,13 @@ struct acknowledgement {
     bool has_skipped;                 // the peer left out some of the alerts
 };
 
+struct listing { // of a peer's alerts, directly after its restart
+    struct listing *next;
+    size_t peer;
+    struct period period; // from the request to the response
+    bool has_alert[PLAN_ALERTS_MAX], is_inhibited[PLAN_ALERTS_MAX];
+};
+
 struct history {
     struct fault faults[HISTORY_FAULTS_MAX]; // the plan's outage, then in order of their start
     size_t fault_count;
@@ -99,6 +106,7 @@ struct history {
     struct storm_post *storm_posts;                // the newest first
     struct notification *storm_first, *storm_last; // not among the others
     struct acknowledgement acks[PLAN_ACKS_MAX];    // in the order of the plan
+    struct listing *listings;                      // the newest first
     mono_ns end;
 };
 

@@ -46,6 +46,7 @@ static const struct {
     [WITH_TWIN_ROUTES] = {"twin-routes"},
     [WITH_CHAINS] = {"chains"},
     [WITH_SHARED_URLS] = {"shared-urls"},
+    [WITH_FULL_BUDGET] = {"full-budget"},
 };
 
 static void draw_features(struct plan *p, struct rand *r)

@@ -67,6 +67,7 @@ enum plan_feature {
     WITH_TWIN_ROUTES,     // to one receiver, by day and by night
     WITH_CHAINS,          // of two fallbacks
     WITH_SHARED_URLS,     // in two receivers
+    WITH_FULL_BUDGET,     // at every restart
     PLAN_FEATURES
 };
 
@@ -137,7 +138,6 @@ struct plan_storm {
     size_t alert_count;
     struct period firing;
     size_t request_alerts_max; // its last destination responds 413 to more
-    uint64_t other_bytes;      // that a running peer uses beside its alerts and log entries
     struct period pressure;    // in which every peer uses at least pressure_bytes
     uint64_t pressure_bytes;
 };
@@ -175,6 +175,7 @@ struct plan {
     struct period busy; // in which episodes, silences, reloads and faults start
     dur_ns clock_error; // the largest of any peer
     uint64_t budget_bytes; // of each peer
+    uint64_t stored_bytes; // that a peer uses once it loads its alerts, beside those of the plan
     struct plan_storm storm;
     struct plan_outage outage;
     struct plan_replica replicas[PLAN_REPLICAS];
@@ -210,6 +211,7 @@ void plan_draw_limits(struct plan *p);
 
 // Adds further faults to some plans, after all the above.
 void plan_draw_combined(struct plan *p);
+void plan_draw_full_budget(struct plan *p);
 void plan_draw_chains(struct plan *p);
 void plan_draw_outage(struct plan *p, struct rand *r, size_t webhook_count); // of the first ones
 

@@ -107,4 +107,5 @@ void plan_draw_combined(struct plan *p)
     plan_draw_chains(p);
     draw_twin_routes(p);
     draw_shared_url(p);
+    plan_draw_full_budget(p);
 }

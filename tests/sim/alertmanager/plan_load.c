@@ -3,12 +3,15 @@
 // memory budget.
 #include "tests/sim/alertmanager/plan.h"
 
-#define LOAD_STREAM ((uint64_t)1 << 61)
+#define LOAD_STREAM   ((uint64_t)1 << 61)
+#define BUDGET_STREAM ((uint64_t)1 << 49)
 
 // Of the seeds. A history doubles the cost of one, and hundreds of alerts multiply it.
 #define HISTORY_PERCENT 25
 #define COPIES_PERCENT  2
 #define STORM_PERCENT   3
+
+#define FULL_BUDGET_PERCENT 15 // of the seeds that interrupt peers
 
 static bool is_first_of_receiver(const struct setup *s, size_t webhook)
 {
@@ -77,7 +80,7 @@ static void draw_storm(struct plan *p, struct rand *r)
     for (size_t v = 0; v < p->version_count; v++)
         p->versions[v].setup.storm = grouping;
     p->budget_bytes = (uint64_t)24 << 20;
-    s->other_bytes = p->budget_bytes / 100 * 85 - (draw_count(r, 100, 700) << 10);
+    p->stored_bytes = p->budget_bytes / 100 * 85 - (draw_count(r, 100, 700) << 10);
     s->alert_count = draw_count(r, PLAN_STORM_ALERTS_MAX / 2, PLAN_STORM_ALERTS_MAX);
     s->firing.from = draw_duration(r, p->busy.from, p->busy.from + 6 * p->pace);
     s->firing.until = s->firing.from + draw_duration(r, p->pace, 6 * p->pace);
@@ -102,4 +105,17 @@ void plan_draw_load(struct plan *p, bool may_be_large)
         draw_copies(p, &r);
     else if (draw_chance(&r, STORM_PERCENT) && p->clock_error == 0)
         draw_storm(p, &r);
+}
+
+// The first alerts of each name are admitted up to the whole budget, which excludes copies.
+void plan_draw_full_budget(struct plan *p)
+{
+    struct rand r;
+    rand_seed(&r, p->seed | BUDGET_STREAM);
+    if (!draw_chance(&r, FULL_BUDGET_PERCENT) || !p->kind->interrupts_peers ||
+        plan_has(p, WITH_COPIES) || plan_has(p, WITH_STORM))
+        return;
+    p->features |= (uint64_t)1 << WITH_FULL_BUDGET;
+    p->budget_bytes = (uint64_t)64 << 20;
+    p->stored_bytes = p->budget_bytes / 100 * draw_count(&r, 86, 99);
 }

@@ -183,6 +183,8 @@ FAULTS = [
           fails_check="bytes <= RESERVATION_BYTES_MAX"),
     Fault("reservation-not-released", "alertmanager/dispatch/dispatch_memory.c",
           "set_reservation(g, 0);", "(void)g;", fails_check="never releases"),
+    Fault("alerts-load-to-85-percent", "base/core/budget.c",
+          "[BUDGET_LOAD_ALERTS] = 100,", "[BUDGET_LOAD_ALERTS] = 85,"),
     Fault("split-drops-the-rest", "notify/ledger/plan.c",
           "a->role = ROLE_DEFERRED;\n            else", "(void)a;\n            else"),
     Fault("retry-after-ignored", "notify/integrations/common/retrier.c",

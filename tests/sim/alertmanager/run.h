@@ -18,6 +18,9 @@ struct run_peer {
     str name, ip;
     struct sim_node *machine;
     struct budget budget;
+    struct env_ops ops; // of its process, which show when it reads its alerts
+    const struct env_ops *machine_ops;
+    bool has_read_alerts;
     struct am *am;  // NULL: it is down
     size_t version; // of the configuration on its disk
     bool is_stopping, is_paused;
@@ -124,6 +127,7 @@ void run_add_acks(struct run *run);
 void run_add_storm(struct run *run);
 bool run_is_storm_alert(const json *alert);
 void run_add_readers(struct run *run);
+void run_list_alerts(struct run_peer *p); // into the history
 void run_add_vmalerts(struct run *run);
 void run_finish_vmalerts(struct run *run); // runs until they agree; the plan gets what they saw
 void run_kill_vmalerts(struct run *run);

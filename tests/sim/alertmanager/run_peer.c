@@ -31,20 +31,37 @@ static void list_peers(struct run *run, struct flag_strs *ret)
 static uint64_t measure_memory(void *owner)
 {
     const struct run_peer *p = owner;
+    uint64_t bytes = MAX(IDLE_BYTES, p->has_read_alerts ? p->run->plan.stored_bytes : 0);
     if (!p->am)
-        return IDLE_BYTES;
+        return bytes;
     const struct plan_storm *storm = &p->run->plan.storm;
-    uint64_t bytes = MAX(IDLE_BYTES, storm->other_bytes) +
-                     alerts_stats(p->am->alerts).count * ALERT_BYTES +
-                     nflog_stats(p->am->nflog)->store.count * LOG_ENTRY_BYTES;
+    bytes += alerts_stats(p->am->alerts).count * ALERT_BYTES +
+             nflog_stats(p->am->nflog)->store.count * LOG_ENTRY_BYTES;
     return MAX(bytes,
                period_has(storm->pressure, sim_now(p->run->world)) ? storm->pressure_bytes : 0);
+}
+
+// The plan's stored_bytes stand for other alerts, which come first in the file.
+static bool read_file_at(struct env *env, str path, uint64_t offset, size_t bytes, struct buf *out,
+                         struct err *err)
+{
+    struct run_peer *p = container_of(env->ops, struct run_peer, ops);
+    if (!p->has_read_alerts && str_starts(path, S(DATA_PATH "/alerts.state"))) {
+        p->has_read_alerts = true;
+        budget_measure(&p->budget);
+    }
+    return p->machine_ops->file_read_at(env, path, offset, bytes, out, err);
 }
 
 static void start(struct run_peer *p)
 {
     const struct plan *plan = &p->run->plan;
     struct env *env = sim_node_env(p->machine);
+    p->machine_ops = env->ops;
+    p->ops = *env->ops;
+    p->ops.file_read_at = read_file_at;
+    env->ops = &p->ops;
+    p->has_read_alerts = false;
     p->budget = (struct budget){.bytes = plan->budget_bytes,
                                 .load_bytes = plan->budget_bytes,
                                 .measure = measure_memory,
@@ -71,6 +88,7 @@ static void start(struct run_peer *p)
     p->am = am_new(env, &opt, &err);
     if (!p->am)
         panic("%.*s does not start: %.*s", STR(p->name), STR(err_str(&err)));
+    assert(p->has_read_alerts);
 }
 
 static void write_config(struct run_peer *p)
@@ -179,6 +197,8 @@ void run_peer_restart(struct run_peer *p)
 {
     sim_node_restart(p->machine);
     start(p);
+    if (plan_has(&p->run->plan, WITH_FULL_BUDGET))
+        run_list_alerts(p);
 }
 
 void run_peer_pause(struct run_peer *p, dur_ns length)

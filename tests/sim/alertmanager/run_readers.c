@@ -94,3 +94,40 @@ void run_add_readers(struct run *run)
                read);
     }
 }
+
+// ---- after a restart ---------------------------------------------------------------------------
+
+struct listing_request {
+    struct run *run;
+    struct listing listing;
+};
+
+static void on_listing(void *owner, const struct http_response *response,
+                       UNUSED const struct err *err)
+{
+    struct listing_request *r = owner;
+    struct listing *l = &r->listing;
+    defer(arena_done) struct arena scratch = {0};
+    const json *body = response && response->status == 200
+                           ? json_parse(response->body, false, &scratch, NULL)
+                           : NULL;
+    if (!body)
+        panic("am-%zu does not list its alerts after a restart", l->peer);
+    json_each (alert, body) {
+        size_t episode, index = run_identify_alert(r->run, alert, &episode);
+        l->has_alert[index] = true;
+        json_each (source, json_get(json_get(alert, S("status")), S("inhibitedBy")))
+            l->is_inhibited[index] = true;
+    }
+    l->period.until = sim_now(r->run->world);
+    l->next = r->run->history.listings;
+    r->run->history.listings = l;
+}
+
+void run_list_alerts(struct run_peer *p)
+{
+    struct listing_request *r = arena_new(&p->run->mem, struct listing_request);
+    *r =
+        (struct listing_request){p->run, {.peer = p->index, .period.from = sim_now(p->run->world)}};
+    run_call_api(p, S("GET"), S("alerts"), S(""), on_listing, r);
+}
