@@ -413,6 +413,21 @@ static void check_alert(const struct request *r, size_t alert)
     }
 }
 
+static bool is_url_configured(const struct request *r)
+{
+    const struct truth *t = r->inbox->truth;
+    unsigned versions = 0;
+    for (size_t v = 0; v < t->plan->version_count; v++) {
+        const struct setup *s = &t->plan->versions[v].setup;
+        const struct setup_webhook *w = &s->webhooks[r->n->destination];
+        if (setup_has_destination(s, r->n->destination) && w->room == r->n->room &&
+            w->token == r->n->token)
+            versions |= 1U << v;
+    }
+    struct bounds loaded = truth_versions_loaded(t, versions);
+    return periods_overlap(&loaded.possibly, r->composed);
+}
+
 void checker_check_content(struct checker *c, const struct inbox *in)
 {
     for (size_t i = 0; i < in->request_count; i++) {
@@ -421,7 +436,7 @@ void checker_check_content(struct checker *c, const struct inbox *in)
         bool is_uninformed = periods_overlap(&in->truth->uninformed[n->peer], composed) &&
                              allows(in->truth, ALLOW_UNINFORMED_PEER);
         const struct request r = {c, in, n, composed, !is_uninformed};
-        if (!periods_overlap(&in->configured.possibly, composed))
+        if (!is_url_configured(&r))
             checker_report(c, in, n->at, "misrouted", "the destination is not configured");
         check_status(&r);
         for (size_t alert = 0; alert < in->truth->plan->alert_count; alert++)

@@ -166,11 +166,12 @@ static void check_outage(struct checker *c, const struct inbox *in, size_t alert
 
 // ---- a renamed receiver ------------------------------------------------------------------------
 
-// Each new name has a higher number.
-static mono_ns arrived_at_receiver(const struct inbox *in, size_t alert, size_t receiver)
+// Each new name or room has a higher number.
+static mono_ns arrived_at_receiver(const struct inbox *in, size_t alert,
+                                   const struct setup_webhook *w)
 {
     for (size_t i = 0; i < in->accepted_count; i++) {
-        if (in->accepted[i]->receiver >= receiver &&
+        if (in->accepted[i]->receiver >= w->receiver && in->accepted[i]->room >= w->room &&
             inbox_may_notify_firing(in, in->accepted[i], alert))
             return in->accepted[i]->at;
     }
@@ -181,16 +182,16 @@ static void check_renames(struct checker *c, const struct inbox *in, size_t aler
 {
     const struct truth *t = in->truth;
     for (size_t v = 1; v < t->plan->version_count; v++) {
-        if (!inbox_is_renamed_by(in, v))
+        if (!inbox_has_new_recipients_in(in, v))
             continue;
-        size_t receiver = t->plan->versions[v].setup.webhooks[in->destination].receiver;
+        const struct setup_webhook *w = &t->plan->versions[v].setup.webhooks[in->destination];
         struct period state = t->alerts[alert].episodes[episode].surely;
         state.from = MAX(state.from, t->rollouts[v].until);
         mono_ns due = due_first(in, UINT32_MAX, state, due_regular_flush(in, state.from));
         if (periods_cover(&in->alerts[alert]->notifiable.surely, (struct period){state.from, due}))
             checker_expect(c, in,
                            (struct expectation){"after-rename", alert, episode, due,
-                                                arrived_at_receiver(in, alert, receiver)});
+                                                arrived_at_receiver(in, alert, w)});
     }
 }
 

@@ -44,10 +44,11 @@ static bool is_firing_news(const struct inbox *in, const struct notification *pr
     if (previous && previous->alerts[alert].status == NOT_LISTED) {
         const struct notification *omitting = previous;
         previous = inbox_last_listing(in, omitting, alert);
-        return is_firing_news(in, previous, n, alert) || omitting->receiver != n->receiver ||
+        return is_firing_news(in, previous, n, alert) ||
+               !notification_has_recipients_of(n, omitting) ||
                allows(in->truth, omission_of(in, omitting, alert));
     }
-    if (!previous || previous->receiver != n->receiver ||
+    if (!previous || !notification_has_recipients_of(n, previous) ||
         previous->alerts[alert].status != AS_FIRING ||
         previous->alerts[alert].episode != n->alerts[alert].episode ||
         episode_meant(in, previous, alert) != episode_meant(in, n, alert))
@@ -288,7 +289,8 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
         checker_report(c, in, n->at, "needless-fallback",
                        "am-%zu repeats alerts that were accepted", n->peer);
     if (is_news || is_repeat) {
-        if (has_same_key && !(excuse && is_dispensable(in, previous, n)))
+        if (has_same_key && !(excuse && is_dispensable(in, previous, n)) &&
+            !(n->room != previous->room && allows(in->truth, ALLOW_KEY_KEPT_AT_NEW_URL)))
             checker_report(c, in, n->at, "key-reused", "the previous notification had this key");
     } else if (!previous || !excuse) {
         report_needless(c, in, n);
@@ -420,7 +422,7 @@ static void check_retry_after(struct checker *c, const struct inbox *in, size_t 
     }
     for (size_t i = index + 1; i < in->request_count && in->requests[i]->at < wait.until; i++) {
         const struct notification *next = in->requests[i];
-        if (next->peer == n->peer && next->receiver == n->receiver &&
+        if (next->peer == n->peer && notification_has_recipients_of(n, next) &&
             str_eq(next->group_key, n->group_key) && period_has(wait, next->at))
             checker_report(c, in, next->at, "early", "am-%zu ignores Retry-After", n->peer);
     }

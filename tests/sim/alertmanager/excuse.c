@@ -148,8 +148,19 @@ static bool was_unknown_at_rename(const struct inbox *in, const struct notificat
             unknown.until = MAX(unknown.until, f->period.until + CATCH_UP_TIME);
     }
     for (size_t v = 1; v < in->truth->plan->version_count; v++) {
-        if (inbox_is_renamed_by(in, v) && period_overlaps(in->truth->rollouts[v], unknown))
+        if (inbox_has_new_recipients_in(in, v) && period_overlaps(in->truth->rollouts[v], unknown))
             return true;
+    }
+    return false;
+}
+
+static bool was_cancelled_by_new_url(const struct inbox *in, const struct notification *n)
+{
+    const struct plan *p = in->truth->plan;
+    for (size_t v = 1; v < p->version_count; v++) {
+        const struct setup_webhook *w = &p->versions[v].setup.webhooks[in->destination];
+        if (w->room > n->room || w->token > n->token)
+            return period_overlaps(in->truth->rollouts[v], in_flight(in, n));
     }
     return false;
 }
@@ -176,9 +187,11 @@ static const char *excuse_by(const struct inbox *in, const struct notification *
     if (!str_eq(earlier->group_key, n->group_key) && is_from_safe_mode(in, n) &&
         allows(t, ALLOW_EDIT_IN_SAFE_MODE))
         return "a peer in safe mode knows no former group keys";
-    if (earlier->receiver != n->receiver && was_unknown_at_rename(in, earlier, n->peer) &&
-        allows(t, ALLOW_RENAMED_IN_DOUBT))
+    if (!notification_has_recipients_of(n, earlier) &&
+        was_unknown_at_rename(in, earlier, n->peer) && allows(t, ALLOW_RENAMED_IN_DOUBT))
         return "the receiver was renamed before the peer knew of the notification";
+    if (was_cancelled_by_new_url(in, earlier) && allows(t, ALLOW_CANCELLED_BY_NEW_URL))
+        return "the URL changed during a request";
     if (was_concurrent(in, earlier, n->at) && allows(t, ALLOW_CONCURRENT_REQUESTS))
         return "two peers had requests open at once";
     if (has_stopped_waiting(in, earlier, n) && allows(t, ALLOW_SLOW_RESPONSE))

@@ -61,8 +61,9 @@ struct notification { // one request to a destination
     dur_ns retry_after; // of a 429
     size_t peer, destination;
     enum response response;
-    size_t receiver; // by the name in the body; 0 in a storm
-    bool is_firing;  // its status
+    size_t receiver;    // by the name in the body; 0 in a storm
+    size_t room, token; // in its URL
+    bool is_firing;     // its status
     size_t firing_count, resolved_count, truncated_count;
     str group_key, idempotency_key;
     struct mention *alerts; // one for each alert of the plan, or of its storm
@@ -118,6 +119,12 @@ static inline bool report_is_firing(const struct report *r)
 static inline bool notification_is_rejected(const struct notification *n)
 {
     return n->response == GOT_400 || n->response == GOT_500;
+}
+
+static inline bool notification_has_recipients_of(const struct notification *n,
+                                                  const struct notification *other)
+{
+    return n->receiver == other->receiver && n->room == other->room;
 }
 
 static inline bool fault_is_restart(const struct fault *f)

@@ -168,10 +168,18 @@ bool inbox_may_be_removed(const struct inbox *in, struct period p)
            allows(in->truth, ALLOW_REMOVED_DESTINATION);
 }
 
+static bool is_renamed_by(const struct inbox *in, size_t version)
+{
+    const struct plan_version *v = &in->truth->plan->versions[version];
+    return setup_has_destination(&v[-1].setup, in->destination) &&
+           v[-1].setup.webhooks[in->destination].receiver !=
+               v->setup.webhooks[in->destination].receiver;
+}
+
 bool inbox_may_be_renamed_without(const struct inbox *in, size_t alert, struct period p)
 {
     for (size_t v = 1; v < in->truth->plan->version_count; v++) {
-        if (inbox_is_renamed_by(in, v) && !inbox_has_route_in(in, alert, v) &&
+        if (is_renamed_by(in, v) && !inbox_has_route_in(in, alert, v) &&
             period_overlaps(in->truth->rollouts[v], p))
             return allows(in->truth, ALLOW_RENAME_LEAVES_OPEN);
     }
@@ -250,7 +258,7 @@ bool inbox_got_firing(const struct inbox *in, const struct notification *n, size
         const struct mention *m = &in->accepted[i]->alerts[alert];
         struct period since = {in->accepted[i]->at, n->at};
         if (m->status == AS_FIRING && m->episode == episode &&
-            in->accepted[i]->receiver == n->receiver &&
+            notification_has_recipients_of(n, in->accepted[i]) &&
             !truth_may_fire_again(in->truth, alert, episode, since))
             return true;
     }
@@ -267,7 +275,8 @@ static bool may_be_late_firing(const struct inbox *in, size_t index, size_t aler
         n->answered_at + 2 * in->truth->plan->clock_error < e->surely.until)
         return false;
     return !previous || previous->alerts[alert].status != AS_FIRING ||
-           previous->alerts[alert].episode != m->episode || previous->receiver != n->receiver ||
+           previous->alerts[alert].episode != m->episode ||
+           !notification_has_recipients_of(n, previous) ||
            inbox_composed_within(in, n).from < e->possibly.until || excuse_find(in, n) ||
            truth_may_fire_again(in->truth, alert, m->episode, (struct period){previous->at, n->at});
 }
@@ -346,12 +355,11 @@ bool inbox_is_former_incident(const struct inbox *in, const struct notification 
     return false;
 }
 
-bool inbox_is_renamed_by(const struct inbox *in, size_t version)
+bool inbox_has_new_recipients_in(const struct inbox *in, size_t version)
 {
     const struct plan_version *v = &in->truth->plan->versions[version];
-    return setup_has_destination(&v[-1].setup, in->destination) &&
-           v[-1].setup.webhooks[in->destination].receiver !=
-               v->setup.webhooks[in->destination].receiver;
+    return is_renamed_by(in, version) ||
+           v[-1].setup.webhooks[in->destination].room != v->setup.webhooks[in->destination].room;
 }
 
 // From the flush that may have caused the request, until the status under its key is "resolved".

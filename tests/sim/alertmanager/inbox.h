@@ -89,8 +89,8 @@ const struct notification *inbox_last_listing_under_key(const struct inbox *in,
                                                         const struct notification *n, size_t alert);
 // Whether n belongs to an incident from before an edit of the route's key.
 bool inbox_is_former_incident(const struct inbox *in, const struct notification *n);
-// Whether this version gives the destination's receiver a new name.
-bool inbox_is_renamed_by(const struct inbox *in, size_t version);
+// Whether this version gives the destination's receiver a new name, or its URL a new room.
+bool inbox_has_new_recipients_in(const struct inbox *in, size_t version);
 // Whether n is a fallback's, or some edit replaces its key.
 bool inbox_is_side_incident(const struct inbox *in, const struct notification *n);
 // For such a notification: when its group labels may fire at the destination under another key.

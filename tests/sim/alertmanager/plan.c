@@ -47,6 +47,8 @@ static const struct {
     [WITH_CHAINS] = {"chains"},
     [WITH_SHARED_URLS] = {"shared-urls"},
     [WITH_FULL_BUDGET] = {"full-budget"},
+    [WITH_REMOVED_RECEIVER] = {"removed-receiver"},
+    [WITH_NEW_URL] = {"new-url"},
 };
 
 static void draw_features(struct plan *p, struct rand *r)

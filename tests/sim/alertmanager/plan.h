@@ -62,12 +62,14 @@ enum plan_feature {
     WITH_OLD_ALERTS, // the scripted sender backdates like vmalert, and many episodes are short
     WITH_MAX_ALERTS, // on further webhooks
 
-    WITH_RECEIVER_OUTAGE, // without fallbacks
-    WITH_LONG_ROLLOUT,    // of the last edit
-    WITH_TWIN_ROUTES,     // to one receiver, by day and by night
-    WITH_CHAINS,          // of two fallbacks
-    WITH_SHARED_URLS,     // in two receivers
-    WITH_FULL_BUDGET,     // at every restart
+    WITH_RECEIVER_OUTAGE,  // without fallbacks
+    WITH_LONG_ROLLOUT,     // of the last edit
+    WITH_TWIN_ROUTES,      // to one receiver, by day and by night
+    WITH_CHAINS,           // of two fallbacks
+    WITH_SHARED_URLS,      // in two receivers
+    WITH_FULL_BUDGET,      // at every restart
+    WITH_REMOVED_RECEIVER, // whose URL another one keeps
+    WITH_NEW_URL,          // or a new token in it
     PLAN_FEATURES
 };
 

@@ -84,6 +84,11 @@ static struct notification *read_request(struct run *run, const struct http_exch
     };
     if (!is_of_storm(n))
         n->receiver = read_index(json_str(json_get(body, S("receiver"))), S("r"), SIZE_MAX);
+    str room, token;
+    if (!is_of_storm(n) && str_cut(x->query, '&', &room, &token)) {
+        n->room = read_index(room, S("room="), SIZE_MAX);
+        n->token = read_index(token, S("token="), SIZE_MAX);
+    }
     const struct setup *s = &run->plan.versions[0].setup;
     for (size_t i = 0; i < s->webhook_count && n->destination == 0; i++) {
         if (s->webhooks[i].has_first_url && s->webhooks[i].receiver == n->receiver)

@@ -55,6 +55,7 @@ struct setup_webhook { // its index is the destination; a receiver lists the hig
     bool send_resolved, send_resolved_when_muted;
     bool is_removed;
     bool has_first_url; // that of destination 0, which belongs to another receiver
+    size_t room, token; // parameters of its URL, or 0. Another room has other recipients
     size_t max_alerts;  // 0: no limit
 };
 
@@ -62,6 +63,7 @@ struct setup {
     struct setup_route routes[SETUP_ROUTES_MAX];
     struct setup_webhook webhooks[SETUP_WEBHOOKS_MAX];
     size_t route_count, receiver_count, webhook_count;
+    unsigned removed_receivers;
     bool has_chat;         // every receiver also posts to Slack, which the checker ignores
     bool has_inhibit_rule; // critical alerts inhibit warnings
     unsigned inhibit_equal;

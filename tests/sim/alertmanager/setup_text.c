@@ -182,8 +182,11 @@ static void put_receiver(struct buf *out, const struct setup *s, size_t receiver
         const struct setup_webhook *w = &s->webhooks[i];
         if (w->receiver != receiver || w->is_removed)
             continue;
-        buf_printf(out, "  - {url: 'http://%s:%d/d%zu'%s%s", RECEIVER_IP, RECEIVER_PORT,
-                   setup_url(w, i), w->send_resolved ? "" : ", send_resolved: false",
+        buf_printf(out, "  - {url: 'http://%s:%d/d%zu", RECEIVER_IP, RECEIVER_PORT,
+                   setup_url(w, i));
+        if (w->room > 0)
+            buf_printf(out, "?room=%zu&token=%zu", w->room, w->token);
+        buf_printf(out, "'%s%s", w->send_resolved ? "" : ", send_resolved: false",
                    w->send_resolved_when_muted ? ", send_resolved_when_muted: true" : "");
         if (w->max_alerts > 0)
             buf_printf(out, ", max_alerts: %zu", w->max_alerts);
@@ -215,8 +218,10 @@ void setup_put_yaml(struct buf *out, const struct setup *s)
     buf_put(out, S("route:\n"));
     put_route(out, s, 0, 2);
     buf_put(out, S("receivers:\n"));
-    for (size_t i = 0; i < s->receiver_count; i++)
-        put_receiver(out, s, i);
+    for (size_t i = 0; i < s->receiver_count; i++) {
+        if (!mask_has(s->removed_receivers, i))
+            put_receiver(out, s, i);
+    }
     for (size_t i = 0; i < s->route_count; i++) {
         if (s->routes[i].fallback_after > 0 && s->routes[i].fallback == SETUP_FIRST_FALLBACK + i)
             put_receiver(out, s, s->routes[i].fallback);

@@ -213,6 +213,8 @@ static void add_request(struct timeline *t, const struct inbox *in, const struct
         buf_printf(out, ", status %s", n->is_firing ? "firing" : "resolved");
     if (!in->is_fallback && n->receiver != in->route->receiver)
         buf_printf(out, ", as r%zu", n->receiver);
+    if (n->room > 0)
+        buf_printf(out, ", room %zu, token %zu", n->room, n->token);
     buf_printf(out, ": %s", RESPONSES[n->response]);
     if (n->response != GOT_NOTHING && n->answered_at > n->at)
         buf_printf(out, " after %.3f s", dur_to_seconds(n->answered_at - n->at));

@@ -44,7 +44,7 @@ static struct period settled_by(const struct waiter *w, const struct inbox *firs
     if (m->episode + 1 < a->episode_count)
         p.until = MIN(p.until, a->episodes[m->episode + 1].possibly.from);
     for (size_t v = 1; v < t->plan->version_count; v++) { // a new name is owed what still fires
-        if (inbox_is_renamed_by(first, v) &&
+        if (inbox_has_new_recipients_in(first, v) &&
             period_overlaps(t->rollouts[v],
                             (struct period){n->at, a->episodes[m->episode].possibly.until}))
             p.until = MIN(p.until, t->rollouts[v].from);
