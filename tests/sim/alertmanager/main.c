@@ -9,7 +9,9 @@
 //   --no-waits     leaves fallbacks and long escalation waits out of the worlds that have them
 //   --no-old       leaves the script's short, backdated alerts out of the worlds that have them
 //   --no-limits    leaves max_alerts and a long Retry-After out of the worlds that have them
-//   --single-fault leaves out the receiver outage and long rollout beside the world's own fault
+//   --same-urls    leaves out the edits that change a URL, or delete a receiver that shares one
+//   --free-memory  leaves out the full budget at restarts
+//   --single-fault leaves out those two, the receiver outage and the long rollout
 //   --small        leaves the hundreds of alerts out of the worlds that have them
 //   --expect RULE  a known defect: violations of this rule do not fail the run; may be repeated
 //   --except FILE  skips the seeds that a line of this file has with --expect; ignores empty
@@ -172,6 +174,10 @@ static int take_options(struct batch *batch, int argc, char **argv)
             batch->options.omits_limits = true;
         else if (str_eq(name, S("--single-fault")))
             batch->options.has_single_fault = true;
+        else if (str_eq(name, S("--same-urls")))
+            batch->options.omits_url_edits = true;
+        else if (str_eq(name, S("--free-memory")))
+            batch->options.omits_full_budget = true;
         else if (str_eq(name, S("--small")))
             batch->options.is_small = true;
         else if (str_eq(name, S("--allowances")))

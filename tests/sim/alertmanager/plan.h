@@ -213,6 +213,7 @@ void plan_draw_limits(struct plan *p);
 
 // Adds further faults to some plans, after all the above.
 void plan_draw_combined(struct plan *p);
+void plan_draw_url_edits(struct plan *p);
 void plan_draw_full_budget(struct plan *p);
 void plan_draw_chains(struct plan *p);
 void plan_draw_outage(struct plan *p, struct rand *r, size_t webhook_count); // of the first ones

@@ -177,7 +177,10 @@ void plan_draw_combined(struct plan *p)
     plan_draw_chains(p);
     draw_twin_routes(p);
     draw_shared_url(p);
+}
+
+void plan_draw_url_edits(struct plan *p)
+{
     draw_removed_receiver(p);
     draw_new_url(p);
-    plan_draw_full_budget(p);
 }

@@ -203,7 +203,7 @@ FAULTS = [
     Fault("outage-between-flushes-unreported", "notify/ledger/plan.c",
           "MAX(found->mentioned_at, a->changed_at)", "0"),
     Fault("mention-settles-debt", "notify/ledger/episode_query.c",
-          "logged->state == EPISODE_CLOSED && logged->is_unlisted &&", "false &&", rare_seed="2660139"),
+          "logged->state == EPISODE_CLOSED && logged->is_unlisted &&", "false &&", rare_seed="2660139 --free-memory"),
     Fault("status-ignores-muted-alerts", "notify/ledger/plan.c",
           " > 0 || found.has_muted_firing;", " > 0;"),
     Fault("status-from-listed-alerts", "notify/templates/notify_data.c",

@@ -26,6 +26,10 @@ struct run *run_new(uint64_t seed, struct run_options options)
         plan_draw_limits(&run->plan);
     if (!options.has_single_fault)
         plan_draw_combined(&run->plan);
+    if (!options.has_single_fault && !options.omits_url_edits)
+        plan_draw_url_edits(&run->plan);
+    if (!options.has_single_fault && !options.omits_full_budget)
+        plan_draw_full_budget(&run->plan);
     const char *log_level = seeds_log_level() ? seeds_log_level() : "info";
     run->world = sim_world_new(&(struct sim_options){.seed = dice, .log_level = log_level});
     run->client = sim_node_new(run->world, "client", "10.0.1.1");

@@ -77,7 +77,9 @@ struct run_options { // what to leave out of the plan
     bool is_small;    // no copies and no storm
     bool omits_waits; // no fallbacks and no long waits before escalations
     bool omits_old_alerts;
-    bool omits_limits;     // no max_alerts and no long Retry-After
+    bool omits_limits;    // no max_alerts and no long Retry-After
+    bool omits_url_edits; // no new URL, and no removed receiver that shares one
+    bool omits_full_budget;
     bool has_single_fault; // see plan_draw_combined
 };
 
