@@ -74,8 +74,12 @@ static void follow_failures(struct run_vmalert *v, mono_ns at, bool has_failed)
     if (own->outage.from <= v->changed_at || at > own->outage.until + interval + REACTION_TIME)
         own->outage.from = at;
     own->outage.until = at;
-    if (at - own->outage.from >= OUTAGE_INTERVALS * interval - REACTION_TIME)
-        shared->surely_until = MAX(shared->surely_until, doubt_end(own->outage) - REACTION_TIME);
+    struct period known = own->outage;
+    // A member may evaluate once more after it has handed its state over.
+    if (plan_has(&v->run->plan, WITH_SHARDS))
+        known.until = v->run->evaluated_at > known.from ? known.from : at - interval;
+    if (known.until - known.from >= OUTAGE_INTERVALS * interval - REACTION_TIME)
+        shared->surely_until = MAX(shared->surely_until, doubt_end(known) - REACTION_TIME);
 }
 
 // ---- what vmalert must post --------------------------------------------------------------------
@@ -120,7 +124,9 @@ static struct report evaluate(struct run_vmalert *v, const struct http_exchange 
     const struct plan_episode *e =
         episode_at(&p->alerts[alert], sim_now(v->run->world) - v->planned->lag);
     bool was_firing = report_is_firing(&a->report);
-    a->undecided = NULL;
+    // The other member's failed query may directly follow a response that is still undecided.
+    if (!is_blind || (a->undecided && post->at > a->undecided->at + REACTION_TIME))
+        a->undecided = NULL;
     if (e && !(is_blind && plan_selects(v->planned->hidden_alerts, alert))) {
         size_t episode = observe_firing(o, (size_t)(e - p->alerts[alert].episodes), post->at);
         a->missing_since = 0;
