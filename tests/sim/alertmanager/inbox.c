@@ -434,5 +434,8 @@ mono_ns inbox_earliest_flush(const struct inbox *in)
         age = wait;
     if (age < wait && p->version_count == 1 && in->truth->history->fault_count == 0)
         age = 0;
-    return in->first_alert_at + MAX(inbox_old_alert_wait(in), wait - age);
+    dur_ns least = inbox_old_alert_wait(in);
+    if (in->is_fallback && !in->route->is_escalation) // it counts from the first receiver's flush
+        least = MIN(least, OLD_ALERT_WAIT_MAX + in->route->fallback_after);
+    return in->first_alert_at + MAX(least, wait - age);
 }

@@ -6,6 +6,8 @@
 #include "base/core/arena.h"
 #include "tests/sim/alertmanager/truth.h"
 
+#define OLD_ALERT_WAIT_MAX DUR_SECONDS(30)
+
 struct inbox_alert {
     bool is_of_route;          // in this group in some version, whatever its destinations are then
     struct bounds routed;      // to this inbox
@@ -54,7 +56,8 @@ static inline bool inbox_has_wait(const struct inbox *in)
 // How long after its arrival an old alert is first flushed.
 static inline dur_ns inbox_old_alert_wait(const struct inbox *in)
 {
-    return inbox_has_wait(in) ? in->route->group_wait : MIN(in->route->group_wait, DUR_SECONDS(30));
+    return inbox_has_wait(in) ? in->route->group_wait
+                              : MIN(in->route->group_wait, OLD_ALERT_WAIT_MAX);
 }
 
 // The earliest time at which the group can be flushed.
