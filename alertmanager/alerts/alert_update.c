@@ -248,15 +248,14 @@ static bool is_resent_by_replica(const struct alert_update *u)
     return u->next->starts_at.t < end && !known->is_timeout && is_resent;
 }
 
-// Returns whether a sender has evaluated the alert as firing after `end`, the endsAt of a
+// Returns whether a sender has reported the alert as firing after `end`, the endsAt of a
 // resolution. A margin is needed because senders post with a delay: even the last firing report of
 // the resolving sender may arrive after `end`.
-static bool was_observed_after(const struct alert *known, time_ns end)
+static bool was_reported_after(const struct alert *known, time_ns end)
 {
     if (known->is_restored)
         return end < known->updated_at;
-    return !known->is_remembered &&
-           end < sub_saturated(known->updated_at, ALERT_EVALUATION_DELAY_MAX);
+    return end < sub_saturated(known->updated_at, ALERT_EVALUATION_DELAY_MAX);
 }
 
 static enum post_effect on_resolution(struct alert_update *u)
@@ -275,7 +274,7 @@ static enum post_effect on_resolution(struct alert_update *u)
         return known->is_restored ? confirm_resolved(u) : POST_IGNORED;
     if (is_resent_by_replica(u)) // R4
         return POST_IGNORED;
-    if (u->next->is_remembered && was_observed_after(known, end)) // R5
+    if (u->next->is_remembered && was_reported_after(known, end)) // R5
         return POST_IGNORED;
     return resolve(u); // R6
 }

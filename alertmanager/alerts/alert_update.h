@@ -36,7 +36,7 @@
 //                   remembered or the alert restored or a replica. Only if
 //                   the posts give both startsAt and endsAt, and unless
 //                   only a peer's copy, seconds ago, has applied it here
-// R5  firing        a remembered resolution that ends before an observed      ignored
+// R5  firing        a remembered resolution that ends before the last         ignored
 //                   report arrived
 // R6  firing        any other resolution                                      resolves
 // R7  not firing    a resolution that ends before the stored startsAt; or a   ignored

@@ -474,7 +474,7 @@ void escalation_apply(const struct group *g, struct notify_alert *a)
     mono_ns since = g->escalation->since;
     bool is_due = is_over(g, since);
     a->is_waiting = !is_due && !a->is_resolved;
-    a->is_withdrawn = !is_due && is_answer(w.end) && !wait_is_running(&w);
+    a->is_withdrawn = !is_due && w.end == WAIT_ACKNOWLEDGED && !wait_is_running(&w);
     if (is_due && !a->is_resolved && wait_is_running(&w) &&
         answered_at(g, &w, a->changed_at) != TIME_MIN)
         a->due_at = add_saturated(since + w.length - margin, env_epoch(g->dispatcher->opt.env));

@@ -31,8 +31,7 @@ static void put_missing_data(const struct alerting_rule *r, struct buf *out)
     defer(buf_done) struct buf bytes = {0};
     log_position_put(r, &bytes);
     put_entry(out, LOG_POSITION_ID, &bytes);
-    if (r->alerts.count > 0)
-        doubt_put(&r->rule, &bytes);
+    doubt_put(&r->rule, &bytes);
     put_entry(out, OUTAGE_ID, &bytes);
 }
 

@@ -99,7 +99,7 @@ static const struct {
     {"R5", "@300 0:0..540 0:~0..200", "ignored; firing 0..540"},
     {"R5: restored", "@300 0:*0..540 0:~0..270", "ignored; firing 0..540"},
     {"R5: its own delay", "@300 0:0..540 0:~0..270", "changed; resolved 0..270"},
-    {"R5: not observed", "@300 0:~0..540 0:~0..200", "changed; resolved 0..200"},
+    {"R5: remembered since", "@300 0:0..540 @360 0:~0..600 0:~0..200", "ignored; firing 0..600"},
 
     {"R6", OUTAGE, "changed; resolved 0..90"},
     {"R7: of an earlier episode", OUTAGE "@200 0:190..440 @260 0:190..250 0:0..90",
