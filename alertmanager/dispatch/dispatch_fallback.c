@@ -114,20 +114,16 @@ bool fallback_needs(const struct group *g, const struct labels *labels)
            (primary && primary->route->primary && fallback_needs(primary, labels));
 }
 
-static bool owes_page(const struct ledger_record *r)
+static bool owes_page(const struct ledger_episode *e)
 {
-    for (size_t i = 0; r && i < r->count; i++) {
-        if (episode_owed_since(&r->episodes[i]))
-            return true;
-    }
-    return false;
+    return episode_owed_since(e) != 0;
 }
 
 static bool may_have_debts(const struct group *g, const struct group *primary)
 {
     const struct ledger_record *r;
     for (size_t i = 0; (r = group_next_record(primary, &i)) != NULL;) {
-        if (owes_page(r))
+        if (ledger_any_episode(r, owes_page))
             return true;
     }
     return g->dispatcher->rerouted.by_alert.count > 0;
@@ -180,7 +176,7 @@ void group_put_fallback_reason(struct notify_group *n, struct buf *out)
     buf_put_dur_prometheus(out, g->route->wait);
     for (size_t i = 0; primary && i < primary->notify.integration_count; i++) {
         const struct integration *in = primary->notify.integrations[i];
-        if (!owes_page(group_record(primary, i)))
+        if (!ledger_any_episode(group_record(primary, i), owes_page))
             continue;
         const char *error = pipeline_last_error(g->dispatcher->opt.pipeline, in);
         buf_printf(out, "; %.*s[%u]: %s", STR(in->ops->name), in->idx,

@@ -61,7 +61,7 @@ static struct rerouted_incident *rerouted_of(const struct group *g, uint64_t des
     map_find(all, hash, consider, &(struct inheritance){g, &inherited});
     if (inherited && !rerouted_yields_to(inherited, own))
         return inherited;
-    return own && ledger_is_open(own) ? map_find(all, hash, has_record, own) : NULL;
+    return ledger_is_open(own) ? map_find(all, hash, has_record, own) : NULL;
 }
 
 static struct rerouted_incident *rerouted_at(const struct group *g, size_t i)
@@ -141,15 +141,16 @@ bool rerouted_has_sent(const struct group *g, const struct ledger_record *r,
                     &(struct sent_search){r, e}) != NULL;
 }
 
+static bool is_logged_as_shown(const struct ledger_episode *e)
+{
+    enum episode_state logged = episode_logged_state(e);
+    return logged != EPISODE_NONE && logged != EPISODE_CLOSED;
+}
+
 // Returns whether the destination knows no open incident under the record's key.
 static bool is_unopened(const struct ledger_record *r)
 {
-    for (size_t i = 0; i < r->count; i++) {
-        enum episode_state known = episode_logged_state(&r->episodes[i]);
-        if (known != EPISODE_NONE && known != EPISODE_CLOSED)
-            return false;
-    }
-    return !r->is_firing && !delivery_has_request(r);
+    return !ledger_any_episode(r, is_logged_as_shown) && !r->is_firing && !delivery_has_request(r);
 }
 
 static bool has_all_debts(const struct group *g, const struct rerouted_incident *o)

@@ -145,20 +145,12 @@ const struct ledger_episode *ledger_episode(const struct ledger_record *r, uint6
 
 bool ledger_is_open(const struct ledger_record *r)
 {
-    for (size_t i = 0; i < r->count; i++) {
-        if (episode_is_shown(&r->episodes[i]))
-            return true;
-    }
-    return false;
+    return ledger_any_episode(r, episode_is_shown);
 }
 
 bool ledger_has_open_episode(const struct ledger_record *r)
 {
-    for (size_t i = 0; i < r->count; i++) {
-        if (episode_is_open(&r->episodes[i]))
-            return true;
-    }
-    return false;
+    return ledger_any_episode(r, episode_is_open);
 }
 
 bool ledger_last_had_resolved(const struct ledger_record *r, const struct ledger_episode *e)
@@ -166,13 +158,14 @@ bool ledger_last_had_resolved(const struct ledger_record *r, const struct ledger
     return e->state == EPISODE_CLOSED && e->seen_s >= ledger_seconds(r->last.sent_at);
 }
 
+static bool is_logged(const struct ledger_episode *e)
+{
+    return episode_logged_state(e) != EPISODE_NONE;
+}
+
 bool ledger_is_unsent(const struct ledger_record *r)
 {
-    for (size_t i = 0; i < r->count; i++) {
-        if (episode_logged_state(&r->episodes[i]) != EPISODE_NONE)
-            return false;
-    }
-    return !r->sender;
+    return !r->sender && !ledger_any_episode(r, is_logged);
 }
 
 struct ledger_episode *ledger_edit(struct ledger_edit *edit, uint64_t hash)

@@ -133,7 +133,19 @@ struct ledger_record *ledger_search(const struct ledger *l, const struct notify_
 // Never NULL: an unknown alert has EPISODE_NONE.
 // A NULL record has no episodes.
 const struct ledger_episode *ledger_episode(const struct ledger_record *r, uint64_t hash);
-// True if episode_is_shown holds for any episode.
+
+// Returns whether `holds` is true for any episode. `r` may be NULL.
+static inline bool ledger_any_episode(const struct ledger_record *r,
+                                      bool (*holds)(const struct ledger_episode *))
+{
+    for (size_t i = 0; r && i < r->count; i++) {
+        if (holds(&r->episodes[i]))
+            return true;
+    }
+    return false;
+}
+
+// ledger_any_episode for episode_is_shown.
 bool ledger_is_open(const struct ledger_record *r);
 bool ledger_has_open_episode(const struct ledger_record *r); // likewise for episode_is_open
 // Returns whether the alert was resolved in the group's last notification, and none is owed since.

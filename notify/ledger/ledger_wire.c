@@ -303,15 +303,6 @@ const struct ledger_record *ledger_record_peek(struct ledger *l, str bytes, uint
     return ledger_find(l, &stored.key, stored.destination);
 }
 
-static bool may_have_paged(const struct ledger_record *r)
-{
-    for (size_t i = 0; i < r->count; i++) {
-        if (episode_may_be_open(&r->episodes[i]))
-            return true;
-    }
-    return false;
-}
-
 bool ledger_record_load(struct ledger *l, str bytes, struct err *err)
 {
     struct cursor c = cursor_from(bytes);
@@ -340,7 +331,8 @@ bool ledger_record_load(struct ledger *l, str bytes, struct err *err)
     r->last = stored.last;
     r->log_version = stored.log_version;
     r->number = stored.number;
-    r->unanswered_at = may_have_paged(r) ? MONO_NEVER : 0; // the next attempt dates it
+    bool may_have_paged = ledger_any_episode(r, episode_may_be_open);
+    r->unanswered_at = may_have_paged ? MONO_NEVER : 0; // the next attempt dates it
     replace_memos(r, stored.memos);
     l->number = MAX(l->number, r->number);
     return true;
