@@ -31,7 +31,7 @@ static bool is_needed(const struct group *g, const struct alert *a)
         if (episode_is_open(e) || episode_owes_expiry(e) || delivery_may_overtake(r, e))
             return true;
     }
-    return g->notify.has_wait && (g->escalation ? escalation_needs : fallback_needs)(g, a->labels);
+    return g->notify.has_wait && wait_ops_of(g)->needs(g, a->labels);
 }
 
 // Such an alert stays, but does not keep the group from becoming idle.

@@ -309,6 +309,15 @@ void group_share_debts(struct group *g, struct slice *slice); // NULL: without a
 
 #define WAITS_CHECK_INTERVAL_MIN DUR_SECONDS(1)
 
+struct wait_ops { // an escalation's or a fallback's functions, which are described below
+    void (*check)(struct group *);
+    void (*apply)(const struct group *, struct notify_alert *);
+    bool (*needs)(const struct group *, const struct labels *);
+    mono_ns (*due_at)(const struct group *, const struct labels *);
+    void (*import)(struct group *, const struct alert *, mono_ns since);
+};
+
+const struct wait_ops *wait_ops_of(const struct group *g); // requires notify.has_wait
 dur_ns waits_check_interval(const struct group *g);
 void waits_check_soon(struct group *g);              // after an alert has changed; for any group
 void waits_check_fallback_of(const struct group *g); // after its debts may have changed

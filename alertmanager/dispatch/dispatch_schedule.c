@@ -270,7 +270,7 @@ static void run_ticks(struct group *g)
     struct group_schedule *s = &g->schedule;
     s->due[TICK_WAITS] = MONO_NEVER;
     if (g->notify.has_wait && !g->rerouted) // first, so that a flush sees the result
-        (g->escalation ? escalation_check : fallback_check)(g);
+        wait_ops_of(g)->check(g);
     mono_ns now = env_mono(group_env(g));
     if (s->due[TICK_CONFIRM] <= now && !pipeline_is_settled(g->dispatcher->opt.pipeline))
         s->due[TICK_CONFIRM] = now + CONFIRM_DELAY;

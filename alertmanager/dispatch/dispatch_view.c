@@ -141,7 +141,7 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
         rerouted_apply(g, &ret->items[i], now);
     }
     for (size_t i = 0; n->has_wait && i < g->entry_count; i++)
-        (g->escalation ? escalation_apply : fallback_apply)(g, &ret->items[i]);
+        wait_ops_of(g)->apply(g, &ret->items[i]);
 }
 
 void group_release(UNUSED struct notify_group *n, struct notify_alerts *alerts)

@@ -8,6 +8,27 @@
 #define CHECKS_PER_WAIT    60
 #define CHECK_INTERVAL_MAX DUR_SECONDS(10)
 
+static const struct wait_ops ESCALATION_OPS = {
+    .check = escalation_check,
+    .apply = escalation_apply,
+    .needs = escalation_needs,
+    .due_at = escalation_due_at,
+    .import = escalation_import,
+};
+
+static const struct wait_ops FALLBACK_OPS = {
+    .check = fallback_check,
+    .apply = fallback_apply,
+    .needs = fallback_needs,
+    .due_at = fallback_due_at,
+    .import = fallback_import,
+};
+
+const struct wait_ops *wait_ops_of(const struct group *g)
+{
+    return g->escalation ? &ESCALATION_OPS : &FALLBACK_OPS;
+}
+
 dur_ns waits_check_interval(const struct group *g)
 {
     return CLAMP(g->route->wait / CHECKS_PER_WAIT, WAITS_CHECK_INTERVAL_MIN, CHECK_INTERVAL_MAX);
@@ -42,7 +63,7 @@ void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels)
 
 time_ns group_due_at(const struct group *g, const struct labels *labels)
 {
-    mono_ns at = (g->escalation ? escalation_due_at : fallback_due_at)(g, labels);
+    mono_ns at = wait_ops_of(g)->due_at(g, labels);
     return at == MONO_NEVER ? 0 : add_saturated(at, env_epoch(g->dispatcher->opt.env));
 }
 
@@ -60,8 +81,7 @@ void waits_import(struct group *g, const struct alert *a)
     unsigned state = e.origin;
     time_ns counted_at = state == PAUSED ? env_now(opt->env) : e.at;
     time_ns since = sub_saturated(counted_at, state == OVER ? g->route->wait : e.starts_at);
-    (g->escalation ? escalation_import
-                   : fallback_import)(g, a, sub_saturated(since, env_epoch(opt->env)));
+    wait_ops_of(g)->import(g, a, sub_saturated(since, env_epoch(opt->env)));
     episode_close(&e); // the next start does not import it again
     ledger_set_episode(r, &e);
     ledger_changed(r);
