@@ -259,7 +259,7 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
         r->stats.over_limit++;
         return;
     }
-    bool is_taken = effect == REPLICA_TAKEN || effect == REPLICA_AMENDED;
+    bool is_taken = replica_is_taken(effect);
     ++*(is_taken ? &r->stats.taken : is_alike ? &r->stats.known : &r->stats.other_routes);
     if (is_alike && in->has_debts && replica->is_only_compared) // the peer has restored it
         alerts_adopt_restored(r->opt.alerts, copy);

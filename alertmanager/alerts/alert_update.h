@@ -107,6 +107,11 @@ enum replica_effect {
     REPLICA_AMENDED,
 };
 
+static inline bool replica_is_taken(enum replica_effect effect)
+{
+    return effect == REPLICA_TAKEN || effect == REPLICA_AMENDED;
+}
+
 // Merges a peer's copy of an alert. u->next is that copy, converted to the local clock. If may_take
 // is false, the copy is only compared with the known alert and never stored.
 enum replica_effect alert_update_by_replica(struct alert_update *u,

@@ -336,7 +336,7 @@ bool alerts_merge(struct alerts *s, struct alert *replica,
     defer(end_update) struct alert_update u;
     begin_update(s, &u, alerts_find(s, replica->labels), replica, env_now(s->opt.env));
     *ret = alert_update_by_replica(&u, merge_state, may_take);
-    if (*ret == REPLICA_KNOWN || (u.known && *ret != REPLICA_TAKEN && *ret != REPLICA_AMENDED))
+    if (*ret == REPLICA_KNOWN || (u.known && !replica_is_taken(*ret)))
         return true;
     if (!alert_update_is_firing(&u, u.known) && alert_update_is_firing(&u, u.next) &&
         alert_changed_at(u.next, u.now) < u.now - BACKLOG_AGE_MIN)

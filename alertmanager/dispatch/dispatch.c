@@ -80,12 +80,18 @@ static void on_alert(void *owner, struct alert *a, UNUSED bool is_created)
         stats->alert_seconds += stands_for * dur_to_seconds(env_mono(d->opt.env) - begin);
 }
 
+static bool is_in_all_groups(struct group_entry *placement)
+{
+    for (struct group_entry *m = placement; m; m = entry_next(m)) {
+        if (!m->alert)
+            return false;
+    }
+    return placement != NULL;
+}
+
 void dispatcher_place(struct dispatcher *d, struct alert *a)
 {
-    struct group_entry *m = placement_find(d, a->labels);
-    while (m && m->alert && !m->is_last)
-        m++;
-    if (!m || !m->alert)
+    if (!is_in_all_groups(placement_find(d, a->labels)))
         on_alert(d, a, false);
 }
 
@@ -143,8 +149,8 @@ static void on_load_end(void *owner)
         d->state = DISPATCHER_MATCHING;
         rerouted_search(d);
     }
-    if (!list_is_empty(&d->waiters) && !timer_is_set(&d->wait_timer))
-        env_timer_after(d->opt.env, &d->wait_timer, 0);
+    if (!list_is_empty(&d->waiters))
+        dispatcher_ensure_timer(d, &d->wait_timer, 0);
 }
 
 static void on_wait_timer(void *owner)
@@ -160,8 +166,8 @@ static void on_wait_timer(void *owner)
 void dispatcher_wait_loaded(struct dispatcher *d, struct dispatch_waiter *w)
 {
     list_append(&d->waiters, &w->node);
-    if (dispatcher_is_loaded(d) && !timer_is_set(&d->wait_timer))
-        env_timer_after(d->opt.env, &d->wait_timer, 0);
+    if (dispatcher_is_loaded(d))
+        dispatcher_ensure_timer(d, &d->wait_timer, 0);
 }
 
 void dispatcher_move_waiters(struct dispatcher *from, struct dispatcher *to)

@@ -200,6 +200,13 @@ struct dispatcher {
     struct timer wait_timer; // calls the waiters
 };
 
+// Starts the timer unless it is running, so that further events do not postpone it.
+static inline void dispatcher_ensure_timer(struct dispatcher *d, struct timer *timer, dur_ns wait)
+{
+    if (!timer_is_set(timer))
+        env_timer_after(d->opt.env, timer, wait);
+}
+
 static inline struct env *group_env(const struct group *g)
 {
     return g->dispatcher->opt.env;

@@ -39,8 +39,8 @@ static void on_timer(void *owner)
     struct group *g = owner;
     struct dispatcher *d = g->dispatcher;
     list_append(&d->ready, &g->schedule.ready_node);
-    if (d->state == DISPATCHER_RUNNING && !timer_is_set(&d->flush_timer))
-        env_timer_after(d->opt.env, &d->flush_timer, 0);
+    if (d->state == DISPATCHER_RUNNING)
+        dispatcher_ensure_timer(d, &d->flush_timer, 0);
 }
 
 static void clear_ticks(struct group_schedule *s)

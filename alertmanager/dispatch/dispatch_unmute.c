@@ -57,8 +57,8 @@ static void on_silences_slice(void *owner)
 void dispatcher_muting_changed(struct dispatcher *d)
 {
     d->has_muting_changed = true;
-    if (d->state == DISPATCHER_RUNNING && !timer_is_set(&d->silences_timer))
-        env_timer_after(d->opt.env, &d->silences_timer, CHECK_DELAY);
+    if (d->state == DISPATCHER_RUNNING)
+        dispatcher_ensure_timer(d, &d->silences_timer, CHECK_DELAY);
 }
 
 void unmute_start(struct dispatcher *d)

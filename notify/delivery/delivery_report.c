@@ -100,6 +100,11 @@ void delivery_report_attempt(struct delivery *d)
     span_set_int(report->step, "alerting.alerts.count", alert_count);
 }
 
+static bool is_reduced(const struct delivery *d)
+{
+    return d->retries.reductions > 0 && d->retries.form != FORM_WHOLE;
+}
+
 static void log_result(const struct delivery *d, const struct notify_result *result, dur_ns took)
 {
     const struct integration *in = d->opt.integration;
@@ -109,7 +114,7 @@ static void log_result(const struct delivery *d, const struct notify_result *res
     log = log_with(&log, LOG_STR("integration", buf_str(&name)));
     log = log_with(&log, LOG_STR("aggrGroup", d->opt.group->group_key));
     uint32_t attempts = d->retries.count;
-    if (result->is_delivered && d->retries.reductions > 0 && d->retries.form != FORM_WHOLE)
+    if (result->is_delivered && is_reduced(d))
         log_warn(&log, "The receiver rejected a notification and accepted a reduced one",
                  LOG_INT("numAlerts", d->attempt.alert_count),
                  LOG_C("text", d->retries.form == FORM_MINIMAL ? "fallback" : "template"),
@@ -158,8 +163,7 @@ static void report_outcome(const struct delivery *d, const struct notify_result 
     const struct delivery_observer *o = &d->opt.pipeline->opt.observer;
     const struct ledger_record *r = d->opt.record;
     // The failures of its reduced forms would count one failed notification several times.
-    if (!o->on_attempt ||
-        (!result->is_delivered && d->retries.reductions && d->retries.form != FORM_WHOLE))
+    if (!o->on_attempt || (!result->is_delivered && is_reduced(d)))
         return;
     o->on_attempt(o->owner, &(struct attempt_report){
                                 .group = d->opt.group,

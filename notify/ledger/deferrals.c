@@ -57,7 +57,7 @@ static enum notify_role role_of(const struct plan_input *in, const struct notify
                                 time_ns since)
 {
     const struct ledger_episode *e = ledger_episode(in->record, a->hash);
-    if (a->only_for && a->only_for != in->record)
+    if (plan_excludes(in, a))
         return ROLE_OMITTED;
     bool has_closed = is_missed(in->record, e, since) && a->is_resolved;
     if (has_closed && in->integration->send_resolved &&

@@ -272,7 +272,7 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
     for (size_t i = 0; i < alerts->total; i++) {
         struct notify_alert *a = &alerts->items[i];
         a->role = ROLE_OMITTED;
-        if (a->only_for && a->only_for != r)
+        if (plan_excludes(in, a))
             continue;
         struct ledger_episode *e = ledger_edit(&edit, a->hash), before = *e;
         UNZEROED struct notify_alert copy;

@@ -69,3 +69,9 @@ void plan_delivered(const struct plan_input *in, const struct plan *plan,
                     const struct notify_alerts *alerts, const struct notify_result *result);
 void plan_note_no_response(const struct plan_input *in, const struct plan *plan,
                            const struct notify_alerts *alerts);
+
+// Returns whether the group lists the alert only for another destination than that of `in`.
+static inline bool plan_excludes(const struct plan_input *in, const struct notify_alert *a)
+{
+    return a->only_for && a->only_for != in->record;
+}
