@@ -128,7 +128,7 @@ bool alert_replica_decode(const struct alert_replica_reader *reader, str record,
         (h.phase == PHASE_RESOLVED && h.resolved_at == TIME_UNSET))
         return err_set(err, ERR_SYNTAX, "malformed replicated alert");
     struct labels *labels = alert_draft_labels(reader->labels, &r.draft);
-    const struct alert *known = reader->alerts ? alerts_find(reader->alerts, labels) : NULL;
+    const struct alert *known = alerts_find(reader->alerts, labels);
     struct alert *a = alert_new_after(known, labels, &r.draft, r.updated_at);
     a->is_replica = true;
     a->is_remembered = (flags & FLAG_REMEMBERED) != 0;

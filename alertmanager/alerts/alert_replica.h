@@ -33,7 +33,7 @@ void alert_replica_encode(const struct alert_replica *r, time_ns epoch, struct b
 
 struct alert_replica_reader {
     struct label_store *labels;
-    // The local store, to share equal annotations and URLs with; may be NULL.
+    // The local store, to share equal annotations and URLs with.
     const struct alerts *alerts;
     struct arena *scratch;
     time_ns now;

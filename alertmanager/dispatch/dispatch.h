@@ -60,7 +60,7 @@ struct dispatcher_options {
     bool is_safe_mode;
     struct dispatch_stats *stats;
 
-    // Called when a flush has failed, so that the owner can log it. May be NULL.
+    // Called when a flush has failed, so that the owner can log it.
     void (*on_flush_failed)(void *owner, const struct notify_group *group, size_t alert_count,
                             const struct err *err);
     // Renders a route's `labels` templates for these alerts. Returns a reference that the caller

@@ -151,9 +151,8 @@ static void on_flushed(void *owner, const struct err *err)
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     opt->stats->flushes++;
     opt->stats->flushes_failed += err != NULL;
-    if (err && opt->on_flush_failed)
-        opt->on_flush_failed(opt->owner, &g->notify, g->entry_count, err);
     if (err) {
+        opt->on_flush_failed(opt->owner, &g->notify, g->entry_count, err);
         struct slice slice = slice_begin(opt->env, DEBTS_SLICE);
         group_share_debts(g, &slice);
     }

@@ -231,7 +231,7 @@ struct labels *group_render(struct notify_group *n, const struct notify_alerts *
 {
     struct group *g = group_from_notify(n);
     const struct dispatcher_options *opt = &g->dispatcher->opt;
-    if (g->route->labels.count == 0 || !opt->render_labels)
+    if (g->route->labels.count == 0)
         return NULL;
     return opt->render_labels(opt->owner, g->route, n, alerts);
 }

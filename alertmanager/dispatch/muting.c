@@ -8,7 +8,7 @@
 static bool is_inhibited(void *owner, struct notify_group *group, const struct labels *labels)
 {
     const struct muting *m = owner;
-    bool hit = m->inhibitor && inhibitor_mutes(m->inhibitor, labels, env_now(m->env), NULL);
+    bool hit = inhibitor_mutes(m->inhibitor, labels, env_now(m->env), NULL);
     struct alert_mark *mark = group_alert_mark(group_from_notify(group), labels);
     if (mark) {
         mark->is_seen = true;
@@ -22,7 +22,7 @@ static bool is_inhibited(void *owner, struct notify_group *group, const struct l
 static bool is_silenced(void *owner, struct notify_group *group, const struct labels *labels)
 {
     const struct muting *m = owner;
-    dur_ns left = m->silenced_for ? m->silenced_for(m->owner, labels) : 0;
+    dur_ns left = m->silenced_for(m->owner, labels);
     bool hit = left > 0;
     if (hit)
         group_silenced_for(group_from_notify(group), left);

@@ -20,8 +20,8 @@ struct str_list muting_intervals(const struct route *r, struct env *env, time_ns
 // What the muting callbacks need for one loaded configuration.
 struct muting {
     struct env *env;
-    struct inhibitor *inhibitor; // NULL: none
-    // Returns for how much longer the alert is silenced, or 0 if it is not. May be NULL.
+    struct inhibitor *inhibitor;
+    // Returns for how much longer the alert is silenced, or 0 if it is not.
     dur_ns (*silenced_for)(void *owner, const struct labels *labels);
     // Called when an alert becomes muted for a reason (`how`) that did not apply at its group's
     // last flush. The route is NULL unless its time intervals are the reason. May be NULL.

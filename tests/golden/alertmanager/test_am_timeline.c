@@ -196,6 +196,11 @@ static struct config *load_config(struct timeline *t, str text, struct err *err)
     return c;
 }
 
+static void ignore_failure(UNUSED void *owner, UNUSED const struct notify_group *group,
+                           UNUSED size_t alert_count, UNUSED const struct err *err)
+{
+}
+
 static void stop(struct timeline *t)
 {
     dispatcher_free(t->dispatcher);
@@ -217,7 +222,8 @@ static void start(struct timeline *t)
                                                                 .labels = &t->c.labels,
                                                                 .pipeline = t->pipeline,
                                                                 .ledger = &t->rig.ledger,
-                                                                .stats = &t->stats});
+                                                                .stats = &t->stats,
+                                                                .on_flush_failed = ignore_failure});
 }
 
 static void init(struct timeline *t)

@@ -145,6 +145,11 @@ static inline void on_resolved(void *owner, const struct notify_group *g, const 
     buf_printf(&w->events, "-%.*s ", STR(labels_value(a->labels, S("n"), NULL)));
 }
 
+static inline dur_ns never_silenced(UNUSED void *owner, UNUSED const struct labels *labels)
+{
+    return 0;
+}
+
 static inline void on_flush_failed(void *owner, const struct notify_group *g, size_t count,
                                    const struct err *err)
 {
@@ -209,7 +214,8 @@ static inline void world_init_with(struct world *w, const char *text, dur_ns sta
                                                              .alerts = w->alerts,
                                                              .rules = w->config->rules,
                                                              .rule_count = w->config->rule_count});
-    w->muting = (struct muting){.env = &w->fake.env, .inhibitor = w->inhibitor};
+    w->muting = (struct muting){
+        .env = &w->fake.env, .inhibitor = w->inhibitor, .silenced_for = never_silenced};
     list_init(&w->retired);
     ledger_rig_init(&w->rig, &w->fake.env);
     w->pipeline_options = (struct pipeline_options){

@@ -298,7 +298,8 @@ static void a_cut_or_later_record_is_rejected(void **state)
     struct peer *p = &w->at[0];
     defer(buf_done) struct buf record = {0};
     defer(arena_done) struct arena scratch = {0};
-    const struct alert_replica_reader reader = {.labels = &p->labels, .scratch = &scratch};
+    const struct alert_replica_reader reader = {
+        .labels = &p->labels, .alerts = p->alerts, .scratch = &scratch};
     struct alert_replica r;
     struct err err = ERR_INIT;
     report(w, 0, -10, -5);
