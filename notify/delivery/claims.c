@@ -72,7 +72,7 @@ static bool local_has_key(const void *item, const void *key)
 
 static struct peer_claim *others_find(const struct claims *all, uint64_t key)
 {
-    return all->others.count ? map_find(&all->others, key, others_has_key, &key) : NULL;
+    return map_find(&all->others, key, others_has_key, &key);
 }
 
 bool claims_peer_has(const struct claims *all, uint64_t key)
@@ -240,8 +240,7 @@ static bool blocks_local_claim(const struct claim *c, const struct peer_claim *o
 {
     if (o->until <= env_mono(c->all->env) || o->state < c->state)
         return false;
-    return o->state > c->state || c->state == CLAIM_RELEASED ||
-           goes_before(o->failures, o->owner, c->failures, c->all->name);
+    return o->state > c->state || goes_before(o->failures, o->owner, c->failures, c->all->name);
 }
 
 // Returns the time at which the delivery stops waiting for the peer's claim `o`. The wait before

@@ -167,7 +167,7 @@ void decisions_withdraw(struct decisions *all, const struct notify_log_key *key,
                         enum decision_kind kind)
 {
     struct decided *d = map_find(&all->subjects, notify_log_key_hash(all->seed, key), has_key, key);
-    if (!d || d->count == 0 || last_of(d)->kind != kind)
+    if (!d || d->items[d->count - 1].kind != kind)
         return;
     drop(d, d->count - 1);
     if (d->count == 0)

@@ -31,7 +31,7 @@ static void end_span(struct span *s, size_t muted, enum notify_suppression reaso
 {
     static const char *const REASONS[NOTIFY_SUPPRESSION_COUNT] = {
         "inhibition", "active_time_interval", "mute_time_interval", "silence"};
-    if (s && muted > 0) {
+    if (muted > 0) {
         span_set_int(s, "alerting.alerts.muted.count", muted);
         span_set_text(s, "alerting.suppressed.reason", str_c(REASONS[reason]));
     }

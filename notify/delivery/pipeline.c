@@ -309,8 +309,7 @@ void pipeline_flush_cancel(struct flush *f)
     env_timer_cancel(f->pipeline->opt.env, &f->timer);
     if (f->alerts.items)
         f->group->release(f->group, &f->alerts);
-    if (f->span)
-        end_spans(f);
+    end_spans(f);
     buf_done(&f->errors);
     mem_free(f);
 }

@@ -14,7 +14,7 @@ struct deferral {
 
 static str list_of(const struct ledger_record *r)
 {
-    return r && r->memos.n ? ledger_memo(r, MEMO) : S("");
+    return r ? ledger_memo(r, MEMO) : S("");
 }
 
 static bool read_next(str *list, struct deferral *ret)
@@ -28,7 +28,7 @@ static time_ns oldest_since(const struct ledger_record *r) // 0: no recipient is
 {
     str list = list_of(r);
     struct deferral first;
-    return list.n && read_next(&list, &first) ? first.since : 0;
+    return read_next(&list, &first) ? first.since : 0;
 }
 
 // Returns whether the episode has closed since that time, and is not too old to be notified.

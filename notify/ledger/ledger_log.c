@@ -48,7 +48,7 @@ time_ns ledger_entry_finished_at(const struct notify_log_entry *entry)
     struct incoming in = incoming_from(entry, 0);
     struct ledger_episode e = ledger_episode_first(&in.summary.last);
     time_ns at = entry->timestamp;
-    while (in.has_summary && ledger_episode_read(&in.episodes, &e))
+    while (ledger_episode_read(&in.episodes, &e))
         at = MAX(at, episode_is_open(&e) ? TIME_MAX : e.at);
     return at;
 }
