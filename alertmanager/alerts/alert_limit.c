@@ -62,10 +62,10 @@ static struct bucket *bucket_of(struct alert_limit *l, str alertname)
     return b;
 }
 
+// The bucket must not be empty.
 static struct stay *first_to_leave(const struct bucket *b)
 {
-    struct heap_node *first = heap_first(&b->by_end);
-    return first ? container_of(first, struct stay, node) : NULL;
+    return container_of(heap_first(&b->by_end), struct stay, node);
 }
 
 bool alert_limit_admit(struct alert_limit *l, str alertname, uint64_t fingerprint, time_ns ends_at,

@@ -50,8 +50,6 @@ static bool has_fingerprint(const void *item, const void *fingerprint)
 
 static struct item *find(const struct alert_merge_states *all, uint64_t fingerprint)
 {
-    if (all->items.count == 0)
-        return NULL;
     return map_find(&all->items, hash_mix(fingerprint, all->seed), has_fingerprint, &fingerprint);
 }
 
@@ -130,17 +128,18 @@ void alert_merge_states_forget_clock_lag(struct alert_merge_states *all)
 
 bool alert_merge_states_gc(struct alert_merge_states *all, size_t count, time_ns now)
 {
-    size_t tombstones_max = all->tombstones_max ? all->tombstones_max : TOMBSTONES_MAX;
     for (size_t i = 0; i < count; i++) {
         struct item *item = map_walk_next(&all->items, &all->gc_walk);
         if (!item)
             return true;
         if (item->tombstone_until == TIME_UNSET)
             continue;
-        bool is_evicted = item->tombstone_until > now && all->tombstone_count > tombstones_max;
-        all->evicted += is_evicted;
-        if (is_evicted || item->tombstone_until <= now)
+        if (item->tombstone_until <= now) {
             remove_item(all, item);
+        } else if (all->tombstone_count > all->tombstones_max) {
+            all->evicted++;
+            remove_item(all, item);
+        }
     }
     return false;
 }

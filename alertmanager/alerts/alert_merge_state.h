@@ -74,7 +74,7 @@ struct alert_merge_states {
     struct map items; // oldest first
     uint64_t seed;
     size_t tombstone_count;
-    size_t tombstones_max; // 0: TOMBSTONES_MAX
+    size_t tombstones_max; // set before each collection; at most TOMBSTONES_MAX
     uint64_t evicted;      // how many tombstones were dropped early because of tombstones_max
     struct map_walk gc_walk;
 };

@@ -138,7 +138,6 @@ static void flush_if_old(struct group *g, const struct alert *firing)
 
 void schedule_resume(struct group *g, const struct ledger_record *r, const struct ledger_episode *e)
 {
-    bool is_owed = episode_owes_firing(e) || e->state == EPISODE_RESOLVING;
     if (!episode_is_open(e))
         return;
     if (episode_awaits_flush(e)) {
@@ -148,6 +147,7 @@ void schedule_resume(struct group *g, const struct ledger_record *r, const struc
         return;
     }
     g->schedule.state = GROUP_ACTIVE;
+    bool is_owed = !episode_awaits_resolution(e);
     schedule_tick(g, TICK_REGULAR, is_owed ? 0 : time_to_phase(g, r->last.flush_phase));
     if (group_may_have_peers(g))
         schedule_follow_peer(g, r);
