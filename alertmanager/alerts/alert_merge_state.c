@@ -19,14 +19,17 @@ static time_ns implied_version(const struct alert *a)
 struct alert_merge_state alert_merge_state_implied(const struct alert *a)
 {
     struct alert_merge_state h = {
-        .version = a ? implied_version(a) : TIME_UNSET,
+        .version = TIME_UNSET,
         .phase = PHASE_FIRING,
         .resolved_at = TIME_UNSET,
         .promised_until = TIME_UNSET,
         .resolution_seen_at = TIME_UNSET,
         .remembered_until = TIME_UNSET,
     };
-    if (a && alert_is_resolution(a)) {
+    if (!a)
+        return h;
+    h.version = implied_version(a);
+    if (alert_is_resolution(a)) {
         h.phase = PHASE_RESOLVED;
         h.resolved_at = a->ends_at.t;
         h.resolution_seen_at = a->updated_at;

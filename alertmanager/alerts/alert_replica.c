@@ -95,9 +95,11 @@ static void move_to_our_clock(struct alert *a, struct alert_merge_state *h, dur_
         h->clock_shift = 0;
     a->updated_at = local_arrival(a->updated_at, skew, now);
     a->ends_at.t = add_saturated(a->ends_at.t, h->clock_shift);
-    if (was_over && a->ends_at.t <= now)
+    if (!was_over)
+        return;
+    if (a->ends_at.t <= now)
         a->updated_at = MAX(a->updated_at, a->ends_at.t);
-    else if (was_over)
+    else
         a->ends_at.t = a->updated_at;
 }
 

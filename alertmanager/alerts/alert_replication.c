@@ -120,7 +120,7 @@ static bool may_send_texts(struct alert_replication *r, const struct alert *a)
 static bool is_resend_needed(struct alert_replication *r, const struct alert *known,
                              const struct alert *a)
 {
-    if (!known || alert_is_resolution(a))
+    if (alert_is_resolution(a))
         return false;
     dur_ns left = sub_saturated(known->ends_at.t, a->updated_at);
     return left < EXPIRY_QUERIED_WITHIN || alert_outlasts(a, known) ||
@@ -139,8 +139,10 @@ static void on_post(void *owner, const struct alert *known, const struct alert *
     // have loaded that alert from disk as firing. It is marked as for comparison only, so that
     // other peers do not store it: if the local clock is ahead, the post may really be a firing
     // report.
-    if (effect == POST_RESENT && !known)
+    if (effect == POST_RESENT && !known) {
         send_alert(r, a, FOR_COMPARISON, NULL);
+        return;
+    }
     if (known && a->ends_at.t < known->ends_at.t) // it came from a peer with another clock
         expiry_check_again(r, a);
     if (effect == POST_RESENT && !is_resend_needed(r, known, a))

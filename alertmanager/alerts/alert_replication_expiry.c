@@ -178,7 +178,10 @@ static void on_timer(void *owner)
         alerts_believe_expiries(r->opt.alerts, env_now(r->opt.env));
     bool is_alone = channel_query(r->channel, buf_str(&x->query), &x->waiter);
     buf_clear(&x->query);
-    enter(r, is_alone ? EXPIRY_SCANNING : EXPIRY_QUERYING, is_alone ? now : MONO_NEVER);
+    if (is_alone)
+        enter(r, EXPIRY_SCANNING, now);
+    else
+        enter(r, EXPIRY_QUERYING, MONO_NEVER);
 }
 
 static void on_responses(void *owner)

@@ -177,8 +177,13 @@ void routing_describe(struct alert_replication *r, struct alert_replica *replica
     struct routing *x = &r->routing;
     bool is_by_alert =
         x->differs_at && channel_peer_count(x->channel) == channel_peer_count(r->channel);
-    replica->routes = is_by_alert ? x->whole : x->routes;
-    replica->recipients = is_by_alert ? hash_alert(r, replica->alert) : x->recipients;
+    if (is_by_alert) {
+        replica->routes = x->whole;
+        replica->recipients = hash_alert(r, replica->alert);
+    } else {
+        replica->routes = x->routes;
+        replica->recipients = x->recipients;
+    }
 }
 
 bool routing_is_alike(struct alert_replication *r, const struct alert_replica *replica)

@@ -150,11 +150,13 @@ static void apply_own_report(struct alert_update *u, const struct alert_merge_st
         return;
     bool is_unresolved = arrived_at > h->resolution_seen_at ||
                          (h->phase == PHASE_FIRING && own->starts_at.t >= h->resolved_at);
+    if (!is_unresolved)
+        return;
     bool is_replaced = arrived_at < u->next->updated_at && !alert_overlaps(own, u->next) &&
                        !alert_overlaps(u->next, own);
-    if (is_unresolved && !is_firing)
+    if (!is_firing)
         repost_own(u, own_state); // M4
-    else if (is_unresolved && !is_replaced)
+    else if (!is_replaced)
         extend_by_own(u, own_state); // M5
 }
 

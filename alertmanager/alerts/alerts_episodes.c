@@ -35,12 +35,14 @@ void alerts_report_change(struct alerts *s, const struct alert_update *u)
         return;
     if (known && !was_firing)
         alerts_report_expiry(s, known);
-    time_ns changed_at = alert_changed_at(a, is_firing ? TIME_MIN : u->now);
+    if (is_firing) {
+        report_episode(s, a, OUTCOME_FIRING, alert_changed_at(a, TIME_MIN), 0);
+        return;
+    }
+    time_ns changed_at = alert_changed_at(a, u->now);
     time_ns ended_at = MIN(changed_at, add_saturated(a->ends_at.t, ALERT_EVALUATION_DELAY_MAX));
     enum alert_outcome outcome = alert_is_resolution(a) ? OUTCOME_RESOLVED : OUTCOME_EXPIRED;
-    if (is_firing)
-        report_episode(s, a, OUTCOME_FIRING, changed_at, 0);
-    else if (was_firing)
+    if (was_firing)
         report_episode(s, a, outcome, alert_changed_at(known, TIME_MIN), ended_at);
     else if (!known || a->starts_at.t > known->ends_at.t)
         report_episode(s, a, outcome, ended_at, ended_at);

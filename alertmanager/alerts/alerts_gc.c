@@ -45,12 +45,8 @@ static bool gc_slice(struct alerts *s, size_t count)
     time_ns now = env_now(s->opt.env);
     for (size_t i = 0; i < count; i++) {
         struct alert *a = alerts_next(s, &s->gc_cursor);
-        if (!a && !alert_merge_states_gc(&s->merge_states, count - i, now))
-            return false;
-        if (!a) {
-            s->gc_cursor = 0;
-            return true;
-        }
+        if (!a)
+            return alert_merge_states_gc(&s->merge_states, count - i, now);
         if (is_garbage(s, a, now))
             drop(s, a);
     }
@@ -69,8 +65,10 @@ static void on_gc(void *owner)
         s->merge_states.tombstones_max = MIN(TOMBSTONES_MAX, bytes / ALERT_MERGE_STATE_BYTES + 1);
     }
     mono_ns next = env_mono(s->opt.env);
-    if (gc_slice(s, GC_SLICE_ALERTS))
+    if (gc_slice(s, GC_SLICE_ALERTS)) {
+        s->gc_cursor = 0;
         next = add_saturated(s->gc_started_at, s->opt.gc_interval);
+    }
     env_timer_set(s->opt.env, &s->gc_timer, next);
 }
 

@@ -151,18 +151,19 @@ static bool continues_held(const struct alert *held, const struct alert *report,
            report->starts_at.t <= MAX(held->starts_at.t, earliest_new);
 }
 
+// Returns the stored merge state or tombstone, or else what `known` implies, which may be NULL.
+static struct alert_merge_state
+find_merge_state(const struct alerts *s, const struct labels *labels, const struct alert *known)
+{
+    const struct alert_merge_state *stored = alert_merge_states_find(&s->merge_states, labels);
+    return stored ? *stored : alert_merge_state_implied(known);
+}
+
 // Initializes `u`, which takes over the reference to `next` and adds one to `known`. end_update
 // releases both.
 static void begin_update(struct alerts *s, struct alert_update *u, struct alert *known,
                          struct alert *next, time_ns now)
 {
-    if (known && known->updated_at > now && known->updated_at > env_now(s->opt.env))
-        follow_clock_back(known, now);
-    const struct alert_merge_state *stored =
-        !known || known->has_merge_state ? alert_merge_states_find(&s->merge_states, next->labels)
-                                         : NULL;
-    u->known = known ? alert_ref(known) : NULL;
-    u->merge_state = stored ? *stored : alert_merge_state_implied(known);
     u->next = next;
     u->given_start = next->starts_at.t;
     u->waited = 0;
@@ -170,7 +171,17 @@ static void begin_update(struct alerts *s, struct alert_update *u, struct alert 
     u->may_be_delayed = false;
     u->now = now;
     u->expired_until = s->expired_until;
-    if (known && alerts_is_held(s, known, now) && continues_held(known, next, now))
+    if (!known) {
+        u->known = NULL;
+        u->merge_state = find_merge_state(s, next->labels, NULL);
+        return;
+    }
+    if (known->updated_at > now && known->updated_at > env_now(s->opt.env))
+        follow_clock_back(known, now);
+    u->known = alert_ref(known);
+    u->merge_state = known->has_merge_state ? find_merge_state(s, next->labels, known)
+                                            : alert_merge_state_implied(known);
+    if (alerts_is_held(s, known, now) && continues_held(known, next, now))
         u->expired_until = MIN(u->expired_until, known->ends_at.t - 1);
 }
 
@@ -255,22 +266,27 @@ static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns no
     begin_update(s, &u, known, alert_new_after(known, labels, d, now), now);
     u.waited = d->waited;
     u.marks = d->marks;
-    if (known && s->reach.unreachable_until != 0) {
-        alert_reach_note_post(&s->reach, known, s->previous_put_at, now);
-        u.may_be_delayed = alert_reach_may_have_delayed(&s->reach, known, d->ends_at.t);
-    }
-    if (!known && !find_room(s, u.next, ORIGIN_SENDER, err))
+    if (known) {
+        if (s->reach.unreachable_until != 0) {
+            alert_reach_note_post(&s->reach, known, s->previous_put_at, now);
+            u.may_be_delayed = alert_reach_may_have_delayed(&s->reach, known, d->ends_at.t);
+        }
+        if (!has_same_texts(u.next, known))
+            keep_texts_without_room(s, u.next, known);
+    } else if (!find_room(s, u.next, ORIGIN_SENDER, err)) {
         return false;
-    if (known && !has_same_texts(u.next, known))
-        keep_texts_without_room(s, u.next, known);
+    }
     bool was_resolved = u.merge_state.phase == PHASE_RESOLVED;
     enum post_effect effect = alert_update_by_post(&u);
     s->stats.contested += was_resolved && u.merge_state.phase == PHASE_FIRING &&
                           u.next->starts_at.t < u.merge_state.resolved_at;
-    s->stats.ignored += effect == POST_IGNORED;
-    if (effect == POST_IGNORED && known)
-        alerts_save_merge_state(s, known, &u);
-    else if (effect != POST_IGNORED && store_update(s, &u) && s->on_post)
+    if (effect == POST_IGNORED) {
+        s->stats.ignored++;
+        if (known)
+            alerts_save_merge_state(s, known, &u);
+        return true;
+    }
+    if (store_update(s, &u) && s->on_post)
         s->on_post(s->post_owner, known, u.next, effect);
     return true;
 }
