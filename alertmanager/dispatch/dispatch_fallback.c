@@ -97,10 +97,12 @@ void fallback_apply(const struct group *g, struct notify_alert *a)
     bool is_due = add_saturated(debt.since, g->route->wait) <= env_mono(g->dispatcher->opt.env);
     a->is_waiting = !is_due && !a->is_resolved;
     a->is_withdrawn = !debt.exists;
-    if (is_due && a->is_resolved) {
+    if (!is_due)
+        return;
+    if (a->is_resolved) {
         a->due_at = debt.changed_at;
         end_primary_episode(g, a->hash);
-    } else if (is_due && debt.changed_at && a->evidence == EVIDENCE_UNCONFIRMED) {
+    } else if (debt.changed_at && a->evidence == EVIDENCE_UNCONFIRMED) {
         a->evidence = EVIDENCE_RESTORED; // what is owed does not wait for a sender
         a->is_overdue = false;
     }

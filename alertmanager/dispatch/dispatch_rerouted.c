@@ -171,8 +171,10 @@ struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_
 {
     struct group *g = group_from_notify(n);
     struct rerouted_incident *o = rerouted_of(g, own->destination, own);
-    if (!o || g->rerouted)
-        return o ? o->record : own;
+    if (!o)
+        return own;
+    if (g->rerouted)
+        return o->record;
     // Stop the flushes of the incident's own group, whose notifications would lack the alerts of
     // `g`.
     group_drain(o->group);

@@ -254,10 +254,14 @@ time_ns schedule_muting_time(const struct group *g)
 static enum group_flush_kind advance_regular_tick(struct group *g)
 {
     struct group_schedule *s = &g->schedule;
-    time_ns now = env_now(group_env(g)), phase = s->old_alert_at ?: now;
-    dur_ns interval = g->notify.group_interval;
-    bool is_between = s->old_alert_at && sub_saturated(now, phase) < interval;
-    dur_ns wait = s->old_alert_at ? time_to_phase(g, phase) : interval;
+    time_ns now = env_now(group_env(g)), phase = now;
+    dur_ns wait = g->notify.group_interval;
+    bool is_between = false;
+    if (s->old_alert_at) {
+        phase = s->old_alert_at;
+        wait = time_to_phase(g, phase);
+        is_between = sub_saturated(now, phase) < g->notify.group_interval;
+    }
     s->due[TICK_REGULAR] = add_saturated(env_mono(group_env(g)), wait);
     s->due[TICK_RECORD] = MONO_NEVER;
     s->old_alert_at = 0;

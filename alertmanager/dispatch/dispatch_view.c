@@ -263,8 +263,12 @@ struct alert_mark *group_alert_mark(struct group *g, const struct labels *labels
     struct group_entry *m = g->marked_next < g->entry_count ? g->entries[g->marked_next] : NULL;
     if (!m || m->alert->labels != labels)
         m = group_find_entry(g, labels);
-    g->marked_next = m ? m->at + 1 : 0;
-    return m ? &m->mark : NULL;
+    if (!m) {
+        g->marked_next = 0;
+        return NULL;
+    }
+    g->marked_next = m->at + 1;
+    return &m->mark;
 }
 
 void group_count_alerts(const struct group *g, time_ns now, size_t ret[ALERT_STATE_COUNT])
