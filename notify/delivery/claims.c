@@ -311,9 +311,12 @@ dur_ns claim_take(struct claim *c)
         }
         map_insert(&c->all->ours, c->key, c);
         // No peer can have priority, so do not wait for objections.
-        bool is_first = ahead == 0 && c->failures == 0;
-        become(c, is_first ? CLAIM_HELD : CLAIM_WANTED);
-        return is_first ? 0 : CLAIM_WINDOW;
+        if (ahead == 0 && c->failures == 0) {
+            become(c, CLAIM_HELD);
+            return 0;
+        }
+        become(c, CLAIM_WANTED);
+        return CLAIM_WINDOW;
     }
     if (c->state == CLAIM_HELD)
         return 0;

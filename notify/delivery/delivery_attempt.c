@@ -63,15 +63,15 @@ static void on_logged(void *owner, const struct err *err)
         d->memory.alerts_max += d->memory.alerts_max / 4;
         d->opt.deadline = MAX(d->opt.deadline, now + FLUSH_TIME_MIN);
         try_again(d, now);
-    } else if (err->code == ERR_NONE && deferrals_exist(d->opt.record)) {
-        catch_up(d);
-    } else if (err->code == ERR_NONE) {
-        delivery_end(d, NULL);
-    } else {
+    } else if (err->code != ERR_NONE) {
         struct err wrapped = *err;
         err_wrap(&wrapped, "%.*s/%.*s[%u]: the notification was delivered but could not be logged",
                  STR(in->receiver), STR(in->ops->name), in->idx);
         delivery_end(d, &wrapped);
+    } else if (deferrals_exist(d->opt.record)) {
+        catch_up(d);
+    } else {
+        delivery_end(d, NULL);
     }
 }
 
@@ -219,11 +219,12 @@ static void cut_off(struct delivery *d)
                                    .has_no_response = d->state == SENDING,
                                    .failure = FAILURE_DEADLINE,
                                    .err = ERR_INIT};
-    // An earlier attempt's error is more useful than a timeout.
-    err_set(&result.err, ERR_TIMEOUT, "%s",
-            d->retries.error ? d->retries.error : "context deadline exceeded");
-    if (d->retries.error)
+    const char *why = "context deadline exceeded";
+    if (d->retries.error) { // an earlier attempt's error is more useful than a timeout
+        why = d->retries.error;
         result.failure = d->retries.failure;
+    }
+    err_set(&result.err, ERR_TIMEOUT, "%s", why);
     d->opt.integration->ops->cancel(d->attempt.request);
     on_result(d, &result);
 }
@@ -337,10 +338,11 @@ void delivery_attempt_start(struct delivery *d)
 
 void delivery_attempt_cancel(struct delivery *d)
 {
-    if (d->attempt.request && d->state == SENDING)
-        record_no_response(d);
-    if (d->attempt.request)
+    if (d->attempt.request) {
+        if (d->state == SENDING)
+            record_no_response(d);
         d->opt.integration->ops->cancel(take(&d->attempt.request));
+    }
     if (d->write)
         d->opt.record->ledger->opt.log.forget(take(&d->write));
 }

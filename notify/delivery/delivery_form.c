@@ -103,16 +103,18 @@ static const struct notify_alert *find_untried(const struct delivery *d)
 static uint64_t choose_alert(const struct delivery *d)
 {
     const struct delivery_attempt *at = &d->attempt;
-    const struct notify_alert *chosen = find_untried(d);
+    const struct notify_alert *untried = find_untried(d);
+    if (untried)
+        return untried->hash;
     enum notify_role role = ROLE_NEW_FIRING;
     while (at->plan.counts[role] == 0)
         role++;
     uint32_t turn = d->opt.record->rejections.reduced_count % at->plan.counts[role];
-    for (size_t i = 0; i < at->alerts.count && !chosen; i++) {
+    for (size_t i = 0; i < at->alerts.count; i++) {
         if (at->alerts.items[i].role == role && turn-- == 0)
-            chosen = &at->alerts.items[i];
+            return at->alerts.items[i].hash;
     }
-    return chosen ? chosen->hash : 0;
+    return 0;
 }
 
 // Returns whether this flush is at least `count` flushes after the time `since`.

@@ -97,12 +97,13 @@ static void discount_time_in_queue(struct delivery *d, mono_ns now)
 static struct step step_before_plan(struct delivery *d, mono_ns now)
 {
     struct ledger_record *r = d->opt.record;
-    if (d->state == AWAIT_CLUSTER && !pipeline_is_settled(d->opt.pipeline)) {
-        cluster_of(d)->wait_settled(cluster_of(d)->owner, &d->waiter);
-        return (struct step){AWAIT_CLUSTER, MONO_NEVER};
-    }
-    if (d->state == AWAIT_CLUSTER)
+    if (d->state == AWAIT_CLUSTER) {
+        if (!pipeline_is_settled(d->opt.pipeline)) {
+            cluster_of(d)->wait_settled(cluster_of(d)->owner, &d->waiter);
+            return (struct step){AWAIT_CLUSTER, MONO_NEVER};
+        }
         take_position(d, now);
+    }
     if (now < d->position.ready_at)
         return (struct step){AWAIT_POSITION, d->position.ready_at};
     if (r->sender && r->sender != d)

@@ -72,10 +72,12 @@ static void drop_all_if(const struct pipeline *p, gate_fn *is_closed, struct not
     const char *name = reason == SUPPRESSED_MUTE_INTERVAL ? "notify.TimeMuteStage.Exec"
                                                           : "notify.TimeActiveStage.Exec";
     struct span *s = pipeline_span(at->parent, name, alerts->count);
-    size_t muted = is_closed(p->opt.muters.owner, group, now) ? alerts->count : 0;
-    end_span(s, muted, reason);
-    if (muted > 0)
-        count_dropped(alerts, muted, reason, suppressed);
+    if (!is_closed(p->opt.muters.owner, group, now)) {
+        span_end(s);
+        return;
+    }
+    end_span(s, alerts->count, reason);
+    count_dropped(alerts, alerts->count, reason, suppressed);
 }
 
 // Checks for silences on the resolved alerts that are already inhibited or in a time interval. The

@@ -235,12 +235,13 @@ bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
     end_stage(e, STAGE_EARLY);
     if (episode_owes_firing(e) && (is_too_old || was_sent || is_cancelled || a->is_withdrawn))
         episode_cancel_firing(e); // E0, E1
-    if (a->is_resolved && a->due_at && resolved_for <= policy->firing_owed_max)
-        owe_late_firing(e, a, now);
-    if (a->is_resolved)
+    if (a->is_resolved) {
+        if (a->due_at && resolved_for <= policy->firing_owed_max)
+            owe_late_firing(e, a, now);
         observe_resolved(e, a, policy, now);
-    else
+    } else {
         observe_firing(e, a, now);
+    }
     observe_hold(e, a);
     if (!was_closed || e->state != EPISODE_CLOSED)
         episode_see(e, now);

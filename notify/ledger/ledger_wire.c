@@ -200,16 +200,18 @@ static void put_memos(struct buf *out, const struct ledger_record *r)
     size_t count = r->count;
     while (count > 0 && !r->episodes[count - 1].owed_since)
         count--;
-    if (count > 0) {
-        time_ns epoch = env_epoch(r->ledger->opt.env);
-        buf_put_uvarint(&times, r->number);
-        for (size_t i = 0; i < count; i++)
-            ledger_owed_since_put(&times, &r->episodes[i], epoch);
-        put_text(&memos, OWED_MEMO);
-        put_text(&memos, buf_str(&times));
-        buf_put(&memos, r->memos);
+    if (count == 0) {
+        put_text(out, r->memos);
+        return;
     }
-    put_text(out, count > 0 ? buf_str(&memos) : r->memos);
+    time_ns epoch = env_epoch(r->ledger->opt.env);
+    buf_put_uvarint(&times, r->number);
+    for (size_t i = 0; i < count; i++)
+        ledger_owed_since_put(&times, &r->episodes[i], epoch);
+    put_text(&memos, OWED_MEMO);
+    put_text(&memos, buf_str(&times));
+    buf_put(&memos, r->memos);
+    put_text(out, buf_str(&memos));
 }
 
 static void take_owed_memo(const struct ledger *l, struct ledger_record *r)
@@ -312,10 +314,14 @@ bool ledger_record_load(struct ledger *l, str bytes, struct err *err)
     read_head(&c, &stored);
     read_episodes(&c, &stored);
     take_owed_memo(l, &stored);
-    struct ledger_record *r = ledger_find(l, &stored.key, stored.destination);
-    if (c.failed || (r && r->number >= stored.number)) {
+    if (c.failed) {
         mem_free(stored.episodes);
-        return !c.failed || err_set(err, ERR_SYNTAX, "malformed ledger record");
+        return err_set(err, ERR_SYNTAX, "malformed ledger record");
+    }
+    struct ledger_record *r = ledger_find(l, &stored.key, stored.destination);
+    if (r && r->number >= stored.number) {
+        mem_free(stored.episodes);
+        return true;
     }
     r = r ? r : ledger_add(l, &stored.key, stored.destination);
     mem_free(r->episodes);
