@@ -126,10 +126,18 @@ static bool is_admitted(struct alerts *s, const struct alert *a, time_ns now)
     return false;
 }
 
+// Returns the stored merge state or tombstone, or else what `known` implies, which may be NULL.
+static struct alert_merge_state
+find_merge_state(const struct alerts *s, const struct labels *labels, const struct alert *known)
+{
+    const struct alert_merge_state *stored = alert_merge_states_find(&s->merge_states, labels);
+    return stored ? *stored : alert_merge_state_implied(known);
+}
+
+// Another alert with the same fingerprint may have removed the stored one.
 struct alert_merge_state alerts_merge_state_of(const struct alerts *s, const struct alert *a)
 {
-    return a->has_merge_state ? *alert_merge_states_find(&s->merge_states, a->labels)
-                              : alert_merge_state_implied(a);
+    return a->has_merge_state ? find_merge_state(s, a->labels, a) : alert_merge_state_implied(a);
 }
 
 // A resolution must not seem to have arrived after a report that a peer is forwarding right now.
@@ -149,14 +157,6 @@ static bool continues_held(const struct alert *held, const struct alert *report,
     time_ns earliest_new = MIN(held->ends_at.t, sub_saturated(now, ALERT_EVALUATION_DELAY_MAX));
     return !alert_is_resolution(report) &&
            report->starts_at.t <= MAX(held->starts_at.t, earliest_new);
-}
-
-// Returns the stored merge state or tombstone, or else what `known` implies, which may be NULL.
-static struct alert_merge_state
-find_merge_state(const struct alerts *s, const struct labels *labels, const struct alert *known)
-{
-    const struct alert_merge_state *stored = alert_merge_states_find(&s->merge_states, labels);
-    return stored ? *stored : alert_merge_state_implied(known);
 }
 
 // Initializes `u`, which takes over the reference to `next` and adds one to `known`. end_update
@@ -179,8 +179,7 @@ static void begin_update(struct alerts *s, struct alert_update *u, struct alert 
     if (known->updated_at > now && known->updated_at > env_now(s->opt.env))
         follow_clock_back(known, now);
     u->known = alert_ref(known);
-    u->merge_state = known->has_merge_state ? find_merge_state(s, next->labels, known)
-                                            : alert_merge_state_implied(known);
+    u->merge_state = alerts_merge_state_of(s, known);
     if (alerts_is_held(s, known, now) && continues_held(known, next, now))
         u->expired_until = MIN(u->expired_until, known->ends_at.t - 1);
 }

@@ -57,8 +57,9 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
 {
     struct alerts *alerts = g->dispatcher->opt.alerts;
     dur_ns wait = alerts_awaits_peers(alerts, a, now);
-    bool is_resolved = alerts_is_over(alerts, a, now);
-    bool is_held = alerts_is_held(alerts, a, now);
+    bool has_ended = alert_is_resolved(a, now); // most have not, and are spared two calls
+    bool is_resolved = has_ended && alerts_is_over(alerts, a, now);
+    bool is_held = has_ended && alerts_is_held(alerts, a, now);
     const struct alert_restored *r = alert_restored(a);
     if (wait)
         schedule_extra_flush(g, wait);

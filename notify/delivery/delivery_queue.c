@@ -128,5 +128,5 @@ void delivery_queue_note_result(struct delivery *d, const struct notify_result *
         (result->failure == FAILURE_RATE_LIMITED || result->retry_after > 0))
         on_refused(d, result->retry_after, now);
     else if (!result->is_rejected)
-        throttle_failed(d->opt.pipeline, backlog_of(d), d->claim.key);
+        throttle_failed(d->opt.pipeline, backlog_of(d), notify_log_key_id(&d->opt.record->key));
 }

@@ -42,7 +42,7 @@ FAULTS = [
     Fault("silence-starts-early", "alertmanager/states/silence_rules.c",
           "if (now < s->starts_at)", "if (now < s->starts_at - DUR_MINUTES(1))"),
     Fault("inhibition-ignored", "alertmanager/dispatch/inhibit.c",
-          "if (in->known.count == 0)\n        return false;", "return false;"),
+          "if (in->known.count == 0)\n        return NULL;", "return NULL;"),
     Fault("inhibition-ignores-equal", "alertmanager/dispatch/inhibit.c",
           "return rule->equal.count;", "return 0;"),
     Fault("time-interval-ends-late", "alertmanager/config/timeinterval.c",

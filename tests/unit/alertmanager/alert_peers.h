@@ -31,6 +31,7 @@ struct post {
     bool is_remembered;
     const char *summary;
     int64_t waited; // in the socket
+    struct draft_marks marks;
 };
 
 static inline void peer_on_post(void *owner, const struct alert *known, const struct alert *a,
@@ -110,6 +111,7 @@ static inline enum post_effect post(struct peers *w, size_t to, struct post what
     struct label labels[2];
     time_ns now = p->fake.now;
     struct alert_draft d = draft_of(w, what, now, labels);
+    d.marks = what.marks;
     size_t done;
     p->effect = POST_IGNORED;
     assert_true(alerts_put(p->alerts, &d, 1, now, &done, NULL));

@@ -208,7 +208,7 @@ static void post_at_random(struct peers *w, struct rand *r)
     static const char *const SUMMARIES[] = {"a", "b"};
     int64_t starts = w->now / 40 * 40 - 40 * (int64_t)rand_below(r, 3) - (int64_t)rand_below(r, 2);
     struct post what = {starts, w->now + 10 + 10 * (int64_t)rand_below(r, 8), rand_below(r, 5) == 0,
-                        SUMMARIES[rand_below(r, 2)], 0};
+                        .summary = SUMMARIES[rand_below(r, 2)]};
     if (rand_below(r, 3) == 0)
         what.ends = starts + (int64_t)rand_below(r, (uint64_t)(w->now - starts) + 1);
     if (rand_below(r, 8) == 0)

@@ -13,6 +13,7 @@
 //   2+3600       the clock of peer 2 is an hour ahead; 2-3600: behind
 //
 // The result is that of the last post or replica: its effect, and the peer's alert as posted.
+#include "alertmanager/alerts/alerts_internal.h"
 #include "tests/unit/alertmanager/alert_peers.h"
 
 #define HELD_UNTIL 1000
@@ -331,6 +332,61 @@ static void an_expiry_waits_for_the_peers(void **state)
     assert_int_equal(alerts_awaits_peers(p->alerts, alert_of(p), p->fake.now), 0);
 }
 
+static void begin_with_outage(struct peers *w, int64_t now)
+{
+    peers_init(w);
+    run_until(w, 20);
+    report(w, 0, 10, 240);
+    run_until(w, 100);
+    report(w, 0, 10, 90);
+    run_until(w, now);
+}
+
+static void late_events_are_dropped_only_within_the_known_episode(UNUSED void **state)
+{
+    static const struct {
+        int64_t from, until, now;
+        bool fires;
+    } EVENTS[] = {{10, 80, 200, false},
+                  {0, 80, 200, true},
+                  {10, 90, 200, true},
+                  {10, 80, DAY, false},
+                  {0, 80, DAY, true}};
+    for (size_t i = 0; i < ARRAY_LEN(EVENTS); i++) {
+        struct peers w;
+        begin_with_outage(&w, EVENTS[i].now);
+        const struct draft_marks marks = {.events_from = time_at(&w, EVENTS[i].from),
+                                          .events_until = time_at(&w, EVENTS[i].until)};
+        post(&w, 0, (struct post){EVENTS[i].now, EVENTS[i].now + 240, .marks = marks});
+        assert_int_equal(fires(&w, 0), EVENTS[i].fires);
+        peers_done(&w);
+    }
+}
+
+static void a_returned_series_is_observed_unless_the_alert_had_resolved(UNUSED void **state)
+{
+    struct peers w;
+    begin_with_outage(&w, 200);
+    post(&w, 0, (struct post){10, 440, .marks.returned_at = time_at(&w, 90)});
+    assert_false(fires(&w, 0));
+    post(&w, 0, (struct post){10, 440, true, .marks.returned_at = time_at(&w, 80)});
+    assert_true(fires(&w, 0));
+    run_until(&w, 500); // an expiry is no resolution
+    post(&w, 0, (struct post){10, 740, true, .marks.returned_at = time_at(&w, 490)});
+    assert_true(fires(&w, 0));
+    peers_done(&w);
+}
+
+static void an_alert_with_the_same_fingerprint_may_remove_the_merge_state(UNUSED void **state)
+{
+    struct peers w;
+    begin_with_outage(&w, 100);
+    const struct alert *a = alert_of(&w.at[0]);
+    alert_merge_states_remove(&w.at[0].alerts->merge_states, a->labels);
+    assert_int_equal(alerts_merge_state_of(w.at[0].alerts, a).phase, PHASE_RESOLVED);
+    peers_done(&w);
+}
+
 int test_alert_update(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,6 +395,9 @@ int test_alert_update(void)
         peers_test(a_resolution_is_kept_while_a_sender_remembers_its_episode),
         peers_test(a_new_peer_takes_the_earlier_of_two_close_starts),
         peers_test(an_expiry_waits_for_the_peers),
+        cmocka_unit_test(late_events_are_dropped_only_within_the_known_episode),
+        cmocka_unit_test(a_returned_series_is_observed_unless_the_alert_had_resolved),
+        cmocka_unit_test(an_alert_with_the_same_fingerprint_may_remove_the_merge_state),
     };
     return run_group("alert_update", tests);
 }
