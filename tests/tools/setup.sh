@@ -46,6 +46,10 @@ as_root() {
 # stay off: the tests and the demo start their own processes.
 install_packages() {
     local missing=() name
+    if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
+        echo "warning: not a Debian system; going on, assuming that its equivalents of these packages are installed: $*" >&2
+        return
+    fi
     for name in "$@"; do
         dpkg-query -W -f '${Status}' "$name" 2>/dev/null | grep -q 'ok installed' || missing+=("$name")
     done
@@ -53,7 +57,6 @@ install_packages() {
         echo "all ${#} packages are installed"
         return
     fi
-    command -v apt-get >/dev/null || fail "not a Debian system: install by hand: ${missing[*]}"
     echo "installing: ${missing[*]}"
     (apt_install "${missing[@]}") || fail "apt-get could not install: ${missing[*]}"
 }
