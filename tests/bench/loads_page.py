@@ -6,7 +6,6 @@ of rule is in many groups, so the medians cover all phases of both.
 """
 
 import dataclasses
-import datetime
 import http.server
 import json
 import math
@@ -20,7 +19,7 @@ from measuring import Trial, load
 
 INTERVAL_SECONDS, WARM_SECONDS, COPIES, SERIES = 60, 130, 16, 20
 SIDES = {"ours": ["prompt", "default"], "peer": ["upstream", "prometheus"], "baseline": ["baseline"]}
-KINDS = {"raw": ("a rule on raw series", 45), "chain": ("through 3 recording rules", 60),
+KINDS = {"raw": ("a rule on raw series", 55), "chain": ("through 3 recording rules", 70),
          "spread": ("through 3 recording rules in separate groups", None)}  # with the goal, in seconds
 
 
@@ -33,7 +32,7 @@ class Witness(http.server.ThreadingHTTPServer):
         self.address = f"127.0.0.1:{self.server_port}"
         self.bad_from = math.inf
         self.sampled: dict[tuple[str, str], float] = {}  # by scraper and series
-        self.posted: dict[tuple[str, ...], tuple[float, float]] = {}  # startsAt and arrival, by side, kind, copy, series
+        self.posted: dict[tuple[str, ...], tuple[float, float]] = {}  # activeAt and arrival, by side, kind, copy, series
         self.paged: dict[tuple[str, ...], float] = {}
 
     def medians(self, side: str, kind: str) -> list[float]:
@@ -66,7 +65,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             if self.path == "/page":
                 self.server.paged.setdefault(key, now)
             else:
-                self.server.posted.setdefault(key, (datetime.datetime.fromisoformat(alert["startsAt"]).timestamp(), now))
+                self.server.posted.setdefault(key, (float(alert["annotations"]["active_at"]), now))
         self.respond("")
 
     def respond(self, text: str) -> None:
@@ -80,13 +79,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 def rules(side: str) -> str:
+    # The evaluated timestamp: a prompt alert's startsAt is backdated. Prometheus has no $activeAt, and no rows of parts.
+    active_at = "0" if side == "prometheus" else "{{ $activeAt.Unix }}"
     groups = []
     for kind in KINDS:
         for copy in range(COPIES):
             name = f"{side}_{kind}_{copy}"
             metrics = ["bad"] + [f"{name}:step{i}" for i in range(0 if kind == "raw" else 3)]
             chain = [{"record": to, "expr": f"max by (n) ({source})"} for source, to in zip(metrics, metrics[1:])]
-            chain.append({"alert": name, "expr": f"{metrics[-1]} > 0"})
+            chain.append({"alert": name, "expr": f"{metrics[-1]} > 0", "annotations": {"active_at": active_at}})
             groups += [[rule] for rule in chain] if kind == "spread" else [chain]
     # The number comes first: vmalert gives names that differ only at their end similar phases.
     return json.dumps({"groups": [{"name": f"{i} of the groups", "interval": f"{INTERVAL_SECONDS}s", "rules": group}
@@ -118,7 +119,7 @@ def start_side(t: Trial, side: str, witness: Witness, storage: str) -> None:
     am.argv[0] = am.argv[0] if am.packaged else f"{folder}/alertmanager"
     notifiers = [am.start().address, witness.address]
     if side != "prometheus":
-        flags = [f"-remoteWrite.url=http://{storage}"] + ["-rule.promptDelay=5s"] * (side == "prompt")
+        flags = [f"-remoteWrite.url=http://{storage}"] + ["-rule.promptDelay=15s"] * (side == "prompt")
         if side == "upstream" and "rule.evalDelay" not in usage(harness.VMALERT_PACKAGED):
             flags += ["-datasource.lookback=30s", "-datasource.queryStep=5m"]  # as later releases have by default
         program = harness.VMALERT_PACKAGED if side == "upstream" else f"{folder}/vmalert"
