@@ -27,7 +27,9 @@ struct source { // an alert as a source of one rule
 struct known {
     struct labels *labels;
     struct alert *alert; // newest version
-    time_ns observed_at; // the last post that was not remembered; 0: before the last reload
+    time_ns observed_at; // the last post that showed no broken rule; 0: before the last reload
+    bool is_broken; // its rule, by the last post to this peer; a replica does not say why it is
+                    // remembered
     uint32_t source_count;
     struct source sources[];
 };
@@ -259,7 +261,9 @@ static void follow_source(struct inhibitor *in, struct alert *a, bool is_created
         return;
     alert_unref(k->alert);
     k->alert = alert_ref(a);
-    if (a->is_remembered)
+    if (!a->is_replica)
+        k->is_broken = a->is_remembered && !a->awaits_data;
+    if (k->is_broken && a->is_remembered)
         in->remembered_until = MAX(in->remembered_until, a->ends_at.t);
     else
         k->observed_at = a->updated_at;

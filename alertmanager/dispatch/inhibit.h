@@ -12,7 +12,8 @@
 //
 // vmalert resends an alert as "remembered" while its rule fails. Such a source releases a target
 // that has been observed for the source's whole lifetime, in which the source was not. An outage of
-// the datasource releases nothing, since the targets are remembered too.
+// the datasource releases nothing, since the targets are remembered too. Neither does its recovery,
+// in which the source awaits its data.
 //
 // Thread: core. Memory: about 60 bytes per source, and 40 for each rule that it is one of.
 #pragma once

@@ -137,6 +137,8 @@ bool draft_marks_set(struct draft_marks *marks, str key, str value)
         marks->events_from = t;
     else if (str_eq(key, S("eventsUntil")))
         marks->events_until = t;
+    else if (str_eq(key, S("awaits")))
+        marks->awaits_data = str_eq(value, S("data"));
     else if (str_eq(key, S("earlySeconds")))
         marks->early_s = str_to_u64(value, &seconds) ? (uint8_t)MIN(seconds, ALERT_EARLY_S_MAX) : 0;
     else
@@ -170,6 +172,7 @@ static struct alert *alert_make(size_t bytes, const struct alert *known, struct 
         .is_timeout = d->is_timeout,
         .is_remembered = d->is_remembered,
         .early_s = d->marks.early_s,
+        .awaits_data = d->marks.awaits_data,
     };
     return a;
 }

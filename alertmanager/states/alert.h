@@ -24,7 +24,8 @@ struct alert {
     bool has_merge_state : 1;  // the store's alert_merge_states has an entry for the alert
     bool has_second_start : 1; // a post with a later startsAt has been merged into this episode
     uint32_t early_s : 7;      // see draft_marks; neither stored nor replicated
-    uint32_t refs : 20;
+    bool awaits_data : 1;      // likewise
+    uint32_t refs : 19;
     bool is_timeout : 1;  // ends_at was set by resolve_timeout, not by the sender
     bool is_restored : 1; // loaded from the disk; part of a struct alert_restored
     // How long before updated_at the alert entered its current state, firing or resolved.
@@ -157,6 +158,7 @@ void alert_prefetch(struct alert *const *alerts, size_t count, size_t at);
 struct draft_marks {
     time_ns returned_at, events_from, events_until;
     uint8_t early_s;
+    bool awaits_data;
 };
 
 // Returns false if the key names no mark. A malformed value counts as not given, as upstream

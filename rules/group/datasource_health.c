@@ -34,13 +34,14 @@ void datasource_health_fail(struct datasource_health *h, enum query_fault fault,
 void datasource_health_succeed(struct datasource_health *h, mono_ns now)
 {
     *h = (struct datasource_health){.responded_at = now,
-                                    .recovers_until = datasource_health_recovers_until(h, now)};
+                                    .recovery = datasource_health_recovery(h, now)};
 }
 
-mono_ns datasource_health_recovers_until(const struct datasource_health *h, mono_ns now)
+struct recovery datasource_health_recovery(const struct datasource_health *h, mono_ns now)
 {
     if (h->failure_count < OUTAGE_FAILURES)
-        return h->recovers_until;
-    dur_ns earlier = MAX(h->recovers_until - h->failing_since, 0);
-    return now + MIN(earlier + now - h->failing_since, DATASOURCE_RECOVERY_MAX);
+        return h->recovery;
+    dur_ns earlier = MAX(h->recovery.until - h->failing_since, 0);
+    return (struct recovery){now,
+                             now + MIN(earlier + now - h->failing_since, DATASOURCE_RECOVERY_MAX)};
 }

@@ -7,10 +7,14 @@
 #pragma once
 #include "rules/file/rule_file.h"
 
+struct recovery { // in which samples may be missing
+    mono_ns from, until;
+};
+
 struct datasource_health {
     mono_ns responded_at, failing_since;
-    uint32_t failure_count; // since responded_at
-    mono_ns recovers_until; // after the outages before that
+    uint32_t failure_count;   // since responded_at
+    struct recovery recovery; // after the outages before that
 };
 
 enum query_fault { QUERY_FAILED = 1, QUERY_HUNG = 2 }; // how many failures each counts for
@@ -22,5 +26,5 @@ void datasource_healths_done(struct map *all);
 void datasource_health_fail(struct datasource_health *h, enum query_fault fault,
                             mono_ns started_at);
 void datasource_health_succeed(struct datasource_health *h, mono_ns now);
-// Returns until when samples may be missing, if a current outage ends now.
-mono_ns datasource_health_recovers_until(const struct datasource_health *h, mono_ns now);
+// Returns the last recovery, or the one that would follow if a current outage ended now.
+struct recovery datasource_health_recovery(const struct datasource_health *h, mono_ns now);

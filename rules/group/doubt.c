@@ -70,14 +70,21 @@ static bool shows_outage(const struct evaluation *e)
     return last && e->duration > MAX(r->group->interval, 4 * last->duration);
 }
 
-// A heartbeat succeeds without the storage.
+// A heartbeat or a recorded constant succeeds without the storage.
+static bool reads_series(const struct any_rule *rule)
+{
+    struct rule *r = any_rule_base(rule);
+    return rule->alerting ? rule->alerting->reads_series
+                          : r->group->type != RULE_PROMETHEUS || *rule_read_metrics(r) != 0;
+}
+
 static void follow_datasource(const struct evaluation *e, struct datasource_health *h, mono_ns now)
 {
     if (e->duration > any_rule_base(&e->rule)->group->interval)
         datasource_health_fail(h, QUERY_HUNG, now - e->duration);
     else if (e->has_no_response && e->err.detail != ERR_DETAIL_QUERY)
         datasource_health_fail(h, QUERY_FAILED, now - e->duration);
-    if (!e->has_no_response && (e->rule.recording || e->rule.alerting->reads_series))
+    if (!e->has_no_response && reads_series(&e->rule))
         datasource_health_succeed(h, now);
 }
 
@@ -90,10 +97,13 @@ static void follow_outage(const struct evaluation *e, struct outage *o, mono_ns 
         return;
     const struct rule *r = any_rule_base(&e->rule);
     dur_ns length = now - o->since, interval = r->group->interval;
-    mono_ns until = MIN(now + length, datasource_health_recovers_until(o->health, now));
+    struct recovery recovery = datasource_health_recovery(o->health, now);
+    // The queried time reaches a gap in the samples only later.
+    dur_ns left = add_saturated(recovery.until - now, MAX(sub_saturated(e->started_at, e->ts), 0));
+    mono_ns until = now + MIN(MIN(length, left), DATASOURCE_RECOVERY_MAX);
     if (!e->has_no_response)
         o->since = 0;
-    if (until - now < MIN(interval / 4, RECOVERY_MIN))
+    if (MIN(until - now, recovery.until - recovery.from) < MIN(interval / 4, RECOVERY_MIN))
         return;
     share_outage(r->shared, xxh64(r->group->datasource), until);
     if (e->has_no_response || (length / 3 < interval / 2 && now < o->flaps_until))
@@ -101,6 +111,18 @@ static void follow_outage(const struct evaluation *e, struct outage *o, mono_ns 
     o->flaps_until = now + 3 * MIN(length, interval);
     o->recovers_until = MAX(o->recovers_until, until);
     o->is_recovering = true;
+}
+
+// Returns whether the response may lack series for a reason that lies with the datasource, and
+// should pass within minutes. Its recordings recover after it.
+static bool awaits_data(const struct evaluation *e, const struct outage *outage)
+{
+    const struct rule *r = any_rule_base(&e->rule);
+    if (e->result.freshness == DATA_STALE)
+        return r->stale_since == TIME_UNSET ||
+               sub_saturated(e->started_at, r->stale_since) < DOUBT_HOLD_MAX;
+    return outage->is_recovering || e->result.freshness == DATA_RECOVERING ||
+           (r->awaits_data && e->gap.until);
 }
 
 void doubt_assess(struct evaluation *e, struct outage *outage)
@@ -111,6 +133,7 @@ void doubt_assess(struct evaluation *e, struct outage *outage)
         follow_outage(e, outage, env_mono(shared->env));
     if (!outage->is_recovering && shared->unrecorded && !e->has_no_response)
         e->gap = unrecorded_find(shared->unrecorded, r);
+    r->awaits_data = awaits_data(e, outage);
     if (e->result.freshness != DATA_FRESH)
         e->hold = shared->failure_hold;
     else if (outage->is_recovering || e->gap.until)

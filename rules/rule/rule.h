@@ -144,6 +144,7 @@ struct rule {
     time_ns stale_since;      // the same for responses with DATA_STALE
     str last_error;           // points into the newest entry of `updates`; empty: none
     bool has_been_empty;      // of any evaluation; the rule is then no heartbeat
+    bool awaits_data;         // its datasource is recovering, or has been stale for only minutes
     bool is_too_large;        // the evaluation failed for lack of memory
     struct rule_notes *notes; // NULL: none
     struct rule_streak streaks[RULE_STEP_COUNT];

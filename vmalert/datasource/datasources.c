@@ -144,15 +144,25 @@ static void leave_stale_server(struct named_datasource *d)
     }
 }
 
-// Returns the server that gets a query first. Now and then, that is one to which queries may
-// return.
-static size_t choose_server(struct named_datasource *d)
+static bool is_first_server_up(const struct named_datasource *d)
 {
-    if (d->current == 0 || !d->target.has_recordings || env_mono(d->env) < d->returns_at ||
-        is_stale(d, 0) || !d->target.has_recordings(d->target.owner))
-        return d->current;
-    d->returns_at = env_mono(d->env) + RETURN_PAUSE;
-    return 0;
+    return d->current == 0 || env_mono(d->env) - d->responded_at < SWITCH_RECOVERY;
+}
+
+// While the first server has all recorded series, it gets the queries that read them. Now and then
+// a query also tries whether the others may return there.
+static void choose_server(struct failover *f)
+{
+    struct named_datasource *d = f->datasource;
+    f->first_server = d->current;
+    if (d->current == 0 || !d->target.has_recordings || is_stale(d, 0) ||
+        !d->target.has_recordings(d->target.owner))
+        return;
+    f->is_return = f->started_at >= d->returns_at;
+    if (f->is_return)
+        d->returns_at = f->started_at + RETURN_PAUSE;
+    if (f->is_return || (f->request.reads_recorded && is_first_server_up(d)))
+        f->first_server = 0;
 }
 
 // A server that keeps being left for a moment must not keep every response in doubt.
@@ -241,6 +251,8 @@ static void on_slow(void *owner)
 static void follow_success(const struct failover *f, size_t server)
 {
     struct named_datasource *d = f->datasource;
+    if (server == 0 && !f->is_check)
+        d->responded_at = env_mono(d->env);
     if (f->is_return && server == 0 && d->current != 0)
         return_to_first(d);
     if (d->current != f->first_server || f->is_check)
@@ -272,20 +284,25 @@ static void finish(struct failover *f, size_t server, struct query_outcome outco
     on_done(owner, &outcome, err);
 }
 
-// While the first server is in use, an empty result of one without the recorded series does not
-// stand in for it. Unlike a failure, that result would reset pending alerts.
+// A result without the recorded series would reset pending alerts, and fire those on absent(). The
+// first server is therefore awaited for an interval, and its brief failure counts as the query's.
 static void on_result(struct failover *f, size_t server, const struct query_outcome *outcome,
                       const struct err *err)
 {
+    struct named_datasource *d = f->datasource;
     follow_success(f, server);
-    if (f->datasource->current != 0 || outcome->result->count > 0 ||
-        !may_lack_recorded(f, server)) {
-        finish(f, server, *outcome, err);
-    } else if (!f->attempts[0].query && !f->attempts[1].query) {
+    bool is_in_doubt = may_lack_recorded(f, server) && is_first_server_up(d);
+    if (is_in_doubt && f->attempts[0].query &&
+        env_mono(d->env) - f->started_at < f->request.interval) {
+        f->tried_counts[server] = 0;
+        env_timer_set(d->env, &f->timer, add_saturated(f->started_at, f->request.interval));
+    } else if (is_in_doubt && (d->current == 0 || outcome->result->count == 0)) {
         struct err failure = ERR_INIT;
         err_set(&failure, ERR_IO, "server 1 has failed, and server %zu lacks the recorded series",
                 server + 1);
         finish(f, server, (struct query_outcome){0}, &failure);
+    } else {
+        finish(f, server, *outcome, err);
     }
 }
 
@@ -355,12 +372,13 @@ static struct query *start(void *owner, const struct query_request *r, query_don
     struct failover *f = mem_alloc(sizeof(*f));
     *f = (struct failover){.datasource = d,
                            .request = *r,
-                           .first_server = checked == SIZE_MAX ? choose_server(d) : checked,
+                           .first_server = checked,
                            .is_check = checked != SIZE_MAX,
                            .started_at = env_mono(d->env),
                            .on_done = on_done,
                            .owner = done_owner};
-    f->is_return = !f->is_check && f->first_server != d->current;
+    if (!f->is_check)
+        choose_server(f);
     timer_init(&f->timer, on_slow, f);
     if (has_other_servers(d))
         copy_request(&f->request, &f->mem);

@@ -41,6 +41,7 @@ struct named_datasource {
     mono_ns recovers_until; // after a stale server, or a return to the first one
     struct recording_target target;
     mono_ns left_at, returns_at; // when queries left the first server, and when one tries it again
+    mono_ns responded_at;        // its last result
 };
 
 struct datasources { // A zeroed struct is an empty set.

@@ -117,9 +117,11 @@ static void put_mark_time(struct buf *b, const char *name, time_ns t)
     buf_put_c(b, '"');
 }
 
-static void put_marks(struct buf *b, const struct rule_alert *a)
+static void put_marks(struct buf *b, const struct rule *r, const struct rule_alert *a)
 {
     const struct alert_marks *m = &a->marks;
+    if (r->awaits_data && a->missing_since != TIME_UNSET && a->state == ALERT_FIRING)
+        buf_put(b, S(",\"awaits\":\"data\""));
     if (m->returned_at && !a->is_remembered)
         put_mark_time(b, "returnedAt", m->returned_at);
     if (m->events_from) {
@@ -154,7 +156,7 @@ static void put_alert(struct buf *b, const struct rule_alert *a, const struct la
     put_pairs(b, labels->items, labels->count);
     buf_put(b, S(",\"annotations\": "));
     put_pairs(b, a->annotations, a->annotation_count);
-    put_marks(b, a);
+    put_marks(b, &w->rule->rule, a);
     buf_put_c(b, '}');
 }
 

@@ -103,7 +103,7 @@ FAULTS = [
     Fault("no-hold-after-outage", "rules/group/doubt.c",
           "MIN(shared->failure_hold, DOUBT_HOLD_MAX);", "0;"),
     Fault("doubt-outlasts-outage", "rules/group/doubt.c",
-          "MIN(now + length, datasource_health_recovers_until(o->health, now));", "now + DATASOURCE_RECOVERY_MAX;"),
+          "MIN(MIN(length, left), DATASOURCE_RECOVERY_MAX);", "MAX(left, DATASOURCE_RECOVERY_MAX);"),
     Fault("resent-resolution-counts", "alertmanager/alerts/alert_update.c",
           "|| (ends_later &&", "|| (ends_later && false &&"),
     Fault("new-resolution-ignored", "alertmanager/alerts/alert_update.c",

@@ -105,7 +105,8 @@ static void a_heartbeat_does_not_hide_an_outage(struct scene *c)
         {"vector", 0, EVER, ONE, BOTH}, {"", 10, 30, BUSY, BOTH}, {"", 0, 10, ONE, BOTH}, {0}};
     struct site *s = begin(c,
                            "groups: [{name: g, rules: [{alert: High, expr: raw}]}, "
-                           "{name: h, rules: [{alert: Watchdog, expr: vector(1)}]}]",
+                           "{name: h, rules: [{alert: Watchdog, expr: vector(1)}, "
+                           "{record: goal, expr: vector(1)}]}]",
                            lines, "");
     expect_at(s, 48, "High", "F");
     expect_at(s, 53, "High", "Fr");
@@ -141,6 +142,16 @@ static void the_end_of_an_outage_releases_no_target(struct scene *c)
     expect_at(begin(c, INHIBITION, lines, ""), 50, "Target", "");
 }
 
+static void an_inhibitor_whose_data_returns_late_releases_no_target(struct scene *c)
+{
+    const struct line lines[] = {{"", 10, 30, BUSY, BOTH},
+                                 {"source", 30, 40, {0}, BOTH},
+                                 {"source", 0, EVER, ONE, BOTH},
+                                 {"target", 3, EVER, ONE, BOTH},
+                                 {0}};
+    expect_at(begin(c, INHIBITION, lines, ""), 50, "Target", "");
+}
+
 static void an_inhibitor_that_one_replica_observes_releases_no_target(struct scene *c)
 {
     const struct line lines[] = {{"source", 5, EVER, INVALID, SECOND},
@@ -162,6 +173,34 @@ static void one_failed_query_moves_nothing(struct scene *c)
     expect_at(s, 11, "High", "F");
     expect_at(s, 30, "High", "F");
     assert_int_equal(c->query_counts[1], 2);
+}
+
+static void a_slow_first_server_is_awaited_for_recorded_series(struct scene *c)
+{
+    const struct line lines[] = {{"", 5, EVER, {.count = 1, .delay = STEP / 3}, FIRST}, {0}};
+    expect_at(begin(c, CHAIN, lines, "-datasource.replicaURL=" SERVER_2), 14, "High", "F");
+}
+
+static void one_failed_query_makes_no_recorded_series_absent(struct scene *c)
+{
+    const struct line lines[] = {
+        {"absent", 5, 6, BUSY, FIRST}, {"absent", 0, EVER, ONE, SECOND}, {0}};
+    struct site *s = begin(c,
+                           "groups: [{name: g, rules: [{record: a, expr: raw}, "
+                           "{alert: Gone, expr: absent(a)}]}]",
+                           lines, "-datasource.replicaURL=" SERVER_2);
+    expect_at(s, 10, "Gone", "");
+}
+
+static void a_first_server_that_hangs_stops_no_other_rule(struct scene *c)
+{
+    const struct line lines[] = {
+        {"", 5, EVER, {.delay = DUR_HOURS(1)}, FIRST}, {"up", 10, EVER, ONE, SECOND}, {0}};
+    struct site *s = begin(c,
+                           "groups: [{name: g, rules: [{alert: High, expr: a}, "
+                           "{record: a, expr: raw}, {alert: Down, expr: up}]}]",
+                           lines, "-datasource.replicaURL=" SERVER_2);
+    expect_at(s, 14, "Down", "F");
 }
 
 static void queries_return_in_doubt_once_the_recordings_are_written(struct scene *c)
@@ -249,7 +288,11 @@ void run_scene(uint64_t seed)
         a_broken_inhibitor_releases_its_target,
         the_end_of_an_outage_releases_no_target,
         an_inhibitor_that_one_replica_observes_releases_no_target,
+        an_inhibitor_whose_data_returns_late_releases_no_target,
         one_failed_query_moves_nothing,
+        a_slow_first_server_is_awaited_for_recorded_series,
+        one_failed_query_makes_no_recorded_series_absent,
+        a_first_server_that_hangs_stops_no_other_rule,
         queries_return_in_doubt_once_the_recordings_are_written,
         an_event_that_both_replicas_have_missed_pages,
         a_lone_vmalert_pages_an_event_behind_a_remembered_one,
