@@ -169,23 +169,12 @@ static void post(struct notify_attempt *a);
 static void reply(struct notify_attempt *a);
 
 // Fails the attempt with a->err, prefixed with the channel.
-static void fail_at(struct notify_attempt *a, enum attempt_verdict verdict)
+static void fail_at(struct notify_attempt *a, enum attempt_verdict verdict, enum notify_failure why)
 {
     const struct slack_message *m = a->state;
     str where = chat_where(a, m->channel);
     err_wrap(&a->err, "%.*s", STR(where));
-    attempt_fail(a, verdict, FAILURE_CLIENT);
-}
-
-static enum attempt_verdict verdict_on(str error)
-{
-    static const char *const PASSING[] = {"ratelimited", "rate_limited",    "internal_error",
-                                          "fatal_error", "request_timeout", "service_unavailable"};
-    for (size_t i = 0; i < ARRAY_LEN(PASSING); i++) {
-        if (str_eq(error, str_c(PASSING[i])))
-            return FAIL_AND_RETRY;
-    }
-    return FAIL_PERMANENTLY;
+    attempt_fail(a, verdict, why);
 }
 
 // Handles an error from Slack. If an edit or a reply is rejected permanently, a new message is
@@ -193,13 +182,17 @@ static enum attempt_verdict verdict_on(str error)
 static void on_rejection(struct notify_attempt *a, str error)
 {
     const struct slack_message *m = a->state;
-    enum attempt_verdict verdict = verdict_on(error);
-    if (m->way != SLACK_POST && verdict == FAIL_PERMANENTLY) {
+    bool is_limit = str_is_one_of(error, "ratelimited rate_limited");
+    bool may_pass =
+        is_limit ||
+        str_is_one_of(error, "internal_error fatal_error request_timeout service_unavailable");
+    if (m->way != SLACK_POST && !may_pass) {
         post(a);
         return;
     }
     err_set(&a->err, ERR_INVALID, "error response from Slack: %.*s", STR(error));
-    fail_at(a, verdict);
+    fail_at(a, may_pass ? FAIL_AND_RETRY : FAIL_PERMANENTLY,
+            is_limit ? FAILURE_RATE_LIMITED : FAILURE_CLIENT);
 }
 
 static void on_json(struct notify_attempt *a, str body)
@@ -210,7 +203,7 @@ static void on_json(struct notify_attempt *a, str body)
     str error, timestamp, channel;
     const json *v = chat_response(a, body, S("ok"), &is_taken, &error);
     if (!v) {
-        fail_at(a, FAIL_AND_RETRY);
+        fail_at(a, FAIL_AND_RETRY, FAILURE_CLIENT);
         return;
     }
     if (!is_taken) {
@@ -240,7 +233,7 @@ static void on_response(struct notify_attempt *a, const struct http_response *re
     } else {
         err_set(&a->err, ERR_INVALID, "received an error response from Slack: %.*s",
                 STR(response->body));
-        fail_at(a, FAIL_PERMANENTLY);
+        fail_at(a, FAIL_PERMANENTLY, FAILURE_CLIENT);
     }
 }
 

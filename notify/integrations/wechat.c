@@ -17,6 +17,8 @@ enum { // values of "errcode"
     CODE_TOKEN_INVALID = 40014, // e.g. it was revoked
     CODE_TOKEN_EXPIRED = 42001,
     CODE_TOO_OFTEN = 45009,
+    CODE_MINUTE_QUOTA = 45011,
+    CODE_TOO_CONCURRENT = 45033,
 };
 
 static void send_message(struct notify_attempt *a, str token);
@@ -34,9 +36,13 @@ static double code_of(const json *parsed)
     return json_is_number(code) ? json_number(code) : 0;
 }
 
-static bool is_busy(double code)
+static void fail_with_code(struct notify_attempt *a, double code, bool may_pass)
 {
-    return code == CODE_BUSY || code == CODE_TOO_OFTEN;
+    if (code == CODE_TOO_OFTEN || code == CODE_MINUTE_QUOTA || code == CODE_TOO_CONCURRENT)
+        attempt_fail_as(a, 429);
+    else
+        attempt_fail(a, may_pass || code == CODE_BUSY ? FAIL_AND_RETRY : FAIL_PERMANENTLY,
+                     FAILURE_OTHER);
 }
 
 // ---- the token ---------------------------------------------------------------------------------
@@ -80,9 +86,7 @@ static void on_token(struct notify_attempt *a, const struct http_response *respo
     else if (parsed && token.n == 0)
         err_set(&a->err, ERR_INVALID, "invalid APISecret for CorpID: %.*s", STR(conf->corp_id));
     if (attempt_failed(a)) {
-        bool may_pass =
-            response->status == 429 || response->status / 100 == 5 || is_busy(code_of(parsed));
-        attempt_fail(a, may_pass ? FAIL_AND_RETRY : FAIL_PERMANENTLY, FAILURE_OTHER);
+        fail_with_code(a, code_of(parsed), response->status / 100 == 5);
         return;
     }
     keep_token(a, token);
@@ -152,8 +156,7 @@ static void on_response(struct notify_attempt *a, const struct http_response *re
     if (is_token_bad)
         drop_token(a, *(str *)a->state);
     err_set(&a->err, ERR_INVALID, "%.*s", STR(text));
-    attempt_fail(a, is_token_bad || is_busy(number) ? FAIL_AND_RETRY : FAIL_PERMANENTLY,
-                 FAILURE_OTHER);
+    fail_with_code(a, number, is_token_bad);
 }
 
 static void put_content(struct json_writer *w, const char *name, str content)

@@ -40,37 +40,30 @@ static bool wait_for_next_try(struct notify_attempt *a)
     return true;
 }
 
+static bool has_error(struct notify_attempt *a, const struct http_response *response,
+                      const char *codes)
+{
+    str code;
+    return response->status / 100 != 2 && aws_xml_text(response->body, S("Code"), a->mem, &code) &&
+           str_is_one_of(code, codes);
+}
+
+static bool is_throttled(struct notify_attempt *a, const struct http_response *response)
+{
+    return has_error(a, response,
+                     "BandwidthLimitExceeded EC2ThrottledException KMSThrottling "
+                     "LimitExceededException ProvisionedThroughputExceededException "
+                     "RequestLimitExceeded RequestThrottled RequestThrottledException SlowDown "
+                     "ThrottledException Throttling ThrottlingException TooManyRequestsException");
+}
+
 static bool is_passing(struct notify_attempt *a, const struct http_response *response)
 {
-    static const char *const CODES[] = {"BandwidthLimitExceeded",
-                                        "EC2ThrottledException",
-                                        "IDPCommunicationError",
-                                        "InvalidIdentityToken",
-                                        "LimitExceededException",
-                                        "PriorRequestNotComplete",
-                                        "RequestLimitExceeded",
-                                        "RequestThrottled",
-                                        "RequestTimeout",
-                                        "RequestThrottledException",
-                                        "RequestTimeoutException",
-                                        "SlowDown",
-                                        "ThrottledException",
-                                        "Throttling",
-                                        "ThrottlingException",
-                                        "TooManyRequestsException",
-                                        "TransactionInProgressException",
-                                        "ProvisionedThroughputExceededException"};
     int status = response->status;
-    str code;
-    if (status == 500 || status == 502 || status == 503 || status == 504)
-        return true;
-    if (status / 100 == 2 || !aws_xml_text(response->body, S("Code"), a->mem, &code))
-        return false;
-    for (size_t i = 0; i < ARRAY_LEN(CODES); i++) {
-        if (str_eq(code, str_c(CODES[i])))
-            return true;
-    }
-    return false;
+    return status == 500 || status == 502 || status == 503 || status == 504 ||
+           has_error(a, response,
+                     "IDPCommunicationError InvalidIdentityToken PriorRequestNotComplete "
+                     "RequestTimeout RequestTimeoutException TransactionInProgressException");
 }
 
 static void on_response(struct notify_attempt *a, const struct http_response *response)
@@ -174,10 +167,16 @@ static str message_of(UNUSED int status, str body, struct arena *mem)
 
 void aws_call_rejected(struct notify_attempt *a, const struct http_response *response)
 {
-    static const int BUSY_CODES[] = {400}; // throttling errors come with status 400
+    static const int BUSY_CODES[] = {400}; // most passing errors come with status 400
     static const struct retrier RETRIER = {.details = message_of};
     static const struct retrier BUSY = {
         .retry_codes = BUSY_CODES, .retry_code_count = 1, .details = message_of};
+    if (is_throttled(a, response)) {
+        err_set(&a->err, ERR_INVALID, "unexpected status code %d: %.*s", response->status,
+                STR(message_of(response->status, response->body, a->mem)));
+        attempt_fail_as(a, 429);
+        return;
+    }
     str code;
     if (aws_xml_text(response->body, S("Code"), a->mem, &code)) {
         attempt_judge(a, is_passing(a, response) ? &BUSY : &RETRIER, response, S(""));

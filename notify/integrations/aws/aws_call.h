@@ -3,7 +3,7 @@
 //
 // As in AWS' SDKs, a request is tried up to three times, with random pauses that stay within the
 // attempt's deadline. It is retried after no response, after 500, 502, 503 and 504, and when AWS
-// reports throttling.
+// reports a passing error. Throttling ends the attempt, so that the destination is paced.
 #pragma once
 #include "notify/integrations/aws/sigv4.h"
 #include "notify/integrations/common/attempt.h"

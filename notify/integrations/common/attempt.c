@@ -344,6 +344,12 @@ static bool may_be_about_content(int status)
 static void fail_as(struct notify_attempt *a, int status, enum attempt_verdict verdict,
                     enum notify_failure why)
 {
+    // Services and their proxies report a limit by the status, the body, or both.
+    if (status == 429 || why == FAILURE_RATE_LIMITED) {
+        status = 429;
+        verdict = FAIL_AND_RETRY;
+        why = FAILURE_RATE_LIMITED;
+    }
     secrets_mask_err(all_secrets(a), &a->err);
     bool had_content = status != 0 && !a->is_auxiliary;
     bool is_rejected = had_content && status != 401 && a->retry_after == 0 &&
@@ -366,8 +372,7 @@ void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum n
 
 void attempt_fail_as(struct notify_attempt *a, int status)
 {
-    fail_as(a, status, status == 429 ? FAIL_AND_RETRY : FAIL_PERMANENTLY,
-            notify_failure_of_status(status));
+    fail_as(a, status, FAIL_PERMANENTLY, notify_failure_of_status(status));
 }
 
 void attempt_fail_too_large(struct notify_attempt *a)

@@ -160,7 +160,8 @@ void attempt_wait(struct notify_attempt *a, dur_ns delay, attempt_fn *on_waited)
 enum attempt_verdict { FAIL_PERMANENTLY, FAIL_AND_RETRY };
 
 void attempt_succeed(struct notify_attempt *a);
-// Fails the attempt with a->err, which must be set.
+// Fails the attempt with a->err, which must be set. After a 429, the failure is always a rate
+// limit.
 void attempt_fail(struct notify_attempt *a, enum attempt_verdict verdict, enum notify_failure why);
 // Fails with a->err as if the response had this 4xx status, for an error that its body reports.
 void attempt_fail_as(struct notify_attempt *a, int status);

@@ -280,6 +280,12 @@ static inline str rig_header(const struct http_call *call, const char *name)
         assert_true((r)->is_done && (r)->result.is_delivered);                                     \
     } while (0)
 
+#define check_rate_limited(r)                                                                      \
+    do {                                                                                           \
+        assert_true((r)->is_done && (r)->result.may_retry && !(r)->result.is_rejected);            \
+        assert_int_equal((r)->result.failure, FAILURE_RATE_LIMITED);                               \
+    } while (0)
+
 #define check_failed(r, text, is_retried, why)                                                     \
     do {                                                                                           \
         assert_true((r)->is_done && !(r)->result.is_delivered);                                    \

@@ -427,6 +427,45 @@ static void webex_cuts_at_bytes(void **state)
     attempt_rig_done(&r);
 }
 
+static void wechat_recognises_its_limits(UNUSED void **state)
+{
+    static const struct {
+        int status;
+        const char *body;
+    } LIMITS[] = {{200, "{\"errcode\":45009}"},
+                  {200, "{\"errcode\":45011}"},
+                  {200, "{\"errcode\":45033}"},
+                  {429, ""}};
+    for (size_t i = 0; i < ARRAY_LEN(LIMITS); i++) {
+        struct attempt_rig r;
+        struct wechat_token token;
+        struct wechat_conf conf = wechat(&token);
+        attempt_rig_init(&r, &WECHAT_OPS, &conf);
+        attempt_rig_start(&r);
+        attempt_rig_answer(&r, LIMITS[i].status, LIMITS[i].body);
+        check_rate_limited(&r);
+        attempt_rig_start(&r);
+        attempt_rig_answer(&r, 200, "{\"access_token\":\"t\"}");
+        attempt_rig_answer(&r, LIMITS[i].status, LIMITS[i].body);
+        check_rate_limited(&r);
+        attempt_rig_done(&r);
+    }
+}
+
+static void telegram_recognises_a_limit_by_status_or_body(UNUSED void **state)
+{
+    struct attempt_rig r;
+    struct telegram_conf conf = telegram();
+    attempt_rig_init(&r, &TELEGRAM_OPS, &conf);
+    attempt_rig_start(&r);
+    attempt_rig_answer(&r, 429, "<html>");
+    check_rate_limited(&r);
+    attempt_rig_start(&r);
+    attempt_rig_answer(&r, 200, "{\"ok\":false,\"error_code\":429}");
+    check_rate_limited(&r);
+    attempt_rig_done(&r);
+}
+
 int test_messengers(void)
 {
     const struct CMUnitTest tests[] = {
@@ -444,6 +483,8 @@ int test_messengers(void)
         cmocka_unit_test(wechat_without_a_token),
         cmocka_unit_test(wechats_answers),
         cmocka_unit_test(webex_cuts_at_bytes),
+        cmocka_unit_test(wechat_recognises_its_limits),
+        cmocka_unit_test(telegram_recognises_a_limit_by_status_or_body),
     };
     return run_group("messengers", tests);
 }

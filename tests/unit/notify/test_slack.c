@@ -229,6 +229,20 @@ static void without_update_message_nothing_is_remembered(void **state)
     attempt_rig_done(&r);
 }
 
+static void a_limit_in_the_body_is_recognised(UNUSED void **state)
+{
+    struct attempt_rig r;
+    struct slack_conf conf = slack();
+    attempt_rig_init(&r, &SLACK_OPS, &conf);
+    attempt_rig_start(&r);
+    answer_json(&r, "{\"ok\":false,\"error\":\"ratelimited\"}");
+    check_rate_limited(&r);
+    attempt_rig_start(&r);
+    answer_json(&r, "{\"ok\":false,\"error\":\"rate_limited\"}");
+    check_rate_limited(&r);
+    attempt_rig_done(&r);
+}
+
 int test_slack(void)
 {
     const struct CMUnitTest tests[] = {
@@ -239,6 +253,7 @@ int test_slack(void)
         cmocka_unit_test(later_ones_reply_to_the_first),
         cmocka_unit_test(a_slack_message_that_is_gone_is_posted_anew),
         cmocka_unit_test(without_update_message_nothing_is_remembered),
+        cmocka_unit_test(a_limit_in_the_body_is_recognised),
     };
     return run_group("slack", tests);
 }

@@ -302,11 +302,11 @@ static void passing_failures_are_tried_three_times(void **state)
     check_publishes(&r, "AK", "");
 
     attempt_rig_start(&r);
-    attempt_rig_answer(&r, 400, REFUSED("Throttling", "slowly"));
+    attempt_rig_answer(&r, 400, REFUSED("RequestTimeout", "slowly"));
     next_try(&r);
     attempt_rig_answer(&r, 500, REFUSED("InternalError", "x"));
     next_try(&r);
-    attempt_rig_answer(&r, 400, REFUSED("Throttling", "slowly"));
+    attempt_rig_answer(&r, 400, REFUSED("RequestTimeout", "slowly"));
     check_failed(&r, "unexpected status code 400: slowly", true, FAILURE_CLIENT);
     attempt_rig_done(&r);
 }
@@ -486,6 +486,24 @@ static void an_old_machine_and_none(void **state)
     attempt_rig_done(&r);
 }
 
+static void throttling_is_a_rate_limit(UNUSED void **state)
+{
+    struct attempt_rig r;
+    struct sns_conf conf = with_keys();
+    rig_init(&r, &conf);
+    attempt_rig_start(&r);
+    attempt_rig_answer(&r, 400, REFUSED("Throttling", "slowly"));
+    check_rate_limited(&r);
+    check_err(&r.result.err, "unexpected status code 400: slowly");
+    attempt_rig_start(&r);
+    attempt_rig_answer(&r, 400, REFUSED("KMSThrottling", "slowly"));
+    check_rate_limited(&r);
+    attempt_rig_start(&r);
+    attempt_rig_answer(&r, 429, "");
+    check_rate_limited(&r);
+    attempt_rig_done(&r);
+}
+
 int test_sns(void)
 {
     const struct CMUnitTest tests[] = {
@@ -504,6 +522,7 @@ int test_sns(void)
         cmocka_unit_test(the_containers_own),
         cmocka_unit_test(the_machines_own),
         cmocka_unit_test(an_old_machine_and_none),
+        cmocka_unit_test(throttling_is_a_rate_limit),
     };
     return run_group("sns", tests);
 }
