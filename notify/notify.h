@@ -457,6 +457,9 @@ struct integration_ops {
     // `begin`.
     size_t (*data_alerts_max)(const struct integration *);
     struct integration_shape (*shape)(const struct integration *); // NULL: all zero
+    // Returns a hash of the message's sender, for a service that limits senders whatever their
+    // destinations are. All peers agree on it. NULL: each destination has its own limit.
+    uint64_t (*sender_id)(const struct integration *, const struct notify_message *);
     bool has_no_text; // it sends the alerts as data, so notify_message.is_plain changes nothing
 };
 

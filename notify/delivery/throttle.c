@@ -112,7 +112,7 @@ static void on_gate_changed(struct slot_gate *gate)
 uint64_t throttle_destination(const struct integration *in, struct notify_group *group,
                               const struct notify_alerts *alerts)
 {
-    if (in->destination_template.n == 0 || alerts->total == 0)
+    if ((in->destination_template.n == 0 && !in->ops->sender_id) || alerts->total == 0)
         return in->destination;
     defer(arena_done) struct arena mem = {0};
     struct labels *route_labels = group->route_labels(group, alerts);
@@ -121,11 +121,17 @@ uint64_t throttle_destination(const struct integration *in, struct notify_group 
                                      .alert_count = 1,
                                      .route_labels = route_labels,
                                      .mem = &mem};
-    struct err err = ERR_INIT;
-    str text; // empty if the template fails, which the attempt reports
-    notify_render(in, &m, notify_data(in, &m, 1), in->destination_template, &text, &err);
+    uint64_t destination;
+    if (in->ops->sender_id) {
+        destination = in->ops->sender_id(in, &m);
+    } else {
+        struct err err = ERR_INIT;
+        str text; // empty if the template fails, which the attempt reports
+        notify_render(in, &m, notify_data(in, &m, 1), in->destination_template, &text, &err);
+        destination = hash_mix(in->destination, xxh64(text));
+    }
     labels_unref(route_labels);
-    return hash_mix(in->destination, xxh64(text));
+    return destination;
 }
 
 static struct throttle *throttle_new(struct pipeline *p, const struct egress *e)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A recipient that the mail server defers holds back nobody, and catches up alone."""
 
+import json
 import unittest
 
 from harness import World, alert, wait_for
@@ -44,6 +45,29 @@ class DeferredRecipients(unittest.TestCase):
     def wait_for_retries(self, count=1):
         count += len(self.server.refused)
         wait_for("a retry", lambda: len(self.server.refused) >= count)
+
+    def test_only_a_deferred_sender_makes_other_receivers_wait(self):
+        users = [f"user{i}" for i in range(20)]
+        config = {"global": {"smtp_smarthost": self.server.address, "smtp_from": "am@example.com", "smtp_require_tls": False},
+                  "route": {"receiver": users[0], "group_wait": "0s",
+                            "routes": [{"receiver": user, "matchers": [f"alertname={user}"]} for user in users]},
+                  "receivers": [{"name": user, "email_configs": [{"to": f"{user}@example.com"}]} for user in users]}
+        am = self.world.alertmanager("a", json.dumps(config), cluster=False).start()
+        self.defer(users[0])
+        am.post_alerts([alert(users[0])])
+        self.wait_for_retries(2)
+        am.post_alerts([alert(users[1])])
+        wait_for("another recipient's mail", lambda: self.inbox(users[1]))
+        self.assertEqual(am.metric("tocsin_notifications_rate_limited"), 0)
+
+        self.server.answers = {"MAIL": "450 4.7.1 too much mail"}
+        connections = self.server.connections
+        wait_for("a retry after a refusal", lambda: self.server.connections >= connections + 2)
+        am.post_alerts([alert(user) for user in users[2:]])
+        wait_for("a queue", lambda: am.metric("tocsin_notifications_rate_limited") >= 10)
+        self.assertLess(self.server.connections - connections, len(users[2:]))
+        self.defer()
+        wait_for("all mails", lambda: all(map(self.inbox, users)))
 
     def test_each_recipient_gets_what_it_has_missed(self):
         self.defer("bob")

@@ -384,7 +384,7 @@ static void on_sent(void *owner, const struct smtp_result *sent)
         .has_no_response = sent->has_no_response,
         .is_rejected = sent->is_message_rejected,
         .is_too_large = sent->is_message_too_large,
-        .failure = FAILURE_OTHER,
+        .failure = sent->is_sender_deferred ? FAILURE_RATE_LIMITED : FAILURE_OTHER,
         .err = is_delivered ? (struct err)ERR_INIT : *sent->err,
         .deferred = a->deferred,
         .memos = a->message.memos,
@@ -494,5 +494,19 @@ static void email_cancel(struct notify_attempt *a)
     mem_free(a);
 }
 
+static uint64_t sender_id(const struct integration *integration, const struct notify_message *m)
+{
+    const struct email_conf *c = integration->conf;
+    struct notify_attempt a = {.integration = integration, .message = *m, .mem = m->mem};
+    struct smtp_mail mail = {.from = c->from}; // it stays after an error, which the attempt reports
+    struct err err = ERR_INIT;
+    if (str_contains(c->from, S("{{")))
+        a.data = notify_data(integration, m, m->alert_count);
+    if (render(&a, c->from, &a.from, &err))
+        parse_from(&a, a.from, &mail, &err);
+    uint64_t server = hash_mix(xxh64(c->smarthost.host), xxh64(c->smarthost.port));
+    return hash_mix(hash_mix(server, xxh64(c->auth_username)), xxh64(mail.from));
+}
+
 const struct integration_ops EMAIL_OPS = {
-    .name = S_INIT("email"), .start = email_start, .cancel = email_cancel};
+    .name = S_INIT("email"), .start = email_start, .cancel = email_cancel, .sender_id = sender_id};

@@ -37,6 +37,7 @@ static void finish_event(struct smtp *c)
                                  c->has_no_response,
                                  &rejection,
                                  c->is_login_rejected,
+                                 c->is_sender_deferred,
                                  c->is_message_rejected,
                                  c->is_message_too_large,
                                  c->rcpt > 0 && c->rejected_rcpt_count == c->mail.to_count};

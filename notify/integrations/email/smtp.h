@@ -32,6 +32,7 @@ struct smtp_result {
     bool has_no_response;        // the mail was sent, but the server did not reply
     const struct err *rejection; // the last rejected or deferred recipient; or ERR_NONE
     bool is_login_rejected;
+    bool is_sender_deferred;   // the server takes no mail from this sender for now
     bool is_message_rejected;  // the server has read the mail, and replied with a 5xx code
     bool is_message_too_large; // that reply has the status 5.3.4 (RFC 3463)
     bool has_no_recipient;     // the server has rejected all of them, and deferred none

@@ -42,7 +42,7 @@ struct smtp {
     struct err rejection; // the latest rejection or deferral of a recipient
     struct timer timer;
 
-    bool is_delivered, may_retry, has_no_response, is_login_rejected;
+    bool is_delivered, may_retry, has_no_response, is_login_rejected, is_sender_deferred;
     bool is_message_rejected, is_message_too_large;
     struct err err;
 };

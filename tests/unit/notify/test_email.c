@@ -406,6 +406,60 @@ static void an_attempt_can_be_cancelled_at_any_moment(void **state)
     }
 }
 
+static void only_a_deferred_sender_is_a_rate_limit(UNUSED void **state)
+{
+    static const struct {
+        struct fake_smtp_refusal refusal;
+        bool is_limit;
+    } CASES[] = {
+        {{"GREETING", "421 too many connections"}, true},
+        {{"AUTH", "454 4.7.0 too many logins"}, true},
+        {{"MAIL", "450 4.7.1 too much mail"}, true},
+        {{"DATA", "421 4.3.0 later"}, true},
+        {{"BODY", "432 4.3.2 too many connections"}, true},
+        {{"BODY", "454 throttled"}, true},
+        {{"MAIL", "550 unknown sender"}, false},
+        {{"RCPT", "450 4.2.1 too much mail"}, false},
+        {{"RCPT", "421 later"}, false},
+        {{"BODY", "452 4.2.2 mailbox full"}, false},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        struct desk d;
+        desk_init(&d);
+        d.conf.smarthost.host = S("localhost");
+        d.conf.auth_username = d.conf.auth_password = S("u");
+        d.smtp.password = "u";
+        d.smtp.extensions = "AUTH PLAIN";
+        d.smtp.refusals[0] = CASES[i].refusal;
+        desk_start(&d);
+        assert_true(d.r.result.may_retry);
+        assert_int_equal(d.r.result.failure,
+                         CASES[i].is_limit ? FAILURE_RATE_LIMITED : FAILURE_OTHER);
+        desk_done(&d);
+    }
+}
+
+static bool keeps_sender(struct desk *d, str *setting, const char *value)
+{
+    uint64_t before = EMAIL_OPS.sender_id(&d->r.integration, &d->r.message);
+    *setting = str_c(value);
+    return EMAIL_OPS.sender_id(&d->r.integration, &d->r.message) == before;
+}
+
+static void a_sender_is_a_server_a_login_and_an_address(UNUSED void **state)
+{
+    struct desk d;
+    desk_init(&d);
+    assert_true(keeps_sender(&d, &d.conf.to, "c@example.com"));
+    assert_true(keeps_sender(&d, &d.conf.from, "DB <{{ .CommonLabels.alertname }}m@example.com>"));
+    assert_false(keeps_sender(&d, &d.conf.from, "db@example.com"));
+    assert_false(keeps_sender(&d, &d.conf.from, "{{ nope }}"));
+    assert_false(keeps_sender(&d, &d.conf.auth_username, "db"));
+    assert_false(keeps_sender(&d, &d.conf.smarthost.host, "other.test"));
+    assert_false(keeps_sender(&d, &d.conf.smarthost.port, "587"));
+    desk_done(&d);
+}
+
 int test_email(void);
 int test_email(void)
 {
@@ -424,6 +478,8 @@ int test_email(void)
         cmocka_unit_test(secrets_come_from_files_where_there_is_one),
         cmocka_unit_test(tls_is_implied_by_the_port_unless_told),
         cmocka_unit_test(an_attempt_can_be_cancelled_at_any_moment),
+        cmocka_unit_test(only_a_deferred_sender_is_a_rate_limit),
+        cmocka_unit_test(a_sender_is_a_server_a_login_and_an_address),
     };
     return run_group("email", tests);
 }
