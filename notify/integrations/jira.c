@@ -7,6 +7,8 @@
 //                                   └─ list transitions ──► transition ──► done
 //
 // After a failure the next attempt starts from the top, and its search finds what was already done.
+// That would never get past a limit of few requests, so after a 429 the attempt waits and repeats
+// the request. Only a refused search ends it at once, which makes the other groups wait.
 //
 // Jira Cloud's search lags by seconds or minutes, so an issue that was just created would not be
 // found, and would be created again. The notification log therefore stores the issue's ID
@@ -18,6 +20,7 @@
 // empty result alone therefore does not show that there is nothing to close.
 #include "notify/integrations/jira.h"
 
+#include "base/env/backoff.h"
 #include "base/text/web/url.h"
 #include "notify/integrations/common/endpoint.h"
 #include "notify/integrations/common/response.h"
@@ -27,12 +30,20 @@
 // How long an issue may be missing from searches. A create that really failed is this late.
 #define INDEX_LAG_MAX DUR_SECONDS(30)
 #define INDEX_POLL    DUR_SECONDS(2)
+// How far into an attempt a refused create is repeated. A peer may take over after CLAIM_PATIENCE,
+// and create the issue too.
+#define CREATE_DELAY_MAX DUR_SECONDS(50)
+
+static const struct backoff REFUSAL_BACKOFF = {
+    .first = DUR_MS(500), .max = DUR_SECONDS(10), .growth_percent = 100, .above_percent = 50};
 
 static const int RETRY_CODES[] = {429};
 static const struct retrier RETRIER = {.retry_codes = RETRY_CODES, .retry_code_count = 1};
 
 struct conversation {
-    str prefix; // the prefix for errors of the current request
+    struct attempt_request request; // the current one
+    uint32_t refusal_count;         // of that request
+    mono_ns began_at;
     bool is_cloud;
     str known_id;      // the issue ID from the notification log; may be empty
     bool awaits_index; // an issue may have been created that no search has found yet
@@ -122,7 +133,7 @@ static void on_create_lost(struct notify_attempt *a)
 // ---- requests ----------------------------------------------------------------------------------
 
 static void save(struct notify_attempt *a);
-static attempt_response_fn on_saved, on_stored, on_myself;
+static attempt_response_fn on_response, on_search, on_saved, on_stored, on_myself;
 static void check_login(struct notify_attempt *a);
 
 // Returns whether to retry without the fields that Jira has rejected, such as an unknown priority
@@ -147,21 +158,49 @@ static bool may_go_without(struct notify_attempt *a, str body)
     return true;
 }
 
+static bool is_creating(const struct conversation *c)
+{
+    return c->on_success == on_saved && !c->has_issue;
+}
+
 // Returns what handles a lost response to the current request, or NULL if the attempt just fails.
 static attempt_fn *loss_handler(const struct conversation *c)
 {
     if (c->has_issue)
         return NULL;
-    return c->on_success == on_saved ? on_create_lost : c->awaits_index ? await_index : NULL;
+    return is_creating(c) ? on_create_lost : c->awaits_index ? await_index : NULL;
+}
+
+static void send_current(struct notify_attempt *a)
+{
+    const struct conversation *c = a->state;
+    attempt_send(a, &c->request, on_response);
+}
+
+// Schedules the refused request again. Returns false if there is no time for that.
+static bool wait_for_limit(struct notify_attempt *a, const struct http_response *response)
+{
+    struct conversation *c = a->state;
+    struct env *env = a->integration->context->env;
+    dur_ns backoff = backoff_delay(&REFUSAL_BACKOFF, c->refusal_count++, env);
+    dur_ns delay = MAX(backoff, notify_retry_after(response, env_now(env)));
+    mono_ns at = now_of(a) + delay;
+    if (at >= a->message.deadline || (is_creating(c) && at > c->began_at + CREATE_DELAY_MAX))
+        return false;
+    attempt_wait(a, delay, send_current);
+    return true;
 }
 
 static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     const struct conversation *c = a->state;
+    if (response->status == 429 && c->on_success != on_search && wait_for_limit(a, response))
+        return;
     attempt_fn *on_lost = loss_handler(c);
-    if (on_lost && (response->status == 502 || response->status == 504)) { // from a gateway
-        err_set(&a->err, ERR_NETWORK, "%.*s: unexpected status code %d", STR(c->prefix),
-                response->status);
+    if (on_lost && response->status / 100 == 5) { // the issue may exist all the same
+        err_set(&a->err, ERR_NETWORK, "%.*s: unexpected status code %d%s%.*s",
+                STR(c->request.prefix), response->status, response->body.n ? ": " : "",
+                STR(response->body));
         on_lost(a);
         return;
     }
@@ -174,35 +213,35 @@ static void on_response(struct notify_attempt *a, const struct http_response *re
     else if (c->on_success == on_myself || (response->status / 100 == 2 && c->on_success))
         c->on_success(a, response);
     else
-        attempt_judge(a, &RETRIER, response, c->prefix);
+        attempt_judge(a, &RETRIER, response, c->request.prefix);
 }
 
 // on_success is NULL for the last request of the sequence.
 static void send(struct notify_attempt *a, const char *method, str url, str body, str prefix,
                  attempt_response_fn *on_success)
 {
+    static const struct http_header HEADERS[] = {
+        {S_INIT("Accept-Language"), S_INIT("en")},
+        {S_INIT("Content-Type"), S_INIT("application/json")}};
     struct conversation *c = a->state;
-    c->prefix = prefix;
-    c->on_success = on_success;
-    struct http_header headers[] = {{S("Accept-Language"), S("en")},
-                                    {S("Content-Type"), S("application/json")}};
     bool is_get = str_eq(str_c(method), S("GET"));
-    attempt_send(a,
-                 &(struct attempt_request){
-                     .method = str_c(method),
-                     .url = url,
-                     .headers = headers,
-                     .header_count = is_get ? 2 : 1, // other methods get Content-Type by default
-                     .body = body,
-                     .is_auxiliary = on_success != on_saved,
-                     .needs_body = on_success && on_success != on_saved,
-                     .user_agent = S("Go-http-client/1.1"),
-                     .is_url_shown = true,
-                     .prefix = prefix,
-                     .on_no_response = loss_handler(c),
-                     .new_connection = loss_handler(c) == on_create_lost,
-                 },
-                 on_response);
+    c->on_success = on_success;
+    c->refusal_count = 0;
+    c->request = (struct attempt_request){
+        .method = str_c(method),
+        .url = url,
+        .headers = HEADERS,
+        .header_count = is_get ? 2 : 1, // other methods get Content-Type by default
+        .body = body,
+        .is_auxiliary = on_success != on_saved,
+        .needs_body = on_success && on_success != on_saved,
+        .user_agent = S("Go-http-client/1.1"),
+        .is_url_shown = true,
+        .prefix = prefix,
+        .on_no_response = loss_handler(c),
+        .new_connection = is_creating(c),
+    };
+    send_current(a);
 }
 
 static str api_url(struct notify_attempt *a, str path)
@@ -466,6 +505,7 @@ static void search(struct notify_attempt *a, str known_id)
 static void jira_begin(struct notify_attempt *a)
 {
     struct conversation *c = a->state = arena_new(a->mem, struct conversation);
+    c->began_at = now_of(a);
     c->is_cloud = is_cloud(a);
     if (attempt_is_dry(a))
         save(a);

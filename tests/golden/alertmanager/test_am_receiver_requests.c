@@ -175,6 +175,7 @@ static const struct {
     {"message length exceeds Telegram limits", "too long a text is shortened"},
     {"\"message\":\"\",\"details\"", "Opsgenie refuses an alert without a message"},
     {"invalid JSON for API v3", "a text becomes a document"},
+    {"500: create said no", "the issue is searched for after a 5xx"},
 };
 
 static bool is_left_out(const cJSON *v, struct arena *mem)

@@ -246,7 +246,6 @@ static void a_transition_must_be_found(void **state)
                              "invalid character '<' looking for beginning of value at byte 0",
                              false, FAILURE_OTHER);
     check_transitions_answer(503, "x", "unexpected status code 503: x", true, FAILURE_SERVER);
-    check_transitions_answer(429, "", "unexpected status code 429", true, FAILURE_RATE_LIMITED);
     check_transitions_answer(404, "", "unexpected status code 404", false, FAILURE_CLIENT);
 }
 
@@ -556,6 +555,78 @@ static void an_update_leaves_out_create_only_fields(void **state)
     check_update(conf, "\"assignee\":{\"name\":\"ops\"},");
 }
 
+// Refuses the current request, and expects it again after that time.
+static void refuse_for(struct attempt_rig *r, int seconds)
+{
+    const struct http_call *refused = attempt_rig_call(r);
+    size_t count = r->call_count;
+    attempt_rig_answer_with(r, 429, "Retry-After", arena_printf(&r->mem, "%d", seconds).p, "");
+    fake_env_advance(&r->fake, DUR_SECONDS(seconds) - 1);
+    assert_int_equal(r->call_count, count);
+    fake_env_advance(&r->fake, 1);
+    check_str(attempt_rig_call(r)->method, refused->method);
+    check_str(attempt_rig_call(r)->url, refused->url);
+    check_str(attempt_rig_call(r)->body, refused->body);
+}
+
+static void one_request_a_minute_reopens_an_issue(UNUSED void **state)
+{
+    struct attempt_rig r;
+    struct jira_conf conf = plain();
+    conf.reopen_transition = S("T");
+    attempt_rig_init(&r, &JIRA_OPS, &conf);
+    attempt_rig_start(&r);
+    attempt_rig_answer(&r, 200, FOUND("done"));
+    refuse_for(&r, 60);
+    attempt_rig_answer(&r, 204, "");
+    refuse_for(&r, 60);
+    attempt_rig_answer(&r, 200, "{\"transitions\":[{\"id\":\"1\",\"name\":\"T\"}]}");
+    refuse_for(&r, 60);
+    attempt_rig_answer(&r, 204, "");
+    check_delivered(&r);
+    attempt_rig_done(&r);
+}
+
+static void other_refusals_end_the_attempt(UNUSED void **state)
+{
+    struct attempt_rig r;
+    struct jira_conf conf = plain();
+    attempt_rig_init(&r, &JIRA_OPS, &conf);
+    attempt_rig_start(&r); // a search
+    attempt_rig_answer(&r, 429, "");
+    check_rate_limited(&r);
+
+    attempt_rig_start(&r); // a create whose search would be outdated
+    attempt_rig_answer(&r, 200, NONE_FOUND);
+    refuse_for(&r, 30);
+    attempt_rig_answer_with(&r, 429, "Retry-After", "30", "");
+    check_rate_limited(&r);
+
+    r.message.deadline = r.fake.mono + DUR_SECONDS(10);
+    attempt_rig_start(&r); // an update that would miss the deadline
+    attempt_rig_answer(&r, 200, FOUND("new"));
+    attempt_rig_answer_with(&r, 429, "Retry-After", "10", "");
+    check_rate_limited(&r);
+    attempt_rig_done(&r);
+}
+
+static void a_create_may_have_worked_despite_a_5xx(UNUSED void **state)
+{
+    for (int status = 500; status <= 504; status++) {
+        struct attempt_rig r;
+        struct jira_conf conf = plain();
+        attempt_rig_init(&r, &JIRA_OPS, &conf);
+        attempt_rig_start(&r);
+        attempt_rig_answer(&r, 200, NONE_FOUND);
+        attempt_rig_answer(&r, status, "");
+        fake_env_advance(&r.fake, DUR_SECONDS(2));
+        attempt_rig_answer(&r, 200, FOUND("new"));
+        check_call(&r, "PUT", "http://j/rest/api/2/issue/P-1");
+        attempt_rig_cancel(&r);
+        attempt_rig_done(&r);
+    }
+}
+
 int test_jira(void)
 {
     const struct CMUnitTest tests[] = {
@@ -578,6 +649,9 @@ int test_jira(void)
         cmocka_unit_test(the_stored_issue_decides_after_an_empty_search),
         cmocka_unit_test(it_can_be_cancelled_at_each_step),
         cmocka_unit_test(an_update_leaves_out_create_only_fields),
+        cmocka_unit_test(one_request_a_minute_reopens_an_issue),
+        cmocka_unit_test(other_refusals_end_the_attempt),
+        cmocka_unit_test(a_create_may_have_worked_despite_a_5xx),
     };
     return run_group("notify/integrations/jira", tests);
 }
