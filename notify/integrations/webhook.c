@@ -6,6 +6,7 @@
 #include "base/text/json/json_literal.h"
 #include "notify/integrations/common/attempt.h"
 #include "notify/integrations/common/payload.h"
+#include "notify/truncate.h"
 
 #define VERSION S("4")
 
@@ -13,6 +14,8 @@
 #define PIECE_ALERTS 64
 // A piece has fewer alerts if their annotations reach this size.
 #define PIECE_BYTES ((size_t)64 << 10)
+// max_body_bytes cuts no annotation to less than this.
+#define ANNOTATION_BYTES_MIN 32
 
 // ---- the standard body -------------------------------------------------------------------------
 
@@ -241,20 +244,111 @@ static void judge_body(struct notify_attempt *a, const struct http_response *res
     attempt_fail_as(a, status);
 }
 
-// ---- sending -----------------------------------------------------------------------------------
+// ---- the body and its size ---------------------------------------------------------------------
 
-static void put_body(struct notify_attempt *a)
+static bool put_body(const struct texts *t, struct buf *out, struct err *err)
+{
+    const struct webhook_conf *conf = t->integration->conf;
+    if (conf->payload)
+        return payload_put_json(t, conf->payload, conf->string_keys, out, err) ||
+               err_wrap(err, "failed to render custom payload");
+    put_head(t->data, conf->include_links, out);
+    put_alerts(t->data, true, conf->include_links, out);
+    put_tail(t->data, VERSION, t->message->group->group_key, t->message->truncated_count, out);
+    return true;
+}
+
+static struct tplkv cut_values(struct tplkv kv, size_t bytes_max, struct arena *mem)
+{
+    bool is_cut;
+    struct label *items = arena_array(mem, struct label, kv.count);
+    for (size_t i = 0; i < kv.count; i++)
+        items[i] = (struct label){kv.items[i].name,
+                                  truncate_bytes(kv.items[i].value, bytes_max, &is_cut, mem)};
+    return (struct tplkv){items, kv.count};
+}
+
+struct reduction {
+    size_t alert_count;
+    size_t annotation_bytes; // for each annotation of the first alert
+};
+
+// Returns whether the reduced body fits. It replaces a->body if it does, or is smaller.
+static bool try_reduction(struct notify_attempt *a, const struct reduction *r)
 {
     const struct webhook_conf *conf = a->integration->conf;
-    str group_key = a->message.group->group_key;
-    if (!conf->payload) {
-        put_head(a->data, conf->include_links, &a->body);
-        put_alerts(a->data, true, conf->include_links, &a->body);
-        put_tail(a->data, VERSION, group_key, a->message.truncated_count, &a->body);
-    } else if (!payload_put_json(&a->texts, conf->payload, conf->string_keys, &a->body, &a->err)) {
-        err_wrap(&a->err, "failed to render custom payload");
+    defer(arena_done) struct arena mem = {0};
+    struct notify_message m = a->message;
+    m.mem = &mem;
+    if (r->alert_count < m.alert_count)
+        m.rest = REST_COUNTED;
+    notify_message_shorten(&m, r->alert_count);
+    struct tpldata *d = notify_data(a->integration, &m, m.alert_count);
+    if (d->rest_count > 0)
+        d->whole = a->message.truncated_count ? a->data->whole : a->data;
+    struct tpldata_alert *first = (struct tpldata_alert *)d->alerts;
+    first->annotations = cut_values(first->annotations, r->annotation_bytes, &mem);
+    d->common_annotations = cut_values(d->common_annotations, r->annotation_bytes, &mem);
+
+    struct buf body = {.mem = &mem};
+    struct err err = ERR_INIT;
+    if (!put_body(&(struct texts){a->integration, &m, d}, &body, &err))
+        return false;
+    if (body.n <= MAX(conf->max_body_bytes, a->body.n)) {
+        buf_clear(&a->body);
+        buf_put(&a->body, buf_str(&body));
     }
+    return body.n <= conf->max_body_bytes;
 }
+
+// Bisects for the largest value in [low, high) that fits. `value` is a member of `r`.
+static bool maximize(struct notify_attempt *a, struct reduction *r, size_t *value, size_t low,
+                     size_t high)
+{
+    size_t lowest = low;
+    while (low < high) {
+        *value = low + (high - low) / 2;
+        if (try_reduction(a, r))
+            low = *value + 1;
+        else
+            high = *value;
+    }
+    return low > lowest;
+}
+
+// Lists as many alerts as fit, or else one with shorter annotations. If that is still too large, it
+// is sent anyway, since the page would otherwise be lost for certain.
+static void fit_body(struct notify_attempt *a)
+{
+    struct reduction fewer = {.annotation_bytes = SIZE_MAX}, cut = {.alert_count = 1};
+    if (!maximize(a, &fewer, &fewer.alert_count, 1, a->message.alert_count) &&
+        !maximize(a, &cut, &cut.annotation_bytes, ANNOTATION_BYTES_MIN, a->body.n))
+        log_warn(&a->integration->context->env->log,
+                 "The smallest notification exceeds max_body_bytes",
+                 LOG_STR("receiver", a->integration->receiver), LOG_INT("bytes", a->body.n));
+}
+
+// A standard body with several alerts fails with ERR_LIMIT, and the delivery then sends it in
+// parts.
+static void limit_body(struct notify_attempt *a, size_t bytes)
+{
+    const struct webhook_conf *conf = a->integration->conf;
+    if (conf->max_body_bytes == 0 || bytes <= conf->max_body_bytes || attempt_failed(a))
+        return;
+    if (conf->payload || a->message.alert_count == 1)
+        fit_body(a);
+    else
+        err_set(&a->err, ERR_LIMIT, "a body of %zu bytes exceeds max_body_bytes", bytes);
+}
+
+// Returns the idempotency key of such a part. After a lost response, the next part may have more
+// alerts, and must not pass for a duplicate.
+static str part_key(const struct notify_message *m)
+{
+    return arena_printf(m->mem, "%.24s%08x", m->key.p, (unsigned)m->alert_count);
+}
+
+// ---- sending -----------------------------------------------------------------------------------
 
 static str render_url(struct notify_attempt *a, size_t alert_count)
 {
@@ -288,12 +382,15 @@ static void webhook_begin(struct notify_attempt *a)
     const struct webhook_conf *conf = a->integration->conf;
     size_t count = a->message.alert_count, alerts_each = alerts_per_piece(&a->message);
     struct http_long_body long_body = {0};
+    if (conf->max_body_bytes && !conf->payload && a->message.truncated_count)
+        a->message.key = part_key(&a->message);
     if (count > alerts_each && !conf->payload) {
         long_body = measure_pieces(a, alerts_each);
     } else {
         attempt_make_data(a, count);
-        put_body(a);
+        put_body(&a->texts, &a->body, &a->err);
     }
+    limit_body(a, long_body.bytes + a->body.n);
     if (a->err.code == ERR_LIMIT) {
         attempt_fail_too_large(a);
         return;

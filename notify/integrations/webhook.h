@@ -24,6 +24,7 @@ struct webhook_conf {
     str method;                  // empty: POST
     const struct webhook_response *response; // NULL: the status alone decides
     const struct notify_rate *rate_limit;    // NULL: none
+    uint64_t max_body_bytes;                 // 0: no limit
 };
 
 extern const struct integration_ops WEBHOOK_OPS;

@@ -5,6 +5,7 @@
 #include "base/text/web/secrets.h"
 
 #define RATE_REQUESTS_MAX 10000
+#define BODY_BYTES_MIN    256 // a lower limit is probably in another unit
 
 // A URL that contains a template is only checked for template syntax.
 static bool bind_template_url(struct yaml_binder *b, const struct yaml_node *node, void *to)
@@ -74,6 +75,8 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
         return yaml_fail(b, "method must be POST, PUT or PATCH");
     if (c->string_keys.count && !c->payload)
         return yaml_fail(b, "string_keys needs payload");
+    if (c->max_body_bytes && c->max_body_bytes < BODY_BYTES_MIN)
+        return yaml_fail(b, "max_body_bytes must be 0 or at least %d", BODY_BYTES_MIN);
     return check_exactly_one(b, c->url.is_set, c->url_file.n > 0, "url", "url_file");
 }
 
@@ -91,6 +94,7 @@ static const struct yaml_field FIELDS[] = {
     YAML_FIELD(struct webhook_conf, method, "method", YAML_T_STR, OMIT),
     YAML_FIELD(struct webhook_conf, response, "response", YAML_T_PTR, .sub = &RESPONSE_YAML, OMIT),
     YAML_FIELD(struct webhook_conf, rate_limit, "rate_limit", YAML_T_PTR, .sub = &RATE_YAML, OMIT),
+    YAML_FIELD(struct webhook_conf, max_body_bytes, "max_body_bytes", YAML_T_UINT, OMIT),
     {0},
 };
 const struct yaml_struct WEBHOOK_YAML = {.type_name = "webhook.plain",

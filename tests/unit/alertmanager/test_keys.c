@@ -275,6 +275,7 @@ static void keys_of_one_kind_change_its_requests(UNUSED void **state)
          .lacks = "X-Own"},
         {TO(webhook, URL "method: PATCH"), .has = "PATCH http://a/"},
         {TO(webhook, URL "max_alerts: 1"), .has = "'truncatedAlerts':1"},
+        {TO(webhook, URL "max_body_bytes: 500"), "'truncatedAlerts':1", .lacks = "failed"},
         {TO(webhook, URL "payload: {a: '{{ 1 }}', b: '{{ 1 }}'}, string_keys: [b]"),
          .has = "{'a':1,'b':'1'}"},
         {TO(webhook, URL "response: {field: own, success: [7]}"), "Notify success",

@@ -111,6 +111,79 @@ static void a_body_can_report_a_limit(UNUSED void **state)
     assert_true(judge(200, "{\"code\":99991400}").is_too_large);
 }
 
+// Returns the body of the request.
+static str deliver(struct attempt_rig *r)
+{
+    r->call_count = 0;
+    attempt_rig_start(r);
+    str body = attempt_rig_call(r)->body;
+    attempt_rig_answer(r, 200, "");
+    check_delivered(r);
+    return body;
+}
+
+static void a_payload_lists_as_many_alerts_as_fit(UNUSED void **state)
+{
+    struct attempt_rig r;
+    struct yaml_node payload = {.kind = YAML_SCALAR,
+                                .text = S("{{ range .Alerts }}<{{ .Labels.alertname }}{{ end }}")};
+    struct webhook_conf conf = {.url = {S("http://hook/"), true}, .payload = &payload};
+    attempt_rig_init(&r, &WEBHOOK_OPS, &conf);
+    attempt_rig_crowd(&r, 100);
+    str whole = deliver(&r);
+    // The last few alerts are shorter than the line that would count them.
+    for (conf.max_body_bytes = 256; conf.max_body_bytes < whole.n - 30; conf.max_body_bytes++) {
+        str body = deliver(&r);
+        assert_in_range(body.n, conf.max_body_bytes - S("\\u003cn99").n + 1, conf.max_body_bytes);
+        assert_true(str_ends(body, S(" more alerts\"\n")));
+    }
+    conf.max_body_bytes = whole.n;
+    check_str(deliver(&r), whole);
+    attempt_rig_done(&r);
+}
+
+static void one_alert_is_cut_to_fit(UNUSED void **state)
+{
+    struct attempt_rig r;
+    struct yaml_node payload = {.kind = YAML_SCALAR,
+                                .text = S("{{ .CommonAnnotations.Values | join `,` }}")};
+    struct webhook_conf conf = {.url = {S("http://hook/"), true}, .max_body_bytes = 1000};
+    attempt_rig_init(&r, &WEBHOOK_OPS, &conf);
+    struct label texts[] = {{S("log"), arena_printf(&r.mem, "x%05000d", 0)},
+                            {S("summary"), S("intact")}};
+    struct labels *annotations = labels_get(&r.labels, texts, ARRAY_LEN(texts));
+    r.alerts[0].annotations = annotations;
+    for (int i = 0; i < 2; i++, conf.payload = &payload) {
+        str body = deliver(&r);
+        assert_in_range(body.n, 999, 1000);
+        assert_true(str_contains(body, S("0…")) && str_contains(body, S("intact")));
+    }
+    payload.text = texts[0].value; // nothing helps, so the service decides
+    assert_true(deliver(&r).n > 5000);
+    assert_true(str_contains(buf_str(&r.log), S("exceeds max_body_bytes")));
+    labels_unref(annotations);
+    attempt_rig_done(&r);
+}
+
+static void parts_of_different_sizes_have_different_keys(UNUSED void **state)
+{
+    struct attempt_rig r;
+    const struct webhook_conf conf = {.url = {S("http://hook/"), true}, .max_body_bytes = 5000};
+    attempt_rig_init(&r, &WEBHOOK_OPS, &conf);
+    attempt_rig_crowd(&r, 100);
+    attempt_rig_start(&r);
+    assert_true(r.result.is_too_large && r.call_count == 0);
+    str keys[2];
+    for (size_t i = 0; i < 2; i++) {
+        notify_message_shorten(&r.message, 10 - i);
+        deliver(&r);
+        keys[i] = rig_header(r.calls, "Idempotency-Key");
+        assert_int_equal(keys[i].n, 34);
+    }
+    assert_false(str_eq(keys[0], keys[1]));
+    attempt_rig_done(&r);
+}
+
 int test_webhook(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -120,6 +193,9 @@ int test_webhook(void)
         cmocka_unit_test(the_key_can_be_put_into_the_url),
         cmocka_unit_test(only_a_declared_success_is_a_delivery),
         cmocka_unit_test(a_body_can_report_a_limit),
+        cmocka_unit_test(a_payload_lists_as_many_alerts_as_fit),
+        cmocka_unit_test(one_alert_is_cut_to_fit),
+        cmocka_unit_test(parts_of_different_sizes_have_different_keys),
     };
     return run_group("webhook", tests);
 }
