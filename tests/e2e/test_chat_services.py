@@ -5,6 +5,7 @@ import itertools
 import json
 import pathlib
 import re
+import time
 import unittest
 import urllib.parse
 
@@ -21,9 +22,11 @@ class Service:
 
     def __init__(self, test):
         self.texts, self.confirmed, self.is_limited = [], 0, True
+        self.request_times = []
         self.address = json_server.serve(test, self.respond, [self.METHOD])
 
     def respond(self, url, headers, body):
+        self.request_times.append(time.monotonic())
         if self.is_limited:
             self.is_limited = False
             return self.LIMITED
@@ -79,7 +82,7 @@ class GoogleChat(Service):
 class DingTalk(Service):
     """A custom robot with a keyword."""
     TITLE, BYTES_MAX = "DingTalk", 20000
-    ACCEPTED, LIMITED, TOO_LARGE, INVALID = ((200, {"errcode": code}) for code in (0, 410100, 460101, 310000))
+    ACCEPTED, LIMITED, TOO_LARGE, INVALID = ((200, {"errcode": code}) for code in (0, 660026, 460101, 310000))
 
     def read(self, url, authorization, body):
         text = body["text"]["content"]
@@ -149,12 +152,47 @@ class Recipes(unittest.TestCase):
 
         notify([summarized("Disk", "db-1", "disk is full")], 1)
         notify([summarized("Disk", "db-1", "disk is full", ends_in=-0.01)], 2)
+        for service in servers:
+            service.request_times.clear()
         notify([summarized("Storm", f"db-{i}", "满" * (30000 if i == 0 else 400)) for i in range(60)], 3)
         for service, am in servers.items():
             with self.subTest(service.TITLE):
                 self.assertEqual(service.texts[:2], [f"Alert {s}\n[{s}] Disk db-1: disk is full" for s in ("firing", "resolved")])
                 counted = int(re.search(r"… and (\d+) more alerts$", service.texts[2])[1])
                 self.assertEqual(service.texts[2].count("[firing] Storm") + counted, 60)
+                self.assertEqual(len(service.request_times), 1)
+                self.assertGreater(len(service.texts[2].encode()), 0.85 * getattr(service, "MESSAGE_BYTES_MAX", service.BYTES_MAX))
+
+    def test_feishu_gets_at_most_five_requests_a_second(self):
+        service = Feishu(self)
+        service.is_limited = False
+        am = self.world.alertmanager("a", recipe(self.world, service.TITLE, service.address), cluster=False).start()
+        am.post_alerts([alert(f"Down{i}") for i in range(6)])
+        wait_for("all messages", lambda: service.confirmed == 6, alive=[am])
+        self.assertGreater(service.request_times[5] - service.request_times[0], 1)
+
+    def test_the_rest_waits_after_a_burst(self):
+        service = DingTalk(self)
+        service.is_limited = False
+        config = recipe(self.world, service.TITLE, service.address).replace("per: 1m", "per: 1d")
+        am = self.world.alertmanager("a", config, cluster=False).start()
+        am.post_alerts([alert(f"Down{i}") for i in range(5)])
+        wait_for("3 sent and 2 waiting", lambda: (service.confirmed, am.metric("tocsin_notifications_rate_limited")) == (3, 2))
+
+    def test_the_default_body_arrives_in_parts_that_fit(self):
+        bodies = []
+        address = json_server.serve(self, lambda url, headers, body: (200, bodies.append(body)))
+        config = ROUTE % "a" + "receivers: [{name: a, webhook_configs: [{url: 'http://%s', max_body_bytes: 8000}]}]" % address
+        am = self.world.alertmanager("a", config, cluster=False).start()
+
+        def listed(status):
+            return {a["fingerprint"] for body in bodies for a in json.loads(body)["alerts"] if a["status"] == status}
+
+        for status, ends_in in ("firing", 3600), ("resolved", -0.01):
+            am.post_alerts([summarized("Storm", f"db-{i}", "满" * (9000 if i == 50 else 9), ends_in) for i in range(100)])
+            wait_for(f"all alerts as {status}", lambda: len(listed(status)) == 100, alive=[am])
+        self.assertLessEqual(max(map(len, bodies)), 8000)
+        self.assertEqual(am.metric("alertmanager_notification_requests_failed_total"), 0)
 
     def test_a_missing_string_key_is_pointed_out_without_failing(self):
         code, output = self.check_config(recipe(self.world, "ntfy", "127.0.0.1:1").replace("[topic, message]", "[]"))
@@ -162,7 +200,9 @@ class Recipes(unittest.TestCase):
 
     def test_wrong_settings_are_rejected(self):
         for setting, error in (("method: GET", "method must be"), ("string_keys: [a]", "needs payload"),
-                               ("response: {field: a}", "needs field and success")):
+                               ("response: {field: a}", "needs field and success"),
+                               ("max_body_bytes: -1", "cannot unmarshal"), ("max_body_bytes: 4KB", "cannot unmarshal"),
+                               ("rate_limit: 5", "cannot unmarshal"), ("rate_limit: {requests: 1, per: 60}", "duration")):
             code, output = self.check_config(
                 ROUTE % "a" + "receivers: [{name: a, webhook_configs: [{url: 'http://127.0.0.1:1', %s}]}]" % setting)
             self.assertEqual((code, error in output), (1, True), output)
