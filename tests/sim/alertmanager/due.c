@@ -191,7 +191,9 @@ static bool has_group_ended(const struct inbox *in, struct period quiet)
 mono_ns due_group_opened(const struct inbox *in, mono_ns at)
 {
     const struct truth *t = in->truth;
-    mono_ns since = MIN(at, at - in->route->group_wait + t->spread.delay + 2 * t->margin);
+    bool is_old = t->plan->backdating > in->route->group_wait;
+    dur_ns wait = is_old ? inbox_old_alert_wait(in) : in->route->group_wait;
+    mono_ns since = MIN(at, at - wait + t->spread.delay + 2 * t->margin);
     struct period quiet = {0, at};
     for (size_t a = 0; a < t->plan->alert_count; a++) {
         for (size_t e = 0; e < t->alerts[a].episode_count && in->alerts[a]->is_of_route; e++) {
