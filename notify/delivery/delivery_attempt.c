@@ -60,7 +60,7 @@ static void on_logged(void *owner, const struct err *err)
                                                .alerts_max = d->retries.alerts_max};
         d->slot.urgency = SLOT_ROUTINE;
         // Allow more alerts, since the memory shortage may be over.
-        d->memory.alerts_max += d->memory.alerts_max / 4;
+        d->memory.alerts_max += (d->memory.alerts_max + 3) / 4;
         d->opt.deadline = MAX(d->opt.deadline, now + FLUSH_TIME_MIN);
         try_again(d, now);
     } else if (err->code != ERR_NONE) {

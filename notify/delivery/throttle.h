@@ -22,7 +22,8 @@
 #include "notify/delivery/pipeline_internal.h"
 
 // Returns the destination under whose limit a notification falls. Each text that a templated URL or
-// channel gives for the group's first alert counts as a destination of its own.
+// channel gives for the group's first alert counts as a destination of its own. A mail server's
+// limit is its sender's.
 uint64_t throttle_destination(const struct integration *in, struct notify_group *group,
                               const struct notify_alerts *alerts);
 
