@@ -296,7 +296,7 @@ static void on_result(struct failover *f, size_t server, const struct query_outc
         env_mono(d->env) - f->started_at < f->request.interval) {
         f->tried_counts[server] = 0;
         env_timer_set(d->env, &f->timer, add_saturated(f->started_at, f->request.interval));
-    } else if (is_in_doubt && (d->current == 0 || outcome->result->count == 0)) {
+    } else if (is_in_doubt) {
         struct err failure = ERR_INIT;
         err_set(&failure, ERR_IO, "server 1 has failed, and server %zu lacks the recorded series",
                 server + 1);

@@ -181,10 +181,9 @@ static void a_slow_first_server_is_awaited_for_recorded_series(struct scene *c)
     expect_at(begin(c, CHAIN, lines, "-datasource.replicaURL=" SERVER_2), 14, "High", "F");
 }
 
-static void one_failed_query_makes_no_recorded_series_absent(struct scene *c)
+static void a_brief_outage_makes_no_recorded_series_absent(struct scene *c)
 {
-    const struct line lines[] = {
-        {"absent", 5, 6, BUSY, FIRST}, {"absent", 0, EVER, ONE, SECOND}, {0}};
+    const struct line lines[] = {{"", 5, 8, BUSY, FIRST}, {"absent", 0, EVER, ONE, SECOND}, {0}};
     struct site *s = begin(c,
                            "groups: [{name: g, rules: [{record: a, expr: raw}, "
                            "{alert: Gone, expr: absent(a)}]}]",
@@ -291,7 +290,7 @@ void run_scene(uint64_t seed)
         an_inhibitor_whose_data_returns_late_releases_no_target,
         one_failed_query_moves_nothing,
         a_slow_first_server_is_awaited_for_recorded_series,
-        one_failed_query_makes_no_recorded_series_absent,
+        a_brief_outage_makes_no_recorded_series_absent,
         a_first_server_that_hangs_stops_no_other_rule,
         queries_return_in_doubt_once_the_recordings_are_written,
         an_event_that_both_replicas_have_missed_pages,
