@@ -284,6 +284,12 @@ bool claim_is_beaten(const struct claim *c, struct claim_wait wait)
     return find_blocking_claim(c, wait) != NULL;
 }
 
+bool claims_peer_succeeds(const struct claims *all, uint64_t key)
+{
+    const struct peer_claim *o = others_find(all, key);
+    return o && o->failures == 0;
+}
+
 bool claim_is_preceded(const struct claim *c)
 {
     const struct peer_claim *o = c->state == CLAIM_HELD ? others_find(c->all, c->key) : NULL;
@@ -294,7 +300,6 @@ static void become(struct claim *c, enum claim_state state)
 {
     c->state = state;
     c->since = env_mono(c->all->env);
-    c->failures_now = 0;
     announce(c->all, c);
     wake_at(c->all, next_announcement(c));
 }
@@ -341,6 +346,7 @@ mono_ns claim_failed(struct claim *c, mono_ns next_at)
     if (c->failures_now < CLAIM_FAILURES_MAX && next_at - c->since < c->all->peer_timeout)
         return next_at;
     claim_end(c);
+    c->failures_now = 0;
     return MAX(next_at, env_mono(c->all->env) + CLAIM_PASS);
 }
 
@@ -348,7 +354,7 @@ void claim_delivered(struct claim *c)
 {
     if (c->state != CLAIM_RELEASED)
         forget(c);
-    c->failures = 0;
+    c->failures = c->failures_now = 0;
 }
 
 void claim_end(struct claim *c)

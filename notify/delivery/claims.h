@@ -90,6 +90,7 @@ void claims_done(struct claims *all); // all local claims must have ended
 bool claims_receive(struct claims *all, str message, struct err *err);
 
 bool claims_peer_has(const struct claims *all, uint64_t key);
+bool claims_peer_succeeds(const struct claims *all, uint64_t key); // and it reports no failure
 
 // A local claim, embedded in its delivery or throttle. Without peers, it never waits and is
 // never announced.
@@ -104,7 +105,7 @@ struct claim {
     enum claim_state state;
     mono_ns since, announced_at; // when it entered `state`, and when it was last announced
     uint32_t failures;           // failed attempts in total
-    uint32_t failures_now;       // failed attempts since the claim was taken
+    uint32_t failures_now;       // failed attempts since the claim was last handed over
 };
 
 struct claim_wait {

@@ -147,9 +147,9 @@ static bool halve_unsent(struct delivery *d, const struct notify_result *result)
     size_t count = d->attempt.alert_count;
     if (d->state != CONNECTING || !result->is_too_large || count < 2)
         return false;
-    d->memory.alerts_max = count / 2;
+    d->memory.alerts_max = (count + 1) / 2;
     d->opt.deadline = MAX(d->opt.deadline, env_mono(delivery_env(d)) + FLUSH_TIME_MIN);
-    delivery_report_shortened(d, count, count / 2, err_str(&result->err));
+    delivery_report_shortened(d, count, d->memory.alerts_max, err_str(&result->err));
     return true;
 }
 

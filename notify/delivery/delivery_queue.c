@@ -62,7 +62,7 @@ enum slot_urgency delivery_urgency(const struct plan *plan, const struct ledger_
 // ---- throttles ---------------------------------------------------------------------------------
 
 // An outage has a throttle of its own, for all but the live pages. Unlike a mail server's limit, it
-// is not shared between recipients.
+// is not shared between integrations.
 static uint64_t backlog_of(const struct delivery *d)
 {
     return hash_mix(d->destination + 1, d->opt.integration->destination);
@@ -71,10 +71,12 @@ static uint64_t backlog_of(const struct delivery *d)
 bool delivery_has_slot(struct delivery *d)
 {
     struct pipeline *p = d->opt.pipeline;
-    bool is_backlog = throttle_has_outage(p, backlog_of(d)) && !is_live_page(d);
+    // A declared rate limits an outage's requests too.
+    const struct notify_rate *rate = integration_shape(d->opt.integration).rate;
+    bool is_backlog = !rate && throttle_has_outage(p, backlog_of(d)) && !is_live_page(d);
     d->slot.destination = is_backlog ? backlog_of(d) : d->destination;
-    d->slot.is_untried = d->slot.urgency == SLOT_PAGE && !d->opt.record->is_refused;
-    const struct notify_rate *rate = is_backlog ? NULL : integration_shape(d->opt.integration).rate;
+    d->slot.is_untried = is_backlog ? !d->opt.record->has_failed
+                                    : d->slot.urgency == SLOT_PAGE && !d->opt.record->is_refused;
     if (throttle_update(p, d->slot.destination, rate) && d->slot.state == SLOT_HELD)
         slot_release(&p->slots, &d->slot);
     return slot_take(&p->slots, &d->slot, d->opt.integration);
@@ -112,6 +114,7 @@ void delivery_queue_note_result(struct delivery *d, const struct notify_result *
     mono_ns now = env_mono(delivery_env(d));
     if (d->state == SENDING)
         throttle_charge(d->opt.pipeline, d->destination);
+    d->opt.record->has_failed = !result->is_delivered;
     if (result->is_delivered) {
         on_accepted(d);
         return;

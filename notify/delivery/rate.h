@@ -31,6 +31,12 @@ static inline void rate_charge(const struct notify_rate *r, struct rate_usage *u
     u->recovers_at = MAX(u->recovers_at, now) + rate_spacing(r);
 }
 
+// No more than a burst is ever used up, also after a reload has raised the rate.
+static inline void rate_limit_usage(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
+{
+    u->recovers_at = MIN(u->recovers_at, now + rate_spacing(r) * (dur_ns)r->burst);
+}
+
 // Call it while a peer uses the rate.
 static inline void rate_use_up(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
 {

@@ -380,7 +380,8 @@ bool slots_gate_pass(struct slots *all, struct slot_gate *gate, bool is_probe)
     q->probe_turn = is_probe ? gate->turn + 1 : q->probe_turn;
     list_remove(&q->in_gate);
     list_append(&gate->queues, &q->in_gate);
-    bool is_untried = q->takes_untried && urgency == SLOT_PAGE && !list_is_empty(&q->untried);
+    bool takes_untried = !gate->is_rate_limit || (q->takes_untried && urgency == SLOT_PAGE);
+    bool is_untried = takes_untried && !list_is_empty(&q->untried);
     grant_to(all,
              is_untried ? list_item(q->untried.prev, struct slot, in_untried)
                         : next_slot(all, q, urgency, kind),

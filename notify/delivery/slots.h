@@ -58,7 +58,7 @@ struct slot { // embedded in its owner
     uint64_t destination;      // selects the gate
     uint64_t flow_key;         // a hash of the route and alert name, which selects the flow
     enum slot_urgency urgency; // selects the flow too
-    bool is_untried;           // a page whose group has not been refused
+    bool is_untried;           // its group has not been refused (pages), or failed (in an outage)
     bool is_over;              // it was not live at its turn, and waits behind the others
     enum slot_state state;
     enum slot_kind kind;    // valid in SLOT_HELD
@@ -91,7 +91,8 @@ void slots_gate_open(struct slots *all, struct slot_gate *gate); // the gate is 
 struct slot_gate *slots_gate_find(const struct slots *all, uint64_t destination); // or NULL
 // Grants one slot, or returns false. The integrations take turns, and separately so for probes.
 // One whose requests keep being refused may have a limit of its own, and gets only probes while
-// another one waits. Those are mostly its newest untried pages.
+// another one waits. Those are mostly its newest untried pages. In an outage, the newest untried
+// slot probes, since only some groups may be failing.
 bool slots_gate_pass(struct slots *all, struct slot_gate *gate, bool is_probe);
 bool slot_gate_has_untried(const struct slot_gate *gate);
 size_t slot_gate_held(const struct slot_gate *gate);

@@ -58,10 +58,11 @@ static mono_ns share_pace(struct throttle *t, const struct pace *pace, mono_ns n
 static void share_rate(struct throttle *t, struct egress *e, mono_ns now)
 {
     bool joins_peer =
-        t->claim.state == CLAIM_RELEASED && claims_peer_has(t->claim.all, t->claim.key);
+        t->claim.state == CLAIM_RELEASED && claims_peer_succeeds(t->claim.all, t->claim.key);
     t->claim.failures =
         e->usage.unaccepted_since && now - e->usage.unaccepted_since > RATE_PATIENCE;
     claim_resume(&t->claim);
+    rate_limit_usage(t->rate, &e->usage, now + CLAIM_RENEWAL);
     bool yields = t->claim.failures == 0 && claim_is_preceded(&t->claim);
     if (joins_peer || yields)
         rate_use_up(t->rate, &e->usage, now + CLAIM_RENEWAL);
@@ -90,7 +91,7 @@ static void on_timer(void *owner)
     }
     if (t->rate)
         share_rate(t, e, now);
-    else
+    else if (t->gate.is_rate_limit)
         yields_until = share_pace(t, pace, now);
     if (now >= pace->refused_at + UNTRIED_PAUSE_MAX && slot_gate_has_untried(&t->gate))
         pace->resumes_at = MIN(pace->resumes_at, now);

@@ -15,7 +15,8 @@
 // its requests are accepted.
 //
 // In an outage, the destination's backlog counts as a destination of its own, which is paused after
-// each probe. Live pages are not part of it.
+// each probe. Live pages are not part of it. Each peer probes, since the destination may return for
+// only some.
 //
 // Thread: core. The pace outlives a reload (egress.h); the throttles belong to their pipeline.
 #pragma once

@@ -270,7 +270,7 @@ static struct tplkv cut_values(struct tplkv kv, size_t bytes_max, struct arena *
 
 struct reduction {
     size_t alert_count;
-    size_t annotation_bytes; // for each annotation of the first alert
+    size_t annotation_bytes; // for each annotation
 };
 
 // Returns whether the reduced body fits. It replaces a->body if it does, or is smaller.
@@ -286,8 +286,9 @@ static bool try_reduction(struct notify_attempt *a, const struct reduction *r)
     struct tpldata *d = notify_data(a->integration, &m, m.alert_count);
     if (d->rest_count > 0)
         d->whole = a->message.truncated_count ? a->data->whole : a->data;
-    struct tpldata_alert *first = (struct tpldata_alert *)d->alerts;
-    first->annotations = cut_values(first->annotations, r->annotation_bytes, &mem);
+    struct tpldata_alert *alerts = (struct tpldata_alert *)d->alerts;
+    for (size_t i = 0; i < d->alert_count; i++)
+        alerts[i].annotations = cut_values(alerts[i].annotations, r->annotation_bytes, &mem);
     d->common_annotations = cut_values(d->common_annotations, r->annotation_bytes, &mem);
 
     struct buf body = {.mem = &mem};
@@ -328,6 +329,15 @@ static void fit_body(struct notify_attempt *a)
                  LOG_STR("receiver", a->integration->receiver), LOG_INT("bytes", a->body.n));
 }
 
+// Some receivers close an incident if a resolution comes without an alert that fires.
+static bool fit_pair(struct notify_attempt *a)
+{
+    const struct notify_message *m = &a->message;
+    struct reduction cut = {.alert_count = 2};
+    return m->alert_count == 2 && m->alerts[0].is_resolved != m->alerts[1].is_resolved &&
+           maximize(a, &cut, &cut.annotation_bytes, ANNOTATION_BYTES_MIN, a->body.n);
+}
+
 // A standard body with several alerts fails with ERR_LIMIT, and the delivery then sends it in
 // parts.
 static void limit_body(struct notify_attempt *a, size_t bytes)
@@ -337,7 +347,7 @@ static void limit_body(struct notify_attempt *a, size_t bytes)
         return;
     if (conf->payload || a->message.alert_count == 1)
         fit_body(a);
-    else
+    else if (!fit_pair(a))
         err_set(&a->err, ERR_LIMIT, "a body of %zu bytes exceeds max_body_bytes", bytes);
 }
 

@@ -319,11 +319,11 @@ static bool is_passed_over(struct smtp *c, const struct smtp_reply *reply)
 }
 
 // Once the server knows the recipients, a 4xx may be about them or the content. The exceptions are
-// the codes with which Gmail, Exchange Online and Amazon SES report their limits that late.
+// the codes with which Gmail and Amazon SES report their limits that late.
 static bool defers_sender(const struct smtp *c, unsigned code)
 {
     if (c->state == SMTP_DATA || c->state == SMTP_BODY)
-        return code == 421 || code == 432 || code == 454;
+        return code == 421 || code == 454;
     return code / 100 == 4 && c->state != SMTP_RCPT && c->state != SMTP_STARTTLS;
 }
 

@@ -288,7 +288,7 @@ static void a_backlog_shares_one_probe(UNUSED void **state)
     fire_and_resolve(s, backlog, 2 * GROUP_INTERVAL);
     for (int i = 0; i < 8; i++) {
         s->limit.response_time = i >= 2 && i < 6 ? DUR_SECONDS(25) : 0;
-        assert_in_range(failures_in(s, DUR_MINUTES(1)), 10, 20);
+        assert_in_range(failures_in(s, DUR_MINUTES(1)), 10, 40);
     }
     assert_false(str_contains(scene_get(s, "/api/v2/troubles"), S("rate limit")));
     s->limit.banned_below = 0;
@@ -329,6 +329,31 @@ static void rejections_and_single_groups_begin_no_outage(UNUSED void **state)
         assert_in_range(scene_await(s, page), 0, GROUP_INTERVAL / 2 + DUR_SECONDS(1));
         scene_free(s);
     }
+}
+
+static void a_group_that_has_not_failed_gets_the_next_probe(UNUSED void **state)
+{
+    struct scene *s =
+        scene_new((struct limit){NUMBERS, DUR_MS(1), .banned_below = 50, .status = 502});
+    struct batch page = PAGE;
+    check_page(s, page, DUR_SECONDS(1));
+    fire_and_resolve(s, (struct batch){"Page", "chat", .count = 50}, GROUP_INTERVAL / 2);
+    page.is_resolved = true;
+    scene_post(s, page);
+    assert_in_range(scene_await(s, page), 0, GROUP_INTERVAL / 2 + DUR_SECONDS(6));
+    scene_free(s);
+}
+
+static void each_peer_probes(UNUSED void **state)
+{
+    struct scene *s = scene_new(DEAD);
+    const struct batch backlog = {"Storm", "chat", .count = 20};
+    fire_and_resolve(s, backlog, 2 * GROUP_INTERVAL);
+    sim_run(s->world, 2 * GROUP_INTERVAL + DUR_SECONDS(10));
+    s->limit.banned_below = 0;
+    s->limit.bans_first_peer = true;
+    assert_in_range(scene_await(s, backlog), 0, GROUP_INTERVAL);
+    scene_free(s);
 }
 
 // ---- declared rates ----------------------------------------------------------------------------
@@ -374,6 +399,15 @@ static void the_cluster_keeps_a_declared_rate(UNUSED void **state)
     check_declared(cut_off_first_peer);
 }
 
+static void a_failing_peer_uses_up_no_rate_of_the_next(UNUSED void **state)
+{
+    struct scene *s = scene_new((struct limit){20, DUR_MINUTES(1), .status = 502});
+    cut_off_first_peer(s);
+    for (size_t i = 0; i < 10; i++)
+        check_page(s, (struct batch){"Page", "declared", i, .count = 1}, DUR_SECONDS(20));
+    scene_free(s);
+}
+
 int main(int argc, char **argv)
 {
     if (argc == 2)
@@ -404,6 +438,9 @@ int main(int argc, char **argv)
         cmocka_unit_test(live_pages_and_fallbacks_wait_for_no_probe),
         cmocka_unit_test(rejections_and_single_groups_begin_no_outage),
         cmocka_unit_test(the_cluster_keeps_a_declared_rate),
+        cmocka_unit_test(a_group_that_has_not_failed_gets_the_next_probe),
+        cmocka_unit_test(each_peer_probes),
+        cmocka_unit_test(a_failing_peer_uses_up_no_rate_of_the_next),
     };
     return run_group("rate_limits", tests);
 }

@@ -416,7 +416,7 @@ static void only_a_deferred_sender_is_a_rate_limit(UNUSED void **state)
         {{"AUTH", "454 4.7.0 too many logins"}, true},
         {{"MAIL", "450 4.7.1 too much mail"}, true},
         {{"DATA", "421 4.3.0 later"}, true},
-        {{"BODY", "432 4.3.2 too many connections"}, true},
+        {{"BODY", "432 4.3.2 recipient thread limit exceeded"}, false},
         {{"BODY", "454 throttled"}, true},
         {{"MAIL", "550 unknown sender"}, false},
         {{"RCPT", "450 4.2.1 too much mail"}, false},

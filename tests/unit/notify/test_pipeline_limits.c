@@ -97,7 +97,7 @@ static void a_message_that_cannot_be_made_is_split_without_a_failure(UNUSED void
     flush_to(r, 1);
     finish(r, 0, &(struct notify_result){.is_too_large = true});
     for (size_t part = 0; part < 2; part++) {
-        assert_int_equal(r->attempts[1 + part].alert_count, 1);
+        assert_int_equal(r->attempts[1 + part].alert_count, 1 + part); // the parts grow again
         deliver(r, 1 + part);
         sync_log(r, part, NULL);
     }

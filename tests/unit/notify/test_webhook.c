@@ -165,6 +165,25 @@ static void one_alert_is_cut_to_fit(UNUSED void **state)
     attempt_rig_done(&r);
 }
 
+static void a_resolution_keeps_a_firing_alert_beside_it(UNUSED void **state)
+{
+    struct attempt_rig r;
+    const struct webhook_conf conf = {.url = {S("http://hook/"), true}, .max_body_bytes = 1500};
+    attempt_rig_init(&r, &WEBHOOK_OPS, &conf);
+    struct label text = {S("log"), arena_printf(&r.mem, "x%05000d", 0)};
+    struct labels *annotations = labels_get(&r.labels, &text, 1);
+    struct notify_alert pair[] = {r.alerts[0], r.alerts[0]};
+    pair[1].annotations = annotations;
+    pair[1].is_resolved = true;
+    r.message.alerts = pair;
+    r.message.alert_count = ARRAY_LEN(pair);
+    str body = deliver(&r);
+    assert_in_range(body.n, 1499, 1500);
+    assert_true(str_contains(body, S("\"firing\"")) && str_contains(body, S("\"resolved\"")));
+    labels_unref(annotations);
+    attempt_rig_done(&r);
+}
+
 static void parts_of_different_sizes_have_different_keys(UNUSED void **state)
 {
     struct attempt_rig r;
@@ -195,6 +214,7 @@ int test_webhook(void)
         cmocka_unit_test(a_body_can_report_a_limit),
         cmocka_unit_test(a_payload_lists_as_many_alerts_as_fit),
         cmocka_unit_test(one_alert_is_cut_to_fit),
+        cmocka_unit_test(a_resolution_keeps_a_firing_alert_beside_it),
         cmocka_unit_test(parts_of_different_sizes_have_different_keys),
     };
     return run_group("webhook", tests);

@@ -50,7 +50,7 @@ static char evaluate(struct alerting_rule *r, char kind, time_ns ts)
     const struct query_result result = {.series = &series, .count = kind == '+' || kind == 'L'};
     struct alert_inputs inputs = {0};
     struct alert_moves moves = {.hold = kind == '?' ? DUR_MINUTES(3) : 0,
-                                .is_late = kind == 'L' || kind == 'l'};
+                                .late_ts = kind == 'L' || kind == 'l' ? ts - DUR_MINUTES(1) : 0};
     struct err err = ERR_INIT;
     assert_true(alerting_prepare(r, &result, ts, &(struct rule_queries){.mem = &mem}, &mem,
                                  &(struct quota){0}, NULL, &inputs, &err));
