@@ -85,7 +85,7 @@ static void play(const struct rules_shared *shared, size_t index, struct buf *ou
             alerting_adopt(rules, 2, r, map_next(&r->alerts, &(size_t){0}));
             r = rules[0];
         }
-        buf_put_c(out, evaluate(r, CASES[index].evaluations[i], DUR_MINUTES(i + 1)));
+        buf_put_c(out, evaluate(r, CASES[index].evaluations[i], DUR_MINUTES(i + 2)));
     }
     for (size_t i = 0; i < ARRAY_LEN(rules); i++)
         alerting_free(rules[i]);
