@@ -23,7 +23,7 @@ static int compare_ends(struct state a, struct state b)
 {
     bool is_resolved =
         a.merge_state->phase == PHASE_RESOLVED || b.merge_state->phase == PHASE_RESOLVED;
-    if (is_resolved || !b.alert) // a NULL alert was resolved, then dropped
+    if (is_resolved || !a.alert || !b.alert) // a NULL alert was resolved, then dropped
         return COMPARE(a.merge_state->phase, b.merge_state->phase);
     int order =
         COMPARE(alert_posted_end(a.alert, a.merge_state), alert_posted_end(b.alert, b.merge_state));
@@ -39,14 +39,14 @@ static int compare_texts(const struct alert *a, const struct alert *b)
     return order ? order : str_cmp(symbol_str(a->generator_url), symbol_str(b->generator_url));
 }
 
-// The total order of the copies of one alert; the greater copy wins a merge. The alert of `b` is
+// The total order of the copies of one alert; the greater copy wins a merge. A state's alert is
 // NULL if the alert has resolved and was dropped, so that only its merge state is left.
 static int compare(struct state a, struct state b)
 {
     int order = COMPARE(a.merge_state->version, b.merge_state->version);
     order = order ? order : compare_ends(a, b);
     order = order ? order : COMPARE(a.merge_state->resolved_at, b.merge_state->resolved_at);
-    if (order || !b.alert)
+    if (order || !a.alert || !b.alert)
         return order;
     order = COMPARE(b.alert->is_remembered, a.alert->is_remembered);
     order = order ? order : COMPARE(a.alert->starts_at.t, b.alert->starts_at.t);
