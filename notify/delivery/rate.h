@@ -11,34 +11,15 @@ struct rate_usage {
     mono_ns unaccepted_since; // the first request since the last accepted one; 0: none
 };
 
-// With this time between them, and a burst, no period has more than `requests`.
-static inline dur_ns rate_spacing(const struct notify_rate *r)
-{
-    return r->per / (dur_ns)(r->requests - r->burst + 1);
-}
-
 // Returns when another request may start beside `under_way` others, of which the last has started
 // at `started_at`.
-static inline mono_ns rate_next_at(const struct notify_rate *r, const struct rate_usage *u,
-                                   size_t under_way, mono_ns started_at)
-{
-    return MAX(u->recovers_at, started_at) +
-           rate_spacing(r) * ((dur_ns)under_way + 1 - (dur_ns)r->burst);
-}
+mono_ns rate_next_at(const struct notify_rate *r, const struct rate_usage *u, size_t under_way,
+                     mono_ns started_at);
 
-static inline void rate_charge(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
-{
-    u->recovers_at = MAX(u->recovers_at, now) + rate_spacing(r);
-}
+void rate_charge(const struct notify_rate *r, struct rate_usage *u, mono_ns now);
 
 // No more than a burst is ever used up, also after a reload has raised the rate.
-static inline void rate_limit_usage(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
-{
-    u->recovers_at = MIN(u->recovers_at, now + rate_spacing(r) * (dur_ns)r->burst);
-}
+void rate_limit_usage(const struct notify_rate *r, struct rate_usage *u, mono_ns now);
 
 // Call it while a peer uses the rate.
-static inline void rate_use_up(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
-{
-    u->recovers_at = MAX(u->recovers_at, now + rate_spacing(r) * (dur_ns)r->burst);
-}
+void rate_use_up(const struct notify_rate *r, struct rate_usage *u, mono_ns now);

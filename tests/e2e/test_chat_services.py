@@ -161,7 +161,8 @@ class Recipes(unittest.TestCase):
                 counted = int(re.search(r"… and (\d+) more alerts$", service.texts[2])[1])
                 self.assertEqual(service.texts[2].count("[firing] Storm") + counted, 60)
                 self.assertEqual(len(service.request_times), 1)
-                self.assertGreater(len(service.texts[2].encode()), 0.85 * getattr(service, "MESSAGE_BYTES_MAX", service.BYTES_MAX))
+                bytes_max = getattr(service, "MESSAGE_BYTES_MAX", service.BYTES_MAX)
+                self.assertGreater(len(service.texts[2].encode()), 0.85 * bytes_max)
 
     def test_feishu_gets_at_most_five_requests_a_second(self):
         service = Feishu(self)

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "notify/delivery/rate.h"
+
+// With this time between them, and a burst, no period has more than `requests`.
+static dur_ns rate_spacing(const struct notify_rate *r)
+{
+    return r->per / (dur_ns)(r->requests - r->burst + 1);
+}
+
+mono_ns rate_next_at(const struct notify_rate *r, const struct rate_usage *u, size_t under_way,
+                     mono_ns started_at)
+{
+    return MAX(u->recovers_at, started_at) +
+           rate_spacing(r) * ((dur_ns)under_way + 1 - (dur_ns)r->burst);
+}
+
+void rate_charge(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
+{
+    u->recovers_at = MAX(u->recovers_at, now) + rate_spacing(r);
+}
+
+void rate_limit_usage(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
+{
+    u->recovers_at = MIN(u->recovers_at, now + rate_spacing(r) * (dur_ns)r->burst);
+}
+
+void rate_use_up(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
+{
+    u->recovers_at = MAX(u->recovers_at, now + rate_spacing(r) * (dur_ns)r->burst);
+}
