@@ -73,8 +73,9 @@ bool delivery_has_slot(struct delivery *d)
     struct pipeline *p = d->opt.pipeline;
     // A declared rate limits an outage's requests too.
     const struct notify_rate *rate = integration_shape(d->opt.integration).rate;
-    bool is_backlog = !rate && throttle_has_outage(p, backlog_of(d)) && !is_live_page(d);
-    d->slot.destination = is_backlog ? backlog_of(d) : d->destination;
+    uint64_t backlog = backlog_of(d);
+    bool is_backlog = !rate && throttle_has_outage(p, backlog) && !is_live_page(d);
+    d->slot.destination = is_backlog ? backlog : d->destination;
     d->slot.is_untried = is_backlog ? !d->opt.record->has_failed
                                     : d->slot.urgency == SLOT_PAGE && !d->opt.record->is_refused;
     if (throttle_update(p, d->slot.destination, rate) && d->slot.state == SLOT_HELD)

@@ -7,6 +7,11 @@ static dur_ns rate_spacing(const struct notify_rate *r)
     return r->per / (dur_ns)(r->requests - r->burst + 1);
 }
 
+static dur_ns burst_recovery(const struct notify_rate *r)
+{
+    return rate_spacing(r) * (dur_ns)r->burst;
+}
+
 mono_ns rate_next_at(const struct notify_rate *r, const struct rate_usage *u, size_t under_way,
                      mono_ns started_at)
 {
@@ -21,10 +26,10 @@ void rate_charge(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
 
 void rate_limit_usage(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
 {
-    u->recovers_at = MIN(u->recovers_at, now + rate_spacing(r) * (dur_ns)r->burst);
+    u->recovers_at = MIN(u->recovers_at, now + burst_recovery(r));
 }
 
 void rate_use_up(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
 {
-    u->recovers_at = MAX(u->recovers_at, now + rate_spacing(r) * (dur_ns)r->burst);
+    u->recovers_at = MAX(u->recovers_at, now + burst_recovery(r));
 }

@@ -38,8 +38,8 @@ struct slot_flow {
     uint64_t hash;
     enum slot_urgency urgency;
     size_t held, waiting;
-    struct list live,
-        over;          // struct slot, oldest first; a slot is live until its turn shows otherwise
+    struct list live; // struct slot, oldest first; a slot is live until its turn shows otherwise
+    struct list over;
     uint64_t live_run; // turns since one went to `over`
     struct list in_queue;
 };
