@@ -45,6 +45,9 @@ set_tests_properties(sim_gossip sim_rate_limits sim_vmalert sim_vmalert_senders 
 # It needs most of a CPU, and skips its comparison on a saturated machine.
 string(APPEND script "set_tests_properties(trial_quiet_day_short PROPERTIES RUN_SERIAL ON)\n")
 
+# Its first peer must send all notifications within the peer timeout, or upstream's peer sends too.
+string(APPEND script "set_tests_properties(interop_bursts PROPERTIES RUN_SERIAL ON)\n")
+
 # Their nightly forms load every CPU, and fail if an evaluation or a gossip probe is late.
 string(APPEND script [[
 if("$ENV{TOCSIN_NIGHTLY}" STREQUAL 1)
