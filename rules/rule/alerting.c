@@ -287,13 +287,13 @@ void alerting_pause_pending(struct alerting_rule *r)
 
 // Moves active_at forward by the evaluations that were missed since paused_at. That time is rounded
 // to whole intervals. One interval is subtracted, since it would also have passed between two
-// regular evaluations.
+// regular evaluations. A single one, as in a rolling restart, counts like a failed query.
 time_ns alert_resumed_active_at(const struct rule_alert *a, time_ns now, dur_ns interval)
 {
     if (a->state != ALERT_PENDING || a->paused_at == TIME_UNSET)
         return a->active_at;
     int64_t missed = sub_saturated(sub_saturated(now, a->paused_at), interval / 2) / interval;
-    return add_saturated(a->active_at, MAX(missed, 0) * interval);
+    return add_saturated(a->active_at, missed > 1 ? missed * interval : 0);
 }
 
 // Another replica may have resolved the alert while this one could not observe it. Only a missing

@@ -37,17 +37,26 @@ void alert_put_series(const struct rule_alert *a, time_ns ts, struct series_list
     alert_put_sample(a->labels, "ALERTS_FOR_STATE", NULL, (double)active_s, ts, out);
 }
 
+// Remote read has yet to supply it, or the alert may have ended while its series was missing. It is
+// then not written to ALERTS_FOR_STATE, from where the next replica to start would restore it.
+static bool is_active_at_uncertain(const struct alerting_rule *r, const struct rule_alert *a,
+                                   time_ns ts)
+{
+    return (a->active_at == ts && alerting_awaits_restore(r, a)) ||
+           a->missing_since != TIME_UNSET || a->marks.was_missing;
+}
+
 bool alerting_put_series(const struct alerting_rule *r, size_t *place, time_ns ts,
                          struct series_list *out)
 {
     const struct rule_alert *a = map_next(&r->alerts, place);
     if (!a)
         return false;
-    // Omit ALERTS_FOR_STATE while remote read has yet to supply the alert's real activeAt.
-    // Otherwise the provisional activeAt would be written, and a second restart would restore it.
-    if (a->active_at == ts && alerting_awaits_restore(r, a))
+    if (a->state == ALERT_INACTIVE)
+        return true;
+    if (is_active_at_uncertain(r, a, ts))
         put_alerts_series(a, ts, out);
-    else if (a->state != ALERT_INACTIVE)
+    else
         alert_put_series(a, ts, out);
     return true;
 }

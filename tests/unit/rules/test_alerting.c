@@ -8,6 +8,7 @@
 #define BANNED_ALLOW_IMPURE // recorded.h reads files
 #include "rules/rule/alerting.h"
 
+#include "rules/rule/alerting_internal.h"
 #include "rules/rule/alerting_state.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
@@ -215,12 +216,47 @@ static void stale_logs_put_earlier_intervals_in_doubt(UNUSED void **state)
     }
 }
 
+// Another replica would restore that activeAt for its next pending alert, and fire it at once.
+static void an_alert_that_was_missing_writes_no_state_until_for_has_passed(UNUSED void **state)
+{
+    struct fake_env fake;
+    struct label_store labels;
+    fake_env_init(&fake);
+    label_store_init(&labels, 1);
+    const struct rules_shared shared = {
+        .env = &fake.env, .labels = &labels, .counters = &(struct rules_counters){0}};
+    const struct group_conf group = {.interval = DUR_MINUTES(1)};
+    const struct rule_conf conf = {.name = S("Hot"), .expr = S("temp"), .for_ns = DUR_MINUTES(1)};
+    struct alerting_rule *r = alerting_new(&shared, &(struct rule_files){.refs = 1}, &group, &conf);
+    const size_t series_counts[] = {2, 2, 1, 1, 2};
+    for (size_t i = 0; i < ARRAY_LEN(series_counts); i++) {
+        defer(arena_done) struct arena mem = {0};
+        struct series_list written = {.mem = &mem};
+        evaluate(r, "++?++"[i], DUR_MINUTES(i + 1));
+        alerting_put_series(r, &(size_t){0}, DUR_MINUTES(i + 1), &written);
+        assert_int_equal(written.count, series_counts[i]);
+    }
+    alerting_free(r);
+    label_store_done(&labels);
+    fake_env_done(&fake);
+}
+
+static void a_restart_that_misses_one_evaluation_does_not_delay_an_alert(UNUSED void **state)
+{
+    const struct rule_alert pending = {.state = ALERT_PENDING};
+    assert_int_equal(alert_resumed_active_at(&pending, DUR_MINUTES(2), DUR_MINUTES(1)), 0);
+    assert_int_equal(alert_resumed_active_at(&pending, DUR_MINUTES(3), DUR_MINUTES(1)),
+                     DUR_MINUTES(2));
+}
+
 int test_alerting(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_row_decides_as_the_table_says),
         cmocka_unit_test(alerts_move_between_rules),
         cmocka_unit_test(stale_logs_put_earlier_intervals_in_doubt),
+        cmocka_unit_test(an_alert_that_was_missing_writes_no_state_until_for_has_passed),
+        cmocka_unit_test(a_restart_that_misses_one_evaluation_does_not_delay_an_alert),
     };
     return run_group("alerting", tests);
 }
