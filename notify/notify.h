@@ -102,6 +102,7 @@ struct notify_alert {
     bool is_replica : 1; // this version came from a peer
     bool has_unreachable_peer : 1;
     bool was_lacking : 1; // this peer did not have it for its last notification; set by plan_make
+    bool awaits_page : 1; // it waits only until its page to the person on call is due
     bool is_overdue;      // restored, past its endsAt, and no sender has resent it in time
     bool is_acknowledged; // it fires, and a person has acknowledged this period of firing
     bool is_waiting;      // it fires, and its escalation's or fallback's wait is not over

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // The next person is paged when a page has gone unanswered for the wait, and its group still has an
-// unacknowledged, unmuted alert.
+// unacknowledged, unmuted alert. A level's wait begins with the page to the level below it
+// (dispatch_levels.c), whose own wait counts as served.
 //
 // A check goes through the group twice. The first pass takes answered alerts out of their wait
 // (states/wait.h), and finds the earliest one that still runs. The second gives that wait to every
 // unanswered alert, which is how it outlives the alert that began it. No event reports an
 // inhibition, so checks are repeated while an alert fires.
 #include "alertmanager/dispatch/dispatch_internal.h"
-#include "alertmanager/dispatch/muting.h"
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
 #define CHECK_SLICE        4096
 #define RESOLUTION_LAG_MAX DUR_SECONDS(2)
+#define SAME_FLUSH         DUR_MS(100) // the jitter between groups that are flushed at the same times
 
 static mono_ns now_of(const struct group *g)
 {
@@ -22,11 +23,6 @@ static mono_ns now_of(const struct group *g)
 static mono_ns to_mono(const struct group *g, time_ns at)
 {
     return sub_saturated(at, env_epoch(g->dispatcher->opt.env));
-}
-
-static bool is_answer(enum wait_end end)
-{
-    return end == WAIT_ACKNOWLEDGED || end == WAIT_MUTED;
 }
 
 static bool is_over(const struct group *g, mono_ns since)
@@ -42,7 +38,7 @@ void escalation_init(struct group *g)
                               (uint64_t)g->route->wait};
     g->escalation = mem_new(struct escalation);
     g->escalation->level = xxh64(str_from(parts, sizeof(parts)));
-    g->escalation->since = MONO_NEVER;
+    g->escalation->since = g->escalation->due_at = MONO_NEVER;
 }
 
 struct wait_search {
@@ -113,9 +109,9 @@ static void leave(struct wait *w, enum wait_end why, mono_ns at)
 }
 
 // The end is dated to the resolution. A peer that was cut off then ends no later wait.
-static void leave_resolved(const struct group *g, struct wait *w)
+static void leave_resolved(const struct group *g, const struct alert *a, struct wait *w)
 {
-    leave(w, WAIT_RESOLVED, sub_saturated(w->expires_at, w->length));
+    leave(w, WAIT_RESOLVED, sub_saturated(w->expires_at, levels_shortest_wait(g, a)));
     waits_put(g->dispatcher->opt.waits, w);
 }
 
@@ -131,112 +127,17 @@ void escalation_import(struct group *g, const struct alert *a, mono_ns since)
     join(&w, is_answered ? since : MAX(since, answered_until), now_of(g));
     if (is_answered)
         leave(&w, WAIT_ACKNOWLEDGED, now_of(g));
-    w.expires_at = add_saturated(now_of(g), w.length);
+    w.expires_at = add_saturated(now_of(g), levels_shortest_wait(g, a));
     waits_put(g->dispatcher->opt.waits, &w);
 }
 
-// ---- the person on call ------------------------------------------------------------------------
-
-static bool pages(const struct group *g)
-{
-    return !g->notify.has_wait && g->notify.integration_count > 0 &&
-           !muting_is_on(g->route, group_env(g), schedule_muting_time(g));
-}
-
-static struct group_entry *next_paging(struct group_entry *from)
-{
-    each_group_entry (m, from) {
-        if (pages(m->group))
-            return m;
-    }
-    return NULL;
-}
-
-// Iterates over the alert's entries in the groups that page the person on call.
-#define each_paging_entry(m, g, a)                                                                 \
-    for (struct group_entry *m = next_paging(placement_find((g)->dispatcher, (a)->labels)); (m);   \
-         (m) = next_paging(entry_next(m)))
-
-// Returns whether a flush of the group has found the alert's page due.
-static bool was_page_due(const struct group *g, const struct alert *a, uint64_t hash)
-{
-    const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
-    const struct notify_alert shown = {.starts_at = a->starts_at,
-                                       .follows_acknowledged = ack && ack_precedes(ack, a)};
-    for (size_t i = 0; i < g->notify.integration_count; i++) {
-        const struct ledger_record *r = group_record(g, i);
-        const struct ledger_episode *e = ledger_episode(r, hash);
-        if (episode_is_sent(e, &shown) || (episode_owes_firing(e) && e->stage != STAGE_EARLY))
-            return true;
-    }
-    return false;
-}
-
-// Returns whether a silence or time interval has left the page or reminder to a later flush.
-static bool is_page_delayed(const struct group_entry *m, uint64_t hash)
-{
-    return m->mark.was_silenced || (m->group->schedule.time_muting != TIME_UNMUTED &&
-                                    !was_page_due(m->group, m->alert, hash));
-}
-
-static bool is_muted_at(const struct group *g, mono_ns at)
-{
-    return muting_is_on(g->route, group_env(g), add_saturated(at, env_epoch(group_env(g))));
-}
-
-// No wait begins during the escalation's own mute interval. If only the page would be muted, it
-// cannot be delayed.
-static mono_ns delayed_page_at(const struct group *g, const struct group *pager)
-{
-    mono_ns at = unmute_flush_at(pager);
-    if (is_muted_at(g, at))
-        return MONO_NEVER;
-    return is_muted_at(pager, at) ? now_of(g) : at;
-}
-
-// Returns when the alert's first page is due, or the last of its delayed ones. If no other route
-// pages, that is now, or MONO_NEVER while a time interval mutes the escalation too.
-static mono_ns first_page_at(const struct group *g, const struct alert *a, uint64_t hash)
-{
-    mono_ns at = MONO_NEVER, delayed_at = TIME_MIN;
-    each_paging_entry (m, g, a) {
-        if (is_page_delayed(m, hash))
-            delayed_at = MAX(delayed_at, delayed_page_at(g, m->group));
-        at = MIN(at, group_is_planning(m->group) || was_page_due(m->group, a, hash)
-                         ? now_of(g)
-                         : group_next_tick(m->group));
-    }
-    if (delayed_at != TIME_MIN)
-        return delayed_at;
-    return at == MONO_NEVER && !is_muted_at(g, now_of(g)) ? now_of(g) : at;
-}
-
-// While the wait runs, the escalation could overtake a delayed page.
-static void flush_delayed_pages(const struct group *g, const struct alert *a, uint64_t hash)
-{
-    each_paging_entry (m, g, a) {
-        if (is_page_delayed(m, hash))
-            schedule_extra_flush(m->group, 0);
-    }
-}
-
-// The reminder after a silence or time interval waits, as any notification after one does.
-static void flush_for_reminder(const struct group *g, const struct alert *a, const struct wait *w)
-{
-    each_paging_entry (m, g, a) {
-        bool was_muted = m->mark.was_silenced || m->group->schedule.time_muting != TIME_UNMUTED;
-        if (w->end == WAIT_MUTED && was_muted)
-            unmute_watch_silence(m);
-        else if (was_page_due(m->group, a, w->alert))
-            schedule_extra_flush(m->group, 0);
-    }
-}
+// ---- reminders ---------------------------------------------------------------------------------
 
 // Returns when the current episode was last answered, unless that was undone; otherwise TIME_MIN.
 static mono_ns answered_at(const struct group *g, const struct wait *w, time_ns changed_at)
 {
-    bool counts =
-        is_answer(w->end) && w->since > w->ended_at && w->ended_at >= to_mono(g, changed_at);
+    bool counts = wait_end_is_answer(w->end) && w->since > w->ended_at &&
+                  w->ended_at >= to_mono(g, changed_at);
     return counts ? w->ended_at : TIME_MIN;
 }
 
@@ -273,8 +174,7 @@ static enum wait_end answer_of(struct group *g, const struct alert *a, time_ns n
     if (m->is_inhibited(m->owner, &g->notify, a->labels))
         return WAIT_MUTED;
     if (m->is_silenced(m->owner, &g->notify, a->labels)) {
-        each_paging_entry (paging, g, a)
-            unmute_watch_silence(paging);
+        levels_watch_silence(g, a);
         return WAIT_MUTED;
     }
     const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);
@@ -291,6 +191,20 @@ static bool was_acknowledged(const struct group *g, const struct wait *w, const 
     return w->end == WAIT_ACKNOWLEDGED && w->ended_at >= to_mono(g, began_at);
 }
 
+// An undo restores the wait. After any other end, the person on call is paged first.
+static void end_answer(const struct group *g, const struct alert *a, const struct ack *ack,
+                       struct wait *w)
+{
+    if (ack && ack->state == ACK_UNDONE && was_acknowledged(g, w, a)) {
+        join(w, w->since, now_of(g));
+        return;
+    }
+    if (!wait_is_running(w))
+        w->since = MONO_NEVER;
+    if (wait_end_is_answer(w->end) && w->ended_at >= to_mono(g, alert_changed_at(a, TIME_MIN)))
+        levels_remind(g, a, w);
+}
+
 // Only the beginning of an answer ends a wait. Peers that disagree about an answer would otherwise
 // keep ending each other's waits.
 static void observe_firing(struct group *g, struct group_entry *m, struct wait *w, time_ns now)
@@ -298,20 +212,19 @@ static void observe_firing(struct group *g, struct group_entry *m, struct wait *
     const struct alert *a = m->alert;
     const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
     enum wait_end answer = answer_of(g, a, now);
-    if (is_answer(m->mark.answer) && is_resolution_under_way(g, ack, a))
+    if (wait_end_is_answer(m->mark.answer) && is_resolution_under_way(g, ack, a))
         answer = m->mark.answer;
     time_ns changed_at = alert_changed_at(a, TIME_MIN);
     if (MIN(to_mono(g, changed_at), now_of(g)) > w->expires_at)
         w->since = MONO_NEVER;
-    w->expires_at = add_saturated(now_of(g), w->length);
-    if (is_answer(answer)) {
-        if (answer != m->mark.answer && (wait_is_running(w) || answer != w->end))
+    w->expires_at = add_saturated(now_of(g), levels_shortest_wait(g, a));
+    if (wait_end_is_answer(answer)) {
+        bool was_unanswered = wait_is_running(w) || m->mark.awaits_page;
+        if (answer != m->mark.answer && (was_unanswered || answer != w->end))
             leave(w, answer, now_of(g));
-    } else if (is_answer(m->mark.answer) || !wait_is_running(w)) {
-        if (ack && ack->state == ACK_UNDONE && was_acknowledged(g, w, a))
-            join(w, w->since, now_of(g));
-        else if (is_answer(w->end) && w->ended_at >= to_mono(g, changed_at))
-            flush_for_reminder(g, a, w);
+    } else if (wait_end_is_answer(m->mark.answer) ||
+               (!wait_is_running(w) && !m->mark.awaits_page)) {
+        end_answer(g, a, ack, w);
     }
     m->mark.answer = answer;
 }
@@ -324,10 +237,28 @@ static void observe_resolved(const struct group *g, struct group_entry *m, struc
     if (resolved_at > w->expires_at && !m->alert->is_restored)
         resolved_at = MIN(resolved_at, to_mono(g, m->alert->ends_at.t));
     if (to_mono(g, m->alert->starts_at.t) <= w->expires_at)
-        w->expires_at = MAX(w->expires_at, add_saturated(resolved_at, w->length));
+        w->expires_at =
+            MAX(w->expires_at, add_saturated(resolved_at, levels_shortest_wait(g, m->alert)));
     if (!wait_is_running(w))
         w->since = MONO_NEVER;
     m->mark.answer = WAIT_NOT_ENDED;
+}
+
+static void observe_unanswered(struct group *g, struct group_entry *m, const struct wait *w)
+{
+    struct escalation_check *c = &g->escalation->check;
+    mono_ns page_at = levels_ordinary_page_at(g, m->alert, w);
+    c->unanswered_count++;
+    c->page_at = MIN(c->page_at, page_at);
+    m->mark.awaits_page = page_at > now_of(g);
+    if (wait_is_running(w)) {
+        c->since = MIN(c->since, w->since);
+        return;
+    }
+    struct wait_start start = levels_wait_start(g, m->alert, w);
+    m->mark.awaits_page |= !start.is_now;
+    c->since = MIN(c->since, start.is_now ? start.since : MONO_NEVER);
+    c->expected_since = MIN(c->expected_since, start.since);
 }
 
 static void observe(struct group *g, struct group_entry *m, time_ns now)
@@ -340,20 +271,18 @@ static void observe(struct group *g, struct group_entry *m, time_ns now)
     else
         observe_resolved(g, m, &w, now);
     bool is_running = is_firing ? wait_is_running(&w) : goes_on(g, &w);
+    m->mark.awaits_page = false;
     if (!is_firing) {
         c->resolved_since = MIN(c->resolved_since, is_running ? w.since : MONO_NEVER);
-    } else if (is_answer(m->mark.answer)) {
+    } else if (wait_end_is_answer(m->mark.answer)) {
         c->answered_at = MAX(c->answered_at, w.ended_at);
     } else {
-        c->unanswered_count++;
-        c->since = MIN(c->since, is_running ? w.since : MONO_NEVER);
-        if (c->since > now_of(g))
-            c->since = MIN(c->since, first_page_at(g, m->alert, w.alert));
+        observe_unanswered(g, m, &w);
     }
     if (is_known(&w))
         waits_put(g->dispatcher->opt.waits, &w);
     if (is_running || !alerts_is_over(g->dispatcher->opt.alerts, m->alert, now))
-        schedule_waits_check(g, waits_check_interval(g));
+        schedule_waits_check(g, waits_check_interval(levels_shortest_wait(g, m->alert)));
 }
 
 // ---- the second pass ---------------------------------------------------------------------------
@@ -373,13 +302,12 @@ static void share(struct group *g, struct group_entry *m, time_ns now)
     mono_ns since = group_since(c);
     if (alerts_is_over(g->dispatcher->opt.alerts, m->alert, now)) {
         if (goes_on(g, &w) && (c->unanswered_count > 0 || since == MONO_NEVER))
-            leave_resolved(g, &w);
-    } else if (!alert_is_resolved(m->alert, now) && !is_answer(m->mark.answer) &&
+            leave_resolved(g, m->alert, &w);
+    } else if (!alert_is_resolved(m->alert, now) && !wait_end_is_answer(m->mark.answer) &&
                since != MONO_NEVER) {
         join(&w, since, now_of(g));
         waits_put(g->dispatcher->opt.waits, &w);
-        if (since <= now_of(g))
-            flush_delayed_pages(g, m->alert, w.alert);
+        levels_flush_delayed_pages(g, m->alert, &w);
     }
 }
 
@@ -389,15 +317,17 @@ static void finish_check(struct group *g)
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     bool was_due = e->is_due;
     e->since = group_since(&e->check);
-    e->is_due = is_over(g, e->since) && e->check.unanswered_count > 0;
-    bool is_waiting = e->since != MONO_NEVER && !is_over(g, e->since);
-    mono_ns due_at = add_saturated(e->since, g->route->wait);
-    if (is_waiting)
-        schedule_waits_check(g, due_at - now_of(g));
+    e->due_at = MAX(add_saturated(MIN(e->since, e->check.expected_since), g->route->wait),
+                    e->check.page_at);
+    e->is_due = is_over(g, e->since) && e->check.page_at <= now_of(g);
+    mono_ns over_at = add_saturated(e->since, g->route->wait);
+    if (e->since != MONO_NEVER && over_at > now_of(g))
+        schedule_waits_check(g, over_at - now_of(g));
     if (e->is_due && !was_due)
-        schedule_wait_over(g, add_saturated(due_at, env_epoch(opt->env)));
+        schedule_wait_over(g, add_saturated(over_at, env_epoch(opt->env)));
+    bool is_waiting = e->due_at != MONO_NEVER && !e->is_due;
     pipeline_report_waits(opt->pipeline, &g->notify, is_waiting ? e->check.unanswered_count : 0,
-                          add_saturated(due_at, env_epoch(opt->env)));
+                          add_saturated(e->due_at, env_epoch(opt->env)));
     e->check.pass = CHECK_IDLE;
 }
 
@@ -429,6 +359,8 @@ void escalation_check(struct group *g)
         *c = (struct escalation_check){.pass = CHECK_OBSERVING,
                                        .since = MONO_NEVER,
                                        .resolved_since = MONO_NEVER,
+                                       .expected_since = MONO_NEVER,
+                                       .page_at = MONO_NEVER,
                                        .answered_at = TIME_MIN};
     if (c->pass == CHECK_OBSERVING && run_pass(g, &slice))
         c->pass = CHECK_SHARING;
@@ -446,7 +378,7 @@ static bool is_closing(const struct group *g)
     time_ns now = env_now(opt->env);
     for (size_t i = 0; i < g->entry_count; i++) {
         const struct group_entry *m = g->entries[i];
-        if (!is_answer(m->mark.answer) && !alerts_is_over(opt->alerts, m->alert, now))
+        if (!wait_end_is_answer(m->mark.answer) && !alerts_is_over(opt->alerts, m->alert, now))
             return false;
     }
     return group_has_open_episode(g);
@@ -461,8 +393,15 @@ void escalation_flush_begins(struct group *g)
     for (size_t i = 0; i < g->entry_count; i++) {
         struct wait w = wait_of(g, g->entries[i]->alert->labels);
         if (wait_is_running(&w))
-            leave_resolved(g, &w);
+            leave_resolved(g, g->entries[i]->alert, &w);
     }
+}
+
+static bool precedes_page(const struct group *g, const struct notify_alert *a, const struct wait *w)
+{
+    const struct group_entry *m = group_find_entry(g, a->labels);
+    return levels_ordinary_page_at(g, m->alert, w) >
+           now_of(g) + (g->escalation->is_due ? SAME_FLUSH : 0);
 }
 
 // After an answer, a level that has the alert is paged again. A peer's page counts for that if it
@@ -470,10 +409,11 @@ void escalation_flush_begins(struct group *g)
 void escalation_apply(const struct group *g, struct notify_alert *a)
 {
     struct wait w = find_wait(g, a->labels, a->hash);
-    dur_ns margin = MIN(w.length / 2, 2 * waits_check_interval(g));
+    dur_ns margin = MIN(w.length / 2, 2 * waits_check_interval(w.length));
     mono_ns since = g->escalation->since;
     bool is_due = is_over(g, since);
-    a->is_waiting = !is_due && !a->is_resolved;
+    a->awaits_page = is_due && !a->is_resolved && precedes_page(g, a, &w);
+    a->is_waiting = a->awaits_page || (!is_due && !a->is_resolved);
     a->is_withdrawn = !is_due && w.end == WAIT_ACKNOWLEDGED && !wait_is_running(&w);
     if (is_due && !a->is_resolved && wait_is_running(&w) &&
         answered_at(g, &w, a->changed_at) != TIME_MIN)
@@ -486,12 +426,15 @@ bool escalation_needs(const struct group *g, const struct labels *labels)
     return goes_on(g, &w);
 }
 
-// A wait has begun even if no check has seen the alert yet.
 mono_ns escalation_due_at(const struct group *g, const struct labels *labels)
 {
     const struct group_entry *m = group_find_entry(g, labels);
     mono_ns since = g->escalation->since;
-    if (m && since == MONO_NEVER)
-        since = first_page_at(g, m->alert, labels_xxh64(labels));
-    return add_saturated(since, g->route->wait);
+    if (!m)
+        return add_saturated(since, g->route->wait);
+    struct wait w = wait_of(g, labels);
+    if (since == MONO_NEVER)
+        since = levels_wait_start(g, m->alert, &w).since;
+    mono_ns page_at = levels_ordinary_page_at(g, m->alert, &w);
+    return MAX(add_saturated(since, g->route->wait), page_at > now_of(g) ? page_at : TIME_MIN);
 }

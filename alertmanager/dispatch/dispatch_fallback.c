@@ -149,7 +149,7 @@ void fallback_check(struct group *g)
         }
     }
     if (may_owe || (primary && !list_is_empty(&primary->flushes))) // each retry may add a debt
-        schedule_waits_check(g, MIN(waits_check_interval(g), next - now));
+        schedule_waits_check(g, MIN(waits_check_interval(g->route->wait), next - now));
     if (is_any_newly_due)
         schedule_wait_over(g, TIME_MIN);
     pipeline_report_waits(opt->pipeline, &g->notify, waiting_count,

@@ -209,6 +209,7 @@ void group_flush(struct group *g, enum group_flush_kind kind, time_ns tick)
     if (g->escalation)
         escalation_flush_begins(g);
     waits_check_fallback_of(g);
+    levels_flush_began(g);
     f->flush = pipeline_flush_start(opt->pipeline, &g->notify, tick, on_flushed, f);
 }
 

@@ -13,6 +13,7 @@
 //   dispatch_unmute.c    decides that for the end of a silence or the like
 //   dispatch_flush.c     flushes a group
 //   dispatch_waits.c     delays escalations and fallbacks, whose rules have files of their own
+//   dispatch_levels.c    puts an alert's ordinary routes and escalations in order
 //   dispatch_debts.c     shares with the peers what is owed
 //   dispatch_view.c      lets other modules read a group
 //   dispatch_peers.c     merges the peers' notification log entries
@@ -98,16 +99,19 @@ struct escalation_check { // it may span several time slices
     enum { CHECK_NONE_YET, CHECK_IDLE, CHECK_OBSERVING, CHECK_SHARING } pass;
     uint32_t next; // the index in group->entries
     uint32_t unanswered_count;
-    mono_ns since,
-        resolved_since;  // the earliest wait of an unanswered alert, and of a resolved one
-    mono_ns answered_at; // the latest answer of a firing alert
+    mono_ns since;          // the earliest wait of an unanswered alert
+    mono_ns resolved_since; // of a resolved one
+    mono_ns expected_since; // of those that have yet to begin
+    mono_ns page_at;        // the earliest ordinary page of an unanswered alert
+    mono_ns answered_at;    // the latest answer of a firing alert
 };
 
 struct escalation {
     mono_ns ack_changed_at; // of any of the group's alerts
     uint64_t level;         // wait.level
     mono_ns since;          // of the group's wait at the last check; MONO_NEVER: none
-    bool is_due;            // the wait was over then, and an alert unanswered
+    mono_ns due_at;         // when its page was expected then; MONO_NEVER: not at all
+    bool is_due;            // the wait was over, and an ordinary page unanswered
     struct escalation_check check;
 };
 
@@ -325,10 +329,31 @@ struct wait_ops { // an escalation's or a fallback's functions, which are descri
 };
 
 const struct wait_ops *wait_ops_of(const struct group *g); // requires notify.has_wait
-dur_ns waits_check_interval(const struct group *g);
+dur_ns waits_check_interval(dur_ns wait);
 void waits_check_soon(struct group *g);              // after an alert has changed; for any group
 void waits_check_fallback_of(const struct group *g); // after its debts may have changed
 void waits_import(struct group *g, const struct alert *a); // from an earlier release's ledger
+
+// ---- dispatch_levels.c: `g` is an escalation's group, and `w` the alert's wait there ------------
+
+struct wait_start {
+    mono_ns since; // the page to the level below, less that level's wait; MONO_NEVER: `g` is muted
+    bool is_now;   // that page is due; otherwise `since` is an estimate
+};
+
+// The level below is the unmuted escalation with the next shorter wait, or else the ordinary
+// routes.
+struct wait_start levels_wait_start(const struct group *g, const struct alert *a,
+                                    const struct wait *w);
+// Returns when the first ordinary page is due, or the last of those that muting has delayed. That
+// is now if it was due earlier, or if no ordinary route pages.
+mono_ns levels_ordinary_page_at(const struct group *g, const struct alert *a, const struct wait *w);
+dur_ns levels_shortest_wait(const struct group *g, const struct alert *a); // ignores those of 0
+// These make the ordinary routes follow a silence, send a delayed page now, and repeat a page.
+void levels_watch_silence(const struct group *g, const struct alert *a);
+void levels_flush_delayed_pages(const struct group *g, const struct alert *a, const struct wait *w);
+void levels_remind(const struct group *g, const struct alert *a, const struct wait *w);
+void levels_flush_began(const struct group *g); // of any group; checks the levels that await it
 
 // ---- dispatch_escalation.c, dispatch_fallback.c ------------------------------------------------
 //

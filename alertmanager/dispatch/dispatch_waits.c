@@ -29,9 +29,9 @@ const struct wait_ops *wait_ops_of(const struct group *g)
     return g->escalation ? &ESCALATION_OPS : &FALLBACK_OPS;
 }
 
-dur_ns waits_check_interval(const struct group *g)
+dur_ns waits_check_interval(dur_ns wait)
 {
-    return CLAMP(g->route->wait / CHECKS_PER_WAIT, WAITS_CHECK_INTERVAL_MIN, CHECK_INTERVAL_MAX);
+    return CLAMP(wait / CHECKS_PER_WAIT, WAITS_CHECK_INTERVAL_MIN, CHECK_INTERVAL_MAX);
 }
 
 // One check serves all changes within its delay, which grows with the cost of a check.

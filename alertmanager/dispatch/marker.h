@@ -14,6 +14,7 @@ struct alert_mark {
     bool was_silenced : 1, was_acknowledged : 1, was_held : 1; // since the last flush began
     // At the last check of an escalation or a fallback.
     enum wait_end answer : 2;
+    bool awaits_page : 1; // to a lower level
     bool is_fallback_due : 1;
 };
 

@@ -20,11 +20,16 @@ enum wait_end {
     WAIT_RESOLVED, // and its incident has closed, or other alerts continue the wait
 };
 
+static inline bool wait_end_is_answer(enum wait_end end)
+{
+    return end == WAIT_ACKNOWLEDGED || end == WAIT_MUTED;
+}
+
 struct wait {
     uint64_t alert; // labels_xxh64
     uint64_t level; // a hash of the group key, the receiver and the length
     dur_ns length;
-    mono_ns since;      // when the first page was due, or will be; MONO_NEVER: there is no wait
+    mono_ns since;      // the wait is over `length` after this; MONO_NEVER: there is no wait
     mono_ns joined_at;  // when the alert became part of that wait
     mono_ns ended_at;   // when it last left one
     mono_ns expires_at; // the wait goes on if the group has a firing alert again by then

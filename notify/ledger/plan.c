@@ -70,6 +70,7 @@ struct findings {
     size_t sent_count; // the alerts in EPISODE_SENT that this peer has
     bool may_repeat;
     bool has_muted_firing;       // the destination shows a muted alert, and will get its resolution
+    bool has_imminent_firing;    // an unanswered alert of an escalated group awaits its first page
     bool has_resolution;         // a new one
     bool has_usual_resolution;   // one that upstream sends too
     bool has_side_resolution;    // one under a former group key, or to a fallback
@@ -96,7 +97,7 @@ static bool is_left_to_peer(const struct plan_input *in, const struct findings *
 // upstream does not send therefore wait while the incident is still needed.
 static bool do_resolutions_wait(const struct plan_input *in, const struct findings *found)
 {
-    if (is_left_to_peer(in, found))
+    if (found->has_imminent_firing || is_left_to_peer(in, found))
         return true;
     if (found->has_usual_resolution)
         return false;
@@ -208,6 +209,7 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
 {
     plan->counts[a->role]++;
     found->sent_count += e->state == EPISODE_SENT;
+    found->has_imminent_firing |= a->awaits_page && a->mute == MUTE_NONE && !a->is_acknowledged;
     plan->acknowledged_count += a->is_acknowledged;
     if (is_repeated(a)) {
         found->may_repeat = true;

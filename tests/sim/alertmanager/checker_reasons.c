@@ -352,7 +352,8 @@ static void check_group_wait(struct checker *c, const struct inbox *in,
                              const struct notification *first)
 {
     struct period waited = {in->first_alert_at, first->at};
-    if (first->at >= inbox_earliest_flush(in) - 2 * in->truth->plan->kind->clock_error_max)
+    if (first->at >= inbox_earliest_flush(in) - waits_served_by_others(in) -
+                         2 * in->truth->plan->kind->clock_error_max)
         return;
     history_each_fault (f, in->truth->history) {
         if ((fault_is_restart(f) || f->kind == FAULT_CLOCK_AHEAD) &&

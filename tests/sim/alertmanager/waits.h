@@ -2,7 +2,7 @@
 // waits.h: when the wait of an escalation or a fallback is over.
 //
 // G7: the next person is paged when a page has gone unanswered for the wait, and its group still
-// has an unacknowledged, unmuted alert.
+// has an unacknowledged, unmuted alert. A level's wait begins with the page to the level below.
 // G8: an unmuted "firing" that is still not accepted `after` its flush goes to the fallback.
 #pragma once
 #include "tests/sim/alertmanager/inbox.h"
@@ -16,6 +16,8 @@ static inline dur_ns waits_check_interval(dur_ns wait)
 // Sets `waited` of the alerts in all inboxes that have a wait.
 void waits_build(struct inbox *inboxes, struct arena *mem);
 
+// The longest wait of a lower level that alerts of other groups may have served.
+dur_ns waits_served_by_others(const struct inbox *in);
 struct periods waits_may_be_muted(const struct truth_alert *a); // silenced or inhibited
 // When an answer may run out, so that the person on call is reminded.
 struct periods waits_may_remind(const struct truth *t, size_t alert);

@@ -25,7 +25,29 @@ static bool always_pages(const struct inbox *in, size_t alert)
                          (struct period){0, in->truth->history->end});
 }
 
+static bool is_level_below(const struct inbox *in, const struct inbox *other, size_t alert)
+{
+    return other->route->is_escalation && !other->is_fallback && inbox_may_have(other, alert) &&
+           other->route->group_wait < in->route->group_wait;
+}
+
 // ---- at the earliest ---------------------------------------------------------------------------
+
+dur_ns waits_served_by_others(const struct inbox *in)
+{
+    dur_ns served = 0;
+    for (const struct inbox *other = in->all; other && in->route->is_escalation;
+         other = other->next) {
+        bool is_below = false, has_others = false;
+        for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
+            is_below |= inbox_may_have(in, a) && is_level_below(in, other, a);
+            has_others |= !inbox_may_have(in, a) && inbox_may_have(other, a);
+        }
+        if (is_below && has_others)
+            served = MAX(served, other->route->group_wait);
+    }
+    return served;
+}
 
 static bool may_be_undone(const struct truth *t, size_t alert)
 {
@@ -118,9 +140,10 @@ static struct periods may_be_over(const struct level *l)
         }
     }
     end_with_incidents(l, &fires, &waits);
+    dur_ns length = l->length - waits_served_by_others(l->in);
     for (size_t i = 0; i < waits.count; i++)
         periods_add(&over,
-                    (struct period){MAX(waits.items[i].from, first_page) + l->length - TRANSIT_TIME,
+                    (struct period){MAX(waits.items[i].from, first_page) + length - TRANSIT_TIME,
                                     waits.items[i].until});
     return over;
 }
@@ -130,7 +153,8 @@ static struct periods may_be_over(const struct level *l)
 struct stretch { // in which one episode surely fires unanswered in the group
     size_t alert, episode;
     struct period period;
-    mono_ns paged_by;
+    mono_ns paged_by;      // its ordinary page is due
+    mono_ns since;         // of a wait that it begins; FOREVER if it may end before that
     mono_ns bridges_until; // an alert that fires by then continues the wait
 };
 
@@ -200,11 +224,48 @@ static bool is_undone(const struct level *l, size_t alert, struct period p)
     return !periods_overlap(&others, period_widen(p, l->notice)) && periods_cover(&routed, p);
 }
 
+// The wait begins when the page to the level below is due, while the alert fires and a peer sees
+// it. Each such page may wait for a flush, and a time interval may make its wait begin again.
+// sim_escalations judges the levels across gaps.
+static mono_ns latest_since(const struct level *l, size_t alert, mono_ns paged_by, mono_ns until)
+{
+    struct periods hidden = l->blind;
+    periods_add_all(&hidden, &l->in->alerts[alert]->muted.possibly);
+    dur_ns served = 0, flushes = 0;
+    unsigned routes = 0;
+    for (const struct inbox *other = l->in->all; other; other = other->next) {
+        if (!is_level_below(l->in, other, alert))
+            continue;
+        served = MAX(served, other->route->group_wait);
+        flushes +=
+            mask_has(routes, other->route_index) ? 0 : other->route->group_interval + l->notice;
+        routes |= 1U << other->route_index;
+        periods_add_all(&hidden, &other->alerts[alert]->muted.possibly);
+    }
+    for (size_t i = 0; i < hidden.count; i++) {
+        mono_ns seen = hidden.items[i].until + l->notice;
+        if (hidden.items[i].from <= paged_by + served + flushes && seen < FOREVER)
+            paged_by = MAX(paged_by, seen + page_delay(l, alert, seen));
+    }
+    return paged_by + served + flushes < until ? paged_by + flushes : FOREVER;
+}
+
+static dur_ns shortest_wait(const struct level *l, size_t alert)
+{
+    dur_ns shortest = l->length;
+    for (const struct inbox *other = l->in->all; other; other = other->next) {
+        if (is_level_below(l->in, other, alert))
+            shortest = MIN(shortest, other->route->group_wait);
+    }
+    return shortest;
+}
+
 // The gap after an episode ends the wait if an alert is answered, or an escalated incident closes.
-static mono_ns bridges_until(const struct level *l, const struct truth_episode *e, struct period p)
+static mono_ns bridges_until(const struct level *l, size_t alert, const struct truth_episode *e,
+                             struct period p)
 {
     const struct truth *t = l->truth;
-    struct period gap = {p.until, p.until + l->length - l->notice};
+    struct period gap = {p.until, p.until + shortest_wait(l, alert) - l->notice};
     struct periods over = periods_within(&l->in->may_be_over, gap);
     if (p.until != e->surely.until || periods_overlap(&l->may_be_answered, gap) ||
         (periods_overlap(&l->blind, gap) && allows(t, ALLOW_WAIT_ENDS_UNSEEN)))
@@ -238,17 +299,20 @@ static void add_stretches(const struct level *l, size_t alert, size_t episode,
     for (size_t peer = 0; peer < PLAN_PEERS_MAX; peer++)
         periods_remove_all(&fires, &a->may_expire[peer]);
     fires = periods_intersect(&fires, &routed);
-    mono_ns paged_by = FOREVER;
+    mono_ns paged_by = FOREVER, since = FOREVER;
     for (size_t i = 0; i < fires.count; i++) {
         struct period p = {seen_at(l, alert, fires.items[i]), fires.items[i].until};
         if (i == 0 || p.from > e->surely.until ||
             !is_undone(l, alert, (struct period){fires.items[i - 1].until, fires.items[i].from}))
-            paged_by = FOREVER;
-        paged_by = MIN(paged_by, p.from + page_delay(l, alert, p.from));
+            paged_by = since = FOREVER;
+        mono_ns page = p.from + page_delay(l, alert, p.from);
+        paged_by = MIN(paged_by, page);
+        since = MIN(since, latest_since(l, alert, page, p.until));
         struct periods here = periods_within(&l->in->alerts[alert]->routed.surely, p);
         for (size_t k = 0; k < here.count && all->count < ARRAY_LEN(all->items); k++)
-            all->items[all->count++] = (struct stretch){alert, episode, here.items[k], paged_by,
-                                                        bridges_until(l, e, here.items[k])};
+            all->items[all->count++] =
+                (struct stretch){alert,    episode, here.items[k],
+                                 paged_by, since,   bridges_until(l, alert, e, here.items[k])};
     }
 }
 
@@ -270,11 +334,12 @@ static void add_surely(const struct level *l)
     qsort(all.items, all.count, sizeof(*all.items), compare_starts);
     mono_ns since = FOREVER, bridged_until = 0;
     for (const struct stretch *s = all.items; s < all.items + all.count; s++) {
-        since = s->period.from < bridged_until ? MIN(since, s->paged_by) : s->paged_by;
+        since = s->period.from < bridged_until ? MIN(since, s->since) : s->since;
         bridged_until = MAX(bridged_until, s->bridges_until);
         for (size_t peer = 0; peer < t->plan->peer_count; peer++)
             periods_add(&l->in->alerts[s->alert]->waited[s->episode][peer].surely,
-                        (struct period){MAX(s->period.from, since + l->length), s->period.until});
+                        (struct period){MAX(MAX(s->period.from, s->paged_by), since + l->length),
+                                        s->period.until});
     }
 }
 

@@ -491,7 +491,66 @@ static void flapping_escalates_after_an_acknowledgement_has_run_out(UNUSED void 
         fire_at(&w, "n=1", at);
     }
     run_until(&w, 300);
-    check_lead(&w, "70.0: q 1; ");
+    check_lead(&w, "90.0: q 1; "); // with the page for its current outage
+    end(&w);
+}
+
+#define LEVELS                                                                                     \
+    "route: {receiver: r, " SLOW_TIMERS ", routes: [{continue: true, group_wait: 10s},\n"          \
+    "  {receiver: q, escalation: true, group_wait: 60s, continue: true},\n"                        \
+    "  {receiver: z, escalation: true, group_wait: 100s}]}\n"                                      \
+    "receivers: [{name: r}, {name: q}, {name: z}]\n"
+
+static void each_level_follows_the_page_below_it(UNUSED void **state)
+{
+    const struct {
+        int resolves_s, returns_s;
+        const char *want;
+    } cases[] = {
+        {30, 80, "10.0: r 1; 40.0: r -1; 90.0: r 1; 90.0: q 1; 130.0: z 1; "},
+        {30, 95, "10.0: r 1; 40.0: r -1; 105.0: r 1; 165.0: q 1; 205.0: z 1; "},
+        {5, 40, "50.0: r 1; 110.0: q 1; 150.0: z 1; "},
+        {80, 105,
+         "10.0: r 1; 70.0: q 1; 100.0: r -1; 100.0: q -1; 115.0: r 1; 115.0: z 1; 175.0: q 1; "},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct world w;
+        begin(&w, LEVELS, "", 0);
+        fire_at(&w, "n=1", 0);
+        resolve_at(&w, "n=1", cases[i].resolves_s);
+        fire_at(&w, "n=1", cases[i].returns_s);
+        run_until(&w, 400);
+        check_told(&w, cases[i].want);
+        end(&w);
+    }
+}
+
+static void an_undo_restores_no_wait_that_an_earlier_answer_has_ended(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, LEVELS, "", 0);
+    fire_at(&w, "n=1", 0);
+    run_until(&w, 80);
+    acknowledge_until(&w, 200);
+    run_until(&w, 210);
+    acknowledge_until(&w, 1000);
+    run_until(&w, 220);
+    undo_ack(&w);
+    run_until(&w, 400);
+    check_told(&w, "10.0: r 1; 70.0: q 1; 200.0: r 1; 300.0: z 1; ");
+    end(&w);
+}
+
+static void an_incident_stays_open_while_the_next_alert_awaits_its_page(UNUSED void **state)
+{
+    struct world w;
+    begin(&w, LEVELS, "", 0);
+    fire_at(&w, "n=1", 0);
+    resolve_at(&w, "n=1", 132);
+    buf_clear(&w.told);
+    fire_at(&w, "n=2", 135);
+    run_until(&w, 400);
+    check_told(&w, "160.0: r -1 2; 160.0: z -1 2; 160.0: q -1 2; ");
     end(&w);
 }
 
@@ -719,6 +778,9 @@ int test_dispatch_waits(void)
         cmocka_unit_test(an_acknowledged_alert_that_returns_gets_the_whole_wait),
         cmocka_unit_test(a_silence_does_not_hide_that_an_episode_was_acknowledged),
         cmocka_unit_test(no_wait_begins_while_the_resolution_is_under_way),
+        cmocka_unit_test(each_level_follows_the_page_below_it),
+        cmocka_unit_test(an_undo_restores_no_wait_that_an_earlier_answer_has_ended),
+        cmocka_unit_test(an_incident_stays_open_while_the_next_alert_awaits_its_page),
         cmocka_unit_test(flapping_escalates_after_an_acknowledgement_has_run_out),
         cmocka_unit_test(a_receiver_that_recovers_in_time_needs_no_fallback),
         cmocka_unit_test(one_failing_integration_is_enough_and_is_still_retried),
