@@ -8,7 +8,7 @@
 
 void alert_unref(struct alert *a)
 {
-    if (!a)
+    if (!a || a->refs == ALERT_REFS_MAX)
         return;
     a->refs -= 1U;
     if (a->refs > 0)

@@ -25,15 +25,18 @@ struct alert {
     bool has_second_start : 1; // a post with a later startsAt has been merged into this episode
     uint32_t early_s : 7;      // see draft_marks; neither stored nor replicated
     bool awaits_data : 1;      // likewise
-    uint32_t refs : 19;
-    bool is_timeout : 1;  // ends_at was set by resolve_timeout, not by the sender
-    bool is_restored : 1; // loaded from the disk; part of a struct alert_restored
+    uint32_t refs : 19;        // see ALERT_REFS_MAX
+    bool is_timeout : 1;       // ends_at was set by resolve_timeout, not by the sender
+    bool is_restored : 1;      // loaded from the disk; part of a struct alert_restored
     // How long before updated_at the alert entered its current state, firing or resolved.
     uint32_t age_ms : 30;
 };
 
 #define ALERT_EARLY_S_MAX 127
 #define ALERT_AGE_MS_MAX  ((1 << 30) - 1) // 12 days
+// A count that reaches this stays there, and that version is never freed. Each group and flush
+// holds a reference, so it takes an alert that matches tens of thousands of routes.
+#define ALERT_REFS_MAX ((1 << 19) - 1)
 
 // The longest expected delay between a sender's evaluation time and its post. vmalert's default
 // delay is half of this.
@@ -140,7 +143,8 @@ static inline void alert_set_changed_at(struct alert *a, time_ns at)
 
 static inline struct alert *alert_ref(struct alert *a)
 {
-    a->refs++;
+    if (a->refs < ALERT_REFS_MAX)
+        a->refs++;
     return a;
 }
 

@@ -225,6 +225,20 @@ static void episodes_overlap_only_strictly(void **state)
     }
 }
 
+static void an_alert_outlives_more_references_than_it_can_count(void **state)
+{
+    struct alert *a = make(*state, (struct version){0, 10, 0, false, ""});
+    defer(labels_unref_p) struct labels *labels = labels_ref(a->labels);
+    for (size_t i = 0; i < 1000000; i++)
+        alert_ref(a);
+    for (size_t i = 0; i < 1000000; i++) {
+        alert_unref(a);
+        assert_int_equal(labels->refs, 2);
+    }
+    a->refs = 1;
+    alert_unref(a);
+}
+
 // ---- order and texts ---------------------------------------------------------------------------
 
 static void job_and_instance_come_first(void **state)
@@ -265,6 +279,8 @@ int test_alert(void)
         cmocka_unit_test_setup_teardown(the_later_update_counts_whichever_comes_first, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(episodes_overlap_only_strictly, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_alert_outlives_more_references_than_it_can_count, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(job_and_instance_come_first, setup, teardown),
     };
     return run_group("alert", tests);
