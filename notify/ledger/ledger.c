@@ -124,6 +124,21 @@ struct ledger_record *ledger_open(struct ledger *l, str group_key, const struct 
     return r;
 }
 
+// A record is empty after the rotation of a token, which does not change the destination.
+static bool add_if_former(const struct ledger_record *r, const void *digest)
+{
+    if (r->key.idx == LEDGER_IDX_NONE && r->count > 0)
+        *(uint64_t *)digest += (uint64_t)r->last.version + 1;
+    return false;
+}
+
+uint64_t ledger_former_digest(const struct ledger_record *r)
+{
+    uint64_t digest = 0;
+    ledger_search(r->ledger, &r->key, add_if_former, &digest);
+    return digest;
+}
+
 // ---- episodes ----------------------------------------------------------------------------------
 
 static struct ledger_episode *episode_find(const struct ledger_record *r, uint64_t hash)

@@ -395,7 +395,8 @@ str plan_idempotency_key(const struct ledger_record *r, const struct notify_aler
             facts[n++] = (struct fact){a->hash, a->starts_at.t, a->is_resolved};
     }
     sort_by_hash(facts, n, sizeof(*facts));
-    facts[n++] = (struct fact){notify_log_key_id(&r->key), r->last.version, 0};
+    uint64_t former = r->last.version == 0 ? ledger_former_digest(r) : 0;
+    facts[n++] = (struct fact){notify_log_key_id(&r->key), r->last.version, former};
     uint8_t digest[SHA256_BYTES];
     sha256(str_from(facts, n * sizeof(*facts)), digest);
     arena_rewind(mem, mark);

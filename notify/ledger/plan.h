@@ -60,7 +60,8 @@ void plan_leave_out(struct notify_alerts *alerts, const struct notify_message *s
 
 // Returns notify_message.key, allocated in `mem`. It is derived only from facts that all peers
 // share: the record's key, the version of its previous notification, the firing alerts with their
-// startsAt, and the newly resolved alerts.
+// startsAt, and the newly resolved alerts. A first notification also depends on the destinations
+// that were replaced, since their first one may have had the same facts.
 str plan_idempotency_key(const struct ledger_record *r, const struct notify_alert *alerts,
                          size_t count, struct arena *mem);
 

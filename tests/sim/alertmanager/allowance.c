@@ -174,8 +174,6 @@ static const struct {
         "An open incident changes its group key after a fault or rollout."},
     [ALLOW_CANCELLED_BY_NEW_URL] = {"cancelled-by-new-url", REPEAT_AFTER_EDIT,
         "A request that is under way when its URL changes is sent again."},
-    [ALLOW_KEY_KEPT_AT_NEW_URL] = {"key-kept-at-new-url", DEFECT,
-        "A notification to a changed URL has the Idempotency-Key of the last one to the former."},
     [ALLOW_FORMER_KEY_OMITS] = {"former-key-omits", DEFECT,
         "Notifications under a former group key lack firing alerts."},
     [ALLOW_RENAME_LEAVES_OPEN] = {"rename-leaves-open", DEFECT,

@@ -289,8 +289,7 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
         checker_report(c, in, n->at, "needless-fallback",
                        "am-%zu repeats alerts that were accepted", n->peer);
     if (is_news || is_repeat) {
-        if (has_same_key && !(excuse && is_dispensable(in, previous, n)) &&
-            !(n->room != previous->room && allows(in->truth, ALLOW_KEY_KEPT_AT_NEW_URL)))
+        if (has_same_key && !(excuse && is_dispensable(in, previous, n)))
             checker_report(c, in, n->at, "key-reused", "the previous notification had this key");
     } else if (!previous || !excuse) {
         report_needless(c, in, n);

@@ -363,6 +363,35 @@ static void peers_share_a_key_and_news_get_another(UNUSED void **state)
     rig_done(&r);
 }
 
+// Each peer gets a URL of its own, as with a local proxy.
+static void change_urls(struct rig *r, uint64_t destination)
+{
+    for (size_t i = 0; i < ARRAY_LEN(r->peers); i++) {
+        struct peer *p = &r->peers[i];
+        r->integration.destination = destination + i;
+        p->input.record = ledger_open(&p->ledger, r->group.group_key, &r->integration);
+    }
+}
+
+static void a_changed_url_gets_a_new_key_that_peers_share(UNUSED void **state)
+{
+    static const char *const OUTCOMES[] = {"timeout", "ok swap merge"};
+    for (size_t i = 0; i < ARRAY_LEN(OUTCOMES); i++) {
+        struct rig r;
+        rig_init(&r);
+        play(&r, "+a =a swap =a");
+        for (uint64_t destination = 10; destination <= 30; destination += 10) {
+            str before = r.peers[0].key;
+            play(&r, OUTCOMES[i]);
+            change_urls(&r, destination);
+            play(&r, "=a swap =a");
+            assert_false(str_eq(r.peers[0].key, before));
+            check_str(r.peers[0].key, r.peers[1].key);
+        }
+        rig_done(&r);
+    }
+}
+
 // Peers may reach one service by different URLs; during an edit they have other integrations.
 static void an_unknown_tag_counts_by_position_in_a_receiver_of_equal_size(UNUSED void **state)
 {
@@ -488,6 +517,7 @@ int test_ledger(void)
         cmocka_unit_test(a_resolution_that_followed_our_request_closes_the_episode),
         cmocka_unit_test(a_moved_record_keeps_the_later_time_of_one_notification),
         cmocka_unit_test(peers_share_a_key_and_news_get_another),
+        cmocka_unit_test(a_changed_url_gets_a_new_key_that_peers_share),
         cmocka_unit_test(an_unknown_tag_counts_by_position_in_a_receiver_of_equal_size),
         cmocka_unit_test(a_closed_record_is_logged_at_its_new_position),
         cmocka_unit_test(an_entry_without_episodes_covers_the_current_one),
