@@ -62,7 +62,7 @@ static bool is_unconfirmed(const struct alert_reach *r, const struct alert *a, m
 
 static bool may_be_from_lost_peer(const struct alert_reach *r, const struct alert *a, time_ns now)
 {
-    return (a->is_replica || a->is_restored) &&
+    return (a->is_replica || a->is_restored) && r->lost_at != 0 &&
            sub_saturated(now, a->updated_at) >= env_mono(r->env) - r->lost_at;
 }
 
@@ -70,7 +70,8 @@ bool alert_reach_holds(const struct alert_reach *r, const struct alert *a, time_
 {
     if (a->ends_at.t > now || a->ends_at.t <= a->updated_at)
         return false;
-    bool is_recent = sub_saturated(now, a->ends_at.t) < alert_hold(a);
+    // The endsAt of a restored alert already includes its hold.
+    bool is_recent = !a->is_restored && sub_saturated(now, a->ends_at.t) < alert_hold(a);
     if (is_unconfirmed(r, a, r->unreachable_until))
         return is_recent || may_be_from_lost_peer(r, a, now);
     // A machine may be restarted to repair its network. That peer has never responded.

@@ -5,7 +5,8 @@
 // it no longer inhibits, but it is not over. If a sender has posted it here, that lasts for
 // alert_hold. A copy from a peer or from the disk is held for as long as its source is unreachable,
 // since its senders may post only there. Copies are relayed, so that may be any peer that was lost
-// after the copy's last post.
+// after the copy's last post. A named peer that has not responded since the start does not count as
+// a source, because it may no longer exist.
 //
 // Thread: core.
 #pragma once

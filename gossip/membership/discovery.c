@@ -194,7 +194,8 @@ bool discovery_alias(const struct cluster *c, size_t index, struct addr *ret)
     return has_any;
 }
 
-static void failed_add(struct cluster *c, const struct addr *a, bool is_unreachable)
+// `dead` is the member that had the address, or NULL.
+static void failed_add(struct cluster *c, const struct addr *a, const struct member *dead)
 {
     struct discovery *p = &c->discovery;
     if (failed_find(c, a) || members_find_addr(&c->swim->members, a))
@@ -203,7 +204,8 @@ static void failed_add(struct cluster *c, const struct addr *a, bool is_unreacha
         failed_free(list_item(p->failed.next, struct failed_peer, link));
     struct failed_peer *f = mem_new(struct failed_peer);
     f->addr = *a;
-    f->is_unreachable = is_unreachable;
+    f->was_member = dead != NULL;
+    f->is_unreachable = dead && !(dead->peer && dead->peer->is_refused);
     f->since = env_mono(c->env);
     list_append(&p->failed, &f->link);
 }
@@ -227,7 +229,7 @@ void discovery_on_leave(struct cluster *c, const struct member *m)
 {
     struct addr a = addr_normal(m->addr);
     if (m->state == MEMBER_DEAD && m != c->swim->self)
-        failed_add(c, &a, !(m->peer && m->peer->is_refused));
+        failed_add(c, &a, m);
 }
 
 // ---- exchanging states ---------------------------------------------------------------------
@@ -384,7 +386,7 @@ static void host_dial_addrs(struct cluster *c, const struct peer_host *h, bool i
         if (is_own_addr(c, a))
             continue;
         if (is_first) {
-            failed_add(c, a, false);
+            failed_add(c, a, NULL);
             discovery_dial(c, a, DIAL_JOIN);
         } else if (!members_find_addr(&c->swim->members, a) && !failed_find(c, a)) {
             discovery_dial(c, a, DIAL_REFRESH);

@@ -27,14 +27,14 @@ static struct peer_counts count_peers(const struct cluster *c)
     list_each (node, &c->discovery.failed) {
         const struct failed_peer *f = list_item(node, struct failed_peer, link);
         if (f->is_unreachable)
-            count_unreachable(&n, f->since);
+            count_unreachable(&n, f->was_member ? f->since : 0);
     }
     return n;
 }
 
 mono_ns cluster_lost_peer_at(const struct cluster *c)
 {
-    return discovery_awaits_first_contact(c) ? env_mono(c->env) : count_peers(c).lost_at;
+    return MAX(count_peers(c).lost_at, discovery_awaits_first_contact(c) ? 0 : NO_PEER_LOST);
 }
 
 void reachability_update(struct cluster *c)

@@ -121,6 +121,17 @@ class Peers(OnCall):
         wait_for("the expiry", lambda: not b.alerts())
         holds("no resolved notification", lambda: not self.sink.find(name="Other", status="resolved"), 3)
 
+    def test_a_named_peer_that_never_responds_holds_no_restored_alert(self):
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        b = self.world.alertmanager("b", self.config(), flags=[*FLAGS, "--cluster.tcp-timeout=1s",
+                                                               f"--cluster.peer=127.0.0.1:{silent.getsockname()[1]}"]).start()
+        self.settle([b])
+        b.post_alerts([alert("Down", 5, host="x")])
+        self.sink.wait(1)
+        b.stop()
+        b.start()
+        self.sink.wait(1, seconds=60, status="resolved")
+
     def test_a_peer_that_was_lost_before_the_post_holds_no_copy_for_long(self):
         a, b, c = self.cluster("abc")
         with partition([c]):

@@ -231,6 +231,7 @@ static void a_copy_is_held_for_as_long_as_its_source_is_unreachable(UNUSED void 
         else
             put(&w, "n=1", 0, 40);
         alerts_next(w.alerts, &(size_t){0})->is_replica = origin == ORIGIN_PEER;
+        run_until(&w, 1);
         alerts_date_lost_peer(w.alerts, env_mono(&w.fake.env));
         alerts_set_reach(w.alerts, REACH_SOME);
         run_until(&w, 5000);
@@ -252,9 +253,21 @@ static void a_peer_that_was_lost_before_the_post_is_not_its_source(UNUSED void *
     alerts_next(w.alerts, &(size_t){0})->is_replica = true;
     for (int s = 20; s < 1100; s++) { // the source is unreachable too, until second 1000
         run_until(&w, s);
-        alerts_date_lost_peer(w.alerts, s < 1000 ? start + DUR_SECONDS(20) : start);
+        alerts_date_lost_peer(w.alerts, start + DUR_SECONDS(s < 1000 ? 20 : 1));
     }
     check_told(&w, "10.0: 1; 1010.0: -1; ");
+    world_done(&w);
+}
+
+static void a_peer_that_has_never_responded_holds_no_restored_alert(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, "route: {receiver: r, group_wait: 0s, group_interval: 60s}\n" RECEIVERS, 0);
+    restore(&w, "1", (struct was){0, 10, 40, 3});
+    alerts_date_lost_peer(w.alerts, 0);
+    alerts_set_reach(w.alerts, REACH_SOME);
+    run_until(&w, 5000);
+    check_told(&w, "0.0: 1; 60.0: -1; ");
     world_done(&w);
 }
 
@@ -275,6 +288,7 @@ int test_dispatch_restored(void)
         cmocka_unit_test(the_end_of_a_hold_causes_a_flush),
         cmocka_unit_test(a_copy_is_held_for_as_long_as_its_source_is_unreachable),
         cmocka_unit_test(a_peer_that_was_lost_before_the_post_is_not_its_source),
+        cmocka_unit_test(a_peer_that_has_never_responded_holds_no_restored_alert),
     };
     return run_group("dispatch_restored", tests);
 }
