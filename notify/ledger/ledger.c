@@ -136,6 +136,10 @@ uint64_t ledger_former_digest(const struct ledger_record *r)
 {
     uint64_t digest = 0;
     ledger_search(r->ledger, &r->key, add_if_former, &digest);
+    const struct notify_log *log = &r->ledger->opt.log;
+    struct notify_log_entry moved; // by a destination that now has another position
+    if (digest == 0 && log->find(log->owner, &r->key, &moved))
+        return (uint64_t)moved.timestamp;
     return digest;
 }
 

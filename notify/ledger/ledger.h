@@ -131,8 +131,9 @@ struct ledger_record *ledger_search(const struct ledger *l, const struct notify_
                                     bool (*accepts)(const struct ledger_record *, const void *arg),
                                     const void *arg);
 
-// Returns a digest of the last notifications to the destinations that have left r's receiver, or 0
-// if the group has none. No URL enters it, so peers agree on it even if their URLs differ.
+// Returns a digest of the last notifications to the destinations that have left r's receiver or
+// position, or 0 if the group has none. `r` must have no notification of its own. No URL enters the
+// digest, so peers agree on it even if their URLs differ.
 uint64_t ledger_former_digest(const struct ledger_record *r);
 
 // Never NULL: an unknown alert has EPISODE_NONE.

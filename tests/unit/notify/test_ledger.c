@@ -39,13 +39,21 @@ static struct notify_log_write *write_entry(void *owner, UNUSED const struct not
     return NULL;
 }
 
+static bool find_entry(void *owner, UNUSED const struct notify_log_key *key,
+                       struct notify_log_entry *ret)
+{
+    *ret = ((struct peer *)owner)->entry;
+    return ret->version != 0;
+}
+
 static void forget_write(UNUSED struct notify_log_write *write)
 {
 }
 
 static void peer_init(struct rig *r, struct peer *p)
 {
-    struct notify_log log = {.owner = p, .write = write_entry, .forget = forget_write};
+    struct notify_log log = {
+        .owner = p, .find = find_entry, .write = write_entry, .forget = forget_write};
     ledger_init(&p->ledger, &(struct ledger_options){&r->fake.env, log, DUR_HOURS(1), DUR_DAYS(5)});
     p->input = (struct plan_input){ledger_open(&p->ledger, r->group.group_key, &r->integration),
                                    &r->group, &r->integration, .tick = 0};
@@ -392,6 +400,21 @@ static void a_changed_url_gets_a_new_key_that_peers_share(UNUSED void **state)
     }
 }
 
+static void a_url_that_is_inserted_before_another_gets_a_new_key(UNUSED void **state)
+{
+    struct rig r;
+    rig_init(&r);
+    play(&r, "+a =a ok");
+    str before = r.peers[0].key;
+    struct integration moved = r.integration;
+    moved.idx = 1;
+    ledger_open(&r.peers[0].ledger, r.group.group_key, &moved);
+    change_urls(&r, 10);
+    play(&r, "=a");
+    assert_false(str_eq(r.peers[0].key, before));
+    rig_done(&r);
+}
+
 // Peers may reach one service by different URLs; during an edit they have other integrations.
 static void an_unknown_tag_counts_by_position_in_a_receiver_of_equal_size(UNUSED void **state)
 {
@@ -518,6 +541,7 @@ int test_ledger(void)
         cmocka_unit_test(a_moved_record_keeps_the_later_time_of_one_notification),
         cmocka_unit_test(peers_share_a_key_and_news_get_another),
         cmocka_unit_test(a_changed_url_gets_a_new_key_that_peers_share),
+        cmocka_unit_test(a_url_that_is_inserted_before_another_gets_a_new_key),
         cmocka_unit_test(an_unknown_tag_counts_by_position_in_a_receiver_of_equal_size),
         cmocka_unit_test(a_closed_record_is_logged_at_its_new_position),
         cmocka_unit_test(an_entry_without_episodes_covers_the_current_one),
