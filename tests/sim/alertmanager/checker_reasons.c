@@ -4,6 +4,7 @@
 #include "tests/sim/alertmanager/checker.h"
 #include "tests/sim/alertmanager/due.h"
 #include "tests/sim/alertmanager/excuse.h"
+#include "tests/sim/alertmanager/waits.h"
 
 #define FLUSH_TO_REQUEST DUR_SECONDS(1) // within it, repeat_interval counts from the flush
 
