@@ -111,6 +111,7 @@ struct history_filter {
 struct history_scan {
     struct history_filter filter;
     struct history_position position; // the last event that was examined
+    bool visits_spanning; // also visits the resolution of an episode that spans the whole range
     // Called for each matching event, which is borrowed. An alert's event has only its kind,
     // subject, times and the label alertname, until history_scan_complete. Returning false ends the
     // scan before this event.
@@ -133,6 +134,10 @@ void history_scan_alerts(struct history_scan *scan, struct history_db *db);
 void history_scan_done(struct history_scan *scan);
 // Fills in the rest of the event that is being visited, with copies in mem.
 void history_scan_complete(struct history_db *db, struct arena *mem, struct history_event *e);
+// Returns the name of an alert of the visited notification, which is valid until the next call. It
+// is empty if the alert is unknown, or does not match the filter.
+str history_scan_member_name(struct history_scan *scan, struct history_db *db,
+                             uint64_t fingerprint);
 
 time_ns history_db_oldest(struct history_db *db); // the time of the oldest event; 0: none
 uint64_t history_db_count_gaps(struct history_db *db, time_ns from, time_ns to);

@@ -270,10 +270,14 @@ static void visit_later_gap(struct history_scan *scan, struct history_db *db)
 struct wanted { // what the keys of a matching event have
     unsigned kinds;
     uint64_t signature;
+    time_ns from, to;
 };
 
 static bool may_match(const struct history_row *row, struct wanted wanted)
 {
+    if (row->at.time >= wanted.to &&
+        (row->at.kind != HISTORY_RESOLVED || row->other_time >= wanted.from))
+        return false;
     return (HISTORY_KIND_BIT(row->at.kind) & wanted.kinds) &&
            (row->signature & wanted.signature) == wanted.signature;
 }
@@ -347,13 +351,15 @@ void history_scan_run(struct history_scan *scan, struct history_db *db)
 {
     const struct history_filter *filter = &scan->filter;
     struct history_position *at = &scan->position;
-    struct wanted wanted = {filter->kinds & HISTORY_KINDS_ALL, required_signature(filter, db)};
+    struct wanted wanted = {filter->kinds & HISTORY_KINDS_ALL, required_signature(filter, db),
+                            filter->from, filter->to};
     if (filter->receiver.n > 0)
         wanted.kinds &= HISTORY_KINDS_NOTIFICATION | HISTORY_KIND_BIT(HISTORY_GAP);
     if (at->kind == 0 && (wanted.kinds & HISTORY_KIND_BIT(HISTORY_GAP)))
         visit_later_gap(scan, db);
-    if (at->kind == 0 || at->time >= filter->to)
-        *at = (struct history_position){filter->to, INT64_MIN, HISTORY_FIRING};
+    time_ns end = scan->visits_spanning ? TIME_MAX : filter->to;
+    if (at->kind == 0 || at->time >= end)
+        *at = (struct history_position){end, INT64_MIN, HISTORY_FIRING};
     scan->steps = 0;
     if (visit_range(scan, db, wanted) && visit_earlier_failures(scan, db, wanted))
         scan->state = SCAN_EXHAUSTED;
@@ -362,6 +368,18 @@ void history_scan_run(struct history_scan *scan, struct history_db *db)
 void history_scan_complete(struct history_db *db, struct arena *mem, struct history_event *e)
 {
     *e = history_db_event(db, history_position_of(e), mem);
+}
+
+str history_scan_member_name(struct history_scan *scan, struct history_db *db, uint64_t fingerprint)
+{
+    const struct cached_alert *alert = find_cached(scan, db, fingerprint);
+    struct history_position at;
+    scan->steps += alert ? 1 : LOOKUP_STEPS + BLOCK_STEPS;
+    if (!alert && find_event_of(db, fingerprint, &at))
+        alert = alert_of(
+            scan, db,
+            &(struct history_event){.kind = at.kind, .subject = fingerprint, .time = at.time});
+    return alert && alert->matches ? history_labels_value(alert->name, S("alertname")) : S("");
 }
 
 void history_scan_done(struct history_scan *scan)

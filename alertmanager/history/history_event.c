@@ -75,6 +75,7 @@ static const struct field FIELDS[] = {
     [27] = FIELD(AS_TEXT, user, "user"),
     [28] = FIELD(AS_TEXT, comment, "comment"),
     [29] = FIELD(AS_COUNT, lost_count, "lost"),
+    [30] = FIELD(AS_COUNT, changed_count, NULL),
 };
 
 #define each_field(f)                                                                              \

@@ -66,7 +66,8 @@ struct history_event {
     time_ns starts_at, ends_at; // as the sender or the user gave them
     str annotations, generator_url;
     str receiver, integration, group_labels, error;
-    str members; // a notification's alerts, the changed ones first
+    str members;            // a notification's alerts, the changed ones first
+    uint64_t changed_count; // among the members; recorded only if their names differ
     uint64_t firing_count, resolved_count, attempts;
     str inhibited_by; // the inhibiting alert's labels
     str intervals, matchers;
@@ -98,7 +99,8 @@ void history_event_encode(const struct history_event *e, struct buf *out);
 // Sets the members that the record has; texts point into the record. Returns false if it is
 // malformed.
 bool history_event_decode(str record, struct history_event *e);
-// Writes all members but subject, other_time, signature and members into an open JSON object.
+// Writes all members but subject, other_time, signature, members and changed_count into an open
+// JSON object.
 void history_event_put_json(struct json_writer *w, const struct history_event *e);
 
 // ---- label sets: names and values, each with its length in front -------------------------------

@@ -104,7 +104,45 @@ static void add_episode(struct history_query *q, struct history_counts *name, ti
     bucket_at(q, ended_at)[1].resolved--;
 }
 
-static bool add_to_summary(struct history_scan *scan, UNUSED struct history_db *db,
+static bool is_page(const struct history_event *e)
+{
+    return e->firing_count > 0 && !str_eq(e->cause, notify_reason_str(NOTIFY_SOME_RESOLVED));
+}
+
+static void count_notification(const struct history_query *q, struct history_counts *counts,
+                               const struct history_event *e, bool as_page)
+{
+    if (counts->last_counted != q->notification_count) {
+        counts->last_counted = q->notification_count;
+        ++*(e->kind == HISTORY_DELIVERED ? &counts->delivered : &counts->failed);
+    }
+    if (as_page && e->kind == HISTORY_DELIVERED && counts->last_paged != q->notification_count) {
+        counts->last_paged = q->notification_count;
+        counts->pages++;
+    }
+}
+
+// Counts a notification with several alert names for those of its changed alerts. A repeat has
+// none, and Tocsin up to 0.3 did not record them. Then a page counts for the firing alerts, and any
+// other notification for the resolved ones.
+static void count_for_causes(struct history_query *q, struct history_db *db,
+                             const struct history_event *e)
+{
+    const bool pages = is_page(e);
+    str members = e->members;
+    struct history_member m;
+    for (size_t i = 0; history_members_next(&members, &m); i++) {
+        bool is_cause = e->changed_count > 0 ? i < e->changed_count : m.is_resolved != pages;
+        if (!is_cause)
+            continue;
+        struct history_counts spare = {0};
+        str name = history_scan_member_name(&q->scan, db, m.fingerprint);
+        count_notification(q, counts_of(q, &q->alert_names, name, &spare), e,
+                           pages && !m.is_resolved);
+    }
+}
+
+static bool add_to_summary(struct history_scan *scan, struct history_db *db,
                            struct history_event *e)
 {
     struct history_query *q = query_of(scan);
@@ -121,14 +159,13 @@ static bool add_to_summary(struct history_scan *scan, UNUSED struct history_db *
     } else if (e->kind == HISTORY_GAP) {
         q->gap_count++;
     } else {
-        struct history_counts *all[] = {bucket, name,
-                                        counts_of(q, &q->receivers, e->receiver, &spare)};
-        bool is_page = e->kind == HISTORY_DELIVERED && e->firing_count > 0 &&
-                       !str_eq(e->cause, notify_reason_str(NOTIFY_SOME_RESOLVED));
-        for (size_t i = 0; i < ARRAY_LEN(all); i++) {
-            ++*(e->kind == HISTORY_DELIVERED ? &all[i]->delivered : &all[i]->failed);
-            all[i]->pages += is_page;
-        }
+        q->notification_count++;
+        count_notification(q, bucket, e, is_page(e));
+        count_notification(q, counts_of(q, &q->receivers, e->receiver, &spare), e, is_page(e));
+        if (alert_name.n > 0)
+            count_notification(q, name, e, is_page(e));
+        else
+            count_for_causes(q, db, e);
     }
     return true;
 }
@@ -201,6 +238,7 @@ bool history_query_start(struct history_query *q, struct history *h)
     } else {
         q->buckets = arena_array(&q->mem, struct history_counts, q->bucket_count + 1);
         q->scan.visit = add_to_summary;
+        q->scan.visits_spanning = true;
         filter->kinds = HISTORY_KIND_BIT(HISTORY_FIRING) | HISTORY_KIND_BIT(HISTORY_RESOLVED) |
                         HISTORY_KINDS_NOTIFICATION | HISTORY_KIND_BIT(HISTORY_GAP);
     }

@@ -28,6 +28,7 @@ struct history_counts {
     // For an alert name: the time in the range for which its alerts fired.
     dur_ns firing_ns;
     int64_t resolved; // for a time bucket: the alerts that fired during it and have resolved since
+    uint64_t last_counted, last_paged; // numbers of notifications, so that none counts twice
 };
 
 struct history_name {
@@ -54,7 +55,7 @@ struct history_query {
     size_t bucket_count;
     struct history_counts *buckets;
     struct map alert_names, receivers; // struct history_name
-    uint64_t gap_count;
+    uint64_t gap_count, notification_count;
 
     void (*on_done)(void *owner, const struct err *err);
     void *owner;

@@ -268,19 +268,40 @@ static uint64_t signature_of(const struct labels *labels)
     return bits;
 }
 
+static bool has_mixed_names(const struct history_event *e)
+{
+    return history_labels_value(e->labels, S("alertname")).n == 0;
+}
+
+// Returns false if the set has the alert's name already.
+static bool add_name(const struct am *am, struct map *names, const struct labels *labels)
+{
+    uint64_t hash =
+        hash_seeded(am->labels.symbols.seed, labels_value(labels, S("alertname"), NULL));
+    if (map_find(names, hash, map_eq_any, NULL))
+        return false;
+    map_insert(names, hash, names);
+    return true;
+}
+
 // Counts the notification's alerts whose role is from `first` to `last`, and appends them to
-// `members` until that lists count_max alerts.
-static void add_members(struct history_event *e, struct buf *members,
+// `members` until that lists count_max alerts. Beyond that it appends one alert of each further
+// name, for the summary.
+static void add_members(const struct am *am, struct history_event *e, struct buf *members,
                         const struct notify_alerts *alerts, enum notify_role first,
                         enum notify_role last, size_t count_max)
 {
+    defer(map_done) struct map names = {0};
+    bool is_mixed = has_mixed_names(e);
     for (size_t i = 0; i < alerts->count; i++) {
         const struct notify_alert *a = &alerts->items[i];
         size_t count = members->n / HISTORY_MEMBER_BYTES;
         if (a->role < first || a->role > last)
             continue;
         ++*(a->is_resolved ? &e->resolved_count : &e->firing_count);
-        if (count >= count_max)
+        bool is_new_name =
+            is_mixed && count < HISTORY_MEMBERS_MAX && add_name(am, &names, a->labels);
+        if (count >= count_max && !is_new_name)
             continue;
         history_members_add(members,
                             (struct history_member){a->labels->fingerprint, a->is_resolved});
@@ -324,9 +345,11 @@ void am_history_attempt(struct am *am, const struct attempt_report *report)
                                             : S("permanent");
     }
     struct buf members = {.mem = mem};
-    add_members(&e, &members, report->alerts, ROLE_NEW_FIRING, ROLE_NEW_RESOLVED,
+    add_members(am, &e, &members, report->alerts, ROLE_NEW_FIRING, ROLE_NEW_RESOLVED,
                 HISTORY_MEMBERS_MAX);
-    add_members(&e, &members, report->alerts, ROLE_FIRING, ROLE_RESOLVED, UNCHANGED_MEMBERS_MAX);
+    e.changed_count = has_mixed_names(&e) ? members.n / HISTORY_MEMBER_BYTES : 0;
+    add_members(am, &e, &members, report->alerts, ROLE_FIRING, ROLE_RESOLVED,
+                UNCHANGED_MEMBERS_MAX);
     e.members = buf_str(&members);
     history_put(am->history->store, &e);
 }

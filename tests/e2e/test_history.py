@@ -86,6 +86,53 @@ class History(OnCall):
         self.assertEqual(summary["receivers"], [{"name": "team", "delivered": 1, "failed": 1, "pages": 1}])
         self.assertEqual([(a["name"], a["episodes"]) for a in summary["alerts"]], [("Down", 1)])
 
+    def one_group(self, repeat):
+        return self.single(f"""
+            route: {{receiver: team, group_wait: 1s, group_interval: 1s, repeat_interval: {repeat}}}
+            receivers: [{{name: team, webhook_configs: [{{url: '{self.sink.url("team")}'}}]}}]""")
+
+    def noise(self, am, **query):
+        return {a["name"]: (a["pages"], a["delivered"], a["failed"]) for a in self.history(am, "/summary", **query)["alerts"]}
+
+    def test_a_notification_counts_for_the_names_that_caused_it(self):
+        am = self.one_group("4h")
+        self.fire(am, "h1", name="Steady")
+        self.expect_kinds([am], ["delivered"], receiver="team")
+        self.fire(am, "h2", "h3", name="Flapping")
+        self.expect_kinds([am], ["delivered"] * 2, receiver="team")
+        self.resolve(am, "h2")
+        self.expect_kinds([am], ["delivered"] * 3, receiver="team")
+        am.post_alerts([alert("Flapping", -0.001, host="h3"), alert("New", 3600)])
+        self.expect_kinds([am], ["delivered"] * 4, receiver="team")
+        self.sink.answers["/hook/team"] = 400
+        self.fire(am, "h4", name="Lost")
+        self.expect_kinds([am], ["failed"], kind="failed")
+        expected = {"Steady": (1, 1, 0), "Flapping": (1, 3, 0), "New": (1, 1, 0), "Lost": (0, 0, 1)}
+        self.assertEqual(self.noise(am), expected)
+        self.assertEqual(self.noise(am, receiver="team"), expected)
+        for name, counts in expected.items():
+            self.assertEqual(self.noise(am, filter="alertname=" + name), {name: counts})
+
+    def test_a_repeat_counts_for_every_name_of_a_large_group(self):
+        am = self.one_group("1s")
+        am.post_alerts([alert(name, 3600, host=f"{name}{i}") for name in "AB" for i in range(150)])
+        self.sink.wait(3)
+        noise = self.noise(am)
+        self.assertGreaterEqual(noise["A"][0], 2)
+        self.assertEqual(noise["A"], noise["B"])
+
+    def test_an_episode_that_spans_the_range_has_fired_in_it(self):
+        am = self.one_group("1s")
+        self.fire(am, "h1")
+        start = int(self.sink.wait(1)[0].at) + 1
+        wait_for("the end of the range", lambda: time.time() > start + 1.1)
+        self.resolve(am, "h1")
+        self.expect_kinds([am], ["resolved"], kind="resolved")
+        summary = self.history(am, "/summary", buckets=1, to=start + 1, **{"from": start})
+        self.assertEqual([(a["episodes"], a["firingSeconds"]) for a in summary["alerts"]], [(0, 1)])
+        self.assertEqual(summary["buckets"][0]["wereFiring"], 1)
+        self.assertEqual(self.noise(am, to="1h"), {})
+
     def test_a_failure_is_in_every_range_that_it_overlaps(self):
         am = self.single(self.quiet_config())
         self.sink.answers["/hook/team"] = 400
