@@ -33,6 +33,7 @@ str warning_check_name(enum warning_check check)
         [WARNING_DOUBTFUL_RECEIVER] = "doubtful-receiver",
         [WARNING_DOUBTFUL_INTERVAL] = "doubtful-interval",
         [WARNING_PARSED_TEXT] = "parsed-text",
+        [WARNING_UNMUTED_ESCALATION] = "unmuted-escalation",
     };
     return str_c(NAMES[check]);
 }

@@ -42,9 +42,10 @@ enum warning_check {
     WARNING_DOUBTFUL_RECEIVER,
     WARNING_DOUBTFUL_INTERVAL,
     WARNING_PARSED_TEXT,
+    WARNING_UNMUTED_ESCALATION,
 };
 #define WARNING_FIRST_INFO  WARNING_STRAY_DASH
-#define WARNING_CHECK_COUNT (WARNING_PARSED_TEXT + 1)
+#define WARNING_CHECK_COUNT (WARNING_UNMUTED_ESCALATION + 1)
 
 str warning_check_name(enum warning_check check); // such as "shadowed-route"
 // Errors: ERR_INVALID, with the names of all checks.

@@ -269,6 +269,118 @@ static void warn_if_lone_escalation(struct tree *t, const struct route *r,
                                         "before it, for the person on call")});
 }
 
+// ---- escalations that lack a time interval -----------------------------------------------------
+
+// A search for a route's companions: the routes that may also notify its alerts, without
+// escalations.
+struct companions {
+    struct tree *tree;
+    const struct route *route;
+    // `c` holds for the alerts that reach both routes.
+    void (*visit)(struct companions *, const struct route *, const struct condition *c);
+    bool is_done;
+    struct route_list found;
+};
+
+static bool goes_on(struct companions *s)
+{
+    return !s->is_done && steps_take(&s->tree->w->steps[WARNING_UNMUTED_ESCALATION], 1);
+}
+
+static bool takes_all(struct tree *t, const struct route *r, const struct condition *c)
+{
+    return condition_implies(c, t->facts[r->index].terms, &t->w->steps[WARNING_UNMUTED_ESCALATION]);
+}
+
+static bool passes_all_down(struct tree *t, const struct route *r, const struct condition *c)
+{
+    for (size_t i = 0; i < r->written_count; i++) {
+        if (takes_all(t, r->children[i], c))
+            return true;
+    }
+    return false;
+}
+
+// Returns false if no alert of `c` gets past `r` to its later siblings.
+static bool search_subtree(struct companions *s, const struct route *r, const struct condition *c)
+{
+    struct tree *t = s->tree;
+    struct arena_mark mark = arena_mark(&t->scratch);
+    const struct condition *its = condition_and(
+        c, t->facts[r->index].terms, &t->w->steps[WARNING_UNMUTED_ESCALATION], &t->scratch);
+    if (!condition_is_impossible(its)) {
+        if (!r->is_escalation && r->receiver->integration_count && !passes_all_down(t, r, its))
+            s->visit(s, r, its);
+        bool is_reached = true;
+        for (size_t i = 0; is_reached && i < r->written_count && goes_on(s); i++)
+            is_reached = search_subtree(s, r->children[i], its);
+    }
+    arena_rewind(&t->scratch, mark);
+    return r->is_continue || !takes_all(t, r, c);
+}
+
+static void search_companions(struct companions *s, const struct condition *c)
+{
+    for (const struct route *r = s->route; r->parent; r = r->parent) {
+        const struct route *const *siblings = r->parent->children;
+        size_t position = s->tree->facts[r->index].position;
+        for (size_t i = position; i-- > 0 && goes_on(s);) {
+            if (siblings[i]->is_continue)
+                search_subtree(s, siblings[i], c);
+        }
+        bool is_reached = r->is_continue;
+        for (size_t i = position + 1; is_reached && i < r->parent->written_count && goes_on(s); i++)
+            is_reached = search_subtree(s, siblings[i], c);
+    }
+}
+
+static bool has_intervals(const struct route *r)
+{
+    return r->mute_names.count + r->active_names.count > 0;
+}
+
+static bool may_wake(const struct config_receiver *receiver)
+{
+    static const char *const QUIET[] = {"discord",   "email",      "jira",  "mattermost", "msteams",
+                                        "msteamsv2", "rocketchat", "slack", "webex"};
+    size_t quiet_count = 0;
+    for (size_t i = 0; i < receiver->integration_count; i++) {
+        for (size_t k = 0; k < ARRAY_LEN(QUIET); k++)
+            quiet_count += str_eq(receiver->integrations[i]->ops->name, str_c(QUIET[k]));
+    }
+    return quiet_count < receiver->integration_count;
+}
+
+// A chat stands in for a pager only if it has a schedule, as for office hours. The search is done
+// when a route stands in at all times.
+static void visit_stand_in(struct companions *s, const struct route *r,
+                           UNUSED const struct condition *c)
+{
+    if (has_intervals(r))
+        vec_push(&s->found, r);
+    else
+        s->is_done = may_wake(r->receiver) || !may_wake(s->route->receiver);
+}
+
+static void visit_pager(struct companions *s, const struct route *r, const struct condition *c)
+{
+    if (!has_intervals(r))
+        return;
+    struct companions stand_ins = {.tree = s->tree, .route = r, .visit = visit_stand_in};
+    search_companions(&stand_ins, c);
+    s->is_done = !stand_ins.is_done && warn_of_gap(s->tree->w, s->route, r, &stand_ins.found);
+    route_list_done(&stand_ins.found);
+}
+
+// An overlay's escalations need no check, since they have the time intervals of their routes.
+static void warn_if_unmuted_escalation(struct tree *t, const struct route *r,
+                                       const struct condition *c)
+{
+    if (r->is_escalation && t->w->config->intervals_by_name.count > 0 &&
+        warner_wants(t->w, WARNING_UNMUTED_ESCALATION) && !passes_all_down(t, r, c))
+        search_companions(&(struct companions){.tree = t, .route = r, .visit = visit_pager}, c);
+}
+
 // ---- the walk ----------------------------------------------------------------------------------
 
 // `c` holds for the alerts that match `r` and its ancestors. A route that no alert reaches gets one
@@ -278,6 +390,7 @@ static void visit(struct tree *t, const struct route *r, const struct condition 
     defer(map_done) struct map index = {0};
     warn_if_lone_escalation(t, r, c);
     warn_if_early_escalation(t, r, c);
+    warn_if_unmuted_escalation(t, r, c);
     warn_of_time_intervals(t->w, r);
     warn_of_label_names(t->w, yaml_get(r->node, S("group_by")), r);
     for (size_t i = 0; i < r->written_count; i++) {

@@ -171,6 +171,54 @@ static void misplaced_keys_are_found(UNUSED void **state)
 
 #define LEAD "receiver: b, escalation: true, group_wait: 15m"
 
+#define MUTED(names)  "continue: true, mute_time_intervals: [" names "]"
+#define ACTIVE(names) "continue: true, active_time_intervals: [" names "]"
+#define UNMUTED(at)   "unmuted-escalation route.routes[0].routes[" #at "]"
+
+static void escalations_that_lack_an_interval_are_found(UNUSED void **state)
+{
+    static const struct row ROWS[] = {
+        {"{" MUTED("night") "}, {" LEAD "}", UNMUTED(1)},
+        {"{" ACTIVE("day") "}, {" LEAD "}", UNMUTED(1)},
+        {"{" LEAD ", continue: true}, {" MUTED("july") "}", UNMUTED(0)},
+        {"{" MUTED("night, july") "}, {" LEAD ", " MUTED("night") "}", UNMUTED(1)},
+        {"{" MUTED("night") "}, {" LEAD ", " MUTED("local") "}", UNMUTED(1)},
+        {"{" MUTED("night") "}, {receiver: chat, continue: true}, {" LEAD "}", UNMUTED(2)},
+        {"{" MUTED("night") "}, {receiver: b, continue: true, matchers: [x=1]}, {" LEAD "}",
+         UNMUTED(2)},
+        {"{" MUTED("night") "}, {" LEAD "}, {}",
+         UNMUTED(1) ", shadowed-route route.routes[0].routes[2]"},
+        {"{" ACTIVE("day") "}, {" ACTIVE("july") "}, {" LEAD "}", UNMUTED(2)},
+        {"{continue: true, routes: [{matchers: [x=1], " MUTED(
+             "night") "}, {matchers: [x=2]}]}, {" LEAD "}",
+         UNMUTED(1)},
+        {"{" MUTED("night") "}, {" LEAD ", " MUTED("night") "}", ""},
+        {"{" MUTED("night") "}, {" LEAD ", " ACTIVE("day") "}", ""},
+        {"{" MUTED("past") "}, {" LEAD "}", ""},
+        {"{" ACTIVE("day") "}, {" ACTIVE("night") "}, {" LEAD "}", ""},
+        {"{" ACTIVE("local") "}, {" MUTED("local") "}, {" LEAD "}", ""},
+        {"{receiver: chat, " ACTIVE("day") "}, {" MUTED("day") "}, {" LEAD "}", ""},
+        {"{receiver: chat, " MUTED("night") "}, {continue: true}, {" LEAD "}", ""},
+        {"{" MUTED("night") "}, {continue: true}, {" LEAD "}", ""},
+        {"{matchers: [x=1], " MUTED(
+             "night") "}, {matchers: [x=2], continue: true}, {matchers: [x=2], " LEAD "}",
+         ""},
+    };
+    check_rows(
+        "receivers:\n"
+        "- {name: a, webhook_configs: [{url: 'http://a.test'}]}\n"
+        "- {name: b}\n"
+        "- {name: chat, slack_configs: [{api_url: 'http://chat.test'}]}\n"
+        "time_intervals:\n"
+        "- {name: night, time_intervals: [{times: [{start_time: '00:00', end_time: '06:07'}]}]}\n"
+        "- {name: day, time_intervals: [{times: [{start_time: '06:07', end_time: '24:00'}]}]}\n"
+        "- {name: local, time_intervals: [{weekdays: [monday], location: Local}]}\n"
+        "- {name: july, time_intervals: [{months: [july]}]}\n"
+        "- {name: past, time_intervals: [{years: ['2020']}]}\n"
+        "route: {receiver: chat, routes: [{receiver: a, routes: [",
+        "]}]}", ROWS, ARRAY_LEN(ROWS));
+}
+
 static void lone_escalations_are_found(UNUSED void **state)
 {
     static const struct row ROWS[] = {
@@ -538,6 +586,7 @@ int test_warnings(void)
         cmocka_unit_test(slips_in_matchers_are_found),
         cmocka_unit_test(misplaced_keys_are_found),
         cmocka_unit_test(settings_that_cannot_work_are_found),
+        cmocka_unit_test(escalations_that_lack_an_interval_are_found),
         cmocka_unit_test(lone_escalations_are_found),
         cmocka_unit_test(no_alert_reaches_a_reported_route),
         cmocka_unit_test(routes_that_are_always_muted_are_found),
