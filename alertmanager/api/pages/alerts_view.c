@@ -35,6 +35,11 @@ static void read_link(struct alerts_view *s, const struct url_params *p)
     s->as_of = env_now(s->am->env);
 }
 
+static bool selects_by_receiver(const struct alerts_view *s)
+{
+    return s->query.receiver && s->query.receiver_matchers.count == 0 && s->route_id.n == 0;
+}
+
 void alerts_view_init(struct alerts_view *s, struct am *am, const struct api_query *query)
 {
     uint64_t seed = am->labels.symbols.seed;
@@ -58,6 +63,7 @@ void alerts_view_init(struct alerts_view *s, struct am *am, const struct api_que
     s->window = pages_window_read(p);
     read_pages(s, p);
     read_link(s, p);
+    s->step = selects_by_receiver(s) ? VIEW_READS_LOG : VIEW_READS;
 }
 
 // ---- cards -------------------------------------------------------------------------------------
@@ -194,18 +200,50 @@ static void show(struct alerts_view *s, struct card_row row)
     s->acknowledged += row.is_acknowledged;
 }
 
+static bool awaits_fallback(struct alerts_view *s, const struct route *route,
+                            const struct labels *labels)
+{
+    if (s->config != s->am->runtime->config) // a reload has replaced the groups of these routes
+        return false;
+    for (const struct route *r = route->fallback; r; r = r->fallback) {
+        if (!api_query_has_receiver(&s->query, r->receiver))
+            continue;
+        defer(labels_unref_p) struct labels *group = route_group_labels(r, &s->am->labels, labels);
+        const struct group *live = dispatcher_find(s->am->runtime->dispatcher, r, group);
+        if (live && group_due_at(live, labels))
+            return true;
+    }
+    return false;
+}
+
+// Returns whether the alert concerns the requested receiver, though no unmuted route leads there.
+static bool reaches_indirectly(struct alerts_view *s, const struct alert *a)
+{
+    bool is_awaited = false;
+    for (size_t i = 0; i < s->routes.count; i++) {
+        const struct route *route = s->routes.items[i];
+        if (api_query_has_receiver(&s->query, route->receiver) &&
+            !muting_is_on(route, s->am->env, s->now))
+            return false;
+        is_awaited = is_awaited || awaits_fallback(s, route, a->labels);
+    }
+    return is_awaited || notified_since(&s->notified, s->am, a->labels,
+                                        sub_saturated(a->starts_at.t, LINK_ARRIVAL_MARGIN));
+}
+
 // Removes from s->routes the routes on which the query excludes an alert with this status. Returns
 // true if a route was removed because the alert is suppressed there.
-static bool narrow_routes(struct alerts_view *s, const struct api_alert_status *status)
+static bool narrow_routes(struct alerts_view *s, const struct alert *a,
+                          const struct api_alert_status *status)
 {
     const struct api_query *q = &s->query;
     bool is_silenced = status->silenced_by.count > 0, is_inhibited = status->inhibited_by != NULL;
     bool is_unwanted = (is_silenced && !q->silenced) || (is_inhibited && !q->inhibited);
-    bool is_hidden = false;
+    bool is_indirect = selects_by_receiver(s) && reaches_indirectly(s, a), is_hidden = false;
     size_t kept = 0;
     for (size_t i = 0; i < s->routes.count; i++) {
         const struct route *route = s->routes.items[i];
-        if (!api_query_has_receiver(q, route->receiver) ||
+        if ((!is_indirect && !api_query_has_receiver(q, route->receiver)) ||
             (s->route_id.n && !str_eq(route->id, s->route_id)))
             continue;
         bool is_muted = muting_is_on(route, s->am->env, s->now);
@@ -318,7 +356,7 @@ static void read_alert(struct alerts_view *s, struct alert *a)
                                                    labels_value(a->labels, S("priority"), NULL)),
                            .is_always_suppressed = status.silenced_by.count || status.inhibited_by,
                            .is_acknowledged = status.ack != NULL};
-    bool is_hidden = narrow_routes(s, &status);
+    bool is_hidden = narrow_routes(s, a, &status);
     s->by_severity[row.severity] += s->routes.count > 0;
     if (s->severity != SEVERITIES && s->severity != row.severity)
         return;
@@ -329,6 +367,13 @@ static void read_alert(struct alerts_view *s, struct alert *a)
 }
 
 // ---- steps -------------------------------------------------------------------------------------
+
+static void read_log_next(struct alerts_view *s)
+{
+    enum notified_progress progress = notified_read_next(&s->notified, s->am, s->query.receiver);
+    if (progress != NOTIFIED_READS)
+        s->step = progress == NOTIFIED_IS_DONE ? VIEW_READS : VIEW_HAS_NO_MEMORY;
+}
 
 static void read_next(struct alerts_view *s)
 {
@@ -399,6 +444,9 @@ bool alerts_view_continue(struct alerts_view *s)
     }
     while (slice_has_time(&slice)) {
         switch (s->step) {
+        case VIEW_READS_LOG:
+            read_log_next(s);
+            break;
         case VIEW_READS:
         case VIEW_READS_OTHERS:
             read_next(s);
@@ -438,6 +486,7 @@ void alerts_view_done(struct alerts_view *s)
         labels_unref(s->ended[i]);
         labels_unref(s->others[i]);
     }
+    notified_done(&s->notified);
     map_done(&s->linked_groups);
     map_done(&s->cards);
     mem_free(s->order);

@@ -10,6 +10,9 @@
 // first that is neither muted nor an escalation; failing that, the first that is not muted, or the
 // first.
 //
+// The parameter `receiver` also selects, on all their routes, the alerts that the receiver was sent
+// (notified.h), or is about to be sent as a fallback.
+//
 // All steps run in slices. Views are computed one after another, so all requests together take as
 // much memory and event loop time as one.
 //
@@ -28,6 +31,7 @@
 #pragma once
 #include "alertmanager/api/pages/card.h"
 #include "alertmanager/api/pages/facets.h"
+#include "alertmanager/api/pages/notified.h"
 #include "alertmanager/api/pages/pages.h"
 #include "alertmanager/api/pages/search.h"
 #include "notify/templates/ack_link.h"
@@ -84,6 +88,7 @@ struct alerts_view {
 
     // The progress.
     enum {
+        VIEW_READS_LOG,
         VIEW_READS,
         VIEW_READS_OTHERS,
         VIEW_HEAPS,
@@ -95,6 +100,7 @@ struct alerts_view {
     time_ns now;   // the time of the current slice
     size_t cursor; // the position among the alerts
     struct route_list routes;
+    struct notified notified;
     struct map linked_groups; // a set of pages_group_id
     struct heap heap;
     size_t next;
