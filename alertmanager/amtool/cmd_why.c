@@ -20,6 +20,34 @@ static void put_alert_cell(struct buf *text, const struct output *o, const json 
     cell_put_data(text, o, buf_str(&labels));
 }
 
+static bool is_shared(const json *label, const json *alerts)
+{
+    json_each (alert, alerts) {
+        if (!str_eq(json_str(label), json_str(json_get(member(alert, "labels"), json_key(label)))))
+            return false;
+    }
+    return true;
+}
+
+// Leaves out the labels that all alerts share, since the headline has them.
+static void put_short_alert_cell(struct buf *text, const struct output *o, const json *alert,
+                                 const json *alerts)
+{
+    defer(buf_done) struct buf cell = {0};
+    const json *labels = member(alert, "labels"), *name = member(labels, "alertname");
+    size_t count = 0;
+    buf_put(&cell, json_str(name));
+    json_each (v, labels) {
+        if (v != name && !is_shared(v, alerts))
+            buf_printf(&cell, "%c%.*s=\"%.*s\"", count++ ? ',' : '{', STR(json_key(v)),
+                       STR(json_str(v)));
+    }
+    buf_put(&cell, count ? S("}") : S(""));
+    if (cell.n == 0)
+        buf_put_alert_labels(&cell, labels);
+    cell_put_data(text, o, buf_str(&cell));
+}
+
 static void put_time(struct buf *text, const struct output *o, const char *words, const json *v)
 {
     if (!v)
@@ -60,7 +88,10 @@ static void put_answers(struct buf *out, struct output o, const json *why)
     buf_put(&text, S("Alert\tIntegration\tAnswer\n"));
     json_each (alert, alerts) {
         json_each (answer, member(alert, "destinations")) {
-            put_alert_cell(&text, &o, alert);
+            if (o.kind == OUTPUT_EXTENDED)
+                put_alert_cell(&text, &o, alert);
+            else if (answer == json_first(member(alert, "destinations")))
+                put_short_alert_cell(&text, &o, alert, alerts);
             buf_put_c(&text, '\t');
             cell_put(&text, &o, member_text(answer, "integration"));
             put_answer(&text, &o, answer);
