@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A group of alerts as a card: what its alerts share is shown once, and each row has what differs.
 import { ackButton, ackLine, ackSummary, cardTarget, isAcknowledged, offerAck, rowsTarget, undo } from "./acks.js";
-import { headline, suppressionLine, suppressionsOf, suppressionText, values } from "./alert_words.js";
+import { headline, subjects, suppressionLine, suppressionsOf, suppressionText, values } from "./alert_words.js";
 import { deliveryLines, deliverySummary, dueLines, receiverLines, statusesOf } from "./delivery.js";
 import { h } from "./dom.js";
 import { copy } from "./frame.js";
@@ -25,14 +25,14 @@ import { counted, figure } from "./words.js";
 
 const PAGE_ROWS = 50; // CARD_PAGE_ROWS of the server
 
-/** @param {Card} c */
-function receiverSummary(c) {
+/** @param {Card} c @param {boolean} isOpen */
+function receiverSummary(c, isOpen) {
     const { routes, suppressed, count, lead } = c;
     if (suppressed === count) {
         return joined([routes.map((route) => route.receiver).join(", "),
             lead.suppressions.length > 0 && h("b", null, suppressionText(lead.suppressions[0]))]);
     }
-    return routes.length > 0 && deliverySummary(c);
+    return routes.length > 0 && deliverySummary(c, isOpen);
 }
 
 /** @param {Card} c @param {Row} row @param {Shared} shared @param {Context} page */
@@ -108,7 +108,7 @@ function actions(c, { survey, reload }) {
 export function alertCard(c, page) {
     const title = headline(c), isSuppressed = c.suppressed === c.count;
     const speaksForAll = c.count === 1 || title === (c.annotations.summary?.trim() || c.labels.alertname);
-    const name = c.labels.alertname === title ? "" : c.labels.alertname;
+    const name = c.labels.alertname === title ? "" : c.labels.alertname, about = !page.isOpen && subjects(c);
     return card({
         id: c.id, isOpen: page.isOpen, toggle: page.toggle, isDim: isSuppressed,
         mark: isSuppressed ? shape("held", c.severity + ", suppressed")
@@ -117,8 +117,9 @@ export function alertCard(c, page) {
         count: [h("span", null, counted(c.count, "alert"), c.suppressed > 0 && !isSuppressed && `, ${figure(c.suppressed)} suppressed`),
             strip(c)],
         when: time.since(c.since),
-        details: [joined([values({ ...c.groupLabels, alertname: name }), receiverSummary(c)], c.routes.length ? " → " : " · "),
-            ackSummary(c), dueLines(c)],
+        details: [about && h("b.subjects", null, about),
+            joined([values({ ...c.groupLabels, alertname: name }), receiverSummary(c, page.isOpen)], c.routes.length ? " → " : " · "),
+            ackSummary(c), dueLines(c, page.isOpen)],
         actions: actions(c, page),
         body: () => body(c, page),
     });

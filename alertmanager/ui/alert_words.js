@@ -4,6 +4,7 @@ import { h } from "./dom.js";
 import { labelsLink, silenceLink } from "./links.js";
 import { joined } from "./pieces.js";
 import * as time from "./time.js";
+import { figure } from "./words.js";
 
 /** @import { Card, Suppression } from "./api.js" */
 /** @import { Labels } from "./pieces.js" */
@@ -16,6 +17,20 @@ export function headline({ lead, labels, annotations }) {
 
 /** "InstanceDown · eu-west-1" @param {Labels} labels */
 export const values = ({ alertname, ...others }) => [alertname, ...Object.values(others)].filter(Boolean).join(" · ");
+
+/** Labels that say how an alert was collected or ranked, and not what it is about. */
+const INCIDENTAL = ["alertgroup", "endpoint", "job", "metrics_path", "priority", "prometheus", "severity", "uid"];
+const SUBJECTS_MAX = 3;
+
+/** What a card's alerts are about, beyond its group's labels: "db-1: /var, /home". @param {Card} card */
+export function subjects({ labels, groupLabels, rows, count }) {
+    /** @param {Labels} all */
+    const telling = (all) => values(Object.fromEntries(Object.entries(all).filter(([name]) =>
+        !INCIDENTAL.includes(name) && !Object.hasOwn(groupLabels, name))));
+    const own = rows.slice(0, SUBJECTS_MAX).map((row) => telling(row.labels) || values(row.labels)).filter(Boolean);
+    const rest = own.length > 0 && count > own.length ? ` and ${figure(count - own.length)} more` : "";
+    return [telling({ ...labels, alertname: "" }), own.join(", ") + rest].filter(Boolean).join(": ");
+}
 
 /** The name that a person gave, and the authenticated user where that differs.
  * @param {{ createdBy?: string, user?: string }} who */

@@ -192,8 +192,9 @@ export const acknowledgeCard = (s, card, terms) => call("POST", "pages/acknowled
     ["asOf", s.asOf], ["only", card.id], ["digest", card.digest], ["replace", card.acknowledged === card.count]], terms);
 /** @type {(token: string) => Promise<Linked>} */
 export const linked = (token) => call("GET", "pages/alerts", [["link", token]]);
-/** @type {(token: string, terms: AckTerms) => Promise<AckResult>} */
-export const acknowledgeLinked = (token, terms) => call("POST", "pages/acknowledge", [["link", token]], terms);
+/** @type {(token: string, terms: AckTerms, replaces?: boolean) => Promise<AckResult>} */
+export const acknowledgeLinked = (token, terms, replaces = false) =>
+    call("POST", "pages/acknowledge", [["link", token], ["replace", String(replaces)]], terms);
 /** @type {(id: string, createdBy: string, fingerprint?: string) => Promise<null>} */
 export const undoAck = (id, createdBy, fingerprint) => call("DELETE", "acknowledgement/" + encodeURIComponent(id),
     [["createdBy", createdBy], ...(fingerprint ? [["fingerprint", fingerprint]] : [])]);

@@ -8,7 +8,7 @@ import { whyLink } from "./links.js";
 import { Remote, server } from "./live.js";
 import { joined, shape } from "./pieces.js";
 import * as time from "./time.js";
-import { figure } from "./words.js";
+import { counted, figure } from "./words.js";
 
 /** @import { Card, CardDelivery, CardRoute } from "./api.js" */
 
@@ -77,10 +77,12 @@ const dueText = (isFallback, dueAt, receiver) => [isFallback ? "falls back " : "
     isFallback && receiver && `to ${receiver} `, dueAt - time.now() < SOON_MS ? "now" : time.relative(dueAt),
     !isFallback && receiver && ` to ${receiver}`];
 
-/** For a card's head: a line for each escalation or fallback that is coming, the next first. @param {Card} card */
-export const dueLines = ({ routes }) => routes.filter((route) => route.dueAt).sort((a, b) => (a.dueAt ?? 0) - (b.dueAt ?? 0))
-    .map(({ id, isFallback = false, dueAt = 0, receiver }) => h("span.marked", { key: id }, shape("other"),
-        h("span", null, isFallback ? "Unless delivered, " : "Unless acknowledged, ", h("b", null, dueText(isFallback, dueAt, receiver)))));
+/** For a card's head: a line for each escalation or fallback that is coming, the next first. A closed card has only that one.
+ * @param {Card} card @param {boolean} isOpen */
+export const dueLines = ({ routes }, isOpen) => routes.filter((route) => route.dueAt)
+    .sort((a, b) => (a.dueAt ?? 0) - (b.dueAt ?? 0)).slice(0, isOpen ? undefined : 1)
+    .map(({ id, isFallback = false, dueAt = 0, receiver }) => h("span.marked", { key: id }, shape("other"), h("span", null,
+        isOpen && (isFallback ? "Unless delivered, " : "Unless acknowledged, "), h("b", null, dueText(isFallback, dueAt, receiver)))));
 
 /** @param {Status} s */
 function stateText(s) {
@@ -115,10 +117,14 @@ function routeSummary(route) {
 }
 
 /** For a card's head, which may cut the line short: failing receivers come first. dueLines has those that wait.
- * @param {Card} card */
-export const deliverySummary = ({ routes }) =>
-    joined(routes.filter((route, i) => i === 0 || !route.dueAt || isFailing(route))
-        .sort((a, b) => Number(isFailing(b)) - Number(isFailing(a))).map(routeSummary));
+ * A closed card names the failing receivers, or else the first, and counts the others.
+ * @param {Card} card @param {boolean} isOpen */
+export function deliverySummary({ routes }, isOpen) {
+    const all = routes.filter((route, i) => i === 0 || !route.dueAt || isFailing(route))
+        .sort((a, b) => Number(isFailing(b)) - Number(isFailing(a)));
+    const named = all.filter((route, i) => isOpen || i === 0 || isFailing(route));
+    return joined([...named.map(routeSummary), named.length < all.length && counted(all.length - named.length, "more receiver")]);
+}
 
 /** One line for each integration. @param {Status[]} statuses */
 export const deliveryLines = (statuses) => statuses.map((s) => h("p.marked", { key: s.integration }, shape(STATES[s.state]),

@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 // The page that a notification links to. It is made for a phone: one button acknowledges the notification's episodes.
-import { ackLine, DURATION, viewPeerWarning } from "./acks.js";
-import { author, headline, suppressionText, values } from "./alert_words.js";
+import { ackLine, DURATION, offerAck, viewPeerWarning } from "./acks.js";
+import { author, headline, subjects, suppressionText, values } from "./alert_words.js";
 import * as api from "./api.js";
 import { attempt } from "./attempt.js";
 import { h } from "./dom.js";
 import { alertLink } from "./links.js";
 import { Remote } from "./live.js";
-import { empty, error, joined, panel, shape, verdict } from "./pieces.js";
+import { matchersOfLabels } from "./matchers.js";
+import { action, annotationLinks, annotationTexts, button, empty, error, joined, linkOut, panel, shape, verdict } from "./pieces.js";
 import * as settings from "./settings.js";
+import { offerSilence } from "./silence_actions.js";
 import * as time from "./time.js";
 import { counted, figure, span } from "./words.js";
 
 /** @import { Card, Linked, Row } from "./api.js" */
+/** @import { Then } from "./attempt.js" */
 
 const UNNAMED = "a recipient of the notification";
 
@@ -20,14 +23,31 @@ const allAlerts = () => h("a", { href: "#/alerts" }, "All alerts");
 /** @param {number} count */
 const more = (count) => count > 0 && h("li.soft", null, `and ${figure(count)} more`);
 
-/** @param {Card} card @param {Row} row */
-function viewRow(card, row) {
+/** The graph of all the card's alerts; empty if they differ. @param {Card} card */
+const sharedSource = ({ rows, lead }) => (rows.every((row) => row.source === lead.source) ? lead.source : "");
+
+/** @param {Card} card */
+function viewShared(card) {
+    const texts = annotationTexts({ ...card.annotations, summary: "" });
+    const links = [...annotationLinks(card.annotations), linkOut(sharedSource(card), "Source")].filter(Boolean);
+    return [texts.length > 0 && h("div", null, texts), links.length > 0 && h("p.actions", null, links)];
+}
+
+/** @param {Card} card @param {Row | null} row null: all that have the card's labels @param {Then} then */
+const silence = (card, row, then) => offerSilence(
+    { matchers: matchersOfLabels({ ...card.labels, ...row?.labels }), comment: headline({ ...card, lead: row ?? card.lead }) }, then);
+
+/** @param {Card} card @param {Row} row @param {Then} then */
+function viewRow(card, row, then) {
     const name = values(card.count > 1 ? row.labels : card.labels) || values(card.labels);
     return h("li.marked", { key: row.id }, row.ack ? shape("acknowledged") : shape(row.severity, row.severity), h("div", null,
         h("a", { href: alertLink(row.id) }, name),
         h("p.soft", null, joined([row.annotations.summary, ["firing for ", time.since(row.since)],
             row.ack && card.acks[0]?.count !== card.count && `acknowledged by ${author(row.ack)}`,
-            ...row.suppressions.slice(0, 1).map(suppressionText)]))));
+            ...row.suppressions.slice(0, 1).map(suppressionText)])),
+        annotationTexts({ ...row.annotations, summary: "" }),
+        card.count > 1 && h("p.actions", null, annotationLinks(row.annotations), !sharedSource(card) && linkOut(row.source, "Source"),
+            action("Silence", () => silence(card, row, then)))));
 }
 
 /** @param {Linked["link"]["ended"]} alerts the first ones @param {number} count */
@@ -61,10 +81,14 @@ export class AckPage {
         return this.linked.load();
     }
 
-    acknowledge() {
+    keepName() {
         if (this.typedName.trim()) {
             settings.setCreator(this.typedName.trim());
         }
+    }
+
+    acknowledge() {
+        this.keepName();
         const terms = { createdBy: settings.creator() || UNNAMED, comment: "", endsAt: time.iso(time.now() + DURATION) };
         return attempt(async () => {
             this.rejection = (await api.acknowledgeLinked(this.token, terms)).error ?? "";
@@ -72,11 +96,24 @@ export class AckPage {
     }
 
     /** @param {Card} card */
-    viewForm({ count, acknowledged }) {
-        const name = settings.creator(), open = count - acknowledged;
+    viewChoices(card) {
+        const open = card.count - card.acknowledged, reload = () => this.load();
+        /** @type {import("./acks.js").Target} */
+        const target = { count: open || card.count, name: headline(card),
+            save: (terms) => api.acknowledgeLinked(this.token, terms, open === 0) };
+        return h("p.buttons", null,
+            button("Another duration…", () => { this.keepName(); offerAck(target, reload); }),
+            card.suppressed < card.count && Object.keys(card.labels).length > 0 &&
+                button("Silence…", () => { this.keepName(); silence(card, null, reload); }));
+    }
+
+    /** @param {Card} card */
+    viewForm(card) {
+        const name = settings.creator(), open = card.count - card.acknowledged;
         return h("form.stack", { onsubmit: (event) => { event.preventDefault(); return this.acknowledge(); } },
             h("button.primary", { type: "submit" }, `Acknowledge ${counted(open, "alert")} for ${span(DURATION)}`),
             this.rejection && error("Failed: " + this.rejection),
+            this.viewChoices(card),
             h("p.soft", null,
                 `Stops repeats and escalations for ${open > 1 ? "these alerts" : "this alert"}${name && ", in the name of " + name}. `,
                 "New alerts and resolutions are still notified."),
@@ -89,11 +126,12 @@ export class AckPage {
         return [
             card.acknowledged < card.count ? this.viewForm(card) : !link.otherCount &&
                 verdict("good", "Acknowledged", "Repeats and escalations are stopped. The resolution is still notified."),
+            card.acknowledged === card.count && this.viewChoices(card),
             viewOthers(link), viewPeerWarning(),
             h("div.lines", null, card.acks.map((ack) =>
                 ackLine(ack, () => this.load(), { what: `${counted(ack.count, "alert")} acknowledged` }))),
             panel(`${counted(card.count, "alert")} firing`,
-                h("ul.lines", null, card.rows.map((row) => viewRow(card, row)), more(card.count - card.rows.length)))];
+                h("ul.lines", null, card.rows.map((row) => viewRow(card, row, () => this.load())), more(card.count - card.rows.length)))];
     }
 
     view() {
@@ -105,7 +143,9 @@ export class AckPage {
         const { link } = value, unknown = link.count - link.resolved - (card?.count ?? 0);
         return h("div.stack.linked", null,
             h("div", null, h("h1", null, card ? card.annotations.summary?.trim() || card.labels.alertname || headline(card) : this.title),
+                card && h("p.subjects", null, subjects(card)),
                 h("p.soft", null, `A notification of ${counted(link.count, "firing alert")}, `, time.relative(link.madeAt))),
+            card && viewShared(card),
             card ? this.viewFiring(card, link)
                 : link.refired || link.otherCount ? [verdict("warning", "This notification is outdated"), viewOthers(link)]
                 : unknown === 0 && verdict("good", "Nothing to acknowledge", "All alerts of this notification have resolved."),

@@ -35,11 +35,12 @@ export class AlertsPage {
     /** @type {Remote<Survey>} */
     survey = new Remote(() => api.survey(this.query, this.list.place()), () => this.show());
     resolved = new Remote(async () => {
-        const { query } = this;
-        const { events } = await api.history({ matchers: query.matchers, kind: "resolved" },
-            { from: time.now() - RESOLVED_WITHIN }, RESOLVED_READ);
+        const kind = this.query.receiver ? "delivered" : "resolved", filter = this.recentFilter;
+        const page = await api.history({ matchers: filter, kind }, { from: time.now() - RESOLVED_WITHIN }, RESOLVED_READ);
+        const events = page.events.flatMap((e) =>
+            (e.alerts ?? [e]).map(({ fingerprint, labels }) => ({ fingerprint, labels, time: e.time }))).filter((e) => e.labels);
         const latest = events.filter((e, i) => events.findIndex((other) => other.fingerprint === e.fingerprint) === i);
-        return { filter: printMatchers(query.matchers), events: latest.slice(0, RESOLVED_SHOWN) };
+        return { filter: printMatchers(filter), events: latest.slice(0, RESOLVED_SHOWN) };
     });
     box = new FilterBox({
         id: "alerts-filter", label: "Filter alerts", placeholder: "Search for words, or label=value", hasWords: true,
@@ -61,6 +62,12 @@ export class AlertsPage {
         return Boolean(q.matchers.length || q.words.length || q.receiver || q.severity || !q.active);
     }
 
+    /** What the history is asked for while no firing alert matches. */
+    get recentFilter() {
+        const { matchers, receiver } = this.query;
+        return receiver ? [...matchers, { name: "receiver", op: "=~", value: receiver }] : matchers;
+    }
+
     get expandsAll() {
         return this.query.expand ? this.query.expand === "all" : settings.expandsAll();
     }
@@ -75,7 +82,7 @@ export class AlertsPage {
         await this.survey.load();
         if (this.survey.value?.total) {
             refreshFailures();
-        } else if (this.resolved.value?.filter !== printMatchers(this.query.matchers)) {
+        } else if (this.resolved.value?.filter !== printMatchers(this.recentFilter)) {
             this.poll();
         }
     }
@@ -184,12 +191,12 @@ export class AlertsPage {
     /** A link in an old notification leads to alerts that have resolved since. */
     viewResolved() {
         const { filter, events = [] } = this.resolved.value ?? {};
-        return events.length > 0 && filter === printMatchers(this.query.matchers) && !this.query.words.length &&
-            h("div.recent", null, panel("Recently resolved",
+        return events.length > 0 && filter === printMatchers(this.recentFilter) && !this.query.words.length &&
+            h("div.recent", null, panel(this.query.receiver ? "Recently sent to this receiver" : "Recently resolved",
             h("ol.lines", null, events.map((e) => h("li.title", null,
                 h("a", { href: alertLink(e.fingerprint ?? "") }, values(e.labels ?? {})),
                 h("span.soft", null, time.at(Date.parse(e.time)))))),
-            h("p.actions", null, h("a", { href: historyLink({ matchers: this.query.matchers, from: "7d" }) }, "History"))));
+            h("p.actions", null, h("a", { href: historyLink({ matchers: this.recentFilter, from: "7d" }) }, "History"))));
     }
 
     /** @param {Survey} s */

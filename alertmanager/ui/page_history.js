@@ -109,7 +109,8 @@ export class HistoryPage {
                 : [table(["Name", "Episodes", "Time firing", "Pages", "Resolutions", "Failed"], alerts.map((a) => [
                 link(a.name, { matchers: withMatchers(this.query.matchers, [{ name: "alertname", op: "=", value: a.name }]) }),
                 figure(a.episodes ?? 0), a.firingSeconds ? span(a.firingSeconds * 1000) : "–", ...notifications(a)])),
-            h("p.soft.hint", null, "Pages are the delivered notifications of new alerts, and the repeats.")]),
+            h("p.soft.hint", null, "Pages are the delivered notifications of new alerts, and the repeats. ",
+                "Each counts for the names that caused it.")]),
             panel("Noisiest receivers", !receivers.length ? none : table(["Name", "Pages", "Resolutions", "Failed"],
                 receivers.map((r) => [link(r.name, { receiver: r.name }), ...notifications(r)]))));
     }

@@ -9,7 +9,7 @@ import unittest
 import urllib.parse
 
 import browser
-from harness import Process, holds, request, wait_for
+from harness import Process, alert, holds, request, wait_for
 from mail_server import MailServer
 from on_call import OnCall
 from test_ack_links import recipes
@@ -47,6 +47,9 @@ class UiAckLink(OnCall):
     def picture(self, name):
         if "PICTURES" in os.environ:
             self.phone.screenshot(os.path.join(os.environ["PICTURES"], name + ".png"))
+            self.phone.look(browser.NARROW, "dark")
+            self.phone.screenshot(os.path.join(os.environ["PICTURES"], name + "-dark.png"))
+            self.phone.look(browser.NARROW)
 
     def test_two_taps_and_no_escalation(self):
         am, phone = self.start(), self.phone
@@ -56,7 +59,7 @@ class UiAckLink(OnCall):
         phone.tap("a")
         phone.wait_text("Acknowledge 2 alerts for 1 h")
         self.assertRegex(phone.text(), r"(?s)db-1 is down.*db-2 is down")
-        self.assertEqual(phone.evaluate("document.querySelectorAll('main button').length"), 1)
+        self.assertEqual(phone.evaluate("document.querySelectorAll('main button.primary').length"), 1)
         self.assertEqual(self.acknowledged(am), [])
         self.picture("acknowledge")
         phone.tap("main button")
@@ -98,6 +101,47 @@ class UiAckLink(OnCall):
         self.assertNotIn("Nothing to acknowledge", phone.text())
         phone.go(link[:-1])
         phone.wait_text("This link is not known here")
+
+    def test_the_page_says_what_to_do_and_offers_other_answers(self):
+        am, phone = self.start(), self.phone
+        am.post_alerts([alert("Down", 3600, host="db-1", job="node", severity="critical", volume=volume) | {
+            "generatorURL": "http://graphs.test/1",
+            "annotations": {"summary": "A volume is filling up", "description": f"{volume} has 3 % left.",
+                            "impact": "Orders will fail.", "runbook_url": "http://wiki.test/disk"}}
+            for volume in ("/data", "/wal")])
+        self.fire(am, "web-1", name="Slow")
+        link = self.link(2)
+        phone.go(f"http://{am.address}/#/alerts")
+        phone.wait_text("db-1: /data, /wal", ".details")
+        self.picture("cards")
+        phone.go(link)
+        for text in "db-1: /data, /wal", "Orders will fail.", "/wal has 3 % left.", "Runbook", "Source":
+            phone.wait_text(text)
+        self.picture("described")
+        self.addCleanup(phone.evaluate, "localStorage.clear()")
+        phone.fill("main input", "ann")
+        for duration, left in ("4 h", "[34] h"), ("12 h", "1[12] h"):
+            phone.click("Another duration")
+            phone.click(duration, "dialog")
+            phone.click("Acknowledge", "dialog form")
+            wait_for(duration, lambda: re.search(f"2 alerts acknowledged by ann.*, {left}.* left", phone.text()))
+        phone.click("Silence", "main li", having="/wal")
+        phone.wait_text("1 alert", "dialog")
+        self.picture("silence")
+        phone.click("Create silence", "dialog")
+        phone.wait_text("Silenced by ann")
+        self.assertEqual([a["labels"]["volume"] for a in am.get("/api/v2/alerts?active=false").json()], ["/wal"])
+
+    def test_a_receivers_link_names_its_own_alerts_after_they_have_resolved(self):
+        am, phone = self.start(), self.phone
+        self.fire(am, "db-1")
+        wait_for("the delivery", lambda: self.events(am, kind="delivered"))
+        self.silence(am, "db-2")
+        self.fire(am, "db-2", name="Unsent")
+        self.resolve(am, "db-1", "db-2")
+        phone.go(f"http://{am.address}/#/alerts?receiver=team")
+        phone.wait_text("Down · db-1", ".recent")
+        self.assertNotIn("db-2", phone.text())
 
     def test_the_link_to_an_alert_needs_no_fragment(self):
         self.fire(self.start("/am"), "db-1")

@@ -118,9 +118,11 @@ class UiOnCall(OnCall):
         self.fire(am, "h4", name="Slow")
         page = self.open(am)
         page.wait_text("4 alerts in 2 groups")
-        for text in "Down → chat, failing since", "team, notified", "night, muted during always", "escalates in 4 min to boss":
+        for text in "Down → chat, failing since", "h1, h2, h3", "2 more receivers", "escalates in 4 min to boss":
             page.wait_text(text, ".details")
         page.click("Down")
+        for text in "team, notified", "night, muted during always":
+            page.wait_text(text, ".details")
         page.wait_text("chat, 2 of 3 alerts", ".body")
         page.click("boss", ".body")
         page.wait_text("boss (escalation) is waiting until", ".verdict")
