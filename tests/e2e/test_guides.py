@@ -34,9 +34,9 @@ class Guides(unittest.TestCase):
         self.world.write("pagerduty-key", "the-key\n")
         self.world.write("smtp-password", "the-password\n")
 
-    def serve(self, page, *replacements, **settings):
-        """Starts Alertmanager with the page's first configuration, and these global settings."""
-        text = blocks(page, "yaml")[0].replace("/etc/alertmanager", self.world.folder)
+    def serve(self, page, *replacements, block=0, **settings):
+        """Starts Alertmanager with one of the page's configurations, and these global settings."""
+        text = blocks(page, "yaml")[block].replace("/etc/alertmanager", self.world.folder)
         for old, new in replacements:
             self.assertIn(old, text)
             text = text.replace(old, new)
@@ -84,7 +84,7 @@ class Guides(unittest.TestCase):
         opened = self.sink.wait(1)[0].body
         self.assertEqual((opened["routing_key"], opened["event_action"], opened["payload"]["summary"]),
                          ("the-key", "trigger", "DiskFull in eu"))
-        self.assertEqual([link["text"] for link in opened["links"]], ["Acknowledge in Tocsin"])
+        self.assertEqual([link["text"] for link in opened["links"]], ["Open in Tocsin"])
         self.shell("amtool silence add DiskFull --comment=maintenance --author=ann", am)
         am.post_alerts([disk_full(-0.1)])
         closed = self.sink.wait(2)[1].body
@@ -103,19 +103,43 @@ class Guides(unittest.TestCase):
         self.press_acknowledge(am, re.search(r'href="(\S+)">Acknowledge', mail.message.get_body().get_content())[1])
         self.assertIn("delivered", self.shell(blocks("email.md", "sh")[0], am))
 
-    def test_on_call_falls_back_and_escalates_only_what_is_not_acknowledged(self):
-        self.sink.answers["/hook/pagerduty"] = 400
-        am = self.serve("on-call.md", ("https://sms.example.org/", self.sink.url("")), ("after: 5m", "after: 1s"),
-                        ("group_wait: 15m", "group_wait: 6s"))
+    def serve_ladder(self):
+        self.world.write("telegram-token", "1:token")
+        self.world.write("written.yml", blocks("on-call.md", "yaml")[0].replace("/etc/alertmanager", self.world.folder))
+        self.shell("amtool check-config --fail-on-warnings written.yml")
+        self.sink.body = b'{"ok": true, "result": {"message_id": 1, "chat": {"id": 1}}}'
+        return self.serve("on-call.md", ("https://sms.example.org/", self.sink.url("")), ("after: 5m", "after: 1s"),
+                          ("group_wait: 15m", "group_wait: 6s"), ("group_wait: 45m", "group_wait: 8s"),
+                          telegram_api_url=self.sink.url("telegram"))
+
+    def chats_paged(self, name):
+        return [int(m.body["chat_id"]) for m in list(self.sink.messages) if name in m.body.get("text", "")]
+
+    def test_on_call_climbs_the_ladder_unless_acknowledged_and_reminds(self):
+        am = self.serve_ladder()
         show_routes, rehearse = blocks("on-call.md", "sh")
-        self.assertRegex(self.shell(show_routes), "on-call.*team-lead")
+        self.assertIn("on-call,team-lead,manager", self.shell(show_routes))
         am.post_alerts([disk_full(severity="page")])
-        attempt = wait_for("an attempt", lambda: self.sink.tried("/hook/pagerduty"), alive=[am])[0]
-        self.press_acknowledge(am, attempt.body["links"][0]["href"])
+        self.press_acknowledge(am, re.search(r'href="(\S+)">Acknowledge', self.sink.wait(1)[0].body["text"])[1])
         self.shell(rehearse, am)
-        self.assertIn("status code 400", self.sink.wait(1, peer="on-call", name="Rehearsal")[0].body["fallbackReason"])
-        self.sink.wait(1, peer="team-lead", name="Rehearsal")
-        self.assertEqual(self.sink.find(peer="team-lead", name="DiskFull"), [])
+        wait_for("all levels", lambda: self.chats_paged("Rehearsal") == [1001, 1002, 1003], alive=[am])
+        self.assertIn(">Acknowledge<", self.sink.messages[-1].body["text"])
+        self.assertEqual(self.chats_paged("DiskFull"), [1001])
+        self.shell("amtool ack add DiskFull --author=ann --duration=2s", am)
+        wait_for("the reminder", lambda: self.chats_paged("DiskFull")[:2] == [1001, 1001], alive=[am])
+
+    def test_on_call_acknowledges_from_the_fallback(self):
+        self.sink.answers["/hook/telegram/bot1:token/sendMessage"] = 400
+        am = self.serve_ladder()
+        self.sink.body = b'{"ok": false, "error_code": 400, "description": "Bad Request: chat not found"}'
+        am.post_alerts([disk_full(severity="page")])
+        self.press_acknowledge(am, self.sink.wait(1, peer="on-call")[0].body["ackURL"])
+
+    def test_on_call_gives_pagerduty_a_fallback(self):
+        self.sink.answers["/hook/pagerduty"] = 400
+        am = self.serve("on-call.md", ("https://sms.example.org/", self.sink.url("")), ("after: 5m", "after: 1s"), block=1)
+        am.post_alerts([disk_full()])
+        self.assertRegex(self.sink.wait(1, peer="on-call")[0].body["fallbackReason"], "receiver pager .*status code 400")
 
     def test_silences_and_acknowledgements(self):
         am = self.world.alertmanager("am", am_config(self.sink.url("team")), cluster=False).start()
