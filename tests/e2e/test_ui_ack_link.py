@@ -107,8 +107,8 @@ class UiAckLink(OnCall):
         am.post_alerts([alert("Down", 3600, host="db-1", job="node", severity="critical", volume=volume) | {
             "generatorURL": "http://graphs.test/1",
             "annotations": {"summary": "A volume is filling up", "description": f"{volume} has 3 % left.",
-                            "impact": "Orders will fail.", "runbook_url": "http://wiki.test/disk"}}
-            for volume in ("/data", "/wal")])
+                            "impact": "Orders will fail.", "runbook_url": "http://wiki.test/disk"},
+        } for volume in ("/data", "/wal")])
         self.fire(am, "web-1", name="Slow")
         link = self.link(2)
         phone.go(f"http://{am.address}/#/alerts")
