@@ -171,36 +171,36 @@ static void misplaced_keys_are_found(UNUSED void **state)
 
 #define LEAD "receiver: b, escalation: true, group_wait: 15m"
 
-#define MUTED(names)  "continue: true, mute_time_intervals: [" names "]"
+#define MUTES(names)  "continue: true, mute_time_intervals: [" names "]"
 #define ACTIVE(names) "continue: true, active_time_intervals: [" names "]"
 #define UNMUTED(at)   "unmuted-escalation route.routes[0].routes[" #at "]"
 
 static void escalations_that_lack_an_interval_are_found(UNUSED void **state)
 {
     static const struct row ROWS[] = {
-        {"{" MUTED("night") "}, {" LEAD "}", UNMUTED(1)},
+        {"{" MUTES("night") "}, {" LEAD "}", UNMUTED(1)},
         {"{" ACTIVE("day") "}, {" LEAD "}", UNMUTED(1)},
-        {"{" LEAD ", continue: true}, {" MUTED("july") "}", UNMUTED(0)},
-        {"{" MUTED("night, july") "}, {" LEAD ", " MUTED("night") "}", UNMUTED(1)},
-        {"{" MUTED("night") "}, {" LEAD ", " MUTED("local") "}", UNMUTED(1)},
-        {"{" MUTED("night") "}, {receiver: chat, continue: true}, {" LEAD "}", UNMUTED(2)},
-        {"{" MUTED("night") "}, {receiver: b, continue: true, matchers: [x=1]}, {" LEAD "}",
+        {"{" LEAD ", continue: true}, {" MUTES("july") "}", UNMUTED(0)},
+        {"{" MUTES("night, july") "}, {" LEAD ", " MUTES("night") "}", UNMUTED(1)},
+        {"{" MUTES("night") "}, {" LEAD ", " MUTES("local") "}", UNMUTED(1)},
+        {"{" MUTES("night") "}, {receiver: chat, continue: true}, {" LEAD "}", UNMUTED(2)},
+        {"{" MUTES("night") "}, {receiver: b, continue: true, matchers: [x=1]}, {" LEAD "}",
          UNMUTED(2)},
-        {"{" MUTED("night") "}, {" LEAD "}, {}",
+        {"{" MUTES("night") "}, {" LEAD "}, {}",
          UNMUTED(1) ", shadowed-route route.routes[0].routes[2]"},
         {"{" ACTIVE("day") "}, {" ACTIVE("july") "}, {" LEAD "}", UNMUTED(2)},
-        {"{continue: true, routes: [{matchers: [x=1], " MUTED(
+        {"{continue: true, routes: [{matchers: [x=1], " MUTES(
              "night") "}, {matchers: [x=2]}]}, {" LEAD "}",
          UNMUTED(1)},
-        {"{" MUTED("night") "}, {" LEAD ", " MUTED("night") "}", ""},
-        {"{" MUTED("night") "}, {" LEAD ", " ACTIVE("day") "}", ""},
-        {"{" MUTED("past") "}, {" LEAD "}", ""},
+        {"{" MUTES("night") "}, {" LEAD ", " MUTES("night") "}", ""},
+        {"{" MUTES("night") "}, {" LEAD ", " ACTIVE("day") "}", ""},
+        {"{" MUTES("past") "}, {" LEAD "}", ""},
         {"{" ACTIVE("day") "}, {" ACTIVE("night") "}, {" LEAD "}", ""},
-        {"{" ACTIVE("local") "}, {" MUTED("local") "}, {" LEAD "}", ""},
-        {"{receiver: chat, " ACTIVE("day") "}, {" MUTED("day") "}, {" LEAD "}", ""},
-        {"{receiver: chat, " MUTED("night") "}, {continue: true}, {" LEAD "}", ""},
-        {"{" MUTED("night") "}, {continue: true}, {" LEAD "}", ""},
-        {"{matchers: [x=1], " MUTED(
+        {"{" ACTIVE("local") "}, {" MUTES("local") "}, {" LEAD "}", ""},
+        {"{receiver: chat, " ACTIVE("day") "}, {" MUTES("day") "}, {" LEAD "}", ""},
+        {"{receiver: chat, " MUTES("night") "}, {continue: true}, {" LEAD "}", ""},
+        {"{" MUTES("night") "}, {continue: true}, {" LEAD "}", ""},
+        {"{matchers: [x=1], " MUTES(
              "night") "}, {matchers: [x=2], continue: true}, {matchers: [x=2], " LEAD "}",
          ""},
     };
