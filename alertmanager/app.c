@@ -221,6 +221,7 @@ static bool start(struct am *am, struct err *err)
     am_cluster_join(am);
     am_metrics_watch_alerts(am);
     am->api = api_new(am);
+    am_silences_apply(am, am_silences_load(am, first));
     env_limit_file_waits(am->env, true);
     am_runtime_apply(am, first);
     am_watch_start(am);
@@ -482,6 +483,7 @@ void am_free(struct am *am)
     }
     nflog_free(am->nflog);
     silences_free(am->silences);
+    config_unref(am->reload.silences);
     acks_free(am->acks);
     waits_free(am->waits);
     shadow_free(am->shadow);

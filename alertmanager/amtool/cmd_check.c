@@ -100,11 +100,12 @@ static void put_warnings(struct check *c, const struct config *config)
     c->warnings += config_findings_count(&found, DIAGNOSTIC_WARNING);
 }
 
-static bool check_overlay(struct check *c, const struct overlay *o)
+static bool check_overlay(struct check *c, struct overlay *o)
 {
     bool is_valid = config_findings_count(&o->problems, DIAGNOSTIC_ERROR) == 0;
     buf_printf(&c->amtool->out, "Checking '%.*s'  %s\n", STR(o->path),
                is_valid ? "SUCCESS" : "FAILED");
+    load_put_findings(c->amtool, &o->notes);
     c->warnings += config_findings_count(&o->problems, DIAGNOSTIC_WARNING);
     return is_valid;
 }

@@ -225,7 +225,8 @@ static void create(struct web_request *r, struct silence_input *in)
 {
     struct err err = ERR_INIT;
     in->user = web_user(r);
-    if (!check_times(in, env_now(r->am->env), &err)) {
+    if (!silences_check_editable(r->am->silences, in->id, &err) ||
+        !check_times(in, env_now(r->am->env), &err)) {
         reject_creation(r, &err);
         return;
     }
@@ -326,5 +327,5 @@ void api_delete_silence(struct web_request *r, str id)
     if (err.code == ERR_NOT_FOUND)
         api_reply_empty(r, 404);
     else
-        api_reply_text(r, 500, err_str(&err));
+        api_reply_text(r, 400, err_str(&err));
 }

@@ -342,8 +342,10 @@ void config_unref(struct config *c)
     route_done(c->route);
     for (struct owned_matchers *o = c->owned; o; o = o->next)
         matchers_done(&o->matchers);
-    if (c->overlay)
+    if (c->overlay) {
         config_findings_done(&c->overlay->problems);
+        config_findings_done(&c->overlay->notes);
+    }
     map_done(&c->receivers_by_name);
     map_done(&c->intervals_by_name);
     struct arena mem = c->mem;

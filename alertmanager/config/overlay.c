@@ -25,7 +25,8 @@ struct applier {
 static void report(struct applier *a, enum diagnostic_level level, const struct yaml_node *node,
                    str message)
 {
-    struct config_findings *problems = &a->config->overlay->problems;
+    struct overlay *o = a->config->overlay;
+    struct config_findings *problems = level == DIAGNOSTIC_INFO ? &o->notes : &o->problems;
     bool is_current = !node || (a->current && node->source == &a->current->yaml);
     if (is_current && config_findings_count(problems, level) < CONFIG_ERRORS_MAX)
         config_findings_add(
@@ -186,6 +187,31 @@ static bool add_escalation(struct applier *a, const struct overlay_entry *e,
     return is_new;
 }
 
+// ---- silences ----------------------------------------------------------------------------------
+
+static bool add_silence(struct applier *a, const struct yaml_node *node, struct err *err)
+{
+    struct overlay *o = a->config->overlay;
+    struct overlay_silence *s = arena_new(a->mem, struct overlay_silence);
+    struct yaml_binder b = {.mem = a->mem, .user = &a->loader};
+    if (!yaml_bind(&b, node, &OVERLAY_SILENCE_YAML, s, err))
+        return false;
+    for (size_t i = 0; i < o->silences.count; i++) {
+        if (str_eq(o->silences.items[i]->name, s->entry.name))
+            return err_set(err, ERR_INVALID, "an earlier silence has the same name");
+    }
+    s->entry.file = o->path;
+    vec_push_in(&o->silences, a->mem, &s->entry);
+    vec_push_in(&a->applied[OVERLAY_SILENCES], a->mem, s);
+    struct env *env = a->loader.intervals.env;
+    time_ns now = env_now(env);
+    if (overlay_silence_occurrence(&s->entry, env, now).ends_at <= now)
+        report(a, DIAGNOSTIC_INFO, node,
+               now >= s->ends_at ? S("the silence is over, and can be removed")
+                                 : S("the silence has no occurrence in the next four years"));
+    return true;
+}
+
 // ---- entries -----------------------------------------------------------------------------------
 
 static bool selects(const struct applier *a, const struct overlay_entry *e,
@@ -247,6 +273,8 @@ static bool apply_entry(struct applier *a, enum overlay_list list, struct yaml_n
         return err_set(err, ERR_INVALID, "%.*s", STR(err_str(&a->variable_error)));
     if (list == OVERLAY_RECEIVERS)
         return add_receiver(a, node, err);
+    if (list == OVERLAY_SILENCES)
+        return add_silence(a, node, err);
 
     struct overlay_entry *e = arena_new(a->mem, struct overlay_entry);
     struct yaml_binder b = {.mem = a->mem, .user = &a->loader};
@@ -285,7 +313,8 @@ static void check_top_level(struct applier *a, const struct yaml_node *root)
         const struct yaml_member *m = &root->members[i];
         if (m->is_repeated || !yaml_struct_field(&OVERLAY_YAML, m->key->text))
             report(a, DIAGNOSTIC_ERROR, m->key,
-                   S("the keys are receivers, fallbacks, escalations and integrations, each once"));
+                   S("the keys are receivers, fallbacks, escalations, integrations and silences, "
+                     "each once"));
         else if (!is_list(m->value))
             report(
                 a, DIAGNOSTIC_ERROR, m->key,
@@ -387,14 +416,22 @@ static void reset_receivers(struct applier *a, const struct config_receiver *mai
     route_walk(c->route, note_paged, a);
 }
 
+static size_t versions_applied(const struct applier *a, enum overlay_list list)
+{
+    if (list == OVERLAY_SILENCES)
+        return MIN(a->versions.count, 1);
+    return a->opt->only_silences ? 0 : a->versions.count;
+}
+
 // Starts over from the main file. Returns false if there are too many routes.
 static bool apply_versions(struct applier *a, const struct config_receiver *main)
 {
     struct err err = ERR_INIT;
     reset_receivers(a, main);
+    a->config->overlay->silences.count = 0;
     for (enum overlay_list list = 0; list < OVERLAY_LIST_COUNT; list++) {
         a->applied[list].count = 0;
-        for (size_t v = 0; v < a->versions.count; v++) {
+        for (size_t v = 0; v < versions_applied(a, list); v++) {
             const struct yaml_node *entries = list_of(a->versions.items[v], list);
             yaml_each (i, entries) {
                 if (!apply_entry(a, list, entries->items[i], &err))
@@ -430,24 +467,36 @@ void overlay_apply(struct config *c, const struct config_options *load,
         .mem = &c->mem,
         .main_count = c->receiver_count};
     config_loader_init(&a.loader, c, load);
+    a.loader.intervals.is_strict = true;
     struct overlay *o = c->overlay = arena_new(a.mem, struct overlay);
     o->path = arena_str(a.mem, opt->path);
     add_current_version(&a, load->env);
     bool is_done = apply_versions(&a, main);
+    o->has_current_version = a.current && is_done;
     if (opt->earlier && config_findings_count(&o->problems, DIAGNOSTIC_ERROR)) {
         // The current text is parsed again, since a variable fails to expand only once.
         a.versions.count = o->versions.count = 0;
-        if (a.current && is_done)
+        if (o->has_current_version)
             add_version(&a, a.current->yaml.text, NULL);
         add_earlier_versions(&a, opt->earlier);
         is_done = apply_versions(&a, main);
     }
     if (!is_done) {
         a.versions.count = 0;
-        o->has_earlier_versions = false;
+        o->has_current_version = o->has_earlier_versions = false;
         apply_versions(&a, main);
     }
     config_findings_sort(&o->problems);
     print_applied(&a);
     interval_loader_done(&a.loader.intervals);
+}
+
+struct config *overlay_load_silences(str path, const struct config_options *load)
+{
+    struct err err = ERR_INIT;
+    struct config *c =
+        config_load(S("{route: {receiver: none}, receivers: [name: none]}"), S(""), load, &err);
+    assert(c);
+    overlay_apply(c, load, &(struct overlay_options){.path = path, .only_silences = true});
+    return c;
 }

@@ -123,6 +123,7 @@ static const struct yaml_field FILE_FIELDS[] = {
     LIST(OVERLAY_INTEGRATIONS, "integrations", INTEGRATION_YAML),
     LIST(OVERLAY_FALLBACKS, "fallbacks", FALLBACK_YAML),
     LIST(OVERLAY_ESCALATIONS, "escalations", ESCALATION_YAML),
+    LIST(OVERLAY_SILENCES, "silences", OVERLAY_SILENCE_YAML),
     {0},
 };
 const struct yaml_struct OVERLAY_YAML = {

@@ -28,6 +28,8 @@ struct time_zone {
     str name;                  // as written
 };
 
+int32_t time_zone_offset_s(const struct time_zone *zone, struct env *env, time_ns t);
+
 struct time_interval {
     struct int_ranges times;         // minutes of the day, 0…1440
     struct int_ranges weekdays;      // 0 Sunday … 6 Saturday
@@ -48,6 +50,13 @@ bool named_interval_contains(const struct named_interval *n, struct env *env, ti
 // Returns how many of its intervals contain t. Upstream lists the name once for each of them.
 size_t named_interval_count(const struct named_interval *n, struct env *env, time_ns t);
 
+// These return when it begins or ends: first after t, and last up to t, or else the limit. They
+// take one step for each day, and for each of its times on the days that it has.
+time_ns named_interval_next_change(const struct named_interval *n, struct env *env, time_ns t,
+                                   time_ns latest);
+time_ns named_interval_last_change(const struct named_interval *n, struct env *env, time_ns t,
+                                   time_ns earliest);
+
 // Tables for binding (yaml_bind.h). The binder's user pointer must point to a struct
 // interval_loader, or to a struct that begins with one.
 struct interval_loader {
@@ -58,6 +67,12 @@ struct interval_loader {
 };
 
 void interval_loader_done(struct interval_loader *l);
+
+#define YAML_LOCATION                                                                              \
+    .bind = bind_location, .print = print_location, .is_empty = is_without_location
+yaml_bind_fn bind_location; // reads a struct time_zone
+void print_location(struct yaml_printer *p, const void *from);
+bool is_without_location(const void *from);
 
 extern const struct yaml_struct TIME_INTERVAL_YAML;
 extern const struct yaml_struct NAMED_INTERVAL_YAML;      // for time_intervals

@@ -278,7 +278,7 @@ static const struct tzone *load_zone(struct yaml_binder *b, str name)
     return rules;
 }
 
-static bool bind_location(struct yaml_binder *b, const struct yaml_node *node, void *to)
+bool bind_location(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
     struct time_zone *zone = to;
     str name;
@@ -356,12 +356,12 @@ static bool is_without_ranges(const void *from)
     return ((const struct int_ranges *)from)->count == 0;
 }
 
-static void print_location(struct yaml_printer *p, const void *from)
+void print_location(struct yaml_printer *p, const void *from)
 {
     yaml_put_str(p, ((const struct time_zone *)from)->name);
 }
 
-static bool is_without_location(const void *from)
+bool is_without_location(const void *from)
 {
     return ((const struct time_zone *)from)->name.n == 0;
 }
@@ -379,8 +379,7 @@ static const struct yaml_field INTERVAL_FIELDS[] = {
            .is_flow = true),
     RANGES(months, "months", .bind = bind_months, .print = print_numbers, .is_flow = true),
     RANGES(years, "years", .bind = bind_years, .print = print_numbers, .is_flow = true),
-    YAML_FIELD(struct time_interval, zone, "location", YAML_T_CUSTOM, .bind = bind_location,
-               .print = print_location, .is_empty = is_without_location,
+    YAML_FIELD(struct time_interval, zone, "location", YAML_T_CUSTOM, YAML_LOCATION,
                .is_omitted_when_empty = true),
     {0},
 };

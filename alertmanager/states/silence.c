@@ -10,7 +10,7 @@
 
 // ---- slots --------------------------------------------------------------------------------------
 
-static uint64_t id_hash(const struct silences *s, str id)
+uint64_t silences_id_hash(const struct silences *s, str id)
 {
     return hash_seeded(s->seed, id);
 }
@@ -22,7 +22,13 @@ static bool slot_has_id(const void *item, const void *id)
 
 struct silence_slot *silences_slot(const struct silences *s, str id)
 {
-    return map_find(&s->store.items, id_hash(s, id), slot_has_id, &id);
+    return map_find(&s->store.items, silences_id_hash(s, id), slot_has_id, &id);
+}
+
+struct silence_slot *silences_any_slot(const struct silences *s, str id)
+{
+    return silences_slot(s, id)
+               ?: map_find(&s->configured.slots, silences_id_hash(s, id), slot_has_id, &id);
 }
 
 struct silence_stored *silences_decode(struct silences *s, str record, struct err *err)
@@ -66,7 +72,7 @@ static struct store_record record_of(const void *item)
 
 static uint64_t slot_hash(const void *owner, const void *item)
 {
-    return id_hash(owner, silence_of(item)->id);
+    return silences_id_hash(owner, silence_of(item)->id);
 }
 
 static bool has_same_id(const void *item, const void *other)
@@ -169,6 +175,7 @@ void silences_free(struct silences *s)
 {
     if (!s)
         return;
+    silences_configure(s, NULL, 0);
     store_done(&s->store);
     silence_index_done(&s->index);
     arena_done(&s->scratch);

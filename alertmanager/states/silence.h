@@ -37,6 +37,21 @@ struct silence_annotation {
     str key, value;
 };
 
+struct silence_occurrence {
+    time_ns starts_at, ends_at;
+    time_ns valid_until; // from then on, the entry may have another current or next occurrence
+};
+
+#define SILENCE_ENTRY_AUTHOR "tocsin-overlay"
+
+struct silence_entry { // defines a silence in a configuration file
+    str id, name, file, comment;
+    const struct matchers *matchers;
+    bool recurs;
+    struct silence_occurrence (*occurrence)(const struct silence_entry *, struct env *,
+                                            time_ns now);
+};
+
 struct silence {
     str id;
     // The silence matches if any one of these sets does. Only an invalid silence (is_inert) has an
@@ -51,6 +66,7 @@ struct silence {
     size_t annotation_count;
     bool is_inert;         // the silence is invalid: it is stored and forwarded, but mutes nothing
     const char *inert_why; // "invalid matcher", "no matchers", …; NULL unless inert
+    const struct silence_entry *entry; // NULL unless it is configured; see silences_configure
 };
 
 enum silence_state { SILENCE_ACTIVE, SILENCE_PENDING, SILENCE_EXPIRED };
@@ -65,7 +81,7 @@ bool silence_matches(const struct silence *s, const struct labels *l);
 // filter parameter works this way.
 bool silence_has_matchers(const struct silence *s, const struct matchers *filter);
 // Sorts as the API lists silences: active ones by end, then pending ones by start, then expired
-// ones with the latest end first.
+// ones with the latest end first. The configured silences follow, in the same order.
 void silences_sort_for_list(const struct silence **items, size_t count, time_ns now);
 
 // ---- the store ----------------------------------------------------------------------------------
@@ -168,18 +184,27 @@ const struct silence *silences_set(struct silences *s, const struct silence_inpu
 
 // Expires a silence at once, regardless of limits and of the disk. on_done is called when the write
 // has ended, never with an error, and also if the silence had already expired.
-// If this returns false, on_done is not called. Error: ERR_NOT_FOUND "silence not found".
+// If this returns false, on_done is not called. Errors: ERR_NOT_FOUND "silence not found", and
+// ERR_INVALID for a configured silence.
 bool silences_expire(struct silences *s, str id, file_done_fn *on_done, void *owner,
                      struct err *err);
 // Cancels the pending on_done callbacks to `owner`. The changes that it has requested are still
 // made.
 void silences_cancel(struct silences *s, const void *owner);
 
+// Replaces the configured silences. The queries see each with the times of its current or next
+// occurrence, but it is neither stored, nor sent to peers, nor counted against a limit. The entries
+// have unique IDs, and are borrowed until the next call.
+void silences_configure(struct silences *s, const struct silence_entry *const *entries,
+                        size_t count);
+// Fails with ERR_INVALID, and names the file, if the ID is that of a configured silence.
+bool silences_check_editable(const struct silences *s, str id, struct err *err);
+
 // Merges a peer's records. All or nothing: malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).
 bool silences_merge(struct silences *s, str records, size_t *ret_changed, struct err *err);
 
-// Returns the next silence and its record, expired ones included, or NULL after the last. The store
-// may change between calls.
+// Returns the next stored silence and its record, expired ones included, or NULL after the last.
+// The store may change between calls.
 const struct silence *silences_walk(struct silences *s, struct map_walk *walk, str *ret_record);
 size_t silences_gc(struct silences *s);
 void silences_maintain(struct silences *s, file_done_fn *on_done, void *owner); // GC, snapshot
@@ -188,6 +213,12 @@ void silences_maintain(struct silences *s, file_done_fn *on_done, void *owner); 
 
 // Results are borrowed until the next call that changes the store.
 const struct silence *silences_find(struct silences *s, str id); // NULL if the ID is unknown
+
+struct silences_cursor { // zeroed at first
+    size_t stored, configured;
+};
+
+const struct silence *silences_next(struct silences *s, struct silences_cursor *at); // or NULL
 
 struct silence_ids {
     const str *items; // in order of addition
@@ -220,7 +251,7 @@ bool silences_query(struct silences *s, const struct silences_query *q, struct a
                     struct err *err);
 
 // Counts the silences in each state. `ret` is indexed by enum silence_state.
-void silences_count(const struct silences *s, size_t ret[3]);
+void silences_count(struct silences *s, size_t ret[3]);
 
 const struct silences_stats *silences_stats(const struct silences *s);
 const struct journal_stats *silences_journal_stats(const struct silences *s);

@@ -111,6 +111,8 @@ static void expire(struct silence_change *c, const struct silence_stored *old, t
 bool silences_expire(struct silences *s, str id, file_done_fn *on_done, void *owner,
                      struct err *err)
 {
+    if (!silences_check_editable(s, id, err))
+        return false;
     const struct silence_stored *old = newest(s, id);
     if (!old)
         return err_set(err, ERR_NOT_FOUND, "silence not found");

@@ -5,7 +5,22 @@
 
 const struct silence *silences_find(struct silences *s, str id)
 {
-    struct silence_slot *slot = silences_slot(s, id);
+    silences_follow_occurrences(s, env_now(s->env));
+    struct silence_slot *slot = silences_any_slot(s, id);
+    return slot ? &slot->stored->pub : NULL;
+}
+
+static struct silence_slot *next_slot(const struct silences *s, struct silences_cursor *at)
+{
+    return map_next(&s->store.items, &at->stored)
+               ?: map_next(&s->configured.slots, &at->configured);
+}
+
+const struct silence *silences_next(struct silences *s, struct silences_cursor *at)
+{
+    if (at->stored + at->configured == 0)
+        silences_follow_occurrences(s, env_now(s->env));
+    const struct silence_slot *slot = next_slot(s, at);
     return slot ? &slot->stored->pub : NULL;
 }
 
@@ -13,6 +28,7 @@ bool silences_mutes(struct silences *s, struct labels *l, struct silence_ids *re
 {
     time_ns now = env_now(s->env);
     silence_index_advance(&s->index, &s->store.items, now);
+    silences_follow_occurrences(s, now);
     time_ns ends_at = now;
     size_t matched;
     struct silence_slot *const *slots = silence_index_match(&s->index, l, &matched);
@@ -50,17 +66,17 @@ static int slot_cmp(const void *a, const void *b)
 static struct silence_slot **query_slots(const struct silences *s, const struct silences_query *q,
                                          struct arena *mem, size_t *ret_count)
 {
-    size_t count = 0;
+    size_t count = 0, total = s->store.items.count + s->configured.slots.count;
     struct silence_slot **slots =
-        arena_array(mem, struct silence_slot *, q->has_ids ? q->id_count : s->store.items.count);
+        arena_array(mem, struct silence_slot *, q->has_ids ? q->id_count : total);
     if (!q->has_ids) {
-        map_each (struct silence_slot, slot, &s->store.items)
-            slots[count++] = slot;
+        for (struct silences_cursor at = {0}; count < total; count++)
+            slots[count] = next_slot(s, &at);
         *ret_count = count;
         return slots;
     }
     for (size_t i = 0; i < q->id_count; i++) {
-        struct silence_slot *slot = silences_slot(s, q->ids[i]);
+        struct silence_slot *slot = silences_any_slot(s, q->ids[i]);
         if (slot)
             slots[count++] = slot;
     }
@@ -81,6 +97,7 @@ bool silences_query(struct silences *s, const struct silences_query *q, struct a
                        q->has_since ? "cannot query ids and since together" : "empty list of ids");
     }
     time_ns now = env_now(s->env);
+    silences_follow_occurrences(s, now);
     size_t count, found = 0;
     struct silence_slot **slots = query_slots(s, q, mem, &count);
     const struct silence **items = arena_array(mem, const struct silence *, count);
@@ -96,10 +113,11 @@ bool silences_query(struct silences *s, const struct silences_query *q, struct a
     return true;
 }
 
-void silences_count(const struct silences *s, size_t ret[3])
+void silences_count(struct silences *s, size_t ret[3])
 {
     time_ns now = env_now(s->env);
     ret[SILENCE_ACTIVE] = ret[SILENCE_PENDING] = ret[SILENCE_EXPIRED] = 0;
-    map_each (const struct silence_slot, slot, &s->store.items)
-        ret[silence_state(&slot->stored->pub, now)]++;
+    const struct silence *silence;
+    for (struct silences_cursor at = {0}; (silence = silences_next(s, &at)) != NULL;)
+        ret[silence_state(silence, now)]++;
 }

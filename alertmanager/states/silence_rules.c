@@ -72,7 +72,8 @@ static int time_cmp(time_ns a, time_ns b)
 static int listed_cmp(const void *a, const void *b)
 {
     const struct listed *x = a, *y = b;
-    int order = (int)x->state - (int)y->state;
+    int order =
+        (x->silence->entry != NULL) - (y->silence->entry != NULL) ?: (int)x->state - (int)y->state;
     if (order == 0) {
         switch (x->state) {
         case SILENCE_ACTIVE:

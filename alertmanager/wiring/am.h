@@ -103,8 +103,12 @@ struct am_reloading {
     struct list queued;        // struct waiter, for that one
     // The am_runtime of earlier configurations that still await receivers' responses.
     struct list retired;
-    struct am_watch *watch;             // NULL unless the files are watched
-    struct am_watch *overlay_watch;     // NULL without an overlay
+    struct am_watch *watch;         // NULL unless the files are watched
+    struct am_watch *overlay_watch; // NULL without an overlay
+    // The overlay's silences are also loaded while the main file is invalid. They then come from a
+    // configuration of their own.
+    struct config *silences;            // NULL until an overlay has parsed
+    uint64_t overlay_digest;            // at the last load, successful or not
     struct templates builtin_templates; // the base of each configuration's templates
 };
 
@@ -194,6 +198,10 @@ bool am_runtime_check_files(struct am_runtime *r, struct err *err);
 
 // am_reload.c
 struct config *am_config_load(struct am *am, struct err *err);
+// Returns a configuration with the overlay's silences, or NULL without an overlay. `fresh` is the
+// result of am_runtime_load, or NULL.
+struct config *am_silences_load(struct am *am, const struct am_runtime *fresh);
+void am_silences_apply(struct am *am, struct config *loaded /* takes */);
 // Adds the overlay to a configuration from am_config_load, and makes its runtime. It fails only if
 // it would without the overlay.
 struct am_runtime *am_runtime_load(struct am *am, struct config *config /* takes */,

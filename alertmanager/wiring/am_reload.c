@@ -187,6 +187,35 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh)
     am_metrics_reloaded(am);
 }
 
+// ---- the overlay's silences --------------------------------------------------------------------
+
+struct config *am_silences_load(struct am *am, const struct am_runtime *fresh)
+{
+    if (am->opt.config_overlay_file.n == 0)
+        return NULL;
+    if (fresh && fresh->config->overlay->has_current_version)
+        return config_ref(fresh->config);
+    struct config_options options = load_options(am);
+    return overlay_load_silences(am->opt.config_overlay_file, &options);
+}
+
+void am_silences_apply(struct am *am, struct config *loaded)
+{
+    if (!loaded)
+        return;
+    const struct overlay *o = loaded->overlay;
+    am->reload.overlay_digest = o->digest;
+    if (!o->has_current_version) {
+        config_unref(loaded);
+        return;
+    }
+    silences_configure(am->silences, o->silences.items, o->silences.count);
+    config_unref(am->reload.silences);
+    am->reload.silences = loaded;
+    if (am->runtime)
+        dispatcher_muting_changed(am->runtime->dispatcher);
+}
+
 // ---- reloading ---------------------------------------------------------------------------------
 
 struct am_reload {
@@ -194,6 +223,7 @@ struct am_reload {
     struct file_task *task;
     struct list waiters;
     struct am_runtime *fresh; // NULL after an error
+    struct config *silences;
     struct err err;
 };
 
@@ -201,10 +231,10 @@ static void load(void *job)
 {
     struct am_reload *r = job;
     struct am *am = r->am;
-    if (am->cluster && !cluster_reload_keys(am->cluster, &r->err))
-        return;
-    struct config *config = am_config_load(am, &r->err);
+    bool has_keys = !am->cluster || cluster_reload_keys(am->cluster, &r->err);
+    struct config *config = has_keys ? am_config_load(am, &r->err) : NULL;
     r->fresh = config ? am_runtime_load(am, config, &r->err) : NULL;
+    r->silences = am_silences_load(am, r->fresh);
 }
 
 static void log_step(struct am *am, const char *step)
@@ -218,6 +248,7 @@ static void on_loaded(void *job)
 {
     struct am_reload *r = job;
     struct am *am = r->am;
+    am_silences_apply(am, r->silences);
     if (r->fresh) {
         am_runtime_apply(am, r->fresh);
         am->env->reload_count++;
@@ -268,6 +299,7 @@ void am_reload_stop(struct am *am)
         return;
     env_file_task_cancel(am->env, r->task);
     am_runtime_free(r->fresh);
+    config_unref(r->silences);
     waiters_wake(&r->waiters);
     waiters_wake(&am->reload.queued);
     mem_free(r);

@@ -41,6 +41,8 @@ static void read_files(void *job)
 static bool needs_reload(const struct am_watch *w)
 {
     const struct am_runtime *active = w->am->runtime;
+    if (w->is_of_overlay && w->digest != w->am->reload.overlay_digest)
+        return true;
     if (w->is_of_overlay && w->digest == active->config->overlay->digest)
         return false;
     if (w->am->reload.state == AM_RELOAD_FAILED)

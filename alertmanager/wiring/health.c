@@ -244,9 +244,8 @@ static void add_configuration(const struct am *am, struct health_problems *ret)
                    "it.");
 }
 
-static void add_overlay(const struct am *am, struct arena *mem, struct health_problems *ret)
+static void add_overlay(const struct overlay *o, struct arena *mem, struct health_problems *ret)
 {
-    const struct overlay *o = am->runtime ? am->runtime->config->overlay : NULL;
     for (size_t i = 0; o && i < o->problems.count; i++) {
         const struct config_finding *f = &o->problems.items[i];
         struct health_problem *t = add(ret, PROBLEM_CONFIGURATION);
@@ -254,14 +253,25 @@ static void add_overlay(const struct am *am, struct arena *mem, struct health_pr
             continue;
         t->name = f->key.n ? arena_printf(mem, "%.*s: %.*s", STR(o->path), STR(f->key)) : o->path;
         t->error = f->diagnostic.message;
-        t->meaning = arena_printf(
-            mem, "%s The main configuration is not affected.%s",
-            f->key.n ? "This part of the overlay is not fully applied."
-                     : "The overlay file is not applied.",
-            o->has_earlier_versions
-                ? " The overlay's earlier entries stay until it is valid, or until a restart."
-                : "");
+        t->meaning =
+            arena_printf(mem, "%s The main configuration is not affected.%s",
+                         f->key.n ? "This part of the overlay is not fully applied."
+                                  : "The overlay file is not applied.",
+                         o->has_earlier_versions
+                             ? " The overlay's earlier entries stay until it is valid, or until a "
+                               "restart. Earlier silences stay only while it does not parse."
+                             : "");
     }
+}
+
+// The silences may come from a later version of the file than the rest.
+static void add_overlays(const struct am *am, struct arena *mem, struct health_problems *ret)
+{
+    add_overlay(am->runtime ? am->runtime->config->overlay : NULL, mem, ret);
+    const struct config *silences = am->reload.silences;
+    if (am->runtime && silences &&
+        silences->overlay->digest != am->runtime->config->overlay->digest)
+        add_overlay(silences->overlay, mem, ret);
 }
 
 static void add_files(const struct am *am, struct arena *mem, struct health_problems *ret)
@@ -346,7 +356,7 @@ struct health_problems health_problems_now(struct am *am, struct arena *mem)
     add_losses(am, mem, &ret);
     add_peers(am, mem, &ret);
     add_configuration(am, &ret);
-    add_overlay(am, mem, &ret);
+    add_overlays(am, mem, &ret);
     add_files(am, mem, &ret);
     add_shed_names(am, mem, &ret);
     add_internal_errors(&ret);

@@ -32,6 +32,7 @@ void am_metrics_free_notifications(struct am_metrics *m);
 
 void am_metrics_collect_notifications(struct am *am);
 void am_metrics_collect_states(struct am *am);
+void am_metrics_collect_ending_silences(struct am *am, struct metrics *r);
 void am_metrics_collect_replication(struct metrics *r, const struct alerts *alerts,
                                     const struct alert_replication *replication /* may be NULL */);
 void am_metrics_collect_history(struct metrics *r, const struct history *history /* may be NULL */);

@@ -140,6 +140,7 @@ void am_metrics_collect_states(struct am *am)
     struct metrics *r = am->metrics->registry;
     collect_nflog(r, am->nflog);
     collect_silences(r, am->silences);
+    am_metrics_collect_ending_silences(am, r);
     collect_acks(r, am);
     collect_alert_log(r, am->stores.alert_log, am->alerts);
     for (enum am_store_id id = 0; id < AM_STORE_COUNT; id++)

@@ -65,7 +65,8 @@ BELOW: dict[str, str] = {
     "notify/integrations/email": "notify/integrations/common",
     "alertmanager/states/journal": "base/service/disk",
     "alertmanager/states": "alertmanager/states/journal",
-    "alertmanager/config": "base/service notify/delivery notify/integrations notify/integrations/aws notify/integrations/email",
+    "alertmanager/config": "alertmanager/states base/service "
+                           "notify/delivery notify/integrations notify/integrations/aws notify/integrations/email",
     "alertmanager/config/warnings": "alertmanager/config",
     "alertmanager/events": "alertmanager/config alertmanager/states",
     "alertmanager/history": "alertmanager/states notify/delivery",

@@ -55,6 +55,8 @@ static bool has_words(struct search *words, const struct silence *s)
     search_read(words, s->created_by);
     search_read(words, s->user);
     search_read(words, s->comment);
+    if (s->entry)
+        search_read(words, s->entry->name);
     for (size_t i = 0; i < s->annotation_count; i++)
         search_read(words, s->annotations[i].value);
     for (size_t i = 0; s->set_count && i < s->sets[0].count; i++) {
