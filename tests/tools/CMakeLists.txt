@@ -7,6 +7,7 @@ set(tools ${CMAKE_CURRENT_SOURCE_DIR})
 set(builds ${CMAKE_SOURCE_DIR}/build)
 
 add_test(NAME summary COMMAND ${tools}/test_summary.py)
+add_test(NAME mutations COMMAND ${PYTHON3} -B ${CMAKE_SOURCE_DIR}/tests/e2e/run_test.py ${tools}/test_mutations.py)
 
 # tocsin_lint(<test> <script> [<argument>…] [CONFIGURATIONS <name>…])
 function(tocsin_lint name script)

@@ -1,9 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Finds the places for small bugs in C source, and compiles each behind a switch.
 
-A mutation drops a condition, one operand of && or ||, or a statement. The switches are the bytes of the file that the
-variable MUTATIONS names, so one build serves all of them. A program also marks there which ones it has reached,
-and where the real value has differed from the mutated one.
+A mutation drops a condition, one operand of && or ||, a statement or a member's initialiser, or it changes a
+comparison, an index or a value. The patterns rely on the layout of clang-format.
+
+The switches are the bytes of the file that the variable MUTATIONS names, so one build serves all of them. A program also
+marks there which ones it has reached, and where a condition or operand has differed from its mutated value.
 """
 
 import re
@@ -47,6 +49,19 @@ BOOLEAN = re.compile(r"\breturn |\bbool \w+ =\s")
 STATEMENT = re.compile(r"(?:[;{})]|\belse|:)\s*?\n +(?=\w+\(|\w+(?:(?:->|\.)\w+)+ [-+|&]?= )")
 # A failed check is no behaviour, and LeakSanitizer finds what is not freed.
 NOT_MUTATED = re.compile(r"(?:\w*assert|invariant|panic|defer|va_\w+|[A-Z_]+|\w+_(?:free|done|unref))\(")
+FUNCTION_BODY = re.compile(r"^\{$[\s\S]*?^\}$", re.MULTILINE)
+# Checks, and what the compiler must evaluate: a switch is no constant.
+NOT_CHANGED = re.compile(r"\b(?:static [^=;]*\{[^}]*|static |enum \{|\w*assert\(|panic\()[^;]*|\binvariant\([^;{]*|\bcase [^:]*"
+                         r"|\[[^]a-z]*\]|\[[^]]*(?:sizeof|ARRAY_LEN)[^]]*\]")
+COMPARISON = re.compile(r"(?<= )(?:[<>]=?|[=!]=)(?=\s)")
+OTHER_COMPARISON = {"<": "<=", "<=": "<", ">": ">=", ">=": ">", "==": ">=", "!=": "<"}
+COMPARISON_BOUNDARY = re.compile(r"&&|\|\||[?:,]| [-+*/|&^=!]?=\s| [&|^]\s|\breturn\b")
+# A subscript, or a loop counter as an argument.
+INDEX = re.compile(r"(?<=[\w\])]\[)[a-z](?:\w|\.|->)*(?: [-+] \w+)?(?=\])|(?:(?<=, )|(?<=\w\())[ijk](?=[,)])")
+VALUE = re.compile(r"\b(?:true|false)\b|(?:(?<= [-+*/=] )|(?<=return ))(?:0|[1-9]\d*)(?=[\s;,)}])")
+INITIALISER = re.compile(r"[{,]\s*(?:\.\w+)+ =\s+(?![\s{]|(?:0|NULL|true|false|\w+_INIT)\b)")
+
+Place = tuple[int, int, str, str]  # as in Mutation: begin, end, kind and value
 
 
 class Mutation(NamedTuple):
@@ -54,12 +69,18 @@ class Mutation(NamedTuple):
     line: int
     begin: int
     end: int
-    kind: str  # condition, operand or statement
-    value: str  # of a dropped condition or operand
+    kind: str  # condition, operand, statement, initialiser, comparison, index or value
+    value: str  # the expression that replaces the text
     text: str
 
+    @property
+    def is_compared(self) -> bool:
+        """Whether a program can mark it with HAS_DIFFERED."""
+        return self.kind in ("condition", "operand")
+
     def __str__(self) -> str:
-        return f"{self.path}:{self.line}: the {self.kind} {' '.join(self.text.split())}"
+        change = f" (changed to {self.value})" if self.kind in ("comparison", "index", "value") else ""
+        return f"{self.path}:{self.line}: the {self.kind} {' '.join(self.text.split())}{change}"
 
 
 def outline(code: str, begin: int) -> str:
@@ -74,7 +95,7 @@ def outline(code: str, begin: int) -> str:
     return "".join(kept)
 
 
-def operands(expression: str, begin: int) -> Iterator[tuple[int, int, str, str]]:
+def operands(expression: str, begin: int) -> Iterator[Place]:
     operator, neutral = ("||", "0") if "||" in expression else ("&&", "1")
     if operator in expression and not re.search(r"[?,]| = ", expression):
         for operand in expression.split(operator):
@@ -82,7 +103,7 @@ def operands(expression: str, begin: int) -> Iterator[tuple[int, int, str, str]]
             begin += len(operand) + len(operator)
 
 
-def places(code: str) -> Iterator[tuple[int, int, str, str]]:
+def deletions(code: str) -> Iterator[Place]:
     for begin in (found.end() for found in CONDITION.finditer(code)):
         yield begin, begin + len(outline(code, begin)), "condition", "0"
         yield from operands(outline(code, begin), begin)
@@ -95,22 +116,62 @@ def places(code: str) -> Iterator[tuple[int, int, str, str]]:
             yield begin, end, "statement", ""
 
 
+def one_line(text: str) -> str:
+    return re.sub(r"\s*\n\s*", " ", NOT_CODE.sub(lambda found: " " if found[0][0] == "/" else found[0], text)).strip()
+
+
+def comparisons(text: str, code: str) -> Iterator[Place]:
+    mirrored = code[::-1].translate(str.maketrans("([{}])", ")]}{[("))
+    for found in COMPARISON.finditer(code):
+        left = COMPARISON_BOUNDARY.split(outline(mirrored, len(code) - found.start())[::-1])[-1]
+        right = COMPARISON_BOUNDARY.split(outline(code, found.end()))[0]
+        begin, end = found.start() - len(left.lstrip()), found.end() + len(right.rstrip())
+        changed = text[begin:found.start()] + OTHER_COMPARISON[found[0]] + text[found.end():end]
+        yield begin, end, "comparison", one_line(changed)
+
+
+def changes(text: str, code: str) -> Iterator[Place]:
+    yield from comparisons(text, code)
+    for found in INDEX.finditer(code):
+        yield *found.span(), "index", "0"
+    for found in VALUE.finditer(code):
+        yield *found.span(), "value", {"true": "false", "false": "true"}.get(found[0]) or str(int(found[0]) + 1)
+    for begin in (found.end() for found in INITIALISER.finditer(code)):
+        end = begin + len(outline(code, begin).split(",")[0].rstrip())
+        if code[begin] != '"':  # a string may initialise an array
+            real = one_line(text[begin:end])
+            yield begin, end, "initialiser", f"(typeof(1 ? ({real}) : ({real}))){{0}}"  # ?: turns an array into a pointer
+
+
+def changes_in_functions(text: str) -> Iterator[Place]:
+    code = NOT_CODE.sub(lambda found: (found[0][0] if found[0][0] in "\"'" else " ") * len(found[0]), text)
+    for body in FUNCTION_BODY.finditer(code):
+        unchanged = [range(*found.span()) for found in NOT_CHANGED.finditer(body[0])]
+        for begin, end, kind, value in changes(text[body.start():body.end()], body[0]):
+            if not any(begin in span for span in unchanged):
+                yield body.start() + begin, body.start() + end, kind, value
+
+
 def find(root: Path, path: str) -> list[Mutation]:
     text = (root / path).read_text()
     code = NOT_CODE.sub(lambda found: " " * len(found[0]), text)
     return sorted(Mutation(path, text.count("\n", 0, begin) + 1, begin, end, kind, value, text[begin:end])
-                  for begin, end, kind, value in places(code))
+                  for begin, end, kind, value in [*deletions(code), *changes_in_functions(text)])
 
 
 def apply(root: Path, path: str, mutations: list[Mutation]) -> str:
     """The file with its share of the mutations, each switched by its index."""
     text, insertions = (root / path).read_text(), []
     for number, m in enumerate(mutations):
-        if m.path == path and m.kind == "statement":
-            insertions.append((m.begin, -m.end, f"if (IS_MUTATED({number})) {{}} else "))
-        elif m.path == path:
-            opening = f"(IS_MUTATED({number}) ? {m.value} : compare_mutation({number}, {m.value}, !!("
-            insertions += [(m.begin, -m.end, opening), (m.end, 0, ")))")]
+        if m.path != path:
+            continue
+        if m.kind == "statement":
+            opening, closing = f"if (IS_MUTATED({number})) {{}} else ", ""
+        elif m.is_compared:
+            opening, closing = f"(IS_MUTATED({number}) ? {m.value} : compare_mutation({number}, {m.value}, !!(", ")))"
+        else:
+            opening, closing = f"(IS_MUTATED({number}) ? ({m.value}) : (", "))"
+        insertions += [(m.begin, -m.end, opening), (m.end, 0, closing)]
     for at, _, piece in sorted(insertions, reverse=True):
         text = text[:at] + piece + text[at:]
     return PROLOGUE + text

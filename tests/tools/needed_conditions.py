@@ -3,7 +3,7 @@
 """Measures the tests by planted bugs (mutations.py). Code that no test needs is either dead or untested.
 
 By default, unit tests must need every condition of the rules that decide what is firing and notified. With --sample,
-all tests run against a seeded sample of the whole product, and the survivors are listed for review. --untried
+all tests run against a seeded sample of the product or of a diff, and the survivors are listed for review. --untried
 runs each test once, and lists the statements that never ran and the conditions that never decided anything.
 """
 
@@ -12,6 +12,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import shutil
 import signal
 import subprocess
@@ -102,7 +103,7 @@ class Search:
                 with contextlib.suppress(ProcessLookupError):
                     os.killpg(process.pid, signal.SIGKILL)
             marks = list(enumerate(Path(switches.name).read_bytes()))
-        self.tried |= {n for n, mark in marks if mark & (HAS_DIFFERED if self.planted[n].value else IS_REACHED)}
+        self.tried |= {n for n, mark in marks if mark & (HAS_DIFFERED if self.planted[n].is_compared else IS_REACHED)}
         return {n for n, mark in marks if mark & IS_REACHED} if process.returncode in (0, 77) else None
 
     def bisect(self, test: Test, suspects: list[int], seconds: float) -> None:
@@ -158,7 +159,7 @@ def list_untried(tree: Path) -> int:
         if search.run(test, [], TEST_SECONDS_MAX) is None:
             print(f"{test.name} has failed, so the list may be too long", flush=True)
 
-    search = prepare_all_tests(tree, all_mutations())
+    search = prepare_all_tests(tree, [m for m in all_mutations() if m.is_compared or m.kind == "statement"])
     for_each_test(list_tests(tree), run)
     for number in sorted(search.survivors - search.tried):
         print(search.planted[number])
@@ -166,11 +167,43 @@ def list_untried(tree: Path) -> int:
     return 0
 
 
-def measure_sample(tree: Path, count: int, seed: int) -> int:
+def git(*words: str) -> str:
+    done = subprocess.run(["git", *words], cwd=ROOT, capture_output=True, text=True, errors="replace")
+    if done.returncode != 0:
+        sys.exit(f"git {' '.join(words)}: {done.stderr.strip()}")
+    return done.stdout.strip()
+
+
+def changed_lines(since: str) -> set[tuple[str, int]]:
+    """The working tree's lines that are new since that commit. Renaming a file changes none."""
+    diff = git("diff", "--unified=0", "--inter-hunk-context=0", "--find-renames", "--diff-algorithm=myers", "--no-prefix",
+               "--no-color", "--no-ext-diff", since, "--", *FOLDERS)
+    path, lines = "", set()
+    for name, first, count in re.findall(r"^\+\+\+ (.*)|^@@ \S+ \+(\d+),?(\d*)", diff, re.MULTILINE):
+        if name:
+            path = name
+        else:
+            lines |= {(path, int(first) + n) for n in range(int(count or 1))}
+    return lines
+
+
+def draw_sample(count: int, seed: int, since: str | None) -> tuple[list[Mutation], str]:
+    """The sample, and a line with all that is needed to draw it again."""
+    origin = f"with the seed {seed}, at commit {git('describe', '--always', '--dirty', '--exclude=*')}"
     population = all_mutations()
-    planted = sorted(random.Random(seed).sample(population, count))
-    print(f"{count} of {len(population)} possible mutations, with the seed {seed}", flush=True)
+    if since:
+        lines = changed_lines(since)
+        population = [m for m in population if any((m.path, m.line + n) in lines for n in range(m.text.count("\n") + 1))]
+        origin += f", from the diff since {git('rev-parse', '--short', since)}"
+    if not 0 < count <= len(population):
+        sys.exit(f"cannot draw {count} of {len(population)} possible mutations")
+    return sorted(random.Random(seed).sample(population, count)), f"{count} of {len(population)} possible mutations, {origin}"
+
+
+def measure_sample(tree: Path, planted: list[Mutation], origin: str) -> int:
+    print(origin, flush=True)
     prepare_all_tests(tree, planted).try_tests(list_tests(tree))
+    print(f"the sample was {origin}")
     return 0
 
 
@@ -179,13 +212,18 @@ def main() -> int:
     parser.add_argument("--tree", type=Path, help="a directory for the copy, which makes further runs quick")
     parser.add_argument("--sample", type=int, metavar="COUNT", help="needs root or user namespaces")
     parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--since", metavar="COMMIT", help="samples only from the lines that have changed since then")
     parser.add_argument("--untried", action="store_true", help="needs the same as --sample")
     options = parser.parse_args()
+    if options.since and not options.sample:
+        parser.error("--since needs --sample")
     with tempfile.TemporaryDirectory() as directory:
         tree = (options.tree or Path(directory)).resolve()
         if options.untried:
             return list_untried(tree)
-        return measure_sample(tree, options.sample, options.seed) if options.sample else check_rules(tree)
+        if options.sample:
+            return measure_sample(tree, *draw_sample(options.sample, options.seed, options.since))
+        return check_rules(tree)
 
 
 if __name__ == "__main__":
