@@ -10,6 +10,7 @@ import argparse
 import pathlib
 import platform
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -46,6 +47,8 @@ def main() -> int:
     parser.add_argument("--record", action="store_true", help="make these counts the ones to keep to")
     parser.add_argument("--profiles", metavar="FOLDER", help="keeps them there, for callgrind_annotate")
     options = parser.parse_args()
+    if not shutil.which("valgrind"):
+        parser.exit(77, "SKIPPED: valgrind is not installed\n")
     record = pathlib.Path(__file__).with_name(pathlib.Path(options.program).name + ".txt")
     with tempfile.TemporaryDirectory() as scratch:
         folder = pathlib.Path(options.profiles or scratch)

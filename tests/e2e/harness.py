@@ -31,6 +31,7 @@ import sys
 import tempfile
 import threading
 import time
+import unittest
 import urllib.parse
 
 import mock_http
@@ -208,6 +209,12 @@ def turn_quantile(q, before, after):
 
 # ---- processes ---------------------------------------------------------------------------------
 
+def need_program(program: str) -> None:
+    """Skips the test without it. In CI, tests/tools/summary.py counts that as a failure."""
+    if not shutil.which(program):
+        raise unittest.SkipTest(f"{program} is not installed")
+
+
 def check_exit(name: str, code: int, output: str) -> None:
     """Fails if a program of ours that has exited outside a World died of a signal or reported a crash."""
     if code < 0 or CRASH.search(output):
@@ -227,6 +234,8 @@ class Process:
         if self in self.world.running:
             self.check_alive()
             raise Failure(f"{self.name} is already running")
+        if not self.ours and os.path.dirname(self.argv[0]) in ("", PACKAGED):
+            need_program(self.argv[0])
         with open(self.log_path, "ab") as log:
             self.log_offset = log.tell()
             self.popen = subprocess.Popen(

@@ -4,6 +4,8 @@
 import ctypes
 import subprocess
 
+from harness import need_program
+
 POINTER = ctypes.c_void_p
 
 
@@ -33,6 +35,7 @@ class Broker:
 
     def records(self, topic):
         """[(key, value)]"""
+        need_program("kcat")
         data = subprocess.check_output(["kcat", "-Cqe", "-b", self.address, "-t", topic, "-f", "%k %S %s"], timeout=60)
         found = []
         while data:

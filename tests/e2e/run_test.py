@@ -43,4 +43,8 @@ if __name__ == "__main__":
     sys.argv[0] = os.path.abspath(sys.argv[0])  # tests pass paths beside __file__ to programs that run elsewhere
     sys.path.insert(0, os.path.dirname(sys.argv[0]))
     unittest.TextTestRunner.resultclass = SkipReportingResult
-    runpy.run_path(sys.argv[0], run_name="__main__")
+    try:
+        runpy.run_path(sys.argv[0], run_name="__main__")
+    except unittest.SkipTest as skip:  # from a file with a main() of its own
+        print(f"\nSKIPPED: {skip}")
+        sys.exit(EXIT_SKIPPED)

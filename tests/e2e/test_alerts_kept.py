@@ -170,7 +170,7 @@ class AlertsKept(unittest.TestCase):
             am.stop()
             self.assertIn("Later", [a["labels"]["alertname"] for a in am.start().alerts()])
 
-    @unittest.skipUnless(os.access(ALERTMANAGER_PACKAGED, os.X_OK), "no packaged Alertmanager")
+    @unittest.skipUnless(os.access(ALERTMANAGER_PACKAGED, os.X_OK), "prometheus-alertmanager is not installed")
     def test_the_packaged_one_takes_the_directory_over_and_gives_it_back(self):
         with World() as world:
             sink = world.sink()

@@ -270,7 +270,7 @@ def change(tool, day):
 def servers(a):
     have_reference = os.access(REFERENCE, os.X_OK)
     if not have_reference:
-        print("SKIPPED: %s is not there to compare with" % REFERENCE)
+        print("SKIPPED: %s is not installed" % REFERENCE)
     with World(os.path.dirname(a.program)) as world:
         for name, packaged in [("ours", False), ("packaged", True)]:
             if packaged and not have_reference:
@@ -294,7 +294,7 @@ def servers(a):
 def secured(a):
     """TLS and a password, by --http.config.file and by the URL."""
     if not shutil.which("openssl"):
-        print("SKIPPED: there is no openssl")
+        print("SKIPPED: openssl is not installed")
         return
     with World(os.path.dirname(a.program)) as world:
         subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "k.pem", "-out", "c.pem",

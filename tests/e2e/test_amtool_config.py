@@ -112,7 +112,7 @@ class AmtoolConfig(unittest.TestCase):
     def test_every_kind_of_integration_without_a_history(self):
         self.check_every_kind(UPSTREAM_KINDS | LATER_KINDS, flags=["--history.retention=0"])
 
-    @unittest.skipUnless(ALERTMANAGER_PACKAGED and os.path.exists(ALERTMANAGER_PACKAGED), "no packaged Alertmanager")
+    @unittest.skipUnless(os.path.exists(ALERTMANAGER_PACKAGED), "prometheus-alertmanager is not installed")
     def test_every_kind_of_integration_of_upstream(self):
         self.check_every_kind(UPSTREAM_KINDS, packaged=True)
 

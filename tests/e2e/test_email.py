@@ -108,7 +108,7 @@ class Email(unittest.TestCase):
         wait_for("the server to hang", lambda: self.mail.hung, alive=[self.am])
         self.am.stop()
 
-    @unittest.skipUnless(HAVE_OPENSSL, "needs openssl")
+    @unittest.skipUnless(HAVE_OPENSSL, "openssl is not installed")
     def test_starttls_with_a_password(self):
         tls = make_certificate(self.world, "mail", "IP:127.0.0.1")
         self.world.write("pw", "secret\n")
@@ -147,7 +147,7 @@ class Email(unittest.TestCase):
         self.assertIn('field=html', self.am.log())
         self.am.stop()
 
-    @unittest.skipUnless(HAVE_OPENSSL, "needs openssl")
+    @unittest.skipUnless(HAVE_OPENSSL, "openssl is not installed")
     def test_a_certificate_for_somebody_else_is_refused(self):
         tls = make_certificate(self.world, "mail", "DNS:other.example")
         self.start(["tls_config: {ca_file: mail-ca.crt}"], tls=tls)
@@ -157,7 +157,7 @@ class Email(unittest.TestCase):
         self.assertEqual(self.mail.mails, [])
         self.am.stop()
 
-    @unittest.skipUnless(HAVE_OPENSSL, "needs openssl")
+    @unittest.skipUnless(HAVE_OPENSSL, "openssl is not installed")
     def test_tls_from_the_first_byte_on(self):
         tls = make_certificate(self.world, "mail", "DNS:mail.example")
         self.start(["force_implicit_tls: true",

@@ -33,7 +33,7 @@ class Gossip(FlagCase):
         a = self.peer("a", "--cluster.gossip-interval=1h", "--cluster.settle-timeout=50ms").start()
         self.until("the timeout", lambda: a.is_settled(1))
 
-    @unittest.skipUnless(shutil.which("nft"), "needs nftables")
+    @unittest.skipUnless(shutil.which("nft"), "nftables is not installed")
     def test_probes_fall_back_to_tcp(self):
         """The default timeout would leave no time for TCP within this interval."""
         a = self.peer("a", "--cluster.probe-interval=1h").start()

@@ -51,7 +51,7 @@ def words(output: str) -> list[str]:
     return TIME.sub("TIME", output).split()
 
 
-@unittest.skipUnless(os.path.exists(VICTORIA_METRICS), "needs victoria-metrics")
+@unittest.skipUnless(os.path.exists(VICTORIA_METRICS), "victoria-metrics is not installed")
 class GettingStarted(unittest.TestCase):
     def setUp(self):
         world = self.enterContext(World())

@@ -92,7 +92,7 @@ class Guides(unittest.TestCase):
         self.shell(blocks("pagerduty.md", "sh")[0], am)
         self.assertEqual([message.body["event_action"] for message in self.sink.messages[2:]], ["trigger", "resolve"])
 
-    @unittest.skipUnless(HAVE_OPENSSL, "needs openssl")
+    @unittest.skipUnless(HAVE_OPENSSL, "openssl is not installed")
     def test_email_with_a_link_that_acknowledges(self):
         server = self.enterContext(MailServer(make_certificate(self.world, "mail", "IP:127.0.0.1"), password="the-password"))
         am = self.serve("email.md", ("smtp.example.org:587", server.address),
@@ -156,7 +156,7 @@ class Guides(unittest.TestCase):
         self.save_files("config-tests.md")
         self.assertIn("SUCCESS: 4 tests", self.shell(blocks("config-tests.md", "sh")[0]))
 
-    @unittest.skipUnless(shutil.which("prometheus"), "needs prometheus")
+    @unittest.skipUnless(shutil.which("prometheus"), "prometheus is not installed")
     def test_two_prometheus_servers_send_one_alert(self):
         ams = [self.world.alertmanager(name, am_config(self.sink.url(name)), cluster=False).start() for name in "ab"]
         self.world.write("rules.yml", "groups: [{name: g, interval: 1s, rules: [{alert: Down, expr: vector(1)}]}]")
@@ -174,7 +174,7 @@ class Guides(unittest.TestCase):
         for am in ams:
             self.assertEqual([a["labels"] for a in wait_for("the alert", am.alerts)], [{"alertname": "Down", "cluster": "eu"}])
 
-    @unittest.skipUnless(os.path.exists(ALERTMANAGER_PACKAGED), "needs prometheus-alertmanager")
+    @unittest.skipUnless(os.path.exists(ALERTMANAGER_PACKAGED), "prometheus-alertmanager is not installed")
     def test_a_mixed_cluster_and_the_rollback(self):
         def peer(name, *flags, **options):
             return self.world.alertmanager(name, am_config(self.sink.url(name)), flags=[*FLAGS, *flags], **options)

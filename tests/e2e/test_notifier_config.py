@@ -157,8 +157,10 @@ class Dns(Case):
     def setUp(self):
         super().setUp()
         server = shutil.which("dnsmasq", path=os.environ.get("PATH", "") + ":/usr/sbin")
-        if not server or os.geteuid() != 0:
-            self.skipTest("needs dnsmasq (apt-get install dnsmasq-base) and root")
+        if not server:
+            self.skipTest("dnsmasq is not installed")
+        if os.geteuid() != 0:
+            self.skipTest("needs root")
         self.server = server
         self.ip = "127.%d.%d.%d" % tuple(random.randint(1, 254) for _ in range(3))
         self.resolv = self.world.write("resolv.conf", f"nameserver {self.ip}\n")

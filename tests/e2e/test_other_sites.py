@@ -93,7 +93,7 @@ class OtherSites(unittest.TestCase):
         statuses = [request("GET", v.address, "/-/reload" + query, headers=FIREFOX).status for query in ("", "?authKey=k")]
         self.assertEqual(statuses, [401, 200])
 
-    @unittest.skipUnless(browser.is_installed(), "needs Chromium")
+    @unittest.skipUnless(browser.is_installed(), "chromium is not installed")
     def test_in_a_browser(self):
         site = self.enterContext(mock_http.Server(EmptyPage))
         am, v = self.alertmanager("am"), self.vmalert("v")

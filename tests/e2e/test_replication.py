@@ -282,7 +282,7 @@ class Replication(unittest.TestCase):
     def test_clear_gossip_does_not_bypass_basic_authentication(self):
         self.check_protected_api(USERS)
 
-    @unittest.skipUnless(shutil.which("openssl"), "no openssl to make a certificate with")
+    @unittest.skipUnless(shutil.which("openssl"), "openssl is not installed")
     def test_clear_gossip_does_not_bypass_tls(self):
         subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "web.key", "-out", "web.crt",
                         "-subj", "/CN=am", "-addext", "subjectAltName=IP:127.0.0.1", "-days", "2"],

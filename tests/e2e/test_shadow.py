@@ -109,7 +109,7 @@ class Shadow(unittest.TestCase):
     def wait_kinds(self, shadow, *kinds):
         wait_for(kinds, lambda: sorted(d["kind"] for d in report(shadow)["differences"]) == sorted(kinds), alive=[shadow])
 
-    @unittest.skipUnless(os.path.exists(ALERTMANAGER_PACKAGED), "no packaged Alertmanager")
+    @unittest.skipUnless(os.path.exists(ALERTMANAGER_PACKAGED), "prometheus-alertmanager is not installed")
     def test_the_guide_beside_upstream(self):
         source = self.world.alertmanager("source", self.config("source", INHIBITION), packaged=True, cluster=False).start()
         request("POST", source.address, "/api/v2/silences", silence("Quiet"))

@@ -30,7 +30,7 @@ NOT_IN_GO = [0x808, 0x809, 0x80a, 0x80b]  # for Ed448 and RSA-PSS keys
 MIXED = [RSA[0xc014], ECDSA[0xc009], RSA[0xcca8], ECDSA[0xc02c]]
 
 
-@unittest.skipUnless(shutil.which("openssl"), "no openssl to make keys with")
+@unittest.skipUnless(shutil.which("openssl"), "openssl is not installed")
 class Offers(unittest.TestCase):
     def setUp(self):
         self.world = self.enterContext(World())

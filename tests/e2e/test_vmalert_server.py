@@ -177,7 +177,7 @@ class Connections(Case):
         return v
 
 
-@unittest.skipUnless(HAVE_OPENSSL, "no openssl to make certificates with")
+@unittest.skipUnless(HAVE_OPENSSL, "openssl is not installed")
 class Tls(Case):
     def openssl(self, *args):
         subprocess.run(["openssl", *args], cwd=self.world.folder, check=True, capture_output=True)

@@ -60,11 +60,11 @@ class ClusterLife(unittest.TestCase):
     def test_plain_one_packaged(self):
         self.live_plain(ONE_PACKAGED, ["ours", "packaged"])
 
-    @unittest.skipUnless(HAVE_OPENSSL, "no openssl to make certificates with")
+    @unittest.skipUnless(HAVE_OPENSSL, "openssl is not installed")
     def test_tls_two_packaged(self):
         self.live_over_tls(TWO_PACKAGED, ["packaged"])
 
-    @unittest.skipUnless(HAVE_OPENSSL, "no openssl to make certificates with")
+    @unittest.skipUnless(HAVE_OPENSSL, "openssl is not installed")
     def test_tls_one_packaged(self):
         self.live_over_tls(ONE_PACKAGED, ["ours", "packaged"])
 

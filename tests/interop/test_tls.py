@@ -26,7 +26,7 @@ def wait_members(peers, count, seconds):
                  alive=peers)
 
 
-@unittest.skipUnless(HAVE_OPENSSL, "no openssl to make certificates with")
+@unittest.skipUnless(HAVE_OPENSSL, "openssl is not installed")
 class OverTls(unittest.TestCase):
     def cluster(self, world, kinds):
         make_ca(world, "ca")

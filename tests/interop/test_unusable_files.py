@@ -81,7 +81,7 @@ class Side(Process):
         return request("POST", self.address, "/-/reload").status == 200
 
 
-@unittest.skipUnless(all(os.path.exists(path) for path in UPSTREAM.values()), "upstream's programs are not installed")
+@unittest.skipUnless(all(os.path.exists(path) for path in UPSTREAM.values()), "an upstream program is not installed")
 class Comparison(unittest.TestCase):
     def setUp(self):
         server = self.enterContext(mock_http.Server(Party, tls=certificates.context([LEAF]), ignores_errors=True))

@@ -11,14 +11,15 @@ BUILD_PACKAGES=(
     libsodium-dev libssl-dev libgnutls28-dev libre2-dev libprotobuf-c-dev libsnappy-dev libzstd-dev
     libcrypt-dev libunistring-dev libidn2-dev zlib1g-dev libsqlite3-dev librdkafka-dev
 )
-TEST_PACKAGES=(
-    libcmocka-dev clang clang-tidy clang-format libclang-rt-dev shellcheck flake8 valgrind mold
-    python3 python3-yaml python3-jsonschema python3-grpcio python3-prometheus-client
-    kcat clang-tools curl procps
-    prometheus prometheus-alertmanager victoria-metrics chromium dnsmasq-base iproute2 nftables
-)
+TEST_PACKAGES=(libcmocka-dev python3)
+FUZZ_PACKAGES=(clang libclang-rt-dev)
+LINT_PACKAGES=(clang clang-tidy clang-format clang-tools libclang-rt-dev shellcheck flake8)
+E2E_PACKAGES=(python3-yaml python3-jsonschema python3-grpcio python3-prometheus-client curl procps openssl iproute2)
+# A test that needs a program of these two lists is skipped without it.
+UPSTREAM_PACKAGES=(prometheus prometheus-alertmanager victoria-metrics)
+HELPER_PACKAGES=(chromium dnsmasq-base git kcat nftables)
 # Other packages bring the same file, and dpkg would refuse a second one.
-command -v kubectl >/dev/null || TEST_PACKAGES+=(kubernetes-client)
+command -v kubectl >/dev/null || HELPER_PACKAGES+=(kubernetes-client)
 NIGHTLY_PACKAGES=(buildah busybox debootstrap dpkg-dev file iptables llvm qemu-user systemd-container
     libgnutls-dane0 libidn12 libnss-wrapper) # these three for Exim
 NIGHTLY_CONDA_PACKAGES=(kubernetes-server=1.34 kubernetes-client=1.34 etcd coredns)
@@ -61,14 +62,56 @@ install_packages() {
     (apt_install "${missing[@]}") || fail "apt-get could not install: ${missing[*]}"
 }
 
-# The linters of the pages' scripts, from the npm registry. Where it does not answer, all else is built
-# and tested, and ctest shows `eslint` and `tsc` as skipped.
+# Goes on without those that cannot be installed, unless TOCSIN_CI is 1.
+install_optional_packages() {
+    local name
+    (install_packages "$@") && return
+    [ "${TOCSIN_CI:-}" != 1 ] || exit 1
+    for name in "$@"; do
+        (install_packages "$name") >/dev/null 2>&1 || echo "warning: going on without $name" >&2
+    done
+}
+
+# install_for_check [argument of ./check…]: installs what the selected tests need.
+install_for_check() {
+    install_packages "${BUILD_PACKAGES[@]}" "${TEST_PACKAGES[@]}"
+    install_optional_packages mold
+    case $* in
+    "-L unit" | "-L golden" | "-L sim" | "-L model") ;;
+    --fuzz*) install_packages "${FUZZ_PACKAGES[@]}" ;;
+    --lint*)
+        install_packages "${LINT_PACKAGES[@]}"
+        install_npm_tools
+        ;;
+    --extended*)
+        install_packages "${E2E_PACKAGES[@]}"
+        install_optional_packages "${UPSTREAM_PACKAGES[@]}" valgrind
+        install_conda_packages kubernetes-helm
+        ;;
+    --nightly*)
+        install_packages "${E2E_PACKAGES[@]}" "${FUZZ_PACKAGES[@]}" "${LINT_PACKAGES[@]}" "${NIGHTLY_PACKAGES[@]}"
+        install_optional_packages "${UPSTREAM_PACKAGES[@]}" "${HELPER_PACKAGES[@]}" valgrind
+        install_npm_tools
+        install_conda_packages kubernetes-helm "${NIGHTLY_CONDA_PACKAGES[@]}"
+        unpack_containerd
+        unpack_exim
+        ;;
+    *)
+        install_packages "${E2E_PACKAGES[@]}"
+        install_optional_packages "${UPSTREAM_PACKAGES[@]}" "${HELPER_PACKAGES[@]}"
+        install_npm_tools
+        ;;
+    esac
+}
+
+# The linters of the pages' scripts and axe-core, from the npm registry. Where it does not answer, all else is built
+# and tested, and the tests that need them are skipped.
 install_npm_tools() {
     local folder=build/npm
     if cmp -s tests/tools/package-lock.json $folder/package-lock.json && [ -e $folder/node_modules/.package-lock.json ]; then
         return
     fi
-    command -v npm >/dev/null || install_packages npm
+    command -v npm >/dev/null || install_optional_packages npm
     mkdir -p $folder
     cp tests/tools/package.json tests/tools/package-lock.json $folder
     run_logged build/npm.log timeout 180 npm ci --prefix $folder --prefer-offline --ignore-scripts --no-audit --no-fund ||

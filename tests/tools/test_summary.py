@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Each kind of test result reaches the closing summary, through the real ctest and run_test.py."""
 
+import os
 import pathlib
 import subprocess
 import sys
@@ -10,11 +11,12 @@ import unittest
 
 TOOLS = pathlib.Path(__file__).resolve().parent
 SAMPLE = """\
-import unittest
+import harness, unittest
 class T(unittest.TestCase):
     def test_pass(self): pass
     def test_fail(self): self.fail()
     def test_skip(self): self.skipTest("needs root")
+    def test_absent(self): harness.need_program("./absent")
 unittest.main()
 """
 RUN_SAMPLE = f'"{sys.executable}" "{TOOLS.parent}/e2e/run_test.py" sample.py'
@@ -45,13 +47,24 @@ Failed:
 
 
 class Summary(unittest.TestCase):
-    def test_every_outcome(self) -> None:
+    def summarise(self, tests, ci):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (directory / "sample.py").write_text(SAMPLE)
-        (directory / "CTestTestfile.cmake").write_text(TESTS)
+        (directory / "CTestTestfile.cmake").write_text(tests)
         results = directory / "results.xml"
-        subprocess.run(["ctest", "--output-junit", results], cwd=directory, capture_output=True, check=False)
-        self.assertEqual(subprocess.check_output([TOOLS / "summary.py", results], text=True), EXPECTED)
+        subprocess.run(["ctest", "--output-junit", results], cwd=directory, capture_output=True, check=False,
+                       env={**os.environ, "PYTHONPATH": str(TOOLS.parent / "e2e"), "PYTHONDONTWRITEBYTECODE": "1"})
+        done = subprocess.run([TOOLS / "summary.py", results], env={**os.environ, "TOCSIN_CI": ci}, capture_output=True)
+        return done.returncode, done.stdout.decode()
+
+    def test_every_outcome(self):
+        self.assertEqual(self.summarise(TESTS, ci="1"), (1, EXPECTED))
+
+    def test_a_missing_program_fails_only_in_ci(self):
+        tests = f"add_test(a {RUN_SAMPLE} T.test_pass T.test_absent)"
+        line = "a: T.test_absent: ./absent is not installed"
+        self.assertEqual(self.summarise(tests, ci=""), (0, f"Partly skipped:\n  {line}\n1 passed, 0 failed, 0 skipped\n"))
+        self.assertEqual(self.summarise(tests, ci="1"), (1, f"Failed:\n  {line}\n0 passed, 1 failed, 0 skipped\n"))
 
 
 if __name__ == "__main__":

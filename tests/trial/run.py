@@ -176,6 +176,8 @@ def parse_options() -> argparse.Namespace:
             parser.error(f"{directory} has no {RECORDING}")
     for program in itertools.chain(*programs(options), network.TOOLS if options.network else ()):
         if not options.judge and not shutil.which(program):
+            if os.path.dirname(program) in ("", harness.PACKAGED):
+                parser.exit(77, f"SKIPPED: {program} is not installed\n")
             parser.error(f"{program} is not installed")
     return options
 
