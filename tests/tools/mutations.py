@@ -50,14 +50,14 @@ STATEMENT = re.compile(r"(?:[;{})]|\belse|:)\s*?\n +(?=\w+\(|\w+(?:(?:->|\.)\w+)
 # A failed check is no behaviour, and LeakSanitizer finds what is not freed.
 NOT_MUTATED = re.compile(r"(?:\w*assert|invariant|panic|defer|va_\w+|[A-Z_]+|\w+_(?:free|done|unref))\(")
 FUNCTION_BODY = re.compile(r"^\{$[\s\S]*?^\}$", re.MULTILINE)
-# Checks, and what the compiler must evaluate: a switch is no constant.
-NOT_CHANGED = re.compile(r"\b(?:static [^=;]*\{[^}]*|static |enum \{|\w*assert\(|panic\()[^;]*|\binvariant\([^;{]*|\bcase [^:]*"
-                         r"|\[[^]a-z]*\]|\[[^]]*(?:sizeof|ARRAY_LEN)[^]]*\]")
+# Checks, the heads of loop macros, and what the compiler must evaluate: a switch is no constant.
+NOT_CHANGED = re.compile(r"\b(?:static [^=;]*\{[^}]*|static |enum \{|\w*assert\(|panic\()[^;]*|\binvariant\([^;{]*"
+                         r"|\bcase [^:]*|\w*each\w* \(.*|\[[^]a-z]*\]|\[[^]]*(?:sizeof|ARRAY_LEN)[^]]*\]")
 COMPARISON = re.compile(r"(?<= )(?:[<>]=?|[=!]=)(?=\s)")
 OTHER_COMPARISON = {"<": "<=", "<=": "<", ">": ">=", ">=": ">", "==": ">=", "!=": "<"}
 COMPARISON_BOUNDARY = re.compile(r"&&|\|\||[?:,]| [-+*/|&^=!]?=\s| [&|^]\s|\breturn\b")
 # A subscript, or a loop counter as an argument.
-INDEX = re.compile(r"(?<=[\w\])]\[)[a-z](?:\w|\.|->)*(?: [-+] \w+)?(?=\])|(?:(?<=, )|(?<=\w\())[ijk](?=[,)])")
+INDEX = re.compile(r"(?<=[\w\])]\[)[a-z](?:[a-z\d_.]|->)*(?: [-+] \w+)?(?=\])|(?:(?<=, )|(?<=\w\())[ijk](?=[,)])")
 VALUE = re.compile(r"\b(?:true|false)\b|(?:(?<= [-+*/=] )|(?<=return ))(?:0|[1-9]\d*)(?=[\s;,)}])")
 INITIALISER = re.compile(r"[{,]\s*(?:\.\w+)+ =\s+(?![\s{]|(?:0|NULL|true|false|\w+_INIT)\b)")
 
