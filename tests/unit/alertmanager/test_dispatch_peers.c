@@ -92,6 +92,38 @@ static void a_new_peer_pays_a_debt_after_it_has_flushed_the_resolved_alert(UNUSE
     world_done(&w);
 }
 
+static struct buf pushed_debts;
+
+static void push_debts(UNUSED void *owner, UNUSED const struct alert *a, str debts)
+{
+    buf_put(&pushed_debts, debts);
+}
+
+static void the_debt_of_each_integration_is_pushed_to_the_peers(UNUSED void **state)
+{
+    const char *config = "route: {receiver: pair, group_wait: 0s, group_interval: 60s}\n"
+                         "receivers: [{name: pair}]\n";
+    struct world w;
+    world_init_with(&w, config, 0);
+    w.dispatcher->opt.share_debts = push_debts;
+    w.has_peers = true;
+    w.fails_until = TIME_MAX;
+    run_until(&w, 10);
+    put(&w, "n=1", 10, 20);
+    run_until(&w, 80);
+    world_done(&w);
+
+    world_init_with(&w, config, 0); // the peer
+    run_until(&w, 80);
+    put(&w, "n=1", 10, 20);
+    run_until(&w, 90);
+    merge_debt(&w, buf_str(&pushed_debts));
+    buf_done(&pushed_debts);
+    run_until(&w, 300);
+    check_told(&w, "90.0: 1; 90.0: 1; 150.0: -1; 150.0: -1; ");
+    world_done(&w);
+}
+
 static void a_debt_is_dated_by_the_monotonic_clock(UNUSED void **state)
 {
     defer(buf_done) struct buf right = {0};
@@ -207,6 +239,7 @@ int test_dispatch_peers(void)
         cmocka_unit_test(a_replaced_peer_does_not_count_as_stopped),
         cmocka_unit_test(a_fallback_does_not_repeat_a_held_alert),
         cmocka_unit_test(a_new_peer_pays_a_debt_after_it_has_flushed_the_resolved_alert),
+        cmocka_unit_test(the_debt_of_each_integration_is_pushed_to_the_peers),
         cmocka_unit_test(a_debt_is_dated_by_the_monotonic_clock),
         cmocka_unit_test(a_late_firing_that_crosses_a_resolution_is_resolved_again),
         cmocka_unit_test(an_overlapping_request_with_an_earlier_resolution_closes_nothing),
