@@ -285,6 +285,10 @@ const struct tpl_value *tpl_call_data(const struct tpl_call *call);
 // Parses `text` in a clone of the executing set, and runs it on the outermost data within the same
 // limits. An error has its complete text ("template: :1:3: …").
 bool tpl_call_render(struct tpl_call *call, str text, struct buf *out, struct err *err);
+// Runs a template of the executing set on `data` within the same limits. It runs as text even in an
+// HTML set, with `escape` as in tpl_run.
+bool tpl_call_execute(struct tpl_call *call, str name, struct tpl_value data,
+                      void (*escape)(struct buf *out, str text), struct buf *out, struct err *err);
 
 // ---- sets ------------------------------------------------------------------------------------
 
@@ -318,6 +322,8 @@ bool tpl_prepare(struct tpl_set *set, str name, struct err *err);
 // only when it reaches such a call. Errors: ERR_NOT_FOUND ("template: name:1: template "x" not
 // defined"), listing each missing template once.
 bool tpl_check_calls(const struct tpl_set *set, str name, struct err *err);
+// Returns whether a clone itself defines `name`, or a template that it calls, directly or not.
+bool tpl_is_redefined(const struct tpl_set *clone, str name);
 
 struct tpl_run {
     struct tpl_value data;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds the calls of undefined templates (tpl_check_calls).
+// Follows the calls between templates, to find those that are undefined or redefined.
 #include "base/text/gotpl/gotpl_internal.h"
 #include "base/text/unicode.h"
 
@@ -16,6 +16,13 @@ struct calls {
     struct called *last;
     struct buf missing;
 };
+
+static void calls_done(struct calls *c)
+{
+    buf_done(&c->missing);
+    map_done(&c->by_name);
+    arena_done(&c->mem);
+}
 
 static bool has_name(const void *item, const void *name)
 {
@@ -57,14 +64,22 @@ static void look_into(struct calls *c, const struct node *list)
 
 bool tpl_check_calls(const struct tpl_set *set, str name, struct err *err)
 {
-    struct calls c = {.set = set, .missing.max = ERR_TEXT_BYTES};
+    defer(calls_done) struct calls c = {.set = set, .missing.max = ERR_TEXT_BYTES};
     note_called(&c, name, NULL);
     for (const struct called *called = c.last; called; called = called->next)
         look_into(&c, called->root);
-    bool ok =
-        c.missing.n == 0 || err_set(err, ERR_NOT_FOUND, "template: %.*s", STR(buf_str(&c.missing)));
-    buf_done(&c.missing);
-    map_done(&c.by_name);
-    arena_done(&c.mem);
-    return ok;
+    return c.missing.n == 0 ||
+           err_set(err, ERR_NOT_FOUND, "template: %.*s", STR(buf_str(&c.missing)));
+}
+
+bool tpl_is_redefined(const struct tpl_set *clone, str name)
+{
+    defer(calls_done) struct calls c = {.set = clone, .missing.max = ERR_TEXT_BYTES};
+    note_called(&c, name, NULL);
+    for (const struct called *called = c.last; called; called = called->next) {
+        if (tpl_find_own(clone, called->name))
+            return true;
+        look_into(&c, called->root);
+    }
+    return false;
 }

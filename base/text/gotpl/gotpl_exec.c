@@ -348,7 +348,7 @@ static enum walk walk_range(struct tpl_exec *e, const struct node *n)
 
 static const struct tpl_tree *find_tree(const struct tpl_exec *e, str name)
 {
-    if (!e->set->options.is_html)
+    if (!e->escaped)
         return tpl_find(e->set, name);
     return map_find(e->escaped, tpl_name_hash(name), tpl_tree_has_name, &name);
 }
@@ -472,14 +472,14 @@ static struct exec_budget budget_of(const struct tpl_run *run)
     };
 }
 
-static bool execute(const struct tpl_set *set, str name, const struct tpl_run *run,
+static bool execute(const struct tpl_set *set, bool is_html, str name, const struct tpl_run *run,
                     const struct tpl_value *root, struct exec_budget *budget, struct buf *out,
                     struct err *err)
 {
     defer(map_done) struct map escaped_now = {0};
-    const struct map *escaped = &set->prepared;
+    const struct map *escaped = is_html ? &set->prepared : NULL;
     const struct tpl_tree *tree = NULL;
-    if (set->options.is_html) {
+    if (is_html) {
         tree = map_find(escaped, tpl_name_hash(name), tpl_tree_has_name, &name);
         if (!tree) {
             escaped = &escaped_now;
@@ -520,7 +520,7 @@ bool tpl_execute(const struct tpl_set *set, str name, const struct tpl_run *run,
                  struct err *err)
 {
     struct exec_budget budget = budget_of(run);
-    return execute(set, name, run, &run->data, &budget, out, err);
+    return execute(set, set->options.is_html, name, run, &run->data, &budget, out, err);
 }
 
 const struct tpl_value *tpl_call_data(const struct tpl_call *call)
@@ -542,7 +542,23 @@ bool tpl_call_render(struct tpl_call *call, str text, struct buf *out, struct er
     run.data = *outer->root;
     run.escape = NULL; // the caller's result is escaped when it is printed
     outer->budget->depth_left--;
-    bool is_good = execute(set, S(""), &run, outer->root, outer->budget, out, err);
+    bool is_good =
+        execute(set, outer->escaped != NULL, S(""), &run, outer->root, outer->budget, out, err);
+    outer->budget->depth_left++;
+    return is_good;
+}
+
+bool tpl_call_execute(struct tpl_call *call, str name, struct tpl_value data,
+                      void (*escape)(struct buf *out, str text), struct buf *out, struct err *err)
+{
+    struct tpl_exec *outer = call->exec;
+    if (outer->budget->depth_left == 0)
+        return err_set(err, ERR_LIMIT, "exceeded maximum template depth (100000)");
+    struct tpl_run run = *outer->run;
+    run.data = data;
+    run.escape = escape;
+    outer->budget->depth_left--;
+    bool is_good = execute(outer->set, false, name, &run, outer->root, outer->budget, out, err);
     outer->budget->depth_left++;
     return is_good;
 }
