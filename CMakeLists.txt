@@ -213,6 +213,12 @@ target_link_libraries(base_manual PUBLIC base_text)
 tocsin_library(gossip gossip PROTO cluster.proto LINK base_env base_model)
 tocsin_library(rules rules LINK base_trace)
 tocsin_library(notify notify LINK base_trace)
+set(templates ${CMAKE_BINARY_DIR}/generated/notify/templates.c)
+add_custom_command(OUTPUT ${templates}
+  COMMAND ${CMAKE_COMMAND} -DOUT=${templates} -P notify/templates/embed.cmake
+  DEPENDS notify/templates/readable.tmpl notify/templates/embed.cmake base/text/embed_assets.cmake
+  WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM)
+target_sources(notify PRIVATE ${templates})
 tocsin_library(alertmanager_core alertmanager PROTO states/nflog.proto states/silence.proto ASSETS assets
   EXCLUDE "/(main\\.c|amtool/.*)$" LINK gossip notify base_service base_manual PkgConfig::SQLITE)
 tocsin_library(amtool_core alertmanager/amtool EXCLUDE "/main\\.c$" LINK alertmanager_core)

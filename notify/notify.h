@@ -169,8 +169,9 @@ struct notify_group {
     const struct labels *group_labels;
     str route_id;
     dur_ns group_interval, repeat_interval;
-    bool is_escalation; // the group is an escalation, which does not notify acknowledged alerts
-    bool has_wait;      // it is an escalation or a fallback
+    dur_ns escalation_wait; // the route's wait if the group is an escalation, or else 0
+    bool is_escalation;     // the group is an escalation, which does not notify acknowledged alerts
+    bool has_wait;          // it is an escalation or a fallback
     bool has_fallback;
     const struct integration *const *integrations;
     size_t integration_count;

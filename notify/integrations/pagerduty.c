@@ -186,6 +186,19 @@ static void log_without_details(struct notify_attempt *a, size_t bytes)
                         LOG_STR("group_key", a->message.group->group_key)));
 }
 
+// Among the default details, only a readable message has "alerts", and its size is bounded.
+static str render_short_details(struct notify_attempt *a)
+{
+    const struct pagerduty_conf *conf = a->integration->conf;
+    const struct yaml_node *alerts =
+        conf->details && !conf->has_own_details ? yaml_get(conf->details, S("alerts")) : NULL;
+    str text = alerts ? text_detail(&a->texts, "details", alerts->text) : S("");
+    if (text.n > 0 && text.n < EVENT_BYTES_MAX / 2 && json_parse(text, false, a->mem, NULL))
+        return arena_printf(a->mem, "{\"alerts\":%.*s}", STR(text));
+    return S("{\"error\":\"Custom details have been removed because the original event "
+             "exceeds the maximum size of 512KB\"}");
+}
+
 // Encodes the event into a->body. An event that is too large is sent without its details.
 static str encode(struct notify_attempt *a, struct event *e, put_event_fn *put)
 {
@@ -194,8 +207,7 @@ static str encode(struct notify_attempt *a, struct event *e, put_event_fn *put)
     if (body.n <= EVENT_BYTES_MAX)
         return body;
     log_without_details(a, body.n);
-    e->details = S("{\"error\":\"Custom details have been removed because the original event "
-                   "exceeds the maximum size of 512KB\"}");
+    e->details = render_short_details(a);
     put(a, e);
     return attempt_body(a);
 }

@@ -26,6 +26,7 @@ struct pagerduty_conf {
     struct yaml_list images;         // holds struct pagerduty_image
     struct yaml_list links;          // holds struct pagerduty_link
     str source, severity, class, component, group;
+    bool has_own_details, has_own_links; // the configuration sets them
 };
 
 extern const struct integration_ops PAGERDUTY_OPS;

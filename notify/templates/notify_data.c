@@ -73,6 +73,7 @@ struct tpldata *notify_data(const struct integration *integration, const struct 
         .idempotency_key = m->key,
         .notification_reason = notify_reason_str(m->reason),
         .fallback_reason = m->fallback_reason,
+        .escalation_wait = m->group->escalation_wait,
         .group_labels = tplkv_from_labels(m->group->group_labels, mem),
         .route_labels = tplkv_from_labels(m->route_labels, mem),
         .external_url = integration->context->external_url,

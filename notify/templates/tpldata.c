@@ -2,6 +2,7 @@
 #include "notify/templates/tpldata.h"
 
 #include "notify/templates/ack_link.h"
+#include "notify/templates/tplbrief.h"
 
 #define NAME(text) .name = {text, sizeof(text) - 1}
 #define JSON(text) .json = {text, sizeof(text) - 1}
@@ -528,6 +529,11 @@ static bool data_idempotency_key(TPL_ARGS)
 // Tocsin's additions are methods, so that the data prints and encodes as upstream's does.
 static const struct tpl_func DATA_METHODS[] = {
     {NAME("AckURL"), .call = data_ack_url},
+    {NAME("Brief"), .call = tplbrief_brief},
+    {NAME("ComposeText"), .params = {&TPL_STRING, &TPL_STRING, &TPL_INT},
+     .call = tplbrief_compose_text},
+    {NAME("ComposeTitle"), .params = {&TPL_STRING, &TPL_STRING, &TPL_INT},
+     .call = tplbrief_compose_title},
     {NAME("FallbackReason"), .call = data_fallback_reason},
     {NAME("GroupKey"), .call = data_group_key},
     {NAME("IdempotencyKey"), .call = data_idempotency_key},

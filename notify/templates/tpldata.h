@@ -44,7 +44,8 @@ struct tpldata {
     const struct tpldata *whole;
     str group_key, idempotency_key;
     str notification_reason;
-    str fallback_reason; // empty unless a fallback receiver is notified
+    str fallback_reason;    // empty unless a fallback receiver is notified
+    dur_ns escalation_wait; // 0 unless an escalation is notified
     struct tplkv group_labels, common_labels, common_annotations, route_labels;
     str external_url;
     struct ack_link *ack_link;      // NULL in sample data

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// brief.h: what a person needs to know of a notification, as data for readable.tmpl.
+//
+// A brief is about the firing alerts, or about the resolved ones if none fires: its subject. It has
+// what they share once, and for each listed alert only what differs. The survey reads every alert
+// once and keeps a bounded number, so briefs of several sizes cost no more for a large group.
+// docs/reference/messages.md describes the members. Everything is borrowed or lives in `mem`.
+#pragma once
+#include "notify/templates/tpldata.h"
+
+#define BRIEF_ROWS_MAX 50
+
+struct brief_room {
+    size_t rows;       // listed alerts of each status; at most BRIEF_ROWS_MAX
+    size_t text_runes; // of a description; other texts get half
+    size_t url_bytes;  // a longer link leads to the alert's page instead
+};
+
+struct brief_link {
+    str name, url;
+};
+
+struct brief_row {
+    str name, labels, summary, description, runbook_url; // empty if the subject shares it
+    str url, duration, recovery_value, acknowledged_by;
+    bool is_new; // and others are not
+};
+
+struct brief_list {
+    struct brief_row *rows; // none if the subject is a single alert
+    size_t row_count, count, unlisted_count;
+};
+
+struct brief {
+    const struct tpldata *data;
+    bool is_resolved, is_reminder;
+    str severity, names, headline, place, summary, description, labels;
+    str began, ended, duration, recovery_value, acknowledged_by;
+    str unanswered_for, fallback_reason;
+    size_t count; // of the subject
+    struct tplkv notes;
+    struct brief_list firing, resolved;
+    struct brief_link *links;
+    size_t link_count;
+    str ack_url, runbook_url, dashboard_url, graph_url, silence_url, details_url;
+};
+
+struct brief_survey;
+
+// Times are shown in the zone `local`; NULL: UTC.
+const struct brief_survey *brief_survey(const struct tpldata *d, time_ns now,
+                                        const struct tzone *local, struct arena *mem);
+const struct brief *brief_make(const struct brief_survey *s, struct brief_room room,
+                               struct arena *mem);

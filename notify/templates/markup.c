@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "notify/templates/markup.h"
+
+#include "base/core/utf8.h"
+
+// A span of a draft is SPAN_BEGIN text SPAN_END if bold, or SPAN_BEGIN label SPAN_URL url SPAN_END.
+#define SPAN_BEGIN '\x02'
+#define SPAN_END   '\x03'
+#define SPAN_URL   '\x1f'
+
+#define ZERO_WIDTH_SPACE S("\u200b")
+#define URL_PUNCTUATION  "-._~/?#=&%+:,;"
+
+struct markup {
+    const char *name;
+    // Patterns, in which $t is the text and $u the URL. NULL: the text alone.
+    const char *text, *bold, *link;
+    const char *line_break;  // NULL: "\n"
+    const char *head, *tail; // around the whole text; may be NULL
+    // Sets of characters, by how they are made harmless. Each may be NULL.
+    const char *as_entity, *backslashed;
+    const char *backslashed_at_edge; // unless it is inside a word, where it means nothing
+    const char *replaced_at_edge;
+    const char *separated; // from the next character, by a zero-width space
+    bool has_blocks;       // the start of a line can make a list or a heading
+    bool links_urls;       // a URL in the text becomes a link, because escaping would break it
+};
+
+#define MARKDOWN                                                                                   \
+    .bold = "**$t**", .link = "[$t]($u)", .backslashed_at_edge = "_", .has_blocks = true,          \
+    .links_urls = true
+#define ADF_TEXT(marks) "{\"type\":\"text\",\"text\":\"$t\"" marks "},"
+
+// clang-format off
+static const struct markup MARKUPS[] = {
+    // Some services find HTML or Markdown's links even in plain text.
+    {"plain", .link = "$t: $u", .separated = "<]"},
+    {"html", .bold = "<b>$t</b>", .link = "<a href=\"$u\">$t</a>", .as_entity = "&<>\""},
+    {"markdown", MARKDOWN, .line_break = "  \n", .as_entity = "&<>", .backslashed = "\\`*~[]|$"},
+    {"teams", MARKDOWN, .line_break = "\n\n", .as_entity = "&<>", .backslashed = "\\`*~[]",
+     .separated = "{"},
+    {"discord", MARKDOWN, .backslashed = "\\`*~[]|<>"},
+    {"slack", .bold = "*$t*", .link = "<$u|$t>", .as_entity = "&<>", .replaced_at_edge = "*_~`",
+     .links_urls = true},
+    {"rocketchat", .bold = "*$t*", .link = "[$t]($u)", .replaced_at_edge = "*_~`",
+     .separated = "<]", .has_blocks = true, .links_urls = true},
+    {"wechat", .bold = "**$t**", .link = "[$t]($u)", .replaced_at_edge = "*`", .separated = "<]",
+     .has_blocks = true},
+    // Telegram's first Markdown cannot escape inside a span.
+    {"telegram-markdown", .link = "[$t]($u)", .backslashed = "_*`[", .separated = "\\"},
+    {"telegram-markdownv2", .bold = "*$t*", .link = "[$t]($u)",
+     .backslashed = "\\_*[]()~`>#+-=|{}.!"},
+    {"jira", .bold = "*$t*", .link = "[$t|$u]", .as_entity = "\\", .backslashed = "*{}[]|!^~",
+     .backslashed_at_edge = "_-+?", .has_blocks = true, .links_urls = true},
+    // Atlassian Document Format. The last node takes up the comma of the one before it.
+    {"adf", .text = ADF_TEXT(""), .bold = ADF_TEXT(",\"marks\":[{\"type\":\"strong\"}]"),
+     .link = ADF_TEXT(",\"marks\":[{\"type\":\"link\",\"attrs\":{\"href\":\"$u\"}}]"),
+     .line_break = "{\"type\":\"hardBreak\"},", .backslashed = "\\\"", .links_urls = true,
+     .head = "{\"type\":\"doc\",\"version\":1,\"content\":[{\"type\":\"paragraph\",\"content\":[",
+     .tail = "{\"type\":\"hardBreak\"}]}]}"},
+};
+// clang-format on
+
+static bool is_in(char c, const char *set)
+{
+    return set && char_is_one_of(c, set);
+}
+
+const struct markup *markup_find(str name, struct err *err)
+{
+    for (size_t i = 0; i < ARRAY_LEN(MARKUPS); i++) {
+        if (str_eq(name, str_c(MARKUPS[i].name)))
+            return &MARKUPS[i];
+    }
+    defer(buf_done) struct buf known = {0};
+    for (size_t i = 0; i < ARRAY_LEN(MARKUPS); i++)
+        buf_printf(&known, "%s%s", i ? ", " : "", MARKUPS[i].name);
+    err_set(err, ERR_NOT_FOUND, "markup \"%.*s\" is not one of %.*s", STR(name),
+            STR(buf_str(&known)));
+    return NULL;
+}
+
+bool markup_escapes_html(const struct markup *m)
+{
+    return is_in('<', m->as_entity);
+}
+
+static size_t scheme_bytes(str url)
+{
+    if (str_eq_nocase(str_slice(url, 0, 7), S("http://")))
+        return 7;
+    return str_eq_nocase(str_slice(url, 0, 8), S("https://")) ? 8 : 0;
+}
+
+bool markup_is_web_url(str url)
+{
+    size_t host = scheme_bytes(url);
+    return host > 0 && url.n > host && str_find_any(url, 0, " \t\r\n") == STR_NONE;
+}
+
+// ---- drafts ------------------------------------------------------------------------------------
+
+static bool is_control(uint32_t rune) // also line separators and bidirectional overrides
+{
+    return rune < ' ' || (rune >= 0x7f && rune < 0xa0) || (rune >= 0x2028 && rune <= 0x202e) ||
+           (rune >= 0x2066 && rune <= 0x2069);
+}
+
+static void put_without_controls(struct buf *out, str text, bool keeps_lines)
+{
+    for (size_t width; text.n; text = str_skip(text, width)) {
+        uint32_t rune = utf8_decode(text, &width);
+        buf_put_rune(out, is_control(rune) && !(keeps_lines && rune == '\n') ? ' ' : rune);
+    }
+}
+
+void markup_draft_text(struct buf *draft, str text)
+{
+    put_without_controls(draft, text, true);
+}
+
+void markup_draft_bold(struct buf *draft, str text)
+{
+    buf_put_c(draft, SPAN_BEGIN);
+    put_without_controls(draft, text, false);
+    buf_put_c(draft, SPAN_END);
+}
+
+// Returns the length of "http://[::1]", or 0 if the host is no IPv6 address.
+static size_t ipv6_origin_bytes(str url)
+{
+    size_t host = scheme_bytes(url), end = host + 1;
+    while (char_is_hex(str_at(url, end)) || str_at(url, end) == ':')
+        end++;
+    return str_at(url, host) == '[' && str_at(url, end) == ']' ? end + 1 : 0;
+}
+
+static bool is_url_char(char c) // it ends a link in no markup
+{
+    return char_is_alnum(c) || char_is_one_of(c, URL_PUNCTUATION);
+}
+
+void markup_draft_link(struct buf *draft, str label, str url)
+{
+    if (!markup_is_web_url(url)) {
+        markup_draft_text(draft, label);
+        return;
+    }
+    buf_put_c(draft, SPAN_BEGIN);
+    put_without_controls(draft, label, false);
+    buf_put_c(draft, SPAN_URL);
+    for (size_t i = 0, kept = ipv6_origin_bytes(url); i < url.n; i++) {
+        if (i < kept || is_url_char(url.p[i]))
+            buf_put_c(draft, url.p[i]);
+        else
+            buf_printf(draft, "%%%02X", (uint8_t)url.p[i]);
+    }
+    buf_put_c(draft, SPAN_END);
+}
+
+// ---- escaping ----------------------------------------------------------------------------------
+
+static str substitute_of(char c)
+{
+    static const str SUBSTITUTES[] = {S_INIT("&&amp;"),  S_INIT("<&lt;"),
+                                      S_INIT(">&gt;"),   S_INIT("\"&quot;"),
+                                      S_INIT("\\&#92;"), S_INIT("*∗"),
+                                      S_INIT("_ˍ"),      S_INIT("~∼"),
+                                      S_INIT("`ˋ")}; // each after its character
+    size_t i = 0;
+    while (SUBSTITUTES[i].p[0] != c)
+        i++;
+    return str_skip(SUBSTITUTES[i], 1);
+}
+
+// A mail address or "a < b" stays as it is, so that it can be copied.
+static bool needs_separator(const struct markup *m, bool follows_word, char c, str rest)
+{
+    char next = str_at(rest, 0);
+    if (c == '@')
+        return !follows_word || str_starts(rest, S("everyone")) || str_starts(rest, S("here"));
+    return is_in(c, m->separated) && (c == ']' ? next == '(' : !char_is_one_of(next, " ="));
+}
+
+static void put_escaped(struct buf *out, const struct markup *m, str text)
+{
+    for (size_t i = 0; i < text.n; i++) {
+        char c = text.p[i];
+        bool follows_word = i > 0 && char_is_alnum(text.p[i - 1]);
+        bool is_edge = !follows_word || !char_is_alnum(str_at(text, i + 1)) || is_in(c, "*`");
+        if (is_in(c, m->backslashed) || (is_edge && is_in(c, m->backslashed_at_edge)))
+            buf_put_c(out, '\\');
+        if (is_in(c, m->as_entity) || (is_edge && is_in(c, m->replaced_at_edge)))
+            buf_put(out, substitute_of(c));
+        else
+            buf_put_c(out, c);
+        if (needs_separator(m, follows_word, c, str_skip(text, i + 1)))
+            buf_put(out, ZERO_WIDTH_SPACE);
+    }
+}
+
+// Matches "# a", "- a", "1. a", and Jira's "h1. a" and "bq. a".
+static bool may_begin_block(str line)
+{
+    size_t from = line.p[0] == 'h', digits = str_count_digits(line, from);
+    return char_is_one_of(line.p[0], "#-+=>") || str_starts(line, S("bq.")) ||
+           (digits > 0 && char_is_one_of(str_at(line, from + digits), ".)"));
+}
+
+// ---- writing -----------------------------------------------------------------------------------
+
+static void put_url(struct buf *out, const struct markup *m, str url)
+{
+    // Not every reader of Markdown decodes entities in a link's target.
+    bool needs_entities = m->link[0] == '<';
+    for (size_t i = 0; i < url.n; i++)
+        buf_put(out, needs_entities && url.p[i] == '&' ? S("&amp;") : str_from(url.p + i, 1));
+}
+
+static void put_pattern(struct buf *out, const struct markup *m, const char *pattern, str text,
+                        str url)
+{
+    for (const char *p = pattern ?: "$t"; text.n && *p; p++) {
+        if (*p != '$')
+            buf_put_c(out, *p);
+        else if (*++p == 't')
+            put_escaped(out, m, text);
+        else
+            put_url(out, m, url);
+    }
+}
+
+// Returns the URL that the text begins with, without the punctuation of its sentence.
+static str leading_url(str text)
+{
+    size_t host = scheme_bytes(text), end = host;
+    while (host > 0 && is_url_char(str_at(text, end)))
+        end++;
+    while (end > host && char_is_one_of(text.p[end - 1], ".,;:?"))
+        end--;
+    return str_slice(text, 0, end > host ? end : 0);
+}
+
+static void put_text(struct buf *out, const struct markup *m, str text)
+{
+    size_t done = 0;
+    for (size_t i = 0; m->links_urls && i < text.n; i++) {
+        // After "!", a link would be an image.
+        str url = i == 0 || text.p[i - 1] == ' ' ? leading_url(str_skip(text, i)) : S("");
+        if (url.n == 0)
+            continue;
+        put_pattern(out, m, m->text, str_slice(text, done, i), S(""));
+        // Discord shows no link whose label has a scheme.
+        put_pattern(out, m, m->link, str_skip(url, scheme_bytes(url)), url);
+        done = i + url.n;
+    }
+    put_pattern(out, m, m->text, str_skip(text, done), S(""));
+}
+
+static void put_spans(struct buf *out, const struct markup *m, str line)
+{
+    for (str text, span, url; line.n;) {
+        str_cut(line, SPAN_BEGIN, &text, &line);
+        put_text(out, m, text);
+        if (!str_cut(line, SPAN_END, &span, &line))
+            return;
+        bool is_link = str_cut(span, SPAN_URL, &text, &url);
+        put_pattern(out, m, is_link ? m->link : m->bold, str_trim(text), url);
+    }
+}
+
+void markup_put(struct buf *out, const struct markup *m, str draft)
+{
+    buf_put(out, str_c(m->head));
+    size_t begin = out->n;
+    for (str line; draft.n;) {
+        str_cut(draft, '\n', &line, &draft);
+        line = str_trim(line);
+        if (line.n == 0)
+            continue;
+        if (out->n > begin)
+            buf_put(out, str_c(m->line_break ?: "\n"));
+        if (m->has_blocks && may_begin_block(line))
+            buf_put(out, ZERO_WIDTH_SPACE);
+        put_spans(out, m, line);
+    }
+    buf_put(out, str_c(m->tail));
+}
+
+void markup_put_line(struct buf *out, const struct markup *m, str text)
+{
+    put_escaped(out, m, text);
+}
