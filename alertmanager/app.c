@@ -251,6 +251,7 @@ static struct am *am_new_empty(struct env *env, const struct am_options *opt, st
     outages_init(&am->delivery.outages, env);
     decisions_init(&am->delivery.decisions, env, am->delivery.outages.seed);
     templates_init_builtin(&am->reload.builtin_templates);
+    am->reload.builtin_templates.are_readable = am->opt.features.readable_messages;
     return am;
 }
 

@@ -81,7 +81,7 @@ struct amtool {
     // Flags of commands.
     struct {
         struct flag_strs globs;
-        str text, type, data;
+        str text, type, data, occasion;
     } render;
     struct {
         bool inhibited, silenced, active, unprocessed;
@@ -139,7 +139,7 @@ amtool_command_fn cmd_ack_add, cmd_ack_query, cmd_ack_undo, cmd_alert_add, cmd_a
     cmd_check_config, cmd_cluster_show, cmd_config_diff, cmd_config_show, cmd_config_test,
     cmd_history_query, cmd_history_summary, cmd_receivers_test, cmd_routes_show, cmd_routes_test,
     cmd_silence_add, cmd_silence_expire, cmd_silence_import, cmd_silence_query, cmd_silence_update,
-    cmd_shadow, cmd_template_render, cmd_why;
+    cmd_shadow, cmd_template_preview, cmd_template_render, cmd_template_show, cmd_why;
 
 // Returns the parameters with which `alert query` selects alerts, from `alerts` and `args`.
 struct url_params cmd_alert_params(struct amtool *t);

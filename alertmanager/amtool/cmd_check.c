@@ -163,6 +163,7 @@ static void check_files(struct amtool *t, struct check *c, const struct flag_str
         .owner = &zones,
     };
     templates_init_builtin(&builtin);
+    builtin.are_readable = t->features.readable_messages;
     c->builtin = &builtin;
     c->clock = &clock;
     for (size_t i = 0; i < files->count; i++) {

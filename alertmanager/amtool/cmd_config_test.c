@@ -3,6 +3,7 @@
 #include "alertmanager/amtool/load.h"
 #include "alertmanager/amtool/output.h"
 #include "alertmanager/amtool/routing/test_run.h"
+#include "alertmanager/config/readable.h"
 #include "base/env/files.h"
 
 struct tester {
@@ -28,8 +29,10 @@ static bool load(struct tester *x, str path, struct err *err)
     unload(x);
     x->config = load_config_file(x->t, path, err);
     if (x->config &&
-        templates_load(&x->templates, &x->builtin, x->t->env, &x->config->templates, err))
+        templates_load(&x->templates, &x->builtin, x->t->env, &x->config->templates, err)) {
+        readable_apply(x->config, &x->templates);
         return true;
+    }
     unload(x);
     return err_wrap(err, "cannot load %.*s", STR(path));
 }
@@ -60,6 +63,7 @@ bool cmd_config_test(struct amtool *t, UNUSED struct err *err)
     struct json_writer w = {.out = &t->out, .escape = JSON_ESCAPE_GO};
     bool is_json = output_of(t).kind == OUTPUT_JSON, has_passed = true;
     templates_init_builtin(&x.builtin);
+    x.builtin.are_readable = t->features.readable_messages;
     if (is_json) {
         t->style = STYLE_TEXT;
         json_array_begin(&w);

@@ -225,15 +225,25 @@ static struct flags_command template_command(struct amtool *t, struct arena *mem
         {.name = "render",
          .help = "Render a template text in place of a receiver's field, for trying out template "
                  "files.",
-         FLAGS(
-             F("template.glob", FLAG_STRS, render.globs, NULL,
-               "Pattern of template files. Repeatable.", .is_required = true),
-             F("template.text", FLAG_STR, render.text, NULL, "The text to render.",
-               .is_required = true),
-             F("template.type", FLAG_ENUM, render.type, "text",
-               "The engine: html escapes values for their context.", .choices = "html, text"),
-             F("template.data", FLAG_STR, render.data, NULL,
-               "JSON file with the data, as webhooks get it. Default: a sample of two alerts."))}};
+         FLAGS(F("template.glob", FLAG_STRS, render.globs, NULL,
+                 "Pattern of template files. Repeatable.", .is_required = true),
+               F("template.text", FLAG_STR, render.text, NULL, "The text to render.",
+                 .is_required = true),
+               F("template.type", FLAG_ENUM, render.type, "text",
+                 "The engine: html escapes values for their context.", .choices = "html, text"),
+               F("template.data", FLAG_STR, render.data, NULL,
+                 "JSON file with the data, as webhooks get it. Default: a sample of two alerts."))},
+        {.name = "preview",
+         .help = "Render the fields that --enable-feature=readable-messages gives an integration.",
+         FLAGS(F("template.glob", FLAG_STRS, render.globs, NULL,
+                 "Pattern of template files. Repeatable."),
+               F("template.data", FLAG_STR, render.data, NULL,
+                 "JSON file with the data, as webhooks get it. Default: a sample of two alerts."),
+               F("occasion", FLAG_ENUM, render.occasion, "firing", "Why the notification is sent.",
+                 .choices = "firing, resolved, escalation, fallback, reminder")),
+         ONE_ARG("integration",
+                 "An integration such as slack, or one field such as email.html. Default: all.")},
+        {.name = "show", .help = "Print the template file of the readable messages."}};
     return (struct flags_command){
         .name = "template", .help = "Work with notification templates.", COMMANDS(list)};
 }
@@ -260,8 +270,9 @@ static const struct flag *global_flags(struct amtool *t, struct arena *mem, size
         F("version-check", FLAG_BOOL, version_check, "true",
           "Warn if the Alertmanager's version differs."),
         F("enable-feature", FLAG_STR, enable_feature, "",
-          "Comma separated features, as the server has them: classic-mode, utf8-strict-mode.",
-          .choices = "classic-mode, utf8-strict-mode"),
+          "Comma separated features, as the server has them: classic-mode, utf8-strict-mode, "
+          "readable-messages.",
+          .choices = "classic-mode, utf8-strict-mode, readable-messages"),
         F("config.expand-env", FLAG_BOOL, expand_env, "false",
           "Replace ${NAME} in Alertmanager's configuration files, as the server does with this "
           "flag."),
@@ -337,6 +348,8 @@ struct amtool_command amtool_command_find(const struct flags_chosen *chosen)
         {"config", "test", 3, {cmd_routes_test, false, STYLE_REPORT}},
         {"receivers", "test", 2, {cmd_receivers_test, true, STYLE_TABLE}},
         {"shadow", "shadow", 1, {cmd_shadow, true, STYLE_TABLE}},
+        {"template", "preview", 2, {cmd_template_preview, false, STYLE_TEXT}},
+        {"template", "show", 2, {cmd_template_show, false, STYLE_TEXT}},
         {"template", "render", 2, {cmd_template_render, false, STYLE_TEXT}},
         {"why", "why", 1, {cmd_why, true, STYLE_TABLE}},
     };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/config/field_check.h"
 
+#include "alertmanager/config/readable.h"
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/text/web/secrets.h"
 
@@ -58,7 +59,7 @@ static void check_default(struct checker *c, const struct yaml_node *node, const
 {
     size_t n = c->field.n;
     buf_printf(&c->field, ".%s", name);
-    check_text(c, node, text, mark);
+    check_text(c, node, readable_default(c->sets, text), mark);
     c->field.n = n;
 }
 
@@ -72,7 +73,7 @@ static void check_subject(struct checker *c, const struct yaml_node *node)
         if (str_eq_nocase(headers->members[i].key->text, S("subject")))
             return;
     }
-    check_default(c, node, "headers.Subject", S(EMAIL_USUAL_SUBJECT), FIELD_TEMPLATE);
+    check_default(c, node, "headers.Subject", EMAIL_USUAL_SUBJECT, FIELD_TEMPLATE);
 }
 
 static void check_defaults(struct checker *c, const struct yaml_node *node,

@@ -5,14 +5,20 @@
 #include "base/core/alloc.h"
 #include "base/core/path.h"
 #include "base/env/files.h"
+#include "notify/templates/tplbrief.h"
 #include "notify/templates/tpldefaults.h"
 #include "notify/templates/tplfuncs.h"
+
+static bool parse_builtin(struct tpl_set *set, struct err *err)
+{
+    return tpldefaults_parse(set, err) && tpl_parse(set, S("readable.tmpl"), tplbrief_file(), err);
+}
 
 void templates_init_builtin(struct templates *t)
 {
     struct err err = ERR_INIT;
     *t = (struct templates){.text = tplfuncs_set_new(false), .html = tplfuncs_set_new(true)};
-    if (!tpldefaults_parse(t->text, &err) || !tpldefaults_parse(t->html, &err))
+    if (!parse_builtin(t->text, &err) || !parse_builtin(t->html, &err))
         panic("built-in templates: %.*s", STR(err_str(&err)));
 }
 
@@ -57,7 +63,8 @@ bool templates_load_most(struct templates *ret, const struct templates *builtin,
 {
     bool goes_on = true;
     *ret = (struct templates){.text = tpl_set_clone(builtin->text),
-                              .html = tpl_set_clone(builtin->html)};
+                              .html = tpl_set_clone(builtin->html),
+                              .are_readable = builtin->are_readable};
     for (size_t i = 0; i < patterns->count && goes_on; i++)
         goes_on = parse_matching(ret, env, patterns->items[i], on_failure, owner);
     if (!goes_on)

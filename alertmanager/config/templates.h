@@ -12,7 +12,8 @@ struct tpl_set;
 
 struct templates {
     struct tpl_set *text, *html;
-    uint64_t digest; // of the files that were read (sources.h)
+    uint64_t digest;   // of the files that were read (sources.h)
+    bool are_readable; // fields default to readable.tmpl (readable.h); inherited from `builtin`
 };
 
 void templates_init_builtin(struct templates *t);

@@ -59,6 +59,7 @@ static void describe(struct group *g, struct labels *group_labels, str group_key
         .group_labels = group_labels,
         .route_id = r->id,
         .group_interval = r->group_interval,
+        .escalation_wait = r->primary ? 0 : r->wait,
         .is_escalation = r->is_escalation,
         .has_wait = route_has_wait(r),
         .has_fallback = r->fallback != NULL,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The runtime of one configuration: its templates, inhibitor, pipeline and dispatcher.
+#include "alertmanager/config/readable.h"
 #include "alertmanager/dispatch/route_labels.h"
 #include "alertmanager/shadow/shadow.h"
 #include "alertmanager/wiring/am.h"
@@ -105,6 +106,7 @@ struct am_runtime *am_runtime_new(struct am *am, struct config *config, struct e
         am_runtime_free(r);
         return NULL;
     }
+    readable_apply(config, &r->templates);
     if ((!am->shadow && !config_open(config, am->env, err)) || !am_runtime_check_files(r, err) ||
         !check_memory(r, err)) {
         am_runtime_free(r);

@@ -194,7 +194,8 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
           "Repeatable."),
         F("enable-feature", FLAG_STR, enable_feature, "",
           "Comma separated features: alert-names-in-metrics, receiver-name-in-metrics, "
-          "group-key-in-metrics, classic-mode, utf8-strict-mode, event-recorder."),
+          "group-key-in-metrics, classic-mode, utf8-strict-mode, event-recorder, "
+          "readable-messages."),
         F("log.level", FLAG_CUSTOM, log_level, "info",
           "Minimum level of messages to log: debug, info, warn or error.", .parse = parse_log_level,
           .choices = "debug, info, warn, error"),
@@ -241,6 +242,7 @@ static bool set_feature(struct am_features *f, str name, struct err *err)
         {"utf8-strict-mode", &f->utf8_strict_mode},
         {"auto-gomemlimit", &f->auto_gomemlimit},
         {"event-recorder", &f->event_recorder},
+        {"readable-messages", &f->readable_messages},
         {"muted-alerts-in-nflog", &f->muted_alerts_in_nflog},
     };
     for (size_t i = 0; i < ARRAY_LEN(known); i++) {

@@ -8,7 +8,8 @@
 
 struct am_features {
     bool alert_names_in_metrics, receiver_name_in_metrics, group_key_in_metrics;
-    bool classic_mode, utf8_strict_mode, auto_gomemlimit, event_recorder, muted_alerts_in_nflog;
+    bool classic_mode, utf8_strict_mode, auto_gomemlimit, event_recorder, readable_messages,
+        muted_alerts_in_nflog;
 };
 
 #define AM_SOCKETS_FIRST 3 // SD_LISTEN_FDS_START

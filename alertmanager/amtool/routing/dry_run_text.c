@@ -97,6 +97,7 @@ bool dry_run_render(struct dry_run *run, const struct dry_group *g, struct dry_t
     struct notify_group group = {.receiver = g->route->receiver->name,
                                  .group_key = buf_str(&key),
                                  .group_labels = g->labels,
+                                 .escalation_wait = g->route->primary ? 0 : g->route->wait,
                                  .route_id = g->route->id};
     const struct notify_alerts alerts = alerts_of(g, &run->mem);
     defer(labels_unref_p) struct labels *route_labels =

@@ -6,6 +6,8 @@
 #include "base/core/hash.h"
 #include "base/model/tlsconf.h"
 
+const str EMAIL_USUAL_SUBJECT = S_INIT("{{ template \"email.default.subject\" . }}");
+
 static void set_defaults(UNUSED struct yaml_binder *b, void *to)
 {
     struct email_conf *c = to;
@@ -60,7 +62,7 @@ static void complete(void *conf, struct arena *mem)
 {
     struct email_conf *c = conf;
     const struct yaml_str_pair usual[] = {
-        {S("Subject"), S(EMAIL_USUAL_SUBJECT)},
+        {S("Subject"), EMAIL_USUAL_SUBJECT},
         {S("To"), c->to},
         {S("From"), c->from},
     };

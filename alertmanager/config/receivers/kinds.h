@@ -98,7 +98,10 @@ uint64_t receiver_connection(enum receiver_kind_id kind, const struct integratio
 yaml_default_fn receiver_defaults;
 
 // The subject of an email whose configuration has no Subject header.
-#define EMAIL_USUAL_SUBJECT "{{ template \"email.default.subject\" . }}"
+extern const str EMAIL_USUAL_SUBJECT;
+
+// Returns PagerDuty's default details and one more.
+const struct yaml_node *pagerduty_details_with(str name, str text, struct arena *mem);
 
 // Fails with "one of a or b must be configured", or "at most one of a & b must be configured".
 bool check_exactly_one(struct yaml_binder *b, bool has_one, bool has_other, const char *one,

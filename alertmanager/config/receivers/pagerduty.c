@@ -49,9 +49,16 @@ static const struct yaml_node *with_default_details(const struct yaml_node *writ
     return all;
 }
 
+const struct yaml_node *pagerduty_details_with(str name, str text, struct arena *mem)
+{
+    struct yaml_member one = {.key = text_node(mem, name), .value = text_node(mem, text)};
+    return with_default_details(
+        &(struct yaml_node){.kind = YAML_MAPPING, .members = &one, .count = 1}, mem);
+}
+
 // ---- checks ------------------------------------------------------------------------------------
 
-static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, void *to)
+static bool check(struct yaml_binder *b, const struct yaml_node *node, void *to)
 {
     struct pagerduty_conf *c = to;
     if (c->routing_key.n + c->routing_key_file.n + c->service_key.n + c->service_key_file.n == 0)
@@ -63,6 +70,8 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
         return false;
     if (c->source.n == 0)
         c->source = c->client;
+    c->has_own_details = c->details != NULL;
+    c->has_own_links = c->links.count > 0 || yaml_get(node, S("links"));
     c->details = with_default_details(c->details, b->mem);
     return true;
 }

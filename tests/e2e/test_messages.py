@@ -1,0 +1,343 @@
+# SPDX-License-Identifier: Apache-2.0
+"""--enable-feature=readable-messages: each kind of notification in each markup, as the services get it.
+
+With SCREENSHOTS=<directory>, pictures of the mails are kept there."""
+
+import base64
+import html
+import json
+import os
+import re
+import unittest
+import urllib.parse
+
+import browser
+import mock_http
+from harness import World, alert, wait_for
+from mail_server import MailServer, make_certificate
+from test_integrations import ANSWERS, dig
+
+FLAG = "--enable-feature=readable-messages"
+HOSTILE = ("@channel x@everyone <!here> <@U1> <at>Al</at> [~al] <a href='http://e/'>a</a> [b](http://e/) "
+           "*c* _d_ `e` {code} \x02f\x1fhttp://e/\x03 \\")
+MARKDOWN, HTML, PLAIN = r"\[%s\]\((http[^ )]+)\)", r'<a href="(http[^"]+)"[^>]*>%s</a>', r"%s: (http\S+)"
+ATTACHMENT = "attachments.0.title", "attachments.0.text"
+CARD = "attachments.0.content.body.0.text", "attachments.0.content.body.1.text"
+
+# Integration and variant -> the places of title and text, their limits in characters and bytes, and the form of a link.
+FORMS = {
+    "discord": ("embeds.0.title", "embeds.0.description", 256, 4096, MARKDOWN),
+    "email": ("subject", "html", 255, 100_000, HTML),
+    "email-text": ("subject", "plain", 255, 100_000, PLAIN),
+    "jira": ("fields.summary", "fields.description", 255, 32767, r"\[%s\|(http[^]]+)\]"),
+    "jira-3": ("fields.summary", "fields.description", 255, 32767, r'"%s", "marks": .*?"href": "(http[^"]+)"'),
+    "mattermost": (*ATTACHMENT, 1024, 16383, MARKDOWN),
+    "msteams": ("title", "text", 1024, 20000, MARKDOWN),
+    "msteamsv2": (*CARD, 1024, 20000, MARKDOWN),
+    "opsgenie": ("message", "description", 130, 15000, PLAIN),
+    "pagerduty": ("payload.summary", "payload.custom_details.alerts.text", 1024, 15000, PLAIN),
+    "pushover": ("title", "message", 250, 1024, PLAIN),
+    "pushover-html": ("title", "message", 250, 1024, HTML),
+    "rocketchat": (*ATTACHMENT, 1024, 5000, MARKDOWN),
+    "slack": (*ATTACHMENT, 1024, 3000, r"<(http[^|]+)\|%s>"),
+    "sns": ("Subject", "Message", 99, 1600, PLAIN),
+    "telegram": ("text", "text", 1024, 4096, HTML),
+    "telegram-": ("text", "text", 1024, 4096, PLAIN),
+    "telegram-Markdown": ("text", "text", 1024, 4096, MARKDOWN),
+    "telegram-MarkdownV2": ("text", "text", 1024, 4096, MARKDOWN),
+    "victorops": ("entity_display_name", "state_message", 1024, 20480, PLAIN),
+    "webex": ("markdown", "markdown", 1024, 7439, MARKDOWN),
+    "wechat": ("text.content", "text.content", 1024, 2048, PLAIN),
+    "wechat-markdown": ("markdown.content", "markdown.content", 1024, 2048, MARKDOWN),
+}
+
+
+class Service(mock_http.Handler):
+    """Every service, at /<form>/, and also the proxy behind which Pushover's fixed address ends here."""
+
+    def do_CONNECT(self):
+        self.respond(200, sends_length=False)
+        with self.server.pushover.wrap_socket(self.connection, server_side=True) as secured:
+            Service(secured, self.client_address, self.server)
+
+    def do_POST(self):
+        url, text = urllib.parse.urlsplit(self.path), self.read_body().decode()
+        body = json.loads(text) if text.startswith("{") else dict(urllib.parse.parse_qsl(text or url.query))
+        form = body["user"] if url.path.endswith("messages.json") else url.path.split("/")[1]
+        answer = ANSWERS.get(form.partition("-")[0], {})
+        if "jql" in body and form in self.server.bodies:
+            answer = {"issues": [{"key": "OPS-1", "fields": {"status": {"statusCategory": {"key": "new"}}}}]}
+        elif self.command != "GET" and "jql" not in body:
+            self.server.bodies.setdefault(form, []).append(body)
+        is_text = isinstance(answer, str)
+        self.respond(400 if form == "broken" else 200, answer if is_text else json.dumps(answer),
+                     {"Content-Type": "text/plain" if is_text else "application/json"})
+
+    do_GET = do_PUT = do_POST
+
+
+class Message:
+    def __init__(self, form, body):
+        self.form, self.body = form, body
+        title, text = (dig(body, [int(p) if p.isdigit() else p for p in path.split(".")]) for path in FORMS[form][:2])
+        self.raw_title = title.splitlines()[0]
+        self.raw = text if isinstance(text, str) else json.dumps(text, ensure_ascii=False)
+        self.title, self.text = (html.unescape(re.sub(r"</?b>|[\\*]", "", t)) for t in (self.raw_title, self.raw))
+
+    def link(self, name):
+        found = re.search(FORMS[self.form][4] % name, self.raw)
+        return found and html.unescape(found[1])
+
+
+class Messages(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.tls = make_certificate(cls.enterClassContext(World()), "pushover", "DNS:api.pushover.net")
+
+    def setUp(self):
+        self.world, self.mail = self.enterContext(World()), self.enterContext(MailServer())
+        self.services = self.enterContext(mock_http.Server(Service, backlog=64))
+        self.services.bodies, self.services.pushover = {}, self.tls
+        self.url = f"http://127.0.0.1:{self.services.server_port}"
+
+    def settings(self, form):
+        kind, dash, variant = form.partition("-")
+        url, login = f"{self.url}/{form}/", {"http_config": {"authorization": {"credentials": "c"}}}
+        return {
+            "email": {"to": form + "@example.com", "from": "am@example.com", "smarthost": self.mail.address,
+                      "require_tls": False, "threading": {"enabled": True, "thread_by_date": "none"}},
+            "jira": {"api_url": url + (variant or "2"), "project": "OPS", "issue_type": "Bug", **login},
+            "opsgenie": {"api_url": url, "api_key": "k"},
+            "pagerduty": {"url": url, "routing_key": "k"},
+            "pushover": {"user_key": form, "token": "t", "html": bool(variant),
+                         "http_config": {"proxy_url": self.url, "tls_config": {"insecure_skip_verify": True}}},
+            "rocketchat": {"api_url": url, "token": "t", "token_id": "i"},
+            "slack": {"api_url": url},
+            "sns": {"api_url": url, "phone_number": "+1", "sigv4": {"region": "r", "access_key": "a", "secret_key": "s"}},
+            "telegram": {"api_url": url, "bot_token": "t", "chat_id": 1, **({"parse_mode": variant} if dash else {})},
+            "victorops": {"api_url": url, "api_key": "k", "routing_key": "r"},
+            "webex": {"api_url": url, "room_id": "r", **login},
+            "wechat": {"api_url": url, "api_secret": "s", "corp_id": "c", "message_type": variant or "text"},
+        }.get(kind, {"webhook_url": url})
+
+    def start(self, *alerts, flags=(FLAG,), own=None, templates="", **route):
+        everyone = {"name": "all"}
+        for form in FORMS:
+            everyone.setdefault(form.partition("-")[0] + "_configs", []).append(
+                {"send_resolved": True, **self.settings(form), **(own or {}).get(form, {})})
+        self.config = json.dumps({
+            "templates": [self.world.write("own.tmpl", templates)],
+            "route": {"receiver": "all", "group_wait": "200ms", "group_interval": "1s", **route},
+            "receivers": [everyone, {"name": "first", "webhook_configs": [{"url": self.url + "/first"}]},
+                          {"name": "pager", "webhook_configs": [{"url": self.url + "/broken"}],
+                           "fallback": {"receiver": "all", "after": "1s"}}]})
+        self.am = self.world.alertmanager("am", self.config, cluster=False, flags=list(flags))
+        self.am.start().post_alerts(list(alerts))
+
+    def payments(self, name="PaymentErrors", annotations=None, **labels):
+        return {**alert(name, starts_in=-1390, **{"severity": "critical", "cluster": "prod-eu", "service": "billing", **labels}),
+                "generatorURL": self.url + "/graph?q=rate(x[5m])&tab=1",
+                "annotations": {"summary": "Payments fails 31 % of requests", "description": "The card processor times out.",
+                                "runbook_url": self.url + "/runbook", "tocsin_note": "internal", **(annotations or {})}}
+
+    def bodies(self, form):
+        return self.services.bodies.get(form) or [
+            {"subject": m.subject, "thread": m.message["References"],
+             **{part.get_content_subtype(): part.get_content() for part in m.message.iter_parts()}}
+            for m in self.mail.mails if m.recipients == [f"TO:<{form}@example.com>"]]
+
+    def body(self, form, having=""):
+        return wait_for(f"{having!r} at {form}", lambda: [b for b in self.bodies(form) if having in str(b)], alive=[self.am])[0]
+
+    def expect(self, title, *texts, lacks=(), links=("Acknowledge", "Runbook", "Graph", "Silence"), but=""):
+        """Waits for every form's message that has texts[0], and checks it."""
+        messages = {form: Message(form, self.body(form, texts[0])) for form in FORMS if form != but}
+        for form, m in messages.items():
+            with self.subTest(form):
+                self.assertTrue(m.title.startswith(title), m.title)
+                self.assertLessEqual(len(m.raw_title), FORMS[form][2])
+                self.assertLessEqual(len(m.raw.encode()), FORMS[form][3])
+                self.assertEqual([text for text in texts if text not in m.title + m.text], [], m.text)
+                self.assertEqual([text for text in (*lacks, "tocsin_", "internal") if text in m.text], [], m.text)
+                self.assertEqual([name for name in links if not m.link(name)], [], m.raw)
+        self.assertNotRegex(self.am.log(), "template failed|no room for all")
+        return messages
+
+    def amtool(self, *args):
+        self.runs = getattr(self, "runs", 0) + 1
+        return self.world.run(f"amtool-{self.runs}", [self.world.program("amtool"), *args])
+
+    def test_one_alert_and_its_resolution(self):
+        self.start(self.payments())
+        got = self.expect("[CRITICAL] Payments fails 31 % of requests · prod-eu, billing", "PaymentErrors",
+                          "The card processor times out.", "Firing since", lacks=["Escalated", "fallback", "Reminder"])
+        self.assertEqual({urllib.parse.unquote(m.link("Graph")) for m in got.values()}, {self.payments()["generatorURL"]})
+        self.assertEqual([link["text"] for link in got["pagerduty"].body["links"]],
+                         ["Acknowledge in Tocsin", "Runbook", "Graph", "Silence"])
+        self.am.post_alerts([self.payments(ends_in=-1, annotations={"tocsin_recovery_value": "40"})])
+        self.expect("[RESOLVED] PaymentErrors · prod-eu, billing · after 2", "minutes; value at recovery: 40",
+                    "While it fired: Payments fails", lacks=["times out", "Acknowledge", "Silence"], links=["Graph", "Details"],
+                    but="opsgenie")  # it closes an alert without a text
+
+    def test_fifty_alerts_show_what_differs_and_new_ones_first(self):
+        self.start(*(self.payments(pod=f"p{i:02}") for i in range(50)))
+        for m in self.expect("[CRITICAL ×50] Payments", "×50", "pod=p00", lacks=["New"]).values():
+            self.assertEqual((m.text.count("times out"), m.text.count("cluster=prod-eu")), (1, 1), m.text)
+            self.assertEqual(m.text.count("pod=") + sum(map(int, re.findall(r"(\d+) more firing", m.text))), 50)
+        self.am.post_alerts([self.payments(pod="p07", ends_in=-1), self.payments(pod="zz")])
+        for m in self.expect("[CRITICAL ×50]", "zz", "New", "pod=p07", "resolved after 2").values():
+            self.assertLess(m.text.index("pod=zz"), m.text.index("pod=p00"))
+
+    def test_ten_thousand_alerts(self):
+        self.start(*(self.payments(pod=f"p{i}") for i in range(10000)))
+        self.expect("[CRITICAL ×10000]", "×10000", "more firing")
+        self.assertEqual(len(self.body("pagerduty", "×10000")["links"]), 4)
+
+    def test_mixed_names(self):
+        self.start(self.payments("Disk.Full", {"summary": "The disk is full"}, severity="warning"), self.payments())
+        got = self.expect("[CRITICAL ×2] PaymentErrors, Disk.Full · prod-eu, billing", "The disk is full", "Payments fails")
+        self.assertIn(r'={alertname=~"PaymentErrors|Disk\\.Full",cluster="prod-eu",service="billing"}',
+                      urllib.parse.unquote(got["slack"].link("Silence")))
+
+    def test_no_annotations(self):
+        self.start(alert("NodeDown", instance="db-1:9100"))
+        self.expect("[FIRING] NodeDown · db-1:9100", "Firing since", lacks=["Runbook", "Graph"], links=["Acknowledge", "Silence"])
+
+    def test_links_outlast_long_texts(self):
+        long = "<語&*" * 2000
+        self.start(*({**self.payments(long, {"summary": long, "description": f"{i}{long}", "x": long}, pod=f"{i}{long}", a=long),
+                      "generatorURL": self.url + "/" + "(" * 1900} for i in range(5)))
+        for m in self.expect("[CRITICAL ×5]", "×5").values():
+            self.assertEqual(m.link("Runbook"), self.url + "/runbook")
+
+    def test_markup_stays_text(self):
+        self.start(self.payments("<i>*c*", {"summary": HOSTILE, "description": "# g\nh1. h", "runbook_url": "javascript:a()"},
+                                 host="<!here> @all *c*"))
+        got = self.expect("[CRITICAL] @\u200bchannel", "channel", links=["Acknowledge", "Graph", "Silence"], lacks=["Runbook"])
+        for form, m in got.items():
+            with self.subTest(form):
+                if form == "jira":
+                    self.assertNotRegex(m.raw, r"\[~|\{code\}|\nh1")
+                elif form.startswith("telegram-M"):
+                    self.assertNotRegex(m.raw, r"(?<!\\)\[b")
+                elif form != "jira-3":  # its text is data
+                    self.assertNotRegex(m.raw_title + m.raw, r"(?<!\\)<(!here|@U|at>|a href='|i>)")
+                if form != "email":
+                    self.assertNotRegex(m.raw_title + m.raw, "@(channel|everyone|all)|[\x02\x03\x1f]")
+                if FORMS[form][4] == MARKDOWN or form in ("slack", "jira"):
+                    self.assertNotRegex(m.raw, r"\*c\*")
+                self.assertEqual([m.link(name) for name in "af"], [None, None])
+        self.assertIn("&lt;!here&gt;", got["slack"].raw)
+        self.assertIn("\\[b\\](http://e/) \\*c\\* \\_d\\_ \\`e\\`", got["mattermost"].raw)
+        self.assertIn("  \n\u200b# g", got["mattermost"].raw)
+        self.assertNotRegex(re.sub(r"\\.|" + MARKDOWN % r"\w+", "", got["telegram-MarkdownV2"].raw), r"[][_()~`>#+=|{}.!-]")
+
+    def test_an_escalation(self):
+        self.start(self.payments(), receiver="first",
+                   routes=[{"continue": True}, {"receiver": "all", "escalation": True, "group_wait": "1s"}])
+        self.expect("[CRITICAL, escalated] Payments", "nobody acknowledged for 1 second", lacks=["fallback"])
+
+    def test_a_fallback(self):
+        self.start(self.payments(), receiver="pager")
+        self.expect("[CRITICAL] Payments", "You are the fallback: receiver pager did not accept", lacks=["nobody"])
+
+    def test_a_reminder(self):
+        self.start(self.payments(), repeat_interval="1s")
+        self.expect("[CRITICAL] Payments", "Reminder: this is still firing")
+
+    def test_a_test_notification_says_so(self):
+        self.start(flags=[FLAG, "--web.enable-receiver-tests"])
+        self.assertEqual(self.amtool("--alertmanager.url=http://" + self.am.address, "receivers", "test", "all")[0], 0)
+        self.expect("[TEST, ", "This is a test message", links=[])
+
+    def test_own_fields_and_templates_stay(self):
+        self.start(alert("A"), templates='{{ define "__text_alert_list" }}list{{ end }}{{ define "msteams.default.title" }}'
+                   'mine{{ end }}', own={
+                       "slack": {"title": '{{ template "slack.default.title" . }}', "text": ""},
+                       "email": {"html": "own", "headers": {"subject": '{{ template "email.default.subject" . }}'}},
+                       "email-text": {"text": ""},
+                       "pagerduty": {"links": [], "details": {"a": "b"}},
+                       "mattermost": {"text": '@here {{ template "tocsin.plain.title" . }}'}})
+        got = {form: Message(form, self.body(form)) for form in ("slack", "email", "msteams", "discord", "mattermost")}
+        self.assertEqual((got["slack"].title, got["slack"].raw), ("[FIRING:1]  (A)", ""))
+        self.assertEqual((got["email"].title, got["email"].raw), ("[FIRING:1]  (A)", "own"))
+        self.assertNotIn("plain", {**got["email"].body, **self.body("email-text")})
+        self.assertEqual((got["msteams"].title, got["mattermost"].raw), ("mine", "@here [FIRING] A"))
+        self.assertEqual((got["discord"].title, got["discord"].raw.strip()), ("[FIRING] A", "Alerts Firing:\nlist"))
+        self.assertNotRegex(str(self.body("pagerduty")), "'links'|'alerts'")
+
+    def test_switching_it_on_pages_nobody_and_keeps_the_incidents(self):
+        self.start(self.payments(), flags=[])
+        wait_for("the log entries", lambda: self.am.metric("alertmanager_notifications_total") == len(FORMS))
+        before = {form: self.body(form) for form in FORMS}
+        self.assertNotIn("Acknowledge", str(before))
+        printed = self.am.status()["config"]
+        self.am.stop()
+        self.am.argv.append(FLAG)
+        self.am.start().post_alerts([self.payments()])
+        wait_for("two flushes", lambda: self.am.metric("alertmanager_nflog_queries_total") >= 2 * len(FORMS))
+        self.am.post_alerts([self.payments(pod="second")])
+        after = self.expect("[CRITICAL ×2]", "second")
+        self.assertEqual({len(self.bodies(form)) for form in FORMS}, {2})
+        self.assertEqual(self.am.status()["config"], printed)
+        for form, *key in [("pagerduty", "dedup_key"), ("opsgenie", "alias"), ("victorops", "entity_id"), ("email", "thread"),
+                           ("jira", "fields", "labels")]:
+            self.assertEqual(dig(after[form].body, key), dig(before[form], key))
+
+    def test_amtool_prints_previews_and_checks(self):
+        copy = self.amtool("template", "show")[1].replace("}}] {{ .Headline", "}}] copy {{ .Headline")
+        self.start(self.payments(), templates=copy, routes=[{"continue": True}, {"receiver": "first"}])
+        title = self.expect("[CRITICAL] copy Payments", "Firing")["slack"].raw_title
+        given = [f"--template.glob={self.world.folder}/own.tmpl",
+                 "--template.data=" + self.world.write("data.json", json.dumps(self.body("first")))]
+        self.assertEqual(self.amtool("template", "preview", "slack.title", *given), (0, title + "\n"))
+        self.assertEqual(self.amtool("template", "render", '--template.text={{ template "tocsin.slack.title" . }}', *given),
+                         (0, title))
+        for occasion, text in [("resolved", "after 5 minutes"), ("escalation", "nobody acknowledged for 15 minutes"),
+                               ("fallback", "You are the fallback"), ("reminder", "Reminder")]:
+            self.assertIn(text, self.amtool("template", "preview", "--occasion=" + occasion)[1])
+        self.assertEqual(self.amtool("template", "preview", "--template.data=" + self.world.write("none.json", "{}"))[0], 0)
+        self.assertEqual(self.amtool("template", "preview", "webhook")[0], 1)
+        config = self.world.write("checked.yml", self.config)
+        self.assertEqual(self.amtool("check-config", FLAG, config)[0], 0)
+        self.world.write("own.tmpl", '{{ define "tocsin.text" }}{{ .Nope }}{{ end }}')
+        self.assertEqual(["Nope" in self.amtool("check-config", *flags, config)[1] for flags in ([], [FLAG])], [False, True])
+
+    def test_a_limit_of_ones_own(self):
+        def compose(markup, limit):
+            layout = self.world.write("a.tmpl", '{{ define "a" }}See https://e/_a_. {{ .Link "b" "http://[::1]/c|" }}{{ end }}')
+            return self.amtool("template", "render", "--template.glob=" + layout,
+                               '--template.text={{ .ComposeText "a" "%s" %d }}' % (markup, limit))
+
+        self.assertEqual(compose("markdown", 99), (0, r"See [e/\_a\_](https://e/_a_). [b](http://[::1]/c%7C)"))
+        self.assertEqual(compose("html", 35), (0, "See https://e/_a_. "))
+        for markup, limit, error in [("adf", 9, "no text fits"), ("html", 0, "must be positive"), ("x", 9, "not one of plain")]:
+            self.assertIn(error, compose(markup, limit)[1])
+
+    @unittest.skipUnless(browser.is_installed(), "no browser is installed")
+    def test_the_mail_on_a_phone(self):
+        self.start(self.payments(pod="api 1"), self.payments(pod="api-2"), receiver="first",
+                   routes=[{"continue": True}, {"receiver": "all", "escalation": True, "group_wait": "1s"}])
+        chromium = self.enterContext(browser.Browser())
+
+        def look(name, having):
+            mail = self.body("email", having)["html"].encode()
+            page = chromium.open("data:text/html;base64," + base64.b64encode(mail).decode())
+            page.wait_text("PaymentErrors", "body")
+            for colours in ("light", "dark"):
+                page.look((360, 640), colours)
+                if "SCREENSHOTS" in os.environ:
+                    page.screenshot(f"{os.environ['SCREENSHOTS']}/{name}-{colours}.png")
+                self.assertEqual(page.barriers(), [])
+            for url in page.evaluate("[...document.links].map((a) => a.href)"):
+                target = chromium.open(url)
+                target.wait_text("{}" if url.startswith(self.url + "/") else "PaymentErrors", "body")
+                target.close()
+
+        look("firing", "api-2")
+        self.am.post_alerts([self.payments(pod=pod, ends_in=-1) for pod in ("api 1", "api-2")])
+        look("resolved", "RESOLVED")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
