@@ -120,7 +120,7 @@ static void replace_subject(struct email_conf *c, str subject)
 static void complete_pagerduty(struct pagerduty_conf *c, struct arena *mem)
 {
     static const struct pagerduty_link LINKS[] = {
-        {S_INIT("{{ .AckURL }}"), S_INIT("Acknowledge in Tocsin")},
+        {S_INIT("{{ .AckURL }}"), S_INIT("Open in Tocsin")},
         {S_INIT("{{ .Brief.RunbookURL }}"), S_INIT("Runbook")},
         {S_INIT("{{ .Brief.DashboardURL }}"), S_INIT("Dashboard")},
         {S_INIT("{{ .Brief.GraphURL }}"), S_INIT("Graph")},

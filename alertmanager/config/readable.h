@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // readable.h: makes notify/templates/readable.tmpl the default of the fields that people read.
 //
-// The fields' texts are replaced, and upstream's templates keep their meaning for whoever calls
-// them. A field stays if the configuration sets it, or redefines a template that its default uses.
+// The fields' texts are replaced, and upstream's templates keep their meaning for their callers.
+// A field stays if the configuration sets it, or redefines a template that its default uses.
 // This happens after the configuration is printed and its destinations are hashed, and no replaced
 // field identifies an incident, so peers may disagree about the feature.
 #pragma once

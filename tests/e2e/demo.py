@@ -5,13 +5,14 @@
     demo.py [--once] [--bin FOLDER] [--peer-timeout 15s]
 
 A real VictoriaMetrics, two vmalert replicas with the same rules, three alertmanagers in one gossip
-cluster, one webhook receiver. A metric makes a rule fire: one message. The peer that sent it is
+cluster, a mock of Slack. A metric makes a rule fire: one message. The peer that sent it is
 killed, the condition ends: one message again, from a survivor. Start it through ./demo, which
 builds what it needs.
 """
 
 import argparse
 import os
+import re
 import sys
 import threading
 import time
@@ -35,6 +36,13 @@ groups:
       summary: 'disk {{ $labels.disk }} of {{ $labels.host }} is {{ $value | humanizePercentage }} full'
 """
 
+CONFIG = """\
+route: {{receiver: team, group_by: [alertname], group_wait: 1s, group_interval: {interval}s}}
+receivers:
+- name: team
+  slack_configs: [{{api_url: '{url}', send_resolved: true}}]
+"""
+
 
 class Demo:
     def __init__(self, world, peer_timeout):
@@ -42,6 +50,7 @@ class Demo:
         self.peer_timeout = peer_timeout
         self.start_time = time.monotonic()
         self.sink = world.sink(on_message=self.show_message)
+        self.sink.body = b"ok"
         self.peers, self.vmalerts, self.datasource = [], [], None
         self.memory_kb = {}  # of what no longer runs when the summary is printed
         self.seconds = {}  # kind of message -> from the sample to the message
@@ -54,9 +63,10 @@ class Demo:
             print(f"[{time.monotonic() - self.start_time:5.1f} s] {text}", flush=True)
 
     def show_message(self, message):
-        alert = message.body["alerts"][0]
-        self.say(f"MESSAGE {message.status:8} from {message.peer}: {','.join(message.names)}: "
-                 f"{alert['annotations'].get('summary', '')}")
+        shown, = message.body["attachments"]
+        text = re.sub(r"<\S+\|(\w+)>", r"[\1]", shown["text"])
+        self.say(f"MESSAGE from {message.peer}:\n{shown['title']}\n{text}".replace("\n", "\n          | "))
+        message.status = "resolved" if shown["color"] == "good" else "firing"
 
     # ---- steps -------------------------------------------------------------------------------
 
@@ -66,10 +76,9 @@ class Demo:
         self.write(0.42)
         for i in range(PEERS):
             name = f"am-{i}"
-            config = harness.am_config(self.sink.url(name), group_wait="1s",
-                                       group_interval=f"{GROUP_INTERVAL_SECONDS}s")
-            self.peers.append(self.world.alertmanager(
-                name, config, peers=self.peers, flags=[f"--cluster.peer-timeout={self.peer_timeout}s"]).start())
+            config = CONFIG.format(url=self.sink.url(name), interval=GROUP_INTERVAL_SECONDS)
+            flags = [f"--cluster.peer-timeout={self.peer_timeout}s", "--enable-feature=readable-messages"]
+            self.peers.append(self.world.alertmanager(name, config, peers=self.peers, flags=flags).start())
         self.say(f"{PEERS} alertmanagers run; waiting until their cluster has settled")
         for peer in self.peers:
             harness.wait_for(f"{peer.name} to see {PEERS} settled members", lambda p=peer: p.is_settled(PEERS),

@@ -44,7 +44,8 @@ class Guides(unittest.TestCase):
         config["route"] |= {"group_wait": "0s", "group_interval": "1s"}
         config["global"] = config.get("global", {}) | {"pagerduty_url": self.sink.url("pagerduty")} | settings
         self.world.write("alertmanager.yml", json.dumps(config))
-        return self.world.alertmanager("am", json.dumps(config), cluster=False, flags=["--web.enable-receiver-tests"]).start()
+        flags = ["--web.enable-receiver-tests", "--enable-feature=readable-messages"]
+        return self.world.alertmanager("am", json.dumps(config), cluster=False, flags=flags).start()
 
     def shell(self, commands, am=None):
         """Runs commands as a reader does who has amtool's configuration file."""
@@ -71,11 +72,11 @@ class Guides(unittest.TestCase):
         am = self.serve("slack.md")
         am.post_alerts([disk_full()])
         message, = self.sink.wait(1)[0].body["attachments"]
-        self.assertEqual(message["title"], "[FIRING] DiskFull")
-        self.assertRegex(message["text"], r"^<http://\S+/\?alert=\w+\|db-1> 97% full\n")
+        self.assertEqual(message["title"], "[FIRING] 97% full · eu, db-1")
+        self.assertRegex(message["text"], r"^\*DiskFull\*: 97% full\n")
         self.press_acknowledge(am, re.search(r"<(\S+)\|Acknowledge>", message["text"])[1])
         am.post_alerts([disk_full(-0.1)])
-        self.assertEqual(self.sink.wait(2)[1].body["attachments"][0]["title"], "[RESOLVED] DiskFull")
+        self.assertIn("[RESOLVED] DiskFull", self.sink.wait(2)[1].body["attachments"][0]["title"])
         self.assertIn("delivered", self.shell(blocks("slack.md", "sh")[0], am))
 
     def test_pagerduty_closes_the_incident_of_a_silenced_alert(self):
@@ -83,8 +84,8 @@ class Guides(unittest.TestCase):
         am.post_alerts([disk_full()])
         opened = self.sink.wait(1)[0].body
         self.assertEqual((opened["routing_key"], opened["event_action"], opened["payload"]["summary"]),
-                         ("the-key", "trigger", "DiskFull in eu"))
-        self.assertEqual([link["text"] for link in opened["links"]], ["Open in Tocsin"])
+                         ("the-key", "trigger", "[FIRING] 97% full · eu, db-1"))
+        self.assertEqual([link["text"] for link in opened["links"]], ["Open in Tocsin", "Silence"])
         self.shell("amtool silence add DiskFull --comment=maintenance --author=ann", am)
         am.post_alerts([disk_full(-0.1)])
         closed = self.sink.wait(2)[1].body
@@ -100,7 +101,7 @@ class Guides(unittest.TestCase):
         am.post_alerts([disk_full()])
         mail, = wait_for("a mail", lambda: server.mails, alive=[am])
         self.assertEqual((mail.recipients, mail.user, mail.in_tls), (["TO:<on-call@example.org>"], "alerts@example.org", True))
-        self.press_acknowledge(am, re.search(r'href="(\S+)">Acknowledge', mail.message.get_body().get_content())[1])
+        self.press_acknowledge(am, re.search(r'href="(\S+)"[^>]*>Acknowledge', mail.message.get_body().get_content())[1])
         self.assertIn("delivered", self.shell(blocks("email.md", "sh")[0], am))
 
     def serve_ladder(self):

@@ -173,7 +173,7 @@ class Messages(unittest.TestCase):
                           "The card processor times out.", "Firing since", lacks=["Escalated", "fallback", "Reminder"])
         self.assertEqual({urllib.parse.unquote(m.link("Graph")) for m in got.values()}, {self.payments()["generatorURL"]})
         self.assertEqual([link["text"] for link in got["pagerduty"].body["links"]],
-                         ["Acknowledge in Tocsin", "Runbook", "Graph", "Silence"])
+                         ["Open in Tocsin", "Runbook", "Graph", "Silence"])
         self.am.post_alerts([self.payments(ends_in=-1, annotations={"tocsin_recovery_value": "40"})])
         self.expect("[RESOLVED] PaymentErrors · prod-eu, billing · after 2", "minutes; value at recovery: 40",
                     "While it fired: Payments fails", lacks=["times out", "Acknowledge", "Silence"], links=["Graph", "Details"],
@@ -201,7 +201,8 @@ class Messages(unittest.TestCase):
 
     def test_no_annotations(self):
         self.start(alert("NodeDown", instance="db-1:9100"))
-        self.expect("[FIRING] NodeDown · db-1:9100", "Firing since", lacks=["Runbook", "Graph"], links=["Acknowledge", "Silence"])
+        self.expect("[FIRING] NodeDown · db-1:9100", "Firing since", lacks=["Runbook", "Graph"],
+                    links=["Acknowledge", "Silence"])
 
     def test_links_outlast_long_texts(self):
         long = "<語&*" * 2000
@@ -331,7 +332,7 @@ class Messages(unittest.TestCase):
                 self.assertEqual(page.barriers(), [])
             for url in page.evaluate("[...document.links].map((a) => a.href)"):
                 target = chromium.open(url)
-                target.wait_text("{}" if url.startswith(self.url + "/") else "PaymentErrors", "body")
+                target.wait_text("{}" if url.startswith(self.url + "/") else "Payment", "body")
                 target.close()
 
         look("firing", "api-2")
