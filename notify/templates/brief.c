@@ -256,7 +256,7 @@ static str name_words(const struct maker *m)
 static bool has_word(str text, str word)
 {
     size_t at = str_find_str(text, word);
-    return at != STR_NONE && (at == 0 || !char_is_alnum(text.p[at - 1])) &&
+    return at != STR_NONE && (at == 0 || !char_is_alnum(str_at(text, at - 1))) &&
            !char_is_alnum(str_at(text, at + word.n));
 }
 
