@@ -118,6 +118,12 @@ static const struct group_entry *escalation_below(const struct group *g, const s
     return below;
 }
 
+// The real clock advances between two readings, so a page that is due "now" needs a later one.
+static bool has_come(const struct group *g, mono_ns at)
+{
+    return at <= env_mono(group_env(g));
+}
+
 struct wait_start levels_wait_start(const struct group *g, const struct alert *a,
                                     const struct wait *w)
 {
@@ -127,12 +133,13 @@ struct wait_start levels_wait_start(const struct group *g, const struct alert *a
     const struct group_entry *below = escalation_below(g, a);
     mono_ns at = MAX(levels_ordinary_page_at(g, a, w), now);
     if (!below)
-        return (struct wait_start){at, .is_now = at == now};
+        return (struct wait_start){at, .is_now = has_come(g, at)};
     const struct escalation *e = below->group->escalation;
     if (e->due_at == MONO_NEVER) // it has yet to be checked
         return (struct wait_start){.since = at};
     at = MAX(at, e->is_due ? page_at(below, w) : e->due_at);
-    return (struct wait_start){at - below->group->route->wait, .is_now = e->is_due && at == now};
+    return (struct wait_start){at - below->group->route->wait,
+                               .is_now = e->is_due && has_come(g, at)};
 }
 
 dur_ns levels_shortest_wait(const struct group *g, const struct alert *a)
