@@ -69,7 +69,7 @@ class Browser:
             os.dup2(read_commands, 3)
             os.dup2(write_answers, 4)
 
-        self.process = subprocess.Popen(arguments, preexec_fn=place_pipes, pass_fds=(3, 4), stdout=self.log,
+        self.process = subprocess.Popen(arguments, preexec_fn=place_pipes, close_fds=False, stdout=self.log,
                                         stderr=self.log, env={**os.environ, "HOME": self.home})
         os.close(read_commands)
         os.close(write_answers)
