@@ -400,8 +400,8 @@ void escalation_flush_begins(struct group *g)
 static bool precedes_page(const struct group *g, const struct notify_alert *a, const struct wait *w)
 {
     const struct group_entry *m = group_find_entry(g, a->labels);
-    return levels_ordinary_page_at(g, m->alert, w) >
-           now_of(g) + (g->escalation->is_due ? SAME_FLUSH : 0);
+    mono_ns page_at = levels_ordinary_page_at(g, m->alert, w); // before the clock is read
+    return page_at > now_of(g) + (g->escalation->is_due ? SAME_FLUSH : 0);
 }
 
 // After an answer, a level that has the alert is paged again. A peer's page counts for that if it

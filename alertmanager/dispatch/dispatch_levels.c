@@ -131,7 +131,7 @@ struct wait_start levels_wait_start(const struct group *g, const struct alert *a
     if (is_muted_at(g, now))
         return (struct wait_start){.since = MONO_NEVER};
     const struct group_entry *below = escalation_below(g, a);
-    mono_ns at = MAX(levels_ordinary_page_at(g, a, w), now);
+    mono_ns ordinary_at = levels_ordinary_page_at(g, a, w), at = MAX(ordinary_at, now);
     if (!below)
         return (struct wait_start){at, .is_now = has_come(g, at)};
     const struct escalation *e = below->group->escalation;
