@@ -77,6 +77,7 @@ static void init_shared(struct vmalert *v)
     v->shared.resend_delay = o->rule_resend_delay;
     v->shared.max_resolve_duration = o->rule_max_resolve_duration;
     v->shared.eval_delay = o->rule_eval_delay;
+    v->shared.adds_recovery_values = o->rule_recovery_value;
     v->shared.prompt_delay = MIN(o->rule_prompt_delay, o->rule_eval_delay);
     v->shared.recorders = &v->recorders;
     v->shared.partial_response_hold = o->rule_partial_answer_hold;

@@ -21,6 +21,7 @@ struct template_query {
     struct query_result result;
 };
 
+static void start_query(struct evaluation *e, enum evaluation_query kind);
 static void go_on(void *owner);
 static void evaluation_end(struct evaluation *e);
 
@@ -178,12 +179,46 @@ static void end_or_go_on(struct evaluation *e, bool is_over)
         env_timer_after(base_rule(e)->shared->env, &e->timer, 0);
 }
 
+static void run_template_queries(struct evaluation *e)
+{
+    if (++e->rounds == RULE_QUERY_ROUNDS_MAX)
+        e->queries.rejection = "queries depend on each other too deeply";
+    start_pending(e);
+}
+
+static bool is_within_limit(struct evaluation *e)
+{
+    return e->rule.alerting ? alerting_check_limit(e->rule.alerting, &e->result, e->limit, &e->err)
+                            : rule_check_limit(base_rule(e), &e->result, e->limit, &e->err);
+}
+
+static void filter_result(struct evaluation *e, struct slice *slice)
+{
+    size_t count = e->result.count;
+    if (!hysteresis_filter_slice(e->rule.alerting, &e->result, e->ts, &e->queries, slice,
+                                 &e->filter)) {
+        end_or_go_on(e, false);
+        return;
+    }
+    bool is_pending = e->filter.is_pending;
+    hysteresis_filter_done(&e->filter);
+    if (is_pending) {
+        run_template_queries(e);
+        return;
+    }
+    e->query_kind = QUERY_AS_WRITTEN;
+    e->quota.bytes = e->quota.bytes / (count + 1) * (e->result.count + 1); // the remaining series
+    end_or_go_on(e, !is_within_limit(e));
+}
+
 // Runs one time slice: first expands the templates for the query's result, then updates the alerts.
 static void go_on(void *owner)
 {
     struct evaluation *e = owner;
     struct slice slice = slice_begin(base_rule(e)->shared->env, STEPS_PER_SLICE);
-    if (e->rule.recording) {
+    if (e->query_kind == QUERY_LOOSER) {
+        filter_result(e, &slice);
+    } else if (e->rule.recording) {
         end_or_go_on(e, recording_apply_slice(e->rule.recording, &e->result, e->ts, &e->quota,
                                               &slice, &e->recording, &e->stale, &e->err));
     } else if (alerting_prepare(e->rule.alerting, &e->result, e->ts, &e->queries, &e->mem,
@@ -199,9 +234,7 @@ static void go_on(void *owner)
     } else {
         e->inputs = (struct alert_inputs){0};
         err_clear(&e->template_err);
-        if (++e->rounds == RULE_QUERY_ROUNDS_MAX)
-            e->queries.rejection = "queries depend on each other too deeply";
-        start_pending(e);
+        run_template_queries(e);
     }
 }
 
@@ -220,6 +253,8 @@ static void assess(struct evaluation *e)
 {
     if (e->outage)
         doubt_assess(e, e->outage);
+    if (e->query_kind == QUERY_INSTEAD)
+        e->hold = MAX(e->hold, MAX(base_rule(e)->shared->failure_hold, DOUBT_HOLD_MAX));
     // The intervals that are read once more would fire the alerts again right after they resolve.
     bool rereads = e->rule.alerting && e->rule.alerting->log_position.doubted;
     e->moves.hold = !e->hold && rereads ? base_rule(e)->shared->failure_hold : e->hold;
@@ -229,12 +264,32 @@ static void assess(struct evaluation *e)
         drop_zeros(&e->result);
 }
 
+static void log_looser_query(struct rule *r, const struct err *failure /* NULL: none */)
+{
+    if (!failure) {
+        rule_log_success(r, RULE_LOOSER_QUERY);
+        return;
+    }
+    defer(buf_done) struct buf line = {0};
+    buf_printf(&line,
+               "group \"%.*s\": rule \"%.*s\": the query with the recovery threshold has failed, "
+               "so no alert resolves: %.*s",
+               STR(r->group->name), STR(r->conf->name), STR(err_str(failure)));
+    rule_log_failure(r, RULE_LOOSER_QUERY, buf_str(&line));
+}
+
 static void on_query(void *owner, const struct query_outcome *outcome, const struct err *err)
 {
     struct evaluation *e = owner;
     e->query = NULL;
+    e->duration += outcome->duration;
+    if (e->query_kind == QUERY_LOOSER)
+        log_looser_query(any_rule_base(&e->rule), outcome->result ? NULL : err);
+    if (e->query_kind == QUERY_LOOSER && !outcome->result) {
+        start_query(e, QUERY_INSTEAD);
+        return;
+    }
     span_end(take(&e->query_span));
-    e->duration = outcome->duration;
     // The datasource has responded, but the result exceeds the memory budget.
     if (!outcome->result && err->code == ERR_BUDGET) {
         e->result.series = arena_new(&e->mem, struct series);
@@ -256,8 +311,7 @@ static void on_query(void *owner, const struct query_outcome *outcome, const str
     assess(e);
     e->quota =
         (struct quota){.budget = base_rule(e)->shared->env->budget, .bytes = e->mem.used_bytes};
-    if (e->rule.alerting ? alerting_check_limit(e->rule.alerting, &e->result, e->limit, &e->err)
-                         : rule_check_limit(base_rule(e), &e->result, e->limit, &e->err))
+    if (e->query_kind == QUERY_LOOSER || is_within_limit(e))
         go_on(e);
     else
         evaluation_end(e);
@@ -301,6 +355,19 @@ static bool follow_recorded(struct rule *r)
     return *name != 0;
 }
 
+static void start_query(struct evaluation *e, enum evaluation_query kind)
+{
+    struct rule *r = any_rule_base(&e->rule);
+    struct query_request request = rule_request(r, r->conf->expr, e->ts);
+    if (kind == QUERY_LOOSER)
+        request.expr = any_rule_widest_expr(&e->rule);
+    else if (e->limit > 0)
+        request.series_max = (uint64_t)MAX(e->limit, LIMIT_CHECKED_SERIES_MAX);
+    request.reads_recorded = r->shared->recorded_metrics && follow_recorded(r);
+    e->query_kind = kind;
+    e->query = e->datasource->start(e->datasource->owner, &request, on_query, e);
+}
+
 struct evaluation *evaluation_start(struct any_rule rule, const struct datasource *ds, time_ns ts,
                                     int64_t limit, evaluation_done_fn *on_done, void *owner)
 {
@@ -318,11 +385,8 @@ struct evaluation *evaluation_start(struct any_rule rule, const struct datasourc
     e->started_at = env_now(base_rule(e)->shared->env);
     base_rule(e)->shared->counters->executions++;
     begin_spans(e);
-    struct query_request request = rule_request(base_rule(e), base_rule(e)->conf->expr, ts);
-    request.series_max = limit > 0 ? (uint64_t)MAX(limit, LIMIT_CHECKED_SERIES_MAX) : 0;
-    request.reads_recorded =
-        base_rule(e)->shared->recorded_metrics && follow_recorded(any_rule_base(&rule));
-    e->query = ds->start(ds->owner, &request, on_query, e);
+    bool is_looser = rule.alerting && hysteresis_needs_looser_query(rule.alerting);
+    start_query(e, is_looser ? QUERY_LOOSER : QUERY_AS_WRITTEN);
     return e;
 }
 
@@ -374,6 +438,7 @@ void evaluation_free(struct evaluation *e)
     if (e->span)
         end_spans(e);
     alert_moves_done(&e->moves);
+    hysteresis_filter_done(&e->filter);
     recording_moves_done(&e->recording);
     if (e->query)
         e->datasource->cancel(e->query);

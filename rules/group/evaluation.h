@@ -3,7 +3,7 @@
 // templates, updates the rule's state, and produces the series to write.
 #pragma once
 #include "rules/group/unrecorded.h"
-#include "rules/rule/alerting.h"
+#include "rules/rule/hysteresis.h"
 #include "rules/rule/recording.h"
 
 struct any_rule { // exactly one is set
@@ -15,6 +15,19 @@ static inline struct rule *any_rule_base(const struct any_rule *r)
 {
     return r->alerting ? &r->alerting->rule : &r->recording->rule;
 }
+
+// Returns the rule's expression, with its recovery threshold if it has one.
+static inline str any_rule_widest_expr(const struct any_rule *r)
+{
+    const struct hysteresis *h = r->alerting ? r->alerting->hysteresis : NULL;
+    return h ? h->threshold.looser : any_rule_base(r)->conf->expr;
+}
+
+enum evaluation_query {
+    QUERY_AS_WRITTEN, // or the looser one, once its result is filtered
+    QUERY_LOOSER,     // with the recovery threshold
+    QUERY_INSTEAD,    // as written, after the looser one has failed; it resolves nothing
+};
 
 #define TEMPLATE_QUERIES_MAX 8
 
@@ -55,6 +68,8 @@ struct evaluation {
     time_ns started_at;
     dur_ns duration; // how long the query took
     struct query *query;
+    enum evaluation_query query_kind;
+    struct hysteresis_filter filter;
     struct span *span, *query_span;
     struct arena mem; // holds the query result and all that is derived from it
     // Counts `mem` and the results of template queries against the memory budget.

@@ -8,6 +8,7 @@
 #include "rules/group/group_state.h"
 #include "rules/group/iteration.h"
 #include "rules/group/prompt.h"
+#include "rules/group/recovery_value.h"
 #include "rules/group/restore.h"
 #include "rules/group/takeover.h"
 #include "rules/rule/rule_identity.h"
@@ -212,6 +213,7 @@ void group_wake(struct group *g)
 // Cancels all work that refers to the group's rules, without callbacks.
 static void cancel_work(struct group *g)
 {
+    recovery_value_end_all(g);
     iteration_cancel(take(&g->iteration));
     restore_cancel(take(&g->restore));
     group_resend_cancel(g);
@@ -334,6 +336,7 @@ static void follow_prompt_plan(struct group *g)
 
 static void start_iteration(struct group *g)
 {
+    recovery_value_end_all(g);
     if (g->is_prompt)
         follow_prompt_plan(g);
     time_ns ts = group_ts_at(g, g->eval_ts);

@@ -99,9 +99,10 @@ struct group {
     size_t next_restore;         // the index of the rule that restore looked at last
     enum restore_dialect restore_dialect;
     struct group_resend resend;
+    struct value_lookup *value_lookups; // recovery_value.h
 };
 
-void group_free(struct group *g); // cancels running work and sends nothing
+void group_free(struct group *g); // cancels running work and resolves nothing
 
 struct group *group_new_resting(const struct rules_shared *shared, const struct group_hooks *hooks,
                                 struct rule_files *files, const struct group_conf *conf,
@@ -110,7 +111,7 @@ struct group *group_new_resting(const struct rules_shared *shared, const struct 
 // before group_wake.
 void group_add_file_suffix(struct group *g, str suffix);
 void group_wake(struct group *g); // creates the group's rules if g->is_resting
-void group_rest(struct group *g); // frees the rules and their alerts; sends nothing
+void group_rest(struct group *g); // frees the rules and their alerts; resolves nothing
 
 // Schedules the first evaluation. The pending alerts of that evaluation get their activeAt from
 // remote read.

@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "rules/group/group_send.h"
 #include "rules/group/prompt.h"
+#include "rules/group/recovery_value.h"
 
 #define PUSHES_PER_SLICE 256 // each push has a few series
 
@@ -296,6 +297,8 @@ static void on_evaluated(void *owner, struct evaluation *e)
     } else {
         rule_log_success(rule_of(s), RULE_EXECUTION);
     }
+    if (s->has_alerts && e->moves.resolved_count > 0 && it->group->shared->adds_recovery_values)
+        recovery_value_look_up(it->group, r, e->ts);
     if (s->has_alerts)
         s->alerts = group_send_begin(it->group, r, round_kind_after(e));
     hand_over(s);

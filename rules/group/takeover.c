@@ -32,13 +32,14 @@ void takeover_ask(struct group *g)
     bool are_complete = true;
     for (size_t i = 0; i < g->rule_count; i++) {
         const struct alerting_rule *r = g->rules[i].alerting;
-        if (!r || r->rule.conf->for_ns <= 0)
+        if (!r || (r->rule.conf->for_ns <= 0 && !r->hysteresis))
             continue;
-        if (has_question(g, r)) {
+        if (hysteresis_has_candidates(r) || has_question(g, r)) {
             g->hooks->ask_notifiers(g->hooks->owner, g);
             return;
         }
-        are_complete &= !may_continue(r, add_saturated(last_query_ts(g), g->conf->interval));
+        are_complete &= !may_continue(r, add_saturated(last_query_ts(g), g->conf->interval)) &&
+                        !(r->hysteresis && r->hysteresis->first_at == TIME_UNSET);
     }
     g->is_taken_over = are_complete && !g->iteration && g->stats.iterations > 0;
 }
@@ -77,4 +78,9 @@ void takeover_fire(struct group *g, const struct alerting_rule *r, struct rule_a
         end_pending_series(g, a);
     rules_note_alerts_changed(g->shared);
     group_resend(g);
+}
+
+void takeover_confirm(const struct group *g, struct rule_alert *candidate, time_ns start)
+{
+    candidate->start = start > 0 ? MIN(start, last_query_ts(g)) : last_query_ts(g);
 }

@@ -22,6 +22,7 @@
 #include "base/core/hash.h"
 #include "rules/logsql/logsql.h"
 #include "rules/rule/alerting_internal.h"
+#include "rules/rule/hysteresis.h"
 #include "rules/syntax/expr_check.h"
 
 #define SAME_LABELSET                                                                              \
@@ -61,6 +62,7 @@ static void take_texts(struct alerting_rule *r)
 {
     r->labels = rule_texts_new(&r->rule.labels);
     r->annotations = rule_texts_new(&r->rule.conf->annotations);
+    r->hysteresis = hysteresis_new(&r->rule);
     r->reads_series = rule_expr_reads_series(r->rule.group->type, r->rule.conf->expr);
     r->log_position.is_needed = r->rule.group->type == RULE_VLOGS && r->reads_series &&
                                 r->rule.conf->for_ns <= 0 &&
@@ -105,6 +107,7 @@ void alerting_free(struct alerting_rule *r)
     mem_free(r->forgotten);
     rule_texts_done(&r->labels);
     rule_texts_done(&r->annotations);
+    hysteresis_free(r->hysteresis);
     rule_done(&r->rule);
     mem_free(r);
 }
@@ -114,6 +117,7 @@ void alerting_update(struct alerting_rule *r, struct rule_files *files,
 {
     rule_texts_done(&r->labels);
     rule_texts_done(&r->annotations);
+    hysteresis_free(r->hysteresis);
     rule_update_conf(&r->rule, files, group, conf);
     take_texts(r);
 }
@@ -221,7 +225,8 @@ bool alerting_forget_if_old(struct alerting_rule *r, struct rule_alert *a, time_
     return is_old;
 }
 
-static struct rule_alert *alert_new(struct alerting_rule *r, const struct alert_input *in)
+struct rule_alert *alert_new(const struct alerting_rule *r, struct map *into,
+                             const struct alert_input *in)
 {
     struct rule_alert *a = mem_new(struct rule_alert);
     *a = (struct rule_alert){
@@ -237,7 +242,7 @@ static struct rule_alert *alert_new(struct alerting_rule *r, const struct alert_
         .missing_since = TIME_UNSET,
         .paused_at = TIME_UNSET,
     };
-    map_insert(&r->alerts, a->id, a);
+    map_insert(into, a->id, a);
     return a;
 }
 
@@ -246,7 +251,7 @@ struct rule_alert *alerting_add(struct alerting_rule *r, struct label *labels, s
     count = label_sort_unique(labels, count);
     const struct alert_input in = {
         .id = alert_id(labels, count), .labels = labels, .label_count = count};
-    return alerting_find(r, in.id) ? NULL : alert_new(r, &in);
+    return alerting_find(r, in.id) ? NULL : alert_new(r, &r->alerts, &in);
 }
 
 // Returns the size of the block for an alert's annotations: the array, followed by its strings.
@@ -275,6 +280,36 @@ static void set_annotations(struct rule_alert *a, const struct rule_texts *texts
         }
         a->annotations[i] = (struct label){copies[0], copies[1]};
     }
+}
+
+struct label *alert_copy_annotations(const struct label *items, size_t count)
+{
+    size_t bytes = count * sizeof(struct label);
+    for (size_t i = 0; i < count; i++)
+        bytes += items[i].name.n + items[i].value.n;
+    struct label *copy = mem_alloc(bytes);
+    char *text = (char *)(copy + count);
+    for (size_t i = 0; i < count; i++) {
+        str name = items[i].name, value = items[i].value;
+        copy[i].name = str_from(memcpy(text, name.p, name.n), name.n);
+        copy[i].value = str_from(memcpy(text + name.n, value.p, value.n), value.n);
+        text += name.n + value.n;
+    }
+    return copy;
+}
+
+void alert_annotate(struct rule_alert *a, struct label annotation)
+{
+    size_t count = a->annotation_count;
+    if (label_find(a->annotations, count, annotation.name))
+        return;
+    struct label *all = mem_array(struct label, count + 1), *former = a->annotations;
+    for (size_t i = 0; i <= count; i++)
+        all[i] = i < count ? former[i] : annotation;
+    a->annotation_count = label_sort_unique(all, count + 1);
+    a->annotations = alert_copy_annotations(all, a->annotation_count);
+    mem_free(all);
+    mem_free(former);
 }
 
 void alerting_pause_pending(struct alerting_rule *r)
@@ -338,17 +373,26 @@ static void mark_events(const struct alerting_rule *r, struct rule_alert *a, tim
     }
 }
 
+// Such a value must not reopen an alert that another replica has resolved, so it counts as a
+// return.
+static bool is_between_thresholds(const struct alerting_rule *r, double value)
+{
+    return r->hysteresis && !threshold_fires(&r->hysteresis->threshold, value);
+}
+
 static void take_input(struct alerting_rule *r, const struct alert_input *in, double value,
                        time_ns late_ts, time_ns ts)
 {
     struct rule_alert *a = in->active ? in->active : alerting_find(r, in->id);
     if (!a)
-        a = alert_new(r, in);
+        a = alert_new(r, &r->alerts, in);
     mark_events(r, a, late_ts);
     if (late_ts && a->state == ALERT_FIRING && a->missing_since == TIME_UNSET)
         return; // a later interval has returned it
     a->is_late = late_ts != 0;
-    if (a->state == ALERT_FIRING && (r->rule.conf->for_ns > 0 || a->marks.returned_at))
+    if (a->state == ALERT_FIRING && is_between_thresholds(r, value))
+        a->marks = (struct alert_marks){.returned_at = ts, .early_s = a->marks.early_s};
+    else if (a->state == ALERT_FIRING && (r->rule.conf->for_ns > 0 || a->marks.returned_at))
         mark_return(&r->rule, a, ts);
     // Report a change unless the alert simply keeps firing. A pending alert changes with every
     // evaluation, because the time for which it has been pending grows.
@@ -363,6 +407,7 @@ static void take_input(struct alerting_rule *r, const struct alert_input *in, do
     }
     if (a->state == ALERT_INACTIVE) {
         a->state = ALERT_PENDING;
+        a->annotation_count = 0;
         a->active_at = ts;
         rule_debug_alert(&r->rule, ts, a->id, a->labels, "INACTIVE => PENDING");
     }
@@ -414,8 +459,8 @@ static void resolve(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
 }
 
 // Updates an alert that the evaluation did not return.
-static void move_absent(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
-                        struct stale_list *stale)
+static void move_absent(struct alerting_rule *r, struct rule_alert *a, struct alert_moves *m,
+                        time_ns ts, struct stale_list *stale)
 {
     dur_ns keep = r->rule.conf->keep_firing_for_ns;
     if (alert_give_up_copy(a)) {
@@ -438,8 +483,10 @@ static void move_absent(struct alerting_rule *r, struct rule_alert *a, time_ns t
             rule_debug_alert(&r->rule, ts, a->id, a->labels, "KEEP_FIRING");
             rules_note_alerts_changed(r->rule.shared);
         }
-        if (keep <= 0 || sub_saturated(ts, a->keep_firing_since) >= keep)
+        if (keep <= 0 || sub_saturated(ts, a->keep_firing_since) >= keep) {
             resolve(r, a, ts, stale);
+            m->resolved_count++;
+        }
         return;
     }
 }
@@ -469,14 +516,14 @@ static void fire(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
         stale_list_add(stale, a->labels, STALE_ALERTS_PENDING);
 }
 
-static void move_alert(struct alerting_rule *r, struct rule_alert *a, const struct alert_moves *m,
+static void move_alert(struct alerting_rule *r, struct rule_alert *a, struct alert_moves *m,
                        time_ns ts, struct stale_list *stale)
 {
     bool is_kept = m->late_ts || a->is_late; // a late alert fires for at least one whole interval
     a->is_late &= m->late_ts != 0;
     if (!a->is_seen) {
         if (!is_kept && !fires_after(&r->rule, a, ts) && !is_held(a, m->hold, ts))
-            move_absent(r, a, ts, stale);
+            move_absent(r, a, m, ts, stale);
     } else if (a->state == ALERT_PENDING &&
                sub_saturated(ts, a->active_at) >= r->rule.conf->for_ns) {
         fire(r, a, ts, stale);
@@ -492,13 +539,18 @@ uint64_t alert_bytes(const struct label *labels, size_t label_count, uint64_t an
            annotation_bytes;
 }
 
+bool alert_is_resolved_everywhere(const struct rule_alert *a)
+{
+    bool is_queued = a->refs > 1 || a->awaits_value;
+    return a->state == ALERT_INACTIVE && a->last_sent >= a->resolved_at && !is_queued &&
+           !a->missed_by;
+}
+
 size_t alerting_forget_resolved(struct alerting_rule *r)
 {
     size_t before = r->alerts.count;
     map_each (struct rule_alert, a, &r->alerts) {
-        bool is_queued = a->refs > 1;
-        if (a->state == ALERT_INACTIVE && a->last_sent >= a->resolved_at && !is_queued &&
-            !a->missed_by)
+        if (alert_is_resolved_everywhere(a))
             alerting_delete(r, a);
     }
     return before - r->alerts.count;

@@ -37,6 +37,7 @@ str rule_alert_state_str(enum rule_alert_state s);
 // unless it applies, and none is stored.
 struct alert_marks {
     // The evaluation that returned the firing alert after others could not, until `for` has passed.
+    // One that finds it between its two thresholds counts as such.
     time_ns returned_at;
     // The first and the last missed interval of the logs, if only such intervals have fired it.
     time_ns events_from, events_until;
@@ -53,6 +54,7 @@ struct rule_alert {
     bool is_seen;        // returned by the current evaluation
     bool is_remembered;  // it was last sent without a fresh evaluation ("remembered")
     bool is_late;        // fired by a missed interval of the logs, and not evaluated since
+    bool awaits_value;   // its resolution is not sent yet (rules/group/recovery_value.h)
     uint32_t episode;    // how many times it has started to fire
     struct labels *labels;
     struct label *annotations; // sorted by name; one heap block that also holds the strings
@@ -82,7 +84,8 @@ struct alerting_rule {
     // False for a heartbeat like vector(1), whose alert is never resent without an evaluation.
     bool reads_series;
     struct log_position log_position;
-    struct map alerts; // by id, in order of creation
+    struct hysteresis *hysteresis; // hysteresis.h; NULL without a recovery threshold
+    struct map alerts;             // by id, in order of creation
     // A bit mask of the notifiers that were added since the alerts were last sent.
     uint64_t unknown_to;
     size_t send_from; // the position in `alerts` at which the next pass of sending starts
@@ -116,6 +119,9 @@ size_t alerting_count(const struct alerting_rule *r, enum rule_alert_state state
 // Sets paused_at of the pending alerts to the rule's last successful evaluation. Call it for alerts
 // that another process has evaluated, so that the time since then does not count towards `for`.
 void alerting_pause_pending(struct alerting_rule *r);
+
+// Adds an annotation, unless the alert has one of that name. Its next episode starts without it.
+void alert_annotate(struct rule_alert *a, struct label annotation);
 
 // Estimates the memory that an alert takes.
 uint64_t alert_bytes(const struct label *labels, size_t label_count, uint64_t annotation_bytes);
@@ -186,6 +192,7 @@ struct alert_moves {
     size_t next;     // the index of the next input, or the position in the rule's alerts
     struct map seen; // inputs without an active alert, by ID
 
+    size_t resolved_count;
     size_t lingering_count; // alerts that are kept although their series is gone
     size_t changed_count;   // inputs that create an alert or change its annotations
     uint64_t changed_bytes; // the size of those alerts after the change
@@ -223,11 +230,12 @@ struct alert_due {
 };
 
 enum alert_round_kind {
-    ALERT_ROUND_COMPLETE, // after an evaluation with a complete response
-    ALERT_ROUND_IN_DOUBT, // after one whose response is in doubt
-    ALERT_ROUND_LATE,     // after a missed interval of the logs; sends only the alerts that it has
-                          // fired
-    ALERT_ROUND_REPEAT,   // without an evaluation; also deletes old resolved alerts
+    ALERT_ROUND_COMPLETE,  // after an evaluation with a complete response
+    ALERT_ROUND_IN_DOUBT,  // after one whose response is in doubt
+    ALERT_ROUND_LATE,      // after a missed interval of the logs; sends only the alerts that it has
+                           // fired
+    ALERT_ROUND_RECOVERED, // sends only the alerts with awaits_value, which the others skip
+    ALERT_ROUND_REPEAT,    // without an evaluation; also deletes old resolved alerts
 };
 
 // One pass over a rule's alerts to send those that are due. It may start in the middle and wrap.

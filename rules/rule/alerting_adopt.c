@@ -3,6 +3,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "rules/rule/alerting_internal.h"
+#include "rules/rule/hysteresis.h"
 
 // ---- copies of one alert in several rules -------------------------------------------------------
 
@@ -29,23 +30,6 @@ static void add_holder(struct rule_alert *a)
     a->copies->holders++;
 }
 
-// Returns one heap block: the array, followed by its strings.
-static struct label *copy_annotations(const struct rule_alert *a)
-{
-    size_t bytes = a->annotation_count * sizeof(struct label);
-    for (size_t i = 0; i < a->annotation_count; i++)
-        bytes += a->annotations[i].name.n + a->annotations[i].value.n;
-    struct label *copy = mem_alloc(bytes);
-    char *text = (char *)(copy + a->annotation_count);
-    for (size_t i = 0; i < a->annotation_count; i++) {
-        str name = a->annotations[i].name, value = a->annotations[i].value;
-        copy[i].name = str_from(memcpy(text, name.p, name.n), name.n);
-        copy[i].value = str_from(memcpy(text + name.n, value.p, value.n), value.n);
-        text += name.n + value.n;
-    }
-    return copy;
-}
-
 static void link_copy(struct rule_alert *a, struct rule_alert *original)
 {
     add_holder(original);
@@ -59,7 +43,7 @@ static struct rule_alert *copy_alert(struct rule_alert *a)
     *copy = *a;
     link_copy(copy, a);
     copy->refs = 1;
-    copy->annotations = copy_annotations(a);
+    copy->annotations = alert_copy_annotations(a->annotations, a->annotation_count);
     labels_ref(copy->labels);
     return copy;
 }
@@ -103,7 +87,8 @@ static struct rule_alert *find_active(const struct alerting_rule *r, uint64_t id
 
 bool alerting_may_adopt(const struct alerting_rule *r, uint64_t alert_id)
 {
-    return r->complete_at == TIME_UNSET || find_active(r, alert_id) != NULL;
+    return r->complete_at == TIME_UNSET || find_active(r, alert_id) ||
+           hysteresis_find_candidate(r, alert_id);
 }
 
 bool alerting_may_adopt_late(const struct alerting_rule *r, const struct rule_alert *stored)
@@ -113,7 +98,8 @@ bool alerting_may_adopt_late(const struct alerting_rule *r, const struct rule_al
         return own->resolved_at == TIME_UNSET && alerting_has_unknown_start(r, own);
     dur_ns kept_for = sub_saturated(r->rule.good_at, stored->keep_firing_since);
     dur_ns keep = r->rule.conf->keep_firing_for_ns;
-    return r->complete_at == TIME_UNSET || (keep > 0 && kept_for < keep);
+    return r->complete_at == TIME_UNSET || (keep > 0 && kept_for < keep) ||
+           hysteresis_find_candidate(r, stored->id);
 }
 
 static void take_age(const struct rule *r, struct rule_alert *own, const struct rule_alert *a)

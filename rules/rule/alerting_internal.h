@@ -21,6 +21,13 @@ bool alert_give_up_copy(struct rule_alert *a);
 // evaluation returns it at `now`.
 time_ns alert_resumed_active_at(const struct rule_alert *a, time_ns now, dur_ns interval);
 
+// Adds an inactive alert to `into`.
+struct rule_alert *alert_new(const struct alerting_rule *r, struct map *into,
+                             const struct alert_input *in);
+bool alert_is_resolved_everywhere(const struct rule_alert *a); // each notifier has got that
+// Returns one heap block: the array, followed by its strings.
+struct label *alert_copy_annotations(const struct label *items, size_t count);
+
 void alerting_delete(struct alerting_rule *r, struct rule_alert *a);
 
 // Deletes the alert if it was resolved more than ALERT_RETENTION ago, and returns whether it did.

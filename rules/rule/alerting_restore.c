@@ -5,6 +5,7 @@
 #include "base/text/unicode.h"
 #include "rules/file/tenant.h"
 #include "rules/rule/alerting_internal.h"
+#include "rules/rule/hysteresis.h"
 
 // ---- restore -----------------------------------------------------------------------------------
 
@@ -34,8 +35,10 @@ static void end_restore(struct alerting_rule *r)
 
 bool alerting_wants_restore(struct alerting_rule *r)
 {
-    if (r->restore_at == TIME_UNSET || r->rule.conf->for_ns == 0)
+    if (r->restore_at == TIME_UNSET || (r->rule.conf->for_ns == 0 && !r->hysteresis))
         return false;
+    if (hysteresis_has_candidates(r))
+        return true;
     map_each (const struct rule_alert, a, &r->alerts) {
         if (is_restorable(r, a))
             return true;
@@ -110,11 +113,18 @@ size_t alerting_restore(struct alerting_rule *r, const struct query_result *resu
     size_t restored = 0;
     for (size_t i = 0; i < result->count; i++) {
         const struct series *s = &result->series[i];
-        struct rule_alert *a = alerting_find(r, alert_id(s->labels, s->label_count));
-        double active_at = s->samples[0].value;
-        if (!a || !is_restorable(r, a) || !(active_at > -9e9 && active_at < 9e9))
+        double active_s = s->samples[0].value;
+        if (!(active_s > -9e9 && active_s < 9e9))
             continue;
-        a->active_at = (int64_t)active_at * DUR_SECONDS(1);
+        uint64_t id = alert_id(s->labels, s->label_count);
+        time_ns active_at = (int64_t)active_s * DUR_SECONDS(1);
+        time_ns start = add_saturated(active_at, r->rule.conf->for_ns);
+        struct rule_alert *a = alerting_find(r, id), *candidate = hysteresis_find_candidate(r, id);
+        if (candidate && start <= r->restore_at)
+            candidate->start = start;
+        if (!a || !is_restorable(r, a))
+            continue;
+        a->active_at = active_at;
         a->is_restored = true;
         restored++;
     }
@@ -167,6 +177,7 @@ static void put_series(const struct rule_alert *a, time_ns at, struct series_lis
 static void replay_series(struct replay *p, const struct series *s, const struct alert_labels *in)
 {
     const struct rule *rule = &p->rule->rule;
+    const struct hysteresis *h = p->rule->hysteresis; // the samples are of its looser query
     struct rule_alert a = {
         .id = in->id,
         .labels = labels_get(rule->shared->labels, in->labels, in->label_count),
@@ -183,7 +194,13 @@ static void replay_series(struct replay *p, const struct series *s, const struct
             a.start = held->start;
             previous = at;
         }
-        if (sub_saturated(at, previous) > rule->group->interval) {
+        bool is_after_gap = sub_saturated(at, previous) > rule->group->interval;
+        if (h && !threshold_fires(&h->threshold, s->samples[i].value) &&
+            (is_after_gap || a.state != ALERT_FIRING)) {
+            previous = TIME_UNSET;
+            continue;
+        }
+        if (is_after_gap) {
             a.state = ALERT_PENDING;
             a.active_at = at;
             a.start = TIME_UNSET;
@@ -199,7 +216,7 @@ static void replay_series(struct replay *p, const struct series *s, const struct
             *p->points++ = (struct replay_point){labels_ref(a.labels), a.state, a.active_at};
         if (p->out)
             put_series(&a, at, p->out);
-        if (rule->conf->for_ns > 0 && at == p->end)
+        if ((rule->conf->for_ns > 0 || h) && at == p->end)
             hold(p, &a);
     }
     labels_unref(a.labels);
@@ -229,7 +246,7 @@ bool alerting_replay(struct alerting_rule *r, const struct query_result *result,
         else if (err)
             *err = why;
     }
-    if (ok && p.held.count > 0) {
+    if (ok && (p.held.count > 0 || r->hysteresis)) {
         free_alerts(&r->alerts);
         map_done(&r->alerts);
         r->alerts = p.held;

@@ -30,6 +30,7 @@ static bool is_remembered_in(const struct alert_round *round, const struct rule_
     switch (round->kind) {
     case ALERT_ROUND_COMPLETE:
     case ALERT_ROUND_LATE:
+    case ALERT_ROUND_RECOVERED:
         return false;
     case ALERT_ROUND_IN_DOUBT:
         return !a->is_seen && !(a->state == ALERT_FIRING && a->keep_firing_since != TIME_UNSET);
@@ -92,6 +93,9 @@ size_t alerting_collect(struct alerting_rule *r, struct alert_round *round, size
             continue;
         if (round->kind == ALERT_ROUND_LATE && !(a->is_late && a->is_seen))
             continue;
+        if (a->awaits_value != (round->kind == ALERT_ROUND_RECOVERED))
+            continue;
+        a->awaits_value = false;
         bool is_remembered = is_remembered_in(round, a);
         bool is_due =
             needs_sending(a, now, round->resend_delay) || (a->is_remembered && !is_remembered);

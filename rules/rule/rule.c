@@ -290,7 +290,9 @@ void rule_log_success(struct rule *r, enum rule_step step)
 {
     static const char *const NAMES[RULE_STEP_COUNT] = {[RULE_EXECUTION] = "execution",
                                                        [RULE_TEMPLATES] = "templating",
-                                                       [RULE_REMOTE_WRITE] = "remote write"};
+                                                       [RULE_REMOTE_WRITE] = "remote write",
+                                                       [RULE_LOOSER_QUERY] =
+                                                           "the query with the recovery threshold"};
     struct rule_streak *s = &r->streaks[step];
     if (s->count > 0)
         log_printf(&r->shared->env->log, LOG_INFO, LOG_WHERE,

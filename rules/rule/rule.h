@@ -61,6 +61,7 @@ struct rules_shared {
     struct label_store *labels;
     struct rule_template_env templates;
     bool no_alertgroup_label;
+    bool adds_recovery_values; // rules/group/recovery_value.h
     dur_ns resend_delay, max_resolve_duration, eval_delay;
     dur_ns prompt_delay; // at most eval_delay; 0: no prompt evaluation (rules/group/prompt.h)
     const struct map *recorders; // see prompt_set_groups
@@ -108,7 +109,13 @@ struct rule_notes {
     str items[];
 };
 
-enum rule_step { RULE_EXECUTION, RULE_TEMPLATES, RULE_REMOTE_WRITE, RULE_STEP_COUNT };
+enum rule_step {
+    RULE_EXECUTION,
+    RULE_TEMPLATES,
+    RULE_REMOTE_WRITE,
+    RULE_LOOSER_QUERY,
+    RULE_STEP_COUNT
+};
 
 struct rule_streak { // consecutive evaluations in which a step has failed
     uint32_t count;

@@ -3,14 +3,7 @@
 
 #include "base/text/unicode.h"
 #include "rules/metricsql/words.h"
-
-static enum mql_op mirrored(enum mql_op op)
-{
-    static const enum mql_op MIRRORS[] = {
-        [MQL_OP_EQ] = MQL_OP_EQ, [MQL_OP_NE] = MQL_OP_NE, [MQL_OP_LT] = MQL_OP_GT,
-        [MQL_OP_LE] = MQL_OP_GE, [MQL_OP_GT] = MQL_OP_LT, [MQL_OP_GE] = MQL_OP_LE};
-    return MIRRORS[op];
-}
+#include "rules/syntax/threshold.h"
 
 // If e filters series, returns the operand that it passes through and records any threshold.
 // Otherwise returns NULL.
@@ -26,29 +19,13 @@ static const struct mql_expr *filtered_operand(const struct mql_expr *e, struct 
         return NULL;
     if (b->left->kind == MQL_NUMBER) {
         q->thresholds[q->threshold_count++] =
-            (struct graph_threshold){mirrored(b->op), b->left->number.value};
+            (struct graph_threshold){threshold_mirrored(b->op), b->left->number.value};
         return b->right;
     }
     if (b->right->kind == MQL_NUMBER)
         q->thresholds[q->threshold_count++] =
             (struct graph_threshold){b->op, b->right->number.value};
     return b->left;
-}
-
-static str canonical(const struct mql_expr *e, struct arena *mem)
-{
-    struct buf text = {.mem = mem};
-    buf_put_mql(&text, e);
-    return buf_str(&text);
-}
-
-// Returns the text of `part` as written, which Prometheus can read too. If that depends on a WITH
-// template, returns the expanded text instead.
-static str text_of(str expr, const struct mql_expr *part, struct arena *mem)
-{
-    str written = str_slice(expr, part->begin, part->end), expanded = canonical(part, mem);
-    const struct mql_expr *alone = mql_parse(written, mem, NULL);
-    return alone && str_eq(canonical(alone, mem), expanded) ? written : expanded;
 }
 
 // Writes an expression for one series with exactly these labels.
@@ -96,7 +73,7 @@ bool graph_query_make(str expr, const struct label *only, size_t only_count, str
     bool is_low_bad =
         t->op == MQL_OP_LT || t->op == MQL_OP_LE || (t->op == MQL_OP_EQ && t->value <= 0);
     const char *limit = is_low_bad ? "bottomk" : "topk";
-    ret->plotted = part == root ? expr : text_of(expr, part, mem);
+    ret->plotted = part == root ? expr : threshold_operand_text(expr, part, mem);
     ret->values = limited(limit, ret->plotted, only, only_count, mem);
     ret->condition = limited(limit, expr, only, only_count, mem);
     return true;

@@ -22,6 +22,7 @@ struct vmalert_options {
     bool storage_start_if_locked, notifier_restore_alerts;
     str rule_default_rule_type;
     dur_ns rule_prompt_delay;
+    bool rule_recovery_value;
     dur_ns rule_eval_delay, rule_resend_delay, rule_max_resolve_duration, rule_partial_answer_hold,
         rule_failure_hold;
     int64_t rule_results_limit, rule_update_entries_limit;

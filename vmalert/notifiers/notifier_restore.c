@@ -24,7 +24,7 @@ struct notifier_restore {
 };
 
 struct place {
-    size_t group, rule, alert;
+    size_t group, rule, alert, candidate;
 };
 
 // A rule whose alerts are unknown: it has not been evaluated, or another shard member has it.
@@ -145,6 +145,15 @@ static void compare_alert(struct reader *r, struct group *g, const struct alerti
     }
 }
 
+// A candidate claims nothing, so that it takes no alert from a rule that has it.
+static void compare_candidate(struct reader *r, const struct group *g, const struct rule_conf *conf,
+                              struct rule_alert *candidate)
+{
+    const struct listed_alert *listed = find_listed(r, candidate);
+    if (listed && listed->for_min >= conf->for_ns && !may_be_claimed(r, conf, candidate))
+        takeover_confirm(g, candidate, listed->start);
+}
+
 static void compare_next(struct reader *r)
 {
     struct place *at = &r->at;
@@ -158,6 +167,11 @@ static void compare_next(struct reader *r)
     struct rule_alert *a = rule ? map_next(&rule->alerts, &at->alert) : NULL;
     if (a) {
         compare_alert(r, g, rule, a);
+        return;
+    }
+    if (r->state == READER_FIRING && rule && rule->hysteresis &&
+        (a = map_next(&rule->hysteresis->candidates, &at->candidate)) != NULL) {
+        compare_candidate(r, g, conf, a);
         return;
     }
     if (r->state == READER_CLAIMING && !conf->is_recording &&

@@ -271,7 +271,7 @@ static void send_query(struct piece *p)
         return;
     }
     struct query_request request =
-        rule_group_request(g, any_rule_base(&p->run->rule)->conf->expr, p->end);
+        rule_group_request(g, any_rule_widest_expr(&p->run->rule), p->end);
     request.is_range = true;
     request.start = p->start;
     request.end = p->end;
@@ -352,9 +352,9 @@ static void make_run(struct replay *r, const struct rule_conf *conf)
         run->rule.recording = recording_new(r->shared, r->files, group_of(r), conf);
     else
         run->rule.alerting = alerting_new(r->shared, r->files, group_of(r), conf);
-    // The state of a pending alert depends on the previous time range. A rule with `for` therefore
+    // With `for` or a recovery threshold, an alert depends on the previous time range. Such a rule
     // runs its range queries in order, and repeats them all when a replay is resumed.
-    bool is_chained = !conf->is_recording && conf->for_ns > 0;
+    bool is_chained = !conf->is_recording && (conf->for_ns > 0 || run->rule.alerting->hysteresis);
     run->is_started = run->is_done = r->run_count <= r->place.rule;
     if (r->run_count - 1 == r->place.rule)
         run->pushed_until = add_saturated(r->opt->from.t, r->place.done);

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/syntax/threshold.h"
+
+#include <math.h>
+
+#include "rules/metricsql/words.h"
+
+enum mql_op threshold_mirrored(enum mql_op op)
+{
+    static const enum mql_op MIRRORS[] = {
+        [MQL_OP_EQ] = MQL_OP_EQ, [MQL_OP_NE] = MQL_OP_NE, [MQL_OP_LT] = MQL_OP_GT,
+        [MQL_OP_LE] = MQL_OP_GE, [MQL_OP_GT] = MQL_OP_LT, [MQL_OP_GE] = MQL_OP_LE};
+    return MIRRORS[op];
+}
+
+static bool holds(double value, enum mql_op op, double constant)
+{
+    if (value == constant)
+        return op == MQL_OP_EQ || op == MQL_OP_LE || op == MQL_OP_GE;
+    return op == MQL_OP_NE || (value < constant && (op == MQL_OP_LT || op == MQL_OP_LE)) ||
+           (value > constant && (op == MQL_OP_GT || op == MQL_OP_GE));
+}
+
+bool threshold_fires(const struct threshold *t, double value)
+{
+    return holds(value, t->op, t->fires_at);
+}
+
+bool threshold_keeps_firing(const struct threshold *t, double value)
+{
+    return holds(value, t->op, t->recovers_at);
+}
+
+// ---- texts -------------------------------------------------------------------------------------
+
+static str canonical(const struct mql_expr *e, struct arena *mem)
+{
+    struct buf text = {.mem = mem};
+    buf_put_mql(&text, e);
+    return buf_str(&text);
+}
+
+static bool reads_as(str text, const struct mql_expr *e, struct arena *mem)
+{
+    const struct mql_expr *read = mql_parse(text, mem, NULL);
+    return read && str_eq(canonical(read, mem), canonical(e, mem));
+}
+
+str threshold_operand_text(str expr, const struct mql_expr *part, struct arena *mem)
+{
+    str written = str_slice(expr, part->begin, part->end);
+    return reads_as(written, part, mem) ? written : canonical(part, mem);
+}
+
+// The constant is replaced in the text, unless a WITH template defines it for other uses too.
+static str with_constant(str expr, const struct mql_expr *root, struct mql_expr *constant,
+                         struct arena *mem)
+{
+    struct mql_expr wanted = *root;
+    struct mql_binary *b = &wanted.binary;
+    struct mql_expr **side = b->right->kind == MQL_NUMBER ? &b->right : &b->left;
+    str head = str_slice(expr, 0, (*side)->begin), tail = str_skip(expr, (*side)->end);
+    str number = canonical(constant, mem);
+    str text = arena_printf(mem, "%.*s%.*s%.*s", STR(head), STR(number), STR(tail));
+    *side = constant;
+    return reads_as(text, &wanted, mem) ? text : canonical(&wanted, mem);
+}
+
+// ---- reading a rule ----------------------------------------------------------------------------
+
+static void read_comparison(str expr, const struct mql_expr *root, struct arena *mem,
+                            struct threshold *ret)
+{
+    const struct mql_binary *b = &root->binary;
+    if (root->kind != MQL_BINARY || !mql_op_is_comparison(b->op) || b->is_bool ||
+        b->group.kind != MQL_MODIFIER_NONE)
+        return;
+    bool is_mirrored = b->left->kind == MQL_NUMBER;
+    const struct mql_expr *constant = is_mirrored ? b->left : b->right;
+    if (constant->kind != MQL_NUMBER)
+        return;
+    ret->operand = threshold_operand_text(expr, is_mirrored ? b->right : b->left, mem);
+    ret->op = is_mirrored ? threshold_mirrored(b->op) : b->op;
+    ret->fires_at = ret->recovers_at = constant->number.value;
+}
+
+bool threshold_read(enum rule_type type, const struct rule_conf *conf, struct arena *mem,
+                    struct threshold *ret, struct err *err)
+{
+    *ret = (struct threshold){0};
+    const struct mql_expr *root = type == RULE_PROMETHEUS ? mql_parse(conf->expr, mem, NULL) : NULL;
+    if (root)
+        read_comparison(conf->expr, root, mem, ret);
+    const str *written = yaml_str_map_find(&conf->annotations, S(RECOVERY_THRESHOLD_ANNOTATION));
+    if (!written)
+        return true;
+    if (!root || ret->operand.n == 0 || ret->op == MQL_OP_EQ || ret->op == MQL_OP_NE)
+        return err_set(err, ERR_INVALID,
+                       "the whole expression must be one comparison of metrics with a number, "
+                       "by >, >=, < or <= and without bool");
+    const struct mql_expr *number = mql_parse(*written, mem, NULL);
+    if (!number || number->kind != MQL_NUMBER || !isfinite(number->number.value))
+        return err_set(err, ERR_INVALID, "\"%.*s\" is not a number such as 80 or 0.8",
+                       STR(*written));
+    struct mql_expr constant = {.kind = MQL_NUMBER, .number.value = number->number.value};
+    bool is_upper = ret->op == MQL_OP_GT || ret->op == MQL_OP_GE;
+    if (!holds(constant.number.value, is_upper ? MQL_OP_LT : MQL_OP_GT, ret->fires_at))
+        return err_set(err, ERR_INVALID, "it must be %s %g, at which the alert fires",
+                       is_upper ? "below" : "above", ret->fires_at);
+    ret->recovers_at = constant.number.value;
+    ret->looser = with_constant(conf->expr, root, &constant, mem);
+    return true;
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+// threshold.h: an alerting rule that compares series with a constant, and its recovery threshold.
+//
+//   expr: disk_used_percent > 90
+//   annotations: {tocsin_recovery_threshold: "80"}
+//
+// This alert fires above 90, and resolves when `disk_used_percent > 80` no longer holds. Only a
+// comparison at the root qualifies, since an `and` or `unless` above it could end the alert too.
+#pragma once
+#include "rules/file/rule_file.h"
+#include "rules/metricsql/metricsql.h"
+
+#define RECOVERY_THRESHOLD_ANNOTATION "tocsin_recovery_threshold"
+
+struct threshold {
+    str operand;    // the query for the series that are compared; empty: the rule has another form
+    enum mql_op op; // with those on its left
+    double fires_at, recovers_at; // equal without a recovery threshold
+    str looser;                   // the expression with the recovery threshold; empty without one
+};
+
+// Fills *ret as far as the rule allows, with texts that are in `mem` or in the rule. Fails with
+// ERR_INVALID and the reason if the rule has the annotation, but must run as it is written.
+bool threshold_read(enum rule_type type, const struct rule_conf *conf, struct arena *mem,
+                    struct threshold *ret, struct err *err);
+
+bool threshold_fires(const struct threshold *t, double value);        // by `fires_at`
+bool threshold_keeps_firing(const struct threshold *t, double value); // by `recovers_at`
+
+// Returns the comparison that holds when its operands change places.
+enum mql_op threshold_mirrored(enum mql_op op);
+// Returns the text of `part` as it is written in `expr`, which Prometheus can read too. If that
+// depends on a WITH template, returns the expanded text instead.
+str threshold_operand_text(str expr, const struct mql_expr *part, struct arena *mem);
