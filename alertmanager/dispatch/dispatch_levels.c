@@ -102,13 +102,24 @@ void levels_watch_silence(const struct group *g, const struct alert *a)
 
 // ---- the order of the levels -------------------------------------------------------------------
 
+// A level that divides this one's group is none below it. If the alerts come and go, each of its
+// groups may end within its wait, while this group fires on.
+static bool is_lower(const struct group *other, const struct group *g)
+{
+    const struct labels *theirs = other->notify.group_labels;
+    bool is_below = other->escalation && other->route->wait < g->route->wait;
+    for (size_t i = 0; is_below && i < theirs->count; i++)
+        is_below = labels_value(g->notify.group_labels, labels_name_at(theirs, i), NULL).n > 0;
+    return is_below;
+}
+
 // Of several escalations with the same wait, the first one to be due counts.
 static const struct group_entry *escalation_below(const struct group *g, const struct alert *a)
 {
     const struct group_entry *below = NULL;
     each_group_entry (m, placement_of(g, a)) {
         const struct group *other = m->group;
-        if (!other->escalation || other->route->wait >= g->route->wait || !is_unmuted(other))
+        if (!is_lower(other, g) || !is_unmuted(other))
             continue;
         dur_ns above = below ? other->route->wait - below->group->route->wait : 1;
         if (above > 0 ||
@@ -116,6 +127,20 @@ static const struct group_entry *escalation_below(const struct group *g, const s
             below = m;
     }
     return below;
+}
+
+// Returns the wait of a level between the two that was muted before its page, or MONO_NEVER. It has
+// begun with the page that now is the one below.
+static mono_ns skipped_since(const struct group *g, const struct alert *a, const struct wait *w,
+                             dur_ns below)
+{
+    each_group_entry (m, placement_of(g, a)) {
+        const struct escalation *e = m->group->escalation;
+        if (is_lower(m->group, g) && m->group->route->wait > below && !e->is_due &&
+            e->due_at != MONO_NEVER && e->since != MONO_NEVER && e->since > w->ended_at)
+            return e->since;
+    }
+    return MONO_NEVER;
 }
 
 // The real clock advances between two readings, so a page that is due "now" needs a later one.
@@ -131,6 +156,9 @@ struct wait_start levels_wait_start(const struct group *g, const struct alert *a
     if (is_muted_at(g, now))
         return (struct wait_start){.since = MONO_NEVER};
     const struct group_entry *below = escalation_below(g, a);
+    mono_ns since = skipped_since(g, a, w, below ? below->group->route->wait : 0);
+    if (since != MONO_NEVER)
+        return (struct wait_start){since, .is_now = true};
     mono_ns ordinary_at = levels_ordinary_page_at(g, a, w), at = MAX(ordinary_at, now);
     if (!below)
         return (struct wait_start){at, .is_now = has_come(g, at)};

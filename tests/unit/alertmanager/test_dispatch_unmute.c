@@ -137,6 +137,19 @@ static void the_reminder_of_a_silence_that_ends_at_night_waits_for_the_morning(U
                         .want = "10.0: r 1; 1510.0: r 1; 1570.0: q 1; "});
 }
 
+static void a_level_that_is_muted_during_its_wait_delays_no_higher_one(UNUSED void **state)
+{
+    play((struct scene){
+        .config = ROUTES(
+            "5m",
+            PAGER("") LEAD(
+                "10m",
+                "continue: true, mute_time_intervals: [later]") ", {receiver: chat, escalation: "
+                                                                "true, group_wait: 15m}"),
+        .ends_s = 1000,
+        .want = "10.0: r 1; 910.0: chat 1; 1210.0: r -1; 1210.0: chat -1; "});
+}
+
 int test_dispatch_unmute(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -149,6 +162,7 @@ int test_dispatch_unmute(void)
         cmocka_unit_test(the_reminder_waits_although_no_flush_saw_the_silence),
         cmocka_unit_test(a_page_is_not_delayed_if_the_escalation_could_overtake_it),
         cmocka_unit_test(the_reminder_of_a_silence_that_ends_at_night_waits_for_the_morning),
+        cmocka_unit_test(a_level_that_is_muted_during_its_wait_delays_no_higher_one),
     };
     return run_group("dispatch_unmute", tests);
 }

@@ -554,6 +554,24 @@ static void an_incident_stays_open_while_the_next_alert_awaits_its_page(UNUSED v
     end(&w);
 }
 
+static void
+a_level_that_groups_each_alert_by_itself_keeps_no_higher_one_from_its_page(UNUSED void **state)
+{
+    struct world w;
+    begin(&w,
+          "route: {receiver: r, " SLOW_TIMERS ", routes: [{continue: true},\n"
+          "  {receiver: z, escalation: true, group_wait: 60s, group_by: [n], continue: true},\n"
+          "  {receiver: q, escalation: true, group_wait: 80s}]}\n"
+          "receivers: [{name: r}, {name: q}, {name: z}]\n",
+          "", 0);
+    fire_at(&w, "n=1", 0);
+    fire_at(&w, "n=2", 45);
+    resolve_at(&w, "n=1", 50);
+    run_until(&w, 90);
+    check_lead(&w, "80.0: q 2; ");
+    end(&w);
+}
+
 // ---- fallbacks ---------------------------------------------------------------------------------
 
 static void a_receiver_that_recovers_in_time_needs_no_fallback(UNUSED void **state)
@@ -781,6 +799,8 @@ int test_dispatch_waits(void)
         cmocka_unit_test(each_level_follows_the_page_below_it),
         cmocka_unit_test(an_undo_restores_no_wait_that_an_earlier_answer_has_ended),
         cmocka_unit_test(an_incident_stays_open_while_the_next_alert_awaits_its_page),
+        cmocka_unit_test(
+            a_level_that_groups_each_alert_by_itself_keeps_no_higher_one_from_its_page),
         cmocka_unit_test(flapping_escalates_after_an_acknowledgement_has_run_out),
         cmocka_unit_test(a_receiver_that_recovers_in_time_needs_no_fallback),
         cmocka_unit_test(one_failing_integration_is_enough_and_is_still_retried),
