@@ -21,6 +21,7 @@
 #define DESCRIPTION "description message"
 #define RUNBOOK     "runbook_url runbook"
 #define DASHBOARD   "dashboard_url dashboard"
+#define WORKLOAD    "deployment statefulset daemonset job_name persistentvolumeclaim"
 #define RECOVERY    "tocsin_recovery_value"
 
 struct ranking { // the alerts of one status; new ones come first, and then the more severe
@@ -40,7 +41,7 @@ struct brief_survey {
     struct tplkv labels, annotations; // shared
     struct gotime began, ended;
     str names[NAMES_MAX + 1]; // one more shows that there are too many
-    size_t name_count, acknowledged_count;
+    size_t name_count, acknowledged_count, over_count;
 };
 
 static str first_of(const struct tplkv *kv, const char *names)
@@ -135,6 +136,7 @@ static void survey_subject(struct brief_survey *s, struct arena *mem)
         keep_shared(&s->labels, &a->labels);
         keep_shared(&s->annotations, &a->annotations);
         note_name(s, a);
+        s->over_count += a->is_over;
         s->acknowledged_count += a->acknowledged_by != NULL;
         if (gotime_cmp(&a->starts_at, &s->began) < 0)
             s->began = a->starts_at;
@@ -260,6 +262,14 @@ static bool has_word(str text, str word)
            !char_is_alnum(str_at(text, at + word.n));
 }
 
+// The namespace and pod are those of the exporter if its series have none of their own.
+static bool names_exporter(const struct tplkv *labels)
+{
+    str job = first_of(labels, "job");
+    return (str_ends(job, S("exporter")) || str_eq(job, S("kube-state-metrics"))) &&
+           str_contains(first_of(labels, "pod"), job);
+}
+
 // Returns where the subject is, from wide to narrow, as far as the headline does not say it.
 static str place_words(const struct maker *m, str headline)
 {
@@ -269,8 +279,11 @@ static str place_words(const struct maker *m, str headline)
     str places[2 * PLACES_MAX + 1] = {
         first_of(labels, "cluster environment env region datacenter site"),
         first_of(labels, "namespace service app"),
-        first_of(labels, is_kubernetes ? "deployment statefulset persistentvolumeclaim pod node"
-                                       : "host hostname node instance job")};
+        first_of(labels, is_kubernetes ? WORKLOAD " pod node" : "host hostname node instance job")};
+    if (names_exporter(labels) && first_of(labels, WORKLOAD).n == 0) {
+        places[1] = first_of(labels, "node instance");
+        places[2] = first_of(labels, "mountpoint device");
+    }
     size_t count = PLACES_MAX;
     // With more group labels than that, as with `group_by: [...]`, they are no selection.
     for (size_t i = 0; group->count <= PLACES_MAX + 1 && i < group->count; i++) {
@@ -430,7 +443,8 @@ static void describe_firing(const struct maker *m, struct brief *b)
     const struct brief_survey *s = m->s;
     b->description = cut(m, first_of(&s->annotations, DESCRIPTION), m->room.text_runes);
     b->notes = make_notes(m);
-    b->duration = time_between(m, &s->began, &s->now);
+    b->is_over = s->over_count == b->count;
+    b->duration = b->is_over ? S("") : time_between(m, &s->began, &s->now);
     b->is_reminder = str_eq(s->data->notification_reason, notify_reason_str(NOTIFY_REPEAT));
     b->fallback_reason = line(m, s->data->fallback_reason);
     if (s->acknowledged_count < b->count)

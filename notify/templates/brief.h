@@ -33,7 +33,7 @@ struct brief_list {
 
 struct brief {
     const struct tpldata *data;
-    bool is_resolved, is_reminder;
+    bool is_resolved, is_over, is_reminder;
     str severity, names, headline, place, summary, description, labels;
     str began, ended, duration, recovery_value, acknowledged_by;
     str unanswered_for, fallback_reason;

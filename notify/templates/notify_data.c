@@ -59,6 +59,7 @@ struct tpldata *notify_data(const struct integration *integration, const struct 
             .generator_url = a->generator_url,
             .fingerprint = fingerprint_text(a->labels->fingerprint, mem),
             .acknowledged_by = a->acknowledged_by,
+            .is_over = a->role == ROLE_LATE_FIRING,
             .is_known = !role_is_change(a->role),
         };
     }

@@ -121,6 +121,7 @@ static const struct tpl_func LAYOUT_METHODS[] = {
 
 #define BRIEF_MEMBERS(X)                                                                           \
     FLAG(X, brief, IsResolved, is_resolved)                                                        \
+    FLAG(X, brief, IsOver, is_over)                                                                \
     FLAG(X, brief, IsReminder, is_reminder)                                                        \
     TEXT(X, brief, Severity, severity)                                                             \
     TEXT(X, brief, Names, names)                                                                   \

@@ -31,6 +31,7 @@ struct tpldata_alert {
     const char *acknowledged_by; // may be NULL
     // The alert has no change to report to the destination; templates cannot read this.
     bool is_known;
+    bool is_over; // it is notified as firing after it has resolved; likewise
 };
 
 struct tpldata {

@@ -204,6 +204,16 @@ class Messages(unittest.TestCase):
         self.expect("[FIRING] NodeDown · db-1:9100", "Firing since", lacks=["Runbook", "Graph"],
                     links=["Acknowledge", "Silence"])
 
+    def test_the_title_names_the_node_instead_of_its_exporter(self):
+        self.start(self.payments(job="node-exporter", namespace="mon", pod="node-exporter-x7", instance="w3", mountpoint="/var"))
+        self.expect("[CRITICAL] Payments fails 31 % of requests · prod-eu, w3, /var", "PaymentErrors")
+
+    def test_an_alert_that_is_over_says_so(self):
+        self.start(self.payments(), group_wait="4s")
+        wait_for("the debt", lambda: self.am.alerts())
+        self.am.post_alerts([self.payments(ends_in=-1)])
+        self.assertNotIn("Firing since", str(self.body("slack", "ended before this message")))
+
     def test_links_outlast_long_texts(self):
         long = "<語&*" * 2000
         self.start(*({**self.payments(long, {"summary": long, "description": f"{i}{long}", "x": long}, pod=f"{i}{long}", a=long),
