@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/api/alert_answer.h"
 
+#include "alertmanager/config/overlay_silence.h"
 struct facts { // about an alert on a route
     struct am *am;
     struct arena *mem;
@@ -36,8 +37,18 @@ static bool explain_suppression(const struct facts *f, struct alert_answer *answ
         answer->until = s->ends_at;
         answer->silence_id = s->id;
         text.n = 0;
-        buf_printf(&text, "Silenced by %.*s: %.*s", STR(s->created_by), STR(s->comment));
+        if (s->entry)
+            buf_printf(&text, "Silenced by %.*s in %.*s%s: %.*s", STR(s->entry->name),
+                       STR(s->entry->file),
+                       s->entry->recurs                       ? " (recurs)"
+                       : s->ends_at == OVERLAY_SILENCE_NO_END ? " (no end)"
+                                                              : "",
+                       STR(s->comment));
+        else
+            buf_printf(&text, "Silenced by %.*s: %.*s", STR(s->created_by), STR(s->comment));
     }
+    if (answer->until == OVERLAY_SILENCE_NO_END)
+        answer->until = 0;
     answer->inhibitor = f->status.inhibited_by;
     if (answer->inhibitor) {
         buf_put(&text, text.n ? S("; inhibited by ") : S("Inhibited by "));

@@ -187,6 +187,8 @@ void json_put_strs(struct json_writer *w, const str *items, size_t count);
 void json_put_fingerprint(struct json_writer *w, uint64_t fingerprint);
 void json_put_ack_members(struct json_writer *w, const struct ack *ack); // into an open object
 void json_put_silence(struct json_writer *w, const struct silence *s, time_ns now);
+// Writes nothing unless `s`, which may be NULL, is a silence of the overlay.
+void json_member_overlay(struct json_writer *w, const struct silence *s);
 void json_put_decided(struct json_writer *w, struct cluster *cluster, const struct decided *d);
 void json_put_str_map(struct json_writer *w, const struct yaml_str_map *map);
 

@@ -173,6 +173,8 @@ static void put_item(struct json_writer *w, struct web_request *r, const struct 
         e.outcome = is_still_firing(r->am, &e, r->x->mem) ? S("firing") : S("unknown");
     json_object_begin(w);
     history_event_put_json(w, &e);
+    if (e.kind == HISTORY_MUTED)
+        json_member_overlay(w, silences_find(r->am->silences, e.id));
     if (OTHER_TIME_KEYS[e.kind])
         put_time(w, OTHER_TIME_KEYS[e.kind], e.other_time);
     put_time(w, "deliveredAt", item->delivered_at);

@@ -151,13 +151,18 @@ void json_put_silence(struct json_writer *w, const struct silence *s, time_ns no
         json_put_matcher(w, &s->sets[0].items[i]);
     json_array_end(w);
     json_member_time(w, "startsAt", s->starts_at, 0);
-    if (s->entry) {
-        json_member_object(w, "overlay");
-        json_member_str(w, "name", s->entry->name);
-        json_member_str(w, "file", s->entry->file);
-        json_member_bool(w, "recurs", s->entry->recurs);
-        json_object_end(w);
-    }
+    json_member_overlay(w, s);
     json_object_end(w);
     w->escape = outside;
+}
+
+void json_member_overlay(struct json_writer *w, const struct silence *s)
+{
+    if (!s || !s->entry)
+        return;
+    json_member_object(w, "overlay");
+    json_member_str(w, "name", s->entry->name);
+    json_member_str(w, "file", s->entry->file);
+    json_member_bool(w, "recurs", s->entry->recurs);
+    json_object_end(w);
 }

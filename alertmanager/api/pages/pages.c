@@ -146,6 +146,7 @@ static void put_silences(struct json_writer *w, struct am *am, struct labels *la
         json_member_nonempty(w, "user", s->user);
         json_member_str(w, "comment", s->comment);
         pages_put_time(w, "until", s->ends_at);
+        json_member_overlay(w, s);
         json_object_end(w);
     }
 }

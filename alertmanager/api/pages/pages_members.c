@@ -57,6 +57,8 @@ static void put_peer_status(struct json_writer *w, const struct pages *p, struct
     put_tally(w, S("members"), &members);
     put_tally(w, S("alerts"), &p->digest.figures.alerts);
     put_tally(w, S("silences"), &p->digest.figures.silences);
+    if (p->digest.figures.overlay_silences.count > 0)
+        put_tally(w, S("overlaySilences"), &p->digest.figures.overlay_silences);
     put_tally(w, S("acknowledgements"), &p->digest.figures.acks);
     json_member_array(w, "troubles");
     for (size_t i = 0; i < problems.count && i < PROBLEMS_LISTED_MAX; i++)

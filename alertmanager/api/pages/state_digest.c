@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/api/pages/state_digest.h"
 
+#include "alertmanager/config/overlay.h"
+
 #define SLICE_STEPS_MAX 4096
 
 static void tally_add(struct tally *t, uint64_t hash)
@@ -60,6 +62,19 @@ static bool count_silence(struct state_digest *c, time_ns now)
     return true;
 }
 
+static void count_overlay_silences(struct state_digest *c, const struct overlay *o)
+{
+    for (size_t i = 0; i < o->silences.count; i++) {
+        const struct silence *s = silences_find(c->am->silences, o->silences.items[i]->id);
+        enum silence_state state = silence_state(s, env_now(c->am->env));
+        uint64_t hash =
+            hash_mix(hash_mix(xxh64(s->id), (uint64_t)s->starts_at), (uint64_t)s->ends_at);
+        if (state != SILENCE_EXPIRED)
+            tally_add(&c->figures.overlay_silences, hash);
+        c->figures.details += hash_mix(hash + o->digest, state);
+    }
+}
+
 // Counts one slice. Returns true when the digest is complete.
 static bool count_some(struct state_digest *c)
 {
@@ -90,6 +105,8 @@ static void count_slice(void *owner)
         env_timer_after(am->env, &c->timer, 0);
         return;
     }
+    if (am->reload.silences)
+        count_overlay_silences(c, am->reload.silences->overlay);
     size_t items = alerts_stats(am->alerts).count + silences_stats(am->silences)->store.count;
     c->good_until =
         env_mono(am->env) + STATE_DIGEST_GOOD_FOR + (dur_ns)items * STATE_DIGEST_GOOD_PER_ITEM;

@@ -25,12 +25,13 @@ struct state_digest_name {
 };
 
 struct state_digest_figures {
-    struct tally alerts;   // the firing alerts, by their labels
-    struct tally silences; // the silences that have not expired
-    struct tally acks;     // firing alerts that are acknowledged
-    uint64_t details;      // a hash of everything else that the web UI shows
-    struct map names;      // struct state_digest_name
-    bool lacks_names;      // some names exceeded the limit
+    struct tally alerts;           // the firing alerts, by their labels
+    struct tally silences;         // the stored silences that have not expired
+    struct tally overlay_silences; // likewise
+    struct tally acks;             // firing alerts that are acknowledged
+    uint64_t details;              // a hash of everything else that the web UI shows
+    struct map names;              // struct state_digest_name
+    bool lacks_names;              // some names exceeded the limit
 };
 
 struct state_digest {

@@ -81,7 +81,7 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/PostableSilence'}}}}
       responses:
         '200': {description: 'The silence is on disk, or lifts an earlier one and is written when the disk is back.', content: {application/json: {schema: {$ref: '#/components/schemas/SilenceCreated'}}}}
-        '400': {description: The silence is invalid or exceeds a limit.}
+        '400': {description: 'The silence is invalid, exceeds a limit, or is defined in the overlay.'}
         '404': {description: No silence has this ID., content: {application/json: {schema: {type: string}}}}
         '422': {description: The body does not match the schema., content: {application/json: {schema: {$ref: '#/components/schemas/SchemaError'}}}}
         '500': {description: The silence could not be stored., content: {application/json: {schema: {type: string}}}}
@@ -101,6 +101,7 @@ paths:
       parameters: [{$ref: '#/components/parameters/silenceID'}]
       responses:
         '200': {description: The silence has expired.}
+        '400': {description: The silence is defined in the overlay (Tocsin only)., content: {application/json: {schema: {type: string}}}}
         '404': {description: No silence has this ID.}
         '422': {description: The ID is not a UUID., content: {application/json: {schema: {$ref: '#/components/schemas/SchemaError'}}}}
   /api/v2/acknowledgements:
@@ -514,7 +515,7 @@ components:
     SilenceCreated: {type: object, description: The result of saving a silence., required: [silenceID], properties: {silenceID: {type: string}}}
     Silence:
       type: object
-      description: A stored silence.
+      description: A stored silence, or the current or next occurrence of one in the overlay.
       required: [id, status, matchers, startsAt, endsAt, updatedAt, createdBy, comment]
       properties:
         id: {type: string}
@@ -525,8 +526,17 @@ components:
         updatedAt: {type: string, format: date-time}
         createdBy: {type: string, description: Chosen by the client.}
         user: {type: string, description: The authenticated user who saved it (Tocsin only).}
+        overlay: {$ref: '#/components/schemas/OverlayEntry'}
         comment: {type: string}
         annotations: {type: object, additionalProperties: {type: string}}
+    OverlayEntry:
+      type: object
+      description: The entry of the overlay file that defines a silence (Tocsin only).
+      required: [name, file, recurs]
+      properties:
+        name: {type: string}
+        file: {type: string}
+        recurs: {type: boolean}
     SilenceStatus:
       type: object
       description: The state of a silence at the time of the request.
@@ -716,6 +726,7 @@ components:
         inhibitedBy: {type: object, additionalProperties: {type: string}, description: Labels of the inhibiting alert.}
         timeIntervals: {type: string, description: Names of the muting time intervals.}
         matchers: {type: string, description: The silence's matchers.}
+        overlay: {$ref: '#/components/schemas/OverlayEntry'}
         createdBy: {type: string}
         user: {type: string, description: The authenticated user.}
         comment: {type: string}
