@@ -159,7 +159,7 @@ void config_warnings(const struct config *config, const struct warning_options *
         w.steps[check].left = WARNING_STEPS_MAX;
     warn_of_routes(&w);
     warn_of_inhibitions(&w);
-    warn_of_end_times(&w);
+    warn_of_written_intervals(&w);
     warn_of_variables(&w);
     for (size_t i = 0; i < config->sources.empty_patterns.count; i++)
         warner_add(&w, (struct warning){.check = WARNING_EMPTY_INCLUDE,

@@ -45,6 +45,6 @@ void warn_of_time_intervals(struct warner *w, const struct route *r);
 // inactive. Returns true if it has.
 bool warn_of_gap(struct warner *w, const struct route *escalation, const struct route *pager,
                  const struct route_list *stand_ins);
-void warn_of_end_times(struct warner *w);
+void warn_of_written_intervals(struct warner *w);
 void warn_of_payloads(struct warner *w, const struct config_receiver *r);
 void warn_of_variables(struct warner *w);

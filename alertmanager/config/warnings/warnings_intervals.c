@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds routes whose time intervals leave no time to notify, and ranges that end a minute early.
+// Finds routes whose time intervals leave no time to notify, and intervals that look mistyped.
 //
 // The search goes through the coming days until it finds a minute in which the route is active and
 // not muted. The first such minute of a day is at midnight, at the start of an active range or at
 // the end of a muted one, so only those are tried. All times are wall-clock times of one zone.
+#include "alertmanager/config/overlay.h"
 #include "alertmanager/config/warnings/warnings_internal.h"
 
 #define CONTAINS_STEPS 6 // the cost of time_interval_contains, besides one step for each range
@@ -167,7 +168,7 @@ void warn_of_time_intervals(struct warner *w, const struct route *r)
     }
 }
 
-// ---- the last minute of a day ------------------------------------------------------------------
+// ---- mistakes in writing them ------------------------------------------------------------------
 
 // Returns the first `end_time` with this text among the ranges of an interval, or NULL.
 static const struct yaml_node *find_end_time(const struct yaml_node *interval, str text)
@@ -181,19 +182,49 @@ static const struct yaml_node *find_end_time(const struct yaml_node *interval, s
     return NULL;
 }
 
-void warn_of_end_times(struct warner *w)
+static void warn_of_last_minute(struct warner *w, const struct named_interval *named, str name)
 {
-    map_each (const struct named_interval, named, &w->config->intervals_by_name) {
-        const struct yaml_node *list = yaml_get(named->node, S("time_intervals"));
-        for (size_t i = 0; list && i < list->count; i++) {
-            const struct yaml_node *end = find_end_time(list->items[i], S("23:59"));
-            if (!end || find_end_time(list->items[i], S("24:00")))
-                continue;
-            str message = arena_printf(
-                &w->mem, "this range of \"%.*s\" leaves out the last minute of the day",
-                STR(named->name));
-            warner_add(w, (struct warning){WARNING_DOUBTFUL_INTERVAL, end, NULL, message,
-                                           S("the end is exclusive; write 24:00 for midnight")});
-        }
+    const struct yaml_node *list = yaml_get(named->node, S("time_intervals"));
+    for (size_t i = 0; list && i < list->count; i++) {
+        const struct yaml_node *end = find_end_time(list->items[i], S("23:59"));
+        if (!end || find_end_time(list->items[i], S("24:00")))
+            continue;
+        str message = arena_printf(
+            &w->mem, "this range of \"%.*s\" leaves out the last minute of the day", STR(name));
+        warner_add(w, (struct warning){WARNING_DOUBTFUL_INTERVAL, end, NULL, message,
+                                       S("the end is exclusive; write 24:00 for midnight")});
+    }
+}
+
+static bool has_days(const struct time_interval *i)
+{
+    return i->weekdays.count + i->days_of_month.count + i->months.count + i->years.count > 0;
+}
+
+static void warn_if_split(struct warner *w, const struct named_interval *named)
+{
+    const struct time_interval *all = named->intervals.items;
+    for (size_t i = 1; i < named->intervals.count; i++) {
+        const struct time_interval *a = &all[i - 1], *b = &all[i];
+        if ((!a->times.count && !has_days(b)) || (!has_days(a) && !b->times.count))
+            warner_add(w,
+                       (struct warning){WARNING_STRAY_DASH,
+                                        yaml_get(named->node, S("time_intervals"))->items[i], NULL,
+                                        S("the dash begins a new interval: the silence mutes all "
+                                          "day on those days, and at those times on every day"),
+                                        S("to combine the days and the times, remove the dash")});
+    }
+}
+
+void warn_of_written_intervals(struct warner *w)
+{
+    map_each (const struct named_interval, named, &w->config->intervals_by_name)
+        warn_of_last_minute(w, named, named->name);
+    const struct overlay *o = w->config->overlay;
+    for (size_t i = 0; o && i < o->silences.count; i++) {
+        const struct overlay_silence *s =
+            container_of(o->silences.items[i], const struct overlay_silence, entry);
+        warn_of_last_minute(w, &s->recurrence, s->entry.name);
+        warn_if_split(w, &s->recurrence);
     }
 }
