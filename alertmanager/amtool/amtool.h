@@ -115,7 +115,7 @@ struct amtool {
         bool with_tree;
     } routes;
     struct {
-        str old_file, fail_on;
+        str old_file, old_overlay_file, fail_on;
     } diff;
     struct {
         str author, duration, comment;
@@ -177,3 +177,5 @@ struct amtool_defaults {
 bool amtool_defaults_load(struct env *env, const char *home, struct arena *mem,
                           struct amtool_defaults *ret, struct err *err);
 bool amtool_default_find(void *defaults, const struct flag *flag, str *ret); // flags.default_find
+// Prints why a silence of the overlay was not changed, and clears the error.
+void cmd_silence_note_refusal(struct amtool *t, str id, struct err *err);

@@ -57,6 +57,8 @@ static const struct operation OPERATIONS[] = {
                             .feature = "history"},
     [CLIENT_GET_PAST_ALERTS] = {"GET", "/history/alerts", "getHistoryAlerts", &MODEL_HISTORY_ALERTS,
                                 .feature = "history"},
+    [CLIENT_GET_MEMBERS] = {"GET", "/pages/members", "getMembers", &MODEL_MEMBERS,
+                            .feature = "comparison of peers"},
 };
 
 static const char *status_name(int status)
@@ -201,7 +203,8 @@ static void read_response(struct client_call *call, const struct http_response *
         read_success(call, r, op);
         return;
     }
-    if (op->feature && read_feature_failure(call, r, op))
+    bool is_refused_expiry = call->op == CLIENT_DELETE_SILENCE && r->status == 400;
+    if ((op->feature || is_refused_expiry) && read_feature_failure(call, r, op))
         return;
     for (size_t i = 0; i < ARRAY_LEN(op->failures); i++) {
         if (op->failures[i].status == r->status) {

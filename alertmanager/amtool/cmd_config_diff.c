@@ -30,6 +30,8 @@ static struct config *load_old(struct differ *d, struct err *err)
 {
     struct amtool *t = d->t;
     if (t->diff.old_file.n) {
+        if (t->diff.old_overlay_file.n) // the new file is loaded already
+            t->overlay_file = t->diff.old_overlay_file;
         struct config *config = load_config_file(t, t->diff.old_file, err);
         if (!config)
             err_wrap(err, "cannot load %.*s", STR(t->diff.old_file));
@@ -222,6 +224,8 @@ bool cmd_config_diff(struct amtool *t, struct err *err)
         return false;
     if (t->history.from.n == 0 || d.from >= now)
         return err_set(err, ERR_INVALID, "--from must be before now");
+    if (t->diff.old_overlay_file.n && t->diff.old_file.n == 0)
+        return err_set(err, ERR_INVALID, "--old-overlay needs --old");
     defer(config_unref_p) struct config *after = load_config_file(t, t->args.items[0], err);
     if (!after)
         return err_wrap(err, "cannot load %.*s", STR(t->args.items[0]));

@@ -3,6 +3,7 @@
 #include "alertmanager/amtool/args.h"
 #include "alertmanager/amtool/client.h"
 #include "alertmanager/amtool/output.h"
+#include "base/core/controls.h"
 
 // ---- query -------------------------------------------------------------------------------------
 
@@ -47,6 +48,32 @@ static void put_ids(struct buf *out, const struct json_list *silences)
     }
 }
 
+static double overlay_digest_of(const json *peer)
+{
+    return json_number(member(member(member(peer, "says"), "overlaySilences"), "digest"));
+}
+
+// Upstream and older peers report no digest. The overlay's silences are listed last.
+static void warn_of_peers(struct client *client, const struct json_list *silences)
+{
+    struct client_call call = {.op = CLIENT_GET_MEMBERS};
+    if (silences->count == 0 || !member(silences->items[silences->count - 1], "overlay") ||
+        !client_do(client, &call, NULL))
+        return;
+    const json *self = NULL;
+    json_each (peer, member(call.value, "members"))
+        self = member(peer, "isSelf") ? peer : self;
+    json_each (peer, member(call.value, "members")) {
+        if (overlay_digest_of(peer) == overlay_digest_of(self))
+            continue;
+        struct buf *notes = &client->t->notes;
+        buf_put(notes, S("Warning: peer "));
+        buf_put_without_controls(notes, member_text(peer, "name"), CONTROLS_ONE_LINE);
+        buf_put(notes, S(" may notify despite the overlay's silences: it is upstream, older or "
+                         "unreachable, or has other entries.\n"));
+    }
+}
+
 bool cmd_silence_query(struct amtool *t, struct err *err)
 {
     struct client client;
@@ -57,6 +84,8 @@ bool cmd_silence_query(struct amtool *t, struct err *err)
         return false;
     struct output o = output_of(t);
     struct json_list silences = wanted_silences(t, call.value);
+    if (!t->silences.is_quiet && o.kind != OUTPUT_JSON)
+        warn_of_peers(&client, &silences);
     if (t->silences.is_quiet)
         put_ids(&t->out, &silences);
     else
@@ -133,6 +162,14 @@ bool cmd_silence_add(struct amtool *t, struct err *err)
 
 // ---- expire ------------------------------------------------------------------------------------
 
+void cmd_silence_note_refusal(struct amtool *t, str id, struct err *err)
+{
+    err_wrap(err, "Error changing silence id='%.*s'", STR(id));
+    buf_put_without_controls(&t->notes, err_str(err), CONTROLS_ONE_LINE);
+    buf_put_c(&t->notes, '\n');
+    err_clear(err);
+}
+
 bool cmd_silence_expire(struct amtool *t, struct err *err)
 {
     struct client client;
@@ -140,10 +177,17 @@ bool cmd_silence_expire(struct amtool *t, struct err *err)
         return err_set(err, ERR_INVALID, "no silence IDs specified");
     if (!client_open(&client, t, err))
         return false;
+    size_t refused_count = 0;
     for (size_t i = 0; i < t->args.count; i++) {
         struct client_call call = {.op = CLIENT_DELETE_SILENCE, .id = t->args.items[i]};
-        if (!client_do(&client, &call, err))
+        if (client_do(&client, &call, err))
+            continue;
+        if (call.status != 400)
             return false;
+        cmd_silence_note_refusal(t, call.id, err);
+        refused_count++;
     }
-    return true;
+    return refused_count == 0 ||
+           err_set(err, ERR_INVALID, "couldn't expire %zu out of %zu silences", refused_count,
+                   t->args.count);
 }

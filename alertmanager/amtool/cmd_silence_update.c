@@ -45,14 +45,25 @@ static str changed_text(struct amtool *t, const struct model *m, const json *sil
     return buf_str(&text);
 }
 
-// Updates one silence, and appends its new state to `updated` for printing.
+// Updates one silence, and appends its new state to `updated` for printing. It skips one of
+// the overlay.
 static bool update(struct amtool *t, struct client *client, str id, struct json_list *updated,
                    struct err *err)
 {
     struct client_call get = {.op = CLIENT_GET_SILENCE, .id = id};
     struct client_call post = {.op = CLIENT_POST_SILENCES};
     struct model_change changes[CHANGE_COUNT];
-    if (!client_do(client, &get, err) || !make_changes(t, get.value, changes, err))
+    if (!client_do(client, &get, err))
+        return false;
+    const json *entry = member(get.value, "overlay");
+    if (entry) {
+        err_set(err, ERR_INVALID,
+                "the silence \"%.*s\" is defined in %.*s, and can only be changed there",
+                STR(member_text(entry, "name")), STR(member_text(entry, "file")));
+        cmd_silence_note_refusal(t, id, err);
+        return true;
+    }
+    if (!make_changes(t, get.value, changes, err))
         return false;
     post.body = changed_text(t, &MODEL_NEW_SILENCE, get.value, changes);
     if (!client_do(client, &post, err))
@@ -84,5 +95,7 @@ bool cmd_silence_update(struct amtool *t, struct err *err)
         buf_put(&t->out, json_str(json_get_nocase(updated.items[i], S("id"))));
         buf_put_c(&t->out, '\n');
     }
-    return true;
+    return updated.count == t->args.count ||
+           err_set(err, ERR_INVALID, "couldn't update %zu out of %zu silences",
+                   t->args.count - updated.count, t->args.count);
 }

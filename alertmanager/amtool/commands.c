@@ -145,6 +145,8 @@ static struct flags_command config_diff_command(struct amtool *t, struct arena *
             "muted or inhibited, with a new configuration.",
         FLAGS(F("old", FLAG_STR, diff.old_file, NULL,
                 "Configuration file to compare with; by default the server's configuration."),
+              F("old-overlay", FLAG_STR, diff.old_overlay_file, NULL,
+                "Overlay of the file in --old; by default that of --config.overlay-file."),
               F("from", FLAG_STR, history.from, "7d",
                 "Use the alerts in the history since this time." TIME_HELP),
               F("fail-on", FLAG_ENUM, diff.fail_on, "never",

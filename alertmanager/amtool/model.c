@@ -49,11 +49,17 @@ static const struct model SILENCE_STATUS = {
         "startsAt", MODEL_TIME, NULL                                                               \
     }
 
+static const struct model SILENCE_ENTRY = {
+    "OverlayEntry",
+    (const struct model_field[]){
+        {"name", MODEL_STR, NULL}, {"file", MODEL_STR, NULL}, {"recurs", MODEL_BOOL, NULL}, {0}}};
+
 const struct model MODEL_SILENCE = {
     "GettableSilence", (const struct model_field[]){{"id", MODEL_STR, NULL},
                                                     {"status", MODEL_OBJECT, &SILENCE_STATUS},
                                                     {"updatedAt", MODEL_TIME, NULL},
                                                     SILENCE_FIELDS,
+                                                    {"overlay", MODEL_OPT_OBJECT, &SILENCE_ENTRY},
                                                     {0}}};
 
 const struct model MODEL_NEW_SILENCE = {
@@ -71,6 +77,9 @@ const struct model MODEL_CLUSTER = {"ClusterStatus",
                                                                  {"peers", MODEL_LIST, &PEER},
                                                                  {"status", MODEL_STR, NULL},
                                                                  {0}}};
+
+const struct model MODEL_MEMBERS = {
+    "Members", (const struct model_field[]){{"members", MODEL_LIST, &PEER}, {0}}};
 
 static const struct model CONFIG = {
     "AlertmanagerConfig", (const struct model_field[]){{"original", MODEL_STR, NULL}, {0}}};
@@ -241,6 +250,7 @@ static bool check_field(const struct place *p, const json *v, struct err *err)
     case MODEL_OPT_LABELS:
         return check_strs(p, v, true, err);
     case MODEL_OBJECT:
+    case MODEL_OPT_OBJECT:
         return model_check(p->field->sub, v, err);
     case MODEL_LIST:
         return model_check_list(p->field->sub, v, err);
@@ -358,6 +368,7 @@ static void put_field(struct json_writer *w, const struct model_field *f, const 
         put_labels(w, v);
         return;
     case MODEL_OBJECT:
+    case MODEL_OPT_OBJECT:
         model_put(w, f->sub, v, NULL, 0);
         return;
     case MODEL_LIST:
@@ -373,7 +384,7 @@ static bool is_left_out(const struct model_field *f, const json *v)
 {
     return (f->kind == MODEL_TEXT && json_str(v).n == 0) ||
            (f->kind == MODEL_COUNT && count_of(v) == 0) ||
-           (f->kind == MODEL_OPT_BOOL && json_is_null(v)) ||
+           ((f->kind == MODEL_OPT_BOOL || f->kind == MODEL_OPT_OBJECT) && json_is_null(v)) ||
            (f->kind == MODEL_OPT_LABELS && json_count(v) == 0);
 }
 

@@ -20,14 +20,15 @@ enum model_kind {
     MODEL_LABELS,     // a map from name to value, sorted by name
     MODEL_OPT_LABELS, // labels that are left out when empty
     MODEL_OBJECT,
-    MODEL_LIST,  // an array of objects
-    MODEL_COUNT, // a whole number that is left out when 0
+    MODEL_OPT_OBJECT, // an object that is left out when missing
+    MODEL_LIST,       // an array of objects
+    MODEL_COUNT,      // a whole number that is left out when 0
 };
 
 struct model_field {
     const char *name;
     enum model_kind kind;
-    const struct model *sub; // the nested model of a MODEL_OBJECT or MODEL_LIST
+    const struct model *sub; // the nested model of an object or a list
 };
 
 struct model {
@@ -40,7 +41,7 @@ extern const struct model MODEL_ALERT, MODEL_SILENCE, MODEL_NEW_SILENCE, MODEL_S
 // These objects are printed as the server sent them, so the models list only the members that the
 // commands depend on.
 extern const struct model MODEL_ACK, MODEL_ACK_RESULT, MODEL_WHY, MODEL_HISTORY_PAGE,
-    MODEL_HISTORY_SUMMARY, MODEL_HISTORY_ALERTS, MODEL_SHADOW;
+    MODEL_HISTORY_SUMMARY, MODEL_HISTORY_ALERTS, MODEL_SHADOW, MODEL_MEMBERS;
 
 // Member names are case-insensitive, as in upstream's client.
 static inline const json *member(const json *v, const char *name)

@@ -4,6 +4,7 @@
 #include "alertmanager/alerts/severity.h"
 #include "alertmanager/amtool/cells.h"
 #include "alertmanager/amtool/table.h"
+#include "alertmanager/config/overlay_silence.h"
 #include "base/env/env.h"
 #include "base/model/matcher.h"
 
@@ -110,17 +111,38 @@ void output_alerts(struct buf *out, const struct output *o, struct json_list *al
 
 // ---- silences ----------------------------------------------------------------------------------
 
+// Only a terminal gets words for the times that an entry lacks, since scripts parse the cells.
+static void put_silence_time(struct buf *text, const struct output *o, const json *v,
+                             const char *name)
+{
+    struct zoned_time at = {0};
+    if (o->escapes_controls && member(v, "overlay") &&
+        time_parse_rfc3339(member_text(v, name), &at) &&
+        (at.t == OVERLAY_SILENCE_NO_START || at.t == OVERLAY_SILENCE_NO_END))
+        cell_put(text, o, at.t == OVERLAY_SILENCE_NO_END ? S("no end") : S("-"));
+    else
+        cell_put_time(text, o, v, name);
+}
+
 static void put_silence_row(struct buf *text, const struct output *o, const json *v)
 {
     cell_put(text, o, member_text(v, "id"));
     put_matchers_cell(text, o, member(v, "matchers"));
     if (o->kind == OUTPUT_EXTENDED)
-        cell_put_time(text, o, v, "startsAt");
-    cell_put_time(text, o, v, "endsAt");
+        put_silence_time(text, o, v, "startsAt");
+    put_silence_time(text, o, v, "endsAt");
     if (o->kind == OUTPUT_EXTENDED)
-        cell_put_time(text, o, v, "updatedAt");
+        put_silence_time(text, o, v, "updatedAt");
     cell_put(text, o, member_text(v, "createdBy"));
-    cell_put(text, o, member_text(v, "comment"));
+    defer(buf_done) struct buf comment = {0};
+    buf_put(&comment, member_text(v, "comment"));
+    const json *entry = member(v, "overlay");
+    if (entry && o->kind == OUTPUT_EXTENDED)
+        buf_printf(&comment, " (%.*s in %.*s)", STR(member_text(entry, "name")),
+                   STR(member_text(entry, "file")));
+    if (json_bool(member(entry, "recurs")))
+        buf_put(&comment, S(" (recurs)"));
+    cell_put(text, o, buf_str(&comment));
     buf_put_c(text, '\n');
 }
 

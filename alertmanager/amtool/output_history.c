@@ -2,6 +2,7 @@
 // The tables of amtool history. The members of each kind of event are listed in
 // docs/reference/history.md.
 #include "alertmanager/amtool/cells.h"
+#include "alertmanager/config/overlay_silence.h"
 
 // The last column of an event: its subject, a colon, and clauses separated by semicolons. It is not
 // aligned, so one long label or error does not widen the other lines.
@@ -65,10 +66,20 @@ static void add_duration(struct details *d, const char *words, const char *from_
 
 static void add_author(struct details *d)
 {
-    add_text(d, "by ", "createdBy");
+    const json *entry = member(d->event, "overlay");
+    struct gotime end = model_time(member(d->event, "endsAt")),
+                  no_end = gotime_from_ns(OVERLAY_SILENCE_NO_END);
+    if (entry)
+        buf_printf(begin_clause(d, "by "), "%.*s in %.*s", STR(member_text(entry, "name")),
+                   STR(member_text(entry, "file")));
+    else
+        add_text(d, "by ", "createdBy");
     if (!str_eq(member_text(d->event, "user"), member_text(d->event, "createdBy")))
         add_text(d, "authenticated as ", "user");
-    add_time(d, "until ", "endsAt");
+    if (gotime_cmp(&end, &no_end) == 0)
+        begin_clause(d, "no end");
+    else
+        add_time(d, "until ", "endsAt");
     add_text(d, "comment: ", "comment");
 }
 

@@ -128,7 +128,8 @@ void dry_run_flush(struct dry_run *run)
 {
     for (size_t i = 0; i < run->alerts.count; i++) {
         struct dry_alert *a = &run->alerts.items[i];
-        if (inhibitor_mutes(run->inhibitor, a->alert->labels, run->opt.time, &a->inhibition))
+        if (inhibitor_mutes(run->inhibitor, a->alert->labels, run->opt.time, &a->inhibition) ||
+            a->silence)
             continue;
         for (size_t k = 0; k < a->routes.count; k++) {
             if (!a->routes.items[k]->primary)

@@ -10,11 +10,12 @@
 
 struct dry_alert {
     const struct alert *alert;
-    struct route_list routes;      // including the fallback routes
-    struct inhibit_hit inhibition; // its rule is NULL unless the alert is inhibited
+    struct route_list routes;              // including the fallback routes
+    struct inhibit_hit inhibition;         // its rule is NULL unless the alert is inhibited
+    const struct overlay_silence *silence; // or NULL; the caller sets it before dry_run_flush
 };
 
-struct dry_group { // an aggregation group without its inhibited alerts; never empty
+struct dry_group { // an aggregation group without its suppressed alerts; never empty
     const struct route *route;
     struct labels *labels;
     VEC(const struct alert *) alerts; // in the order of a notification

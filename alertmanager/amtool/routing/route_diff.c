@@ -222,8 +222,10 @@ static void add_alert(struct route_diff *d, const struct labels *labels)
     find_receivers(d->after.config, labels, &after->routes, &after->receivers);
     d->alert_count++;
     find_route_details(d);
-    if (count_notified(&before->receivers) && count_notified(&after->receivers))
+    if (count_notified(&before->receivers) && count_notified(&after->receivers)) {
         diff_inhibitions(d, labels);
+        diff_silences(d, labels);
+    }
     if (!classify(&before->receivers, &after->receivers, &d->current.kind) &&
         d->current.details.count == 0)
         return;
@@ -256,6 +258,7 @@ bool route_diff_run(struct route_diff *d, const struct map *alerts, struct err *
         return false;
     d->start = env_now(d->env) / DUR_HOURS(1) * DUR_HOURS(1);
     diff_index_sources(d, alerts);
+    diff_index_silences(d);
     map_each (const struct labels, labels, alerts)
         add_alert(d, labels);
     if (d->changes.count)
@@ -275,6 +278,7 @@ void route_diff_done(struct route_diff *d)
     map_done(&d->after.receivers);
     map_done(&d->by_receivers);
     map_done(&d->details_by_routes);
+    map_done(&d->details_by_silences);
     map_done(&d->calendars);
     map_done(&d->sources);
     arena_done(&d->mem);

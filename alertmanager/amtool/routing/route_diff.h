@@ -3,10 +3,11 @@
 //
 // An alert reaches a set of receivers, each directly, as an escalation or as a fallback. Receivers
 // are paired by name, and one without integrations is ignored. What differs in their integrations,
-// their times or the alert's inhibitions is a detail. Alerts with the same sets and the same
-// details form one change.
+// their times or the alert's inhibitions and silences is a detail. Alerts with the same sets and
+// the same details form one change.
 //
-// Cost: for each alert two route_match calls, and a test of each inhibition rule that has changed.
+// Cost: for each alert two route_match calls, and a test of each inhibition rule and silence that
+// has changed.
 // Files: route_diff.c, route_diff_print.c, and a route_diff_*.c for each sort of detail.
 #pragma once
 #include "alertmanager/amtool/routing/route_report.h"
@@ -63,8 +64,9 @@ struct route_diff { // the caller sets env, and config and printed of each side,
     size_t alert_count, changed_count, loss_count;
     VEC(struct route_change *) changes; // by kind, then the most alerts first
 
-    time_ns start; // of the compared times
-    struct map by_receivers, details_by_routes, calendars, sources;
+    time_ns start;                                      // of the compared times
+    VEC(const struct silence_entry *) changed_silences; // those that only one side has
+    struct map by_receivers, details_by_routes, details_by_silences, calendars, sources;
     struct route_change current; // of the alert that is being added; its lists are on the heap
     struct arena mem;
 };

@@ -13,5 +13,8 @@ void diff_integrations(struct route_diff *d, str receiver); // one that both sid
 // Compares when the routes of d->current notify a receiver in this role or an earlier one.
 void diff_times(struct route_diff *d, str receiver, enum route_role role);
 
+void diff_index_silences(struct route_diff *d);
+void diff_silences(struct route_diff *d, const struct labels *labels);
+
 void diff_index_sources(struct route_diff *d, const struct map *alerts);
 void diff_inhibitions(struct route_diff *d, const struct labels *target);

@@ -137,7 +137,7 @@ bool skeleton_put_overlay(str printed, struct buf *out, struct err *err)
         return false;
     buf_put(out, S("{"));
     put_list(out, document, "receivers", put_receiver);
-    put_kept(out, document, "fallbacks escalations");
+    put_kept(out, document, "fallbacks escalations silences");
     buf_put(out, S("}\n"));
     return true;
 }

@@ -12,5 +12,5 @@
 // placeholder instead.
 // Errors: ERR_SYNTAX, ERR_LIMIT.
 bool skeleton_put(str printed, struct buf *out, struct err *err);
-// Likewise for a printed overlay, which keeps its receivers, fallbacks and escalations.
+// Likewise for a printed overlay, which keeps its receivers, fallbacks, escalations and silences.
 bool skeleton_put_overlay(str printed, struct buf *out, struct err *err);

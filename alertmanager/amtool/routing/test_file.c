@@ -120,7 +120,7 @@ static bool check_alert(struct yaml_binder *b, const struct yaml_node *node, voi
 
 static bool has_expectation(const struct case_alert *a)
 {
-    bool has_any = a->has_inhibited;
+    bool has_any = a->has_inhibited || a->has_silenced;
     for (size_t i = 0; i < TEST_LIST_COUNT; i++)
         has_any |= a->has_list[i];
     return has_any;
@@ -186,6 +186,8 @@ static const struct yaml_field ALERT_FIELDS[] = {
     RECEIVERS(TEST_MUTED, "muted"),
     YAML_FIELD(struct case_alert, is_inhibited, "inhibited", YAML_T_BOOL,
                YAML_SEEN(struct case_alert, has_inhibited)),
+    YAML_FIELD(struct case_alert, is_silenced, "silenced", YAML_T_BOOL,
+               YAML_SEEN(struct case_alert, has_silenced)),
     LABELS(struct case_alert, labels, ),
     LABELS(struct case_alert, annotations, ),
     {0},

@@ -31,7 +31,7 @@ struct case_alert {
     struct yaml_str_map labels, annotations;
     struct str_list lists[TEST_LIST_COUNT];
     bool has_list[TEST_LIST_COUNT];
-    bool is_inhibited, has_inhibited;
+    bool is_inhibited, has_inhibited, is_silenced, has_silenced;
 };
 
 struct case_text {

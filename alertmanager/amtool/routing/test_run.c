@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/amtool/routing/route_report.h"
 #include "alertmanager/amtool/routing/test_run_internal.h"
+#include "alertmanager/config/overlay.h"
 #include "alertmanager/dispatch/muting.h"
 
 #define TIME_DEFAULT DUR_SECONDS(946684800) // 2000-01-01T00:00:00Z; only templates see it
@@ -74,6 +75,11 @@ static str muting_text(struct test_run *run, const struct route *r, struct arena
 void test_run_explain(struct test_run *run, const struct dry_alert *a, struct test_failure *f)
 {
     struct arena *mem = &run->report->mem;
+    if (a->silence)
+        vec_push_in(&f->notes, mem,
+                    arena_printf(mem, "%s: silenced by \"%.*s\"",
+                                 config_place_text(a->silence->recurrence.node, mem).p,
+                                 STR(a->silence->entry.name)));
     if (a->inhibition.rule)
         vec_push_in(&f->notes, mem, inhibition_text(run->dry.opt.config, &a->inhibition, mem));
     for (size_t i = 0; i < a->routes.count; i++) {
@@ -89,7 +95,7 @@ void test_run_explain(struct test_run *run, const struct dry_alert *a, struct te
 // Returns whether the route's receiver belongs in the list, as far as the time does not matter.
 static bool may_be_listed(enum test_list list, const struct dry_alert *a, const struct route *r)
 {
-    bool notifies = route_can_notify(r) && !a->inhibition.rule;
+    bool notifies = route_can_notify(r) && !a->inhibition.rule && !a->silence;
     switch (list) {
     case TEST_RECEIVERS:
         return route_role(r) == ROUTE_DIRECT;
@@ -177,6 +183,13 @@ static void check_list(struct test_run *run, enum test_list list, const struct c
         fail_alert(run, expected, a, f);
 }
 
+static struct test_failure opposite_of(const char *key, bool expected)
+{
+    return (struct test_failure){.key = key,
+                                 .expected = expected ? S("true") : S("false"),
+                                 .actual = expected ? S("false") : S("true")};
+}
+
 static void check_alert(struct test_run *run, const struct case_alert *expected,
                         const struct dry_alert *a)
 {
@@ -184,22 +197,48 @@ static void check_alert(struct test_run *run, const struct case_alert *expected,
         if (expected->has_list[list])
             check_list(run, list, expected, a);
     }
-    bool is_inhibited = a->inhibition.rule != NULL;
-    if (expected->has_inhibited && expected->is_inhibited != is_inhibited)
-        fail_alert(run, expected, a,
-                   (struct test_failure){.key = "inhibited",
-                                         .expected = is_inhibited ? S("false") : S("true"),
-                                         .actual = is_inhibited ? S("true") : S("false")});
+    if (expected->has_inhibited && expected->is_inhibited != (a->inhibition.rule != NULL))
+        fail_alert(run, expected, a, opposite_of("inhibited", expected->is_inhibited));
+    if (expected->has_silenced && expected->is_silenced != (a->silence != NULL))
+        fail_alert(run, expected, a, opposite_of("silenced", expected->is_silenced));
 }
 
 // ---- tests -------------------------------------------------------------------------------------
+
+// Errors: ERR_INVALID if an expectation depends on a silence's times, and the test gives none.
+static bool find_silence(struct test_run *run, const struct case_alert *expected,
+                         struct dry_alert *a, struct err *err)
+{
+    const struct overlay *o = run->dry.opt.config->overlay;
+    const struct silence_entry *undecided = NULL;
+    time_ns time = run->dry.opt.time;
+    for (size_t i = 0; o && i < o->silences.count && !a->silence; i++) {
+        const struct silence_entry *e = o->silences.items[i];
+        const struct overlay_silence *s = container_of(e, const struct overlay_silence, entry);
+        if (!matchers_match(e->matchers, a->alert->labels))
+            continue;
+        struct silence_occurrence next = e->occurrence(e, run->env, time);
+        if (!run->has_time && (e->recurs || s->starts_text.n || s->ends_text.n))
+            undecided = e;
+        else if (next.starts_at <= time && time < next.ends_at)
+            a->silence = s;
+    }
+    bool matters = expected->has_silenced || expected->has_list[TEST_NOTIFIED] ||
+                   expected->has_list[TEST_ESCALATIONS] || expected->has_list[TEST_FALLBACKS] ||
+                   run->test->groups.count > 0;
+    return a->silence || !undecided || !matters ||
+           err_set(err, ERR_INVALID,
+                   "the result depends on the times of the silence \"%.*s\": give the test a time",
+                   STR(undecided->name));
+}
 
 static void run_test(struct test_run *run)
 {
     const struct case_alert *alerts = run->test->alerts.items;
     struct err why = ERR_INIT;
     for (size_t i = 0; i < run->test->alerts.count; i++) {
-        if (!dry_run_add(&run->dry, &alerts[i].labels, &alerts[i].annotations, &why)) {
+        if (!dry_run_add(&run->dry, &alerts[i].labels, &alerts[i].annotations, &why) ||
+            !find_silence(run, &alerts[i], &run->dry.alerts.items[i], &why)) {
             test_run_error(run, alerts[i].node, &why);
             return;
         }

@@ -20,7 +20,7 @@ struct test_failure {
     const char *key; // of the expectation: "receivers", "groups", …
     str expected, actual;
     struct route_list routes; // the routes that were taken
-    VEC(str) notes;           // inhibitions and time intervals that apply
+    VEC(str) notes;           // inhibitions, silences and time intervals that apply
 };
 
 struct test_result {
