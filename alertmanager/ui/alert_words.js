@@ -2,11 +2,12 @@
 // What several pages say about alerts.
 import { h } from "./dom.js";
 import { labelsLink, silenceLink } from "./links.js";
+import { NO_END } from "./overlay.js";
 import { joined } from "./pieces.js";
 import * as time from "./time.js";
 import { figure } from "./words.js";
 
-/** @import { Card, Suppression } from "./api.js" */
+/** @import { Card, Entry, Suppression } from "./api.js" */
 /** @import { Labels } from "./pieces.js" */
 
 /** The line that says what is wrong. @param {Card} card */
@@ -32,16 +33,18 @@ export function subjects({ labels, groupLabels, rows, count }) {
     return [telling({ ...labels, alertname: "" }), own.join(", ") + rest].filter(Boolean).join(": ");
 }
 
-/** The name that a person gave, and the authenticated user where that differs.
- * @param {{ createdBy?: string, user?: string }} who */
-export const author = ({ createdBy = "", user = "" }) =>
-    (user && createdBy && user !== createdBy ? `${createdBy} (${user})` : createdBy || user);
+/** The name that a person gave, and the authenticated user where that differs; or the overlay's entry.
+ * @param {{ createdBy?: string, user?: string, overlay?: Entry }} who */
+export const author = ({ createdBy = "", user = "", overlay }) =>
+    (overlay ? `${overlay.name} in ${overlay.file.split("/").at(-1)}${overlay.recurs ? " (recurs)" : ""}`
+        : user && createdBy && user !== createdBy ? `${createdBy} (${user})` : createdBy || user);
 
 /** @param {Suppression} suppression */
 export function suppressionText(suppression) {
     switch (suppression.kind) {
     case "silence":
-        return `Silenced${author(suppression) && " by " + author(suppression)} until ${time.said(suppression.until)}`;
+        return `Silenced${author(suppression) && " by " + author(suppression)}` +
+            (suppression.until === NO_END ? ", no end" : " until " + time.said(suppression.until));
     case "inhibition":
         return "Inhibited by " + (suppression.labels.alertname ?? values(suppression.labels));
     default:

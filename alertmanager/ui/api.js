@@ -15,7 +15,7 @@ import { iso, setServerTime } from "./time.js";
 /** @typedef {"critical" | "warning" | "info" | "other"} Severity */
 
 /** What suppresses an alert.
- * @typedef {{ kind: "silence", id: string, createdBy: string, user?: string, comment: string, until: number }
+ * @typedef {{ kind: "silence", id: string, createdBy: string, user?: string, comment: string, until: number, overlay?: Entry }
  *     | { kind: "inhibition", labels: Labels } | { kind: "during" | "outside", name: string }} Suppression */
 
 /** An alert, without the labels and annotations that its whole card shares.
@@ -71,7 +71,10 @@ import { iso, setServerTime } from "./time.js";
  *     id?: string, matchers: ApiMatcher[], startsAt: string, endsAt: string, createdBy: string, comment: string, annotations?: Labels,
  * }} SilenceFields */
 /** @typedef {"active" | "pending" | "expired"} SilenceState */
-/** @typedef {SilenceFields & { id: string, user?: string, updatedAt: string, status: { state: SilenceState } }} Silence */
+/** @typedef {{ name: string, file: string, recurs: boolean }} Entry of the overlay */
+/** @typedef {SilenceFields & {
+ *     id: string, user?: string, updatedAt: string, status: { state: SilenceState }, overlay?: Entry,
+ * }} Silence */
 
 /** @typedef {{
  *     labels: Labels, groupWait: number, groupInterval: number, repeatInterval: number, suppressions: Suppression[],
@@ -95,7 +98,7 @@ import { iso, setServerTime } from "./time.js";
 /** @typedef {{ count: number, digest: number }} Tally */
 /** @typedef {{
  *     version: string, startedAt: number, loadedAt: number, configuration: string, troubles: string[],
- *     members: Tally, alerts: Tally, silences: Tally, acknowledgements?: Tally,
+ *     members: Tally, alerts: Tally, silences: Tally, acknowledgements?: Tally, overlaySilences?: Tally,
  *     names: { [alertname: string]: Tally }, lacksNames?: true,
  * }} Sight */
 
@@ -129,7 +132,7 @@ import { iso, setServerTime } from "./time.js";
  *     & Partial<Record<"endsAt" | "resolvedAt" | "firedAt" | "lastAttemptAt" | "deliveredAt" | "since", string>>
  *     & Partial<Record<"fingerprint" | "id" | "outcome" | "cause" | "peer" | "receiver" | "integration" | "error", string>>
  *     & Partial<Record<"generatorURL" | "timeIntervals" | "matchers" | "createdBy" | "user" | "comment", string>>
- *     & { alerts?: { fingerprint: string, status: string, labels?: Labels }[] }} HistoryEvent */
+ *     & { alerts?: { fingerprint: string, status: string, labels?: Labels }[], overlay?: Entry }} HistoryEvent */
 /** @typedef {{ prunedUntil?: string, queued: number, dropped: number, writeError?: string, unsharedPeers: string[] }} HistoryStatus */
 /** @typedef {{ matchers?: Matcher[], receiver?: string, fingerprint?: string, kind?: string, cursor?: string }} HistoryFilter */
 /** @typedef {{ from: number, to: number }} Range */

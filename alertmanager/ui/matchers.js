@@ -84,11 +84,14 @@ export function parseMatchers(text) {
     return matchers;
 }
 
-/** @param {Matcher} m */
-export function printMatcher(m) {
+/** @param {Matcher} m @param {(text: string) => string} quote */
+export function printQuoted(m, quote) {
     const isBare = BARE.exec(m.name)?.[0] === m.name;
-    return (isBare ? m.name : JSON.stringify(m.name)) + m.op + JSON.stringify(m.value);
+    return (isBare ? m.name : quote(m.name)) + m.op + quote(m.value);
 }
+
+/** @param {Matcher} m */
+export const printMatcher = (m) => printQuoted(m, JSON.stringify);
 
 /** @param {Matcher[]} matchers */
 export function printMatchers(matchers) {

@@ -26,6 +26,8 @@ const ASPECTS = [
         advice: "Peers replicate alerts only if they have the same routes and replication is on. Otherwise senders must post to each." },
     { title: "Silences", of: (s) => s.silences,
         advice: "Silences spread within seconds. If this lasts, gossip does not get through." },
+    { title: "Overlay silences", of: (s) => s.overlaySilences ?? { count: 0, digest: 0 },
+        advice: "Each peer obeys only its own overlay's silences, and an older version obeys none." },
     { title: "Acknowledgements", of: (s) => s.acknowledgements,
         advice: "A peer that lacks an acknowledgement still sends repeats and escalations." },
     { title: "Peers", of: (s) => s.members, advice: "Peers that do not see each other may send duplicate notifications." },

@@ -6,6 +6,7 @@ import { matcherText } from "./filter_box.js";
 import { alertsLink, ANY_STATE, filterOf, silenceLink } from "./links.js";
 import { Remote } from "./live.js";
 import { fromApi } from "./matchers.js";
+import { NO_END, NO_START, PeerCheck } from "./overlay.js";
 import { effect, nextStep, SHAPES } from "./page_silences.js";
 import { empty, facts, linked, panel, verdict } from "./pieces.js";
 import { draftLike, silenceActions } from "./silence_actions.js";
@@ -18,8 +19,12 @@ const unknown = (problem) => problem && empty("other", "This silence cannot be f
     "Expired silences are deleted after the retention period.", `Server response: ${problem}`,
     h("a", { href: "#/silences" }, "All silences"));
 
+/** @param {string} text */
+const moment = (text) => (Date.parse(text) === NO_END ? "no end" : Date.parse(text) !== NO_START && time.at(Date.parse(text)));
+
 export class SilencePage {
     title = "Silence";
+    peers = new PeerCheck();
 
     /** @param {string} id */
     constructor(id) {
@@ -29,6 +34,9 @@ export class SilencePage {
 
     async load() {
         await this.silence.load();
+        if (this.silence.value?.overlay) {
+            this.peers.refresh();
+        }
         await this.affected.load();
     }
 
@@ -39,14 +47,17 @@ export class SilencePage {
             !s ? unknown(this.silence.problem) : [
                 verdict(SHAPES[s.status.state], nextStep(s), h("span.prose", null, linked(s.comment)),
                     affected && effect(s, affected.shown)),
+                this.peers.view(),
                 h("div.columns", null,
                     panel("Details", facts([
                         ["Matchers", h("span.chips", null, matchers.map((m) => h("span.chip", null, matcherText(m))))],
-                        ["State", s.status.state],
-                        ["Starts", time.at(Date.parse(s.startsAt))],
-                        ["Ends", time.at(Date.parse(s.endsAt))],
-                        ["Updated", time.at(Date.parse(s.updatedAt))],
-                        ["Created by", s.createdBy],
+                        ["Name", s.overlay?.name],
+                        ["Defined in", s.overlay && [h("code", null, s.overlay.file), h("p.soft", null, "Change or remove it there.")]],
+                        ["State", s.status.state + (s.overlay?.recurs ? ", recurs" : "")],
+                        ["Starts", moment(s.startsAt)],
+                        ["Ends", moment(s.endsAt)],
+                        ["Updated", !s.overlay && time.at(Date.parse(s.updatedAt))],
+                        ["Created by", !s.overlay && s.createdBy],
                         ["Authenticated user", s.user],
                         ["Annotations", s.annotations &&
                             Object.entries(s.annotations).map((pair) => h("p", null, linked(pair.join(": "))))],
@@ -66,6 +77,10 @@ export class SilenceFormPage {
         this.form = new Remote(async () => {
             await api.identify();
             const s = id && await api.silence(id);
+            if (s && s.overlay) {
+                window.location.replace(silenceLink(s.id));
+                return null;
+            }
             const draft = !s ? { matchers: filterOf(params).matchers, comment: params.get("comment") }
                 : s.status.state === "expired" ? draftLike(s) : { ...s, matchers: s.matchers.map(fromApi) };
             return new SilenceForm(draft, (saved) => { window.location.hash = silenceLink(saved); });

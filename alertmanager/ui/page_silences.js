@@ -8,6 +8,7 @@ import { filterOf, note, silenceLink, silencesLink } from "./links.js";
 import { Remote } from "./live.js";
 import { LongList } from "./long_list.js";
 import { fromApi, withMatchers } from "./matchers.js";
+import { NO_END, NO_START, PeerCheck } from "./overlay.js";
 import { action, button, empty, error, shape, total } from "./pieces.js";
 import { offerExpiry, silenceActions } from "./silence_actions.js";
 import * as time from "./time.js";
@@ -21,19 +22,28 @@ export const SHAPES = { active: "held", pending: "info", expired: "other" };
 
 /** @param {Silence} s */
 export function nextStep({ status: { state }, startsAt, endsAt }) {
+    if (Date.parse(endsAt) === (state === "active" ? NO_END : NO_START)) {
+        return state === "active" ? "No end" : "No further occurrence";
+    }
     return [{ active: "Expires ", pending: "Starts ", expired: "Expired " }[state],
         time.relative(Date.parse(state === "pending" ? startsAt : endsAt))];
 }
 
 /** "Active for 3 d, hides 12 alerts" @param {Silence} s @param {number} [count] */
 export const effect = (s, count = 0) => s.status.state === "active" &&
-    h("span.soft", null, "Active for ", time.since(Date.parse(s.startsAt)), ", hides ", count ? counted(count, "alert") : "no alert");
+    h("span.soft", null,
+        Date.parse(s.startsAt) === NO_START ? "Hides " : ["Active for ", time.since(Date.parse(s.startsAt)), ", hides "],
+        count ? counted(count, "alert") : "no alert");
+
+/** @param {Silence} s */
+const canExpire = (s) => s.status.state !== "expired" && !s.overlay;
 
 export class SilencesPage {
     title = "Silences";
     /** @type {Filter} */ filter;
     /** @type {SilenceState} */ state;
     /** @type {Set<string>} */ chosen = new Set(); // for expiring them together
+    peers = new PeerCheck();
     list = new LongList(() => this.load());
     /** @type {Remote<Awaited<ReturnType<typeof api.silences>>>} */
     silences = new Remote(() => api.silences(this.filter, this.state, this.list.place()), () => this.list.drawInPlace());
@@ -49,8 +59,11 @@ export class SilencesPage {
         this.box.set(this.filter = filterOf(params));
     }
 
-    load() {
-        return this.silences.load();
+    async load() {
+        await this.silences.load();
+        if (this.silences.value?.items.some((s) => s.overlay)) {
+            this.peers.refresh();
+        }
     }
 
     /** @param {Filter} filter @param {SilenceState} state */
@@ -66,7 +79,7 @@ export class SilencesPage {
     viewCard(s) {
         const { filter, state } = this;
         return h("article.card.silence", { key: s.id, "data-id": s.id }, h("div.head", null,
-            s.status.state === "expired" ? shape("other", "expired") : h("input", {
+            !canExpire(s) ? shape(SHAPES[s.status.state], s.status.state) : h("input", {
                 type: "checkbox", checked: this.chosen.has(s.id), "aria-label": "Select " + s.comment,
                 onchange: () => this.chosen.delete(s.id) || this.chosen.add(s.id),
             }),
@@ -84,7 +97,7 @@ export class SilencesPage {
     view() {
         const { value: found, problem } = this.silences, { chosen } = this;
         const isFiltered = this.filter.matchers.length + this.filter.words.length > 0;
-        const ids = found?.items.filter((s) => s.status.state !== "expired").map((s) => s.id) ?? [];
+        const ids = found?.items.filter(canExpire).map((s) => s.id) ?? [];
         return [h("h1.spoken", null, "Silences"),
             h("div.totals", null, STATES.map((state) => total({
                 kind: SHAPES[state], name: state, count: found?.[state] ?? 0, isChosen: state === this.state, choose: () =>
@@ -97,7 +110,7 @@ export class SilencesPage {
                         offerExpiry([...chosen], () => this.change(this.filter, this.state, false))),
                     ids.length > 0 && action(chosen.size ? "Select none" : ids.length === found?.total ? "Select all"
                         : `Select these ${ids.length}`,
-                        () => { this.chosen = new Set(chosen.size ? [] : ids); })))),
+                        () => { this.chosen = new Set(chosen.size ? [] : ids); }))), this.peers.view()),
             found && (found.total ? this.list.view(found, (s) => this.viewCard(s))
                 : empty(SHAPES[this.state], isFiltered ? `No ${this.state} silence matches` : `No ${this.state} silences`))];
     }

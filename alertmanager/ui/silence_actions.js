@@ -67,7 +67,7 @@ function offerExtension(s, then) {
 }
 
 /** @param {Silence} s @param {Then} then */
-export const silenceActions = (s, then) => (s.status.state === "expired"
+export const silenceActions = (s, then) => !s.overlay && (s.status.state === "expired"
     ? action("Recreate", () => offerSilence(draftLike(s), then))
     : [action("Extend", () => offerExtension(s, then)), h("a", { href: silenceLink(s.id) + "/edit" }, "Edit"),
         action("Expire", () => offerExpiry([s.id], then), { "data-key": "x" })]);

@@ -5,8 +5,10 @@ import * as api from "./api.js";
 import { Calendar } from "./calendar.js";
 import { all, draw, h } from "./dom.js";
 import { FilterBox } from "./filter_box.js";
+import { copy } from "./frame.js";
 import { Remote } from "./live.js";
 import { toApi } from "./matchers.js";
+import { entryYaml } from "./overlay.js";
 import { button, error, shape } from "./pieces.js";
 import * as settings from "./settings.js";
 import * as time from "./time.js";
@@ -137,6 +139,8 @@ export class SilenceForm {
 
     view() {
         const { start, from, end, problems } = this.understood();
+        const yaml = this.box.allMatchers.length > 0 && !problems.start && !problems.end &&
+            entryYaml(this.box.allMatchers, this.typed.comment.trim(), start, end);
         /** @param {string} tag @param {keyof SilenceForm["typed"]} name @param {string} label @param {Child} [meaning] */
         const field = (tag, name, label, meaning) => h("div.field", null, h("label", { for: name }, label),
             h(tag, {
@@ -161,7 +165,10 @@ export class SilenceForm {
                 field("textarea", "comment", "Comment"),
                 field("input", "creator", "Creator"),
                 h("details", { open: Boolean(this.first.annotations) }, h("summary", null, "Annotations"),
-                    field("textarea", "annotations", "One key=value on each line"))),
+                    field("textarea", "annotations", "One key=value on each line")),
+                h("details.entry", null, h("summary", null, "As YAML for the overlay file"),
+                    yaml ? [h("pre", null, yaml), button("Copy", () => copy(yaml, "YAML"))]
+                        : h("p.soft", null, "It needs a matcher and valid times."))),
             this.viewPreview(),
             h("div.buttons", null,
                 h("button.primary", { type: "submit", autofocus: this.draft.matchers.length > 0 }, this.draft.id ? "Update silence"

@@ -3,6 +3,7 @@
 import { author, values } from "./alert_words.js";
 import { h } from "./dom.js";
 import { alertLink, historyLink, silenceLink } from "./links.js";
+import { NO_END } from "./overlay.js";
 import { matchersOfLabels } from "./matchers.js";
 import { joined, linked, shape } from "./pieces.js";
 import * as time from "./time.js";
@@ -27,7 +28,7 @@ const moment = (text) => Date.parse(text ?? "");
 /** @param {string | undefined} from @param {string | undefined} to */
 const between = (from, to) => span(moment(to) - moment(from));
 /** @param {HistoryEvent} e */
-const until = (e) => e.endsAt && ["until ", time.at(moment(e.endsAt))];
+const until = (e) => e.endsAt && (moment(e.endsAt) === NO_END ? "no end" : ["until ", time.at(moment(e.endsAt))]);
 /** @param {HistoryEvent} e */
 const by = (e) => author(e) && "by " + author(e);
 
