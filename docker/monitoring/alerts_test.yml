@@ -127,3 +127,22 @@ tests:
     exp_samples:
     - {labels: '{alertname="DiscoveryFails", instance="v"}', value: 1}
     - {labels: '{alertname="DiscoveryFindsNothing", instance="v"}', value: 1}
+- name: two peers report the same ending silence
+  interval: 1m
+  input_series:
+  - {series: 'tocsin_silence_ending_alerts{job="am", instance="a", id="1", name="old-disk"}', values: 3x10}
+  - {series: 'tocsin_silence_ending_alerts{job="am", instance="b", id="1", name="old-disk"}', values: 3x10}
+  - {series: 'tocsin_silence_ending_alerts{job="am", instance="a", id="2"}', values: 2x10}
+  alert_rule_test:
+  - eval_time: 8m
+    groupname: alertmanager
+    alertname: AlertmanagerSilenceEnding
+    exp_alerts:
+    - exp_labels: {job: am, id: "1", name: old-disk, severity: info}
+      exp_annotations:
+        summary: "The silence old-disk ends within a day, and still hides 3 firing alerts"
+        description: "They will be notified then. Fix their cause, or extend the silence."
+    - exp_labels: {job: am, id: "2", severity: info}
+      exp_annotations:
+        summary: "The silence 2 ends within a day, and still hides 2 firing alerts"
+        description: "They will be notified then. Fix their cause, or extend the silence."

@@ -82,6 +82,13 @@ groups:
     labels: {severity: info}
     annotations:
       summary: "{{ $labels.job }} appears to have sent {{ $value | humanize }} duplicate notifications within an hour"
+  - alert: AlertmanagerSilenceEnding
+    expr: max by (job, namespace, app, id, name) (tocsin_silence_ending_alerts) > 0
+    for: 5m
+    labels: {severity: info}
+    annotations:
+      summary: "The silence {{ or $labels.name $labels.id }} ends within a day, and still hides {{ $value }} firing alerts"
+      description: "They will be notified then. Fix their cause, or extend the silence."
   - alert: AlertmanagerTemplateFails
     expr: sum by (job, receiver, template) (increase(tocsin_notification_template_failures_total[15m])) > 0
     labels: {severity: warning}
