@@ -37,6 +37,8 @@ alertmanager:
   files: {}
   # Instead of both: an existing Secret with alertmanager.yml. The pods load its changes without a restart.
   configSecret: ""
+  # The overlay file, as text or as a mapping: silences, fallbacks and escalations. The pods load its changes without a restart.
+  overlay: null
   # A new pod exits if it cannot use a TLS file of one of its clients, which stops the rollout.
   strictFiles: false
   # An existing Secret whose entry "keys" encrypts gossip: one key in base64 per line.

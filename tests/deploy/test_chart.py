@@ -304,6 +304,25 @@ class Chart(unittest.TestCase):
         shutil.rmtree(root / "alertmanager")  # nothing can be saved
         self.assertEqual(start("a"), "a")
 
+    def test_the_overlay_is_checked_and_its_changes_replace_no_pod(self):
+        world, workloads = self.enterContext(World()), []
+        config = {"route": {"receiver": "a"}, "receivers": [{"name": "a"}]}
+        for overlay, expected in (({}, 0), ("silences: [{name: a, matchers: [a=b], comment: c}]", 0), ({"silences": [{}]}, 1)):
+            objects = render(REQUIRED[1], values={"alertmanager": {"config": config, "overlay": overlay}})
+            checked = objects["Secret", "r-alertmanager-check"]["data"]
+            self.assertEqual(objects["Secret", "r-alertmanager-overlay"]["data"], {"overlay.yml": checked[".overlay"]})
+            for name, text in checked.items():
+                world.write(name, base64.b64decode(text).decode())
+            check = pod(objects["Job", "r-alertmanager-check"])["containers"][0]["command"][2].partition("/bin/amtool")[2]
+            argv = [world.program("amtool"), *check.replace("/etc/alertmanager", world.folder).split()]
+            code, output = world.run("check", argv)
+            self.assertEqual(code, expected, output)
+            workloads.append(objects["StatefulSet", "r-alertmanager"])
+        self.assertEqual(workloads[1:], workloads[:2])
+        self.assertIn("--config.overlay-file=/etc/overlay/overlay.yml", args(workloads[0]))
+        self.assertIn({"name": "overlay-file", "mountPath": "/etc/overlay", "readOnly": True},
+                      pod(workloads[0])["containers"][0]["volumeMounts"])
+
     def test_scaling_replaces_no_alertmanager(self):
         two, three = (render(REQUIRED[1], "alertmanager.config=a", f"alertmanager.replicas={count}") for count in (2, 3))
         self.assertEqual(*(objects["StatefulSet", "r-alertmanager"]["spec"]["template"] for objects in (two, three)))

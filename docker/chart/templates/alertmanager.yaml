@@ -1,8 +1,17 @@
 {{- /* SPDX-License-Identifier: Apache-2.0 */ -}}
+{{/* An empty mapping counts as a file, so that removing the last entry replaces no pod. */}}
+{{- define "tocsin.overlay" -}}
+{{- $overlay := .root.Values.alertmanager.overlay -}}
+{{ if not (kindIs "invalid" $overlay) }}{{ include "tocsin.text" $overlay }}{{ end }}
+{{- end }}
+
 {{- define "tocsin.alertmanagerArgs" -}}
 {{- $name := include "tocsin.name" . -}}
 {{- $values := .root.Values.alertmanager -}}
 - --config.file=/etc/alertmanager/alertmanager.yml
+{{- if include "tocsin.overlay" . }}
+- --config.overlay-file=/etc/overlay/overlay.yml
+{{- end }}
 {{- if $values.strictFiles }}
 - --config.strict-files
 {{- end }}
@@ -63,6 +72,10 @@ volumeMounts:
 {{- if and $values.configSecret $values.files -}}
 {{- fail "alertmanager.files needs alertmanager.config; put them into your configSecret" -}}
 {{- end -}}
+{{- $overlay := include "tocsin.overlay" $self | b64enc -}}
+{{- if and $overlay (include "tocsin.extraArg" (merge (dict "flag" `config\.overlay-file`) $self)) -}}
+{{- fail "set either alertmanager.overlay or --config.overlay-file in extraArgs" -}}
+{{- end -}}
 {{- $chooser := dict -}}
 {{- if and $values.config (dig "check" "enabled" true $values) }}{{ $chooser = include "tocsin.chooseConfig" $self | fromYaml }}{{ end -}}
 {{- $data := dict -}}
@@ -77,6 +90,13 @@ kind: Secret
 {{ include "tocsin.metadata" $self }}
 data:
   {{- toYaml $data | nindent 2 }}
+---
+{{- end }}
+{{- if $overlay }}
+apiVersion: v1
+kind: Secret
+{{ include "tocsin.metadata" (merge (dict "suffix" "-overlay") $self) }}
+data: {overlay.yml: {{ quote $overlay }}}
 ---
 {{- end }}
 {{ include "tocsin.serviceAccount" (merge (dict "listsPods" (eq .Values.discovery "labels")) $self) }}
@@ -140,6 +160,9 @@ spec:
         {{- else }}
         - {name: config, mountPath: /etc/alertmanager, readOnly: true}
         {{- end }}
+        {{- if $overlay }}
+        - {name: overlay-file, mountPath: /etc/overlay, readOnly: true}
+        {{- end }}
         {{- if $values.gossipKeySecret }}
         - {name: gossip-keys, mountPath: /etc/gossip, readOnly: true}
         {{- end }}
@@ -151,6 +174,9 @@ spec:
       - {name: config, secret: {secretName: {{ $values.configSecret | default $name }}}}
       {{- if $chooser }}
       - {name: chosen-config, emptyDir: {medium: Memory}}
+      {{- end }}
+      {{- if $overlay }}
+      - {name: overlay-file, secret: {secretName: {{ $name }}-overlay}}
       {{- end }}
       {{- with $values.gossipKeySecret }}
       - {name: gossip-keys, secret: {secretName: {{ . }}}}
@@ -167,6 +193,9 @@ spec:
 {{- /* With --version, the server only parses its flags. */ -}}
 {{- $script := `/bin/alertmanager "$@" --version >/dev/null` -}}
 {{- if $data }}{{ $script = print $script "; " (include "tocsin.checkConfig" $self) }}{{ end }}
+{{- if and $data $overlay }}
+{{- $_ := set $data ".overlay" $overlay }}{{ $script = print $script " --config.overlay-file=/etc/alertmanager/.overlay" }}
+{{- end }}
 {{- $container := set (include "tocsin.alertmanagerArgs" $self | printf "args:\n%s" | fromYaml) "command" (list "/bin/sh" "-ec" $script "check") }}
 {{ include "tocsin.check" (merge (dict "data" $data "mountPath" "/etc/alertmanager" "container" $container) $self) }}
 {{- end }}
