@@ -149,6 +149,28 @@ class Guides(unittest.TestCase):
         self.assertIn("extending the volume", self.shell(acknowledge.partition("amtool ack undo")[0], am))
         self.assertIn("database upgrade", self.shell(silence, am))
 
+    def test_maintenance(self):
+        weekly, tests, known, playbook = blocks("maintenance.md", "yaml")
+        check, copy = blocks("maintenance.md", "sh")
+        config = am_config(self.sink.url("team"))
+        for name, text in (("alertmanager.yml", config), ("overlay.yml", weekly), ("maintenance_test.yml", tests)):
+            self.world.write(name, text)
+        am = self.world.alertmanager("am", config, cluster=False).start()
+        am.post_alerts([disk_full()])
+        self.assertIn('silence "db-patching": the alert is newly muted', self.shell(check, am))
+
+        add, _, expire = yaml.safe_load(playbook)[0]["tasks"]
+        silence = self.shell(add["command"].replace("{{ inventory_hostname }}", "db-1"), am).strip()
+        self.assertEqual(am.alerts()[0]["status"]["silencedBy"], [silence])
+        self.shell(expire["command"].replace("{{ silence.stdout }}", silence), am)
+
+        am.stop()
+        am.argv.append("--config.overlay-file=" + self.world.write("both.yml", weekly + known.partition("\n")[2]))
+        self.shell(copy, am.start())
+        am.stop()
+        am.argv.pop()
+        self.assertRegex(self.shell("amtool silence query", am.start()), "(?s)Weekly patching.*2040-04-01.*The new disk")
+
     def test_a_split_configuration(self):
         self.save_files("config-files.md")
         self.assertIn("2 receivers", self.shell(blocks("config-files.md", "sh")[0]))

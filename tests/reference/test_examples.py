@@ -81,7 +81,7 @@ def recognise(document) -> tuple:
             document = {"receivers": [{"name": "example", **document}]}
         if document.get("kind") in ("PrometheusRule", "VMRule"):
             return "rules", document
-        if document.keys() & {"fallbacks", "escalations", "integrations"}:
+        if document.keys() & {"fallbacks", "escalations", "integrations", "silences"}:
             return "alertmanager-overlay", document
         if "routes" in document:
             return "alertmanager-include", document
