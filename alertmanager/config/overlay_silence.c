@@ -50,6 +50,8 @@ static bool check_recurrence(struct yaml_binder *b, const struct yaml_node *list
 {
     size_t range_count = 0;
     struct time_interval *all = s->recurrence.intervals.items;
+    for (size_t i = 0; i < s->recurrence.intervals.count && s->zone.name.n == 0; i++)
+        s->zone = all[i].zone;
     for (size_t i = 0; i < s->recurrence.intervals.count; i++) {
         if (list->items[i]->count == (all[i].zone.name.n > 0))
             return yaml_fail(b, "time_intervals[%zu] has no times or days, and would always mute",
@@ -66,15 +68,13 @@ static bool check_recurrence(struct yaml_binder *b, const struct yaml_node *list
 
 static bool read_dates(struct overlay_silence *s, struct env *env, struct err *err)
 {
-    const struct time_interval *first = s->recurrence.intervals.items;
-    const struct time_zone *zone = s->zone.name.n || !s->entry.recurs ? &s->zone : &first->zone;
     s->starts_at = OVERLAY_SILENCE_NO_START;
     s->ends_at = OVERLAY_SILENCE_NO_END;
     if (s->starts_text.n &&
-        !written_date_parse(s->starts_text, START_OF_DAY, zone, env, &s->starts_at, err))
+        !written_date_parse(s->starts_text, START_OF_DAY, &s->zone, env, &s->starts_at, err))
         return err_wrap(err, "starts_at");
     if (s->ends_text.n &&
-        !written_date_parse(s->ends_text, END_OF_DAY, zone, env, &s->ends_at, err))
+        !written_date_parse(s->ends_text, END_OF_DAY, &s->zone, env, &s->ends_at, err))
         return err_wrap(err, "ends_at");
     return s->starts_at < s->ends_at ||
            err_set(err, ERR_INVALID, "ends_at must be after starts_at");

@@ -4,7 +4,8 @@
 #include "alertmanager/states/silence_internal.h"
 #include "base/core/alloc.h"
 
-#define FIRST_SERIAL ((uint64_t)1 << 63) // after all stored silences
+#define FIRST_SERIAL ((uint64_t)1 << 63)    // after all stored silences
+#define UPDATED_AT   DUR_SECONDS(946684800) // 2000-01-01: unknown, and the same on all peers
 
 struct configured_slot {
     struct silence_slot slot;
@@ -27,6 +28,7 @@ void silences_configure(struct silences *s, const struct silence_entry *const *e
         c->stored.pub = (struct silence){.id = entries[i]->id,
                                          .sets = entries[i]->matchers,
                                          .set_count = 1,
+                                         .updated_at = UPDATED_AT,
                                          .expires_at = TIME_UNSET,
                                          .created_by = S(SILENCE_ENTRY_AUTHOR),
                                          .comment = entries[i]->comment,
@@ -40,7 +42,7 @@ static void move_to_occurrence(struct silences *s, struct configured_slot *c, ti
     struct silence *silence = &c->stored.pub;
     struct silence_occurrence o = silence->entry->occurrence(silence->entry, s->env, now);
     silence_index_forget(&s->index, &c->slot);
-    silence->updated_at = silence->starts_at = o.starts_at;
+    silence->starts_at = o.starts_at;
     silence->ends_at = o.ends_at;
     c->valid_until = o.valid_until;
     silence_index_changed(&s->index, &c->slot, now);

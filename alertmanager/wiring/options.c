@@ -44,7 +44,7 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
           is_debian ? "/etc/prometheus/alertmanager.yml" : "alertmanager.yml",
           "Configuration file. Relative paths in it start at its directory."),
         F("config.overlay-file", FLAG_STR, config_overlay_file, "",
-          "File that adds fallbacks, escalations, options and receivers to a generated "
+          "File that adds silences, fallbacks, escalations, options and receivers to the "
           "configuration. It is reloaded when it changes."),
         F("config.expand-env", FLAG_BOOL, config_expand_env, "false",
           "Replace ${NAME} and ${NAME:-default} in the configuration's values by environment "
