@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/config/overlay.h"
 
+#include "alertmanager/config/advice.h"
 #include "alertmanager/config/config_internal.h"
 #include "base/core/hash.h"
 #include "base/env/files.h"
@@ -29,10 +30,12 @@ static void report(struct applier *a, enum diagnostic_level level, const struct 
     struct config_findings *problems = level == DIAGNOSTIC_INFO ? &o->notes : &o->problems;
     bool is_current = !node || (a->current && node->source == &a->current->yaml);
     if (is_current && config_findings_count(problems, level) < CONFIG_ERRORS_MAX)
-        config_findings_add(
-            problems, node,
-            (struct diagnostic){
-                .level = level, .check = S("overlay"), .file = a->opt->path, .message = message});
+        config_findings_add(problems, node,
+                            (struct diagnostic){.level = level,
+                                                .check = S("overlay"),
+                                                .file = a->opt->path,
+                                                .message = message,
+                                                .advice = advice_for_text(message)});
 }
 
 static size_t index_of(const struct applier *a, const struct config_receiver *r)
