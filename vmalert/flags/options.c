@@ -176,6 +176,9 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
         F("remoteRead.url", FLAG_STR, remote_read_url, "",
           "URL of the datasource with the series that -remoteWrite.url received; pending alerts "
           "are restored from it"),
+        F("remoteWrite.blackhole", FLAG_BOOL, remote_write_blackhole, "false",
+          "Whether to evaluate recording rules without -remoteWrite.url, and discard their "
+          "results"),
         F("remoteWrite.concurrency", FLAG_INT, remote_write_concurrency, "0",
           "Requests to -remoteWrite.url at the same time; 0: 2 per CPU"),
         F("remoteWrite.disablePathAppend", FLAG_BOOL, remote_write_disable_path_append, "false",

@@ -51,7 +51,7 @@ struct vmalert_options {
     // Remote write. A repeated flag has its last value here; its entry in `flags` has all values.
     str remote_write_url, remote_write_headers, remote_write_tmp_data_path;
     int64_t remote_write_max_disk_usage;
-    bool remote_write_show_url, remote_write_disable_path_append;
+    bool remote_write_blackhole, remote_write_show_url, remote_write_disable_path_append;
     int64_t remote_write_max_queue_size, remote_write_max_batch_size, remote_write_concurrency;
     dur_ns remote_write_flush_interval, remote_write_send_timeout, remote_write_retry_min_interval,
         remote_write_retry_max_time;

@@ -23,7 +23,8 @@
 
 static struct rule_outputs outputs_of(const struct vmalert *v)
 {
-    return (struct rule_outputs){v->hooks.push != NULL, v->hooks.send != NULL};
+    return (struct rule_outputs){v->hooks.push || v->opt->remote_write_blackhole,
+                                 v->hooks.send != NULL};
 }
 
 static bool check_groups(const struct vmalert *v, const struct rule_files *files, struct err *err)

@@ -211,6 +211,9 @@ bool vmalert_write_init(struct vmalert *v, struct err *err)
             (own.remote_write_url.n && !add_target(v, &own, i + 1, err)))
             return err_wrap(err, "failed to init remoteWrite");
     }
+    if (v->write.count > 0 && v->opt->remote_write_blackhole)
+        return err_set(err, ERR_INVALID,
+                       "-remoteWrite.blackhole and -remoteWrite.url exclude each other");
     warn_of_strays(v);
     if (v->write.count == 1 &&
         datasources_set_write_url(&v->datasources.query, v->write.items[0].opt.url,
