@@ -173,7 +173,7 @@ static bool start_shadow(struct am *am, struct err *err)
                                 .http_config_file = o->shadow_http_config_file,
                                 .poll_interval = o->shadow_poll_interval,
                                 .accepts_writes = o->shadow_accept_writes,
-                                .names = config_name_mode(am_matcher_mode(o)),
+                                .matchers = am_matcher_mode(o),
                                 .outlets = &o->outlets,
                             },
                             err);

@@ -4,7 +4,7 @@
 #include "alertmanager/amtool/load.h"
 #include "alertmanager/amtool/output.h"
 #include "alertmanager/amtool/route_tree.h"
-#include "alertmanager/amtool/routing/route_report.h"
+#include "alertmanager/config/diff/route_report.h"
 
 bool cmd_cluster_show(struct amtool *t, struct err *err)
 {

@@ -4,8 +4,8 @@
 #include "alertmanager/amtool/client.h"
 #include "alertmanager/amtool/load.h"
 #include "alertmanager/amtool/output.h"
-#include "alertmanager/amtool/routing/route_diff.h"
-#include "alertmanager/amtool/routing/skeleton.h"
+#include "alertmanager/config/diff/route_diff.h"
+#include "alertmanager/config/diff/skeleton.h"
 #include "base/core/controls.h"
 
 #define DIFF_ALERTS_MAX 5000000 // distinct alerts
@@ -40,17 +40,12 @@ static struct config *load_old(struct differ *d, struct err *err)
     struct client_call call = {.op = CLIENT_GET_STATUS};
     if (!client_do(&d->client, &call, err))
         return NULL;
-    defer(buf_done) struct buf text = {0};
     struct config_options options = load_printed_options(t);
     str printed = member_text(member(call.value, "config"), "original");
     d->diff.before.printed = printed;
-    struct config *config = skeleton_put(printed, &text, err)
-                                ? config_load(buf_str(&text), S(""), &options, err)
-                                : NULL;
+    struct config *config = skeleton_load(printed, &options, err);
     if (!config)
         err_wrap(err, "cannot read the server's configuration; name its file in --old");
-    else
-        load_printed_overlay(t, config, printed);
     return config;
 }
 

@@ -2,7 +2,7 @@
 #include "alertmanager/amtool/load.h"
 
 #include "alertmanager/amtool/client.h"
-#include "alertmanager/amtool/routing/skeleton.h"
+#include "alertmanager/config/diff/skeleton.h"
 #include "alertmanager/config/overlay.h"
 
 struct config_options load_options(const struct amtool *t)
@@ -40,17 +40,6 @@ void load_overlay(struct amtool *t, struct config *config, const struct config_o
     load_put_findings(t, &config->overlay->problems);
 }
 
-void load_printed_overlay(struct amtool *t, struct config *config, str printed)
-{
-    defer(buf_done) struct buf comment = {0}, skeleton = {0};
-    if (!overlay_read_comment(printed, &comment) ||
-        !skeleton_put_overlay(buf_str(&comment), &skeleton, NULL))
-        return;
-    struct config_options options = load_printed_options(t);
-    str text = buf_str(&skeleton);
-    overlay_apply(config, &options, &(struct overlay_options){.text = &text});
-}
-
 void load_put_findings(struct amtool *t, struct config_findings *findings)
 {
     config_findings_sort(findings);
@@ -69,7 +58,7 @@ struct config *load_config_of_server(struct amtool *t, struct err *err)
     const json *original = json_get_nocase(json_get_nocase(status, S("config")), S("original"));
     struct config *config = config_load(json_str(original), S(""), &options, err);
     if (config)
-        load_printed_overlay(t, config, json_str(original));
+        skeleton_add_overlay(config, json_str(original), &options);
     return config;
 }
 

@@ -15,7 +15,8 @@
 // ---- polls -------------------------------------------------------------------------------------
 
 // The metrics come last, so that they show a restart that has emptied the lists.
-static const char *const PATHS[POLL_STEPS] = {"/api/v2/silences", "/api/v2/alerts", "/metrics"};
+static const char *const PATHS[POLL_STEPS] = {"/api/v2/silences", "/api/v2/alerts",
+                                              "/api/v2/status", "/metrics"};
 
 static dur_ns poll_slack(const struct shadow *s)
 {
@@ -74,6 +75,20 @@ static bool is_list(str body, struct arena *mem)
     return str_starts(json_read_raw(&r), S("[")) && json_read_end(&r);
 }
 
+static void next_step(void *owner)
+{
+    struct shadow *s = owner;
+    s->poll.task = NULL;
+    s->poll.step++;
+    env_timer_after(s->env, &s->poll.timer, 0);
+}
+
+static void load_configs(void *owner)
+{
+    struct shadow *s = owner;
+    shadow_load_configs(s, buf_str(&s->poll.bodies[POLL_STATUS]));
+}
+
 static void on_response(void *owner, const struct http_response *response, const struct err *why)
 {
     struct shadow *s = owner;
@@ -86,7 +101,7 @@ static void on_response(void *owner, const struct http_response *response, const
         err_set(&err, ERR_INVALID, "this URL leads to a shadow; take it out of the Service");
     else if (response->status != 200)
         err_set(&err, ERR_INVALID, "status %d", response->status);
-    else if (s->poll.step != POLL_METRICS && !is_list(response->body, &mem))
+    else if (s->poll.step < POLL_STATUS && !is_list(response->body, &mem))
         err_set(&err, ERR_SYNTAX, "the response is not a JSON array");
     else if (!budget_take(s->env->budget, BUDGET_WORK, response->body.n))
         err_set(&err, ERR_BUDGET, "the memory budget has no room for the response");
@@ -99,11 +114,13 @@ static void on_response(void *owner, const struct http_response *response, const
         s->poll.metrics_error = err;
         apply_poll(s);
         end_poll(s, &(struct err)ERR_INIT);
+    } else if (s->poll.step == POLL_STATUS) { // likewise
+        s->configs.error = err;
+        env_file_task_start(s->env, (struct task){load_configs, s}, next_step, &s->poll.task);
     } else if (err.code != ERR_NONE) {
         end_poll(s, &err);
     } else {
-        s->poll.step++;
-        env_timer_after(s->env, &s->poll.timer, 0);
+        next_step(s);
     }
 }
 
@@ -200,7 +217,7 @@ void shadow_on_attempt(struct shadow *s, const struct attempt_report *attempt)
     bool is_at_start = false; // the source may have sent this one before the shadow existed
     for (size_t i = 0; attempt->reason == NOTIFY_FIRST && i < attempt->alerts->count; i++)
         is_at_start |= shadow_was_firing_at_start(s, attempt->alerts->items[i].labels);
-    struct kind_counts *c = &s->counters.now.of[shadow_kind_of(attempt->integration->ops->name)];
+    struct kind_counts *c = &s->counters.of[shadow_kind_of(attempt->integration->ops->name)];
     ++*(is_at_start ? &c->shadow_at_start : &c->shadow);
     if (shadow_log_has_room(s))
         log_notification(s, attempt, is_at_start);
@@ -269,6 +286,7 @@ void shadow_stop(struct shadow *s)
         return;
     env_timer_cancel(s->env, &s->poll.timer);
     env_http_cancel(s->env, take(&s->poll.call));
+    env_file_task_cancel(s->env, take(&s->poll.task));
 }
 
 void shadow_free(struct shadow *s)
@@ -278,6 +296,7 @@ void shadow_free(struct shadow *s)
     shadow_stop(s);
     drop_bodies(s);
     shadow_mirror_done(s);
+    shadow_configs_done(s);
     differences_done(&s->period.differences);
     gate_done(&s->gate, s->env);
     arena_done(&s->log.mem);

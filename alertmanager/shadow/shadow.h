@@ -5,6 +5,7 @@
 //                   │                        │                      │
 //                   └──────── compared ──────┴──────────────────────┴─────► report
 //
+// The poll also reads the configuration, which the report compares with the shadow's own.
 // The stores stay in memory, and gate.h prevents any other contact. docs/reference/shadow.md has
 // the rules of the comparison.
 //
@@ -27,7 +28,7 @@ struct shadow_options {   // everything is borrowed
     str http_config_file; // empty: none
     dur_ns poll_interval;
     bool accepts_writes;
-    enum name_mode names;
+    enum matcher_mode matchers;
     const struct outlets **outlets; // the server's, which the gate takes away
 };
 

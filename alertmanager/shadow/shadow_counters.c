@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sums the notification counters of the source's processes, and compares them with the shadow's.
+// Sums the notification counters of the source's processes. They only inform, since the two
+// sides flush at different moments.
 #include "alertmanager/config/receivers/kinds.h"
 #include "alertmanager/shadow/shadow_internal.h"
-
-#define RECENT_POLLS_PER_PEER 10 // a Service that chooses at random reaches a peer within so many
-
-static const char EARLY[] = "start: these may be about alerts that ended before the shadow started";
 
 struct scrape {
     struct process process;
@@ -92,18 +89,11 @@ uint64_t shadow_read_counters(struct shadow *s, str metrics)
     struct process *p = find_process(s, &scrape);
     for (size_t i = 0; i < RECEIVER_KIND_COUNT; i++) {
         double failed = increase(p->failed[i], scrape.process.failed[i]);
-        c->now.of[i].source += increase(p->requests[i], scrape.process.requests[i]) - failed;
-        c->now.of[i].source_failed += failed;
+        c->of[i].source += increase(p->requests[i], scrape.process.requests[i]) - failed;
+        c->of[i].source_failed += failed;
     }
     *p = scrape.process;
     c->member_count = scrape.member_count;
-    c->now.at = p->seen_at;
-    if (!c->settled.at)
-        c->early = c->now;
-    if (c->now.at - c->settling.at >= shadow_tolerance(s, s->server.config->route)) {
-        c->settled = c->settling;
-        c->settling = c->now;
-    }
     return (uint64_t)1 << (p - c->processes);
 }
 
@@ -114,39 +104,6 @@ size_t shadow_peers_seen(const struct shadow *s)
     size_t count = 0;
     for (const struct process *p = c->processes; p < c->processes + SHADOW_PROCESSES_MAX; p++)
         count += p->last_poll && p->seen_at >= c->newest_start &&
-                 (double)(s->poll.number - p->last_poll) < RECENT_POLLS_PER_PEER * c->member_count;
+                 (double)(s->poll.number - p->last_poll) < SHADOW_POLLS_PER_PEER * c->member_count;
     return count;
-}
-
-static bool is_configured(const struct config *config, size_t kind)
-{
-    for (size_t i = 0; i < config->receiver_count; i++) {
-        if (config->receivers[i].is_routed && config->receivers[i].lists[kind].count > 0)
-            return true;
-    }
-    return false;
-}
-
-// The sides flush at different moments, so their counts are rarely equal. They differ if one is
-// more than twice the other.
-void shadow_compare_counters(const struct shadow *s, struct differences *out)
-{
-    const struct counters *c = &s->counters;
-    defer(arena_done) struct arena mem = {0};
-    bool has_all_peers = (double)shadow_peers_seen(s) >= c->member_count;
-    for (size_t i = 0; i < RECEIVER_KIND_COUNT; i++) {
-        bool can_send = is_configured(s->server.config, i);
-        const struct kind_counts *now = &c->now.of[i], *due = can_send ? &c->settled.of[i] : now;
-        double excess = due->source - 2 * (now->shadow + now->shadow_at_start);
-        bool has_fewer = excess > 0;
-        bool is_early = has_fewer && can_send && excess <= c->early.of[i].source;
-        bool has_more = has_all_peers && due->shadow > 2 * (now->source + now->source_failed);
-        str name = RECEIVER_KIND_BY_ID[i]->ops->name;
-        if (has_fewer || has_more)
-            differences_add(
-                out, name,
-                (struct difference){"count", name, arena_printf(&mem, "%.0f sent", now->source),
-                                    arena_printf(&mem, "%.0f sent", now->shadow),
-                                    is_early ? EARLY : NULL, .count = 1, .last_at = c->now.at});
-    }
 }

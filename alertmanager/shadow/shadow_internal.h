@@ -9,6 +9,9 @@
 #define SHADOW_LIST_BYTES_MAX  ((size_t)256 << 20) // for one response
 #define SHADOW_DIFFERENCES_MAX 1000
 #define SHADOW_LOG_BYTES_MAX   ((size_t)64 << 20)
+#define SHADOW_ALERTS_MAX      100000 // label sets for which the configurations are compared
+#define SHADOW_CONFIGS_MAX     4      // different ones among the peers
+#define SHADOW_POLLS_PER_PEER  10 // a Service that chooses at random reaches a peer within so many
 #define SHADOW_PROCESSES_MAX   63 // each has one bit of a mask; the last bit is for an unknown one
 
 struct difference {
@@ -32,20 +35,28 @@ struct process {
     double requests[RECEIVER_KIND_COUNT], failed[RECEIVER_KIND_COUNT];
 };
 
-struct counts { // notifications since the shadow's start
-    time_ns at;
-    struct kind_counts {
-        double source, source_failed, shadow, shadow_at_start;
-    } of[RECEIVER_KIND_COUNT];
+struct kind_counts { // notifications since the shadow's start
+    double source, source_failed, shadow, shadow_at_start;
 };
 
 struct counters {
     struct process processes[SHADOW_PROCESSES_MAX];
     double member_count; // the size of the source's cluster
     time_ns newest_start;
-    // The other side has had the time to send what `settled` counts. `settling` will replace it.
-    struct counts now, settling, settled;
-    struct counts early; // one tolerance after the first poll; may be about alerts that no poll saw
+    struct kind_counts of[RECEIVER_KIND_COUNT];
+};
+
+struct printed_config {
+    struct config *skeleton; // NULL: none yet
+    str text;
+    uint64_t last_poll;
+};
+
+struct configs {
+    struct printed_config own, sources[SHADOW_CONFIGS_MAX];
+    struct err error;  // of the last poll
+    struct map alerts; // the label sets that were ever listed, each with a reference
+    bool lacks_alerts;
 };
 
 enum listing { LISTED_NOT, LISTED_NOT_AND_MUTED, LISTED_ACTIVE, LISTED_MUTED, LISTED_BY_SOME };
@@ -76,7 +87,7 @@ struct shadow_log { // what the source's events are compared with
     time_ns full_at; // 0: it still grows
 };
 
-enum poll_step { POLL_SILENCES, POLL_ALERTS, POLL_METRICS, POLL_STEPS };
+enum poll_step { POLL_SILENCES, POLL_ALERTS, POLL_STATUS, POLL_METRICS, POLL_STEPS };
 
 struct shadow {
     struct env *env;
@@ -91,6 +102,7 @@ struct shadow {
     struct {
         struct timer timer;
         struct http_call *call;
+        struct file_task *task;
         size_t url_index;
         enum poll_step step;
         struct buf bodies[POLL_STEPS];
@@ -101,6 +113,7 @@ struct shadow {
 
     struct labels_map mirrored; // see shadow_mirror.c
     struct counters counters;
+    struct configs configs;
     struct shadow_log log;
 
     struct period { // since the configuration became active
@@ -137,7 +150,14 @@ void shadow_mirror_done(struct shadow *s);
 uint64_t shadow_read_counters(struct shadow *s, str metrics); // returns the bit of their process
 size_t shadow_peers_seen(const struct shadow *s);
 size_t shadow_kind_of(str name); // RECEIVER_KIND_COUNT: unknown
-void shadow_compare_counters(const struct shadow *s, struct differences *out);
+
+// shadow_config.c
+void shadow_load_configs(struct shadow *s, str status); // in a file task, since it reads time zones
+bool shadow_has_configs(const struct shadow *s);        // both are loaded, and current
+void shadow_note_alert(struct shadow *s, struct labels *labels);
+void shadow_compare_configs(const struct shadow *s, struct differences *out);
+str shadow_masked_settings(const struct shadow *s, struct arena *mem); // "url, routing_key"
+void shadow_configs_done(struct shadow *s);
 
 // shadow_events.c
 struct events_compared {

@@ -202,7 +202,8 @@ static void set_state(struct shadow *s, struct mirrored *m, enum listing state)
 static bool store(struct shadow *s, struct alert_draft *d, struct err *err)
 {
     time_ns now = env_now(s->env);
-    return alert_draft_complete(d, (struct zoned_time){now, 0}, MIRROR_HOLD, s->opt.names, err) &&
+    return alert_draft_complete(d, (struct zoned_time){now, 0}, MIRROR_HOLD,
+                                config_name_mode(s->opt.matchers), err) &&
            alerts_put(s->server.alerts, d, 1, now, &(size_t){0}, err);
 }
 
@@ -235,6 +236,7 @@ static struct mirrored *mirror_alert(struct shadow *s, const json *v, struct are
         m = mem_new(struct mirrored);
         m->labels = labels_ref(labels);
         labels_map_set(&s->mirrored, labels, m);
+        shadow_note_alert(s, labels);
     }
     m->last_poll = s->poll.number;
     m->held_until = MIN(ends_at, hold_end);

@@ -27,7 +27,7 @@ bool differences_add(struct differences *all, str topic, struct difference d)
         return false;
     known = arena_new(&all->mem, struct difference);
     *known = d;
-    known->count = 1;
+    known->count = MAX(d.count, 1);
     known->subject = arena_str(&all->mem, str_slice(d.subject, 0, TEXT_BYTES_MAX));
     known->source = arena_str(&all->mem, str_slice(d.source, 0, TEXT_BYTES_MAX));
     known->shadow = arena_str(&all->mem, str_slice(d.shadow, 0, TEXT_BYTES_MAX));
@@ -68,7 +68,7 @@ static void put_differences(struct report *r, const struct differences *all)
     }
 }
 
-static void put_integrations(struct json_writer *w, const struct counts *counts)
+static void put_integrations(struct json_writer *w, const struct counters *counts)
 {
     json_member_array(w, "integrations");
     for (size_t i = 0; i < RECEIVER_KIND_COUNT; i++) {
@@ -126,15 +126,34 @@ static void put_unseen_counters(struct report *r)
     const struct shadow *s = r->shadow;
     const struct counters *c = &s->counters;
     if (s->poll.metrics_error.code != ERR_NONE)
-        UNSEEN(r, true, "The source's counters are unknown: %.*s.",
+        UNSEEN(r, false, "The source's counters are unknown: %.*s.",
                STR(err_str(&s->poll.metrics_error)));
     else if ((double)shadow_peers_seen(s) < c->member_count)
-        UNSEEN(r, true, "The counters are from %zu of %.0f peers; give --shadow.of for each.",
+        UNSEEN(r, false,
+               "The counters and configurations are from %zu of %.0f peers; give --shadow.of for "
+               "each.",
                shadow_peers_seen(s), c->member_count);
     UNSEEN(r, false,
-           "Without event files, notifications are only counted, so one that a time interval or "
-           "grouping withholds may be missed. Those of the last %s are not judged yet.",
-           duration(r, env_now(s->env) - (c->settled.at ?: s->started_at)));
+           "Without event files, notifications are only counted, and do not decide the verdict.");
+}
+
+static void put_unseen_settings(struct report *r)
+{
+    const struct configs *c = &r->shadow->configs;
+    if (c->error.code != ERR_NONE)
+        UNSEEN(r, true, "The source's configuration is unknown: %.*s.", STR(err_str(&c->error)));
+    else if (!shadow_has_configs(r->shadow))
+        UNSEEN(r, true, "The next poll has to compare the configurations.");
+    if (c->lacks_alerts)
+        UNSEEN(r, false, "The configurations are compared for the first %zu alerts only.",
+               (size_t)c->alerts.count);
+    str masked = shadow_masked_settings(r->shadow, r->mem);
+    if (masked.n > 0)
+        UNSEEN(r, false, "The source masks these settings, so they are not compared: %.*s.",
+               STR(masked));
+    UNSEEN(r, false,
+           "The contents of files, receivers' responses and the texts of notifications are not "
+           "compared.");
 }
 
 static void put_unseen_events(struct report *r, const struct events_compared *e)
@@ -176,12 +195,11 @@ static void put_verdict(struct report *r, const struct events_compared *e)
 
 bool shadow_put_report(struct shadow *s, str events, struct buf *out, struct err *err)
 {
-    defer(differences_done) struct differences notified = {0};
+    defer(differences_done) struct differences found = {0};
     struct events_compared compared = {0};
-    struct report r = {s, {.out = out}, .mem = &notified.mem};
-    if (events.n == 0)
-        shadow_compare_counters(s, &notified);
-    else if (!shadow_compare_events(s, events, &notified, &compared, err))
+    struct report r = {s, {.out = out}, .mem = &found.mem};
+    shadow_compare_configs(s, &found);
+    if (events.n > 0 && !shadow_compare_events(s, events, &found, &compared, err))
         return false;
 
     json_object_begin(&r.w);
@@ -192,9 +210,9 @@ bool shadow_put_report(struct shadow *s, str events, struct buf *out, struct err
     json_array_end(&r.w);
     json_member_array(&r.w, "differences");
     put_differences(&r, &s->period.differences);
-    put_differences(&r, &notified);
+    put_differences(&r, &found);
     json_array_end(&r.w);
-    put_integrations(&r.w, &s->counters.now);
+    put_integrations(&r.w, &s->counters);
 
     json_member_array(&r.w, "unseen");
     put_unseen_alerts(&r);
@@ -202,13 +220,11 @@ bool shadow_put_report(struct shadow *s, str events, struct buf *out, struct err
         put_unseen_counters(&r);
     else
         put_unseen_events(&r, &compared);
-    if (notified.is_full || s->period.differences.is_full)
+    if (found.is_full || s->period.differences.is_full)
         UNSEEN(&r, true, "Differences beyond the first %d are not listed.", SHADOW_DIFFERENCES_MAX);
     UNSEEN(&r, false, "Alerts that last less than %s may be missed.",
            duration(&r, 2 * s->opt.poll_interval));
-    UNSEEN(&r, false,
-           "Receivers' addresses, secrets and responses, and the texts of notifications, are not "
-           "compared.");
+    put_unseen_settings(&r);
     json_array_end(&r.w);
     put_verdict(&r, &compared);
     json_object_end(&r.w);

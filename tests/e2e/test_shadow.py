@@ -66,7 +66,7 @@ def every_integration(address):
 
 
 class Service:
-    """Gives each poll to the next of its peers."""
+    """Gives each poll to the next of its peers. They have the configuration of their shadow."""
 
     def __init__(self, test, *peers):
         self.peers, self.polls, self.silences, self.failure = list(peers), 0, [], None
@@ -79,6 +79,8 @@ class Service:
             self.polls += 1
             self.peer = copy.deepcopy(self.peers[self.polls % len(self.peers)])
             return 200, self.silences
+        if url.path.endswith("status"):
+            return 200, self.shadow.get(url.path).json()
         if url.path.endswith("alerts"):
             return 200, self.peer["alerts"]
         return 200, (f'process_start_time_seconds {self.peer.get("start", 1)}\n'
@@ -100,8 +102,9 @@ class Shadow(unittest.TestCase):
         return am_config(self.sink.url(name), group_wait="0s", group_interval="100ms", more=more)
 
     def shadow(self, source, config=None, flags=(), name="shadow"):
-        return self.world.alertmanager(name, config or self.config(),
-                                       flags=[f"--shadow.of=http://{source.address}", FAST, *flags])
+        source.shadow = self.world.alertmanager(name, config or self.config(),
+                                                flags=[f"--shadow.of=http://{source.address}", FAST, *flags])
+        return source.shadow
 
     def run_tool(self, program, *args):
         return self.world.run(f"run{next(self.runs)}", [self.world.program(program), *args])
@@ -181,8 +184,7 @@ class Shadow(unittest.TestCase):
     def test_peers_behind_a_service(self):
         service = Service(self, {"start": 1, "sent": 500, "alerts": [listed("Down")]}, {"start": 2, "sent": 7, "alerts": []})
         service.silences = [silence("Other") | {"id": "a"}]
-        never_notifies = am_config(self.sink.url("shadow"), group_wait="1h")  # the service counts no webhooks
-        shadow = self.shadow(service, never_notifies).start()
+        shadow = self.shadow(service).start()
         service.wait_round()
         service.wait_round()
         self.assertEqual(shadow.get("/api/v2/history?kind=resolved").json()["events"], [])
@@ -191,7 +193,7 @@ class Shadow(unittest.TestCase):
         service.peers[1] = {"start": 4e9, "sent": 1, "alerts": [listed("Odd", silencedBy=["b"])]}  # it has restarted
         service.silences = []
         service.wait_round()
-        self.wait_kinds(shadow, "count", "silence")
+        self.wait_kinds(shadow, "silence")
         self.assertEqual(names(shadow), ["Odd"])
         self.assertEqual([i["source"] for i in report(shadow)["integrations"] if i["name"] == "slack"], [3])
         self.assertEqual(shadow.get("/api/v2/silences").json()[0]["status"]["state"], "expired")
@@ -206,22 +208,10 @@ class Shadow(unittest.TestCase):
         service.wait_round()
         wait_incomplete("No alert")
         service.peers[0] = {"alerts": [listed("Down")], "members": 3}
-        wait_incomplete("1 of 3 peers")
+        wait_for("the missing peers", lambda: "1 of 3 peers" in str(report(shadow)["unseen"]))
         for service.failure, reason in ((503, []), "status 503"), ((200, b"[{}, "), "not a JSON array"):
             wait_incomplete(reason)
         self.assertEqual(names(shadow), ["Down"])
-
-    def test_the_source_finishes_what_preceded_the_shadow(self):
-        def wait_cause(cause):
-            wait_for("the count", lambda: [d.get("explanation", "")[:5] for d in report(shadow)["differences"]] == [cause])
-
-        service = Service(self, {"start": 4e9, "sent": 1, "alerts": []})
-        shadow = self.shadow(service, json.dumps({
-            "route": {"receiver": "team", "group_wait": "0s", "group_interval": "1ms"},
-            "receivers": [{"name": "team", "slack_configs": [{"api_url": self.sink.url("shadow")}]}]})).start()
-        wait_cause("start")
-        service.peers[0]["sent"] = 2
-        wait_cause("")
 
     def test_a_shadow_is_no_source(self):
         first = self.shadow(Service(self, {"alerts": [listed("Down")]})).start()
@@ -318,6 +308,24 @@ class Shadow(unittest.TestCase):
         self.assertEqual(compare(same, self.world.write("empty", ""))["verdict"], "incomplete")
         self.assertEqual(request("POST", same.address, "/api/v2/shadow", [{"data": 1}]).status, 400)
         self.world.stop_all()
+
+    def test_the_guides_vmalert_evaluates_recording_rules(self):
+        def respond(url, *_):
+            paths.add(url.path)
+            return 200, {"status": "success", "data": {"resultType": "vector", "result": [{"metric": {}, "value": [1, "1"]}]}}
+
+        def rules():
+            return request("GET", address, "/api/v1/rules").json()["data"]["groups"][0]["rules"]
+
+        paths, address = set(), f"127.0.0.1:{free_port()}"
+        file = self.world.write("rules.yml", "groups: [{name: g, interval: 1s, rules: [{record: r, expr: up}, {alert: A, expr: r}]}]")
+        text = next(block for block in blocks("shadow.md", "sh") if block.startswith("vmalert "))
+        for old, new in ("\\\n", ""), ("rules/*.yml", file), ("vm.example.org:8428", serve(self, respond)), ("127.0.0.1:8980", address):
+            text = text.replace(old, new)
+        vmalert = Process(self.world, "vmalert", [self.world.program("vmalert"), *shlex.split(text)[1:]], ours=True).start()
+        wait_for("both rules", lambda: [(r["health"], r["lastSamples"]) for r in rules()] == [("ok", 1)] * 2, alive=[vmalert])
+        self.assertEqual(paths, {"/api/v1/query"})
+        vmalert.stop()
 
     def test_vmalert(self):
         def server(*looks):

@@ -2,8 +2,8 @@
 // Any bytes as a file of `amtool config test`. A file that is rejected has an error; one that is
 // accepted runs, and its report is valid JSON and shows no secret. The same bytes are also reduced
 // as the configuration that a server prints.
-#include "alertmanager/amtool/routing/skeleton.h"
 #include "alertmanager/amtool/routing/test_run.h"
+#include "alertmanager/config/diff/skeleton.h"
 #include "base/text/json/json.h"
 #include "base/text/json/json_writer.h"
 #include "tests/support/fake_env.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A shadow, with the checks of rig.h. The script's first part is a request to it, such as one with
 // the source's events. It is sent after the polls, to which the other parts respond: silences,
-// alerts and metrics in turn.
+// alerts, status and metrics in turn.
 #include "tests/fuzz/rig_am.h"
 
 #define POLLS_MAX 16

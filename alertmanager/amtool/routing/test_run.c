@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/amtool/routing/route_report.h"
 #include "alertmanager/amtool/routing/test_run_internal.h"
+#include "alertmanager/config/diff/route_report.h"
 #include "alertmanager/config/overlay.h"
 #include "alertmanager/dispatch/muting.h"
 

@@ -3,8 +3,8 @@
 //
 // A test lists all groups of each receiver that it names. Expected and actual groups are paired in
 // passes, the most specific expectations first, so that a vague one cannot take another's group.
-#include "alertmanager/amtool/routing/route_report.h"
 #include "alertmanager/amtool/routing/test_run_internal.h"
+#include "alertmanager/config/diff/route_report.h"
 #include "base/text/unicode.h"
 
 #define SPECIFICITY_MAX 3

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The results of a test file, as text and as JSON.
-#include "alertmanager/amtool/routing/route_report.h"
 #include "alertmanager/amtool/routing/test_run.h"
+#include "alertmanager/config/diff/route_report.h"
 #include "base/core/controls.h"
 
 #define CAPTION_COLUMNS 10

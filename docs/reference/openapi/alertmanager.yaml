@@ -807,7 +807,7 @@ components:
           items:
             type: object
             properties:
-              kind: {type: string, enum: [routing, silence, inhibition, template, rejected, count, notification]}
+              kind: {type: string, enum: [routing, silence, inhibition, template, rejected, configuration, notification]}
               subject: {type: string, description: An example.}
               source: {type: string}
               shadow: {type: string}

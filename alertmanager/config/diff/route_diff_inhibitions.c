@@ -4,7 +4,7 @@
 // Any two of the compared alerts count as a pair: those that missed each other last week may fire
 // together in the next. Pairs matter because a target that one source inhibits now and then loses
 // further notifications to a second source.
-#include "alertmanager/amtool/routing/route_diff_internal.h"
+#include "alertmanager/config/diff/route_diff_internal.h"
 
 struct own_rule {
     const struct inhibit_rule *rule;

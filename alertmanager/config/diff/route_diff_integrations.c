@@ -3,7 +3,7 @@
 //
 // Both sides are read from their printed form, which is all that a server gives, and which has the
 // inherited settings and no secrets. Between two files, a hash shows whether a secret differs.
-#include "alertmanager/amtool/routing/route_diff_internal.h"
+#include "alertmanager/config/diff/route_diff_internal.h"
 #include "alertmanager/config/overlay.h"
 #include "alertmanager/config/receivers/kinds.h"
 #include "base/text/web/shown_url.h"

@@ -10,7 +10,7 @@
 // has changed.
 // Files: route_diff.c, route_diff_print.c, and a route_diff_*.c for each sort of detail.
 #pragma once
-#include "alertmanager/amtool/routing/route_report.h"
+#include "alertmanager/config/diff/route_report.h"
 
 #define DIFF_EXAMPLES_MAX 3 // alerts that are kept of one change
 #define DIFF_ROUTES_MAX   8 // routes that are kept of one change, from each configuration
@@ -58,8 +58,9 @@ struct diff_config {
     VEC(struct own_rule *) own_rules; // the inhibition rules that the other side lacks
 };
 
-struct route_diff { // the caller sets env, and config and printed of each side, and zeroes the rest
+struct route_diff { // the caller sets the first two, and config and printed of each side
     struct env *env;
+    bool compares_timers; // and group_by; a difference is CHANGE_EDITED
     struct diff_config before, after;
     size_t alert_count, changed_count, loss_count;
     VEC(struct route_change *) changes; // by kind, then the most alerts first

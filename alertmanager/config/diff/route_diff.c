@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/amtool/routing/route_diff.h"
+#include "alertmanager/config/diff/route_diff.h"
 
-#include "alertmanager/amtool/routing/route_diff_internal.h"
+#include "alertmanager/config/diff/route_diff_internal.h"
 
 // ---- the receivers of one alert ----------------------------------------------------------------
 
@@ -115,6 +115,8 @@ static void find_route_details(struct route_diff *d)
         if (route_can_notify(r) && roles_of(&c->after.receivers, r)) {
             diff_integrations(d, r->receiver->name);
             diff_times(d, r->receiver->name, route_role(r));
+            if (d->compares_timers)
+                diff_timers(d, r);
         }
     }
     known = arena_new(&d->mem, struct change_details);

@@ -30,6 +30,7 @@ bool route_list_has(const struct route_list *list, const struct route *r);
 
 // Appends `pager`, `lead (escalation)` or `blackhole (no integrations)`.
 void route_report_put_receiver(struct buf *out, const struct route *r);
+void route_report_put_receivers(struct buf *out, const struct route_list *receivers);
 // Appends `am.yml:12: {}/{team="db"} -> pager`. The place is left out for a server's configuration.
 void route_report_put(struct buf *out, const struct route *r);
 
@@ -38,4 +39,3 @@ void route_report_put_receiver_json(struct json_writer *w, const struct route *r
 // Writes a member with an object for each route.
 void route_report_put_list_json(struct json_writer *w, const char *key,
                                 const struct route_list *routes);
-// Writes an alert's labels as an object.

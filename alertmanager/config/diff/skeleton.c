@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/amtool/routing/skeleton.h"
+#include "alertmanager/config/diff/skeleton.h"
 
+#include "alertmanager/config/overlay.h"
 #include "base/text/unicode.h"
 #include "base/text/yaml/yaml.h"
 
@@ -93,7 +94,7 @@ static void put_route(struct buf *out, const struct yaml_node *route)
 {
     put_kept(out, route,
              "receiver match match_re matchers continue escalation mute_time_intervals "
-             "active_time_intervals");
+             "active_time_intervals group_by group_wait group_interval repeat_interval");
     put_list(out, route, "routes", put_route);
 }
 
@@ -129,7 +130,7 @@ bool skeleton_put(str printed, struct buf *out, struct err *err)
     return true;
 }
 
-bool skeleton_put_overlay(str printed, struct buf *out, struct err *err)
+static bool put_overlay(str printed, struct buf *out, struct err *err)
 {
     defer(arena_done) struct arena mem = {0};
     struct yaml_node *document;
@@ -140,4 +141,24 @@ bool skeleton_put_overlay(str printed, struct buf *out, struct err *err)
     put_kept(out, document, "fallbacks escalations silences");
     buf_put(out, S("}\n"));
     return true;
+}
+
+void skeleton_add_overlay(struct config *config, str printed, const struct config_options *options)
+{
+    defer(buf_done) struct buf comment = {0}, skeleton = {0};
+    if (!overlay_read_comment(printed, &comment) ||
+        !put_overlay(buf_str(&comment), &skeleton, NULL))
+        return;
+    str text = buf_str(&skeleton);
+    overlay_apply(config, options, &(struct overlay_options){.text = &text});
+}
+
+struct config *skeleton_load(str printed, const struct config_options *options, struct err *err)
+{
+    defer(buf_done) struct buf text = {0};
+    struct config *config =
+        skeleton_put(printed, &text, err) ? config_load(buf_str(&text), S(""), options, err) : NULL;
+    if (config)
+        skeleton_add_overlay(config, printed, options);
+    return config;
 }

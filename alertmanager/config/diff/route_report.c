@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/amtool/routing/route_report.h"
+#include "alertmanager/config/diff/route_report.h"
 
 #include "base/core/controls.h"
 
@@ -22,6 +22,14 @@ void route_report_put_receiver(struct buf *out, const struct route *r)
         buf_put(out, S(" (no integrations)"));
     else if (route_role(r) != ROUTE_DIRECT)
         buf_printf(out, " (%s)", ROLE_NAMES[route_role(r)]);
+}
+
+void route_report_put_receivers(struct buf *out, const struct route_list *receivers)
+{
+    for (size_t i = 0; i < receivers->count; i++) {
+        buf_put(out, i ? S(", ") : S(""));
+        route_report_put_receiver(out, receivers->items[i]);
+    }
 }
 
 void route_report_put(struct buf *out, const struct route *r)

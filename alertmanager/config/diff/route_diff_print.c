@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The changes of a diff, as text and as JSON.
-#include "alertmanager/amtool/routing/route_diff.h"
+#include "alertmanager/config/diff/route_diff.h"
 #include "base/core/controls.h"
 
 static const struct {
@@ -21,14 +21,6 @@ static size_t count_examples(const struct route_change *c)
 }
 
 // ---- text --------------------------------------------------------------------------------------
-
-static void put_receivers(struct buf *out, const struct route_list *receivers)
-{
-    for (size_t i = 0; i < receivers->count; i++) {
-        buf_put(out, i ? S(", ") : S(""));
-        route_report_put_receiver(out, receivers->items[i]);
-    }
-}
 
 static void put_caption(struct buf *out, const char *caption, size_t index)
 {
@@ -67,9 +59,9 @@ static void put_change(struct buf *out, const struct route_change *c)
 {
     buf_printf(out, "%s: %zu alert%s: ", KINDS[c->kind].heading, c->alert_count,
                c->alert_count == 1 ? "" : "s");
-    put_receivers(out, &c->before.receivers);
+    route_report_put_receivers(out, &c->before.receivers);
     buf_put(out, S(" => "));
-    put_receivers(out, &c->after.receivers);
+    route_report_put_receivers(out, &c->after.receivers);
     buf_put_c(out, '\n');
     put_details(out, &c->details);
     put_routes(out, "old route:", &c->before);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // route_diff_internal.h: the comparisons that find the details of a change.
 #pragma once
-#include "alertmanager/amtool/routing/route_diff.h"
+#include "alertmanager/config/diff/route_diff.h"
 
 // Adds a detail to d->current, unless it has that text already. The text must be in d->mem.
 void diff_add_detail(struct route_diff *d, enum change_kind kind, str text,
@@ -12,6 +12,8 @@ void diff_integrations(struct route_diff *d, str receiver); // one that both sid
 
 // Compares when the routes of d->current notify a receiver in this role or an earlier one.
 void diff_times(struct route_diff *d, str receiver, enum route_role role);
+
+void diff_timers(struct route_diff *d, const struct route *r); // of its receiver, in its role
 
 void diff_index_silences(struct route_diff *d);
 void diff_silences(struct route_diff *d, const struct labels *labels);

@@ -2,7 +2,7 @@
 // Compares the minutes of the coming year in which a receiver is notified, or an alert silenced.
 //
 // Only the effect counts, so an interval may be renamed, or a route split into day and night.
-#include "alertmanager/amtool/routing/route_diff_internal.h"
+#include "alertmanager/config/diff/route_diff_internal.h"
 #include "alertmanager/config/overlay.h"
 #include "base/text/yaml/yaml_print.h"
 
