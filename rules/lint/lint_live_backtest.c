@@ -6,6 +6,7 @@
 // earlier than the rule's data.
 #include "base/core/hash.h"
 #include "rules/lint/lint_live_internal.h"
+#include "rules/syntax/threshold.h"
 
 #define STEP_MIN      DUR_MINUTES(1)
 #define FIRST_POINTS  60
@@ -22,6 +23,8 @@
 
 struct backtest {
     struct buf stretches; // an array of struct live_stretch
+    str looser;           // the expression with the recovery threshold; empty without one
+    struct buf looser_stretches;
     dur_ns step, covered;
     dur_ns with_data; // the newest part of `covered`, in which the rule's metrics had data
     time_ns end;
@@ -67,6 +70,11 @@ bool live_keep_stretches(struct live_response *r, const struct query_result *res
     return true;
 }
 
+static void add_stretches(struct buf *to, const struct live_response *r)
+{
+    buf_put(to, str_from(r->stretches, r->stretch_count * sizeof(*r->stretches)));
+}
+
 // Queries the last week, and adds the periods in which each series had a result to `h`. Returns
 // false if a response is still awaited or the datasource has failed; the caller must then return.
 static bool collect(struct live_worker *w, struct backtest *h)
@@ -79,20 +87,28 @@ static bool collect(struct live_worker *w, struct backtest *h)
         struct live_request piece = {PURPOSE_BACKTEST, .expr = w->rule->conf->expr,
                                      .start = end - (points - 1) * h->step, .end = end,
                                      .step = h->step};
-        const struct live_response *r = live_fetch(w, &piece);
+        const struct live_response *written = live_fetch(w, &piece), *r = written;
+        piece.expr = h->looser;
+        if (r && r->state == RESPONSE_COMPLETE && h->looser.n)
+            r = live_fetch(w, &piece);
         if (!r)
             return false;
         if (r->state != RESPONSE_COMPLETE) {
             h->limit = r->state == RESPONSE_TOO_LARGE ? TOO_LARGE : r->error;
             return true;
         }
-        buf_put(&h->stretches, str_from(r->stretches, r->stretch_count * sizeof(*r->stretches)));
+        dur_ns duration = written->duration;
+        add_stretches(&h->stretches, written);
+        if (r != written) {
+            add_stretches(&h->looser_stretches, r);
+            duration += r->duration;
+        }
         h->covered += points * h->step;
         end = piece.start - h->step;
         left -= points;
-        cost += r->duration;
+        cost += duration;
         int64_t next = MIN(MIN(points * POINTS_GROWTH, POINTS_MAX), left);
-        if (left > 0 && cost + r->duration / points * next > COST_MAX) {
+        if (left > 0 && cost + duration / points * next > COST_MAX) {
             h->limit = TOO_SLOW;
             return true;
         }
@@ -111,9 +127,27 @@ static int compare_stretches(const void *a, const void *b)
     return (x->first_ms > y->first_ms) - (x->first_ms < y->first_ms);
 }
 
+struct stretches { // those that are not counted yet, by series and time
+    const struct live_stretch *items;
+    size_t next, count;
+};
+
+static struct stretches sorted(const struct buf *all)
+{
+    size_t count = all->n / sizeof(struct live_stretch);
+    if (count)
+        qsort(all->p, count, sizeof(struct live_stretch), compare_stretches);
+    return (struct stretches){(const void *)all->p, .count = count};
+}
+
 static dur_ns between(int64_t from_ms, int64_t to_ms)
 {
     return mul_saturated(sub_saturated(to_ms, from_ms), DUR_MS(1));
+}
+
+static bool is_firing(const struct live_stretch *alert, const struct rule_conf *rule)
+{
+    return between(alert->first_ms, alert->last_ms) >= rule->for_ns;
 }
 
 // Returns whether the period `next` continues `alert`, instead of starting a new alert. One period
@@ -121,9 +155,21 @@ static dur_ns between(int64_t from_ms, int64_t to_ms)
 static bool continues(const struct live_stretch *alert, const struct live_stretch *next,
                       const struct rule_conf *rule, dur_ns step)
 {
-    bool is_firing = between(alert->first_ms, alert->last_ms) >= rule->for_ns;
-    dur_ns gap_max = add_saturated(step, is_firing ? rule->keep_firing_for_ns : 0);
+    dur_ns gap_max = add_saturated(step, is_firing(alert, rule) ? rule->keep_firing_for_ns : 0);
     return alert->series == next->series && between(alert->last_ms, next->first_ms) <= gap_max;
+}
+
+// Takes the next of the periods into `alert`, if it continues that.
+static bool extend(struct live_stretch *alert, struct stretches *from, const struct rule_conf *rule,
+                   dur_ns step)
+{
+    while (from->next < from->count && from->items[from->next].series < alert->series)
+        from->next++;
+    if (from->next == from->count || !continues(alert, &from->items[from->next], rule, step))
+        return false;
+    alert->last_ms = MAX(alert->last_ms, from->items[from->next].last_ms);
+    from->next++;
+    return true;
 }
 
 // absent() is also true before the first data. Returns false if the alert ends there.
@@ -139,15 +185,12 @@ static bool clip_to_data(const struct backtest *h, struct live_stretch *alert)
 
 static struct tally count_alerts(const struct backtest *h, const struct rule_conf *rule)
 {
-    struct live_stretch *all = (struct live_stretch *)(void *)h->stretches.p;
-    size_t count = h->stretches.n / sizeof(*all);
+    struct stretches written = sorted(&h->stretches), looser = sorted(&h->looser_stretches);
     struct tally t = {0};
-    if (count)
-        qsort(all, count, sizeof(*all), compare_stretches);
-    for (size_t i = 0; i < count;) {
-        struct live_stretch alert = all[i++];
-        for (; i < count && continues(&alert, &all[i], rule, h->step); i++)
-            alert.last_ms = MAX(alert.last_ms, all[i].last_ms);
+    while (written.next < written.count) {
+        struct live_stretch alert = written.items[written.next++];
+        while (extend(&alert, &written, rule, h->step) ||
+               (is_firing(&alert, rule) && extend(&alert, &looser, rule, h->step))) {}
         if (!clip_to_data(h, &alert))
             continue;
         dur_ns active = CLAMP(between(alert.first_ms, alert.last_ms), 0, LIVE_LOOKBACK);
@@ -219,7 +262,12 @@ void live_check_backtest(struct live_worker *w, UNUSED const struct site *none)
     if (!own || own->state != RESPONSE_COMPLETE)
         return;
     dur_ns step = CLAMP(rule->group->interval, STEP_MIN, LIVE_LOOKBACK);
-    struct backtest h = {.stretches.mem = &w->mem, .step = step - step % DUR_SECONDS(1)};
+    struct threshold threshold;
+    threshold_read(rule->group->type, rule->conf, &w->mem, &threshold, NULL);
+    struct backtest h = {.stretches.mem = &w->mem,
+                         .looser = threshold.looser,
+                         .looser_stretches.mem = &w->mem,
+                         .step = step - step % DUR_SECONDS(1)};
     if (own->duration > INSTANT_COST_MAX)
         h.limit = TOO_SLOW;
     else if (own->series_count > LIVE_SERIES_MAX)
@@ -233,6 +281,17 @@ void live_check_backtest(struct live_worker *w, UNUSED const struct site *none)
         return;
     }
     h.with_data = live_data_period(w, h.covered);
-    if (!live_is_stopped(w))
+    const struct mql_expr *recording = live_find_empty_recording(w, h.covered);
+    if (live_is_stopped(w))
+        return;
+    if (recording)
+        live_report_at(
+            w, LINT_FIRING_COUNT, DIAGNOSTIC_INFO, recording,
+            arena_printf(&w->mem,
+                         "past alerts were not counted: the recording %.*s has no data yet",
+                         STR(live_selector_text(recording, &w->mem))),
+            S("backfill it with vmalert's -replay.timeFrom, or count with its expression in its "
+              "place"));
+    else
         report(w, &h);
 }

@@ -238,6 +238,9 @@ bool live_is_written_by_rules(const struct live_worker *w, str metric);
 // Returns how much of the last `limit` has had data for the rule's metrics. The caller must return
 // if the worker is stopped.
 dur_ns live_data_period(struct live_worker *w, dur_ns limit);
+// Returns a selector of the rule that reads a recording without data in the last `limit`, or NULL.
+// The caller must return if the worker is stopped.
+const struct mql_expr *live_find_empty_recording(struct live_worker *w, dur_ns limit);
 
 void live_check_query(struct live_worker *w, const struct site *none);
 void live_check_series(struct live_worker *w, const struct site *selector);

@@ -42,3 +42,18 @@ dur_ns live_data_period(struct live_worker *w, dur_ns limit)
     }
     return has_required ? of_required : of_any;
 }
+
+const struct mql_expr *live_find_empty_recording(struct live_worker *w, dur_ns limit)
+{
+    for (size_t i = 0, queried = 0; i < w->selectors.count && queried < SELECTORS_MAX; i++) {
+        const struct site *s = &w->selectors.items[i];
+        struct live_record record = {w->rule->group->tenant, live_metric_name(s->expr)};
+        // By convention, only recordings have a colon. Their rule may be in another file.
+        if (!live_is_recorded(w->run, record) && !str_contains(record.metric, S(":")))
+            continue;
+        queried++;
+        if (!live_is_stopped(w) && age_of(w, s, limit) == 0)
+            return s->expr;
+    }
+    return NULL;
+}
