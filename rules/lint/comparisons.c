@@ -81,7 +81,7 @@ static struct values values_of(const struct mql_expr *e)
 
 // ---- never-true --------------------------------------------------------------------------------
 
-static bool can_hold(const struct threshold *t, struct values v)
+static bool can_hold(const struct flow_threshold *t, struct values v)
 {
     bool can_exceed_one = v.kind == VALUES_FROM_ONE;
     if (t->op == MQL_OP_LT)
@@ -112,7 +112,7 @@ static void report_never_true(const struct subject *s, const struct mql_expr *e,
 // ---- ratio-as-percent --------------------------------------------------------------------------
 
 static void check_ratio(const struct subject *s, const struct mql_expr *e,
-                        const struct threshold *t, struct values v)
+                        const struct flow_threshold *t, struct values v)
 {
     bool is_beyond = v.kind == VALUES_NAMED_RATIO
                          ? t->number >= NAMED_RATIO_THRESHOLD_MIN
@@ -139,7 +139,7 @@ static void note_node(void *owner, const struct mql_expr *e, UNUSED const struct
 static void check_node(void *owner, const struct mql_expr *e, UNUSED const struct mql_modifier *m)
 {
     struct search *search = owner;
-    struct threshold t;
+    struct flow_threshold t;
     if (!e || !flow_threshold_of(e, &t) || search->comparison_count++ >= COMPARISONS_MAX)
         return;
     struct values v = values_of(t.operand);

@@ -37,7 +37,7 @@ static const struct mql_expr *without_aggregates(const struct mql_expr *e)
 }
 
 // For increase(oom_kills_total[5m]) > 0, returns 5m.
-static dur_ns window_of_change(const struct subject *s, const struct threshold *t)
+static dur_ns window_of_change(const struct subject *s, const struct flow_threshold *t)
 {
     const struct mql_expr *call = without_aggregates(t->operand);
     bool is_any = t->op == MQL_OP_GE || t->op == MQL_OP_EQ
@@ -56,7 +56,7 @@ static dur_ns window_of_change(const struct subject *s, const struct threshold *
 }
 
 // For time() - process_start_time_seconds < 300, returns 5m.
-static dur_ns window_of_age(const struct threshold *t)
+static dur_ns window_of_age(const struct flow_threshold *t)
 {
     const struct mql_expr *age = without_aggregates(t->operand);
     bool is_age =
@@ -72,7 +72,7 @@ static dur_ns window_of_age(const struct threshold *t)
 
 static struct window window_of(const struct subject *s, const struct mql_expr *e)
 {
-    struct threshold t;
+    struct flow_threshold t;
     if (flow_threshold_of(e, &t))
         return (struct window){MAX(window_of_change(s, &t), window_of_age(&t)), e};
     enum mql_op op = e->kind == MQL_BINARY ? e->binary.op : MQL_OP_NONE;

@@ -56,13 +56,13 @@ const struct mql_expr *flow_input_of(const struct mql_expr *e);
 dur_ns flow_duration_of(const struct mql_expr *e, dur_ns interval);
 
 // A comparison with a number that filters series. `5 < a` is read as `a > 5`.
-struct threshold {
+struct flow_threshold {
     const struct mql_expr *operand;
     enum mql_op op;
     double number;
 };
 
-bool flow_threshold_of(const struct mql_expr *e, struct threshold *ret);
+bool flow_threshold_of(const struct mql_expr *e, struct flow_threshold *ret);
 bool flow_is_threshold(const struct mql_expr *e); // only with the number on the right
 
 // Returns whether the selector `narrow` has every filter of the selector `wide`, except for those

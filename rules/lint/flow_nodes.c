@@ -4,6 +4,7 @@
 #include "rules/metricsql/funcs.h"
 #include "rules/metricsql/node.h"
 #include "rules/metricsql/words.h"
+#include "rules/syntax/threshold.h"
 
 #define FILTERS_MAX 32 // selectors with more filters are not compared
 
@@ -48,24 +49,15 @@ dur_ns flow_duration_of(const struct mql_expr *e, dur_ns interval)
 
 // ---- thresholds --------------------------------------------------------------------------------
 
-static enum mql_op mirrored(enum mql_op op)
-{
-    if (op == MQL_OP_LT || op == MQL_OP_GT)
-        return op == MQL_OP_LT ? MQL_OP_GT : MQL_OP_LT;
-    if (op == MQL_OP_LE || op == MQL_OP_GE)
-        return op == MQL_OP_LE ? MQL_OP_GE : MQL_OP_LE;
-    return op;
-}
-
-bool flow_threshold_of(const struct mql_expr *e, struct threshold *ret)
+bool flow_threshold_of(const struct mql_expr *e, struct flow_threshold *ret)
 {
     const struct mql_binary *b = &e->binary;
     if (e->kind != MQL_BINARY || !mql_op_is_comparison(b->op) || b->is_bool)
         return false;
     if (b->right->kind == MQL_NUMBER)
-        *ret = (struct threshold){b->left, b->op, b->right->number.value};
+        *ret = (struct flow_threshold){b->left, b->op, b->right->number.value};
     else if (b->left->kind == MQL_NUMBER)
-        *ret = (struct threshold){b->right, mirrored(b->op), b->left->number.value};
+        *ret = (struct flow_threshold){b->right, threshold_mirrored(b->op), b->left->number.value};
     else
         return false;
     return true;
@@ -73,7 +65,7 @@ bool flow_threshold_of(const struct mql_expr *e, struct threshold *ret)
 
 bool flow_is_threshold(const struct mql_expr *e)
 {
-    struct threshold t;
+    struct flow_threshold t;
     return flow_threshold_of(e, &t) && t.operand == e->binary.left;
 }
 

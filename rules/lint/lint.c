@@ -38,6 +38,8 @@ static const struct {
     [LINT_DUPLICATE_KEY] = {"duplicate-key", DIAGNOSTIC_WARNING},
     [LINT_NO_MATCH] = {"no-match", DIAGNOSTIC_WARNING},
     [LINT_NO_LABEL] = {"no-label", DIAGNOSTIC_WARNING},
+    [LINT_ALWAYS_TRUE] = {"always-true", DIAGNOSTIC_INFO},
+    [LINT_RECOVERY_THRESHOLD] = {"recovery-threshold", DIAGNOSTIC_INFO},
 };
 
 static const char *const FIELD_NAMES[] = {[LINT_IN_EXPR] = "expr",

@@ -29,10 +29,12 @@ enum lint_check {
     LINT_PATTERN_AS_TEXT, // code="5.."
     LINT_CONFLICTING_FILTERS,
     LINT_FOR_EXCEEDS_WINDOW,
-    LINT_ALWAYS_FIRES,   // error | stats count()
-    LINT_CUT_TIME_RANGE, // a log rule reads less than its time filter says
-    LINT_DUPLICATE_KEY,  // a second `groups` key replaces the first
-    LINT_COMMENT,        // a comment disables a check that does not exist
+    LINT_ALWAYS_FIRES,       // error | stats count()
+    LINT_CUT_TIME_RANGE,     // a log rule reads less than its time filter says
+    LINT_DUPLICATE_KEY,      // a second `groups` key replaces the first
+    LINT_ALWAYS_TRUE,        // up == bool 0
+    LINT_RECOVERY_THRESHOLD, // vmalert ignores it
+    LINT_COMMENT,            // a comment disables a check that does not exist
 
     LINT_DATASOURCE, // a query of a live check failed
     LINT_NO_SERIES,

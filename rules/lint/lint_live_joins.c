@@ -59,7 +59,7 @@ static str duplicates_text(const struct side *s, bool with_copied, struct arena 
 // since they often pick one series from a set of states.
 static const struct mql_expr *without_limits(const struct mql_expr *e)
 {
-    struct threshold t;
+    struct flow_threshold t;
     while (flow_threshold_of(e, &t) && t.op != MQL_OP_EQ && t.number != 0 && t.number != 1)
         e = t.operand;
     return e;

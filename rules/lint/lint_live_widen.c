@@ -7,7 +7,7 @@
 
 const struct mql_expr *live_without_thresholds(const struct mql_expr *e)
 {
-    for (struct threshold t; flow_threshold_of(e, &t);)
+    for (struct flow_threshold t; flow_threshold_of(e, &t);)
         e = t.operand;
     return e;
 }

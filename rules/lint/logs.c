@@ -25,7 +25,7 @@ void lint_logs(const struct subject *s)
                        "a group without logs"),
                      S("remove by (...), or select more logs and use count() if (...)"));
     if (f->is_heartbeat && !s->rule->is_recording && !f->counts_all &&
-        !name_has_word(s->rule->name, "watchdog heartbeat deadman dead_man always"))
+        !name_has_word(s->rule->name, HEARTBEAT_WORDS))
         subject_warn(s, LINT_ALWAYS_FIRES, (struct lint_span){0},
                      S("the alert always fires: stats without by (...) returns a row even if no "
                        "log matches"),

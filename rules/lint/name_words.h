@@ -4,6 +4,8 @@
 #pragma once
 #include "base/core/str.h"
 
+#define HEARTBEAT_WORDS "watchdog heartbeat deadman dead_man always" // alerts that must always fire
+
 // Returns whether a word of `name` begins with one of `stems`, which are separated by spaces. Case
 // is ignored. "err" is found in "http_errors" and "HttpErrors", but not in "interrupts".
 bool name_has_word(str name, const char *stems);

@@ -144,9 +144,11 @@ static void check_rule(struct subject *s)
         lint_filters(s);
         lint_histograms(s);
         lint_comparisons(s);
+        lint_always_true(s);
         lint_event_window(s);
     }
     lint_logs(s);
+    lint_recovery(s);
     if (!s->rule->is_recording) // the labels of a recording rule are not templates
         lint_templates(s);
 }

@@ -33,7 +33,7 @@ static bool adds_up(const struct mql_expr *e)
 // Removes what only prevents a division by 0: `> 0`, `!= 0` and clamp_min().
 static const struct mql_expr *without_guard(const struct mql_expr *e)
 {
-    struct threshold t;
+    struct flow_threshold t;
     if (flow_threshold_of(e, &t) && t.number == 0 && (t.op == MQL_OP_GT || t.op == MQL_OP_NE))
         return t.operand;
     return flow_is_one_of(e, "clamp_min") && e->call.count ? e->call.args[0] : e;

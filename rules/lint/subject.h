@@ -48,6 +48,9 @@ str subject_quote(const struct subject *s, str text);
 // Checks the labels and annotations of an alerting rule (templates.c).
 void lint_templates(const struct subject *s);
 
+// Checks the recovery threshold (recovery.c).
+void lint_recovery(const struct subject *s);
+
 // Checks a LogsQL expression (logs.c).
 void lint_logs(const struct subject *s);
 bool lint_logs_lack(const struct subject *s, str label); // no result of it can have the label
@@ -56,4 +59,5 @@ bool lint_logs_lack(const struct subject *s, str label); // no result of it can 
 void lint_filters(const struct subject *s);
 void lint_histograms(const struct subject *s);
 void lint_comparisons(const struct subject *s);
+void lint_always_true(const struct subject *s);
 void lint_event_window(const struct subject *s);

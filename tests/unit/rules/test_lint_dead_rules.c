@@ -13,7 +13,8 @@ static str lint(str rules, bool wants_messages, struct arena *mem)
                          &(struct rule_file_options){.default_interval = DUR_MINUTES(1)}, &err);
     check_err(&err, "");
     const struct group_conf *group = files->groups;
-    struct lint_findings findings = {.is_disabled[LINT_SYNTAX] = true};
+    struct lint_findings findings = {.is_disabled[LINT_SYNTAX] = true,
+                                     .is_disabled[LINT_ALWAYS_TRUE] = true};
     lint_offline(&group, 1, &(struct rule_template_env){0}, &findings);
     struct buf got = {.mem = mem};
     for (size_t i = 0; i < findings.count; i++) {

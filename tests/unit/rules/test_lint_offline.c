@@ -35,7 +35,7 @@ static void check_file(const char *yaml, bool wants_messages, const char *want)
                           S("{{ define \"pod\" }}{{ .Labels.pod }}{{ end }}"
                             "{{ define \"loop\" }}{{ template \"loop\" . }}{{ end }}"),
                           NULL));
-    struct lint_findings findings = {0};
+    struct lint_findings findings = {.is_disabled[LINT_ALWAYS_TRUE] = true};
     lint_offline(groups, files->group_count, &env, &findings);
     struct buf got = {.mem = &findings.mem};
     for (size_t i = 0; i < findings.count; i++) {
