@@ -140,6 +140,7 @@ bool memory_source_query(const struct memory_source *s, str expr, time_ns ts, st
         .end_ms = ms,
         .step_ms = MEMORY_SOURCE_STEP / DUR_MS(1),
         .now = s->now,
+        .counts_as_prometheus = s->dialect == DIALECT_PROMETHEUS,
         .find_zone = find_zone,
         .owner = (void *)s,
     };

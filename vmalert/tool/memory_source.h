@@ -5,6 +5,7 @@
 // Queries are queued until memory_source_respond, so that no callback runs inside start().
 #pragma once
 #include "base/core/list.h"
+#include "rules/file/datasource_choice.h"
 #include "rules/metricsql/eval/eval.h"
 #include "rules/query/datasource.h"
 
@@ -17,7 +18,8 @@ struct memory_source {
     struct env_ops ops;
     struct env *real;
     time_ns now;
-    struct memstore *store; // borrowed
+    enum datasource_dialect dialect; // of the datasource that it stands for at the moment
+    struct memstore *store;          // borrowed
     struct datasource datasource;
     struct list waiting;       // the queued queries
     struct timer_queue timers; // timers for the next slices of evaluations

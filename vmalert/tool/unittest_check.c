@@ -290,6 +290,7 @@ static void check_expr(struct test_run *t, const struct test_expr_case *c)
     time_ns at = add_saturated(t->start, c->eval_time);
     struct buf b = {.mem = t->mem};
     t->source.now = at;
+    t->source.dialect = t->u->opt->vmalert->dialect;
     if (!memory_source_query(&t->source, c->expr, at, t->mem, &result, &err)) {
         buf_printf(&b, "%.*s, err: %.*s", STR(expr_title(t, c)), STR(err_str(&err)));
         test_explain_place(t->file, c->node, &b);

@@ -150,6 +150,9 @@ static void put_alert_state(struct explanation *x, const struct alerting_rule *r
     if (a->state == ALERT_PENDING) {
         buf_put(x->out, S("; `for` is "));
         buf_put_dur_go(x->out, r->rule.conf->for_ns);
+    } else if (r->hysteresis) {
+        buf_put(x->out, S("; its recovery threshold is "));
+        put_value(x->out, r->hysteresis->threshold.recovers_at);
     }
 }
 
@@ -213,6 +216,10 @@ static void put_expr_hints(struct explanation *x, str expr, dur_ns from, dur_ns 
             STR(end->series));
         break;
     }
+    if (x->t->source.dialect != DIALECT_PROMETHEUS &&
+        (str_contains(expr, S("changes(")) || str_contains(expr, S("resets("))))
+        buf_put(x->out, S("\n    hint: changes and resets count as in promtool only with "
+                          "--datasource.dialect=prometheus."));
     if (str_contains(expr, S("rate(")) || str_contains(expr, S("increase(")) ||
         str_contains(expr, S("delta(")))
         buf_put(x->out, S("\n    hint: promtool extrapolates rate, increase and delta. "
@@ -286,6 +293,7 @@ void test_explain_alerts(struct test_run *t, const struct test_alert_case *c, du
             const struct alerting_rule *r = g->rules[i].alerting;
             if (!r || !str_eq(r->rule.conf->name, c->alert) || rule_count++ >= LISTED_MAX)
                 continue;
+            t->source.dialect = g->conf->dialect;
             put_rule_state(&x, r, at);
             put_expr_hints(&x, r->rule.conf->expr, sub_saturated(at, r->rule.conf->for_ns), at);
             if (want->count && got->count)

@@ -205,6 +205,7 @@ static bool run_rules(struct test_run *t, const struct group_run *g, time_ns ts,
     struct pass pass = {.t = t};
     bool ok = true;
     t->source.now = ts;
+    t->source.dialect = g->conf->dialect;
     pass.evaluations = mem_array(struct evaluation *, g->rule_count + 1);
     for (size_t i = 0; i < g->rule_count; i++) {
         pass.evaluations[i] = evaluation_start(g->rules[i], &t->source.datasource, ts,

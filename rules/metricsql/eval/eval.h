@@ -31,6 +31,7 @@ struct mql_query {
     int64_t start_ms, end_ms, step_ms; // step_ms > 0; start equals end for an instant query
     time_ns now;                       // the result of now(), and the default seed of rand()
     const struct mql_limits *limits;   // NULL: defaults
+    bool counts_as_prometheus; // changes() and resets() compare only the samples in their window
     // Loads a time zone into `mem`, for timezone_offset(). If NULL, only UTC is known.
     const struct tzone *(*find_zone)(void *owner, str name, struct arena *mem, struct err *err);
     void *owner;

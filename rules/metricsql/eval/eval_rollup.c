@@ -324,6 +324,8 @@ bool eval_rollup_call(struct eval *q, const struct range *r, const struct mql_ex
     struct rollup_plan p;
     if (!f)
         return err_set(q->err, ERR_UNSUPPORTED, "unknown func %.*s", STR(c->name));
+    if (q->query->counts_as_prometheus)
+        f = rollup_func_as_prometheus(f);
     if (!read_args(q, r, f, c, series_at, &args) || !rollup_plan_init(&p, q, f, e))
         return eval_fail(q, e);
     p.args = args;

@@ -79,6 +79,8 @@ struct rollup_func {
 };
 
 const struct rollup_func *rollup_func_find(str name); // case-insensitive; NULL if unknown
+// Returns Prometheus's form of changes() or resets(), and any other function as it is.
+const struct rollup_func *rollup_func_as_prometheus(const struct rollup_func *f);
 // Finds a function that aggr_over_time accepts, or returns NULL.
 const struct rollup_func *rollup_func_find_in_aggr(str name);
 
@@ -148,6 +150,7 @@ rollup_fn rollup_high;
 rollup_fn rollup_delta, rollup_increase_pure, rollup_delta_prometheus, rollup_idelta;
 rollup_fn rollup_deriv_fast, rollup_deriv_fast_prometheus, rollup_ideriv, rollup_deriv;
 rollup_fn rollup_changes, rollup_changes_prometheus, rollup_resets, rollup_increases, rollup_ascent;
+rollup_fn rollup_resets_prometheus;
 rollup_fn rollup_descent, rollup_integrate, rollup_rate_over_sum;
 
 rollup_fn rollup_tfirst, rollup_tlast, rollup_tmin, rollup_tmax, rollup_tlast_change, rollup_lag;
