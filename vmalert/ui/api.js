@@ -53,6 +53,7 @@
 /** @typedef {{
  *     rule_id: string, name: string, type: "alerting" | "recording", plotted: string, for: number, keep_firing_for: number,
  *     start: number, end: number, step: number, thresholds: { op: string, value: number | null }[],
+ *     recovery_threshold?: number, firing_since?: number,
  *     values: Result, condition: Result, // of the plotted part, and of the whole expression
  * }} Graph */
 /** @typedef {{ address: string, labels: Labels, lastError: string, lastRejection?: string }} Target */

@@ -24,15 +24,27 @@ const short = (n) => (n !== 0 && (Math.abs(n) < 1e-3 || Math.abs(n) >= 1e15) ? n
 const nameOf = ({ labels: { __name__: metric, ...labels } }) =>
     Object.entries(labels).map((pair) => pair.join("=")).join(" ") || metric || "value";
 
+/** Whether a point of the condition has passed only the recovery threshold. @param {Graph} g @param {number | null} value */
+function isBetweenThresholds({ recovery_threshold: recovery, thresholds: [first] }, value) {
+    if (recovery === undefined || value === null || first.value === null) {
+        return false;
+    }
+    return value === first.value ? !first.op.endsWith("=") : value < first.value === recovery < first.value;
+}
+
 /** As vmalert would have evaluated one series, to the precision of a step.
  * @param {Graph} g @param {Series} s @returns {Period[]} */
 function periodsOf(g, s) {
     /** @type {Period[]} */ const periods = [];
     let since = 0, last = -Infinity;
-    for (const [time] of s.points) {
+    for (const [time, value] of s.points) {
         const keptFor = periods.at(-1)?.state === "firing" ? g.keep_firing_for : 0;
         const isNew = time - last > g.step * 1.5 + keptFor;
-        since = isNew ? (time <= g.start ? -Infinity : time) : since;
+        const isKnownToFire = time >= (g.firing_since ?? Infinity); // it may have crossed before the range, or between two steps
+        if (isBetweenThresholds(g, value) && !isKnownToFire && (isNew || periods.at(-1)?.state !== "firing")) {
+            continue;
+        }
+        since = isKnownToFire || time <= g.start ? -Infinity : isNew ? time : since;
         const state = time - since >= g.for ? "firing" : "pending", previous = periods.at(-1);
         const to = time + g.step + (state === "firing" ? g.keep_firing_for : 0);
         if (!isNew && previous?.state === state) {
@@ -119,7 +131,10 @@ export class GraphPanel {
     /** @param {Graph} g */
     viewPlot(g) {
         const { width } = this, values = g.values.series.flatMap((s) => s.points.flatMap(([, value]) => value ?? []));
-        const thresholds = g.thresholds.flatMap(({ op, value }) => (value === null ? [] : { op, value }));
+        const thresholds = g.thresholds.flatMap(({ op, value }) => (value === null ? [] : { op, value, kind: "" }));
+        if (g.recovery_threshold !== undefined) {
+            thresholds.push({ op: "recovery", value: g.recovery_threshold, kind: "recovery" });
+        }
         const ticks = valueTicks([...values, ...thresholds.map((t) => t.value), ...(values.length ? [] : [0])]);
         const low = ticks[0], high = ticks[ticks.length - 1], bottom = HEIGHT - BOTTOM, right = width - RIGHT;
         const x = (/** @type {number} */ time) => LEFT + (Math.min(time, g.end) - g.start) / (g.end - g.start) * (right - LEFT);
@@ -140,8 +155,9 @@ export class GraphPanel {
         timeTicks(g, width / 90).filter(({ time }) => x(time) < right - 14).map(({ time, text }) =>
             h("text.time", { x: x(time), y: HEIGHT - 6 }, text)),
         g.values.series.map((s, i) => h("path.series", { class: "c" + i % COLOURS, d: pathOf(s, g.step, x, y) })),
-        thresholds.map(({ op, value }) => [h("path.threshold", { d: `M${LEFT} ${y(value)}H${right}` }),
-            h("text.threshold", { x: LEFT + 6, y: y(value) + (y(value) < TOP + 16 ? 14 : -5) }, `${op} ${short(value)}`)]),
+        thresholds.map(({ op, value, kind }) => [h("path.threshold", { class: kind, d: `M${LEFT} ${y(value)}H${right}` }),
+            h("text.threshold", { class: kind, x: kind ? right - 6 : LEFT + 6, y: y(value) + (y(value) < TOP + 16 ? 14 : -5) },
+                `${op} ${short(value)}`)]),
         this.pointedAt !== null && h("path.pointer", { d: `M${x(this.pointedAt)} ${TOP}V${bottom}` }));
     }
 

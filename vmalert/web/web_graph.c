@@ -5,6 +5,7 @@
 #include "base/text/json/json_writer.h"
 #include "rules/metricsql/words.h"
 #include "rules/syntax/graph_query.h"
+#include "rules/syntax/threshold.h"
 #include "vmalert/web/web_api.h"
 #include "vmalert/web/web_cluster.h"
 
@@ -81,7 +82,7 @@ static void put_seconds(struct json_writer *w, const char *key, dur_ns d)
     json_member_f64(w, key, dur_to_seconds(d));
 }
 
-static void put_head(struct graph *g, const struct subject *s)
+static void put_head(struct graph *g, const struct subject *s, const struct threshold *t)
 {
     struct json_writer *w = &g->w;
     json_object_begin(w);
@@ -94,6 +95,10 @@ static void put_head(struct graph *g, const struct subject *s)
     put_seconds(w, "start", g->request.start);
     put_seconds(w, "end", g->request.end);
     put_seconds(w, "step", g->request.step);
+    if (t->looser.n)
+        json_member_f64(w, "recovery_threshold", t->recovers_at);
+    if (t->looser.n && s->alert && s->alert->state == ALERT_FIRING)
+        put_seconds(w, "firing_since", s->alert->start);
     json_member_array(w, "thresholds");
     for (size_t i = 0; i < g->queries.threshold_count; i++) {
         json_object_begin(w);
@@ -223,9 +228,15 @@ static bool start(struct vmalert *v, struct http_exchange *x, const struct subje
     dur_ns range;
     if (s->group->conf->type != RULE_PROMETHEUS)
         return err_set(err, ERR_UNSUPPORTED, "only rules of type prometheus have a graph");
+    struct threshold t = {0};
+    if (!s->rule->is_recording)
+        threshold_read(RULE_PROMETHEUS, s->rule, x->mem, &t, NULL);
     if (!read_range(params, &range, err) ||
-        !graph_query_make(s->rule->expr, only, series_labels(s, only), x->mem, &queries, err))
+        !graph_query_make(t.looser.n ? t.looser : s->rule->expr, only, series_labels(s, only),
+                          x->mem, &queries, err))
         return false;
+    if (t.looser.n)
+        queries.thresholds[0].value = t.fires_at;
     struct graph *g = mem_new(struct graph);
     *g = (struct graph){.v = v,
                         .x = x,
@@ -237,7 +248,7 @@ static bool start(struct vmalert *v, struct http_exchange *x, const struct subje
     list_append(&v->web.graphs, &g->link);
     timer_init(&g->timeout, on_timeout, g);
     env_timer_after(v->env, &g->timeout, WEB_GRAPH_TIMEOUT);
-    put_head(g, s);
+    put_head(g, s, &t);
     send_query(g, queries.values);
     return true;
 }

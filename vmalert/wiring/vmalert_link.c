@@ -36,7 +36,8 @@ void vmalert_alert_link(void *owner, const struct group *g, const struct alertin
         .type = rule_type_str(g->conf->type),
         .labels = labels,
         .label_count = a->labels->count,
-        .expr = rule->rule.conf->expr,
+        // The written expression has no result while the alert is between its thresholds.
+        .expr = rule->hysteresis ? rule->hysteresis->threshold.looser : rule->rule.conf->expr,
         .interval = g->conf->interval,
         .alert_id = a->id,
         .group_id = g->conf->id,

@@ -462,6 +462,8 @@ components:
         start: {type: number}
         end: {type: number}
         step: {type: number}
+        recovery_threshold: {type: number, description: 'If the rule has one. In `condition`, it replaces the first threshold.'}
+        firing_since: {type: number, description: For a firing alert of a rule with a recovery threshold.}
         thresholds: {type: array, items: {$ref: '#/components/schemas/Threshold'}, description: The constants that the rule compares with.}
         values: {$ref: '#/components/schemas/GraphResult', description: The values of the plotted expression.}
         condition: {$ref: '#/components/schemas/GraphResult', description: The points at which the whole expression had a result.}
