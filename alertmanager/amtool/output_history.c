@@ -112,6 +112,9 @@ static void describe_firing(struct details *d)
 static void describe_resolved(struct details *d)
 {
     add_duration(d, "fired for ", "firedAt", "time");
+    str value = json_str(json_get(member(d->event, "annotations"), S("tocsin_recovery_value")));
+    if (value.n)
+        buf_put(begin_clause(d, "value at recovery "), value);
     if (has_outcome(d, "expired"))
         begin_clause(d, "expired without a resolution from its sender");
 }

@@ -90,15 +90,36 @@ static bool widens(const struct history_event *e, const struct history_event *kn
     return !is_start_unseen(e) && e->other_time > known->other_time;
 }
 
-// Merges the stored period of firing `known` into `e`. The annotations come from the event that
-// began first. If the start was observed for neither, it stays marked as unobserved.
-static void absorb(struct history_event *e, const struct history_event *known)
+static str recovery_value_of(const struct history_event *e)
 {
+    return history_labels_value(e->annotations, S(RECOVERY_VALUE_ANNOTATION));
+}
+
+static str with_recovery_value(str annotations, str value /* empty: none */, struct arena *mem)
+{
+    struct history_labels_writer w = {.mem = mem};
+    if (value.n)
+        history_labels_add(&w, S(RECOVERY_VALUE_ANNOTATION), value);
+    for (struct label l; history_labels_next(&annotations, &l);) {
+        if (!str_eq(l.name, S(RECOVERY_VALUE_ANNOTATION)))
+            history_labels_add(&w, l.name, l.value);
+    }
+    return buf_str(&w.out);
+}
+
+// Merges the stored period of firing `known` into `e`. The annotations come from the event that
+// began first, and the value at recovery from the one that ended last. If the start was observed
+// for neither, it stays marked as unobserved.
+static void absorb(struct history_event *e, const struct history_event *known, struct arena *mem)
+{
+    str value = recovery_value_of(known->other_time > e->other_time ? known : e);
     bool stays_unseen = is_start_unseen(e) && is_start_unseen(known);
     if (known->time <= e->time) {
         e->time = known->time;
         e->annotations = known->annotations;
     }
+    if (!str_eq(value, recovery_value_of(e)))
+        e->annotations = with_recovery_value(e->annotations, value, mem);
     e->starts_at = MIN(e->starts_at, known->starts_at);
     if (known->other_time > e->other_time) {
         e->other_time = known->other_time;
@@ -147,7 +168,7 @@ static void write_episode(struct writer *w, struct history_event *e)
     if (count == 1 && !widens(e, &same[0]))
         return;
     for (size_t i = 0; i < count; i++) {
-        absorb(e, &same[i]);
+        absorb(e, &same[i], &w->mem);
         remove_end(w, &same[i]);
         if (i > 0)
             history_db_remove(w->db, history_position_of(&same[i]));
@@ -155,11 +176,13 @@ static void write_episode(struct writer *w, struct history_event *e)
     store(w, e, &given, count > 0 ? &same[0] : NULL);
     if (!e->other_time)
         return;
+    str annotations = with_recovery_value(S(""), recovery_value_of(e), &w->mem);
     const struct history_event end = {.kind = HISTORY_RESOLVED,
                                       .subject = e->subject,
                                       .time = e->other_time,
                                       .other_time = e->time,
                                       .labels = e->labels,
+                                      .annotations = annotations,
                                       .outcome = e->outcome};
     store(w, &end, &given, NULL);
 }

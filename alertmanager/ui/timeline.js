@@ -46,6 +46,7 @@ const WORDINGS = {
     firing: (e) => ({ mark: "info", title: "Firing", details: [e.annotations?.summary, episodeOutcome(e)] }),
     resolved: (e) => ({ mark: "other", title: e.outcome === "expired" ? "Expired" : "Resolved",
         details: [e.firedAt && e.firedAt !== e.time && "after " + between(e.firedAt, e.time),
+            e.annotations?.tocsin_recovery_value && "value at recovery " + e.annotations.tocsin_recovery_value,
             e.outcome === "expired" && "its sender stopped resending it"] }),
     muted: (e) => ({ mark: "held", title: MUTINGS[e.cause ?? ""] ?? "Muted", note: e.comment && linked(e.comment),
         details: [by(e), until(e), e.id && h("a", { href: silenceLink(e.id) }, "silence"), e.inhibitedBy && "by " + values(e.inhibitedBy),

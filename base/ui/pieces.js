@@ -7,6 +7,8 @@ import { figure } from "./words.js";
 /** @typedef {{ [name: string]: string }} Labels */
 
 const SHORT_TEXT = 320, SHORT_LINES = 4; // a longer annotation is folded
+/** @type {Labels} */
+const OWN_ANNOTATIONS = { tocsin_recovery_threshold: "Recovery threshold", tocsin_recovery_value: "Value at recovery" };
 
 /** @param {Child} text @param {Attributes["onclick"]} onclick @param {Attributes} [attributes] */
 export const button = (text, onclick, attributes) => h("button", { type: "button", onclick, ...attributes }, text);
@@ -104,12 +106,14 @@ function spoken(name) {
 export const annotationLinks = (annotations) =>
     Object.entries(annotations).filter(([, text]) => isUrl(text)).map(([name, url]) => linkOut(url, spoken(name)));
 
-/** The others: open where they are short. @param {Labels} annotations */
+/** The others: open where they are short. Tocsin's own follow as notes. @param {Labels} annotations */
 export function annotationTexts(annotations) {
-    const rank = (/** @type {string} */ name) => ["message", "description", "summary"].indexOf(name);
+    const isOwn = (/** @type {string} */ name) => name.startsWith("tocsin_");
+    const rank = (/** @type {string} */ name) => (isOwn(name) ? -2 : ["message", "description", "summary"].indexOf(name));
     return Object.entries(annotations).filter(([, text]) => text.trim() && !isUrl(text))
         .sort(([a], [b]) => rank(b) - rank(a))
         .map(([name, text]) => (text.length > SHORT_TEXT || text.trim().split("\n").length > SHORT_LINES
             ? h("details", { key: name }, h("summary", null, spoken(name)), h("p.prose", null, linked(text.trim())))
-            : h("p.prose", { key: name }, rank(name) < 0 && h("span.soft", null, spoken(name) + ": "), linked(text.trim()))));
+            : isOwn(name) ? h("p.soft", { key: name }, `${OWN_ANNOTATIONS[name] ?? name}: ${text}`)
+                : h("p.prose", { key: name }, rank(name) < 0 && h("span.soft", null, spoken(name) + ": "), linked(text.trim()))));
 }
