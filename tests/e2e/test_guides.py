@@ -14,6 +14,7 @@ import yaml
 from harness import ALERTMANAGER_PACKAGED, Process, World, alert, am_config, free_port, holds, request, wait_for
 from mail_server import HAVE_OPENSSL, MailServer, make_certificate
 from on_call import FLAGS
+from past_series import HOUR, MINUTE, victoria_metrics_with
 
 GUIDES = pathlib.Path(__file__).parents[2] / "docs/guides"
 
@@ -224,6 +225,17 @@ class Guides(unittest.TestCase):
         back.post_alerts(firing)
         holds("a single notification", lambda: [m.peer for m in self.sink.messages] == ["upstream"], 2,
               seen=lambda: self.sink.messages)
+
+    def test_noisy_alerts(self):
+        hour = [85] * 25 + [95] * 5 + [85] * 10 + [95] * 15 + [85] * 5
+        series = {"__name__": "disk_used_percent"}, 6 * HOUR, 0, lambda ago: hour[ago // MINUTE % 60]
+        source = victoria_metrics_with(self.world, [series])
+        am = self.world.alertmanager("am", am_config(self.sink.url("team")), cluster=False).start()
+        am.post_alerts([disk_full()])
+        find, count = blocks("noisy-alerts.md", "sh")
+        wait_for("the episode in both lists", lambda: self.shell(find, am).count("DiskFull") == 2)
+        self.save_files("noisy-alerts.md")
+        self.assertEqual([self.shell(count.replace("127.0.0.1:8428", source.address))], blocks("noisy-alerts.md", "text"))
 
 
 if __name__ == "__main__":
