@@ -10,7 +10,7 @@ from key_tables import Incomplete
 from test_released import metrics
 
 # Strings that look like the name of a metric family, and are not.
-NOT_FAMILIES = {"tocsin_datasource", "tocsin_deferred",
+NOT_FAMILIES = {"tocsin_datasource", "tocsin_deferred", "tocsin_recovery_threshold", "tocsin_recovery_value",
                 "alertmanager_startup_event", "alertmanager_shutdown_event", "tocsin_muted", "tocsin_remotewrite_probe",
                 "vm_account_id", "vm_project_id"}
 
