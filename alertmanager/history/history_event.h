@@ -10,12 +10,12 @@
 // Longer parts are cut, so that every event fits into one message to a peer.
 #define HISTORY_EVENT_BYTES_MAX  56000
 #define HISTORY_LABELS_BYTES_MAX 6000 // for one set of labels or annotations
+#define HISTORY_TEXT_BYTES_MAX   1024
+#define HISTORY_MEMBERS_MAX      4000
+#define HISTORY_MEMBER_BYTES     9
 
 // The only annotation that is kept of a resolution.
 #define RECOVERY_VALUE_ANNOTATION "tocsin_recovery_value"
-#define HISTORY_TEXT_BYTES_MAX    1024
-#define HISTORY_MEMBERS_MAX       4000
-#define HISTORY_MEMBER_BYTES      9
 
 // These numbers are stored on disk. For the kinds up to HISTORY_ACK, an event's subject is the
 // alert's fingerprint.

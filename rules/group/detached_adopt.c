@@ -281,6 +281,8 @@ static struct rule_alert *add_relabeled(struct alerting_rule *into, const struct
     mem_free(labels.items);
     relabeled->state = ALERT_PENDING;
     relabeled->active_at = a->active_at;
+    if (a->state == ALERT_FIRING)
+        relabeled->start = MAX(a->start, a->active_at);
     relabeled->paused_at = a->paused_at;
     relabeled->value = a->value;
     return relabeled;

@@ -12,6 +12,7 @@
 #define SERIES_AT_ONCE   16
 #define BYTES_FREED_HERE ((size_t)4 << 20)
 #define RECORDED_KEPT    DUR_HOURS(1) // beyond the next evaluation, which a hanging query may delay
+#define LOOSER_WAIT_MIN  DUR_SECONDS(5)
 
 struct template_query {
     struct evaluation *evaluation;
@@ -195,6 +196,7 @@ static bool is_within_limit(struct evaluation *e)
 static void filter_result(struct evaluation *e, struct slice *slice)
 {
     size_t count = e->result.count;
+    e->filter.is_in_doubt = e->hold > 0;
     if (!hysteresis_filter_slice(e->rule.alerting, &e->result, e->ts, &e->queries, slice,
                                  &e->filter)) {
         end_or_go_on(e, false);
@@ -282,6 +284,7 @@ static void on_query(void *owner, const struct query_outcome *outcome, const str
 {
     struct evaluation *e = owner;
     e->query = NULL;
+    env_timer_cancel(base_rule(e)->shared->env, &e->looser_deadline);
     e->duration += outcome->duration;
     if (e->query_kind == QUERY_LOOSER)
         log_looser_query(any_rule_base(&e->rule), outcome->result ? NULL : err);
@@ -315,6 +318,22 @@ static void on_query(void *owner, const struct query_outcome *outcome, const str
         go_on(e);
     else
         evaluation_end(e);
+}
+
+static void on_looser_deadline(void *owner)
+{
+    struct evaluation *e = owner;
+    struct err err = ERR_INIT;
+    e->datasource->cancel(e->query);
+    err_set(&err, ERR_TIMEOUT, "it is too slow");
+    on_query(e, &(struct query_outcome){0}, &err);
+}
+
+// New alerts must not await the timeout of a query that the rule's author has not written.
+static dur_ns looser_wait(const struct rule *r)
+{
+    const struct rule_update *last = rule_updates_at(&r->updates, 0);
+    return MAX(MAX(r->group->interval, LOOSER_WAIT_MIN), last ? 2 * last->duration : 0);
 }
 
 static void begin_spans(struct evaluation *e)
@@ -373,6 +392,7 @@ struct evaluation *evaluation_start(struct any_rule rule, const struct datasourc
 {
     struct evaluation *e = mem_new(struct evaluation);
     timer_init(&e->timer, go_on, e);
+    timer_init(&e->looser_deadline, on_looser_deadline, e);
     e->rule = rule;
     e->datasource = ds;
     e->ts = ts;
@@ -386,6 +406,8 @@ struct evaluation *evaluation_start(struct any_rule rule, const struct datasourc
     base_rule(e)->shared->counters->executions++;
     begin_spans(e);
     bool is_looser = rule.alerting && hysteresis_needs_looser_query(rule.alerting);
+    if (is_looser)
+        env_timer_after(base_rule(e)->shared->env, &e->looser_deadline, looser_wait(base_rule(e)));
     start_query(e, is_looser ? QUERY_LOOSER : QUERY_AS_WRITTEN);
     return e;
 }
@@ -435,6 +457,7 @@ void evaluation_free(struct evaluation *e)
         return;
     struct env *env = base_rule(e)->shared->env;
     env_timer_cancel(env, &e->timer);
+    env_timer_cancel(env, &e->looser_deadline);
     if (e->span)
         end_spans(e);
     alert_moves_done(&e->moves);

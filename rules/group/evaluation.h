@@ -69,6 +69,7 @@ struct evaluation {
     dur_ns duration; // how long the query took
     struct query *query;
     enum evaluation_query query_kind;
+    struct timer looser_deadline;
     struct hysteresis_filter filter;
     struct span *span, *query_span;
     struct arena mem; // holds the query result and all that is derived from it

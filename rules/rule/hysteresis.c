@@ -63,11 +63,13 @@ static void continue_firing(struct alerting_rule *r, struct rule_alert *a, time_
     rules_note_alerts_changed(r->rule.shared);
 }
 
-// A shard member has made a pending alert of each that remote read lists (alerting_state_presume).
+// A pending alert may stand for one that has fired: it has a start if its group was renamed, and a
+// shard member makes one of each that remote read lists (alerting_state_presume).
 static bool is_presumed_firing(const struct alerting_rule *r, const struct rule_alert *a)
 {
-    return r->complete_at == TIME_UNSET && a->is_restored && a->paused_at == TIME_UNSET &&
-           add_saturated(a->active_at, r->rule.conf->for_ns) <= r->restore_at;
+    bool is_listed = a->is_restored && a->paused_at == TIME_UNSET &&
+                     add_saturated(a->active_at, r->rule.conf->for_ns) <= r->restore_at;
+    return r->complete_at == TIME_UNSET && (a->start >= a->active_at || is_listed);
 }
 
 // `own` is the series' pending alert, or NULL. Returns its alert afterwards.
@@ -163,7 +165,7 @@ bool hysteresis_filter_slice(struct alerting_rule *r, struct query_result *resul
     if (f->is_pending)
         return true;
     remove_others(result, f->is_kept);
-    if (!result->is_partial)
+    if (!result->is_partial && !f->is_in_doubt)
         end_candidates(r, ts);
     return true;
 }

@@ -33,8 +33,9 @@ struct rule_alert *hysteresis_find_candidate(const struct alerting_rule *r, uint
 struct hysteresis_filter { // the progress through one result; zeroed at first
     size_t step;           // each series takes two: the first pass keeps those beyond the threshold
     struct map kept_ids;
-    bool *is_kept;   // by series
-    bool is_pending; // label templates need queries: run them, and start over
+    bool *is_kept;    // by series
+    bool is_in_doubt; // set by the caller: the result may lack series, so no candidate ends
+    bool is_pending;  // label templates need queries: run them, and start over
     struct quota quota;
 };
 

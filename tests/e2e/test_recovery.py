@@ -109,6 +109,21 @@ class Recovery(unittest.TestCase):
         self.source.show(db=85, web=95)
         self.assertEqual(self.sent(2), [("db", "firing", None), ("web", "firing", None)])
 
+    def test_a_hanging_looser_query_withholds_no_alert(self):
+        self.source.values, self.source.hanging = {"db": 95}, {"disk > 80"}
+        self.start()
+        self.assertEqual(self.sent(1), [("db", "firing", None)])
+
+    def test_an_alert_between_the_thresholds_follows_its_renamed_group(self):
+        self.source.values = {"db": 95}
+        vmalert = self.start()
+        self.sent(1)
+        self.source.show(db=85, web=85)
+        with open(vmalert.rules_path) as file:
+            self.world.write("a.rules.yml", file.read().replace('"g"', '"disks"'))
+        vmalert.get("/-/reload")
+        self.assertEqual(self.sent(2), [("db", "firing", None)] * 3)
+
     def test_a_replica_that_missed_the_recovery_reopens_nothing(self):
         other = self.new_source()
         self.source.values = other.values = {"db": 95}
