@@ -50,12 +50,13 @@ struct rule_alert {
     uint32_t refs; // one for the rule, and one for each entry in a notifier's queue
     enum rule_alert_state state;
     bool is_restored;
-    bool is_unconfirmed; // read from the state file, and not yet returned by an evaluation
-    bool is_seen;        // returned by the current evaluation
-    bool is_remembered;  // it was last sent without a fresh evaluation ("remembered")
-    bool is_late;        // fired by a missed interval of the logs, and not evaluated since
-    bool awaits_value;   // its resolution is not sent yet (rules/group/recovery_value.h)
-    uint32_t episode;    // how many times it has started to fire
+    bool is_unconfirmed;   // read from the state file, and not yet returned by an evaluation
+    bool is_seen;          // returned by the current evaluation
+    bool is_remembered;    // it was last sent without a fresh evaluation ("remembered")
+    bool is_late;          // fired by a missed interval of the logs, and not evaluated since
+    bool awaits_value;     // its resolution is not sent yet (rules/group/recovery_value.h)
+    uint32_t episode;      // how many times it has started to fire
+    uint32_t stored_index; // its place in the state file's snapshot, if it is in that
     struct labels *labels;
     struct label *annotations; // sorted by name; one heap block that also holds the strings
     size_t annotation_count;

@@ -39,8 +39,8 @@ static size_t restore(str file, bool is_ours, struct buf *again)
     struct state_report report;
     struct state_encoder encoder;
 
-    struct file_reader reader = file_reader_of(file);
-    state_decode(&reader, &shared, INT64_MAX, detached, &report);
+    struct file_reader reader = file_reader_of(file), changes = reader;
+    state_decode(&reader, is_ours ? NULL : &changes, &shared, INT64_MAX, detached, &report);
     assert(!is_ours || report.damage.code == ERR_NONE);
     size_t count = detached_alerts_count(detached);
     state_encoder_init(&encoder, fake.now);

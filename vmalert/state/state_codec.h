@@ -2,21 +2,30 @@
 // state_codec.h: encodes pending and firing alerts for the state file, and decodes them. The format
 // is described in docs/internals/wire/state.md.
 #pragma once
+#include "base/core/vec.h"
 #include "base/service/disk/file_reader.h"
 #include "rules/group/detached_alerts.h"
 
 #define STATE_FILE_BYTES_MAX ((size_t)256 << 20)
 #define STATE_PIECE_BYTES    ((size_t)256 << 10) // how much of the file is in memory at a time
-// The longest time between two writes of the file. A quarter of -remoteRead.lookback applies if
+// The longest time between two snapshots. A quarter of -remoteRead.lookback applies if
 // that is shorter.
 #define STATE_REFRESH_MAX DUR_MINUTES(1)
 
 // ---- writing -----------------------------------------------------------------------------------
 
+struct state_snapshot { // what later changes are compared with (state_changes.h)
+    uint64_t generation;
+    VEC(uint64_t) digests; // by rule_alert.stored_index
+};
+
 // All rules are added in one iteration of the event loop; adding only takes references to their
 // alerts. The alerts are encoded afterwards, in time slices, even if the rules change or are freed
 // in the meantime.
 struct state_encoder {
+    enum { STATE_SNAPSHOT, STATE_CHANGES } kind;
+    // A snapshot builds this. Changes have a copy, and zero the digests of the unchanged alerts.
+    struct state_snapshot snapshot;
     time_ns written_at;
     struct buf heads;   // the encoded record heads, concatenated
     struct buf entries; // one struct entry per alert
@@ -31,6 +40,8 @@ struct state_encoder {
 };
 
 void state_encoder_init(struct state_encoder *e, time_ns now);
+void state_encoder_init_changes(struct state_encoder *e, time_ns now,
+                                const struct state_snapshot *since);
 void state_encoder_done(struct state_encoder *e);
 // If identity is NULL, it is computed from the rule's configuration.
 void state_encoder_add(struct state_encoder *e, const struct alerting_rule *r,
@@ -52,5 +63,7 @@ struct state_report {
 };
 
 // Adds the alerts of every intact record to the detached alerts, up to each rule's memory quota.
-void state_decode(struct file_reader *file, const struct rules_shared *shared, dur_ns lookback,
-                  struct detached_alerts *into, struct state_report *ret);
+// `changes` may be NULL.
+void state_decode(struct file_reader *snapshot, struct file_reader *changes,
+                  const struct rules_shared *shared, dur_ns lookback, struct detached_alerts *into,
+                  struct state_report *ret);

@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/env/files.h"
+#include "base/service/disk/frames.h"
 #include "base/service/disk/removal_watch.h"
 
 #define ALERTS_PER_SLICE 1024
@@ -15,8 +16,12 @@ struct state_file {
     struct env *env;
     struct state_file_options opt;
     struct arena mem;
-    str path;
+    str path, changes_path;
     time_ns recorded_until;
+
+    struct state_snapshot snapshot;      // the one on disk
+    size_t snapshot_bytes, change_bytes; // its size, and that of all writes since
+    mono_ns snapshot_due_at;             // from then on a write is a snapshot
 
     enum writer_state state;
     struct timer timer; // fires for the next write, the next slice, or a write that takes too long
@@ -62,12 +67,23 @@ static bool is_missing(const struct state_file *f, str path)
     return !env_file_read_at(f->env, path, 0, 1, &first, &err) && err.code == ERR_NOT_FOUND;
 }
 
+// The changes of an earlier snapshot have another generation in their header.
+static bool has_changes(const struct state_file *f)
+{
+    defer(buf_done) struct buf snapshot = {0}, changes = {0};
+    struct err err = ERR_INIT;
+    return env_file_read_at(f->env, f->changes_path, 0, FRAMES_HEADER_BYTES, &changes, &err) &&
+           env_file_read_at(f->env, f->path, 0, FRAMES_HEADER_BYTES, &snapshot, &err) &&
+           str_eq(buf_str(&snapshot), buf_str(&changes));
+}
+
 static void load(struct state_file *f, struct detached_alerts *into)
 {
     const struct log *log = &f->env->log;
     struct state_report report;
     env_dir_make(f->env, f->opt.directory, NULL); // The first write reports any failure.
     env_file_tidy(f->env, f->path);
+    env_file_tidy(f->env, f->changes_path);
     if (is_missing(f, f->path))
         return;
     if (f->opt.safe_mode) { // The first file that safe mode sets aside (.1) is never overwritten.
@@ -76,7 +92,9 @@ static void load(struct state_file *f, struct detached_alerts *into)
         return;
     }
     defer(file_reader_done) struct file_reader file = file_reader_open(f->env, f->path);
-    state_decode(&file, f->opt.shared, f->opt.lookback, into, &report);
+    defer(file_reader_done) struct file_reader changes = file_reader_open(f->env, f->changes_path);
+    state_decode(&file, has_changes(f) ? &changes : NULL, f->opt.shared, f->opt.lookback, into,
+                 &report);
     f->recorded_until = report.recorded_until;
     if (file.err.code != ERR_NONE)
         set_aside(f, ".unreadable",
@@ -134,6 +152,7 @@ static void note_outcome(struct state_file *f, const struct err *err)
     metric_add(f->writes, 1);
     if (err->code != ERR_NONE) {
         metric_add(f->write_errors, 1);
+        f->snapshot_due_at = 0; // either snapshot may be on disk
         note_failure(f, err_str(err));
         if (err->code == ERR_NOT_FOUND)
             env_dir_make_later(f->env, f->opt.directory);
@@ -146,9 +165,21 @@ static void note_outcome(struct state_file *f, const struct err *err)
     f->unsaved_since = f->changed_at;
 }
 
+// The changes between two snapshots may cost as much as one more snapshot.
+static bool needs_snapshot(const struct state_file *f)
+{
+    return f->is_closing || env_mono(f->env) >= f->snapshot_due_at ||
+           f->change_bytes + STATE_SMALL_BYTES >= f->snapshot_bytes;
+}
+
 static void collect_alerts(struct state_file *f, struct state_encoder *e)
 {
-    state_encoder_init(e, env_now(f->env));
+    if (needs_snapshot(f)) {
+        state_encoder_init(e, env_now(f->env));
+        f->snapshot_due_at = env_mono(f->env) + MIN(STATE_REFRESH_MAX, f->opt.lookback / 4);
+    } else {
+        state_encoder_init_changes(e, env_now(f->env), &f->snapshot);
+    }
     f->opt.add_rules(f->opt.owner, e);
     f->changed_at = MONO_NEVER;
     f->unsaved_since = MIN(f->unsaved_since, env_mono(f->env));
@@ -180,7 +211,8 @@ static void on_written(void *owner, const struct err *err)
         encode_soon(f);
         return;
     }
-    dur_ns gap = DUR_MS((dur_ns)(f->encoder.file_bytes * 1000 / STATE_BYTES_PER_SECOND));
+    size_t bytes = MAX(f->encoder.file_bytes, f->snapshot_bytes); // changes look at all alerts too
+    dur_ns gap = DUR_MS((dur_ns)(bytes * 1000 / STATE_BYTES_PER_SECOND));
     f->replacement = NULL;
     state_encoder_done(&f->encoder);
     note_outcome(f, err);
@@ -192,18 +224,27 @@ static void on_written(void *owner, const struct err *err)
         continue_closing(f);
     else if (f->unsaved_since != MONO_NEVER)
         schedule(f, 0);
-    else if (f->stored->value > 0)
-        schedule(f, MIN(STATE_REFRESH_MAX, f->opt.lookback / 4));
+    else if (f->stored->value > 0 || f->change_bytes > 0)
+        schedule(f, f->snapshot_due_at - env_mono(f->env));
 }
 
 static void note_complete(struct state_file *f)
 {
-    const struct state_encoder *e = &f->encoder;
+    struct state_encoder *e = &f->encoder;
+    if (e->kind == STATE_SNAPSHOT) {
+        vec_done(&f->snapshot.digests);
+        f->snapshot = e->snapshot;
+        e->snapshot = (struct state_snapshot){0};
+        f->snapshot_bytes = e->file_bytes;
+        f->change_bytes = 0;
+    } else {
+        f->change_bytes += e->file_bytes;
+    }
     if (e->dropped && f->dropped->value == 0)
         log_printf(&f->env->log, LOG_WARN, LOG_WHERE,
                    "%zu alerts do not fit into the state file, and a restart will lose them",
                    e->dropped);
-    metric_set(f->bytes, (double)e->file_bytes);
+    metric_set(f->bytes, (double)f->snapshot_bytes);
     metric_set(f->stored, (double)e->encoded);
     metric_set(f->dropped, (double)e->dropped);
 }
@@ -211,7 +252,8 @@ static void note_complete(struct state_file *f)
 static void write_piece(struct state_file *f, bool is_last)
 {
     if (!f->replacement)
-        f->replacement = env_replacement_open(f->env, f->path);
+        f->replacement = env_replacement_open(
+            f->env, f->encoder.kind == STATE_SNAPSHOT ? f->path : f->changes_path);
     f->state = WRITER_WRITING;
     env_replacement_write(f->env, is_last ? take(&f->replacement) : f->replacement,
                           &f->encoder.piece, is_last, on_written, f);
@@ -255,8 +297,11 @@ static void on_timer(void *owner)
 static void list_file(void *owner, struct watched_file ret[REMOVAL_WATCH_PATHS])
 {
     const struct state_file *f = owner;
-    if (f->unsaved_since == MONO_NEVER) // otherwise a write follows anyway
+    bool is_saved = f->unsaved_since == MONO_NEVER, has_written_changes = f->change_bytes > 0;
+    if (is_saved || (has_written_changes && !needs_snapshot(f))) // otherwise a write follows anyway
         ret[0].path = f->path;
+    if (is_saved && has_written_changes)
+        ret[1].path = f->changes_path;
 }
 
 static void on_removed(void *owner, bool is_replaced, const struct err *why)
@@ -266,6 +311,7 @@ static void on_removed(void *owner, bool is_replaced, const struct err *why)
                STR(err_str(why)),
                is_replaced ? "move it back, or restart vmalert" : "writing the state file again");
     metric_set(f->replaced, is_replaced);
+    f->snapshot_due_at = 0;
     state_file_note_change(f);
 }
 
@@ -305,6 +351,7 @@ struct state_file *state_file_open(const struct state_file_options *opt,
     f->env = opt->shared->env;
     f->opt = *opt;
     f->path = arena_printf(&f->mem, "%.*s/" STATE_FILE_NAME, STR(opt->directory));
+    f->changes_path = arena_printf(&f->mem, "%.*s.changes", STR(f->path));
     f->changed_at = f->unsaved_since = MONO_NEVER;
     timer_init(&f->timer, on_timer, f);
     init_metrics(f, opt->metrics);
@@ -350,6 +397,7 @@ void state_file_free(struct state_file *f)
     removal_watch_free(f->removals);
     state_encoder_done(&f->encoder);
     state_encoder_done(&f->last);
+    vec_done(&f->snapshot.digests);
     arena_done(&f->mem);
     mem_free(f);
 }

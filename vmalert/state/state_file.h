@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// state_file.h: saves the pending and firing alerts in one file under -storageDataPath, and
+// state_file.h: saves the pending and firing alerts under -storageDataPath, and
 // restores them after a restart.
 //
 //              a change, or the refresh interval        a piece is full
@@ -7,20 +7,22 @@
 //      ▲                                          ▲─────────────────────────┤ the piece is written
 //      └────────────────────────────────────────────────────────────────────┘ replaced, or failed
 //
-// The file is replaced atomically, so it is always complete. No write-ahead log is needed: no
-// request waits for the write, a restored alert is only provisional, and the first evaluation
-// corrects any changes lost in a crash. The file is also rewritten periodically without changes,
-// because the time of the last write decides whether its alerts are restored.
+// A write atomically replaces either the snapshot of all alerts, or the file of the changes since
+// that snapshot (state_changes.h). No write-ahead log is needed: no request waits for the write, a
+// restored alert is only provisional, and the first evaluation corrects any changes lost in a
+// crash. The snapshot is also rewritten periodically without changes, because the time of the last
+// write decides whether its alerts are restored.
 //
 // A disk failure never stops the program: it is logged and counted, and the write is retried.
-// Thread: core. Memory: during a write, one piece of the file and 24 bytes per alert.
+// Thread: core. Memory: 8 bytes per alert; during a write, one piece of the file and 32 more.
 #pragma once
 #include "base/env/safe_mode.h"
 #include "vmalert/state/state_codec.h"
 
 #define STATE_FILE_NAME        "vmalert.state"
 #define STATE_WRITE_GAP_MIN    DUR_SECONDS(1)
-#define STATE_BYTES_PER_SECOND ((size_t)2 << 20) // A larger file is written less often.
+#define STATE_BYTES_PER_SECOND ((size_t)2 << 20)  // A larger file is written less often.
+#define STATE_SMALL_BYTES      ((size_t)16 << 10) // A smaller snapshot has no file of changes.
 #define STATE_RETRY            DUR_SECONDS(10)
 #define STATE_CLOSE_MAX        DUR_SECONDS(5)
 

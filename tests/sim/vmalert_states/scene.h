@@ -69,6 +69,7 @@ size_t scene_logged(struct scene *s, const char *text);
 
 bool scene_has_metric(struct scene *s, const char *line);
 
+int test_changes(void);
 int test_dialogues(void);
 int test_edits(void);
 int test_for_state(void);
