@@ -7,6 +7,10 @@
 #include "base/env/files.h"
 #include "base/text/yaml/yaml_expand.h"
 
+// Each attempt to add options to a receiver takes memory. After so many failures, an entry ends at
+// its first one.
+#define FAILURES_MAX 10000
+
 struct applier {
     struct config_loader loader;
     struct yaml_expander expander;
@@ -16,6 +20,8 @@ struct applier {
     size_t main_count;       // the receivers from this index on are the overlay's own
     size_t *fallback_depths; // by receiver: the most fallbacks in a row that lead to it
     bool *is_paged;          // by receiver: it has a route that is no escalation
+    size_t escalation_count; // of all receivers; each makes at least one route
+    size_t failure_count;
     VEC(struct config_source *) versions;
     VEC(void *) applied[OVERLAY_LIST_COUNT];
     const struct config_source *current; // the file as it is now; NULL if it is unusable
@@ -90,21 +96,30 @@ static struct yaml_node *copy_node(const struct yaml_node *node, size_t room, st
     return copy;
 }
 
-// Gives each integration in the list the options that it lacks, and returns their number.
-static size_t merge_options(struct yaml_node *list, const struct yaml_node *options,
-                            struct arena *mem)
+static bool lacks_options(const struct yaml_node *list, const struct yaml_node *options)
 {
-    size_t count = 0;
     yaml_each (i, list) {
-        const struct yaml_node *own = list->items[i];
-        struct yaml_node *merged = list->items[i] = copy_node(own, options->count, mem);
         yaml_each (k, options) {
-            if (!yaml_get(own, options->members[k].key->text))
+            if (!yaml_get(list->items[i], options->members[k].key->text))
+                return true;
+        }
+    }
+    return false;
+}
+
+// Returns a copy of the list, in which each integration has the options that it lacked.
+static struct yaml_node *with_options(const struct yaml_node *list, const struct yaml_node *options,
+                                      struct arena *mem)
+{
+    struct yaml_node *copy = copy_node(list, 0, mem);
+    yaml_each (i, list) {
+        struct yaml_node *merged = copy->items[i] = copy_node(list->items[i], options->count, mem);
+        yaml_each (k, options) {
+            if (!yaml_get(list->items[i], options->members[k].key->text))
                 merged->members[merged->count++] = options->members[k];
         }
-        count += merged->count - own->count;
     }
-    return count;
+    return copy;
 }
 
 // Applies an entry to one receiver. Returns false without an error if there is nothing to add.
@@ -114,18 +129,17 @@ typedef bool add_fn(struct applier *a, const struct overlay_entry *e, struct con
 static bool add_options(struct applier *a, const struct overlay_entry *e, struct config_receiver *r,
                         struct err *err)
 {
-    struct yaml_node *node = copy_node(r->node, 0, a->mem);
-    size_t count = 0;
-    yaml_each (i, node) {
-        struct yaml_member *m = &node->members[i];
+    struct yaml_node *node = NULL;
+    yaml_each (i, r->node) {
+        const struct yaml_member *m = &r->node->members[i];
         const struct yaml_node *options = yaml_get(e->options, m->key->text);
-        if (!options || m->is_replaced)
+        if (!options || m->is_replaced || !lacks_options(m->value, options))
             continue;
-        m->value = copy_node(m->value, 0, a->mem);
-        count += merge_options(m->value, options, a->mem);
+        node = node ?: copy_node(r->node, 0, a->mem);
+        node->members[i].value = with_options(m->value, options, a->mem);
     }
     struct config_receiver merged;
-    if (count == 0 || !load_receiver(a, node, &merged, err))
+    if (!node || !load_receiver(a, node, &merged, err))
         return false;
     for (size_t i = 0; i < r->integration_count; i++) {
         if (merged.integrations[i]->destination != r->integrations[i]->destination)
@@ -187,6 +201,7 @@ static bool add_escalation(struct applier *a, const struct overlay_entry *e,
         is_new = !is_same_level(r->escalations.items[i], e);
     if (is_new)
         vec_push_in(&r->escalations, a->mem, e);
+    a->escalation_count += is_new;
     return is_new;
 }
 
@@ -242,6 +257,8 @@ static void add_to_selected(struct applier *a, enum overlay_list list, struct ov
         if (err.code != ERR_NONE) {
             err_wrap(&err, "receiver \"%.*s\"", STR(r->name));
             report(a, DIAGNOSTIC_ERROR, e->node, err_str(&err));
+            if (list == OVERLAY_INTEGRATIONS && ++a->failure_count > FAILURES_MAX)
+                break;
         }
     }
     for (size_t i = 0; i < e->names.count; i++) {
@@ -426,23 +443,32 @@ static size_t versions_applied(const struct applier *a, enum overlay_list list)
     return a->opt->only_silences ? 0 : a->versions.count;
 }
 
+static bool apply_list(struct applier *a, enum overlay_list list, struct err *err)
+{
+    for (size_t v = 0; v < versions_applied(a, list); v++) {
+        const struct yaml_node *entries = list_of(a->versions.items[v], list);
+        yaml_each (i, entries) {
+            if (!apply_entry(a, list, entries->items[i], err))
+                report(a, DIAGNOSTIC_ERROR, entries->items[i], err_str(err));
+            if (a->escalation_count > ROUTES_MAX)
+                return err_set(err, ERR_LIMIT, "too many routes: the limit is %d", ROUTES_MAX);
+        }
+    }
+    return true;
+}
+
 // Starts over from the main file. Returns false if there are too many routes.
 static bool apply_versions(struct applier *a, const struct config_receiver *main)
 {
     struct err err = ERR_INIT;
+    bool fits = true;
     reset_receivers(a, main);
-    a->config->overlay->silences.count = 0;
-    for (enum overlay_list list = 0; list < OVERLAY_LIST_COUNT; list++) {
+    a->config->overlay->silences.count = a->escalation_count = 0;
+    for (enum overlay_list list = 0; fits && list < OVERLAY_LIST_COUNT; list++) {
         a->applied[list].count = 0;
-        for (size_t v = 0; v < versions_applied(a, list); v++) {
-            const struct yaml_node *entries = list_of(a->versions.items[v], list);
-            yaml_each (i, entries) {
-                if (!apply_entry(a, list, entries->items[i], &err))
-                    report(a, DIAGNOSTIC_ERROR, entries->items[i], err_str(&err));
-            }
-        }
+        fits = apply_list(a, list, &err);
     }
-    if (config_routes_compile(&a->loader, &err))
+    if (fits && config_routes_compile(&a->loader, &err))
         return true;
     report(a, DIAGNOSTIC_ERROR, NULL, err_str(&err));
     return false;

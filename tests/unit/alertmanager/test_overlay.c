@@ -279,6 +279,35 @@ static void entries_apply_to_their_patterns_with_their_delays(UNUSED void **stat
     assert_int_equal(c->overlay->problems.count, 0); // an entry that adds nothing would be one
 }
 
+static void many_entries_for_many_receivers_take_little_memory(UNUSED void **state)
+{
+    static const struct {
+        const char *list, *before_number, *after_number;
+        bool is_applied;
+    } ROWS[] = {
+        {"integrations", "add: {webhook_configs: {max_alerts: ", "}}", true},
+        {"integrations", "add: {webhook_configs: {url_file: beside_the_url_", "}}", true},
+        {"escalations", "receiver: lead, after: 1m, matchers: [n=", "]", false}, // too many routes
+    };
+    defer(buf_done) struct buf main = {0};
+    buf_put(&main, S("route:\n receiver: lead\n routes:\n"));
+    for (int i = 0; i < 500; i++)
+        buf_printf(&main, " - {receiver: t%d, matchers: [t=%d]}\n", i, i);
+    buf_put(&main, S("receivers:\n- {name: lead, webhook_configs: [url: 'http://a/']}\n"));
+    for (int i = 0; i < 500; i++)
+        buf_printf(&main, "- {name: t%d, webhook_configs: [url: 'http://a/']}\n", i);
+    for (size_t r = 0; r < ARRAY_LEN(ROWS); r++) {
+        defer(buf_done) struct buf overlay = {0};
+        buf_printf(&overlay, "%s:\n", ROWS[r].list);
+        for (int i = 1; i <= 250; i++)
+            buf_printf(&overlay, "- {for_re: 't.*', %s%d%s}\n", ROWS[r].before_number, i,
+                       ROWS[r].after_number);
+        defer(config_unref_p) struct config *c = load(buf_str(&main), buf_str(&overlay), NULL);
+        assert_int_equal(c->overlay->has_current_version, ROWS[r].is_applied);
+        assert_in_range(c->mem.used_bytes, 1, 24 << 20);
+    }
+}
+
 int test_overlay(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +317,7 @@ int test_overlay(void)
         cmocka_unit_test(an_invalid_file_removes_nothing),
         cmocka_unit_test(every_alert_keeps_its_receivers_and_keys),
         cmocka_unit_test(entries_apply_to_their_patterns_with_their_delays),
+        cmocka_unit_test(many_entries_for_many_receivers_take_little_memory),
     };
     return run_group("overlay", tests);
 }
