@@ -21,6 +21,7 @@ import limits
 import loads_alertmanager  # noqa: F401 (adds to LOADS)
 import loads_chain  # noqa: F401
 import loads_disk  # noqa: F401
+import loads_large_site  # noqa: F401
 import loads_page  # noqa: F401
 import loads_receivers  # noqa: F401
 import loads_replication  # noqa: F401
