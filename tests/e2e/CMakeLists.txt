@@ -31,7 +31,7 @@ function(tocsin_end_to_end label)
   endforeach()
 endfunction()
 
-tocsin_end_to_end(e2e)
+tocsin_end_to_end(e2e APART clusters)
 # Two browsers run at a time. Their tests wait for each other, so they start first.
 set_tests_properties(e2e_ui e2e_ui_live e2e_ui_large e2e_other_sites e2e_messages PROPERTIES
   RESOURCE_LOCK first_browser COST 200)
