@@ -6,7 +6,7 @@
 #include "alertmanager/shadow/shadow_internal.h"
 #include "base/text/yaml/yaml_print.h"
 
-#define EXAMPLE_BYTES 512 // an estimate, with the label set that it keeps alive
+#define ALERT_BYTES 512 // an estimate, with the label set that it keeps alive
 
 // ---- the printed configurations ----------------------------------------------------------------
 
@@ -74,51 +74,13 @@ str shadow_masked_settings(const struct shadow *s, struct arena *mem)
 
 // ---- the alerts that are compared --------------------------------------------------------------
 
-static void add_example(struct map *all, struct labels *labels)
-{
-    if (!map_find(all, labels_hash(labels), map_eq_any, NULL))
-        map_insert(all, labels_hash(labels), labels_ref(labels));
-}
-
-static void examples_done(struct map *all)
-{
-    map_each (struct labels, labels, all)
-        labels_unref(labels);
-    map_done(all);
-}
-
 void shadow_note_alert(struct shadow *s, struct labels *labels)
 {
-    uint64_t room = budget_share(s->env->budget, BUDGET_WORK) / 8 / EXAMPLE_BYTES;
+    uint64_t room = budget_share(s->env->budget, BUDGET_WORK) / 8 / ALERT_BYTES;
     s->configs.lacks_alerts |= s->configs.alerts.count >= MIN(room, SHADOW_ALERTS_MAX);
-    if (!s->configs.lacks_alerts)
-        add_example(&s->configs.alerts, labels);
-}
-
-struct examples {
-    struct label_store *store;
-    struct map all;
-};
-
-// An edit may concern a team that has had no alert yet, so each route gets one that is made from
-// its matchers. Of a regular expression, that takes the first alternative if it is plain text.
-static void add_example_of_route(void *owner, const struct route *route)
-{
-    struct examples *e = owner;
-    VEC(struct label) pairs = {0};
-    for (const struct route *r = route; r; r = r->parent) {
-        for (size_t i = 0; i < r->matchers.count; i++) {
-            const struct matcher *m = &r->matchers.items[i];
-            str value =
-                m->op == MATCH_RE ? str_slice(m->value, 0, str_find(m->value, '|')) : m->value;
-            if (value.n && matcher_matches_value(m, value) &&
-                !label_find(pairs.items, pairs.count, m->name))
-                vec_push(&pairs, (struct label){m->name, value});
-        }
-    }
-    defer(labels_unref_p) struct labels *labels = labels_get(e->store, pairs.items, pairs.count);
-    add_example(&e->all, labels);
-    vec_done(&pairs);
+    if (!s->configs.lacks_alerts &&
+        !map_find(&s->configs.alerts, labels_hash(labels), map_eq_any, NULL))
+        map_insert(&s->configs.alerts, labels_hash(labels), labels_ref(labels));
 }
 
 // ---- comparing ---------------------------------------------------------------------------------
@@ -140,24 +102,23 @@ static void compare(const struct shadow *s, const struct printed_config *source,
                     struct differences *out)
 {
     const struct printed_config *own = &s->configs.own;
-    struct examples examples = {.store = s->server.labels};
-    map_each (struct labels, labels, &s->configs.alerts)
-        add_example(&examples.all, labels);
-    route_walk(source->skeleton->route, add_example_of_route, &examples);
-    route_walk(own->skeleton->route, add_example_of_route, &examples);
     struct route_diff diff = {.env = s->env,
                               .before = {.config = source->skeleton, .printed = source->text},
                               .after = {.config = own->skeleton, .printed = own->text},
-                              .compares_timers = true};
+                              .is_strict = true};
     struct err err = ERR_INIT;
-    if (!route_diff_run(&diff, &examples.all, &err))
+    struct first_edit edit;
+    if (!route_diff_run(&diff, &s->configs.alerts, &err))
         differences_add(out, S(""),
                         (struct difference){"rejected", S("the configuration"), S("printed"),
                                             err_str(&err), .count = 1, .last_at = env_now(s->env)});
+    else if (route_diff_find_edit(&diff, &edit))
+        differences_add(out, S(""),
+                        (struct difference){"configuration", edit.subject, edit.before, edit.after,
+                                            .count = 1, .last_at = env_now(s->env)});
     for (size_t i = 0; i < diff.changes.count; i++)
         report_change(diff.changes.items[i], env_now(s->env), out);
     route_diff_done(&diff);
-    examples_done(&examples.all);
 }
 
 // A peer may have another configuration than the one that has responded last.
@@ -177,5 +138,7 @@ void shadow_configs_done(struct shadow *s)
     for (size_t i = 0; i < ARRAY_LEN(s->configs.sources); i++)
         config_unref(s->configs.sources[i].skeleton);
     config_unref(s->configs.own.skeleton);
-    examples_done(&s->configs.alerts);
+    map_each (struct labels, labels, &s->configs.alerts)
+        labels_unref(labels);
+    map_done(&s->configs.alerts);
 }

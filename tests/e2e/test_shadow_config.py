@@ -31,8 +31,11 @@ receivers:
 
 # The old text, the new one, and what the report says. The web team has had no alert.
 EDITS = [
-    ("team=db", "team=database", "default"),
-    ("web|shop", "www|shop", "default"),
+    ("team=db", "team=database", "database"),
+    ("web|shop", "web", 'team=~"web"'),
+    ("receiver: web}", "receiver: web, continue: true}", "continuing"),
+    (", equal: [team]", "", "inhibits"),
+    ("key, url", "key, severity: info, url", "severity"),
     ("alertname=Slow", "alertname=Sloow", "inhibit"),
     ("  pagerduty_configs:", "# pagerduty_configs:", "pagerduty"),
     ("  webhook_configs:", "# webhook_configs:", "webhook"),

@@ -100,7 +100,7 @@ static uint64_t hash_routes(uint64_t hash, const struct route_list *routes)
 }
 
 // These details follow from the routes alone, so they are found once for all alerts that take them.
-static void find_route_details(struct route_diff *d)
+void diff_routes(struct route_diff *d)
 {
     struct route_change *c = &d->current;
     uint64_t hash = hash_routes(hash_routes(1, &c->before.routes), &c->after.routes);
@@ -115,7 +115,7 @@ static void find_route_details(struct route_diff *d)
         if (route_can_notify(r) && roles_of(&c->after.receivers, r)) {
             diff_integrations(d, r->receiver->name);
             diff_times(d, r->receiver->name, route_role(r));
-            if (d->compares_timers)
+            if (d->is_strict)
                 diff_timers(d, r);
         }
     }
@@ -223,7 +223,7 @@ static void add_alert(struct route_diff *d, const struct labels *labels)
     find_receivers(d->before.config, labels, &before->routes, &before->receivers);
     find_receivers(d->after.config, labels, &after->routes, &after->receivers);
     d->alert_count++;
-    find_route_details(d);
+    diff_routes(d);
     if (count_notified(&before->receivers) && count_notified(&after->receivers)) {
         diff_inhibitions(d, labels);
         diff_silences(d, labels);

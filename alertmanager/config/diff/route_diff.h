@@ -60,7 +60,7 @@ struct diff_config {
 
 struct route_diff { // the caller sets the first two, and config and printed of each side
     struct env *env;
-    bool compares_timers; // and group_by; a difference is CHANGE_EDITED
+    bool is_strict; // other timers, grouping and priorities are CHANGE_EDITED too
     struct diff_config before, after;
     size_t alert_count, changed_count, loss_count;
     VEC(struct route_change *) changes; // by kind, then the most alerts first
@@ -75,6 +75,14 @@ struct route_diff { // the caller sets the first two, and config and printed of 
 // `alerts` has the distinct label sets, which must outlive the diff. Errors: those of yaml_parse.
 bool route_diff_run(struct route_diff *d, const struct map *alerts, struct err *err);
 void route_diff_done(struct route_diff *d);
+
+struct first_edit {
+    str subject, before, after;
+};
+
+// After route_diff_run, finds a route or inhibition rule that differs, whether or not an alert
+// matches it.
+bool route_diff_find_edit(struct route_diff *d, struct first_edit *ret);
 
 void route_diff_put(const struct route_diff *d, struct buf *out);
 // Writes members of a JSON object that the caller has opened.

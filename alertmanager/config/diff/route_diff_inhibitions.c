@@ -6,11 +6,6 @@
 // further notifications to a second source.
 #include "alertmanager/config/diff/route_diff_internal.h"
 
-struct own_rule {
-    const struct inhibit_rule *rule;
-    str detail;
-};
-
 struct sources { // the alerts that inhibit the same targets by one own rule
     VEC_MEMBERS(const struct labels *);
     // A rule of the other side by which all of them inhibit the targets with this key. It spares an

@@ -3,9 +3,16 @@
 #pragma once
 #include "alertmanager/config/diff/route_diff.h"
 
+struct own_rule {
+    const struct inhibit_rule *rule;
+    str detail;
+};
+
 // Adds a detail to d->current, unless it has that text already. The text must be in d->mem.
 void diff_add_detail(struct route_diff *d, enum change_kind kind, str text,
                      const struct labels *source);
+
+void diff_routes(struct route_diff *d); // sets the details that follow from d->current's routes
 
 bool diff_index_receivers(struct diff_config *side, struct arena *mem, struct err *err);
 void diff_integrations(struct route_diff *d, str receiver); // one that both sides have
