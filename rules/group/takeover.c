@@ -26,15 +26,17 @@ static bool has_question(const struct group *g, const struct alerting_rule *r)
 
 void takeover_ask(struct group *g)
 {
-    // Remote read knows the exact activeAt, so it has until the second evaluation.
-    if (!g->hooks->ask_notifiers || (g->restore && g->stats.iterations < 2))
+    if (!g->hooks->ask_notifiers)
         return;
-    bool are_complete = true;
+    // Remote read knows the exact activeAt, so it has until the second evaluation. A candidate
+    // cannot wait, since it fires only at the evaluation after the response.
+    bool awaits_restore = g->restore && g->stats.iterations < 2;
+    bool are_complete = !awaits_restore;
     for (size_t i = 0; i < g->rule_count; i++) {
         const struct alerting_rule *r = g->rules[i].alerting;
         if (!r || (r->rule.conf->for_ns <= 0 && !r->hysteresis))
             continue;
-        if (hysteresis_has_candidates(r) || has_question(g, r)) {
+        if (hysteresis_has_candidates(r) || (!awaits_restore && has_question(g, r))) {
             g->hooks->ask_notifiers(g->hooks->owner, g);
             return;
         }

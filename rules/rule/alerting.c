@@ -522,7 +522,8 @@ static void move_alert(struct alerting_rule *r, struct rule_alert *a, struct ale
     bool is_kept = m->late_ts || a->is_late; // a late alert fires for at least one whole interval
     a->is_late &= m->late_ts != 0;
     if (!a->is_seen) {
-        if (!is_kept && !fires_after(&r->rule, a, ts) && !is_held(a, m->hold, ts))
+        if (!is_kept && !fires_after(&r->rule, a, ts) && !is_held(a, m->hold, ts) &&
+            !hysteresis_has_fired(r, a))
             move_absent(r, a, m, ts, stale);
     } else if (a->state == ALERT_PENDING &&
                sub_saturated(ts, a->active_at) >= r->rule.conf->for_ns) {

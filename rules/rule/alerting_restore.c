@@ -54,12 +54,12 @@ static void put_matcher(struct buf *out, bool *is_first, str name, str value)
     *is_first = false;
 }
 
-// Writes the selector for the rule's ALERTS_FOR_STATE series. Its matchers only narrow the result,
-// so labels whose names are invalid in PromQL can be omitted.
-static void put_selector(const struct alerting_rule *r, struct buf *out)
+// Writes the selector for the rule's series, of which `opening` is the name and "{". Its matchers
+// only narrow the result, so labels whose names are invalid in PromQL can be omitted.
+static void put_selector(const struct alerting_rule *r, str opening, struct buf *out)
 {
     bool is_first = true;
-    buf_put(out, S("ALERTS_FOR_STATE{"));
+    buf_put(out, opening);
     if (!r->rule.shared->no_alertgroup_label)
         put_matcher(out, &is_first, S("alertgroup"), r->rule.group->name);
     put_matcher(out, &is_first, S("alertname"), r->rule.conf->name);
@@ -92,12 +92,12 @@ static void put_promql(const struct alerting_rule *r, str selector, long long lo
                (long long)(marked_within / DUR_SECONDS(1)));
 }
 
-void alerting_restore_query(const struct alerting_rule *r, enum restore_dialect dialect,
-                            dur_ns lookback, struct buf *out)
+static void put_last_values(const struct alerting_rule *r, str opening,
+                            enum restore_dialect dialect, dur_ns lookback, struct buf *out)
 {
     defer(buf_done) struct buf selector = {0};
     long long lookback_s = lookback / DUR_SECONDS(1);
-    put_selector(r, &selector);
+    put_selector(r, opening, &selector);
     switch (dialect) {
     case RESTORE_METRICSQL:
         buf_printf(out, "default_rollup(%.*s[%llds])", STR(buf_str(&selector)), lookback_s);
@@ -108,22 +108,41 @@ void alerting_restore_query(const struct alerting_rule *r, enum restore_dialect 
     }
 }
 
+// A series between the thresholds counts only if its alert had fired, and `for` may have passed
+// only during the downtime. For such a rule, the activeAt of the other alerts is returned negated.
+void alerting_restore_query(const struct alerting_rule *r, enum restore_dialect dialect,
+                            dur_ns lookback, struct buf *out)
+{
+    defer(buf_done) struct buf active = {0}, firing = {0};
+    put_last_values(r, S("ALERTS_FOR_STATE{"), dialect, lookback, &active);
+    if (!r->hysteresis || r->rule.conf->for_ns == 0) {
+        buf_put(out, buf_str(&active));
+        return;
+    }
+    put_last_values(r, S("ALERTS{alertstate=\"firing\","), dialect, lookback, &firing);
+    buf_printf(out, "((%.*s) and ignoring(alertstate) (%.*s)) or -(%.*s)", STR(buf_str(&active)),
+               STR(buf_str(&firing)), STR(buf_str(&active)));
+}
+
 size_t alerting_restore(struct alerting_rule *r, const struct query_result *result)
 {
     size_t restored = 0;
     for (size_t i = 0; i < result->count; i++) {
         const struct series *s = &result->series[i];
-        double active_s = s->samples[0].value;
+        double value = s->samples[0].value, active_s = r->hysteresis && value < 0 ? -value : value;
         if (!(active_s > -9e9 && active_s < 9e9))
             continue;
         uint64_t id = alert_id(s->labels, s->label_count);
         time_ns active_at = (int64_t)active_s * DUR_SECONDS(1);
         time_ns start = add_saturated(active_at, r->rule.conf->for_ns);
         struct rule_alert *a = alerting_find(r, id), *candidate = hysteresis_find_candidate(r, id);
-        if (candidate && start <= r->restore_at)
+        bool had_fired = r->hysteresis && value > 0 && start <= r->restore_at;
+        if (candidate && had_fired)
             candidate->start = start;
         if (!a || !is_restorable(r, a))
             continue;
+        if (had_fired)
+            a->start = start;
         a->active_at = active_at;
         a->is_restored = true;
         restored++;

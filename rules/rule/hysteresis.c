@@ -63,13 +63,10 @@ static void continue_firing(struct alerting_rule *r, struct rule_alert *a, time_
     rules_note_alerts_changed(r->rule.shared);
 }
 
-// A pending alert may stand for one that has fired: it has a start if its group was renamed, and a
-// shard member makes one of each that remote read lists (alerting_state_presume).
-static bool is_presumed_firing(const struct alerting_rule *r, const struct rule_alert *a)
+bool hysteresis_has_fired(const struct alerting_rule *r, const struct rule_alert *pending)
 {
-    bool is_listed = a->is_restored && a->paused_at == TIME_UNSET &&
-                     add_saturated(a->active_at, r->rule.conf->for_ns) <= r->restore_at;
-    return r->complete_at == TIME_UNSET && (a->start >= a->active_at || is_listed);
+    return r->hysteresis && r->hysteresis->first_at == TIME_UNSET &&
+           pending->state == ALERT_PENDING && pending->start >= pending->active_at;
 }
 
 // `own` is the series' pending alert, or NULL. Returns its alert afterwards.
@@ -81,8 +78,8 @@ static struct rule_alert *follow_candidate(struct alerting_rule *r, const struct
     if (c && c->start != TIME_UNSET) {
         own = own ?: alerting_add(r, l->labels, l->label_count);
         continue_firing(r, own, c->start);
-    } else if (own && is_presumed_firing(r, own)) {
-        continue_firing(r, own, own->active_at + r->rule.conf->for_ns);
+    } else if (own && hysteresis_has_fired(r, own)) {
+        continue_firing(r, own, own->start);
     } else if (c) {
         c->is_seen = true;
     } else if (h->first_at == TIME_UNSET &&

@@ -29,6 +29,10 @@ void hysteresis_free(struct hysteresis *h); // NULL is fine
 bool hysteresis_needs_looser_query(const struct alerting_rule *r);
 bool hysteresis_has_candidates(const struct alerting_rule *r);
 struct rule_alert *hysteresis_find_candidate(const struct alerting_rule *r, uint64_t id); // or NULL
+// Returns whether a pending alert stands for one that has fired: before its group was renamed, or
+// according to remote read (alerting_state_presume). The looser query decides whether it still
+// does.
+bool hysteresis_has_fired(const struct alerting_rule *r, const struct rule_alert *pending);
 
 struct hysteresis_filter { // the progress through one result; zeroed at first
     size_t step;           // each series takes two: the first pass keeps those beyond the threshold

@@ -95,8 +95,8 @@ class Recovery(unittest.TestCase):
         self.assertEqual(self.sink.messages[1].body["commonAnnotations"]["summary"], "85")
 
     def test_remote_read_restores_only_what_had_fired(self):
-        self.source.values = {"db": 85, "web": 85}
-        self.source.for_state = {"db": time.time() - 7200, "web": time.time() - 60}
+        self.source.values = {"db": 85, "web": 85, "pending": 85}
+        self.source.for_state = {"db": time.time() - 7200, "web": time.time() - 60, "pending": -(time.time() - 7200)}
         vmalert = self.start(flags=[f"-remoteRead.url=http://{self.source.address}"], **{"for": "1h"})
         self.assertEqual(self.sent(1), [("db", "firing", None)])
         self.assertEqual(self.states(vmalert), {"db": "firing"})
@@ -121,7 +121,10 @@ class Recovery(unittest.TestCase):
         self.source.show(db=85, web=85)
         with open(vmalert.rules_path) as file:
             self.world.write("a.rules.yml", file.read().replace('"g"', '"disks"'))
+        self.source.failing = {"disk > 80"}
         vmalert.get("/-/reload")
+        self.source.show(db=85, web=85)
+        self.source.failing = set()
         self.assertEqual(self.sent(2), [("db", "firing", None)] * 3)
 
     def test_a_replica_that_missed_the_recovery_reopens_nothing(self):

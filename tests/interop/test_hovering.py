@@ -66,6 +66,26 @@ class Hovering(unittest.TestCase):
                          [("firing", None), ("resolved", "40")])
         self.assertRegex(sent[0]["generatorURL"], r"/disk_used_percent\+%3E\+80$")
 
+    def restore(self, source):
+        """Both alerts are older than `for`, but that of web was still pending when its vmalert stopped."""
+        rule, now = {"alertname": "DiskFull", "alertgroup": "disks"}, time.time()
+        series = [({"__name__": "disk_used_percent", "host": host}, 85) for host in ("db", "web")]
+        stored = [(rule | {"__name__": "ALERTS_FOR_STATE", "host": host}, now - 900) for host in ("db", "web")]
+        stored.append((rule | {"__name__": "ALERTS", "alertstate": "firing", "host": "db"}, 1))
+        for labels, value in series + stored:
+            remote_write(source, labels, [(now - 60, struct.pack("<d", value))])
+        wait_for("the series", lambda: request("GET", source.address, "/internal/force_flush") and
+                 "firing" in request("GET", source.address, "/api/v1/query?query=ALERTS&nocache=1").text)
+        flags = ["-notifier.blackhole", f"-remoteRead.url=http://{source.address}", "-datasource.queryStep=5m"]
+        vmalert = self.world.vmalert("v", self.rules + "    for: 10m\n", source.address, [], flags).start()
+        self.assertEqual(wait_for("the restore", lambda: [(a["labels"]["host"], a["state"]) for a in alerts(vmalert)]), [("db", "firing")])
+
+    def test_restore_from_victoriametrics(self):
+        self.restore(self.world.victoria_metrics().start())
+
+    def test_restore_from_prometheus(self):
+        self.restore(start_prometheus(self.world, self.world.write("prometheus.yml", "{}")))
+
     def test_with_victoriametrics(self):
         self.hover(self.world.victoria_metrics().start())
 
