@@ -231,6 +231,22 @@ static str source_of(const struct httpconf_secret *s)
     return s->file.n ? s->file : S("<inline>");
 }
 
+// A template is judged by the text before its first action. The error never quotes the secret.
+static bool check_url(str text, str source, struct err *err)
+{
+    size_t action = str_find_str(text, S("{{"));
+    if (action == STR_NONE && !str_contains(text, S("://")))
+        return err_set(err, ERR_INVALID, "%.*s holds no URL", STR(source));
+    str head = str_trim((str){.p = text.p, .n = MIN(text.n, action)});
+    size_t scheme_bytes = str_find_str(head, S("://"));
+    bool is_bare = !str_contains(head, S(" #"));
+    for (size_t i = 0; is_bare && i < head.n; i++)
+        is_bare = i < scheme_bytes ? char_is_letter(head.p[i]) : (uint8_t)head.p[i] >= ' ';
+    return is_bare ||
+           err_set(err, ERR_INVALID, "%.*s holds more than a URL, such as quotes or a comment",
+                   STR(source));
+}
+
 static bool check_content(struct env *env, const struct subject *s, str text, str key,
                           struct err *err)
 {
@@ -239,8 +255,7 @@ static bool check_content(struct env *env, const struct subject *s, str text, st
     case CONTENT_TEXT:
         return str_trim(text).n > 0 || err_set(err, ERR_INVALID, "%.*s is empty", STR(source));
     case CONTENT_URL:
-        return str_contains(text, S("://")) || str_contains(text, S("{{")) ||
-               err_set(err, ERR_INVALID, "%.*s holds no URL", STR(source));
+        return check_url(str_trim(text), source, err);
     case CONTENT_CA:
         return env_tls_is_usable(env, text, NULL) ||
                err_set(err, ERR_INVALID, "%.*s holds no CA certificate", STR(source));
@@ -348,7 +363,14 @@ static bool check_roles(const struct file_checks *all, struct err *err)
 
 bool file_checks_allow_start(const struct file_checks *all, bool is_strict, struct err *err)
 {
-    return check_roles(all, err) && (!is_strict || file_checks_allow_reload(all, NULL, err));
+    if (!check_roles(all, err))
+        return false;
+    struct err why = ERR_INIT;
+    return !is_strict || file_checks_allow_reload(all, NULL, &why) ||
+           err_set(err, why.code,
+                   "%.*s; to start without this client, turn strict files off (in the Helm chart, "
+                   "strictFiles: false)",
+                   STR(err_str(&why)));
 }
 
 bool file_checks_allow_reload(const struct file_checks *all, const struct file_checks *active,
