@@ -107,7 +107,7 @@ struct amtool {
         int64_t workers;
     } import;
     struct {
-        bool fails_on_warnings;
+        bool fails_on_warnings, has_strict_files;
         struct flag_strs disabled;
     } check;
     struct {

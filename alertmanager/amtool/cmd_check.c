@@ -6,6 +6,7 @@
 // A deployment may check the configuration before it installs the template files. While a pattern
 // matches no file, an undefined template is therefore only a warning.
 #include "alertmanager/amtool/load.h"
+#include "alertmanager/config/client_files.h"
 #include "alertmanager/config/field_check.h"
 #include "alertmanager/config/overlay.h"
 #include "alertmanager/config/warnings/warnings.h"
@@ -61,8 +62,8 @@ static void put_empty_patterns(struct env *env, const struct str_list *patterns,
     }
 }
 
-// Prints the problems that it finds, and returns false if any of them is a failure.
-static bool check_templates(struct check *c, const struct str_list *patterns,
+// Prints the problems that it finds, and counts the failures in c->problems.
+static void check_templates(struct check *c, const struct str_list *patterns,
                             const struct config_sources *sources)
 {
     struct templates sets;
@@ -76,7 +77,6 @@ static bool check_templates(struct check *c, const struct str_list *patterns,
     buf_done(&c->empty_patterns);
     text_checker_done(&texts);
     templates_done(&sets);
-    return c->problems == 0;
 }
 
 static void check_rejected(struct check *c, str text, const struct err *why)
@@ -110,6 +110,24 @@ static bool check_overlay(struct check *c, struct overlay *o)
     return is_valid;
 }
 
+// Whether a server with --config.strict-files would start. What it would only report is a warning.
+static bool check_client_files(struct check *c, const struct config *config, struct err *err)
+{
+    if (config->sources.unlisted.count > 0)
+        return err_set(err, ERR_IO, "include: " GLOB_UNLISTED_TEXT,
+                       STR(config->sources.unlisted.items[0]));
+    struct file_checks *files = file_checks_new(c->amtool->env);
+    client_files_add(files, config, false);
+    file_checks_run(files);
+    bool ok = file_checks_allow_start(files, true, err);
+    struct file_problem p;
+    for (size_t cursor = 0; ok && file_checks_next(files, &cursor, &p); c->warnings++)
+        buf_printf(&c->amtool->out, "  WARNING: %.*s cannot use a file: %.*s\n", STR(p.client),
+                   STR(p.error));
+    file_checks_free(files);
+    return ok;
+}
+
 static void check_loaded(struct check *c, const struct config *config)
 {
     buf_printf(&c->amtool->out,
@@ -121,7 +139,11 @@ static void check_loaded(struct check *c, const struct config *config)
                " - %zu receivers\n"
                " - %zu templates\n",
                config->rule_count, config->receiver_count, config->templates.count);
-    if (!check_templates(c, &config->templates, &config->sources))
+    struct err err = ERR_INIT;
+    check_templates(c, &config->templates, &config->sources);
+    if (c->amtool->check.has_strict_files && !check_client_files(c, config, &err))
+        on_file_failure(c, &err);
+    if (c->problems > 0)
         c->failed++;
     else if (config->templates.count > 0)
         buf_put(&c->amtool->out, S("  SUCCESS\n"));

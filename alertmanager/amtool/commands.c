@@ -302,6 +302,9 @@ struct flags amtool_flags(struct amtool *t, struct arena *mem)
                  "that lose notifications go to standard error.",
          FLAGS(F("fail-on-warnings", FLAG_BOOL, check.fails_on_warnings, NULL,
                  "Exit with 1 if a file has a warning."),
+               F("config.strict-files", FLAG_BOOL, check.has_strict_files, NULL,
+                 "Also try the secrets and certificates, and fail if a server with this flag would "
+                 "not start."),
                F("disable", FLAG_STRS, check.disabled, NULL,
                  "Name of a check whose warnings are not wanted; repeatable.")),
          ARGS("check-files", "Files to check.")},

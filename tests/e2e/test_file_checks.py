@@ -79,6 +79,30 @@ class Alertmanager(Files):
         self.assertIn("team/webhook[0]", self.reload(am, broken, broken).text)
         self.expect_page(am)
 
+    def check_config(self, *flags):
+        return self.world.run(f"check{free_port()}", [
+            *OBEYING_PERMISSIONS, self.world.program("amtool"), "check-config", *flags, "am.yml"])
+
+    def test_check_config_can_apply_the_test_of_a_strict_start(self):
+        for hook, expected in ((self.hook(ca_file="missing"), 1), (self.hook(ca_file=self.empty), 1),
+                               (self.hook(**FOREIGN_KEY), 1), (self.hook(ca_file=CERT), 0), ({"url_file": self.missing}, 0)):
+            self.world.write("am.yml", self.config(self.working, hook))
+            code, output = self.check_config("--config.strict-files")
+            self.assertEqual((code, "strictFiles: false" in output, self.check_config()[0]), (expected, expected, 0), output)
+        self.assertIn("WARNING: team/webhook[1] cannot use a file", output)
+
+    def test_a_url_file_with_more_than_a_url_is_only_reported(self):
+        url = self.sink.url("secret")
+        wrong = [f'"{url}"', f"'{url}'\n", f"# pager\n{url}", f"{url}\n# pager", f"{url} # pager", f"URL={url}",
+                 f'"{url}/{{{{ .Status }}}}"']
+        right = [f" {url}\r\n", f"{url}/a b#c", url.upper(), f'{url}/{{{{ or\n.Status " #" }}}}', f'{{{{ "{url}" }}}}']
+        paths = [self.world.write(f"url{i}", text) for i, text in enumerate(wrong + right)]
+        hooks = [{"url_file": path} for path in paths]
+        am = self.server(*hooks[1:], flags=["--config.strict-files"]).start()
+        self.assertEqual(self.reload(am, *hooks).status, 200)
+        self.assertCountEqual(problems(am), [("file", path) for path in paths[:len(wrong)]])
+        self.assertNotIn(url, am.log())
+
     def test_a_reload_needs_one_usable_integration(self):
         broken = self.hook(ca_file=self.missing)
         am = self.server(broken, self.working).start()
@@ -123,6 +147,7 @@ class Alertmanager(Files):
     def test_an_include_directory_that_cannot_be_listed(self):
         config = {**json.loads(self.config(self.working)), "include": [self.closed_pattern()]}
         self.expect_only_a_strict_exit(self.world.alertmanager("am", json.dumps(config), cluster=False), "--config.strict-files")
+        self.assertEqual((self.check_config()[0], self.check_config("--config.strict-files")[0]), (0, 1))
 
     def test_a_configuration_must_leave_memory_for_alerts(self):
         am = self.server(self.working).start()
