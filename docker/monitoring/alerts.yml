@@ -94,6 +94,17 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: "Notifications to {{ $labels.receiver }} lack the text of the template {{ $labels.template }}"
+  # Every health problem that no other rule reads, such as a mistake in the overlay, and any kind of a later release.
+  - alert: AlertmanagerHealthProblem
+    expr: >-
+      tocsin_troubles{kind!~"memory|file|internal|safe_mode"} > 0
+      unless on (job, instance, kind) tocsin_trouble_since_timestamp_seconds{kind=~"receiver|state|loss|peer"}
+      unless (tocsin_troubles{kind="configuration"} == 1 and on (job, instance) alertmanager_config_last_reload_successful == 0)
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} has a health problem of the kind {{ $labels.kind }}"
+      description: "Its status page has the cause, and the effect on notifications."
 
 - name: vmalert
   rules:
@@ -186,6 +197,38 @@ groups:
 
 - name: tocsin
   rules:
+  # Both servers always have tocsin_safe_mode, which distinguishes them from other targets. A replica that has never responded is
+  # recognised by its cluster, but only under a name that rules out a job for all kinds of pods.
+  - alert: TocsinReplicaDown
+    expr: >-
+      up == 0 and on (job, instance) last_over_time(tocsin_safe_mode[1d])
+      or (up{job=~".*(alertmanager|vmalert|tocsin).*"} or up{app=~".*(alertmanager|vmalert|tocsin).*"}) == 0
+      and on (job, namespace, app) last_over_time(tocsin_safe_mode[1d])
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} of {{ $labels.job }} is down, or cannot be scraped"
+      description: "Alerting depends on the other replicas. Read its log, and in Kubernetes also that of its init containers."
+  # A Pending pod is no target. Unless the wanted number is known, a majority of the recent replicas must run. The inner
+  # minimum leaves out the additional pods of a rollout.
+  - alert: TocsinReplicasMissing
+    expr: >-
+      (count by (job, namespace, app) (tocsin_safe_mode) or 0 * count by (job, namespace, app) (last_over_time(tocsin_safe_mode[6h])))
+      < (max by (job, namespace, app) (job:tocsin_replicas:wanted)
+      or 1 + floor(max_over_time(min_over_time((count by (job, namespace, app) (tocsin_safe_mode))[30m:5m])[6h:5m]) / 2))
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: "Too few replicas of {{ or $labels.app $labels.job }} are running: {{ $value }}"
+      description: "Look for Pending pods and stopped machines. If you have removed them on purpose, correct the wanted number or silence this alert."
+  - alert: TocsinReplicaRestarting
+    expr: >-
+      changes(process_start_time_seconds[1h]) > 4 and changes(process_start_time_seconds[20m]) > 0
+      and on (job, instance) last_over_time(tocsin_safe_mode[1h])
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} of {{ $labels.job }} has started {{ $value }} times within an hour"
+      description: "Read the log of its previous run, and check its memory limit and its liveness probe."
   - alert: TocsinFileUnusable
     expr: tocsin_troubles{kind="file"} > 0 or tocsin_unusable_files > 0
     for: 5m

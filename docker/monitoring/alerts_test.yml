@@ -146,3 +146,74 @@ tests:
       exp_annotations:
         summary: "The silence 2 ends within a day, and still hides 2 firing alerts"
         description: "They will be notified then. Fix their cause, or extend the silence."
+- name: replicas are down
+  interval: 1m
+  input_series:
+  - {series: 'tocsin_safe_mode{job="pods", instance="dead"}', values: 0x10 stale}
+  - {series: 'up{job="pods", instance="dead"}', values: 1x10 0x50}
+  - {series: 'tocsin_safe_mode{job="pods", instance="rebooted"}', values: 0x10 stale _x4 0x45}
+  - {series: 'up{job="pods", instance="rebooted"}', values: 1x10 0x4 1x45}
+  - {series: 'up{job="pods", instance="foreign"}', values: "0x60"}
+  - {series: 'tocsin_safe_mode{job="vmalert", instance="healthy"}', values: "0x60"}
+  - {series: 'up{job="vmalert", instance="never-up"}', values: "0x60"}
+  - {series: 'up{job="alertmanager-bridge", instance="bridge"}', values: "0x60"}
+  metricsql_expr_test:
+  - expr: count by (instance) (count_over_time(ALERTS{alertstate="firing", alertname="TocsinReplicaDown"}[1h]))
+    eval_time: 55m
+    exp_samples:
+    - {labels: '{instance="dead"}', value: 1}
+    - {labels: '{instance="never-up"}', value: 1}
+- name: replicas are missing
+  interval: 1m
+  input_series:
+  - {series: 'tocsin_safe_mode{job="one-of-three", instance="a"}', values: "0x60"}
+  - {series: 'tocsin_safe_mode{job="one-of-three", instance="b"}', values: 0x10 stale}
+  - {series: 'tocsin_safe_mode{job="one-of-three", instance="c"}', values: 0x10 stale}
+  - {series: 'tocsin_safe_mode{job="scaled-down", instance="a"}', values: "0x60"}
+  - {series: 'tocsin_safe_mode{job="scaled-down", instance="b"}', values: "0x60"}
+  - {series: 'tocsin_safe_mode{job="scaled-down", instance="c"}', values: 0x10 stale}
+  - {series: 'tocsin_safe_mode{job="rollout", instance="old"}', values: 0x15 stale}
+  - {series: 'tocsin_safe_mode{job="rollout", instance="new"}', values: _x9 0x51}
+  - {series: 'tocsin_safe_mode{job="gone", instance="a"}', values: 0x10 stale}
+  - {series: 'tocsin_safe_mode{job="wants-two", instance="a"}', values: "0x60"}
+  - {series: 'job:tocsin_replicas:wanted{job="wants-two"}', values: 2x60}
+  - {series: 'tocsin_safe_mode{job="wants-one", instance="a"}', values: "0x60"}
+  - {series: 'tocsin_safe_mode{job="wants-one", instance="b"}', values: 0x10 stale}
+  - {series: 'job:tocsin_replicas:wanted{job="wants-one"}', values: 1x60}
+  metricsql_expr_test:
+  - expr: count by (job) (count_over_time(ALERTS{alertstate="firing", alertname="TocsinReplicasMissing"}[1h]))
+    eval_time: 55m
+    exp_samples:
+    - {labels: '{job="one-of-three"}', value: 1}
+    - {labels: '{job="gone"}', value: 1}
+    - {labels: '{job="wants-two"}', value: 1}
+- name: replicas restart
+  interval: 1m
+  input_series:
+  - {series: 'tocsin_safe_mode{job="am", instance="loop"}', values: "0x60"}
+  - {series: 'process_start_time_seconds{job="am", instance="loop"}', values: 1x9 2x9 3x9 4x9 5x9 6x9}
+  - {series: 'tocsin_safe_mode{job="am", instance="three-rollouts"}', values: "0x60"}
+  - {series: 'process_start_time_seconds{job="am", instance="three-rollouts"}', values: 1x9 2x4 3x4 4x40}
+  - {series: 'process_start_time_seconds{job="am", instance="foreign"}', values: 1+1x60}
+  metricsql_expr_test:
+  - expr: count by (instance) (count_over_time(ALERTS{alertstate="firing", alertname="TocsinReplicaRestarting"}[1h]))
+    eval_time: 55m
+    exp_samples:
+    - {labels: '{instance="loop"}', value: 1}
+- name: health problems without a rule of their own
+  interval: 1m
+  input_series:
+  - {series: 'tocsin_troubles{instance="overlay", kind="configuration"}', values: 1x60}
+  - {series: 'tocsin_troubles{instance="later", kind="new-kind"}', values: 1x60}
+  - {series: 'tocsin_troubles{instance="brief", kind="configuration"}', values: 1x10 0x50}
+  - {series: 'tocsin_troubles{instance="file", kind="file"}', values: 1x60}
+  - {series: 'tocsin_troubles{instance="reload", kind="configuration"}', values: 1x60}
+  - {series: 'alertmanager_config_last_reload_successful{instance="reload"}', values: "0x60"}
+  - {series: 'tocsin_troubles{instance="peer", kind="peer"}', values: 1x60}
+  - {series: 'tocsin_trouble_since_timestamp_seconds{instance="peer", kind="peer"}', values: 946684800x60}
+  metricsql_expr_test:
+  - expr: count by (instance) (count_over_time(ALERTS{alertstate="firing", alertname="AlertmanagerHealthProblem"}[1h]))
+    eval_time: 55m
+    exp_samples:
+    - {labels: '{instance="overlay"}', value: 1}
+    - {labels: '{instance="later"}', value: 1}
