@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # docker/render.sh makes the manifests in docker/kubernetes from docker/chart with these values.
 namePrefix: ""
-alertmanager: {configSecret: alertmanager, strictFiles: true}
+alertmanager: {configSecret: alertmanager}
 vmalert:
-  strictFiles: true
   datasourceURL: http://victoria-metrics:8428
   ruleConfigMaps: [vmalert-rules, tocsin-alerts]
 monitoring: {alerts: false} # ../monitoring brings them

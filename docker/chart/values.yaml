@@ -39,8 +39,8 @@ alertmanager:
   configSecret: ""
   # The overlay file, as text or as a mapping: silences, fallbacks and escalations. The pods load its changes without a restart.
   overlay: null
-  # A new pod exits if it cannot use a TLS file of one of its clients, which stops the rollout.
-  strictFiles: false
+  # A new pod exits if it cannot use a TLS file of one of its clients, which stops the rollout. false: it starts without that client.
+  strictFiles: true
   # An existing Secret whose entry "keys" encrypts gossip: one key in base64 per line.
   gossipKeySecret: ""
   # For links in notifications. Empty: the first host and the path of the ingress, or else the Service's address inside the cluster.
@@ -103,8 +103,8 @@ vmalert:
   ruleConfigMaps: []
   # A pod with an invalid rule file evaluates the other files, and does not become ready.
   skipInvalidFiles: true
-  # A new pod exits if it cannot use a TLS file of one of its clients, which stops the rollout.
-  strictFiles: false
+  # A new pod exits if it cannot use a TLS file of one of its clients, which stops the rollout. false: it starts without that client.
+  strictFiles: true
   # Above 0, the replicas share the rule groups, and this many evaluate each group.
   shardReplicationFactor: 0
   # Alertmanagers outside this release, one URL for each peer. Those of this release are then found by name, not by label.

@@ -9,6 +9,7 @@ import re
 import shutil
 import tempfile
 import unittest
+import unittest.mock
 
 import yaml
 
@@ -18,8 +19,8 @@ from harness import Failure, World
 REQUIRED = ["alertmanager.configSecret=own", "vmalert.datasourceURL=http://source"]
 
 
-def template(*settings, values=None, chart="docker/chart"):
-    return run("helm", "template", "r", chart, "--namespace=ns", "--values=-", *(f"--set={s}" for s in settings),
+def template(*settings, values=None, chart="docker/chart", flags=("--namespace=ns",)):
+    return run("helm", "template", "r", chart, *flags, "--values=-", *(f"--set={s}" for s in settings),
                text=json.dumps(values or {}))
 
 
@@ -35,6 +36,12 @@ def pod(workload):
 
 def args(workload):
     return pod(workload)["containers"][0]["args"]
+
+
+def pager(ca_file):
+    """A receiver whose second integration needs the file."""
+    hook = {"url": "https://127.0.0.1:1"}
+    return {"name": "pager", "webhook_configs": [hook, {**hook, "http_config": {"tls_config": {"ca_file": ca_file}}}]}
 
 
 def merged(base, change):
@@ -86,7 +93,8 @@ class Chart(unittest.TestCase):
         self.assertEqual((yaml.safe_load(secret["alertmanager.yml"]), secret["a.tmpl"]), (config, b" {{ . }}\n\n"))
         files = objects["ConfigMap", "r-vmalert"]["data"]
         self.assertEqual((files["a.yml"], yaml.safe_load(files["b.yaml"])), (rules, yaml.safe_load(rules)))
-        self.assertEqual(files["tocsin.yml"], (ROOT / "docker/monitoring/alerts.yml").read_text())
+        self.assertEqual(re.sub(r":wanted or .*", ":wanted)", files["tocsin.yml"]),
+                         (ROOT / "docker/monitoring/alerts.yml").read_text())
 
     def test_every_mount_has_its_volume(self):
         for settings in ([], ["alertmanager.gossipKeySecret=k", "alertmanager.persistence.enabled=false",
@@ -258,6 +266,11 @@ class Chart(unittest.TestCase):
         self.assertEqual([name for (_, name), o in objects.items() if o["metadata"]["namespace"] != "ns"], ["c"])
         self.assertEqual(objects["X", "b"]["size"], 10000000)
 
+    def test_no_namespace_is_set_if_none_is_given(self):
+        with unittest.mock.patch.dict(os.environ, KUBECONFIG=os.devnull):
+            objects = render(*REQUIRED, flags=(), values={"extraManifests": [{"kind": "Secret", "metadata": {"name": "a"}}]})
+        self.assertEqual([key for key, o in objects.items() if "namespace" in o["metadata"]], [])
+
     def test_extra_manifests_keep_their_values(self):
         key, exact = "a\nb\n", f'value: [{2**63 - 1}, "\\x7f\\x85"]'
         for manifest in ({"kind": "X", "metadata": {"name": "a"}, "value": key},
@@ -283,10 +296,10 @@ class Chart(unittest.TestCase):
         (root / "etc/alertmanager/alertmanager.yml").symlink_to("..data/alertmanager.yml")
         (root / "bin").symlink_to(os.path.abspath(os.environ["TOCSIN_BIN"]))
 
-        def start(receiver, number=0, replicas=2):
+        def start(receiver, number=0, replicas=2, **values):
             """The receiver of the route that the server would get."""
-            config = {"route": {"receiver": receiver}, "receivers": [{"name": "a"}, {"name": "b"}]}
-            objects = render(REQUIRED[1], values={"alertmanager": {"config": config, "replicas": replicas}})
+            config = {"route": {"receiver": receiver}, "receivers": [{"name": "a"}, {"name": "b"}, pager("typo.pem")]}
+            objects = render(REQUIRED[1], values={"alertmanager": {"config": config, "replicas": replicas, **values}})
             for name, text in objects["Secret", "r-alertmanager"]["data"].items():
                 (root / "etc/alertmanager/..data" / name).write_bytes(base64.b64decode(text))
             init, = pod(objects["StatefulSet", "r-alertmanager"])["initContainers"]
@@ -296,13 +309,62 @@ class Chart(unittest.TestCase):
 
         self.assertEqual([start(receiver) for receiver in ("typo", "a", "b", "typo")], ["typo", "a", "b", "b"])
         self.assertEqual(start("typo", replicas=1), "b")
-        with self.assertRaisesRegex(Failure, "stopping the rollout"):
-            start("typo", number=1)
+        for receiver in ("typo", "pager"):
+            with self.assertRaisesRegex(Failure, "(?m)^error: .*stopping the rollout"):
+                start(receiver, number=1)
+        self.assertEqual([start("pager"), start("typo"), start("pager", strictFiles=False), start("b")], ["b", "b", "pager", "b"])
         (root / "bin").unlink()  # the check fails, but not because of a change
         self.assertEqual(start("b", number=1), "b")
         (root / "bin").symlink_to(os.path.abspath(os.environ["TOCSIN_BIN"]))
         shutil.rmtree(root / "alertmanager")  # nothing can be saved
         self.assertEqual(start("a"), "a")
+
+    def test_strict_files_are_the_default(self):
+        for settings, expected in (
+                ([], [1, 1, 1]), (["image.tag=0.2.1"], [0, 0, 0]), (["image.tag=0.2.10"], [1, 1, 1]),
+                (["alertmanager.strictFiles=false"], [0, 0, 1]), (["vmalert.strictFiles=false"], [1, 1, 0]),
+                (["alertmanager.extraArgs={--config.strict-files}"], [1, 1, 1]),
+                (["alertmanager.extraArgs={--shadow.of=http://a}"], [1, 0, 1]),
+                (["alertmanager.extraArgs={--no-config.strict-files}"], [0, 0, 1])):
+            objects = render(REQUIRED[1], "alertmanager.config=a", *settings)
+            spec = pod(objects["StatefulSet", "r-alertmanager"])
+            counts = [c["args"].count("--config.strict-files") for c in spec["containers"] + spec["initContainers"]]
+            self.assertEqual([*counts, args(objects["Deployment", "r-vmalert"]).count("-strictFiles")], expected, settings)
+
+    def test_the_job_judges_only_the_certificates_that_it_can_see(self):
+        world = self.enterContext(World())
+        volume = pathlib.Path(world.folder, "volume")
+        volume.mkdir()
+        amtool = world.program("amtool")
+        old_amtool = "sh " + world.write("old", f"""case $* in *strict-files*)
+            echo "amtool: error: unknown long flag '--config.strict-files'"; exit 1;; esac; exec {amtool} "$@" """)
+
+        def check(ca_file, program=amtool, **more):
+            config = {"route": {"receiver": "pager"}, "receivers": [pager(ca_file)], **more}
+            world.write("alertmanager.yml", json.dumps(config))
+            job = render(REQUIRED[1], values={"alertmanager": {
+                "config": config, "extraVolumeMounts": [{"name": "v", "mountPath": str(volume)}]}})["Job", "r-alertmanager-check"]
+            command = [word.replace("/bin/alertmanager", "true").replace("/bin/amtool", program)
+                       .replace("/etc/alertmanager", world.folder) for word in pod(job)["containers"][0]["command"]]
+            return world.run("check", command)[0]
+
+        self.assertEqual([check("typo"), check("volume2/ca"), check("volume/ca"), check("typo", old_amtool)], [1, 1, 0, 0])
+        self.assertEqual([check("typo", old_amtool, unknown=1), check("volume/ca", templates=[world.write("t", "{{")])], [1, 1])
+        (volume / "ca.pem").touch()
+        self.assertEqual(check("volume/ca"), 1)
+
+    def test_the_rules_know_the_number_of_replicas(self):
+        world = self.enterContext(World())
+        world.write("rules.yml", render(*REQUIRED, "vmalert.replicas=1")["ConfigMap", "r-vmalert"]["data"]["tocsin.yml"])
+        clusters = {'job="r-alertmanager"': ["0x40"] * 2, 'app="r-alertmanager", job="pods", namespace="ns"': ["0x40"],
+                    'job="r-alertmanager", namespace="other"': ["0x40"], 'job="r-vmalert"': ["0x40", "0x10 stale"]}
+        test = {"interval": "1m",
+                "input_series": [{"series": f'tocsin_safe_mode{{{labels}, instance="{i}"}}', "values": values}
+                                 for labels, pods in clusters.items() for i, values in enumerate(pods)],
+                "metricsql_expr_test": [{"expr": "count by (job, namespace, app) (ALERTS)", "eval_time": "35m", "exp_samples": [
+                    {"labels": f"{{{labels}}}", "value": 1} for labels in list(clusters)[:2]]}]}
+        run(world.program("vmalert-tool"), "unittest",
+            "--files=" + world.write("test.yml", json.dumps({"rule_files": ["rules.yml"], "tests": [test]})))
 
     def test_the_overlay_is_checked_and_its_changes_replace_no_pod(self):
         world, workloads = self.enterContext(World()), []

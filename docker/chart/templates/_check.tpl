@@ -40,7 +40,8 @@ no priority class, and a service account only if that exists outside the release
 {{- $ownAccounts := list (include "tocsin.name" .) -}}
 {{- range .root.Values.extraManifests }}{{ range (include "tocsin.documents" . | fromJson).items -}}
 {{- if has .kind (list "Secret" "ConfigMap") -}}
-{{- $metadata := dict "name" (print $name "-" (len $copies)) "namespace" $.root.Release.Namespace "labels" $component "annotations" $early -}}
+{{- $metadata := dict "name" (print $name "-" (len $copies)) "labels" $component "annotations" $early -}}
+{{- with include "tocsin.namespace" $.root }}{{ $_ := set $metadata "namespace" . }}{{ end -}}
 {{- $_ := set $copies (print .kind "/" .metadata.name) (set (omit . "metadata" "immutable") "metadata" $metadata) -}}
 {{- else if eq (toString .kind) "ServiceAccount" }}{{ $ownAccounts = append $ownAccounts .metadata.name }}{{ end -}}
 {{- end }}{{ end -}}

@@ -24,6 +24,17 @@ Helpers for one program take (dict "root" $ "program" "vmalert").
 {{ if ne $value "false" }}{{ $value }}{{ end }}
 {{- end }}
 
+{{/* "true" or nothing. The images of 0.2 lack the flags. */}}
+{{- define "tocsin.wantsStrictFiles" -}}
+{{- $isOld := toString .root.Values.image.tag | regexMatch `(^|-tocsin\.)0\.2\.[01]\b` -}}
+{{ if and (dig "strictFiles" true (get .root.Values .program)) (not $isOld) }}true{{ end }}
+{{- end }}
+
+{{/* Takes the root. Helm says "default" if it is given no namespace; the objects then go wherever they are applied. */}}
+{{- define "tocsin.namespace" -}}
+{{ if ne .Release.Namespace "default" }}{{ .Release.Namespace }}{{ end }}
+{{- end }}
+
 {{- define "tocsin.name" -}}
 {{- $prefix := ternary .root.Values.namePrefix (print .root.Release.Name "-") (kindIs "string" .root.Values.namePrefix) -}}
 {{- if not (regexMatch "^([a-z][a-z0-9-]{0,39})?$" $prefix) -}}
@@ -78,7 +89,9 @@ securityContext: {readOnlyRootFilesystem: true, allowPrivilegeEscalation: false,
 {{- define "tocsin.metadata" -}}
 metadata:
   name: {{ .name | default (include "tocsin.name" .) }}{{ .suffix }}
-  namespace: {{ quote .root.Release.Namespace }}
+  {{- with include "tocsin.namespace" .root }}
+  namespace: {{ quote . }}
+  {{- end }}
   labels:
     {{- include "tocsin.labels" . | nindent 4 }}
   {{- with .annotations }}

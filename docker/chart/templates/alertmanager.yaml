@@ -5,6 +5,11 @@
 {{ if not (kindIs "invalid" $overlay) }}{{ include "tocsin.text" $overlay }}{{ end }}
 {{- end }}
 
+{{/* The flag as extraArgs has it. That takes precedence over strictFiles, because the server rejects a repeated flag. */}}
+{{- define "tocsin.ownStrictFlag" -}}
+{{ join " " .root.Values.alertmanager.extraArgs | regexFind `--(no-)?config\.strict-files\S*` }}
+{{- end }}
+
 {{- define "tocsin.alertmanagerArgs" -}}
 {{- $name := include "tocsin.name" . -}}
 {{- $values := .root.Values.alertmanager -}}
@@ -12,7 +17,7 @@
 {{- if include "tocsin.overlay" . }}
 - --config.overlay-file=/etc/overlay/overlay.yml
 {{- end }}
-{{- if $values.strictFiles }}
+{{- if and (include "tocsin.wantsStrictFiles" .) (not (include "tocsin.ownStrictFlag" .)) }}
 - --config.strict-files
 {{- end }}
 - --storage.path=/alertmanager
@@ -38,7 +43,12 @@
 {{- $args := .root.Values.alertmanager.extraArgs -}}
 {{- $features := list -}}
 {{- range list "classic-mode" "utf8-strict-mode" }}{{ if contains . (join " " $args) }}{{ $features = append $features . }}{{ end }}{{ end -}}
-/bin/amtool check-config --enable-feature={{ join "," $features }}{{ if has "--config.expand-env" $args }} --config.expand-env{{ end }} /etc/alertmanager/alertmanager.yml
+{{- $isStrict := include "tocsin.wantsStrictFiles" . -}}
+{{- with include "tocsin.ownStrictFlag" . }}{{ $isStrict = not (regexMatch `^--no-|=[fF0]` .) }}{{ end -}}
+{{- /* A shadow uses no receiver's files. */ -}}
+{{- if include "tocsin.extraArg" (merge (dict "flag" `shadow\.of`) .) }}{{ $isStrict = false }}{{ end -}}
+check_config /bin/amtool check-config --enable-feature={{ join "," $features }}{{ if has "--config.expand-env" $args }} --config.expand-env{{ end }}
+{{- if $isStrict }} --config.strict-files{{ end }} /etc/alertmanager/alertmanager.yml
 {{- end }}
 
 {{/* The init container that fills the server's /etc/alertmanager. ..data has the Secret's files without the volumes mounted among them. */}}
@@ -47,7 +57,7 @@
 name: choose-config
 {{ include "tocsin.image" . }}
 resources: {{ toJson $values.resources }}
-command: [/bin/sh, -c, {{ .root.Files.Get "files/choose-config.sh" | quote }}, choose-config]
+command: [/bin/sh, -c, {{ print (.root.Files.Get "files/check-config.sh") (.root.Files.Get "files/choose-config.sh") | quote }}, choose-config]
 args: {{ include "tocsin.checkConfig" . | print "/etc/alertmanager/..data /alertmanager/last-valid-config /chosen-config " | splitList " " | toJson }}
 env:
 - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -192,7 +202,11 @@ spec:
 {{ include "tocsin.disruptionBudget" $self }}
 {{- /* With --version, the server only parses its flags. */ -}}
 {{- $script := `/bin/alertmanager "$@" --version >/dev/null` -}}
-{{- if $data }}{{ $script = print $script "; " (include "tocsin.checkConfig" $self) }}{{ end }}
+{{- if $data }}
+{{- $mounts := list "/var/run/secrets" "/run/secrets" }}
+{{- range $values.extraVolumeMounts }}{{ $mounts = append $mounts .mountPath }}{{ end }}
+{{- $script = printf "%spod_mounts=%q; %s; %s" (.Files.Get "files/check-config.sh") (join " " $mounts) $script (include "tocsin.checkConfig" $self) }}
+{{- end }}
 {{- if and $data $overlay }}
 {{- $_ := set $data ".overlay" $overlay }}{{ $script = print $script " --config.overlay-file=/etc/alertmanager/.overlay" }}
 {{- end }}

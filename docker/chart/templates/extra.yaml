@@ -5,7 +5,7 @@
 {{- $object := fromYaml (print . "\n") }}
 ---
 {{- /* Kubernetes ignores the namespace of a kind that has none. */}}
-{{- if and $object.metadata (not $object.metadata.namespace) }}
+{{- if and (include "tocsin.namespace" $) $object.metadata (not $object.metadata.namespace) }}
 {{- $_ := set $object.metadata "namespace" $.Release.Namespace }}
 {{- /* toYaml rounds large numbers and loses some characters, so the text is edited where that gives the same object. */}}
 {{- $field := print "namespace: " (quote $.Release.Namespace) }}

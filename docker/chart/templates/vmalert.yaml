@@ -25,7 +25,7 @@
 {{- range $file, $content := $values.rules }}{{ $_ := set $rules $file (include "tocsin.text" $content) }}{{ end -}}
 {{- if .Values.monitoring.alerts -}}
 {{- if hasKey $rules "tocsin.yml" }}{{ fail "monitoring.alerts uses the file name tocsin.yml of vmalert.rules" }}{{ end -}}
-{{- $_ := set $rules "tocsin.yml" (.Files.Get "files/alerts.yml") -}}
+{{- $_ := set $rules "tocsin.yml" (include "tocsin.alerts" $) -}}
 {{- end -}}
 {{- $allConfigMaps := concat (ternary list (list $name) (empty $rules)) $configMaps | uniq -}}
 {{- if $rules }}
@@ -74,7 +74,7 @@ spec:
         {{- if $values.skipInvalidFiles }}
         - -rule.skipInvalidFiles
         {{- end }}
-        {{- if $values.strictFiles }}
+        {{- if include "tocsin.wantsStrictFiles" $self }}
         - -strictFiles
         {{- end }}
         - -configCheckInterval=30s
