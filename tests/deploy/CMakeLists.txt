@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-# What docker/, base/static/release.sh and the packages deploy. The chart is checked always. The other tests
-# are nightly, use release builds, and are skipped where they cannot run.
+# What docker/, base/static/release.sh and the packages deploy. The chart and the production files are
+# checked always. The other tests are nightly, use release builds, and are skipped where they cannot run.
 tocsin_end_to_end_test(e2e_chart deploy ${CMAKE_CURRENT_SOURCE_DIR}/test_chart.py)
+tocsin_end_to_end_test(e2e_production deploy ${CMAKE_CURRENT_SOURCE_DIR}/test_production.py)
 
 function(tocsin_deploy_test name)
   add_test(NAME ${name} COMMAND ${PYTHON3} -B ${CMAKE_SOURCE_DIR}/tests/e2e/run_test.py ${ARGN}
@@ -14,6 +15,7 @@ tocsin_deploy_test(e2e_statefulset_ipv4 test_statefulset.py -k ipv4)
 tocsin_deploy_test(e2e_statefulset_ipv6 test_statefulset.py -k ipv6)
 tocsin_deploy_test(e2e_statefulset_manual test_statefulset.py -k manual)
 tocsin_deploy_test(e2e_statefulset_gitops test_statefulset.py -k gitops)
+tocsin_deploy_test(e2e_production_cluster test_production_cluster.py)
 tocsin_deploy_test(e2e_operators test_operators.py)
 tocsin_deploy_test(e2e_images test_images.py)
 tocsin_deploy_test(e2e_static test_static.py)

@@ -38,7 +38,7 @@ endforeach()
 # These run in ./check --extended, which keeps ./check under 15 minutes on two slow CPUs.
 string(APPEND script [[
 set_tests_properties(sim_gossip sim_rate_limits sim_vmalert sim_vmalert_senders model_claims_design
-  reference_secret_mistakes e2e_chart trial_seed_3283 trial_seed_7227 trial_quiet_day_short
+  reference_secret_mistakes e2e_chart e2e_production trial_seed_3283 trial_seed_7227 trial_quiet_day_short
   interop_migration_there_and_back
   PROPERTIES LABELS slow)
 ]])

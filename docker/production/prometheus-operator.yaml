@@ -1,0 +1,53 @@
+# SPDX-License-Identifier: Apache-2.0
+# docs/guides/production.md gives the reasons, and creates the Secrets `gossip` and `receivers`.
+apiVersion: v1
+kind: Secret
+metadata: {name: tocsin-config}
+stringData:
+  alertmanager.yaml: |
+    route:
+      receiver: pager
+      group_by: [alertname]
+      routes:
+      - {matchers: [alertname="Watchdog"], receiver: heartbeat, group_wait: 0s, group_interval: 1m, repeat_interval: 1m}
+      # Either receiver may be the one that fails.
+      - {matchers: [alertname=~"AlertmanagerReceiverFails|TocsinFileUnusable"], receiver: chat, continue: true}
+      - {matchers: [severity=~"warning|info"], receiver: chat}
+      - {receiver: pager}
+    receivers:
+    - name: pager
+      webhook_configs: [{url_file: /etc/alertmanager/secrets/receivers/pager}]
+    - name: chat
+      webhook_configs: [{url_file: /etc/alertmanager/secrets/receivers/chat}]
+    - name: heartbeat
+      webhook_configs: [{url_file: /etc/alertmanager/secrets/receivers/heartbeat, send_resolved: false}]
+---
+# The operator rejects Tocsin's own keys in the main file.
+apiVersion: v1
+kind: Secret
+metadata: {name: tocsin-overlay}
+stringData:
+  overlay.yml: |
+    integrations:
+    - {for: [pager], add: {webhook_configs: {send_resolved_when_muted: true}}}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: Alertmanager
+metadata: {name: main}
+spec:
+  image: registry.example.org/tocsin/alertmanager:TAG
+  version: v0.35.0
+  replicas: 3
+  externalUrl: https://alerts.example.org
+  minReadySeconds: 30
+  configSecret: tocsin-config
+  secrets: [gossip, receivers, tocsin-overlay]
+  securityContext: {fsGroup: 65534}
+  storage:
+    volumeClaimTemplate:
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+  enableFeatures: [readable-messages]
+  additionalArgs:
+  - {name: config.overlay-file, value: /etc/alertmanager/secrets/tocsin-overlay/overlay.yml}
+  - {name: config.strict-files}
+  - {name: cluster.encryption-key-file, value: /etc/alertmanager/secrets/gossip/keys}

@@ -1,0 +1,17 @@
+# SPDX-License-Identifier: Apache-2.0
+route:
+  receiver: pager
+  group_by: [alertname]
+  routes:
+  - {matchers: [alertname="Watchdog"], receiver: heartbeat, group_wait: 0s, group_interval: 1m, repeat_interval: 1m}
+  # Either receiver may be the one that fails.
+  - {matchers: [alertname=~"AlertmanagerReceiverFails|TocsinFileUnusable"], receiver: chat, continue: true}
+  - {matchers: [severity=~"warning|info"], receiver: chat}
+  - {receiver: pager}
+receivers:
+- name: pager
+  webhook_configs: [{url_file: /etc/alertmanager/receivers/pager, send_resolved_when_muted: true}]
+- name: chat
+  webhook_configs: [{url_file: /etc/alertmanager/receivers/chat}]
+- name: heartbeat
+  webhook_configs: [{url_file: /etc/alertmanager/receivers/heartbeat, send_resolved: false}]

@@ -1,0 +1,39 @@
+# SPDX-License-Identifier: Apache-2.0
+# The Helm chart in production. docs/guides/production.md gives the reasons, and creates the Secrets `gossip` and `receivers`.
+image: {registry: registry.example.org/tocsin}
+alertmanager:
+  replicas: 3
+  externalURL: https://alerts.example.org
+  persistence: {enabled: true}
+  gossipKeySecret: gossip
+  strictFiles: true
+  extraArgs: [--enable-feature=readable-messages]
+  extraVolumes: [{name: receivers, secret: {secretName: receivers}}]
+  extraVolumeMounts: [{name: receivers, mountPath: /etc/receivers, readOnly: true}]
+  config:
+    route:
+      receiver: pager
+      group_by: [alertname]
+      routes:
+      - {matchers: [alertname="Watchdog"], receiver: heartbeat, group_wait: 0s, group_interval: 1m, repeat_interval: 1m}
+      # Either receiver may be the one that fails.
+      - {matchers: [alertname=~"AlertmanagerReceiverFails|TocsinFileUnusable"], receiver: chat, continue: true}
+      - {matchers: [severity=~"warning|info"], receiver: chat}
+      - {receiver: pager}
+    receivers:
+    - name: pager
+      webhook_configs: [{url_file: /etc/receivers/pager, send_resolved_when_muted: true}]
+    - name: chat
+      webhook_configs: [{url_file: /etc/receivers/chat}]
+    - name: heartbeat
+      webhook_configs: [{url_file: /etc/receivers/heartbeat, send_resolved: false}]
+vmalert:
+  replicas: 2
+  externalURL: https://vmalert.example.org
+  datasourceURL: http://victoria-metrics:8428 # also for remote write and remote read
+  freshnessQuery: count(last_over_time(up[2m]))
+  strictFiles: true
+  rules:
+    heartbeat.yml:
+      groups: [{name: heartbeat, rules: [{alert: Watchdog, expr: vector(1)}]}]
+monitoring: {alerts: true, scrape: annotations}

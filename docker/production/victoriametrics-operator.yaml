@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: Apache-2.0
+# docs/guides/production.md gives the reasons, and creates the Secrets `gossip` and `receivers`.
+apiVersion: v1
+kind: Secret
+metadata: {name: tocsin-config}
+stringData:
+  alertmanager.yaml: |
+    route:
+      receiver: pager
+      group_by: [alertname]
+      routes:
+      - {matchers: [alertname="Watchdog"], receiver: heartbeat, group_wait: 0s, group_interval: 1m, repeat_interval: 1m}
+      # Either receiver may be the one that fails.
+      - {matchers: [alertname=~"AlertmanagerReceiverFails|TocsinFileUnusable"], receiver: chat, continue: true}
+      - {matchers: [severity=~"warning|info"], receiver: chat}
+      - {receiver: pager}
+    receivers:
+    - name: pager
+      webhook_configs: [{url_file: /etc/vm/secrets/receivers/pager}]
+    - name: chat
+      webhook_configs: [{url_file: /etc/vm/secrets/receivers/chat}]
+    - name: heartbeat
+      webhook_configs: [{url_file: /etc/vm/secrets/receivers/heartbeat, send_resolved: false}]
+---
+# The operator rejects Tocsin's own keys in the main file.
+apiVersion: v1
+kind: Secret
+metadata: {name: tocsin-overlay}
+stringData:
+  overlay.yml: |
+    integrations:
+    - {for: [pager], add: {webhook_configs: {send_resolved_when_muted: true}}}
+---
+apiVersion: operator.victoriametrics.com/v1beta1
+kind: VMAlertmanager
+metadata: {name: main, labels: {alerting: main}}
+spec:
+  image: {repository: registry.example.org/tocsin/alertmanager, tag: TAG}
+  replicaCount: 3 # at 1, the operator turns gossip off
+  externalURL: https://alerts.example.org
+  minReadySeconds: 30
+  configSecret: tocsin-config
+  secrets: [gossip, receivers, tocsin-overlay]
+  securityContext: {fsGroup: 65534}
+  storage:
+    volumeClaimTemplate:
+      spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+  extraArgs:
+    config.overlay-file: /etc/vm/secrets/tocsin-overlay/overlay.yml
+    config.strict-files: "true"
+    cluster.encryption-key-file: /etc/vm/secrets/gossip/keys
+    enable-feature: readable-messages
+---
+apiVersion: operator.victoriametrics.com/v1beta1
+kind: VMAlert
+metadata: {name: main}
+spec:
+  image: {repository: registry.example.org/tocsin/vmalert, tag: TAG}
+  replicaCount: 2
+  minReadySeconds: 60
+  evaluationInterval: 30s
+  datasource: {url: "http://victoria-metrics:8428"}
+  remoteWrite: {url: "http://victoria-metrics:8428"}
+  remoteRead: {url: "http://victoria-metrics:8428"}
+  notifiers: [{selector: {labelSelector: {matchLabels: {alerting: main}}}}]
+  ruleSelector: {matchLabels: {alerting: main}}
+  configMaps: [tocsin-alerts] # from docker/monitoring
+  rulePath: [/etc/vm/configs/tocsin-alerts/*.yml]
+  extraArgs:
+    strictFiles: "true"
+    rule.skipInvalidFiles: "true"
+    configCheckInterval: 30s
+    datasource.freshnessQuery: count(last_over_time(up[2m]))
+    external.url: https://vmalert.example.org
+---
+apiVersion: operator.victoriametrics.com/v1beta1
+kind: VMRule
+metadata: {name: heartbeat, labels: {alerting: main}}
+spec:
+  groups: [{name: heartbeat, rules: [{alert: Watchdog, expr: vector(1)}]}]

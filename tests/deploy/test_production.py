@@ -1,0 +1,135 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Each set of files in docker/production follows the checklist, and works with the real programs.
+
+The arguments that an operator derives from its resource are derived here.
+"""
+
+import base64
+import os
+import pathlib
+import re
+import unittest
+
+import yaml
+
+from deploying import ROOT, require, run
+from harness import Process, World, alert, free_port, request, wait_for
+from test_chart import args, render
+
+FILES = ROOT / "docker/production"
+SHIPPED_RULES = (ROOT / "docker/monitoring/alerts.yml").read_text()
+CHECKLIST = {
+    "alertmanager": ["--config.strict-files", "--storage.path", "--cluster.encryption-key-file", "--web.external-url",
+                     "--enable-feature=readable-messages"],
+    "vmalert": ["-strictFiles", "-datasource.freshnessQuery", "-remoteWrite.url", "-remoteRead.url", "-external.url",
+                "-rule.skipInvalidFiles"]}
+
+
+class Production(unittest.TestCase):
+    def setUp(self):
+        self.world = self.enterContext(World())
+        self.sink = self.world.sink()
+
+    def localized(self, text):
+        return re.sub(r"(^|[ =])(?=/(etc|var|alertmanager|rules|vmalert))", rf"\1{self.world.folder}", text)
+
+    def install(self, directory, files):
+        for name, text in files.items():
+            path = pathlib.Path(self.localized(directory), name)
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(self.localized(text).replace("group_by:", "group_wait: 0s\n  group_by:"))
+
+    def install_secrets(self, receivers, keys):
+        self.install(receivers, {name: self.sink.url(name) for name in ("pager", "chat", "heartbeat")})
+        self.install(os.path.dirname(keys), {os.path.basename(keys): base64.b64encode(os.urandom(32)).decode()})
+
+    def start(self, program, arguments, listen_flag, *more):
+        """Leaves out the addresses of other machines, and returns the server's own."""
+        self.assertEqual([flag for flag in CHECKLIST[program] if not any(a.startswith(flag) for a in arguments)], [])
+        address = f"127.0.0.1:{free_port()}"
+        kept = [self.localized(a) for a in arguments if not re.match(r"--cluster\.(peer|listen)|-notifier\.", a)]
+        argv = [self.world.program(program), *kept, f"{listen_flag}={address}", *more]
+        process = Process(self.world, program, argv, ours=True).start()
+        wait_for(program, lambda: request("GET", address, "/-/ready").status == 200, alive=[process])
+        return address
+
+    def check_alertmanager(self, arguments):
+        self.am = self.start("alertmanager", arguments, "--web.listen-address", "--cluster.settle-timeout=1s",
+                             f"--cluster.listen-address=127.0.0.1:{free_port()}")
+        self.assertEqual(request("GET", self.am, "/api/v2/troubles").json(), [])
+        self.assertRegex(request("GET", self.am, "/api/v2/status").text, "send_resolved_when_muted: true")
+        request("POST", self.am, "/api/v2/alerts", [
+            alert("Outage"), alert("Slow", severity="warning"), alert("AlertmanagerReceiverFails", severity="critical")])
+        self.sink.wait(4)
+        self.assertCountEqual([(m.peer, *m.names) for m in self.sink.find()], [
+            ("pager", "Outage"), ("chat", "Slow"), ("pager", "AlertmanagerReceiverFails"), ("chat", "AlertmanagerReceiverFails")])
+
+    def check_vmalert(self, arguments):
+        source = self.world.victoria_metrics().start()
+        source.write("up 1")
+        source.wait_series("up", 1)
+        arguments = [re.sub(r"http://victoria-metrics:8428|\$\(DATASOURCE\)", f"http://{source.address}", a) for a in arguments]
+        address = self.start("vmalert", arguments, "-httpListenAddr", f"-notifier.url=http://{self.am}",
+                             "-evaluationInterval=1s", "-rule.evalDelay=0s")
+        self.sink.wait(1, name="Watchdog", peer="heartbeat")
+
+        def health():
+            groups = request("GET", address, "/api/v1/rules").json()["data"]["groups"]
+            return [rule["health"] for group in groups for rule in group["rules"]]
+
+        wait_for("healthy rules", lambda: health() == ["ok"] * (SHIPPED_RULES.count("- alert:") + 1))
+
+    def test_systemd(self):
+        def arguments(program):
+            unit = (ROOT / f"{program}/install/lib/systemd/system/{program}.service").read_text()
+            line = re.findall(r"ExecStart=\S+ (.*)", unit)[0]
+            return run("sh", "-c", f'. "$0"; echo "{line}"', FILES / "systemd/default" / program).split()
+
+        self.install("/etc", {p.relative_to(FILES / "systemd"): p.read_text() for p in FILES.glob("systemd/*/*.yml")})
+        self.install("/etc/vmalert", {"tocsin.yml": SHIPPED_RULES})
+        self.install_secrets("/etc/alertmanager/receivers", "/etc/alertmanager/gossip.keys")
+        self.check_alertmanager(arguments("alertmanager"))
+        self.check_vmalert(arguments("vmalert"))
+
+    def test_chart(self):
+        require("helm")
+        objects = render(values=yaml.safe_load((FILES / "values.yaml").read_text()))
+        files = objects["Secret", "r-alertmanager"]["data"]
+        self.install("/etc/alertmanager", {name: base64.b64decode(text).decode() for name, text in files.items()})
+        self.install("/rules", objects["ConfigMap", "r-vmalert"]["data"])
+        self.install_secrets("/etc/receivers", "/etc/gossip/keys")
+        self.assertIn("volumeClaimTemplates", objects["StatefulSet", "r-alertmanager"]["spec"])
+        self.check_alertmanager(args(objects["StatefulSet", "r-alertmanager"]))
+        self.check_vmalert(args(objects["Deployment", "r-vmalert"]))
+
+    def install_resources(self, operator, secrets):
+        """Returns the arguments for the configuration and the storage, and then each resource's spec."""
+        config, overlay, *resources = yaml.safe_load_all((FILES / f"{operator}-operator.yaml").read_text())
+        spec = resources[0]["spec"]
+        self.assertEqual(spec["secrets"], ["gossip", "receivers", overlay["metadata"]["name"]])
+        self.assertIn("volumeClaimTemplate", spec["storage"])
+        for secret in (config, overlay):
+            self.install(f"{secrets}/{secret['metadata']['name']}", secret["stringData"])
+        self.install_secrets(f"{secrets}/receivers", f"{secrets}/gossip/keys")
+        return ([f"--config.file={secrets}/{spec['configSecret']}/alertmanager.yaml", "--storage.path=/alertmanager"],
+                *(resource["spec"] for resource in resources))
+
+    def test_victoriametrics_operator(self):
+        base, am, vmalert, rules = self.install_resources("victoriametrics", "/etc/vm/secrets")
+        self.check_alertmanager([*base, f"--web.external-url={am['externalURL']}",
+                                 *(f"--{name}={value}" for name, value in am["extraArgs"].items())])
+        self.install(f"/etc/vm/configs/{vmalert['configMaps'][0]}", {"tocsin.yml": SHIPPED_RULES})
+        self.install("/rules", {"a.yml": yaml.safe_dump(rules)})
+        self.check_vmalert([*(f"-rule={path}" for path in ["/rules/a.yml", *vmalert["rulePath"]]),
+                            *(f"-{name}.url={vmalert[name]['url']}" for name in ("datasource", "remoteWrite", "remoteRead")),
+                            *(f"-{name}={value}" for name, value in vmalert["extraArgs"].items())])
+
+    def test_prometheus_operator(self):
+        base, am = self.install_resources("prometheus", "/etc/alertmanager/secrets")
+        self.check_alertmanager([*base, f"--web.external-url={am['externalUrl']}",
+                                 "--enable-feature=" + ",".join(am["enableFeatures"]),
+                                 *("--" + "=".join(argument.values()) for argument in am["additionalArgs"])])
+
+
+if __name__ == "__main__":
+    unittest.main()
