@@ -13,7 +13,7 @@ import unittest
 import yaml
 
 from deploying import ROOT, release_build, run
-from harness import Failure, exit_on_sigterm, wait_for
+from harness import Failure, exit_on_sigterm, request, wait_for
 from test_statefulset import PATIENCE, SLOTS, Cluster, join
 
 SHORTENED_SECONDS = {"m": 6, "h": 360, "d": 8640}
@@ -52,19 +52,22 @@ class Production(Cluster):
         self.wait_slots(12)  # the longest `for`
         self.assertEqual(self.notified("chat"), set())
 
-    def restart_vmalert(self, pod, count):
-        def status():
-            return json.loads(self.kubectl("get", "pod", pod, "--output=json"))["status"]["containerStatuses"][0]
+    def restart_vmalert(self):
+        """Returns when the new process has been scraped."""
+        def latest_start():
+            query = "/api/v1/export?match[]=process_start_time_seconds{job=%22vmalert%22}"
+            return max(value for line in request("GET", join(self.node, 8428), query).text.splitlines()
+                       for value in json.loads(line)["values"] if value and value > 0)  # a stale marker is null or NaN
 
-        self.kubectl("exec", pod, "--", "sh", "-c", "(sleep 1; kill 1) >/dev/null 2>&1 &")
-        wait_for("the restart", lambda: status()["restartCount"] == count and status()["ready"], PATIENCE, every=2)
-        self.wait_slots(2)  # more than a scrape interval
+        before = latest_start()
+        self.kubectl("exec", min(self.pod_names("vmalert")), "--", "sh", "-c", "(sleep 1; kill 1) >/dev/null 2>&1 &")
+        wait_for("the restart", lambda: latest_start() > before, PATIENCE, every=2)
 
     def pending_pods_and_restarts(self):
         self.kubectl("cordon", "node")
         self.kubectl("delete", "pod", "alertmanager-1", "alertmanager-2")
-        for count in range(1, 5):
-            self.restart_vmalert(min(self.pod_names("vmalert")), count)
+        for _ in range(5):
+            self.restart_vmalert()
         self.wait_warning("TocsinReplicasMissing", job="alertmanager")
         self.assertEqual([pod["status"]["phase"] for pod in self.pods("alertmanager")], ["Running", "Pending", "Pending"])
         self.kubectl("uncordon", "node")
