@@ -5,7 +5,6 @@
 #pragma once
 #include "alertmanager/alerts/alert_replica.h"
 #include "alertmanager/alerts/alert_replication.h"
-#include "alertmanager/alerts/recipient_hashes.h"
 #include "base/text/codec/digest.h"
 
 #define EXPIRY_ROUND_INTERVAL DUR_SECONDS(1)
@@ -39,6 +38,11 @@ struct expiry {
     struct waiter waiter;
 };
 
+struct recipient { // of one receiver
+    uint8_t digest[SHA256_BYTES];
+    uint64_t hash; // the digest's slow hash; 0: not needed yet
+};
+
 struct routing {
     struct config *config;        // a reference; NULL: no configuration is active yet
     uint64_t routes, recipients;  // the two hashes that peers compare before they merge alerts
@@ -46,7 +50,7 @@ struct routing {
     mono_ns rollout_until;
     struct timer timer; // rereads the receivers' files
 
-    struct recipient_hashes receivers;
+    struct recipient *receivers; // in the order of config->receivers
     struct route_list matched;
     struct channel *channel; // announces `whole`
     uint64_t whole;          // routes ^ recipients
