@@ -70,6 +70,7 @@ class Edits(unittest.TestCase):
                 report = report_of(config.replace(old, new))
                 self.assertEqual(report["verdict"], "different")
                 self.assertIn(expected, str([d["shadow"] for d in report["differences"] if d["kind"] == "configuration"]))
+        self.assertEqual(report_of(config.replace("key, url", "key, severity: error, url"))["differences"], [])
         report = report_of(config)
         self.assertEqual(report["differences"], [])
         self.assertRegex(str(report["unseen"]), "masks these settings.*routing_key")

@@ -21,7 +21,7 @@ static const char *const PATH_KEYS[] = {
     "webhook_url",  "webhook_url_file", "smarthost",    "routing_key_file",
     "service_key",  "service_key_file", "api_key_file", "user_key_file",
     "chat_id_file", "send_resolved"};
-// The settings by which a service decides whether to wake somebody.
+// The settings by which a service decides how urgently to notify.
 static const char *const PRIORITY_KEYS[] = {"priority", "severity", "message_type",
                                             "disable_notifications"};
 
@@ -48,7 +48,8 @@ static str setting_of(const struct destination *x, const char *key, struct arena
 {
     const struct yaml_field *f = x->type ? yaml_struct_field(x->type, str_c(key)) : NULL;
     str text = text_of(x->settings, key);
-    if (!f || text.n == 0)
+    // Upstream prints PagerDuty's default severity, but only after its first notification.
+    if (!f || text.n == 0 || (str_eq(str_c(key), S("severity")) && str_eq(text, S("error"))))
         return S("");
     if (f->type == YAML_T_SECRET || f->print == yaml_print_secret_url)
         return S(YAML_SECRET_TEXT);
