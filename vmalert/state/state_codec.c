@@ -364,6 +364,18 @@ static bool decode_change(void *owner, str record, struct err *err)
     return decode_record(owner, record, err);
 }
 
+static bool skip_record(UNUSED void *owner, UNUSED str record, UNUSED struct err *err)
+{
+    return true;
+}
+
+uint64_t state_generation_of(str header)
+{
+    struct frames_scan scan;
+    frames_scan(header, KIND, skip_record, NULL, &scan);
+    return scan.generation;
+}
+
 static void decode_file(struct decoder *d, struct file_reader *file, frames_record_fn *decode)
 {
     struct frames_scan scan;

@@ -62,6 +62,9 @@ struct state_report {
     struct err damage;      // the first damage found, or ERR_NONE
 };
 
+// Changes belong to the snapshot with the same generation. Returns 0 for an invalid header.
+uint64_t state_generation_of(str header);
+
 // Adds the alerts of every intact record to the detached alerts, up to each rule's memory quota.
 // `changes` may be NULL.
 void state_decode(struct file_reader *snapshot, struct file_reader *changes,

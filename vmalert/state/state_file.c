@@ -67,14 +67,12 @@ static bool is_missing(const struct state_file *f, str path)
     return !env_file_read_at(f->env, path, 0, 1, &first, &err) && err.code == ERR_NOT_FOUND;
 }
 
-// The changes of an earlier snapshot have another generation in their header.
-static bool has_changes(const struct state_file *f)
+static uint64_t generation_of(const struct state_file *f, str path) // 0: it has no valid header
 {
-    defer(buf_done) struct buf snapshot = {0}, changes = {0};
+    defer(buf_done) struct buf header = {0};
     struct err err = ERR_INIT;
-    return env_file_read_at(f->env, f->changes_path, 0, FRAMES_HEADER_BYTES, &changes, &err) &&
-           env_file_read_at(f->env, f->path, 0, FRAMES_HEADER_BYTES, &snapshot, &err) &&
-           str_eq(buf_str(&snapshot), buf_str(&changes));
+    env_file_read_at(f->env, path, 0, FRAMES_HEADER_BYTES, &header, &err);
+    return state_generation_of(buf_str(&header));
 }
 
 static void load(struct state_file *f, struct detached_alerts *into)
@@ -93,8 +91,15 @@ static void load(struct state_file *f, struct detached_alerts *into)
     }
     defer(file_reader_done) struct file_reader file = file_reader_open(f->env, f->path);
     defer(file_reader_done) struct file_reader changes = file_reader_open(f->env, f->changes_path);
-    state_decode(&file, has_changes(f) ? &changes : NULL, f->opt.shared, f->opt.lookback, into,
+    uint64_t generation = generation_of(f, f->changes_path);
+    bool has_changes = generation && generation == generation_of(f, f->path);
+    state_decode(&file, has_changes ? &changes : NULL, f->opt.shared, f->opt.lookback, into,
                  &report);
+    if (!generation && !is_missing(f, f->changes_path)) {
+        err_set(&report.damage, ERR_SYNTAX, "the file of its latest changes is unreadable");
+        env_file_rename(f->env, f->changes_path,
+                        arena_printf(&f->mem, "%.*s.set-aside", STR(f->changes_path)), NULL);
+    }
     f->recorded_until = report.recorded_until;
     if (file.err.code != ERR_NONE)
         set_aside(f, ".unreadable",

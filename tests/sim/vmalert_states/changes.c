@@ -79,11 +79,26 @@ static void small_changes_replace_the_snapshot_once_a_minute(UNUSED void **state
     scene_done(&s);
 }
 
+static void unreadable_changes_are_reported_once(UNUSED void **state)
+{
+    struct scene s;
+    start(&s);
+    uint64_t sum = sum_of_alerts(&s);
+    scene_stop(&s);
+    sim_disk_put(s.node, STATE_FILE ".changes", S(""));
+    scene_start(&s, STORAGE);
+    assert_int_equal(scene_logged(&s, "changes is unreadable"), 1);
+    assert_int_equal(sum_of_alerts(&s), sum);
+    assert_false(sim_disk_get(s.node, STATE_FILE ".changes", &(struct buf){.mem = &s.mem}));
+    scene_done(&s);
+}
+
 int test_changes(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_restart_restores_the_last_evaluation),
         cmocka_unit_test(small_changes_replace_the_snapshot_once_a_minute),
+        cmocka_unit_test(unreadable_changes_are_reported_once),
     };
     return run_group("changes", tests);
 }
