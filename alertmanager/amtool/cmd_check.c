@@ -111,11 +111,13 @@ static bool check_overlay(struct check *c, struct overlay *o)
 }
 
 // Whether a server with --config.strict-files would start. What it would only report is a warning.
-static bool check_client_files(struct check *c, const struct config *config, struct err *err)
+static bool check_client_files(struct check *c, struct config *config, struct err *err)
 {
     if (config->sources.unlisted.count > 0)
         return err_set(err, ERR_IO, "include: " GLOB_UNLISTED_TEXT,
                        STR(config->sources.unlisted.items[0]));
+    if (!config_open(config, c->amtool->env, err))
+        return err_wrap(err, "a receiver cannot use a file");
     struct file_checks *files = file_checks_new(c->amtool->env);
     client_files_add(files, config, false);
     file_checks_run(files);
@@ -128,7 +130,7 @@ static bool check_client_files(struct check *c, const struct config *config, str
     return ok;
 }
 
-static void check_loaded(struct check *c, const struct config *config)
+static void check_loaded(struct check *c, struct config *config)
 {
     buf_printf(&c->amtool->out,
                "  SUCCESS\n"

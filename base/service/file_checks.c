@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/service/file_checks.h"
 
+#include "base/text/unicode.h"
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -255,7 +256,7 @@ static bool check_content(struct env *env, const struct subject *s, str text, st
     case CONTENT_TEXT:
         return str_trim(text).n > 0 || err_set(err, ERR_INVALID, "%.*s is empty", STR(source));
     case CONTENT_URL:
-        return check_url(str_trim(text), source, err);
+        return check_url(str_trim_unicode(text), source, err);
     case CONTENT_CA:
         return env_tls_is_usable(env, text, NULL) ||
                err_set(err, ERR_INVALID, "%.*s holds no CA certificate", STR(source));

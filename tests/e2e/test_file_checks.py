@@ -90,12 +90,15 @@ class Alertmanager(Files):
             code, output = self.check_config("--config.strict-files")
             self.assertEqual((code, "strictFiles: false" in output, self.check_config()[0]), (expected, expected, 0), output)
         self.assertIn("WARNING: team/webhook[1] cannot use a file", output)
+        chat = {"api_url": self.sink.url("chat"), "token_id": "a", "token_file": self.missing}
+        self.world.write("am.yml", json.dumps({"route": {"receiver": "a"}, "receivers": [{"name": "a", "rocketchat_configs": [chat]}]}))
+        self.assertEqual((self.check_config()[0], self.check_config("--config.strict-files")[0]), (0, 1))
 
     def test_a_url_file_with_more_than_a_url_is_only_reported(self):
         url = self.sink.url("secret")
         wrong = [f'"{url}"', f"'{url}'\n", f"# pager\n{url}", f"{url}\n# pager", f"{url} # pager", f"URL={url}",
                  f'"{url}/{{{{ .Status }}}}"']
-        right = [f" {url}\r\n", f"{url}/a b#c", url.upper(), f'{url}/{{{{ or\n.Status " #" }}}}', f'{{{{ "{url}" }}}}']
+        right = [f"\xa0 {url}\r\n", f"{url}/a b#c", url.upper(), f'{url}/{{{{ or\n.Status " #" }}}}', f'{{{{ "{url}" }}}}']
         paths = [self.world.write(f"url{i}", text) for i, text in enumerate(wrong + right)]
         hooks = [{"url_file": path} for path in paths]
         am = self.server(*hooks[1:], flags=["--config.strict-files"]).start()
