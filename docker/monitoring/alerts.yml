@@ -201,7 +201,7 @@ groups:
   # recognised by its cluster, but only under a name that rules out a job for all kinds of pods.
   - alert: TocsinReplicaDown
     expr: >-
-      up == 0 and on (job, instance) last_over_time(tocsin_safe_mode[1d])
+      up == 0 and on (job, instance, namespace, app) last_over_time(tocsin_safe_mode[1d])
       or (up{job=~".*(alertmanager|vmalert|tocsin).*"} or up{app=~".*(alertmanager|vmalert|tocsin).*"}) == 0
       and on (job, namespace, app) last_over_time(tocsin_safe_mode[1d])
     for: 10m
