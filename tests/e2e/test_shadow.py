@@ -326,6 +326,8 @@ class Shadow(unittest.TestCase):
         wait_for("both rules", lambda: [(r["health"], r["lastSamples"]) for r in rules()] == [("ok", 1)] * 2, alive=[vmalert])
         self.assertEqual(paths, {"/api/v1/query"})
         vmalert.stop()
+        _, output = self.world.run("both", [*vmalert.argv, f"-remoteWrite.url=http://{address}"])
+        self.assertIn("-remoteWrite.blackhole and -remoteWrite.url exclude each other", output)
 
     def test_vmalert(self):
         def server(*looks):

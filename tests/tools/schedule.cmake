@@ -39,7 +39,7 @@ endforeach()
 string(APPEND script [[
 set_tests_properties(sim_gossip sim_rate_limits sim_vmalert sim_vmalert_senders model_claims_design
   reference_secret_mistakes e2e_chart e2e_production trial_seed_3283 trial_seed_7227 trial_quiet_day_short
-  interop_migration_there_and_back
+  interop_hovering interop_migration_there_and_back
   PROPERTIES LABELS slow)
 ]])
 
