@@ -28,7 +28,8 @@ bool silences_mutes(struct silences *s, struct labels *l, struct silence_ids *re
 {
     time_ns now = env_now(s->env);
     silence_index_advance(&s->index, &s->store.items, now);
-    silences_follow_occurrences(s, now);
+    if (s->configured.slots.count > 0) // this runs for each alert of each flush
+        silences_follow_occurrences(s, now);
     time_ns ends_at = now;
     size_t matched;
     struct silence_slot *const *slots = silence_index_match(&s->index, l, &matched);
