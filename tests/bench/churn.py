@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The memory of vmalert and three peers under a steady churn of short alerts, once a minute.
 
-Five new alerts a second fire for 20 s, each in a group of its own. The retention is ten minutes, so memory levels off within the hour.
+Five new alerts a second fire for 20 s, each in a group of its own. The retention is ten minutes.
 
     TOCSIN_BIN=build/opt/bin tests/bench/churn.py
 """
