@@ -16,7 +16,7 @@ from harness import World, am_config  # noqa: E402
 from receiver import Receiver  # noqa: E402
 
 PER_SECOND, FIRING_SECONDS, MINUTES = 5, 20, 70
-RULES = "groups: [{name: g, interval: 5s, rules: [{alert: Down, expr: down, annotations: {summary: '{{ $labels.pod }} is down'}}]}]"
+RULES = "groups: [{name: g, interval: 5s, rules: [{alert: Down, expr: down, annotations: {summary: '{{ $labels.pod }}'}}]}]"
 
 
 def firing(_: dict[str, str]) -> bytes:

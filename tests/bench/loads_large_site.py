@@ -11,13 +11,16 @@ from harness import request, wait_for
 from loads_alertmanager import alertmanager, cluster_of_three, whole_cpu_of
 from measuring import Stub, Trial, cpu_seconds, load, peak_mb
 
-ANNOTATIONS = {"summary": "The disk of {{ $labels.instance }} fills up", "runbook_url": "https://runbooks.example.org/node/disk-fills-up",
-               "description": "The file system on {{ $labels.instance }} has little space left, and will be full within four hours."}
+ANNOTATIONS = {
+    "summary": "The disk of {{ $labels.instance }} fills up",
+    "runbook_url": "https://runbooks.example.org/node/disk-fills-up",
+    "description": "The file system on {{ $labels.instance }} has little space left, and will be full within four hours."}
 
 
 def teams_config(teams: range, address: str) -> str:
     return json.dumps({
-        "route": {"receiver": "team-0", "group_wait": "1h", "routes": [{"receiver": f"team-{i}", "match": {"team": i}} for i in teams]},
+        "route": {"receiver": "team-0", "group_wait": "1h",
+                  "routes": [{"receiver": f"team-{i}", "match": {"team": i}} for i in teams]},
         "receivers": [{"name": f"team-{i}", "webhook_configs": [{"url": f"http://{address}/{i}"}]} for i in teams]})
 
 

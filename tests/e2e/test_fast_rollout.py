@@ -25,7 +25,8 @@ class FastRollout(unittest.TestCase):
         wait_for("the cluster", lambda: all(peer.is_settled(2) for peer in peers), alive=peers)
         for peer in peers:
             peer.post_alerts([alert("Down", 3600, team=team) for team in TEAMS])
-        wait_for("the failures", lambda: sum(p.metric("alertmanager_notification_requests_failed_total") for p in peers) >= len(TEAMS))
+        wait_for("the failures",
+                 lambda: sum(p.metric("alertmanager_notification_requests_failed_total") for p in peers) >= len(TEAMS))
         for name in "cd":
             peers.pop(0).stop()
             start(name, ["new", *TEAMS])

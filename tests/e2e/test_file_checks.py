@@ -91,7 +91,8 @@ class Alertmanager(Files):
             self.assertEqual((code, "strictFiles: false" in output, self.check_config()[0]), (expected, expected, 0), output)
         self.assertIn("WARNING: team/webhook[1] cannot use a file", output)
         chat = {"api_url": self.sink.url("chat"), "token_id": "a", "token_file": self.missing}
-        self.world.write("am.yml", json.dumps({"route": {"receiver": "a"}, "receivers": [{"name": "a", "rocketchat_configs": [chat]}]}))
+        config = {"route": {"receiver": "a"}, "receivers": [{"name": "a", "rocketchat_configs": [chat]}]}
+        self.world.write("am.yml", json.dumps(config))
         self.assertEqual((self.check_config()[0], self.check_config("--config.strict-files")[0]), (0, 1))
 
     def test_a_url_file_with_more_than_a_url_is_only_reported(self):

@@ -318,9 +318,11 @@ class Shadow(unittest.TestCase):
             return request("GET", address, "/api/v1/rules").json()["data"]["groups"][0]["rules"]
 
         paths, address = set(), f"127.0.0.1:{free_port()}"
-        file = self.world.write("rules.yml", "groups: [{name: g, interval: 1s, rules: [{record: r, expr: up}, {alert: A, expr: r}]}]")
+        file = self.world.write("rules.yml",
+                                "groups: [{name: g, interval: 1s, rules: [{record: r, expr: up}, {alert: A, expr: r}]}]")
         text = next(block for block in blocks("shadow.md", "sh") if block.startswith("vmalert "))
-        for old, new in ("\\\n", ""), ("rules/*.yml", file), ("vm.example.org:8428", serve(self, respond)), ("127.0.0.1:8980", address):
+        for old, new in [("\\\n", ""), ("rules/*.yml", file), ("vm.example.org:8428", serve(self, respond)),
+                         ("127.0.0.1:8980", address)]:
             text = text.replace(old, new)
         vmalert = Process(self.world, "vmalert", [self.world.program("vmalert"), *shlex.split(text)[1:]], ours=True).start()
         wait_for("both rules", lambda: [(r["health"], r["lastSamples"]) for r in rules()] == [("ok", 1)] * 2, alive=[vmalert])

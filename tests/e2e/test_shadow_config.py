@@ -63,8 +63,8 @@ class Edits(unittest.TestCase):
         config = CONFIG.replace("URL", sink.url("source")).replace("ADDRESS", sink.address)
         source = world.alertmanager("source", config, packaged=packaged, cluster=False).start()
         source.post_alerts([alert(name, 3600, team="db") for name in ("Down", "Slow")])
-        shadow = world.alertmanager("shadow", config, flags=[f"--shadow.of=http://{source.address}", "--shadow.poll-interval=100ms"])
-        shadow.start()
+        flags = [f"--shadow.of=http://{source.address}", "--shadow.poll-interval=100ms"]
+        shadow = world.alertmanager("shadow", config, flags=flags).start()
         for old, new, expected in EDITS:
             with self.subTest(old):
                 report = report_of(config.replace(old, new))

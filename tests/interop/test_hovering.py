@@ -78,7 +78,8 @@ class Hovering(unittest.TestCase):
                  "firing" in request("GET", source.address, "/api/v1/query?query=ALERTS&nocache=1").text)
         flags = ["-notifier.blackhole", f"-remoteRead.url=http://{source.address}", "-datasource.queryStep=5m"]
         vmalert = self.world.vmalert("v", self.rules + "    for: 10m\n", source.address, [], flags).start()
-        self.assertEqual(wait_for("the restore", lambda: [(a["labels"]["host"], a["state"]) for a in alerts(vmalert)]), [("db", "firing")])
+        restored = wait_for("the restore", lambda: alerts(vmalert))
+        self.assertEqual([(a["labels"]["host"], a["state"]) for a in restored], [("db", "firing")])
 
     def test_restore_from_victoriametrics(self):
         self.restore(self.world.victoria_metrics().start())
