@@ -4,9 +4,14 @@
 // does no less: once its journal waits for the disk, a file system lets writers wait as well.
 // With $HANGING_CALLS=syncs, only fsync and fdatasync wait.
 //
+// While $HANGING_WHILE exists, the syncs of paths that match the pattern $FAILING_SYNCS fail.
+//
 // While the named pipe $HANGING_WHILE exists, it is opened in place of the file $HANGING_FILE.
 #include <dlfcn.h>
+#include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -26,13 +31,30 @@ static void wait_for_disk(const char *path, bool is_sync)
         usleep(10000);
 }
 
+static void path_of(int fd, char path[PATH_MAX])
+{
+    char link[64];
+    snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+    ssize_t n = readlink(link, path, PATH_MAX - 1);
+    path[n > 0 ? n : 0] = '\0';
+}
+
 static void wait_for_fd(int fd, bool is_sync)
 {
-    char link[64], path[4096];
-    snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
-    ssize_t n = readlink(link, path, sizeof(path) - 1);
-    path[n > 0 ? n : 0] = '\0';
+    char path[PATH_MAX];
+    path_of(fd, path);
     wait_for_disk(path, is_sync);
+}
+
+static bool sync_fails(int fd) // sets errno if so
+{
+    char path[PATH_MAX];
+    path_of(fd, path);
+    const char *pattern = getenv("FAILING_SYNCS"), *flag = getenv("HANGING_WHILE");
+    if (!pattern || !flag || fnmatch(pattern, path, 0) != 0 || access(flag, F_OK) != 0)
+        return false;
+    errno = EIO;
+    return true;
 }
 
 // NOLINTBEGIN(readability-inconsistent-declaration-parameter-name): libc's names are reserved
@@ -71,13 +93,13 @@ int ftruncate(int fd, off_t bytes)
 int fsync(int fd)
 {
     wait_for_fd(fd, true);
-    return REAL(fsync)(fd);
+    return sync_fails(fd) ? -1 : REAL(fsync)(fd);
 }
 
 int fdatasync(int fd)
 {
     wait_for_fd(fd, true);
-    return REAL(fdatasync)(fd);
+    return sync_fails(fd) ? -1 : REAL(fdatasync)(fd);
 }
 
 int rename(const char *from, const char *to)

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A disk that hangs: alerts are taken and told all the same, nothing is promised that is not so, and
+"""A disk that hangs or fails: alerts are taken and told all the same, nothing is promised that is not so, and
 once the disk is back it has everything."""
 
+import pathlib
 import resource
 import threading
 import time
 import unittest
 
-from hanging_disk import HangingDisk
+from hanging_disk import TEMPORARY, FailingSyncs, HangingDisk
 from harness import World, alert, am_config, holds, request, rfc3339, under_load, wait_for
 
 ANSWER_MAX = 5  # seconds that the disk is given
@@ -150,6 +151,55 @@ class Syncs(unittest.TestCase):
     def test_the_notification_log_before_the_next_notification(self):
         self.start("nflog")
         self.check_waits(lambda name: self.notify(name, count=2))
+
+
+class FailedSyncs(unittest.TestCase):
+    """A write that succeeds counts for nothing if its sync fails."""
+
+    def start(self, pattern):
+        world = self.enterContext(World())
+        self.sink = world.sink()
+        am = world.alertmanager("am", am_config(self.sink.url("am"), group_wait="10ms"), cluster=False)
+        failing = FailingSyncs(world, am, pattern)
+        return am.start(), failing
+
+    def test_alerts_are_notified_but_nothing_is_muted(self):
+        am, failing = self.start("*.journal*")
+
+        def change_each_state(name):
+            firing = alert(name, ends_in=600)
+            am.post_alerts([firing])
+            self.sink.wait(1, alive=[am], name=name)
+            ack = request("POST", am.address, "/api/v2/acknowledgements", {"alerts": [firing], "createdBy": "test"})
+            return ack.status, silence(am, name).status
+
+        self.assertEqual(change_each_state("First"), (200, 200))  # After this the journals are open.
+        with failing:
+            self.assertEqual(change_each_state("Second"), (500, 500))
+            self.assertEqual(len(am.get("/api/v2/silences").json()), 1)
+            self.assertEqual(len(am.get("/api/v2/acknowledgements").json()), 1)
+            for state in ("silences", "acks.state", "alerts.state", "ledger.state", "nflog"):
+                wait_for(f"the error of {state}", lambda: f"sync {am.data}/{state}.journal" in am.log(), alive=[am])
+            am.kill()
+
+    def check_journal_outlives_snapshot(self, pattern):
+        am, failing = self.start(pattern)
+        snapshot = pathlib.Path(am.data, "silences")
+        self.assertEqual(silence(am, "First").status, 200)
+        with failing:
+            path = "/api/v2/silence/" + silence(am, "Second").json()["silenceID"]
+            am.terminate()
+            am.wait_exit()
+        self.assertIn("input/output error", am.log().lower())
+        snapshot.unlink(missing_ok=True)  # A power cut loses what was not synced.
+        self.assertEqual(am.start().get(path).status, 200)
+        am.stop()
+
+    def test_the_journal_stays_until_the_snapshot_is_synced(self):
+        self.check_journal_outlives_snapshot("silences" + TEMPORARY)
+
+    def test_the_journal_stays_until_the_directory_is_synced(self):
+        self.check_journal_outlives_snapshot("am.data")
 
 
 if __name__ == "__main__":

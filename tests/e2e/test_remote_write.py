@@ -16,7 +16,8 @@ import urllib.parse
 import zlib
 
 import mock_http
-from harness import Process, World, metrics, request, wait_for
+from hanging_disk import FailingSyncs
+from harness import Process, World, holds, metrics, request, wait_for
 from state_files import OBEYING_PERMISSIONS, set_permissions
 
 OUTAGE_SECONDS = 600 if os.environ.get("TOCSIN_NIGHTLY") == "1" else 9
@@ -139,6 +140,20 @@ class RemoteWrite(unittest.TestCase):
         self.assertEqual(v.metric("vmalert_remotewrite_dropped_rows_total"), 0)
         v.stop()
 
+    def test_samples_are_unsaved_until_they_are_synced(self):
+        source, down = Server(self), Server(self, 503)
+        v = self.vmalert(source, [down.address], FOLDER)
+        failing = FailingSyncs(self.world, v, "*.spool")
+        v.start()
+        wait_for("an open segment", lambda: any(map(os.path.getsize, glob.glob(self.world.folder + "/queues/*/*.spool"))),
+                 alive=[v])
+        with failing:
+            wait_for("the failure", lambda: of_target(v, "disk_failing"), alive=[v])
+            self.assertGreater(of_target(v, "unsaved_rows"), 0)
+        wait_for("the recovery", lambda: not of_target(v, "disk_failing"), alive=[v])
+        self.assertEqual(of_target(v, "dropped_rows_total"), 0)
+        v.kill()
+
     def test_on_a_full_volume_the_oldest_go_and_all_else_goes_on(self):
         mount = ["unshare", "--map-root-user", "--mount", "sh", "-c",
                  'mkdir -p queues && mount -t tmpfs -o size=64m tmpfs queues && exec "$@"', "sh"]
@@ -246,12 +261,26 @@ class RemoteWrite(unittest.TestCase):
             rule, done = struct.unpack("<QQ", f.read()[-16:])
         return rule, done // 600_000_000_000
 
+    def replay(self, source, target):
+        times = [time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(BEGINNING + s)) for s in (0, 3600)]
+        return self.vmalert(source, [target.address], FOLDER, "-replay.timeFrom=" + times[0],
+                            "-replay.timeTo=" + times[1], "-replay.maxDatapointsPerQuery=10", "-replay.rulesDelay=10ms",
+                            rules=(RULES % "1m").replace("expr: y", "expr: y, for: 25m"))
+
+    def test_a_replay_has_no_checkpoint_until_its_samples_are_synced(self):
+        source = Server(self)
+        source.ranges_max = 4
+        v = self.replay(source, Server(self, 503))
+        with FailingSyncs(self.world, v, "*.spool"):
+            Process.start(v)
+            wait_for("the failure", lambda: "continues in memory" in v.log(), alive=[v])
+            holds("no checkpoint", lambda: not os.path.exists(self.world.folder + "/queues/replay"), 0.5)
+        wait_for("the checkpoint", lambda: self.noted() == (0, 4), alive=[v])
+        v.kill()
+
     def test_a_replay_goes_on_where_it_was_killed(self):
         source, database = Server(self), self.world.victoria_metrics()
-        times = [time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(BEGINNING + s)) for s in (0, 3600)]
-        v = self.vmalert(source, [database.address], FOLDER, "-replay.timeFrom=" + times[0],
-                         "-replay.timeTo=" + times[1], "-replay.maxDatapointsPerQuery=10", "-replay.rulesDelay=10ms",
-                         rules=(RULES % "1m").replace("expr: y", "expr: y, for: 25m"))
+        v = self.replay(source, database)
         for source.ranges_max, place in ((4, (0, 4)), (8, (1, 2))):
             Process.start(v)
             wait_for("its note", lambda: self.noted() == place, alive=[v])

@@ -5,13 +5,14 @@ data/vmalert-1 has a state file of format 1, written by stored() below with RULE
 host a for every rule and then nothing for Kept. Its rule file was named rules.yml.
 """
 
+import itertools
 import os
 import pathlib
 import shutil
 import unittest
 
 import json_server
-from hanging_disk import HangingDisk
+from hanging_disk import TEMPORARY, FailingSyncs, HangingDisk
 from harness import World, alert, free_port, wait_for
 from state_files import OBEYING_PERMISSIONS, set_permissions
 
@@ -129,6 +130,35 @@ class State(unittest.TestCase):
         vmalert.terminate()
         self.assertEqual(vmalert.wait_exit(), 1)
         self.assertIn("the disk does not respond", vmalert.log())
+
+    def test_a_snapshot_that_is_not_synced_replaces_nothing(self):
+        vmalert = stored(self.world, "vmalert")
+        shutil.copytree(DATA / "vmalert-1", vmalert.data)
+        path = pathlib.Path(vmalert.data, "vmalert.state")
+        before = path.read_bytes()
+        with FailingSyncs(self.world, vmalert, path.name + TEMPORARY):
+            vmalert.start()
+            wait_for("a failed write", lambda: vmalert.metric("tocsin_state_write_errors_total"), alive=[vmalert])
+            self.assertEqual(path.read_bytes(), before)
+        vmalert.stop()
+        self.assertNotEqual(path.read_bytes(), before)
+
+    def test_changes_that_are_not_synced_are_a_failed_write(self):
+        new_hosts = itertools.count(100)
+
+        def datasource(*_):  # One alert changes, in a state that is too large to be written whole each time.
+            result = [{"metric": {"host": f"{i:0500}"}, "value": [1, "1"]} for i in (*range(100), next(new_hosts))]
+            return 200, {"status": "success", "data": {"resultType": "vector", "result": result}}
+
+        vmalert = stored(self.world, "vmalert", datasource=json_server.serve(self, datasource))
+        self.world.write("rules.yml", "groups: [{name: g, interval: 500ms, rules: [{alert: A, expr: up}]}]")
+        path = pathlib.Path(vmalert.data, "vmalert.state.changes")
+        with FailingSyncs(self.world, vmalert, path.name + TEMPORARY):
+            vmalert.start()
+            wait_for("a failed write", lambda: vmalert.metric("tocsin_state_write_errors_total"), alive=[vmalert])
+            self.assertFalse(path.exists())
+        vmalert.stop()
+        self.assertIn("is written again", vmalert.log())
 
     def test_only_a_running_vmalert_with_the_flag_skips_files(self):
         argv = stored(self.world, "vmalert").argv + ["-rule=" + self.world.write("invalid.yml", "groups: [")]
