@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The HTTP client: name, connection, request, response; one connection per call.
 #include "base/core/alloc.h"
+#include "base/model/httpconf.h"
 #include "tests/sim/sim_internal.h"
 #include "tests/support/request_body.h"
 
@@ -266,6 +267,16 @@ static void put_header(struct sim_message *m, str name, str value)
         (struct http_header){arena_str(&m->mem, name), arena_str(&m->mem, value)};
 }
 
+// Of a client's credentials, only a token that is given as text is simulated.
+static void put_token(struct sim_message *m, const struct httpconf *conf)
+{
+    if (conf && conf->auth == HTTPCONF_AUTHORIZATION && conf->credentials.text.n &&
+        !http_header_find(m->headers, m->header_count, S("Authorization")).n)
+        put_header(
+            m, S("Authorization"),
+            arena_printf(&m->mem, "%.*s %.*s", STR(conf->type), STR(conf->credentials.text)));
+}
+
 static struct sim_message *make_request(const struct http_call *call,
                                         const struct http_request *request, str target)
 {
@@ -275,10 +286,11 @@ static struct sim_message *make_request(const struct http_call *call,
     m->method = arena_str(&m->mem, request->method.n ? request->method : S("GET"));
     m->target = arena_str(&m->mem, target);
     m->body = http_request_body(request, call->owner, &m->mem);
-    m->headers = arena_array(&m->mem, struct http_header, request->header_count + 2);
+    m->headers = arena_array(&m->mem, struct http_header, request->header_count + 3);
     put_header(m, S("Host"), call->host_port);
     for (size_t i = 0; i < request->header_count; i++)
         put_header(m, request->headers[i].name, request->headers[i].value);
+    put_token(m, request->conf);
     if (m->body.n)
         put_header(m, S("Content-Length"), arena_printf(&m->mem, "%zu", m->body.n));
     return m;

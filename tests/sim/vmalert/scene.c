@@ -2,12 +2,14 @@
 #include "tests/sim/vmalert/scene.h"
 
 #include "base/text/json/json.h"
+#include "tests/sim/tokens.h"
 
 // ---- the world around --------------------------------------------------------------------------
 
 static void answer_query(void *owner, const struct http_exchange *request,
                          struct sim_http_answer *answer)
 {
+    check_token(request, "datasource");
     struct scene *s = owner;
     struct arena mem = {0};
     struct url_params params;
@@ -60,6 +62,7 @@ static int64_t number_of(str name)
 static void take_alerts(void *owner, const struct http_exchange *request,
                         struct sim_http_answer *answer)
 {
+    check_token(request, "notifier");
     struct manager *m = owner;
     struct arena mem = {0};
     struct err err = ERR_INIT;
@@ -156,15 +159,17 @@ struct vmalert *scene_start(struct scene *s, struct sim_node *node, const char *
     struct err err = ERR_INIT;
     struct vmalert_options *opt = arena_new(&s->mem, struct vmalert_options);
     struct flags flags = vmalert_flags(opt, &s->mem);
-    char *argv[16] = {"vmalert",
+    char *argv[20] = {"vmalert",
                       "-rule=/rules/*.yml",
                       "-datasource.url=http://10.0.0.10:8428",
                       "-notifier.url=http://10.0.0.20:9093,http://10.0.0.21:9093/",
+                      TOKEN_FLAG("datasource"),
+                      TOKEN_FLAG("notifier"),
                       "-httpListenAddr=:8880",
                       "-rule.evalDelay=0s",
                       "-rule.keepFiringOnPartialResponse=1h",
                       "-datasource.queryTimeout=20s"};
-    int argc = 8;
+    int argc = 10;
     for (str left = str_c(more), one; left.n; argc++) {
         str_cut(left, ' ', &one, &left);
         argv[argc] = arena_c(&s->mem, one);

@@ -6,6 +6,7 @@
 #include "base/text/codec/compress.h"
 #include "base/text/json/json.h"
 #include "tests/sim/seeds.h"
+#include "tests/sim/tokens.h"
 #include "tests/support/check.h"
 #include "vmalert/app.h"
 #include "vmalert/write/write_request.h"
@@ -105,6 +106,7 @@ static double rule_value(const struct lab *l, str query, int64_t ts_s)
 
 static void on_query(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
 {
+    check_token(x, "datasource");
     struct lab *l = owner;
     struct url_params params;
     struct zoned_time at;
@@ -129,6 +131,7 @@ static void on_query(void *owner, const struct http_exchange *x, struct sim_http
 
 static void on_write(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
 {
+    check_token(x, "remoteWrite");
     struct lab *l = owner;
     defer(buf_done) struct buf plain = {0};
     answer->status = l->do_writes_fail ? 503 : 204;
@@ -144,6 +147,7 @@ static void on_write(void *owner, const struct http_exchange *x, struct sim_http
 // Like Alertmanager, it rejects an alert that ends before it starts.
 static void on_alerts(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
 {
+    check_token(x, "notifier");
     struct lab *l = owner;
     answer->status = x->body.n ? 200 : 405;
     json_each (alert, json_parse(x->body.n ? x->body : S("[]"), false, &l->mem, NULL)) {
@@ -179,14 +183,17 @@ static void put_rules(struct lab *l, const struct instance *v)
 static void start(struct lab *l, size_t index, const char *more)
 {
     struct instance *v = &l->instances[index];
-    char *argv[12] = {"vmalert",
+    char *argv[16] = {"vmalert",
                       "-rule=/rules/*",
                       "-storageDataPath=/data",
+                      TOKEN_FLAG("datasource"),
+                      TOKEN_FLAG("remoteWrite"),
+                      TOKEN_FLAG("notifier"),
                       "-httpListenAddr=:8880",
                       "-datasource.url=http://10.0.0.10:80",
                       "-remoteWrite.url=http://10.0.0.11:80",
                       "-notifier.url=http://10.0.0.12:80"};
-    int argc = 7;
+    int argc = 10;
     for (str left = str_c(more), one; left.n; argc++) {
         str_cut(left, ' ', &one, &left);
         argv[argc] = arena_c(&l->mem, one);

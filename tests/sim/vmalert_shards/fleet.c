@@ -2,6 +2,7 @@
 #include "tests/sim/vmalert_shards/fleet.h"
 
 #include "base/text/json/json.h"
+#include "tests/sim/tokens.h"
 
 #define SOURCE_IP   "10.0.0.10"
 #define NOTIFIER_IP "10.0.0.20"
@@ -17,6 +18,7 @@ static struct member *caller_of(struct fleet *f, const struct http_exchange *x)
 // The expressions "broken" and "hanging" are so for every member.
 static void on_query(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
 {
+    check_token(x, "datasource");
     struct fleet *f = owner;
     struct member *m = caller_of(f, x);
     defer(arena_done) struct arena mem = {0};
@@ -50,6 +52,7 @@ static time_ns time_of(const json *alert, str name)
 
 static void on_alerts(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
 {
+    check_token(x, "notifier");
     struct fleet *f = owner;
     enum fault fault = caller_of(f, x)->fault;
     defer(arena_done) struct arena mem = {0};
@@ -192,6 +195,8 @@ void member_start(struct member *m)
         "vmalert",
         "-rule=/rules/*.yml",
         "-rule.evalDelay=0s",
+        TOKEN_FLAG("datasource"),
+        TOKEN_FLAG("notifier"),
         arena_c(mem, arena_printf(mem, "-evaluationInterval=%.0fs", dur_to_seconds(INTERVAL))),
         arena_c(mem, arena_printf(mem, "-datasource.url=http://" SOURCE_IP ":8428/%zu", number)),
         arena_c(mem, arena_printf(mem, "-notifier.url=http://" NOTIFIER_IP ":9093/%zu", number)),

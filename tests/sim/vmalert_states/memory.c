@@ -91,7 +91,8 @@ static void each_stage_of_an_evaluation_asks_the_budget(void **state)
     };
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
         struct scene s;
-        start(&s, CASES[i].rule, "-remoteWrite.url=http://10.0.0.10:8428");
+        start(&s, CASES[i].rule,
+              "-remoteWrite.url=http://10.0.0.10:8428 -remoteWrite.bearerToken=datasource-token");
         s.wide_count = CASES[i].series;
         test_budget_use(&budget, 20);
         expect_failure(&s, CASES[i].cause, CASES[i].firing);

@@ -5,6 +5,7 @@
 
 #define BARE               "-remoteRead.url= "
 #define CONFIG             BARE "-notifier.config=/n.yml "
+#define TOKEN              "bearer_token: notifier-token\n"
 #define STORAGE            BARE "-notifier.restoreAlerts=false -storageDataPath=/data"
 #define GROUP(name, rules) "{name: " name ", interval: 10s, rules: [" rules "]}"
 #define HOT                "{alert: Hot, expr: temp, for: 10m}"
@@ -89,9 +90,9 @@ static void only_an_active_alert_with_the_same_labels_counts(UNUSED void **state
         struct scene s;
         init(&s, GROUP("g, notifier_headers: ['X-Tenant: t']", HOT), "ab", CASES[i].list);
         sim_disk_put(s.node, "/n.yml",
-                     S("alert_relabel_configs: [{target_label: x, replacement: '1'}]\n"
-                       "static_configs:\n- targets: ['10.0.0.20:9093']\n"
-                       "  alert_relabel_configs: [{target_label: z, replacement: '2'}]"));
+                     S(TOKEN "alert_relabel_configs: [{target_label: x, replacement: '1'}]\n"
+                             "static_configs:\n- targets: ['10.0.0.20:9093']\n"
+                             "  alert_relabel_configs: [{target_label: z, replacement: '2'}]"));
         scene_start(&s, CASES[i].flags);
         expect_soon(&s, CASES[i].alerts);
         assert_int_equal(s.list_tenant, s.list_reads ? 't' : 0);
@@ -130,8 +131,8 @@ static void of_equal_alerts_the_shortest_for_fires(UNUSED void **state)
         struct scene s;
         init(&s, CASES[i / 2].groups, "a", "[" LISTED("\"room\":\"a\"", "2100") "]");
         sim_disk_put(s.node, "/n.yml",
-                     S("alert_relabel_configs: [{action: labeldrop, regex: alertgroup}]\n"
-                       "static_configs: [{targets: ['10.0.0.20:9093']}]"));
+                     S(TOKEN "alert_relabel_configs: [{action: labeldrop, regex: alertgroup}]\n"
+                             "static_configs: [{targets: ['10.0.0.20:9093']}]"));
         scene_start(&s, i % 2 ? CONFIG : BARE "-disableAlertgroupLabel");
         expect_soon(&s, CASES[i / 2].alerts);
         scene_done(&s);
@@ -156,11 +157,11 @@ static void a_late_notifier_is_read_at_once(UNUSED void **state)
 {
     struct scene s;
     init(&s, GROUP("g", HOT), "a", ONLY_A);
-    sim_disk_put(s.node, "/n.yml", S("static_configs: [{targets: ['10.0.0.20:1']}]"));
+    sim_disk_put(s.node, "/n.yml", S(TOKEN "static_configs: [{targets: ['10.0.0.20:1']}]"));
     scene_start(&s, CONFIG);
     expect_soon(&s, "a?");
     sim_disk_put(s.node, "/n.yml",
-                 S("static_configs: [{targets: ['10.0.0.20:2', '10.0.0.20:9093']}]"));
+                 S(TOKEN "static_configs: [{targets: ['10.0.0.20:2', '10.0.0.20:9093']}]"));
     scene_reload(&s);
     check_str(scene_alerts(&s), S("a+"));
     scene_done(&s);

@@ -5,6 +5,7 @@
 
 #include "base/core/alloc.h"
 #include "base/text/json/json.h"
+#include "tests/sim/tokens.h"
 
 // ---- the world around --------------------------------------------------------------------------
 
@@ -17,6 +18,7 @@ static bool selects(const struct url_params *params, const char *name, char room
 static void answer_query(void *owner, const struct http_exchange *request,
                          struct sim_http_answer *answer)
 {
+    check_token(request, "datasource");
     struct scene *s = owner;
     struct buf body = {0};
     struct url_params params;
@@ -48,6 +50,7 @@ static void answer_query(void *owner, const struct http_exchange *request,
 static void answer_state(void *owner, const struct http_exchange *request,
                          struct sim_http_answer *answer)
 {
+    check_token(request, "remoteRead");
     struct scene *s = owner;
     struct url_params params;
     struct zoned_time at;
@@ -107,6 +110,9 @@ static void take_alert(struct scene *s, const json *alert, str tenant)
 static void take_alerts(void *owner, const struct http_exchange *request,
                         struct sim_http_answer *answer)
 {
+    str token = http_header_find(request->headers, request->header_count, S("Authorization"));
+    if (!str_starts(token, S("Group "))) // a group's notifier_headers take precedence
+        check_token(request, "notifier");
     struct scene *s = owner;
     struct arena mem = {0};
     struct err err = ERR_INIT;
@@ -151,16 +157,19 @@ void scene_start(struct scene *s, const char *more)
     struct err err = ERR_INIT;
     struct vmalert_options *opt = arena_new(&s->mem, struct vmalert_options);
     struct flags flags = vmalert_flags(opt, &s->mem);
-    char *argv[16] = {"vmalert",
+    char *argv[20] = {"vmalert",
                       "-rule=/rules/*.yml",
                       "-datasource.url=http://10.0.0.10:8428",
                       "-remoteRead.url=http://10.0.0.11:8428",
                       more && strstr(more, "-notifier.config")
                           ? "-notifier.showURL"
                           : "-notifier.url=http://10.0.0.20:9093",
+                      TOKEN_FLAG("datasource"),
+                      TOKEN_FLAG("remoteRead"),
+                      TOKEN_FLAG("notifier"),
                       "-httpListenAddr=:8880",
                       "-rule.evalDelay=0s"};
-    int argc = 7;
+    int argc = 10;
     for (str left = str_c(more), one; left.n; argc++) {
         str_cut(left, ' ', &one, &left);
         argv[argc] = arena_c(&s->mem, one);
