@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // dispatch_world.h: a dispatcher in virtual time with the real pipeline behind it; an integration
 // made here.
+//
+// Each receiver also has a copy of its integration, with another destination. check_told expects
+// the same of both.
 #pragma once
 #include "alertmanager/dispatch/dispatch_internal.h"
 #include "alertmanager/dispatch/muting.h"
@@ -35,7 +38,7 @@ struct world {
     struct list retired; // by reload(), with messages to answer
 
     // The integration: what it was asked to tell, how long it takes, until when it fails.
-    struct buf told;
+    struct buf told, told_copies;
     dur_ns takes;
     time_ns fails_until;
     // If set, only these destinations fail, and `told` has the accepted notifications' receivers.
@@ -47,6 +50,8 @@ struct world {
 };
 
 static struct world *the_world; // for integrations, which have no owner
+
+#define COPY_BITS ((uint64_t)0x100 << 32 | 0x100) // in a copy's destination
 
 // ---- the integration ---------------------------------------------------------------------------
 
@@ -76,18 +81,21 @@ static inline struct notify_attempt *attempt_start(const struct integration *in,
                                                    notify_done_fn *on_done, void *owner)
 {
     struct world *w = the_world;
-    buf_printf(&w->keys, "%.*s %.*s; ", STR(in->receiver), STR(m->group->group_key));
-    bool may_fail = !w->failing || strchr(w->failing, (int)in->destination);
-    size_t before = w->told.n;
-    buf_printf(&w->told, "%.1f:", dur_to_seconds(w->fake.now - w->epoch));
+    bool is_copy = in->destination & COPY_BITS;
+    struct buf *told = is_copy ? &w->told_copies : &w->told;
+    if (!is_copy)
+        buf_printf(&w->keys, "%.*s %.*s; ", STR(in->receiver), STR(m->group->group_key));
+    bool may_fail = !w->failing || strchr(w->failing, (uint8_t)in->destination);
+    size_t before = told->n;
+    buf_printf(told, "%.1f:", dur_to_seconds(w->fake.now - w->epoch));
     if (w->failing)
-        buf_printf(&w->told, " %.*s", STR(in->receiver));
+        buf_printf(told, " %.*s", STR(in->receiver));
     for (size_t i = 0; i < m->alert_count; i++)
-        buf_printf(&w->told, " %s%.*s", m->alerts[i].is_resolved ? "-" : "",
+        buf_printf(told, " %s%.*s", m->alerts[i].is_resolved ? "-" : "",
                    STR(labels_value(m->alerts[i].labels, S("n"), NULL)));
-    buf_put(&w->told, S("; "));
+    buf_put(told, S("; "));
     if (w->failing && may_fail && w->fake.now < w->fails_until)
-        w->told.n = before;
+        told->n = before;
     struct notify_attempt *a = mem_new(struct notify_attempt);
     *a = (struct notify_attempt){.on_done = on_done, .owner = owner, .may_fail = may_fail};
     timer_init(&a->timer, on_answered, a);
@@ -169,16 +177,18 @@ static inline struct config *load_config(struct world *w, const char *text)
     // A capital letter is that destination with another token. "pair" gets two, and "none" none.
     for (size_t i = 0; i < c->receiver_count; i++) {
         struct config_receiver *r = &c->receivers[i];
-        r->integration_count = str_eq(r->name, S("pair")) ? 2 : !str_eq(r->name, S("none"));
+        uint32_t own_count = str_eq(r->name, S("pair")) ? 2 : !str_eq(r->name, S("none"));
+        r->integration_count = 2 * own_count;
         const struct integration **list =
             arena_array(&c->mem, const struct integration *, r->integration_count);
         for (uint32_t k = 0; k < r->integration_count; k++) {
+            uint64_t letter = (uint8_t)r->name.p[k % own_count];
             struct integration *in = arena_new(&c->mem, struct integration);
             *in = (struct integration){.ops = &TEST_OPS,
                                        .receiver = r->name,
                                        .idx = k,
-                                       .destination = (uint64_t)(r->name.p[k] | 0x20) << 32 |
-                                                      (uint8_t)r->name.p[k],
+                                       .destination = (letter | 0x20) << 32 | letter |
+                                                      (k < own_count ? 0 : COPY_BITS),
                                        .send_resolved = true};
             list[k] = in;
         }
@@ -306,6 +316,7 @@ static inline void world_done(struct world *w)
     config_unref(w->config);
     label_store_done(&w->labels);
     buf_done(&w->told);
+    buf_done(&w->told_copies);
     buf_done(&w->keys);
     buf_done(&w->events);
     fake_env_done(&w->fake);
@@ -339,10 +350,17 @@ static inline void put(struct world *w, const char *pairs, double starts, double
     assert_true(alerts_put(w->alerts, &d, 1, w->fake.now, &done, NULL));
 }
 
+static inline void clear_told(struct world *w)
+{
+    buf_clear(&w->told);
+    buf_clear(&w->told_copies);
+}
+
 static inline void check_told(struct world *w, const char *want)
 {
     check_str(buf_str(&w->told), str_c(want));
-    buf_clear(&w->told);
+    check_str(buf_str(&w->told_copies), str_c(want));
+    clear_told(w);
 }
 
 static inline struct group *only_group(struct world *w)
@@ -360,12 +378,14 @@ static inline void peer_notifies(struct world *w, const char *n)
     defer(labels_unref_p) struct labels *labels =
         labels_get(&w->labels, &(struct label){S("n"), str_c(n)}, 1);
     uint64_t hash = labels_xxh64(labels);
-    const struct nflog_write write = {.group_key = S("{}:{}"),
-                                      .receiver = {S("r"), S("test"), 0},
-                                      .firing = &hash,
-                                      .firing_count = 1};
-    const struct nflog_entry *e = nflog_record(w->rig.adapter.nflog, &write, NULL, NULL, NULL);
-    struct notify_log_key key = nflog_adapter_key(e);
-    struct notify_log_entry entry = nflog_adapter_entry(&w->rig.adapter, e);
-    dispatcher_merge_entry(w->dispatcher, &key, &entry);
+    for (uint32_t idx = 0; idx < 2; idx++) {
+        const struct nflog_write write = {.group_key = S("{}:{}"),
+                                          .receiver = {S("r"), S("test"), idx},
+                                          .firing = &hash,
+                                          .firing_count = 1};
+        const struct nflog_entry *e = nflog_record(w->rig.adapter.nflog, &write, NULL, NULL, NULL);
+        struct notify_log_key key = nflog_adapter_key(e);
+        struct notify_log_entry entry = nflog_adapter_entry(&w->rig.adapter, e);
+        dispatcher_merge_entry(w->dispatcher, &key, &entry);
+    }
 }

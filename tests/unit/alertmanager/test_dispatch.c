@@ -46,7 +46,7 @@ static void a_full_notification_log_changes_no_notification(void **state)
     put(&w, "n=2", 0, 28);
     run_until(&w, 60);
     check_told(&w, "2.0: 1 2; 10.0: -1 2; 22.0: 2; 30.0: -2; ");
-    assert_int_equal(nflog_stats(log)->store.write_over_limit, 4);
+    assert_int_equal(nflog_stats(log)->store.write_over_limit, 8);
     assert_int_equal(dispatcher_group_count(w.dispatcher), 0);
     world_done(&w);
 }
@@ -79,9 +79,9 @@ static void a_tick_during_a_flush_is_kept_and_the_flush_after_it_runs_at_once(vo
     run_until(&w, 4);
     put(&w, "n=2", 4, 1000);
     run_until(&w, 6.5); // the tick at 6 came
-    assert_int_equal(w.attempts_begun, 1);
-    run_until(&w, 7);
     assert_int_equal(w.attempts_begun, 2);
+    run_until(&w, 7);
+    assert_int_equal(w.attempts_begun, 4);
     put(&w, "n=3", 7, 1000);
     run_until(&w, 14); // 7 + 4 = 11, while the second one runs until 12
     check_told(&w, "2.0: 1; 7.0: 1 2; 12.0: 1 2 3; ");
@@ -182,8 +182,8 @@ static void what_could_not_be_told_stays_and_is_told_later(void **state)
     w.fails_until = w.epoch + DUR_SECONDS(20);
     run_until(&w, 18); // the flush of 6 fails at 16; the next one begins at once
     assert_int_equal(w.stats.flushes_failed, 1);
-    assert_true(str_find_str(buf_str(&w.events), S("failed(r/test[0]: notify retry canceled "
-                                                   "after ")) != STR_NONE);
+    assert_true(str_contains(buf_str(&w.events), S("r/test[0]: notify retry canceled after ")));
+    assert_true(str_contains(buf_str(&w.events), S("r/test[1]: notify retry canceled after ")));
     assert_int_equal(group_alert_count(only_group(&w)), 1);
     run_until(&w, 40);
     assert_true(str_ends(buf_str(&w.told), S(": -1; ")));
@@ -200,7 +200,7 @@ static void a_slow_answer_is_waited_for_and_nothing_is_told_twice(void **state)
     w.takes = DUR_SECONDS(13);
     put(&w, "n=1", 0, 13);
     run_until(&w, 14);
-    assert_int_equal(w.attempts_open, 1);
+    assert_int_equal(w.attempts_open, 2);
     check_told(&w, "2.0: 1; ");
     run_until(&w, 16); // what came meanwhile follows at once
     check_told(&w, "15.0: -1; ");
@@ -436,7 +436,7 @@ static void a_reload_lets_receivers_answer(void **state)
     put(&w, "n=1", 0, 1000);
     run_until(&w, 3);
     reload(&w);
-    assert_int_equal(w.attempts_open, 1);
+    assert_int_equal(w.attempts_open, 2);
     run_until(&w, 10);
     check_told(&w, "2.0: 1; ");
     reload(&w); // this one has been told, and the log knows
@@ -531,7 +531,7 @@ static void a_large_store_is_loaded_in_slices(void **state)
     assert_true(dispatcher_is_loaded(w.dispatcher));
     assert_int_equal(loaded, 1);
     assert_int_equal(group_alert_count(only_group(&w)), ALERTS + 1);
-    assert_int_equal(w.attempts_begun, 1);
+    assert_int_equal(w.attempts_begun, 2);
     world_done(&w);
 }
 

@@ -290,7 +290,7 @@ static void a_failure_of_a_removed_route_names_its_receiver(UNUSED void **state)
     run_until(&w, 12);
     buf_clear(&w.events);
     run_until(&w, 22);
-    check_str(buf_str(&w.events), S("failed(r) "));
+    check_str(buf_str(&w.events), S("failed(r) failed(r) ")); // once for each integration
     world_done(&w);
 }
 

@@ -185,7 +185,7 @@ static void a_late_firing_that_crosses_a_resolution_is_resolved_again(UNUSED voi
     run_until(&w, 100);
     int paged = (int)((group_record(only_group(&w), 0)->last.sent_at - w.epoch) / DUR_MS(1));
     assert_in_range(paged, 60000, 100000);
-    buf_clear(&w.told);
+    clear_told(&w);
     merge_closed(&w, (struct peers_request){paged - 10, paged - 10, paged + 10});
     run_until(&w, 300);
     check_told(&w, "120.0: -1; ");

@@ -547,7 +547,7 @@ static void an_incident_stays_open_while_the_next_alert_awaits_its_page(UNUSED v
     begin(&w, LEVELS, "", 0);
     fire_at(&w, "n=1", 0);
     resolve_at(&w, "n=1", 132);
-    buf_clear(&w.told);
+    clear_told(&w);
     fire_at(&w, "n=2", 135);
     run_until(&w, 400);
     check_told(&w, "160.0: r -1 2; 160.0: z -1 2; 160.0: q -1 2; ");
