@@ -3,7 +3,7 @@ openapi: 3.1.0
 info:
   title: Tocsin vmalert
   version: '1'
-  description: Paths are relative to -http.pathPrefix. Each path below /api/v1 also exists below /vmalert/api/v1. IDs are 64-bit numbers in strings. Errors of the API are sent as text/plain and hold a JSON object with error and errorType, the status code.
+  description: Paths are relative to -http.pathPrefix. Each path below /api/v1 also exists below /vmalert/api/v1. IDs are 64-bit numbers in strings. Errors of the API are sent as text/plain and contain a JSON object with error and errorType, the status code.
   license:
     name: Apache-2.0
     identifier: Apache-2.0
