@@ -13,8 +13,9 @@ import urllib.parse
 
 import browser
 import mock_http
-from harness import World, alert, wait_for
+from harness import World, alert, request, wait_for
 from mail_server import MailServer, make_certificate
+from night import silence
 from test_integrations import ANSWERS, dig
 
 FLAG = "--enable-feature=readable-messages"
@@ -189,7 +190,10 @@ class Messages(unittest.TestCase):
             self.assertLess(m.text.index("pod=zz"), m.text.index("pod=p00"))
 
     def test_ten_thousand_alerts(self):
-        self.start(*(self.payments(pod=f"p{i}") for i in range(10000)))
+        self.start()
+        muting = silence(self.am, "Flushes during the post would render every form.", alertname="PaymentErrors")
+        self.am.post_alerts([self.payments(pod=f"p{i}") for i in range(10000)])
+        request("DELETE", self.am.address, "/api/v2/silence/" + muting)
         self.expect("[CRITICAL ×10000]", "×10000", "more firing")
         self.assertEqual(len(self.body("pagerduty", "×10000")["links"]), 4)
 

@@ -38,8 +38,7 @@ class AboveLimit(unittest.TestCase):
         first = world.alertmanager("first", CONFIG, packaged=first_is_packaged, flags=FLAGS)
         self.assertGreater(write_states(first, ENTRIES, SILENCES, FILLING), STATE_BYTES_MAX)
         first.start()
-        newcomer = world.alertmanager("newcomer", CONFIG, [first], packaged=not first_is_packaged,
-                                      flags=[*FLAGS, "--data.maintenance-interval=1s"])
+        newcomer = world.alertmanager("newcomer", CONFIG, [first], packaged=not first_is_packaged, flags=FLAGS)
         newcomer.start()
         wait_for("both to see two members", lambda: len(first.members()) == len(newcomer.members()) == 2, SECONDS,
                  alive=[first, newcomer])
@@ -51,10 +50,10 @@ class AboveLimit(unittest.TestCase):
             wait_for("all silences", lambda: len(newcomer.get("/api/v2/silences").json()) == SILENCES, SECONDS,
                      POLL_SECONDS, alive=[newcomer])
             newest, oldest = range(0, 1000, 100), range(ENTRIES - 1000, ENTRIES, 100)
-            wait_for("the newest entries", lambda: len(entries_on_disk(newcomer, newest)) == 10, SECONDS,
-                     POLL_SECONDS, alive=[newcomer])
-            self.assertEqual(entries_on_disk(newcomer, oldest), [])
             self.assertNotIn("level=warn", newcomer.log())
+            # It has merged the state before it was ready. Periodic snapshots would have locked out each part of that merge.
+            newcomer.stop()
+            self.assertEqual(entries_on_disk(newcomer, [*newest, *oldest]), [*newest])
 
     def test_ours_learns_everything_from_an_upstream_peer(self):
         with World() as world:
