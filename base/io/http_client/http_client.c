@@ -2,6 +2,7 @@
 #include "base/io/http_client/http_client.h"
 
 #include "base/core/alloc.h"
+#include "base/env/work.h"
 #include "base/io/dns/dns.h"
 #include "base/io/http_client/http_client_internal.h"
 #include "base/io/http_client/http_secrets.h"
@@ -15,6 +16,9 @@
 // faster than they end would open thousands of connections, and each open connection makes all
 // calls slower.
 #define CALLS_PER_ITERATION_BUSY 2
+// Once the connections of a burst are too old, the next request makes curl close them all on the
+// core thread. They are therefore closed earlier, even if a few requests have followed the burst.
+#define BURST_KEPT DUR_SECONDS(HTTP_CONNECTION_AGE_S - 10)
 
 static struct http_client *client_new(struct env_uv *e);
 static void client_pump(struct http_client *c);
@@ -105,6 +109,16 @@ static void call_withdraw(struct http_call *call)
     http_queues_leave(&c->queues, call);
 }
 
+static void client_uncount_call(struct http_client *c)
+{
+    struct env *env = &c->env->env;
+    if (c->call_count >= HTTP_BURST_CALLS_MIN)
+        c->burst_kept_until = env_mono(env) + BURST_KEPT;
+    if (--c->call_count == 0)
+        env_timer_set(env, &c->idle_timer,
+                      MIN(c->burst_kept_until, env_mono(env) + DUR_SECONDS(HTTP_CONNECTION_AGE_S)));
+}
+
 static void call_free(struct http_call *call)
 {
     call_withdraw(call);
@@ -112,9 +126,7 @@ static void call_free(struct http_call *call)
     http_tls_unload(call);
     timer_queue_cancel(&call->client->env->timers, &call->deadline);
     list_remove(&call->in_client);
-    if (--call->client->call_count == 0)
-        env_timer_after(&call->env->env, &call->client->idle_timer,
-                        DUR_SECONDS(HTTP_CONNECTION_AGE_S));
+    client_uncount_call(call->client);
     if (call->pool)
         call->pool->call_count--;
     buf_done(&call->request.body);
@@ -460,8 +472,12 @@ void http_client_cancel(struct http_call *call)
 
 // ---- lifecycle ----------------------------------------------------------------------------------
 
+// Each handle has its own reference to libcurl, since it may outlive the client.
 static void multi_open(struct http_client *c)
 {
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+        panic("cannot initialise libcurl");
+    c->burst_kept_until = MONO_NEVER;
     c->multi = curl_multi_init();
     if (!c->multi)
         panic("out of memory: a curl multi handle");
@@ -476,18 +492,31 @@ static void multi_open(struct http_client *c)
                       (long)CLAMP(affordable, HTTP_UNBUDGETED, HTTP_CONNECTIONS_KEPT));
 }
 
+static void multi_close(void *multi)
+{
+    curl_multi_cleanup(multi);
+}
+
+static void on_multi_closed(UNUSED void *multi)
+{
+    curl_global_cleanup();
+}
+
 // curl closes old connections only when it starts a request, or with the handle that keeps them.
+// A worker closes the handle, because a thousand TLS connections take a quarter of a second.
 static void on_idle(void *owner)
 {
     struct http_client *c = owner;
-    curl_multi_cleanup(c->multi);
+    curl_multi_setopt(c->multi, CURLMOPT_SOCKETFUNCTION, NULL);
+    curl_multi_setopt(c->multi, CURLMOPT_TIMERFUNCTION, NULL);
+    for (size_t fd = 0; fd < MAX(c->sockets.n, c->poll.watches.n); fd++)
+        http_client_socket_closed(c, (int)fd);
+    env_work(&c->env->env, WORK_BULK, multi_close, on_multi_closed, c->multi);
     multi_open(c);
 }
 
 static struct http_client *client_new(struct env_uv *e)
 {
-    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
-        panic("cannot initialise libcurl");
     struct http_client *c = mem_new(struct http_client);
     c->env = e;
     http_queues_init(&c->queues, e);

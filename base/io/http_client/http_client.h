@@ -29,6 +29,7 @@
 #define HTTP_CONNECTIONS_KEPT 1024
 // The longest idle time of a kept connection, below the usual timeout of servers.
 #define HTTP_CONNECTION_AGE_S 55
+#define HTTP_BURST_CALLS_MIN  128 // after this many calls at once, connections are kept less long
 #define HTTP_CONNECT_TIMEOUT  DUR_SECONDS(30) // covers all addresses, TLS and a proxy's response
 #define HTTP_DIAL_SHARE       DUR_SECONDS(4)  // connect time per address; fits three SYNs
 #define HTTP_ACK_TIMEOUT      DUR_SECONDS(10)

@@ -35,9 +35,10 @@ struct http_client {
 
     CURLM *multi;
     struct timer curl_timer;
-    struct timer idle_timer; // closes the kept connections; set only while there is no call
-    struct buf sockets;      // enum socket_state, a byte for each descriptor
-    bool saw_plain_response; // a server has just responded to a TLS handshake in plain HTTP
+    struct timer idle_timer;  // closes the kept connections; set only while there is no call
+    mono_ns burst_kept_until; // MONO_NEVER: none of the kept connections is from a burst
+    struct buf sockets;       // enum socket_state, a byte for each descriptor
+    bool saw_plain_response;  // a server has just responded to a TLS handshake in plain HTTP
 };
 
 enum call_state {

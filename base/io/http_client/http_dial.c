@@ -231,6 +231,8 @@ static int on_new_socket(void *owner, curl_socket_t fd, UNUSED curlsocktype purp
 static int on_close_socket(void *owner, curl_socket_t fd)
 {
     struct env_uv *e = owner;
+    if (!io_core_env) // the client has already forgotten the idle connections
+        return close(fd);
     char version[4];
     if (e->http && recv(fd, version, sizeof(version), MSG_PEEK | MSG_DONTWAIT) == sizeof(version) &&
         memcmp(version, "1.", 2) == 0 && version[3] == ' ')

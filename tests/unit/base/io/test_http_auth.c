@@ -133,7 +133,7 @@ static void auth_rig_done(struct auth_rig *r)
 // Good until three more have been made.
 static str rig_url(const struct auth_rig *r, const char *authority, const char *path)
 {
-    static char urls[4][256];
+    static char urls[4][1024];
     static int turn;
     char *url = urls[turn++ % 4];
     snprintf(url, sizeof(urls[0]), "http://%s:%u%s", authority, r->addr.port, path);

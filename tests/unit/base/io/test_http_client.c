@@ -945,6 +945,29 @@ static void interim_answers_are_skipped_and_gzip_is_decoded(void **state)
 }
 
 int test_http_client(void);
+static void a_later_request_does_not_keep_the_connections_of_a_burst(UNUSED void **state)
+{
+    struct loop l;
+    loop_init(&l);
+    struct web w;
+    web_init(&w, &l);
+    struct answer a = {0};
+    struct http_request request = {
+        .method = S("POST"), .url = web_url(&w, "/echo"), .is_metered = true};
+    for (int i = 0; i < HTTP_BURST_CALLS_MIN; i++)
+        env_http(l.env, &request, on_answer, &a);
+    loop_wait(&l, &a.count, HTTP_BURST_CALLS_MIN);
+    for (int kept = 0; kept <= 1; kept++) { // the second time, the burst is forgotten
+        call_and_wait(&w, &request, &a);
+        assert_int_equal(a.status, 200);
+        fire_timers_of_next(&l, DUR_SECONDS(HTTP_CONNECTION_AGE_S - 10));
+        assert_int_equal(l.env->metered.connections, kept);
+    }
+    answer_done(&a);
+    web_done(&w);
+    loop_done(&l);
+}
+
 int test_http_client(void)
 {
     const struct CMUnitTest tests[] = {
@@ -973,6 +996,7 @@ int test_http_client(void)
         cmocka_unit_test(urls_take_the_form_that_is_sent),
         cmocka_unit_test(a_stale_connection_costs_nothing),
         cmocka_unit_test(interim_answers_are_skipped_and_gzip_is_decoded),
+        cmocka_unit_test(a_later_request_does_not_keep_the_connections_of_a_burst),
     };
     return run_group("base/io/http_client", tests);
 }
