@@ -425,6 +425,8 @@ void am_stop(struct am *am, void (*on_stopped)(void *owner), void *owner)
     am_watch_stop(am);
     am_reload_stop(am);
     shadow_stop(am->shadow);
+    if (am->replication)
+        alert_replication_finish(am->replication);
     am->stop.open_count = count;
     am->web.server_count = 0;
     for (size_t i = 0; i < count; i++)

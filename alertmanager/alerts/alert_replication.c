@@ -52,7 +52,8 @@ static str encode_as(struct alert_replication *r, const struct alert *a, enum re
         .is_only_compared = a->is_restored || form != WHOLE,
         .is_rollout = is_rollout(r),
     };
-    routing_describe(r, &replica);
+    if (!routing_describe(r, &replica))
+        deferred_add_alert(&r->deferred, a);
     buf_clear(&r->record);
     alert_replica_encode(&replica, env_epoch(r->opt.env), &r->record);
     return r->record.is_full ? S("") : buf_str(&r->record);
@@ -103,6 +104,11 @@ static void send_alert(struct alert_replication *r, const struct alert *a, enum 
         channel_relay(r->channel, buf_str(&r->framed), except);
     else
         channel_broadcast(r->channel, buf_str(&r->framed));
+}
+
+void replication_send_alert(struct alert_replication *r, const struct alert *a)
+{
+    send_alert(r, a, WHOLE, NULL);
 }
 
 static bool may_send_texts(struct alert_replication *r, const struct alert *a)
@@ -167,6 +173,8 @@ static str encode_debts(struct alert_replication *r, const struct alert *a, str 
     str replica = encode(r, a, WHOLE);
     if (replica.n == 0)
         return replica;
+    if (!routing_describe(r, &(struct alert_replica){.alert = (struct alert *)a}))
+        deferred_add_debts(&r->deferred, a, debts);
     buf_clear(&r->debts);
     pb_put_record(&r->debts, debts);
     buf_put(&r->debts, replica);
@@ -195,39 +203,37 @@ static bool next_debts(void *owner, struct map_walk *walk, struct channel_record
 
 // ---- from the peers ----------------------------------------------------------------------------
 
-struct incoming {
-    const struct channel_source *from;
-    struct buf *response; // the response to a peer's query; NULL if the records are not a query
-    bool has_debts;       // each record begins with them
-    size_t changed;
-};
-
 static time_ns epoch_of(const struct alert_replication *r, const struct incoming *in)
 {
     return add_saturated(env_epoch(r->opt.env), in->from->clock_offset);
 }
 
-// Returns whether a peer's copy of an alert may be merged, which normally requires equal routes and
-// recipients on both peers. While a new configuration is being rolled out they differ for a short
-// time, so an alert that both peers already have is still merged. Peers that differ for longer are
-// assumed to serve different senders, and must not keep each other's alerts from expiring. A
-// replica that fires still follows its source, or it would resolve falsely.
-static bool is_routed_alike(struct alert_replication *r, const struct alert_replica *replica,
-                            const struct alert *known)
+// A peer's copy of an alert is normally merged only if both peers have equal routes and recipients.
+// While a new configuration is being rolled out they differ for a short time, so an alert that both
+// peers already have is still merged. Peers that differ for longer are assumed to serve different
+// senders, and must not keep each other's alerts from expiring. A replica that fires still follows
+// its source, or it would resolve falsely.
+static bool is_shared_already(struct alert_replication *r, const struct alert_replica *replica,
+                              const struct alert *known)
 {
-    if (routing_is_alike(r, replica) ||
-        (known && known->is_replica && !alerts_is_over(r->opt.alerts, known, env_now(r->opt.env))))
+    if (known->is_replica && !alerts_is_over(r->opt.alerts, known, env_now(r->opt.env)))
         return true;
-    return (replica->is_rollout || is_rollout(r)) && known &&
+    return (replica->is_rollout || is_rollout(r)) &&
            (known->is_replica || known->starts_at.t == replica->alert->starts_at.t);
 }
 
-// No sender may post a resolved alert again, so what is owed about it would be lost in a rollout
-// that edits its route and replaces all disks.
-static bool is_owed_here(struct alert_replication *r, const struct alert_replica *replica)
+static enum routing_match match_replica(struct alert_replication *r,
+                                        const struct alert_replica *replica,
+                                        const struct alert *known)
 {
-    return is_rollout(r) && alert_is_resolved(replica->alert, env_now(r->opt.env)) &&
-           routing_has_same_recipients(r, replica);
+    if (known)
+        return is_shared_already(r, replica, known) ? ROUTING_ALIKE : routing_compare(r, replica);
+    // No sender may post a resolved alert again, so what is owed about it would be lost in a
+    // rollout that edits its route and replaces all disks.
+    enum routing_match match = routing_compare(r, replica);
+    bool is_owed_here = match == ROUTING_SAME_RECIPIENTS && is_rollout(r) &&
+                        alert_is_resolved(replica->alert, env_now(r->opt.env));
+    return is_owed_here ? ROUTING_ALIKE : match;
 }
 
 static bool may_take(const struct alert_replica *replica, const struct alert *known)
@@ -246,12 +252,16 @@ static bool is_same_episode(const struct alert_replication *r, const struct aler
 }
 
 static void merge_replica(struct alert_replication *r, struct incoming *in,
-                          const struct alert_replica *replica, str debts)
+                          const struct alert_replica *replica, str debts, str record)
 {
     defer(alert_unref_p) struct alert *copy = alert_ref(replica->alert);
     const struct alert *known = alerts_find(r->opt.alerts, copy->labels);
-    bool is_alike = is_routed_alike(r, replica, known) || (!known && is_owed_here(r, replica));
-    if (!is_alike && may_log(r, &r->other_routes_logged_at))
+    enum routing_match match = match_replica(r, replica, known);
+    bool is_alike = match == ROUTING_ALIKE;
+    // A deferred replica is not taken now, but a query still gets its response.
+    if (match == ROUTING_UNKNOWN)
+        deferred_add_record(&r->deferred, in, record);
+    else if (!is_alike && may_log(r, &r->other_routes_logged_at))
         log_info(&r->opt.env->log,
                  "Alerts are not replicated from a peer with other routes or destinations",
                  LOG_STR("peer", in->from->peer));
@@ -283,9 +293,8 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
     }
 }
 
-// A malformed record is skipped, and the others are merged.
-static bool merge_records(struct alert_replication *r, struct incoming *in, str records,
-                          struct err *err)
+void replication_merge_record(struct alert_replication *r, struct incoming *in, str record,
+                              struct err *err)
 {
     const struct alert_replica_reader reader = {
         .labels = r->opt.labels,
@@ -294,6 +303,20 @@ static bool merge_records(struct alert_replication *r, struct incoming *in, str 
         .now = env_now(r->opt.env),
         .epoch = epoch_of(r, in),
     };
+    struct alert_replica replica;
+    arena_clear(&r->scratch);
+    struct cursor c = cursor_from(record);
+    str debts = in->has_debts ? pb_read_bytes(&c) : S("");
+    if (alert_replica_decode(&reader, cursor_rest(&c), &replica, err))
+        merge_replica(r, in, &replica, debts, record);
+    else
+        r->stats.malformed++;
+}
+
+// A malformed record is skipped, and the others are merged.
+static bool merge_records(struct alert_replication *r, struct incoming *in, str records,
+                          struct err *err)
+{
     uint64_t malformed = r->stats.malformed;
     alerts_follow_clock(r->opt.alerts);
     // The peer may have begun to replicate alerts without joining again, in which case on_members
@@ -301,16 +324,8 @@ static bool merge_records(struct alert_replication *r, struct incoming *in, str 
     expiry_start(r);
     enum pb_record framing;
     str record;
-    while ((framing = pb_take_record(&records, records.n, &record, err)) == PB_RECORD) {
-        struct alert_replica replica;
-        arena_clear(&r->scratch);
-        struct cursor c = cursor_from(record);
-        str debts = in->has_debts ? pb_read_bytes(&c) : S("");
-        if (alert_replica_decode(&reader, cursor_rest(&c), &replica, err))
-            merge_replica(r, in, &replica, debts);
-        else
-            r->stats.malformed++;
-    }
+    while ((framing = pb_take_record(&records, records.n, &record, err)) == PB_RECORD)
+        replication_merge_record(r, in, record, err);
     r->stats.malformed += framing == PB_MALFORMED;
     return r->stats.malformed == malformed;
 }
@@ -358,6 +373,7 @@ struct alert_replication *alert_replication_new(const struct alert_replication_o
     struct alert_replication *r = mem_new(struct alert_replication);
     r->opt = *opt;
     routing_init(r);
+    deferred_init(r);
     r->record.max = ALERT_REPLICA_BYTES_MAX;
     r->channel = cluster_channel(opt->cluster, &(struct channel_options){
                                                    .key = S("alr"),
@@ -391,6 +407,7 @@ void alert_replication_free(struct alert_replication *r)
     alerts_on_post(r->opt.alerts, NULL, NULL);
     expiry_stop(r);
     env_timer_cancel(r->opt.env, &r->reach_timer);
+    deferred_done(r);
     routing_done(r);
     buf_done(&r->debts);
     buf_done(&r->record);

@@ -57,4 +57,8 @@ void alert_replication_set_config(struct alert_replication *r, struct config *co
 // Sends the debts with their alert, which a peer may lack or have dropped.
 void alert_replication_send_debts(struct alert_replication *r, const struct alert *a, str debts);
 
+// Sends and merges the replicas that wait for a hash, and lets no others wait. It may block for
+// seconds. Call it when a shutdown begins, while merge_debts still has an effect.
+void alert_replication_finish(struct alert_replication *r);
+
 const struct alert_replication_stats *alert_replication_stats(const struct alert_replication *r);

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // alert_replication_internal.h: declarations shared by alert_replication.c (sends and merges
-// alerts), alert_replication_expiry.c (queries the peers before an alert expires) and
-// alert_replication_routing.c (hashes the routes and recipients).
+// alerts), alert_replication_expiry.c (queries the peers before an alert expires),
+// alert_replication_routing.c (hashes the routes and recipients) and alert_replication_deferred.c
+// (keeps the replicas that wait for such a hash).
 #pragma once
 #include "alertmanager/alerts/alert_replica.h"
 #include "alertmanager/alerts/alert_replication.h"
+#include "alertmanager/alerts/recipient_hashes.h"
 #include "base/text/codec/digest.h"
 
 #define EXPIRY_ROUND_INTERVAL DUR_SECONDS(1)
@@ -38,11 +40,6 @@ struct expiry {
     struct waiter waiter;
 };
 
-struct recipient { // of one receiver
-    uint8_t digest[SHA256_BYTES];
-    uint64_t hash; // the digest's slow hash; 0: not needed yet
-};
-
 struct routing {
     struct config *config;        // a reference; NULL: no configuration is active yet
     uint64_t routes, recipients;  // the two hashes that peers compare before they merge alerts
@@ -50,12 +47,20 @@ struct routing {
     mono_ns rollout_until;
     struct timer timer; // rereads the receivers' files
 
-    struct recipient *receivers; // in the order of config->receivers
+    struct recipient_hashes receivers;
     struct route_list matched;
     struct channel *channel; // announces `whole`
     uint64_t whole;          // routes ^ recipients
     mono_ns differs_at;      // when a peer last announced another one; 0: none differs
     struct timer announce_timer;
+};
+
+struct deferred {
+    VEC(bool) is_unsent; // the stored alerts to send again; indexed by labels_number
+    struct list queue;   // debts to send again, and received records
+    size_t queue_bytes;
+    bool is_finished;
+    struct timer timer;
 };
 
 struct alert_replication {
@@ -64,6 +69,7 @@ struct alert_replication {
     struct cluster_watch watch;
     struct timer reach_timer;
     struct routing routing;
+    struct deferred deferred;
     mono_ns other_routes_logged_at, too_large_logged_at; // 0: never
     struct expiry expiry;
     // The monotonic second for which texts_sent counts forwarded annotation changes.
@@ -74,20 +80,45 @@ struct alert_replication {
     struct alert_replication_stats stats;
 };
 
+struct incoming {
+    const struct channel_source *from;
+    struct buf *response; // the response to a peer's query; NULL if the records are not a query
+    bool has_debts;       // each record begins with them
+    size_t changed;
+};
+
+// Where a peer sends an alert, compared with this peer.
+enum routing_match {
+    ROUTING_ALIKE,
+    ROUTING_SAME_RECIPIENTS, // the matchers or group_by of the routes differ
+    ROUTING_DIFFERENT,
+    ROUTING_UNKNOWN, // a hash is missing
+};
+
 // In a query, an alert that is larger than this is sent without its annotations.
 #define QUERY_RECORD_BYTES_MAX ((size_t)128 << 10)
 
 // Appends the stored alert's length-prefixed record for a query. Returns false if it is too large.
 bool replication_put_query_record(struct alert_replication *r, const struct alert *a,
                                   struct buf *out);
+void replication_send_alert(struct alert_replication *r, const struct alert *a);
+void replication_merge_record(struct alert_replication *r, struct incoming *in, str record,
+                              struct err *err);
 
 void routing_init(struct alert_replication *r);
 void routing_done(struct alert_replication *r);
-void routing_describe(struct alert_replication *r, struct alert_replica *replica);
-// Returns whether the peer that has described the replica sends it where this one does.
-bool routing_is_alike(struct alert_replication *r, const struct alert_replica *replica);
-// The same, whatever the matchers and group_by of the routes are.
-bool routing_has_same_recipients(struct alert_replication *r, const struct alert_replica *replica);
+// Returns false if a hash is missing. Only peers with the same configuration then take the replica.
+bool routing_describe(struct alert_replication *r, struct alert_replica *replica);
+enum routing_match routing_compare(struct alert_replication *r,
+                                   const struct alert_replica *replica);
+
+void deferred_init(struct alert_replication *r);
+void deferred_done(struct alert_replication *r);
+bool deferred_has_room(const struct deferred *d); // if not, no hash is reported as missing
+void deferred_add_alert(struct deferred *d, const struct alert *a);
+void deferred_add_debts(struct deferred *d, const struct alert *a, str debts);
+void deferred_add_record(struct deferred *d, const struct incoming *in, str record);
+void deferred_retry(void *replication); // call it when no hash is missing any more
 
 void expiry_start(struct alert_replication *r); // does nothing if it is running
 void expiry_watch_reach(void *replication);     // calls alerts_set_reach, now and every second

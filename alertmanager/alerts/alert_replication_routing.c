@@ -4,7 +4,6 @@
 // hash of only its own routes and recipients.
 #include "alertmanager/alerts/alert_replication_internal.h"
 #include "alertmanager/config/receivers/kinds.h"
-#include "base/core/alloc.h"
 #include "base/env/files.h"
 #include "base/text/codec/digest.h"
 #include "base/text/codec/pb.h"
@@ -124,14 +123,11 @@ static uint64_t hash_recipients(const struct reading *in, uint64_t salt)
 
 // ---- one alert ---------------------------------------------------------------------------------
 
-// A replica must not wait for this hash: in a rollout, its sender may be about to exit.
 static uint64_t hash_recipient(struct alert_replication *r, const struct config_receiver *receiver)
 {
-    struct recipient *to = &r->routing.receivers[receiver - r->routing.config->receivers];
-    if (to->hash == 0 &&
-        !slow_hash(str_from(to->digest, SHA256_BYTES), xxh64(receiver->name), &to->hash))
-        return env_random(r->opt.env);
-    return to->hash;
+    size_t index = (size_t)(receiver - r->routing.config->receivers);
+    return deferred_has_room(&r->deferred) ? recipient_hashes_get(&r->routing.receivers, index)
+                                           : recipient_hashes_get_now(&r->routing.receivers, index);
 }
 
 static bool is_in_inhibition(const struct config *config, const struct labels *labels)
@@ -144,7 +140,8 @@ static bool is_in_inhibition(const struct config *config, const struct labels *l
     return false;
 }
 
-// The high half is a hash of the alert's recipients, and the low half of its routes too.
+// The high half is a hash of the alert's recipients, and the low half of its routes too. Returns
+// 0 while the hash of a recipient is missing.
 //
 // For some alerts that is the hash of the whole configuration. An inhibited alert would otherwise
 // reach a peer without its source, or a source would mute another site's alerts. Nothing shows
@@ -153,6 +150,7 @@ static uint64_t hash_alert(struct alert_replication *r, const struct alert *a)
 {
     struct routing *x = &r->routing;
     uint64_t sum = 0, recipients = 0;
+    bool is_known = true;
     x->matched.count = 0;
     route_match_with_fallbacks(x->config->route, a->labels, &x->matched);
     for (size_t i = 0; i < x->matched.count; i++) {
@@ -160,6 +158,7 @@ static uint64_t hash_alert(struct alert_replication *r, const struct alert *a)
         if (route->receiver->integration_count == 0)
             continue;
         uint64_t recipient = hash_recipient(r, route->receiver);
+        is_known &= recipient != 0;
         recipients += route_has_wait(route) ? 0 : recipient; // those mention no resolved alert
         struct xxh64 hash;
         xxh64_init(&hash);
@@ -167,6 +166,8 @@ static uint64_t hash_alert(struct alert_replication *r, const struct alert *a)
         xxh64_update(&hash, str_from(&recipient, sizeof(recipient)));
         sum += xxh64_digest(&hash);
     }
+    if (!is_known)
+        return 0;
     recipients = recipients ?: sum;
     if (sum == 0)
         return x->whole;
@@ -174,31 +175,32 @@ static uint64_t hash_alert(struct alert_replication *r, const struct alert *a)
 }
 
 // Peers before 0.3.0 announce nothing, and only understand the hashes of the whole configuration.
-void routing_describe(struct alert_replication *r, struct alert_replica *replica)
+bool routing_describe(struct alert_replication *r, struct alert_replica *replica)
 {
     struct routing *x = &r->routing;
     bool is_by_alert =
         x->differs_at && channel_peer_count(x->channel) == channel_peer_count(r->channel);
-    if (is_by_alert) {
-        replica->routes = x->whole;
-        replica->recipients = hash_alert(r, replica->alert);
-    } else {
-        replica->routes = x->routes;
-        replica->recipients = x->recipients;
-    }
+    uint64_t hash = is_by_alert ? hash_alert(r, replica->alert) : 0;
+    replica->routes = hash ? x->whole : x->routes;
+    replica->recipients = hash ?: x->recipients;
+    return hash || !is_by_alert;
 }
 
-bool routing_is_alike(struct alert_replication *r, const struct alert_replica *replica)
+enum routing_match routing_compare(struct alert_replication *r, const struct alert_replica *replica)
 {
     const struct routing *x = &r->routing;
     if (replica->routes == x->routes)
-        return replica->recipients == x->recipients || replica->recipients == RECIPIENTS_NOT_SENT;
-    return replica->routes == x->whole || replica->recipients == hash_alert(r, replica->alert);
-}
-
-bool routing_has_same_recipients(struct alert_replication *r, const struct alert_replica *replica)
-{
-    return replica->recipients >> 32 == hash_alert(r, replica->alert) >> 32;
+        return replica->recipients == x->recipients || replica->recipients == RECIPIENTS_NOT_SENT
+                   ? ROUTING_ALIKE
+                   : ROUTING_DIFFERENT;
+    if (replica->routes == x->whole)
+        return ROUTING_ALIKE;
+    uint64_t hash = hash_alert(r, replica->alert);
+    if (hash == 0)
+        return ROUTING_UNKNOWN;
+    if (replica->recipients == hash)
+        return ROUTING_ALIKE;
+    return replica->recipients >> 32 == hash >> 32 ? ROUTING_SAME_RECIPIENTS : ROUTING_DIFFERENT;
 }
 
 // ---- peers that differ -------------------------------------------------------------------------
@@ -254,7 +256,7 @@ static void update(struct alert_replication *r, uint64_t routes)
     struct reading in = {.env = r->opt.env, .error = ERR_INIT};
     for (size_t i = 0; i < x->config->receiver_count; i++) {
         if (x->config->receivers[i].is_routed)
-            read_receiver(&in, &x->config->receivers[i], &x->receivers[i]);
+            read_receiver(&in, &x->config->receivers[i], &x->receivers.items[i]);
     }
     if (in.file_count > 0)
         env_timer_after(in.env, &x->timer,
@@ -282,6 +284,7 @@ static void on_timer(void *owner)
 void routing_init(struct alert_replication *r)
 {
     static const struct channel_ops OPS = {.next = next_announcement, .merge = on_announcement};
+    r->routing.receivers = (struct recipient_hashes){r->opt.env, deferred_retry, .owner = r};
     timer_init(&r->routing.timer, on_timer, r);
     timer_init(&r->routing.announce_timer, on_announce_timer, r);
     r->routing.channel = cluster_channel(r->opt.cluster, &(struct channel_options){
@@ -299,27 +302,13 @@ void routing_done(struct alert_replication *r)
     env_timer_cancel(r->opt.env, &r->routing.timer);
     env_timer_cancel(r->opt.env, &r->routing.announce_timer);
     config_unref(r->routing.config);
-    mem_free(r->routing.receivers);
+    recipient_hashes_done(&r->routing.receivers);
     route_list_done(&r->routing.matched);
-}
-
-// Each receiver keeps its slow hash, wherever it is in the new configuration.
-static void move_receivers(struct routing *x, const struct config *to)
-{
-    struct recipient *moved = mem_array(struct recipient, to->receiver_count);
-    for (size_t i = 0; x->config && i < to->receiver_count; i++) {
-        const struct config_receiver *known =
-            config_find_receiver(x->config, to->receivers[i].name);
-        if (known)
-            moved[i] = x->receivers[known - x->config->receivers];
-    }
-    mem_free(x->receivers);
-    x->receivers = moved;
 }
 
 void alert_replication_set_config(struct alert_replication *r, struct config *config)
 {
-    move_receivers(&r->routing, config);
+    recipient_hashes_reload(&r->routing.receivers, r->routing.config, config);
     config_unref(r->routing.config);
     r->routing.config = config_ref(config);
     update(r, hash_routes(config->route));

@@ -10,29 +10,45 @@ TEAMS = [f"team{i}" for i in range(20)]
 
 
 class FastRollout(unittest.TestCase):
-    def test_owed_pages_survive(self):
-        def start(name, teams):
-            config = {"route": {"receiver": TEAMS[0], "group_wait": "0s", "group_interval": "3s",
-                                "routes": [{"receiver": team, "matchers": [f"team={team}"]} for team in teams]},
-                      "receivers": [{"name": team, "webhook_configs": [{"url": sink.url(team)}]} for team in teams]}
-            peers.append(world.alertmanager(name, json.dumps(config), peers, flags=["--cluster.peer-timeout=1s"]).start())
+    def start(self, name, teams):
+        config = {"route": {"receiver": TEAMS[0], "group_wait": "0s", "group_interval": "3s",
+                            "routes": [{"receiver": team, "matchers": [f"team={team}"]} for team in teams]},
+                  "receivers": [{"name": team, "webhook_configs": [{"url": self.sink.url(team)}]} for team in teams]}
+        flags = ["--cluster.peer-timeout=1s", "--cluster.settle-timeout=3s"]
+        self.peers.append(self.world.alertmanager(name, json.dumps(config), self.peers, flags=flags).start())
 
-        world, peers = self.enterContext(World()), []
-        sink = world.sink()
-        sink.answers.update({f"/hook/{team}": 503 for team in TEAMS})
-        for name in "ab":
-            start(name, TEAMS)
-        wait_for("the cluster", lambda: all(peer.is_settled(2) for peer in peers), alive=peers)
-        for peer in peers:
+    def owe_pages(self, names):
+        self.world, self.peers = self.enterContext(World()), []
+        self.sink = self.world.sink()
+        self.sink.answers.update({f"/hook/{team}": 503 for team in TEAMS})
+        for name in names:
+            self.start(name, TEAMS)
+        wait_for("the cluster", lambda: all(peer.is_settled(len(names)) for peer in self.peers), alive=self.peers)
+        for peer in self.peers:
             peer.post_alerts([alert("Down", 3600, team=team) for team in TEAMS])
-        wait_for("the failures",
-                 lambda: sum(p.metric("alertmanager_notification_requests_failed_total") for p in peers) >= len(TEAMS))
+        wait_for("the failures", lambda: all(self.sink.tried(f"/hook/{team}") for team in TEAMS))
+
+    def expect_pages(self):
+        self.sink.answers.clear()
+        wait_for("the pages", lambda: {m.peer for m in self.sink.find("firing", "Down")} == set(TEAMS), alive=self.peers)
+
+    def test_owed_pages_survive(self):
+        self.owe_pages("ab")
         for name in "cd":
-            peers.pop(0).stop()
-            start(name, ["new", *TEAMS])
-        sink.messages.clear()
-        sink.answers.clear()
-        wait_for("the pages", lambda: {m.peer for m in sink.find("firing", "Down")} == set(TEAMS), alive=peers)
+            self.peers.pop(0).stop()
+            self.start(name, ["new", *TEAMS])
+        self.expect_pages()
+
+    def test_debts_that_waited_for_their_hashes_survive_a_crash(self):
+        self.owe_pages("a")
+        self.peers[0].post_alerts([alert("Down", -0.001, -60, team=team) for team in TEAMS])
+        self.start("b", ["new", *TEAMS])
+        old, new = self.peers
+        wait_for("the replicas", lambda: new.metric("tocsin_alert_replicas_received_total", outcome="taken") >= len(TEAMS))
+        wait_for("the debts", lambda: old.metric("tocsin_cluster_replication_lag_bytes") == 0
+                 and old.metric("tocsin_cluster_replication_full_state_in_progress") == 0)
+        self.peers.pop(0).kill()
+        self.expect_pages()
 
 
 if __name__ == "__main__":

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+// recipient_hashes.h: the slow hash of each receiver's recipients. A worker computes it when it is
+// first needed, and it is kept until the recipients change.
+#pragma once
+#include "alertmanager/config/config.h"
+#include "base/text/codec/digest.h"
+
+struct recipient {
+    uint8_t digest[SHA256_BYTES];
+    uint64_t salt;
+    uint64_t hash; // of the digest; 0: not computed
+    bool is_needed;
+};
+
+struct recipient_hashes {
+    struct env *env;
+    void (*on_computed)(void *owner); // none that is needed is missing any more
+    void *owner;
+
+    struct recipient *items; // in the order of the configuration's receivers
+    size_t count;
+    struct hash_job *job; // NULL: none runs
+};
+
+void recipient_hashes_done(struct recipient_hashes *h);
+// Gives each receiver the item of its namesake. `old` is NULL at first.
+void recipient_hashes_reload(struct recipient_hashes *h, const struct config *old,
+                             const struct config *config);
+uint64_t recipient_hashes_get(struct recipient_hashes *h, size_t index); // 0: on_computed follows
+uint64_t recipient_hashes_get_now(struct recipient_hashes *h,
+                                  size_t index); // blocks if it is missing
