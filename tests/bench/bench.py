@@ -70,7 +70,8 @@ def run_tocsin(load: Load, side: Side, programs: dict[Side, str]) -> None:
 
 def run(load: Load, options: argparse.Namespace) -> list[str]:
     """Returns what fails the run."""
-    given: dict[Side, str | None] = {"ours": options.bin, "peer": peer_of(load, options), "baseline": options.baseline}
+    given: dict[Side, str | None] = {"ours": options.bin, "peer": peer_of(load, options),
+                                     "baseline": options.baseline if load.has_baseline else None}
     programs = {side: os.path.abspath(path) for side, path in given.items() if path}
     sides = ["ours"] if load.runs_all_sides else list(programs)
     began = time.monotonic()

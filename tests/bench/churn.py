@@ -1,12 +1,14 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""The memory of vmalert and three peers under a steady churn of short alerts, once a minute.
+"""The memory of vmalert and three peers under a steady churn of short alerts, for the formula in docs/guides/sizing.md.
 
-Five new alerts a second fire for 20 s, each in a group of its own. The retention is ten minutes.
+Each second a new alert fires for two minutes, in a group of its own. Timers and retention have their defaults.
+Debian's faketime speeds up the clocks of a dynamically linked build, so that 40 hours take 40 minutes:
 
-    TOCSIN_BIN=build/opt/bin tests/bench/churn.py
+    TOCSIN_BIN=build/opt/bin FAKETIME_DONT_RESET=1 faketime -m -f '+0 x60' tests/bench/churn.py
 """
 import pathlib
+import select
 import sys
 import time
 
@@ -15,26 +17,27 @@ from datasource import Datasource, vector  # noqa: E402
 from harness import World, am_config  # noqa: E402
 from receiver import Receiver  # noqa: E402
 
-PER_SECOND, FIRING_SECONDS, MINUTES = 5, 20, 70
-RULES = "groups: [{name: g, interval: 5s, rules: [{alert: Down, expr: down, annotations: {summary: '{{ $labels.pod }}'}}]}]"
+FIRING_SECONDS, HOURS = 120, 40
+RULES = "groups: [{name: g, rules: [{alert: Down, expr: down, annotations: {summary: '{{ $labels.pod }}'}}]}]"
+# On the fast clock, the default timeouts would last a few milliseconds.
+FLAGS = ["--cluster.probe-timeout=30s", "--cluster.probe-interval=1m", "--cluster.tcp-timeout=5m", "--cluster.gossip-interval=2s"]
 
 
 def firing(_: dict[str, str]) -> bytes:
-    last = int(time.time() * PER_SECOND)
-    return vector(f'{{"pod":"pod-{n}"}}' for n in range(last - PER_SECOND * FIRING_SECONDS, last))
+    now = int(time.time())
+    return vector(f'{{"pod":"pod-{n}"}}' for n in range(now - FIRING_SECONDS, now))
 
 
 def main() -> None:
     with World() as world, Datasource(firing).running() as source, Receiver().running() as receiver:
         peers: list = []
         for name in "abc":
-            config = am_config(receiver.url, "pod", "5s", "30s", "5m")
-            peers.append(world.alertmanager(name, config, peers, flags=["--data.retention=10m"]).start())
+            peers.append(world.alertmanager(name, am_config(receiver.url, "pod", "30s", "5m", "4h"), peers, flags=FLAGS).start())
         vmalert = world.vmalert("v", RULES, source.address, [p.address for p in peers], ["-storageDataPath=state"]).start()
-        print("minute, notifications, and resident MiB of vmalert and of each peer")
-        for minute in range(1, MINUTES + 1):
-            time.sleep(60)
-            print(minute, receiver.count, *(f"{p.memory_kb() / 1024:.1f}" for p in (vmalert, *peers)), flush=True)
+        print("hour, notifications, and resident MiB of vmalert and of each peer")
+        for hour in range(1, HOURS + 1):
+            select.select([], [], [], 3600)
+            print(hour, receiver.count, *(f"{p.memory_kb() / 1024:.1f}" for p in (vmalert, *peers)), flush=True)
 
 
 if __name__ == "__main__":

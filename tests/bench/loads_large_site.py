@@ -7,7 +7,7 @@ import pathlib
 import time
 
 from datasource import Datasource, vector
-from harness import request, wait_for
+from harness import request, turn_quantile, turns, wait_for
 from loads_alertmanager import alertmanager, cluster_of_three, whole_cpu_of
 from measuring import Stub, Trial, cpu_seconds, load, peak_mb
 
@@ -48,7 +48,7 @@ def state_bytes_per_minute(t: Trial, alerts: int) -> int:
     return total // 2
 
 
-@load("vmalert/state", has_peer=False, is_long=True)
+@load("vmalert/state", has_peer=False, is_long=True, has_baseline=False)
 def state_file(t: Trial) -> None:
     for alerts in 5_000, 50_000:
         t.add(f"written in a minute with {alerts:,} alerts", "MB", state_bytes_per_minute(t, alerts) / 1e6, most=alerts / 1000)
@@ -60,7 +60,7 @@ def roll_out(t: Trial, peers: list, config: str) -> None:
         whole_cpu_of(peers, functools.partial(request, "POST", am.address, "/-/reload"))
 
 
-@load("alertmanager/edit", is_long=True)
+@load("alertmanager/edit", is_long=True, has_baseline=False)
 def added_receiver(t: Trial) -> None:
     """Each receiver has an alert. The peers reload one after the other."""
     address = Stub(t.world).address
@@ -71,11 +71,14 @@ def added_receiver(t: Trial) -> None:
         for added, ordinal in (1, "first"), (2, "second"):
             cpu = whole_cpu_of(peers, functools.partial(roll_out, t, peers, teams_config(range(-added, count), address)))
             t.add(f"CPU of a peer for the {ordinal} receiver added to {count:,}", "s", cpu / len(peers))
+        if not t.peer:
+            t.add(f"longest event loop iteration with {count:,}", "ms",
+                  max(turn_quantile(1, {}, turns(am.address)) for am in peers) * 1e3)
         for am in peers:
             am.kill()
 
 
-@load("alertmanager/overlay", has_peer=False, is_long=True)
+@load("alertmanager/overlay", has_peer=False, is_long=True, has_baseline=False)
 def large_overlay(t: Trial) -> None:
     """Each of 1,000 entries selects all receivers."""
     entries = [{"for_re": "team-.*", "add": {"webhook_configs": {"max_alerts": i + 1}}} for i in range(1000)]

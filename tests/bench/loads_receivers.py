@@ -7,7 +7,7 @@ import ssl
 import time
 
 import sites
-from harness import Alertmanager, wait_for
+from harness import Alertmanager, turn_quantile, turns, wait_for
 from loads_alertmanager import alertmanager, cpu_of, expect, wait_rest
 from mail_server import make_certificate
 from measuring import Trial, load, memory_mb, peak_mb
@@ -111,20 +111,49 @@ def waiting(t: Trial) -> None:
         am.kill()
 
 
+def start_teams(t: Trial, receiver: Receiver, count: int) -> Alertmanager:
+    """Each team has a route and a webhook over HTTPS."""
+    names = [f"team-{i}" for i in range(count)]
+    return start_with(t, f"am{count}", {
+        "route": {"receiver": names[0], "group_by": ["..."], "group_wait": "0s",
+                  "routes": [{"matchers": [f'team="{name}"'], "receiver": name} for name in names]},
+        "receivers": [{"name": name, "webhook_configs": [{"url": receiver.url + name}]} for name in names]})
+
+
+def notify_teams(am: Alertmanager, receiver: Receiver, teams: int, groups: int) -> None:
+    """All groups are due at once."""
+    total = receiver.count + groups
+    for first in range(0, groups, 500):
+        am.post_alerts([{"labels": {"alertname": "Down", "instance": str(n), "team": f"team-{n % teams}"}}
+                        for n in range(first, first + 500)])
+    wait_for("the notifications", lambda: receiver.count >= total, seconds=120, alive=[am])
+
+
+@load("alertmanager/burst-end", has_peer=False, is_long=True, has_baseline=False)
+def end_of_burst(t: Trial) -> None:
+    """From the last notification until the connections are closed and their memory is returned."""
+    def has_ended() -> bool:
+        return all(len(os.listdir(f"/proc/{am.pid}/fd")) < 100 and memory_mb(am) < peak_mb(am) - 50 for am, _ in sites.values())
+
+    with Receiver(server_tls(t), delay=0.2).running() as receiver:
+        sites = {}
+        for factor in 1, 10:
+            am = start_teams(t, receiver, factor * MANY_RECEIVERS)
+            notify_teams(am, receiver, factor * MANY_RECEIVERS, factor * MANY_GROUPS)
+            sites[factor * MANY_RECEIVERS] = am, turns(am.address)
+        wait_for("the end of the bursts", has_ended, seconds=300, every=1)
+        for count, (am, before) in sites.items():
+            t.add(f"longest event loop iteration with {count:,} receivers", "ms",
+                  turn_quantile(1, before, turns(am.address)) * 1e3)
+            am.kill()
+
+
 @load("alertmanager/receivers")
 def many_receivers(t: Trial) -> None:
-    """Each receiver has a route and a webhook over HTTPS, and all groups are due at once."""
     with Receiver(server_tls(t), delay=0.2).running() as receiver:
-        names = [f"team-{i}" for i in range(MANY_RECEIVERS)]
-        am = start_with(t, "am", {
-            "route": {"receiver": names[0], "group_by": ["..."], "group_wait": "0s",
-                      "routes": [{"matchers": [f'team="{name}"'], "receiver": name} for name in names]},
-            "receivers": [{"name": name, "webhook_configs": [{"url": receiver.url + name}]} for name in names]})
+        am = start_teams(t, receiver, MANY_RECEIVERS)
         t.add("memory with 3,000 receivers and routes", "MB", memory_mb(am))
-        for first in range(0, MANY_GROUPS, 500):
-            am.post_alerts([{"labels": {"alertname": "Down", "instance": str(n), "team": names[n % MANY_RECEIVERS]}}
-                            for n in range(first, first + 500)])
-        wait_for("the notifications", lambda: receiver.count >= MANY_GROUPS, seconds=120, alive=[am])
+        notify_teams(am, receiver, MANY_RECEIVERS, MANY_GROUPS)
         wait_rest(am)
         t.add("peak memory when 5,000 groups notify them at once", "MB", peak_mb(am))
         t.add("memory after that", "MB", memory_mb(am))

@@ -58,6 +58,7 @@ class Load:
     name: str
     run: Callable[["Trial"], None]
     has_peer: bool
+    has_baseline: bool  # false if the last release would need gigabytes or many minutes
     is_long: bool  # --quick leaves it out
     runs_all_sides: bool  # one trial measures upstream and the baseline too
     is_timer_bound: bool  # timers decide its times, so a slower machine has the same limits
@@ -70,10 +71,10 @@ LOADS: list[Load] = []
 
 
 def load(name: str, has_peer: bool = True, is_long: bool = False, runs_all_sides: bool = False,
-         is_timer_bound: bool = False) -> Callable:
+         is_timer_bound: bool = False, has_baseline: bool = True) -> Callable:
     """Makes a function a load. `name` is "<program>/<word>"."""
     def register(run: Callable[["Trial"], None]) -> Callable:
-        LOADS.append(Load(name, run, has_peer, is_long, runs_all_sides, is_timer_bound))
+        LOADS.append(Load(name, run, has_peer, has_baseline, is_long, runs_all_sides, is_timer_bound))
         return run
     return register
 
