@@ -3,6 +3,7 @@
 // docs/reference/history.md.
 #include "alertmanager/amtool/cells.h"
 #include "alertmanager/config/overlay_silence.h"
+#include "base/model/annotations.h"
 
 // The last column of an event: its subject, a colon, and clauses separated by semicolons. It is not
 // aligned, so one long label or error does not widen the other lines.
@@ -112,7 +113,7 @@ static void describe_firing(struct details *d)
 static void describe_resolved(struct details *d)
 {
     add_duration(d, "fired for ", "firedAt", "time");
-    str value = json_str(json_get(member(d->event, "annotations"), S("tocsin_recovery_value")));
+    str value = json_str(json_get(member(d->event, "annotations"), S(RECOVERY_VALUE_ANNOTATION)));
     if (value.n)
         buf_put(begin_clause(d, "value at recovery "), value);
     if (has_outcome(d, "expired"))

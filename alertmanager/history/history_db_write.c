@@ -7,6 +7,7 @@
 #include "alertmanager/history/history_db_internal.h"
 #include "alertmanager/states/alert.h"
 #include "base/core/vec.h"
+#include "base/model/annotations.h"
 #include "base/text/codec/pb.h"
 
 #define FAILURE_UPDATE_EVERY DUR_SECONDS(10)

@@ -14,9 +14,6 @@
 #define HISTORY_MEMBERS_MAX      4000
 #define HISTORY_MEMBER_BYTES     9
 
-// The only annotation that is kept of a resolution.
-#define RECOVERY_VALUE_ANNOTATION "tocsin_recovery_value"
-
 // These numbers are stored on disk. For the kinds up to HISTORY_ACK, an event's subject is the
 // alert's fingerprint.
 enum history_kind {

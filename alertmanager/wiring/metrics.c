@@ -139,7 +139,7 @@ static void collect_store(struct metrics *r, const struct am *am)
     const struct metric_value rows[] = {
         GAUGE("alertmanager_alerts_per_alert_limit", MAX(am->opt.alerts_per_name_limit, 0),
               "Maximum number of alerts with one name; 0: unlimited."),
-        GAUGE("tocsin_alerts_stored", s.count, "Alerts held, resolved ones included."),
+        GAUGE("tocsin_alerts_stored", s.count, "Alerts stored, resolved ones included."),
         COUNTER("tocsin_alerts_refused_total", s.refused_full,
                 "Alerts rejected because the store was full."),
     };

@@ -88,7 +88,7 @@ static void collect_silences(struct metrics *r, struct silences *silences)
     size_t counts[3];
     silences_count(silences, counts);
     for (size_t i = 0; i < ARRAY_LEN(counts); i++)
-        metrics_set(r, &GAUGE(SILENCES, counts[i], "Silences held, by state."), 1, "state",
+        metrics_set(r, &GAUGE(SILENCES, counts[i], "Silences stored, by state."), 1, "state",
                     (str[]){silence_state_str((enum silence_state)i)});
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/templates/brief.h"
 
+#include "base/model/annotations.h"
 #include "base/model/matcher.h"
 #include "base/text/web/url.h"
 #include "notify/notify.h"
@@ -22,7 +23,6 @@
 #define RUNBOOK     "runbook_url runbook"
 #define DASHBOARD   "dashboard_url dashboard"
 #define WORKLOAD    "deployment statefulset daemonset job_name persistentvolumeclaim"
-#define RECOVERY    "tocsin_recovery_value"
 
 struct ranking { // the alerts of one status; new ones come first, and then the more severe
     const struct tpldata_alert *top[BRIEF_ROWS_MAX];
@@ -414,7 +414,7 @@ static struct brief_row make_row(const struct maker *m, const struct ranking *r,
     if (row.name.n + row.labels.n == 0)
         row.name = line(m, first_of(&a->labels, "alertname"));
     if (has_resolved(a)) {
-        row.recovery_value = line(m, first_of(&a->annotations, RECOVERY));
+        row.recovery_value = line(m, first_of(&a->annotations, RECOVERY_VALUE_ANNOTATION));
         return row;
     }
     row.acknowledged_by = line(m, str_c(a->acknowledged_by));
@@ -479,7 +479,8 @@ const struct brief *brief_make(const struct brief_survey *s, struct brief_room r
     } else {
         b->ended = time_words(&m, s->ended);
         b->duration = time_between(&m, &s->began, &s->ended);
-        b->recovery_value = b->count == 1 ? line(&m, first_of(&s->annotations, RECOVERY)) : S("");
+        b->recovery_value =
+            b->count == 1 ? line(&m, first_of(&s->annotations, RECOVERY_VALUE_ANNOTATION)) : S("");
     }
     b->place = place_words(&m, b->headline);
     make_links(&m, b);

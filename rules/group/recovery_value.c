@@ -4,6 +4,7 @@
 #include <math.h>
 
 #include "base/core/alloc.h"
+#include "base/model/annotations.h"
 #include "rules/group/group_send.h"
 #include "rules/syntax/threshold.h"
 

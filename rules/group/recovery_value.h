@@ -7,8 +7,7 @@
 #pragma once
 #include "rules/group/group.h"
 
-#define RECOVERY_VALUE_ANNOTATION "tocsin_recovery_value"
-#define RECOVERY_VALUE_WAIT       DUR_SECONDS(1)
+#define RECOVERY_VALUE_WAIT DUR_SECONDS(1)
 
 // Call it before sending the alerts that the evaluation for `ts` has resolved. It does nothing
 // unless the rule is a comparison with a constant.

@@ -78,7 +78,7 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
         F("datasource.url", FLAG_STR, datasource_url, "",
           "URL of a datasource that serves Prometheus' /api/v1/query: VictoriaMetrics, Prometheus "
           "and others. Required. The host dns+NAME or srv+NAME spreads queries over all servers "
-          "that NAME resolves to; the same holds for -remoteRead.url and -remoteWrite.url"),
+          "that NAME resolves to; the same applies to -remoteRead.url and -remoteWrite.url"),
         F("defaultTenant.graphite", FLAG_STR, default_tenant_graphite, "",
           "Tenant of graphite groups that name none, with -clusterMode: accountID[:projectID]"),
         F("defaultTenant.prometheus", FLAG_STR, default_tenant_prometheus, "",
