@@ -12,8 +12,10 @@
 
 // A body with more than this many alerts is encoded in pieces while it is sent.
 #define PIECE_ALERTS 64
-// A piece has fewer alerts if their annotations reach this size.
-#define PIECE_BYTES ((size_t)64 << 10)
+// A piece has fewer alerts if their annotations reach this size. A body in one piece costs six
+// times its size until the response, and SLOTS_UNBUDGETED of them must fit beside a full memory
+// budget.
+#define PIECE_BYTES ((size_t)12 << 10)
 // max_body_bytes cuts no annotation to less than this.
 #define ANNOTATION_BYTES_MIN 32
 
@@ -394,7 +396,8 @@ static void webhook_begin(struct notify_attempt *a)
     struct http_long_body long_body = {0};
     if (conf->max_body_bytes && !conf->payload && a->message.truncated_count)
         a->message.key = part_key(&a->message);
-    if (count > alerts_each && !conf->payload) {
+    bool may_be_cut = conf->max_body_bytes && count == 2; // see fit_pair
+    if (count > alerts_each && !conf->payload && !may_be_cut) {
         long_body = measure_pieces(a, alerts_each);
     } else {
         attempt_make_data(a, count);
