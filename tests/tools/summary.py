@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Prints the closing summary of ./check: every skip with its reason, every failure, and the totals.
+"""Prints the closing summary of ./check: every skip and failure with its reason, and the totals.
 
     summary.py <JUnit file written by ctest>
 
@@ -30,6 +30,12 @@ def skip_reasons(output: str) -> list[str]:
     return list(dict.fromkeys(reasons or (f"{name}: no reason given" for name in cmocka_skips)))
 
 
+def failure_reasons(output: str) -> list[str]:
+    """The last exceptions of a Python test, or failed cases of cmocka."""
+    lines = re.findall(r"^(?:[\w.]*(?:Error|Failure): |\[  FAILED  \] ).{0,300}", output, re.MULTILINE)
+    return ["  " + line for line in dict.fromkeys(lines[-3:])]
+
+
 def summary(suite: ElementTree.Element, needs_programs: bool) -> tuple[str, bool]:
     """The text, and whether a test has failed."""
     counts = {"passed": 0, "failed": 0, "skipped": 0}
@@ -42,7 +48,7 @@ def summary(suite: ElementTree.Element, needs_programs: bool) -> tuple[str, bool
             name, outcome = f"{name}: {missing[0]}", "failed"
         counts[outcome] += 1
         if outcome == "failed":
-            sections["Failed"].append(name)
+            sections["Failed"] += [name, *failure_reasons(test.findtext("system-out", ""))]
         elif outcome == "skipped":
             sections["Skipped"] += [f"{name}: {reason}" for reason in reasons or ["no reason given"]]
         else:

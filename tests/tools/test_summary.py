@@ -40,6 +40,7 @@ Skipped:
   skips: needs root
 Failed:
   fails
+    AssertionError: None
   missing
   unbuilt
 3 passed, 3 failed, 1 skipped
