@@ -106,11 +106,6 @@ static void send_alert(struct alert_replication *r, const struct alert *a, enum 
         channel_broadcast(r->channel, buf_str(&r->framed));
 }
 
-void replication_send_alert(struct alert_replication *r, const struct alert *a)
-{
-    send_alert(r, a, WHOLE, NULL);
-}
-
 static bool may_send_texts(struct alert_replication *r, const struct alert *a)
 {
     mono_ns second = env_mono(r->opt.env) / DUR_SECONDS(1);
@@ -141,6 +136,8 @@ static void on_post(void *owner, const struct alert *known, const struct alert *
     struct alert_replication *r = owner;
     if (known && alerts_is_held(r->opt.alerts, known, a->updated_at)) // the network may be back
         cluster_seek_peers(r->opt.cluster);
+    if (effect != POST_RESENT) // this peer may crash after its response, with the only copy
+        routing_prepare(r, a, HASH_NOW);
     // A resolution was posted for an alert that is not in the store. It is sent because a peer may
     // have loaded that alert from disk as firing. It is marked as for comparison only, so that
     // other peers do not store it: if the local clock is ahead, the post may really be a firing
@@ -173,8 +170,6 @@ static str encode_debts(struct alert_replication *r, const struct alert *a, str 
     str replica = encode(r, a, WHOLE);
     if (replica.n == 0)
         return replica;
-    if (!routing_describe(r, &(struct alert_replica){.alert = (struct alert *)a}))
-        deferred_add_debts(&r->deferred, a, debts);
     buf_clear(&r->debts);
     pb_put_record(&r->debts, debts);
     buf_put(&r->debts, replica);
@@ -183,9 +178,18 @@ static str encode_debts(struct alert_replication *r, const struct alert *a, str 
 
 void alert_replication_send_debts(struct alert_replication *r, const struct alert *a, str debts)
 {
+    routing_prepare(r, a, HASH_NOW);
     buf_clear(&r->framed);
     if (put_record(encode_debts(r, a, debts), &r->framed))
         channel_broadcast(r->debts_channel, buf_str(&r->framed));
+}
+
+void replication_send_with_debts(struct alert_replication *r, const struct alert *a)
+{
+    defer(buf_done) struct buf debts = {0};
+    if (r->opt.put_debts(r->opt.owner, a, &debts))
+        alert_replication_send_debts(r, a, buf_str(&debts));
+    send_alert(r, a, WHOLE, NULL);
 }
 
 static bool next_debts(void *owner, struct map_walk *walk, struct channel_record *ret)
@@ -223,9 +227,9 @@ static bool is_shared_already(struct alert_replication *r, const struct alert_re
 }
 
 static enum routing_match match_replica(struct alert_replication *r,
-                                        const struct alert_replica *replica,
-                                        const struct alert *known)
+                                        const struct alert_replica *replica)
 {
+    const struct alert *known = alerts_find(r->opt.alerts, replica->alert->labels);
     if (known)
         return is_shared_already(r, replica, known) ? ROUTING_ALIKE : routing_compare(r, replica);
     // No sender may post a resolved alert again, so what is owed about it would be lost in a
@@ -252,19 +256,10 @@ static bool is_same_episode(const struct alert_replication *r, const struct aler
 }
 
 static void merge_replica(struct alert_replication *r, struct incoming *in,
-                          const struct alert_replica *replica, str debts, str record)
+                          const struct alert_replica *replica, str debts, bool is_alike)
 {
     defer(alert_unref_p) struct alert *copy = alert_ref(replica->alert);
     const struct alert *known = alerts_find(r->opt.alerts, copy->labels);
-    enum routing_match match = match_replica(r, replica, known);
-    bool is_alike = match == ROUTING_ALIKE;
-    // A deferred replica is not taken now, but a query still gets its response.
-    if (match == ROUTING_UNKNOWN)
-        deferred_add_record(&r->deferred, in, record);
-    else if (!is_alike && may_log(r, &r->other_routes_logged_at))
-        log_info(&r->opt.env->log,
-                 "Alerts are not replicated from a peer with other routes or destinations",
-                 LOG_STR("peer", in->from->peer));
     enum replica_effect effect;
     if (!alerts_merge(r->opt.alerts, replica->alert, &replica->merge_state,
                       is_alike && may_take(replica, known), &effect)) {
@@ -293,7 +288,7 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
     }
 }
 
-void replication_merge_record(struct alert_replication *r, struct incoming *in, str record,
+bool replication_merge_record(struct alert_replication *r, struct incoming *in, str record,
                               struct err *err)
 {
     const struct alert_replica_reader reader = {
@@ -307,10 +302,21 @@ void replication_merge_record(struct alert_replication *r, struct incoming *in, 
     arena_clear(&r->scratch);
     struct cursor c = cursor_from(record);
     str debts = in->has_debts ? pb_read_bytes(&c) : S("");
-    if (alert_replica_decode(&reader, cursor_rest(&c), &replica, err))
-        merge_replica(r, in, &replica, debts, record);
-    else
+    if (!alert_replica_decode(&reader, cursor_rest(&c), &replica, err)) {
         r->stats.malformed++;
+        return true;
+    }
+    enum routing_match match = match_replica(r, &replica);
+    if (match != ROUTING_ALIKE && match != ROUTING_UNKNOWN &&
+        may_log(r, &r->other_routes_logged_at))
+        log_info(&r->opt.env->log,
+                 "Alerts are not replicated from a peer with other routes or destinations",
+                 LOG_STR("peer", in->from->peer));
+    if (match != ROUTING_UNKNOWN || in->response)
+        merge_replica(r, in, &replica, debts, match == ROUTING_ALIKE);
+    else
+        alert_unref(replica.alert);
+    return match != ROUTING_UNKNOWN;
 }
 
 // A malformed record is skipped, and the others are merged.
@@ -324,8 +330,10 @@ static bool merge_records(struct alert_replication *r, struct incoming *in, str 
     expiry_start(r);
     enum pb_record framing;
     str record;
-    while ((framing = pb_take_record(&records, records.n, &record, err)) == PB_RECORD)
-        replication_merge_record(r, in, record, err);
+    while ((framing = pb_take_record(&records, records.n, &record, err)) == PB_RECORD) {
+        if (!replication_merge_record(r, in, record, err))
+            deferred_add_record(&r->deferred, in, record);
+    }
     r->stats.malformed += framing == PB_MALFORMED;
     return r->stats.malformed == malformed;
 }

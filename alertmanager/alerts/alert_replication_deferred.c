@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Keeps the replicas that need the hash of a recipient, until a worker has computed it. None is
-// dropped, because in a rollout without disks it may be the last copy of an owed page. When the
-// queue is full or the process stops, the core thread computes missing hashes instead.
+// Keeps the replicas that need the hash of a recipient, until a worker has computed it. In a
+// rollout without disks, one may be the last copy of an owed page. So when the queue is full or the
+// process stops, the core thread computes the missing hashes instead.
 #include "alertmanager/alerts/alert_replication_internal.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
@@ -13,39 +13,20 @@
 
 struct item {
     struct list node;
-    struct alert *alert;        // a reference, if `bytes` are its debts, which are to be sent
-    struct channel_source from; // otherwise they are a record from this peer
+    struct channel_source from;
     bool has_debts;
-    str bytes;
-    char text[]; // for from.peer and bytes
+    str record;
+    char text[]; // for `record` and from.peer
 };
 
-static size_t item_size(const struct item *item)
+static size_t item_bytes(str record, str peer)
 {
-    return sizeof(*item) + item->from.peer.n + item->bytes.n;
+    return sizeof(struct item) + record.n + peer.n;
 }
 
-static void enqueue(struct deferred *d, const struct item *like)
+bool deferred_is_full(const struct deferred *d)
 {
-    struct item *item = mem_alloc(item_size(like));
-    *item = *like;
-    item->from.peer.p = memcpy(item->text, like->from.peer.p ?: "", like->from.peer.n);
-    item->bytes.p = memcpy(item->text + like->from.peer.n, like->bytes.p ?: "", like->bytes.n);
-    list_append(&d->queue, &item->node);
-    d->queue_bytes += item_size(item);
-}
-
-static void dequeue(struct deferred *d, struct item *item)
-{
-    list_remove(&item->node);
-    tally_subtract(d->queue_bytes, item_size(item));
-    alert_unref(item->alert);
-    mem_free(item);
-}
-
-bool deferred_has_room(const struct deferred *d)
-{
-    return !d->is_finished && d->queue_bytes < QUEUE_BYTES_MAX;
+    return d->queue_bytes >= QUEUE_BYTES_MAX;
 }
 
 void deferred_add_alert(struct deferred *d, const struct alert *a)
@@ -54,56 +35,66 @@ void deferred_add_alert(struct deferred *d, const struct alert *a)
     while (d->is_unsent.count <= number)
         vec_push(&d->is_unsent, false);
     d->is_unsent.items[number] = true;
-}
-
-void deferred_add_debts(struct deferred *d, const struct alert *a, str debts)
-{
-    enqueue(d, &(struct item){.alert = alert_ref((struct alert *)a), .bytes = debts});
+    d->unsent_from = MIN(d->unsent_from, number);
 }
 
 void deferred_add_record(struct deferred *d, const struct incoming *in, str record)
 {
-    enqueue(d, &(struct item){.from = *in->from, .has_debts = in->has_debts, .bytes = record});
+    str peer = in->from->peer;
+    struct item *item = mem_alloc(item_bytes(record, peer));
+    *item = (struct item){.from = *in->from, .has_debts = in->has_debts};
+    item->record = str_from(memcpy(item->text, record.p, record.n), record.n);
+    item->from.peer = str_from(memcpy(item->text + record.n, peer.p, peer.n), peer.n);
+    list_append(&d->queue, &item->node);
+    d->queue_bytes += item_bytes(record, peer);
 }
 
-static void retry_item(struct alert_replication *r, struct item *item)
+static void dequeue(struct deferred *d, struct item *item)
 {
-    if (item->alert) {
-        const struct alert *latest = alerts_find(r->opt.alerts, item->alert->labels);
-        alert_replication_send_debts(r, latest ?: item->alert, item->bytes);
-    } else {
-        struct incoming in = {.from = &item->from, .has_debts = item->has_debts};
-        alerts_follow_clock(r->opt.alerts);
-        replication_merge_record(r, &in, item->bytes, NULL);
+    list_remove(&item->node);
+    tally_subtract(d->queue_bytes, item_bytes(item->record, item->from.peer));
+    mem_free(item);
+}
+
+// These two return false if nothing is left, or if the next replica still lacks a hash. The worker
+// is then busy, and deferred_retry will be called again.
+static bool merge_next(struct alert_replication *r)
+{
+    if (list_is_empty(&r->deferred.queue))
+        return false;
+    struct item *item = list_item(r->deferred.queue.next, struct item, node);
+    struct incoming in = {.from = &item->from, .has_debts = item->has_debts};
+    alerts_follow_clock(r->opt.alerts);
+    if (!replication_merge_record(r, &in, item->record, NULL)) {
+        alerts_extend_backlog(r->opt.alerts); // the queue may have the rest of a group
+        return false;
     }
     dequeue(&r->deferred, item);
+    return true;
 }
 
-static bool retry_next(struct alert_replication *r) // false if nothing is left
+static bool send_next(struct alert_replication *r)
 {
     struct deferred *d = &r->deferred;
-    if (!list_is_empty(&d->queue)) {
-        retry_item(r, list_item(d->queue.next, struct item, node));
+    size_t end = MIN(d->is_unsent.count, alerts_numbers_end(r->opt.alerts));
+    for (; d->unsent_from < end; d->unsent_from++) {
+        const struct alert *a = alerts_at(r->opt.alerts, d->unsent_from);
+        if (!a || !d->is_unsent.items[d->unsent_from])
+            continue;
+        if (!routing_prepare(r, a, d->hashing))
+            return false;
+        d->is_unsent.items[d->unsent_from] = false;
+        replication_send_with_debts(r, a);
         return true;
-    }
-    d->is_unsent.count = MIN(d->is_unsent.count, alerts_numbers_end(r->opt.alerts));
-    while (d->is_unsent.count > 0) {
-        size_t number = --d->is_unsent.count;
-        if (d->is_unsent.items[number] && alerts_at(r->opt.alerts, number)) {
-            replication_send_alert(r, alerts_at(r->opt.alerts, number));
-            return true;
-        }
     }
     return false;
 }
 
-// After a reload a replica may need another hash. It is then deferred again, and the end of that
-// job continues here.
 void deferred_retry(void *replication)
 {
     struct alert_replication *r = replication;
     struct slice slice = slice_begin(r->opt.env, STEPS_MAX);
-    while (!r->routing.receivers.job && retry_next(r)) {
+    while (merge_next(r) || send_next(r)) {
         if (!slice_has_time(&slice)) {
             env_timer_after(r->opt.env, &r->deferred.timer, 0);
             return;
@@ -114,9 +105,14 @@ void deferred_retry(void *replication)
 void alert_replication_finish(struct alert_replication *r)
 {
     mono_ns deadline = env_mono(r->opt.env) + FINISH_TIME_MAX;
-    r->deferred.is_finished = true;
-    while (env_mono(r->opt.env) < deadline && retry_next(r))
-        continue;
+    r->deferred.hashing = HASH_NOW;
+    while (merge_next(r) || send_next(r)) {
+        if (env_mono(r->opt.env) >= deadline) {
+            log_warn(&r->opt.env->log,
+                     "Not all alerts were exchanged with peers of another configuration");
+            return;
+        }
+    }
 }
 
 void deferred_init(struct alert_replication *r)

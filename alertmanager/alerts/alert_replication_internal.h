@@ -55,11 +55,14 @@ struct routing {
     struct timer announce_timer;
 };
 
+enum hashing { HASH_ON_WORKER, HASH_NOW }; // how a recipient's missing hash is computed
+
 struct deferred {
     VEC(bool) is_unsent; // the stored alerts to send again; indexed by labels_number
-    struct list queue;   // debts to send again, and received records
+    size_t unsent_from;  // no lower number is unsent
+    struct list queue;   // received records
     size_t queue_bytes;
-    bool is_finished;
+    enum hashing hashing; // HASH_NOW during a shutdown
     struct timer timer;
 };
 
@@ -101,12 +104,15 @@ enum routing_match {
 // Appends the stored alert's length-prefixed record for a query. Returns false if it is too large.
 bool replication_put_query_record(struct alert_replication *r, const struct alert *a,
                                   struct buf *out);
-void replication_send_alert(struct alert_replication *r, const struct alert *a);
-void replication_merge_record(struct alert_replication *r, struct incoming *in, str record,
+void replication_send_with_debts(struct alert_replication *r, const struct alert *a);
+// Returns false if a hash is missing. The replica is then not taken, but a query gets its response.
+bool replication_merge_record(struct alert_replication *r, struct incoming *in, str record,
                               struct err *err);
 
 void routing_init(struct alert_replication *r);
 void routing_done(struct alert_replication *r);
+// Returns whether routing_describe has the hashes that it needs for this alert.
+bool routing_prepare(struct alert_replication *r, const struct alert *a, enum hashing hashing);
 // Returns false if a hash is missing. Only peers with the same configuration then take the replica.
 bool routing_describe(struct alert_replication *r, struct alert_replica *replica);
 enum routing_match routing_compare(struct alert_replication *r,
@@ -114,11 +120,10 @@ enum routing_match routing_compare(struct alert_replication *r,
 
 void deferred_init(struct alert_replication *r);
 void deferred_done(struct alert_replication *r);
-bool deferred_has_room(const struct deferred *d); // if not, no hash is reported as missing
+bool deferred_is_full(const struct deferred *d);
 void deferred_add_alert(struct deferred *d, const struct alert *a);
-void deferred_add_debts(struct deferred *d, const struct alert *a, str debts);
 void deferred_add_record(struct deferred *d, const struct incoming *in, str record);
-void deferred_retry(void *replication); // call it when no hash is missing any more
+void deferred_retry(void *replication); // call it when a hash has been computed
 
 void expiry_start(struct alert_replication *r); // does nothing if it is running
 void expiry_watch_reach(void *replication);     // calls alerts_set_reach, now and every second

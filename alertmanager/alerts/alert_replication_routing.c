@@ -123,13 +123,6 @@ static uint64_t hash_recipients(const struct reading *in, uint64_t salt)
 
 // ---- one alert ---------------------------------------------------------------------------------
 
-static uint64_t hash_recipient(struct alert_replication *r, const struct config_receiver *receiver)
-{
-    size_t index = (size_t)(receiver - r->routing.config->receivers);
-    return deferred_has_room(&r->deferred) ? recipient_hashes_get(&r->routing.receivers, index)
-                                           : recipient_hashes_get_now(&r->routing.receivers, index);
-}
-
 static bool is_in_inhibition(const struct config *config, const struct labels *labels)
 {
     for (size_t i = 0; i < config->rule_count; i++) {
@@ -146,19 +139,21 @@ static bool is_in_inhibition(const struct config *config, const struct labels *l
 // For some alerts that is the hash of the whole configuration. An inhibited alert would otherwise
 // reach a peer without its source, or a source would mute another site's alerts. Nothing shows
 // which site an alert without any integration belongs to.
-static uint64_t hash_alert(struct alert_replication *r, const struct alert *a)
+static uint64_t hash_alert(struct alert_replication *r, const struct alert *a, enum hashing hashing)
 {
     struct routing *x = &r->routing;
     uint64_t sum = 0, recipients = 0;
-    bool is_known = true;
     x->matched.count = 0;
     route_match_with_fallbacks(x->config->route, a->labels, &x->matched);
     for (size_t i = 0; i < x->matched.count; i++) {
         const struct route *route = x->matched.items[i];
         if (route->receiver->integration_count == 0)
             continue;
-        uint64_t recipient = hash_recipient(r, route->receiver);
-        is_known &= recipient != 0;
+        size_t index = (size_t)(route->receiver - x->config->receivers);
+        uint64_t recipient = hashing == HASH_NOW ? recipient_hashes_get_now(&x->receivers, index)
+                                                 : recipient_hashes_get(&x->receivers, index);
+        if (recipient == 0)
+            return 0;
         recipients += route_has_wait(route) ? 0 : recipient; // those mention no resolved alert
         struct xxh64 hash;
         xxh64_init(&hash);
@@ -166,8 +161,6 @@ static uint64_t hash_alert(struct alert_replication *r, const struct alert *a)
         xxh64_update(&hash, str_from(&recipient, sizeof(recipient)));
         sum += xxh64_digest(&hash);
     }
-    if (!is_known)
-        return 0;
     recipients = recipients ?: sum;
     if (sum == 0)
         return x->whole;
@@ -175,15 +168,24 @@ static uint64_t hash_alert(struct alert_replication *r, const struct alert *a)
 }
 
 // Peers before 0.3.0 announce nothing, and only understand the hashes of the whole configuration.
+static bool is_by_alert(const struct alert_replication *r)
+{
+    return r->routing.differs_at &&
+           channel_peer_count(r->routing.channel) == channel_peer_count(r->channel);
+}
+
+bool routing_prepare(struct alert_replication *r, const struct alert *a, enum hashing hashing)
+{
+    return !is_by_alert(r) || hash_alert(r, a, hashing) != 0;
+}
+
 bool routing_describe(struct alert_replication *r, struct alert_replica *replica)
 {
     struct routing *x = &r->routing;
-    bool is_by_alert =
-        x->differs_at && channel_peer_count(x->channel) == channel_peer_count(r->channel);
-    uint64_t hash = is_by_alert ? hash_alert(r, replica->alert) : 0;
+    uint64_t hash = is_by_alert(r) ? hash_alert(r, replica->alert, r->deferred.hashing) : 0;
     replica->routes = hash ? x->whole : x->routes;
     replica->recipients = hash ?: x->recipients;
-    return hash || !is_by_alert;
+    return hash || !is_by_alert(r);
 }
 
 enum routing_match routing_compare(struct alert_replication *r, const struct alert_replica *replica)
@@ -195,7 +197,8 @@ enum routing_match routing_compare(struct alert_replication *r, const struct ale
                    : ROUTING_DIFFERENT;
     if (replica->routes == x->whole)
         return ROUTING_ALIKE;
-    uint64_t hash = hash_alert(r, replica->alert);
+    uint64_t hash = hash_alert(r, replica->alert,
+                               deferred_is_full(&r->deferred) ? HASH_NOW : r->deferred.hashing);
     if (hash == 0)
         return ROUTING_UNKNOWN;
     if (replica->recipients == hash)

@@ -147,6 +147,7 @@ bool alerts_inhibits(const struct alerts *s, const struct alert *a, time_ns now)
 // again. An alert waits while the peers are being queried about its expiry. An alert from a peer
 // also waits while more alerts are arriving from peers, since one of those may inhibit it.
 dur_ns alerts_awaits_peers(const struct alerts *s, const struct alert *a, time_ns now);
+void alerts_extend_backlog(struct alerts *s); // a peer's alerts are still arriving
 
 // ---- reading -----------------------------------------------------------------------------------
 

@@ -43,9 +43,6 @@ void alerts_reserve_merge_states(struct alerts *s); // after the number of alert
 void alerts_report_change(struct alerts *s, const struct alert_update *u);
 void alerts_report_expiry(struct alerts *s, struct alert *a);
 
-// alerts_expiry.c
-void alerts_extend_backlog(struct alerts *s); // a peer is still sending its alerts
-
 // alerts_gc.c
 void alerts_start_gc(struct alerts *s);
 void alerts_collect_soon(struct alerts *s);

@@ -6,69 +6,51 @@
 #include "base/env/work.h"
 #include "base/text/codec/slow_hash.h"
 
-#define HASHES_PER_JOB 16 // a job cannot be cancelled, and other jobs wait for it
-
 struct hash_job {
     struct recipient_hashes *owner; // NULL once that is gone
-    struct recipient copies[HASHES_PER_JOB];
-    size_t indexes[HASHES_PER_JOB], count;
+    struct recipient copy;
+    size_t index;
 };
 
-static bool start_job(struct recipient_hashes *h);
-
-static void compute(void *job)
+static void compute(struct recipient *r)
 {
-    struct hash_job *j = job;
-    for (struct recipient *r = j->copies; r < j->copies + j->count; r++)
-        slow_hash(str_from(r->digest, SHA256_BYTES), r->salt, &r->hash);
+    slow_hash(str_from(r->digest, SHA256_BYTES), r->salt, &r->hash);
 }
 
-// A reload may have moved or changed a receiver meanwhile. A failed hash equals no peer's.
+static void run_job(void *job)
+{
+    compute(&((struct hash_job *)job)->copy);
+}
+
+// A reload may have moved or changed the receiver meanwhile. A failed hash equals no peer's.
 static void on_job_done(void *job)
 {
-    struct hash_job *j = job;
-    struct recipient_hashes *h = j->owner;
-    for (size_t i = 0; h && i < j->count && j->indexes[i] < h->count; i++) {
-        struct recipient *r = &h->items[j->indexes[i]];
-        if (memcmp(r->digest, j->copies[i].digest, SHA256_BYTES) == 0)
-            r->hash = j->copies[i].hash ?: env_random(h->env) | 1;
-    }
-    mem_free(j);
-    if (h && !start_job(h))
-        h->on_computed(h->owner);
-}
-
-static bool start_job(struct recipient_hashes *h) // false if no hash is missing
-{
-    struct hash_job job = {.owner = h};
-    for (size_t i = 0; i < h->count && job.count < HASHES_PER_JOB; i++) {
-        if (h->items[i].is_needed && h->items[i].hash == 0) {
-            job.copies[job.count] = h->items[i];
-            job.indexes[job.count++] = i;
-        }
-    }
-    h->job = job.count > 0 ? mem_new(struct hash_job) : NULL;
-    if (!h->job)
-        return false;
-    *h->job = job;
-    env_work(h->env, WORK_BULK, compute, on_job_done, h->job);
-    return true;
+    struct hash_job j = *(struct hash_job *)job;
+    struct recipient_hashes *h = j.owner;
+    mem_free(job);
+    if (!h)
+        return;
+    h->job = NULL;
+    if (j.index < h->count && memcmp(h->items[j.index].digest, j.copy.digest, SHA256_BYTES) == 0)
+        h->items[j.index].hash = j.copy.hash ?: env_random(h->env) | 1;
+    h->on_computed(h->owner);
 }
 
 uint64_t recipient_hashes_get(struct recipient_hashes *h, size_t index)
 {
-    struct recipient *r = &h->items[index];
-    r->is_needed = true;
-    if (r->hash == 0 && !h->job)
-        start_job(h);
-    return r->hash;
+    if (h->items[index].hash == 0 && !h->job) {
+        h->job = mem_new(struct hash_job);
+        *h->job = (struct hash_job){h, h->items[index], index};
+        env_work(h->env, WORK_BULK, run_job, on_job_done, h->job);
+    }
+    return h->items[index].hash;
 }
 
 uint64_t recipient_hashes_get_now(struct recipient_hashes *h, size_t index)
 {
     struct recipient *r = &h->items[index];
     if (r->hash == 0)
-        slow_hash(str_from(r->digest, SHA256_BYTES), r->salt, &r->hash);
+        compute(r);
     return r->hash ?: env_random(h->env) | 1;
 }
 

@@ -9,12 +9,11 @@ struct recipient {
     uint8_t digest[SHA256_BYTES];
     uint64_t salt;
     uint64_t hash; // of the digest; 0: not computed
-    bool is_needed;
 };
 
 struct recipient_hashes {
     struct env *env;
-    void (*on_computed)(void *owner); // none that is needed is missing any more
+    void (*on_computed)(void *owner); // one hash is done, and the next can begin
     void *owner;
 
     struct recipient *items; // in the order of the configuration's receivers
@@ -26,6 +25,7 @@ void recipient_hashes_done(struct recipient_hashes *h);
 // Gives each receiver the item of its namesake. `old` is NULL at first.
 void recipient_hashes_reload(struct recipient_hashes *h, const struct config *old,
                              const struct config *config);
-uint64_t recipient_hashes_get(struct recipient_hashes *h, size_t index); // 0: on_computed follows
-uint64_t recipient_hashes_get_now(struct recipient_hashes *h,
-                                  size_t index); // blocks if it is missing
+// Returns 0 if the hash is missing. Ask again after on_computed, which may be for another one.
+uint64_t recipient_hashes_get(struct recipient_hashes *h, size_t index);
+// Computes a missing hash on this thread, which takes milliseconds.
+uint64_t recipient_hashes_get_now(struct recipient_hashes *h, size_t index);

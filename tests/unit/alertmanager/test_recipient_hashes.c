@@ -33,14 +33,18 @@ static void a_hash_follows_its_receiver(UNUSED void **state)
     recipient_hashes_reload(&h, one, two); // while the job runs
     fake_env_settle(&fake);
     assert_int_equal(calls, 1);
+    assert_int_equal(recipient_hashes_get(&h, 1), 0);
+    fake_env_settle(&fake);
     assert_int_equal(recipient_hashes_get(&h, 1), want);
     assert_int_equal(recipient_hashes_get(&h, 0), 0);
 
     recipient_hashes_reload(&h, two, one);
     assert_int_equal(recipient_hashes_get(&h, 0), want);
+    h.items[0].hash = 0;
+    assert_int_equal(recipient_hashes_get_now(&h, 0), want);
     recipient_hashes_done(&h);
     fake_env_settle(&fake);
-    assert_int_equal(calls, 1);
+    assert_int_equal(calls, 2);
 }
 
 int test_recipient_hashes(void)
