@@ -22,3 +22,8 @@ foreach(program alertmanager vmalert)
   add_executable(paths_${program} paths_${program}.c)
   target_link_libraries(paths_${program} PRIVATE ${program}_core sim_env)
 endforeach()
+
+# For churn.py.
+add_library(fast_clock MODULE EXCLUDE_FROM_ALL fast_clock.c)
+target_link_libraries(fast_clock PRIVATE ${CMAKE_DL_LIBS})
+set_target_properties(fast_clock PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

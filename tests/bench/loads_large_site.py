@@ -48,7 +48,7 @@ def state_bytes_per_minute(t: Trial, alerts: int) -> int:
     return total // 2
 
 
-@load("vmalert/state", has_peer=False, is_long=True, has_baseline=False)
+@load("vmalert/state", has_peer=False, is_long=True)
 def state_file(t: Trial) -> None:
     for alerts in 5_000, 50_000:
         t.add(f"written in a minute with {alerts:,} alerts", "MB", state_bytes_per_minute(t, alerts) / 1e6, most=alerts / 1000)
