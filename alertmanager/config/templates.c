@@ -9,23 +9,20 @@
 #include "notify/templates/tpldefaults.h"
 #include "notify/templates/tplfuncs.h"
 
-static bool parse_builtin(struct tpl_set *set, struct err *err)
-{
-    return tpldefaults_parse(set, err) && tpl_parse(set, S("readable.tmpl"), tplbrief_file(), err);
-}
-
 void templates_init_builtin(struct templates *t)
 {
     struct err err = ERR_INIT;
-    *t = (struct templates){.text = tplfuncs_set_new(false), .html = tplfuncs_set_new(true)};
-    if (!parse_builtin(t->text, &err) || !parse_builtin(t->html, &err))
+    struct tpl_set *text = tplfuncs_set_new(false);
+    if (!tpldefaults_parse(text, &err) ||
+        !tpl_parse(text, S("readable.tmpl"), tplbrief_file(), &err))
         panic("built-in templates: %.*s", STR(err_str(&err)));
+    *t = (struct templates){.text = text, .html = tpl_set_clone_as_html(text)};
 }
 
 void templates_done(struct templates *t)
 {
-    tpl_set_free(t->text);
     tpl_set_free(t->html);
+    tpl_set_free(t->text);
     *t = (struct templates){0};
 }
 

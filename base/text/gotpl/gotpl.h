@@ -308,6 +308,8 @@ DEFER_PTR(struct tpl_set, tpl_set_free)
 // Returns an empty set that falls back to `base` for template names. This is cheap. `base` must
 // outlive the clone, and must not be parsed into meanwhile.
 struct tpl_set *tpl_set_clone(const struct tpl_set *base);
+// The same, but the clone escapes the output of all templates, also of those of `base`.
+struct tpl_set *tpl_set_clone_as_html(const struct tpl_set *base);
 
 // Parses a text and adds its templates: the text itself under `name`, and one per define and block.
 // A later definition replaces an earlier one, unless it is empty (white space and comments only).

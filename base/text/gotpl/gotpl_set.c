@@ -35,6 +35,13 @@ struct tpl_set *tpl_set_clone(const struct tpl_set *base)
     return set;
 }
 
+struct tpl_set *tpl_set_clone_as_html(const struct tpl_set *base)
+{
+    struct tpl_set *set = tpl_set_clone(base);
+    set->options.is_html = true;
+    return set;
+}
+
 void tpl_set_free(struct tpl_set *set)
 {
     if (!set)

@@ -114,12 +114,13 @@ static void note_problem(void *owner, const struct field_problem *p)
 // `file`: a template file of the configuration; NULL: none, and some could not be read.
 static void check_fields(const char *text, const char *file, const char *want)
 {
-    struct templates sets;
+    struct templates builtin, sets;
     struct err err = ERR_INIT;
     defer(buf_done) struct buf got = {0};
     const struct tplfuncs_context clock = {0};
     struct text_checker texts = {.clock = &clock, .are_templates_missing = !file};
-    templates_init_builtin(&sets);
+    templates_init_builtin(&builtin);
+    assert_true(templates_load(&sets, &builtin, NULL, &(struct str_list){0}, &err));
     assert_true(tpl_parse(sets.text, S("f"), str_c(file ? file : ""), &err) &&
                 tpl_parse(sets.html, S("f"), str_c(file ? file : ""), &err));
     struct arena mem = {0};
@@ -131,6 +132,7 @@ static void check_fields(const char *text, const char *file, const char *want)
     check_str(buf_str(&got), str_c(want));
     text_checker_done(&texts);
     templates_done(&sets);
+    templates_done(&builtin);
 }
 
 static void broken_fields_are_named_with_their_place(void **state)
