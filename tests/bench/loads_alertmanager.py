@@ -13,6 +13,7 @@ from measuring import Stub, Trial, core_thread_seconds, cpu_seconds, load, memor
 
 GROWTH_MOST = 1.5
 REST_SECONDS, REST_CPU_SECONDS = 0.2, 0.005
+FIRING_SINCE = int(time.time()) - 60
 FINDS_ONE = "?filter=instance%3D%2210.0.3.7:9100%22"
 
 
@@ -57,10 +58,10 @@ def whole_cpu_of(members: Sequence[Alertmanager], work: Callable[[], object]) ->
     return settled_cpu(members) - before
 
 
-def post_us(am: Alertmanager, alerts: int, rounds: int = 1) -> float:
-    """CPU per alert."""
+def post_us(am: Alertmanager, alerts: int, rounds: int = 1, start: int = FIRING_SINCE) -> float:
+    """CPU per alert. A resend keeps its start; another start is a second sender's, and is written to the disk once."""
     before = am.metric("alertmanager_alerts_received_total")
-    cpu = whole_cpu_of([am], lambda: sites.post(am, alerts, rounds=rounds))
+    cpu = whole_cpu_of([am], lambda: sites.post(am, alerts, rounds=rounds, start=start))
     expect("alerts received", am.metric("alertmanager_alerts_received_total") - before, alerts * rounds)
     return cpu / (alerts * rounds) * 1e6
 
@@ -124,6 +125,7 @@ def million(t: Trial) -> None:
     if not t.peer:
         t.add("first arrivals that the history's queue has no room for", "%",
               am.metric("tocsin_history_events_dropped_total") / 1_000_000 * 100)
+    t.add("CPU per first post of a second sender", "µs", post_us(am, 1_000_000, start=FIRING_SINCE + 30))
     t.add_turns(am.address)
     am.kill()
     firsts = []  # One post of 10,000 alerts is too short to be measured once.
