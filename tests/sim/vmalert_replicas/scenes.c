@@ -105,7 +105,7 @@ static void a_heartbeat_does_not_hide_an_outage(struct scene *c)
         {"vector", 0, EVER, ONE, BOTH}, {"", 10, 30, BUSY, BOTH}, {"", 0, 10, ONE, BOTH}, {0}};
     struct site *s = begin(c,
                            "groups: [{name: g, rules: [{alert: High, expr: raw}]}, "
-                           "{name: h, rules: [{alert: Watchdog, expr: vector(1)}, "
+                           "{name: h, interval: 5s, rules: [{alert: Watchdog, expr: vector(1)}, "
                            "{record: goal, expr: vector(1)}]}]",
                            lines, "");
     expect_at(s, 48, "High", "F");
@@ -115,7 +115,7 @@ static void a_heartbeat_does_not_hide_an_outage(struct scene *c)
 // ---- inhibition --------------------------------------------------------------------------------
 
 static const char INHIBITION[] = "groups: [{name: s, rules: [{alert: Source, expr: source}]}, "
-                                 "{name: t, rules: [{alert: Target, expr: target}]}]";
+                                 "{name: t, interval: 5s, rules: [{alert: Target, expr: target}]}]";
 
 static void a_broken_inhibitor_releases_its_target(struct scene *c)
 {

@@ -5,6 +5,7 @@
 #include "base/text/json/json.h"
 #include "base/text/web/url.h"
 #include "tests/sim/seeds.h"
+#include "tests/sim/tokens.h"
 
 static time_ns parse_time(str text)
 {
@@ -22,9 +23,11 @@ static void on_request(void *owner, const struct http_exchange *x, struct sim_ht
     struct site_query q = {url_param_first(&params, S("query"), NULL),
                            .server = (size_t)(server - s->servers)};
     if (q.expr.n == 0) {
+        check_token(x, "remoteWrite");
         answer->status = s->is_write_failing ? 503 : 204;
         return;
     }
+    check_token(x, "datasource");
     str end = url_param_first(&params, S("end"), NULL);
     q.step =
         (parse_time(end.n ? end : url_param_first(&params, S("time"), NULL)) - s->epoch) / STEP;

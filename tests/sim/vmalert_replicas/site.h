@@ -7,7 +7,7 @@
 #include "tests/sim/sim_env.h"
 #include "tests/support/check.h"
 
-#define STEP DUR_SECONDS(10) // the interval of all groups
+#define STEP DUR_SECONDS(10) // the default interval
 
 #define SERVER_1 "http://10.0.0.10:8428"
 #define SERVER_2 "http://10.0.0.11:8428"

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // Starts and stops the vmalerts.
+#include "tests/sim/tokens.h"
 #include "tests/sim/vmalert_replicas/site.h"
 #include "vmalert/app.h"
 
 void site_start(struct site *s, size_t replica, const char *flags)
 {
     str line = arena_printf(&s->mem,
-                            "vmalert -rule=/rules/*.yml -evaluationInterval=10s -rule.evalDelay=0s "
+                            "-rule=/rules/*.yml -evaluationInterval=10s -rule.evalDelay=0s "
                             "-storageDataPath=/data "
                             "-notifier.url=http://10.0.0.20:9093 -remoteWrite.url=" SERVER_1
                             " -datasource.url=%s %s",
                             replica ? SERVER_2 : SERVER_1, flags);
-    char *argv[16];
-    int argc = 0;
+    char *argv[16] = {"vmalert", TOKEN_FLAG("datasource"), TOKEN_FLAG("remoteWrite")};
+    int argc = 3;
     for (str word; line.n > 0; argv[argc++] = arena_c(&s->mem, word))
         str_cut(line, ' ', &word, &line);
     struct err err = ERR_INIT;

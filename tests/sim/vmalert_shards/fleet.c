@@ -163,7 +163,8 @@ void member_write_rules(struct member *m, const struct rules *rules)
     defer(buf_done) struct buf text = {0};
     buf_put(&text, S("groups:\n"));
     for (int i = 0; i < GROUPS; i++) {
-        buf_printf(&text, "- {name: g%d, %s rules: [", i, or_empty(rules->group_fields));
+        buf_printf(&text, "- {name: g%d, %s %s rules: [", i, i % 2 ? "interval: 7s," : "",
+                   or_empty(rules->group_fields));
         if (rules->first_rule)
             buf_printf(&text, "{alert: First, expr: %s}, ", rules->first_rule);
         if (rules->has_extra_rule && i == 0)

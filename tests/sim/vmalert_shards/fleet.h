@@ -11,11 +11,11 @@
 
 #define MEMBERS_MAX 4
 #define GROUPS      6
-#define EXTRA       GROUPS // the number of an alert that only some files have
-#define INTERVAL    DUR_SECONDS(10)
-#define FOR         (6 * INTERVAL) // an alert that is pending again expires at the Alertmanager
-#define FAILOVER    (5 * INTERVAL) // from a fault until the member has given up its groups
-#define FAILBACK    (9 * INTERVAL) // probes that timed out are repeated after four intervals
+#define EXTRA       GROUPS          // the number of an alert that only some files have
+#define INTERVAL    DUR_SECONDS(10) // every other group has a shorter one
+#define FOR         (6 * INTERVAL)  // an alert that is pending again expires at the Alertmanager
+#define FAILOVER    (5 * INTERVAL)  // from a fault until the member has given up its groups
+#define FAILBACK    (9 * INTERVAL)  // probes that timed out are repeated after four intervals
 
 enum fault {
     NO_FAULT,
