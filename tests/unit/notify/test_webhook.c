@@ -165,15 +165,15 @@ static void one_alert_is_cut_to_fit(UNUSED void **state)
     attempt_rig_done(&r);
 }
 
-static void a_resolution_keeps_a_firing_alert_beside_it(UNUSED void **state)
+static void check_pair_is_cut(size_t long_alert, int annotation_bytes)
 {
     struct attempt_rig r;
     const struct webhook_conf conf = {.url = {S("http://hook/"), true}, .max_body_bytes = 1500};
     attempt_rig_init(&r, &WEBHOOK_OPS, &conf);
-    struct label text = {S("log"), arena_printf(&r.mem, "x%05000d", 0)};
+    struct label text = {S("log"), arena_printf(&r.mem, "x%0*d", annotation_bytes, 0)};
     struct labels *annotations = labels_get(&r.labels, &text, 1);
     struct notify_alert pair[] = {r.alerts[0], r.alerts[0]};
-    pair[1].annotations = annotations;
+    pair[long_alert].annotations = annotations;
     pair[1].is_resolved = true;
     r.message.alerts = pair;
     r.message.alert_count = ARRAY_LEN(pair);
@@ -182,6 +182,12 @@ static void a_resolution_keeps_a_firing_alert_beside_it(UNUSED void **state)
     assert_true(str_contains(body, S("\"firing\"")) && str_contains(body, S("\"resolved\"")));
     labels_unref(annotations);
     attempt_rig_done(&r);
+}
+
+static void a_resolution_keeps_a_firing_alert_beside_it(UNUSED void **state)
+{
+    check_pair_is_cut(1, 5000);
+    check_pair_is_cut(0, 20000); // such an alert alone fills a piece of a streamed body
 }
 
 static void parts_of_different_sizes_have_different_keys(UNUSED void **state)
