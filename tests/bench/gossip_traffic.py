@@ -29,7 +29,7 @@ def nft(script: str) -> str:
 
 def measure(world: World, count: int) -> None:
     sink = world.sink()
-    config = am_config(sink.url("team"), group_wait="10s", group_interval="30s")
+    config = am_config(sink.url("team"), group_wait="10s", group_interval="30s", only_url=True)
     peers = []
     for number in range(count):
         peers.append(world.alertmanager(f"am-{number:02}", config, peers=peers).start())

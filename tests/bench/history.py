@@ -87,7 +87,7 @@ def resend(peers):
 
 def main():
     with World() as world:
-        config = am_config(world.sink().url("a"), group_interval="10s")
+        config = am_config(world.sink().url("a"), group_interval="10s", only_url=True)
         am = world.alertmanager("first", config, cluster=False).start()
         began = time.time()
         record(am, int(sys.argv[1]) if len(sys.argv) > 1 else 1000000)

@@ -469,6 +469,9 @@ class VictoriaMetrics(Process):
 
 # ---- the receiver ------------------------------------------------------------------------------
 
+IGNORED_TOKEN = "token-of-the-first-integration"  # see am_config
+
+
 class Message:
     """One webhook request as it arrived. `status` is the group's: firing while any alert is."""
 
@@ -502,6 +505,9 @@ class Sink:
 
             def do_POST(self):
                 body = self.read_body()
+                if self.headers["Authorization"] == "Bearer " + IGNORED_TOKEN:
+                    self.respond(200, b"")
+                    return
                 message = Message(self.path, json.loads(body), self.headers)
                 answer = sink.answers.get(self.path, 200)
                 answer = answer(message) if callable(answer) else answer
@@ -631,8 +637,15 @@ def exit_on_sigterm():
 
 # ---- texts -------------------------------------------------------------------------------------
 
-def am_config(url, group_by="alertname", group_wait="1s", group_interval="3s", repeat_interval="4h", more=""):
-    """An alertmanager configuration with one webhook receiver."""
+def am_config(url, group_by="alertname", group_wait="1s", group_interval="3s", repeat_interval="4h", more="", only_url=False):
+    """An alertmanager configuration with one webhook receiver.
+
+    Unless `only_url`, the URL of a Sink is the receiver's second integration, so that tests notice code that serves only
+    the first. The first has credentials, by which the Sink ignores it.
+    """
+    server, is_sink, _ = url.partition("/hook/")
+    first = {"url": server + "/first", "http_config": {"authorization": {"credentials": IGNORED_TOKEN}}}
+    before = f"\n  - {json.dumps(first)}" if is_sink and not only_url else ""
     return f"""\
 global: {{resolve_timeout: 5m}}
 route:
@@ -643,9 +656,16 @@ route:
   repeat_interval: {repeat_interval}
 receivers:
 - name: team
-  webhook_configs:
+  webhook_configs:{before}
   - url: {url}
 {more}"""
+
+
+def teams_config(sink, teams, **timers):
+    """Each team has a route and a receiver of its own."""
+    return json.dumps({
+        "route": {"receiver": "nobody", **timers, "routes": [{"receiver": t, "matchers": [f"team={t}"]} for t in teams]},
+        "receivers": [{"name": "nobody"}, *({"name": t, "webhook_configs": [{"url": sink.url(t)}]} for t in teams)]})
 
 
 def rfc3339(seconds_from_now=0.0):

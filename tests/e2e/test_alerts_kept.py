@@ -23,8 +23,8 @@ def statuses(sink):
 
 def wait_logged(am):
     """A kill between the receiver's answer and this may have the message told again."""
-    wait_for("the message to be in the log",
-             lambda: any(b"team" in path.read_bytes() for path in pathlib.Path(am.data).glob("nflog*")), alive=[am])
+    wait_for("the log's entry of team/webhook/1",
+             lambda: any(b"webhook\x18\x01" in path.read_bytes() for path in pathlib.Path(am.data).glob("nflog*")), alive=[am])
 
 
 class AlertsKept(unittest.TestCase):

@@ -1,10 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Two peers differ by one receiver, so each alert needs the slow hash of its own receiver."""
 
-import json
 import unittest
 
-from harness import World, alert, wait_for
+from harness import World, alert, teams_config, wait_for
 
 TEAMS = [f"team{i}" for i in range(60)]
 
@@ -16,17 +15,15 @@ class DeferredReplicas(unittest.TestCase):
         self.old = self.start("old", TEAMS)
 
     def start(self, name, teams):
-        config = {"route": {"receiver": TEAMS[0], "group_wait": "1h",
-                            "routes": [{"receiver": team, "matchers": [f"team={team}"]} for team in teams]},
-                  "receivers": [{"name": team, "webhook_configs": [{"url": self.sink.url(team)}]} for team in teams]}
-        self.peers.append(self.world.alertmanager(name, json.dumps(config), self.peers).start())
+        config = teams_config(self.sink, teams, group_wait="1h")
+        self.peers.append(self.world.alertmanager(name, config, self.peers).start())
         return self.peers[-1]
 
     def expect_stored(self, peer, count):
         wait_for("the replicas", lambda: peer.metric("tocsin_alerts_stored") == count, alive=self.peers)
 
     def test_a_posted_alert_is_sent_once_and_with_its_hash(self):
-        self.old.post_alerts([alert("First", 3600)])
+        self.old.post_alerts([alert("First", 3600, team=TEAMS[0])])
         new = self.start("new", ["new", *TEAMS])
         self.expect_stored(new, 1)
         before = self.old.metric("tocsin_alert_replicas_sent_total", kind="change")

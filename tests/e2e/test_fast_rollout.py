@@ -1,21 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """A rollout without disks or pauses adds a receiver, while the others are down. What is owed to them survives."""
 
-import json
 import unittest
 
-from harness import World, alert, wait_for
+from harness import World, alert, teams_config, wait_for
 
 TEAMS = [f"team{i}" for i in range(20)]
 
 
 class FastRollout(unittest.TestCase):
     def start(self, name, teams):
-        config = {"route": {"receiver": TEAMS[0], "group_wait": "0s", "group_interval": "3s",
-                            "routes": [{"receiver": team, "matchers": [f"team={team}"]} for team in teams]},
-                  "receivers": [{"name": team, "webhook_configs": [{"url": self.sink.url(team)}]} for team in teams]}
+        config = teams_config(self.sink, teams, group_wait="0s", group_interval="3s")
         flags = ["--cluster.peer-timeout=1s", "--cluster.settle-timeout=3s"]
-        self.peers.append(self.world.alertmanager(name, json.dumps(config), self.peers, flags=flags).start())
+        self.peers.append(self.world.alertmanager(name, config, self.peers, flags=flags).start())
 
     def owe_pages(self, names):
         self.world, self.peers = self.enterContext(World()), []

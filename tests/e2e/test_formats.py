@@ -79,7 +79,7 @@ class Formats(unittest.TestCase):
     def test_format_1(self):
         with World() as world:
             sink = world.sink()
-            config = am_config(sink.url("am"), group_wait="0s", group_interval="200ms", repeat_interval=CENTURY)
+            config = am_config(sink.url("am"), group_wait="0s", group_interval="200ms", repeat_interval=CENTURY, only_url=True)
             am = world.alertmanager("am", config, cluster=False, flags=[f"--data.retention={CENTURY}"])
             shutil.copytree(DATA / "states-1", am.data)
             am.start()

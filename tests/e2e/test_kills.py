@@ -141,7 +141,7 @@ class Kills(unittest.TestCase):
         with World() as world:
             senders = [Alerts(random.Random(dice.random()), FIRING), Silences(random.Random(dice.random()), SILENCES)]
             messages = Messages(world, senders)
-            am = world.alertmanager("am", am_config(messages.sink.url("am"), group_wait="0s", group_interval="1s"),
+            am = world.alertmanager("am", am_config(messages.sink.url("am"), group_wait="0s", group_interval="1s", only_url=True),
                                     cluster=False)
             for sender in senders:
                 sender.am = am

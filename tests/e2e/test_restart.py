@@ -12,7 +12,7 @@ GROUP_INTERVAL = 2
 
 def start(world, sink, **config):
     settings = {"group_wait": "200ms", "group_interval": f"{GROUP_INTERVAL}s", **config}
-    return world.alertmanager("am", am_config(sink.url("am"), **settings), cluster=False).start()
+    return world.alertmanager("am", am_config(sink.url("am"), only_url=True, **settings), cluster=False).start()
 
 
 class Journal:

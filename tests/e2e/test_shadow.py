@@ -99,7 +99,7 @@ class Shadow(unittest.TestCase):
         self.runs = itertools.count()
 
     def config(self, name="shadow", more=""):
-        return am_config(self.sink.url(name), group_wait="0s", group_interval="100ms", more=more)
+        return am_config(self.sink.url(name), group_wait="0s", group_interval="100ms", more=more, only_url=True)
 
     def shadow(self, source, config=None, flags=(), name="shadow"):
         source.shadow = self.world.alertmanager(name, config or self.config(),

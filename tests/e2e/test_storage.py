@@ -112,7 +112,7 @@ class Storage(unittest.TestCase):
             am.stop()
             os.remove(f"{am.data}/alerts.state")
             am.start()
-            self.assertEqual(am.metric("tocsin_ledger_records"), 1)
+            self.assertEqual(am.metric("tocsin_ledger_records"), 2)
             am.post_alerts([alert("Other", ends_in=600)])
             sink.wait(1, alive=[am], name="Other")
             am.stop()

@@ -73,7 +73,7 @@ class Life:
         for i, kind in enumerate(kinds):
             name = f"{kind}-{i}"
             self.peers.append(world.alertmanager(
-                name, am_config(self.sink.url(name)), packaged=kind == "packaged",
+                name, am_config(self.sink.url(name), only_url=True), packaged=kind == "packaged",
                 flags=[*FLAGS, *flags_of(name)]))
         for peer in self.peers:
             peer.introduce(self.others(peer))

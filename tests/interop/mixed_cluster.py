@@ -28,7 +28,7 @@ class Cluster:
         flags = [f"--cluster.peer-timeout={PEER_TIMEOUT}s"]
 
         def config(name):
-            return am_config(self.sink.url(name), group_wait="1s", group_interval=f"{GROUP_INTERVAL}s")
+            return am_config(self.sink.url(name), group_wait="1s", group_interval=f"{GROUP_INTERVAL}s", only_url=True)
 
         self.packaged = world.alertmanager("packaged", config("packaged"), packaged=True, flags=flags).start()
         self.ours = []
