@@ -33,7 +33,6 @@ static const struct {
     {"control characters", "remove the character, which may be invisible"},
     {"more than one document", "remove the \"---\" and join the lists, or use one file for each"},
     {"the included file ", "restore its content, remove it, or write a comment into it"},
-    {"yaml: ", QUOTE_IT},
 
     {"already set in", "remove one of the two; a new item of a list begins with \"- \""},
     {"into []", "write a list: put \"- \" before each item, or [ ] around them"},
@@ -48,6 +47,7 @@ static const struct {
     {"!!seq into", "remove the \"- \" or the [ ]: this key takes no list"},
     {"cannot unmarshal",
      "write keys with values here, as \"key: value\" with a space after the colon"},
+    {"yaml: ", QUOTE_IT},
 
     {"duration", DURATION},
     {"cannot be zero", "set a longer time, or remove the key to inherit the parent's"},
