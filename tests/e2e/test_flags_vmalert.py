@@ -160,6 +160,17 @@ class RemoteWrite(Case):
         self.requests(storage, 9, seconds=SOON)
         self.logged(vmalert, "queue is full (3 entries)")
 
+    def test_samples_that_yield_to_a_smaller_result_are_logged(self):
+        def show(count):
+            result = [{"metric": {"i": str(i)}, "value": [1, "1"]} for i in range(count)]
+            self.source.value = {"status": "success", "data": {"resultType": "vector", "result": result}}
+
+        show(500)
+        vmalert = self.writing_to(Mock(self, status=503), "-remoteWrite.maxBatchSize=10", "-remoteWrite.maxQueueSize=100")
+        self.logged(vmalert, "queue is full (100 entries)")
+        show(1)
+        self.logged(vmalert, "samples of the largest rules")
+
     def test_the_limit_of_the_queue_on_disk(self):
         incompressible = [{"metric": {"noise": os.urandom(2000).hex()}, "value": [1, "1"]} for _ in range(50)]
         self.source.value = {"status": "success", "data": {"resultType": "vector", "result": incompressible}}

@@ -77,6 +77,16 @@ class GossipGuard(unittest.TestCase):
     def test_an_api_behind_a_login_proxy(self):
         self.check_withheld(self.peer("a", "--web.user-header=X-User", api="0.0.0.0"))
 
+    def test_an_alert_with_an_owed_notification(self):
+        a, b = self.peer("a"), self.peer("b", api="0.0.0.0")
+        b.introduce([a])
+        self.sink.answers["/hook/team"] = 503
+        a.start().post_alerts([alert("Owed", ends_in=3600)])
+        wait_for("the failure", lambda: self.sink.tried("/hook/team"), alive=[a])
+        b.start()
+        wait_for("the warning", lambda: WARNING in a.log(), alive=[a, b])
+        holds("no alert passes", lambda: not b.alerts(), 2)
+
     def test_an_open_api_shares_with_any_peer(self):
         a, b = self.peer("a", api="0.0.0.0"), self.peer("b")
         b.introduce([a])

@@ -41,6 +41,11 @@ class MissingData(Case):
         self.wait_firing({"A": "eu"})
         self.assertIn("/select/logsql/stats_query", {path for path, *_ in self.eu.queries})
 
+    def test_freshness_is_checked_before_a_rule_needs_it(self):
+        config = self.configure({"name": "unused", "url": self.eu.url, "freshness_query": "up"})
+        v = self.vmalert(config, self.write_groups(group("A"))).start()
+        wait_for("the check", lambda: self.eu.queries, alive=[v])
+
     def test_the_last_of_several_urls_counts(self):
         v = self.vmalert(self.write_groups(group("A")), "-datasource.url=" + self.eu.url).start()
         self.wait_firing({"A": "eu"})

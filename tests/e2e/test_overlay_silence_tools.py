@@ -71,7 +71,8 @@ class Tools(OnCall):
         self.fire(self.am, "mail", name="Slow")
         for entries, changes in (([db, web], []), ([db | {"name": "renamed"}, web, weekly("w", matchers=["host=web"])], []),
                                  ([db, web, entry("mail", ends_at="2020-01-01")], []), ([web], [("added", 1)]),
-                                 ([db, web, weekly("mail")], [("muted", 1)] * 2), ([db, weekly("web")], [("added", 1)])):
+                                 ([db, web, weekly("mail")], [("muted", 1)] * 2), ([db, weekly("web")], [("added", 1)]),
+                                 ([db, weekly("mail")], [("muted", 1), ("muted", 1), ("added", 1)])):
             for source in ([], old):
                 output = self.amtool("config", "diff", "-o", "json", "--fail-on=loss", self.overlay(*entries), *source, self.main,
                                      code=int(("muted", 1) in changes))

@@ -555,6 +555,25 @@ static void the_same_seed_gives_the_same_run(void **state)
 }
 
 int test_cluster(void);
+static void only_the_minority_of_a_partition_is_isolated(UNUSED void **state)
+{
+    struct lab *lab = lab_start(&(struct sim_options){.seed = 9}, 3);
+    struct cluster *alone = lab->nodes[0].cluster;
+    sim_run(lab->world, DUR_SECONDS(20));
+    sim_partition(lab->world, "0 | 1 2");
+    sim_run(lab->world, DUR_MINUTES(1));
+    mono_ns since = cluster_isolated_since(alone);
+    assert_true(since > 0);
+    sim_run(lab->world, DUR_MINUTES(1));
+    assert_int_equal(cluster_isolated_since(alone), since);
+    assert_int_equal(cluster_isolated_since(lab->nodes[1].cluster), 0);
+    sim_heal(lab->world);
+    sim_run(lab->world, DUR_MINUTES(1));
+    assert_int_equal(cluster_isolated_since(alone), 0);
+    assert_true(cluster_woke_at(alone) > since);
+    lab_free(lab);
+}
+
 int test_cluster(void)
 {
     const struct CMUnitTest tests[] = {
@@ -581,6 +600,7 @@ int test_cluster(void)
         cmocka_unit_test(the_same_seed_gives_the_same_run),
         cmocka_unit_test(a_large_cluster_converges),
         cmocka_unit_test(a_taken_udp_port_is_an_error_unless_any_port_will_do),
+        cmocka_unit_test(only_the_minority_of_a_partition_is_isolated),
     };
     return run_group("cluster", tests);
 }

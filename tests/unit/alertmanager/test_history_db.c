@@ -536,24 +536,30 @@ static void a_crash_loses_at_most_an_incomplete_append(UNUSED void **state)
     peer_done(&running);
 }
 
-static void a_damaged_journal_is_a_gap_from_the_last_commit(UNUSED void **state)
+static void init_with_damaged_journal(struct peer *crashed, uint64_t seed)
 {
     defer(arena_done) struct arena mem = {0};
-    struct peer running, crashed;
-    struct collector gaps;
-    peer_init(&running, 1);
+    struct peer running;
+    peer_init(&running, seed);
     for (size_t i = 0; i < 3; i++)
         put(&running, episode(start_of(i), start_of(i) + 1));
-    copy_files(&running, &crashed, 0);
-    int fd = open(arena_printf(&mem, "%s/history.db.journal", crashed.directory).p, O_WRONLY);
+    copy_files(&running, crashed, 0);
+    int fd = open(arena_printf(&mem, "%s/history.db.journal", crashed->directory).p, O_WRONLY);
     assert_int_equal(pwrite(fd, "damage", 6, 60), 6); // in the first event
     assert_int_equal(close(fd), 0);
-    peer_open(&crashed, 1);
+    peer_open(crashed, seed);
+    peer_done(&running);
+}
+
+static void a_damaged_journal_is_a_gap_from_the_last_commit(UNUSED void **state)
+{
+    struct peer crashed;
+    struct collector gaps;
+    init_with_damaged_journal(&crashed, 1);
     find(&crashed, HISTORY_GAP, &gaps);
     assert_int_equal(gaps.count, 1);
     assert_true(gaps.found[0].other_time < start_of(0));
     peer_done(&crashed);
-    peer_done(&running);
 }
 
 // The limit on the size of files fails the journal's append and then the commit.
@@ -779,6 +785,19 @@ static void a_flipped_bit_loses_few_events_and_leaves_a_gap(UNUSED void **state)
     assert_int_equal(all + many + unnoted, 0);
 }
 
+static void gaps_of_two_peers_may_end_at_one_time(UNUSED void **state)
+{
+    struct peer a, b;
+    struct collector gaps;
+    init_with_damaged_journal(&a, 100);
+    init_with_damaged_journal(&b, 200);
+    pull(&a, &b);
+    find(&a, HISTORY_GAP, &gaps);
+    assert_int_equal(gaps.count, 2);
+    peer_done(&a);
+    peer_done(&b);
+}
+
 int test_history_db(void)
 {
     const struct CMUnitTest tests[] = {
@@ -799,6 +818,7 @@ int test_history_db(void)
         cmocka_unit_test(the_gap_of_a_crash_outlasts_a_run_without_room),
         cmocka_unit_test(a_stop_with_unwritten_events_is_a_gap),
         cmocka_unit_test(a_flipped_bit_loses_few_events_and_leaves_a_gap),
+        cmocka_unit_test(gaps_of_two_peers_may_end_at_one_time),
     };
     return run_group("history_db", tests);
 }

@@ -527,6 +527,17 @@ static void keys_differ_in_any_of_their_parts(UNUSED void **state)
         assert_int_equal(notify_log_key_eq(&keys[0], &keys[i]), i == 0);
 }
 
+static void a_replacement_is_owed_every_resolution(UNUSED void **state)
+{
+    struct rig r;
+    rig_init(&r);
+    play(&r, "+a +b +c =abc ok");
+    ledger_inherit(r.peers[1].input.record, r.peers[0].input.record);
+    play(&r, "swap -a -b -c =ABC");
+    assert_int_equal(r.peers[1].plan.counts[ROLE_NEW_RESOLVED], ALERTS);
+    rig_done(&r);
+}
+
 int test_ledger(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -549,6 +560,7 @@ int test_ledger(void)
         cmocka_unit_test(a_damaged_or_older_record_is_not_loaded),
         cmocka_unit_test(a_summary_of_a_later_release_is_not_read),
         cmocka_unit_test(keys_differ_in_any_of_their_parts),
+        cmocka_unit_test(a_replacement_is_owed_every_resolution),
     };
     return run_group("ledger", tests);
 }

@@ -332,6 +332,14 @@ static void nodes_have_labels(void **state)
     sd_targets_done(&t);
 }
 
+static void a_path_without_a_directory_leaves_its_files_relative(UNUSED void **state)
+{
+    defer(arena_done) struct arena mem = {0};
+    str file = S("ca.pem");
+    sd_join_dir(&file, sd_dir_of(S("notifiers.yml")), &mem);
+    check_str(file, S("ca.pem"));
+}
+
 int test_notifier_config(void)
 {
     const struct CMUnitTest tests[] = {
@@ -347,6 +355,7 @@ int test_notifier_config(void)
         cmocka_unit_test(a_target_must_give_a_url),
         cmocka_unit_test(services_are_chosen),
         cmocka_unit_test(nodes_have_labels),
+        cmocka_unit_test(a_path_without_a_directory_leaves_its_files_relative),
     };
     return run_group("notifier_config", tests);
 }
