@@ -24,7 +24,7 @@ class FullBudget(unittest.TestCase):
     def start(self):
         world = self.enterContext(World())
         self.sink = world.sink()
-        am = world.alertmanager("am", am_config(self.sink.url("am")), cluster=False)
+        am = world.alertmanager("am", am_config(self.sink.url("am"), only_url=True), cluster=False)
         try:
             self.enterContext(cgroup.limited(am, LIMIT_MIB))
         except cgroup.Unavailable as error:

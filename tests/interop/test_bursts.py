@@ -26,7 +26,7 @@ class Bursts(unittest.TestCase):
     def test_log_entries_with_long_keys_prevent_duplicates(self):
         with World() as world:
             sink = world.sink()
-            peers = self.cluster(world, lambda name: am_config(sink.url(name), group_interval="5m"))
+            peers = self.cluster(world, lambda name: am_config(sink.url(name), group_interval="5m", only_url=True))
             alerts = [alert(f"Long{i}" + "x" * 800) for i in range(GROUPS)]
             for peer in peers:
                 peer.post_alerts(alerts)

@@ -14,7 +14,7 @@ class Newcomer(unittest.TestCase):
             cluster = Cluster(world, BEFORE)
             cluster.post(cluster.peers)
             cluster.expect("firing", cluster.ours[0].name, cluster.peers)
-            config = am_config(cluster.sink.url("late"), group_wait="1s", group_interval=f"{GROUP_INTERVAL}s")
+            config = am_config(cluster.sink.url("late"), group_wait="1s", group_interval=f"{GROUP_INTERVAL}s", only_url=True)
             late = world.alertmanager("00-aa-late", config, peers=[cluster.packaged],
                                       flags=[f"--cluster.peer-timeout={PEER_TIMEOUT}s"]).start()
             wait_for("the newcomer to settle", lambda: late.is_settled(4), seconds=90, alive=[late])

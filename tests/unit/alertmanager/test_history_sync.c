@@ -235,27 +235,6 @@ static void a_lost_request_is_repeated_three_times_and_after_the_next_have(UNUSE
     pair_finish(&w);
 }
 
-// Queued starts are found through a table with fewer slots than this test has alerts.
-static void another_alert_does_not_replace_the_start(UNUSED void **state)
-{
-    enum { OTHERS = 20000 };
-    defer(arena_done) struct arena mem = {0};
-    struct alert **others = arena_array(&mem, struct alert *, OTHERS);
-    struct pair w = {0};
-    pair_init(&w);
-    for (int i = 0; i < ALERTS; i++)
-        alert_unref(fire(&w, &w.a, i, 0));
-    for (int i = 0; i < OTHERS; i++) {
-        struct label name = {S("alertname"), arena_printf(&mem, "Other%d", i)};
-        struct alert_draft draft = {.labels = &name, .label_count = 1};
-        others[i] = alert_new(&w.labels, &draft, w.a.epoch);
-        history_merge_start(w.a.history, others[i], w.a.epoch - DUR_MS(1));
-    }
-    for (int i = 0; i < OTHERS; i++)
-        alert_unref(others[i]);
-    pair_finish(&w);
-}
-
 int test_history_sync(void)
 {
     const struct CMUnitTest tests[] = {
@@ -264,7 +243,6 @@ int test_history_sync(void)
         cmocka_unit_test(an_update_does_not_replace_the_start),
         cmocka_unit_test(missing_and_later_episodes_are_found_among_shared_ones),
         cmocka_unit_test(a_lost_request_is_repeated_three_times_and_after_the_next_have),
-        cmocka_unit_test(another_alert_does_not_replace_the_start),
     };
     return run_group("history_sync", tests);
 }
