@@ -86,6 +86,19 @@ class OddReceivers(unittest.TestCase):
         self.assertEqual([[r.method for r in s.requests] for s in (accepted, slack, script)],
                          [["POST", "GET"], ["POST", "GET"], ["POST"]])
 
+    def test_a_response_that_ends_without_close_notify_is_a_success(self):
+        def respond(r):
+            r.connection.sendall(b"HTTP/1.0 200 OK\r\n\r\nok")
+            r.connection.shutdown(socket.SHUT_RDWR)
+            return b""
+
+        hook = self.server(respond, self_signed(self.world.folder))
+        a = self.alertmanager(slack_configs=[{"api_url": f"https://{hook.address}/", "http_config": {
+            "tls_config": {"insecure_skip_verify": True}}}])
+        a.post_alerts([alert("A")])
+        self.wait_successes(a, 1)
+        self.assertEqual(len(hook.requests), 1)
+
     def test_a_client_certificate_stays_with_its_host(self):
         tls = self_signed(self.world.folder)
         tls.load_verify_locations(self.world.folder + "/cert.pem")

@@ -164,6 +164,9 @@ static void on_handshake_step(const SSL *constant, int where, UNUSED int result)
     if (!(where & SSL_CB_HANDSHAKE_DONE))
         return;
     SSL_CTX_set_app_data(SSL_get_SSL_CTX(ssl), NULL); // a resumed handshake skips on_chain
+    // Many servers end a response by closing the connection without close_notify. Go accepts that,
+    // and newer versions of curl do not. curl still notices a body that is shorter than declared.
+    SSL_set_options(ssl, SSL_OP_IGNORE_UNEXPECTED_EOF);
     if (!SSL_get_secure_renegotiation_support(ssl))
         SSL_set_options(ssl, SSL_OP_NO_RENEGOTIATION);
 }
