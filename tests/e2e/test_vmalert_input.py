@@ -125,7 +125,7 @@ class Zones(Case):
         am = self.world.alertmanager("am", am_config(url, group_wait="0s"), cluster=False)
         rule = {"alert": "A", "expr": "fine > 0", "annotations": {"zone": "{{ $activeAt.UTC.Local.Format `MST` }}"}}
         v = self.vmalert("v", json.dumps({"groups": [{"name": "g", "interval": "1s", "rules": [rule]}]}), [am.address])
-        for process, zone in ((am, "Asia/Kolkata"), (v, "Japan")):
+        for process, zone in ((am, "Asia/Kolkata"), (v, "Asia/Tokyo")):
             process.argv[:0] = ["env", f"TZ={zone}"]
             process.start()
         sink.wait(1, name="A", alive=[am, v])

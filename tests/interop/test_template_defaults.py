@@ -22,7 +22,7 @@ FILES = [FOLDER + "/default.tmpl", FOLDER + "/email.tmpl"]
 GENERATED = 20
 
 # Rendered with a list of alerts as dot, all others with the data.
-OF_ALERTS = {"__text_alert_list", "pagerduty.default.instances"}
+OF_ALERTS = {"__text_alert_list", "__text_alert_list_markdown", "pagerduty.default.instances"}
 
 # Where 0.34 prints something else: its e-mail names the schema by https, and its licence is a
 # comment of the template, no longer one of HTML (which the HTML engine drops).
