@@ -39,7 +39,10 @@ endforeach()
 string(APPEND script [[
 set_tests_properties(sim_gossip sim_rate_limits sim_vmalert sim_vmalert_senders model_claims_design
   reference_secret_mistakes e2e_chart e2e_production trial_seed_3283 trial_seed_7227 trial_quiet_day_short
-  interop_hovering interop_migration_there_and_back
+  e2e_responsive e2e_shards e2e_tls_offer e2e_ui_large e2e_ui_live e2e_ui_walks
+  interop_above_limit interop_bursts interop_hovering interop_life_tls_one_packaged interop_life_tls_two_packaged
+  interop_migration_alertmanagers_back interop_migration_there_and_back interop_migration_vmalerts_back
+  interop_template_diff
   PROPERTIES LABELS slow)
 ]])
 

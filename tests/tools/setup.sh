@@ -85,7 +85,8 @@ install_for_check() {
         ;;
     --extended*)
         install_packages "${E2E_PACKAGES[@]}"
-        install_optional_packages "${UPSTREAM_PACKAGES[@]}" valgrind
+        install_optional_packages "${UPSTREAM_PACKAGES[@]}" "${HELPER_PACKAGES[@]}" valgrind
+        install_npm_tools
         install_conda_packages kubernetes-helm
         ;;
     --nightly*)
