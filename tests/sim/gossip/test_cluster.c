@@ -554,7 +554,6 @@ static void the_same_seed_gives_the_same_run(void **state)
     assert_true(hashes[0] == hashes[1]);
 }
 
-int test_cluster(void);
 static void only_the_minority_of_a_partition_is_isolated(UNUSED void **state)
 {
     struct lab *lab = lab_start(&(struct sim_options){.seed = 9}, 3);
@@ -574,6 +573,7 @@ static void only_the_minority_of_a_partition_is_isolated(UNUSED void **state)
     lab_free(lab);
 }
 
+int test_cluster(void);
 int test_cluster(void)
 {
     const struct CMUnitTest tests[] = {
