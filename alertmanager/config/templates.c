@@ -12,7 +12,7 @@
 void templates_init_builtin(struct templates *t)
 {
     struct err err = ERR_INIT;
-    struct tpl_set *text = tplfuncs_set_new(false);
+    struct tpl_set *text = tplfuncs_set_new();
     if (!tpldefaults_parse(text, &err) ||
         !tpl_parse(text, S("readable.tmpl"), tplbrief_file(), &err))
         panic("built-in templates: %.*s", STR(err_str(&err)));

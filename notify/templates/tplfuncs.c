@@ -430,10 +430,8 @@ static const struct tpl_func FUNCS[] = {
 
 const struct tpl_funcs TPLFUNCS = {FUNCS, ARRAY_LEN(FUNCS)};
 
-struct tpl_set *tplfuncs_set_new(bool is_html)
+struct tpl_set *tplfuncs_set_new(void)
 {
-    return tpl_set_new(&(struct tpl_options){.is_html = is_html,
-                                             .missing_key = TPL_MISSING_ZERO,
-                                             .tables = &TPLFUNCS,
-                                             .table_count = 1});
+    return tpl_set_new(&(struct tpl_options){
+        .missing_key = TPL_MISSING_ZERO, .tables = &TPLFUNCS, .table_count = 1});
 }

@@ -26,4 +26,4 @@ struct gotime tplfuncs_now(const struct tplfuncs_context *c);
 extern const struct tpl_funcs TPLFUNCS;
 
 // An empty set with these functions.
-struct tpl_set *tplfuncs_set_new(bool is_html);
+struct tpl_set *tplfuncs_set_new(void);

@@ -195,9 +195,10 @@ static bool measure_defaults(double min_us)
     };
     static const size_t COUNTS[] = {1, 10, 100};
     struct err err = ERR_INIT;
-    struct tpl_set *bases[] = {tplfuncs_set_new(false), tplfuncs_set_new(true)};
-    if (!tpldefaults_parse(bases[0], &err) || !tpldefaults_parse(bases[1], &err))
+    struct tpl_set *defaults = tplfuncs_set_new();
+    if (!tpldefaults_parse(defaults, &err))
         panic("%.*s", STR(err_str(&err)));
+    struct tpl_set *bases[] = {defaults, tpl_set_clone_as_html(defaults)};
     bool is_good = true;
     for (size_t t = 0; t < ARRAY_LEN(TEXTS); t++) {
         char text[100];
@@ -214,8 +215,8 @@ static bool measure_defaults(double min_us)
         }
         tpl_set_free(set);
     }
-    tpl_set_free(bases[0]);
     tpl_set_free(bases[1]);
+    tpl_set_free(defaults);
     return is_good;
 }
 

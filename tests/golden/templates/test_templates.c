@@ -295,11 +295,12 @@ static void sets_init(struct sets *s)
         for (int missing = 0; missing < 3; missing++)
             s->plain[html][missing] = tpl_set_new(&(struct tpl_options){
                 .is_html = html, .missing_key = (enum tpl_missing_key)missing});
-        struct err err = ERR_INIT;
-        s->alertmanager[html] = tplfuncs_set_new(html);
-        if (!tpldefaults_parse(s->alertmanager[html], &err))
-            fail_msg("%.*s", STR(err_str(&err)));
     }
+    struct err err = ERR_INIT;
+    s->alertmanager[0] = tplfuncs_set_new();
+    if (!tpldefaults_parse(s->alertmanager[0], &err))
+        fail_msg("%.*s", STR(err_str(&err)));
+    s->alertmanager[1] = tpl_set_clone_as_html(s->alertmanager[0]);
     s->vmalert = rule_tpl_set_new();
 }
 
@@ -308,8 +309,9 @@ static void sets_done(struct sets *s)
     for (int html = 0; html < 2; html++) {
         for (int missing = 0; missing < 3; missing++)
             tpl_set_free(s->plain[html][missing]);
-        tpl_set_free(s->alertmanager[html]);
     }
+    tpl_set_free(s->alertmanager[1]);
+    tpl_set_free(s->alertmanager[0]);
     tpl_set_free(s->vmalert);
 }
 

@@ -140,8 +140,8 @@ static inline void attempt_rig_init(struct attempt_rig *r, const struct integrat
                                              .starts_at = {.t = r->fake.now},
                                              .ends_at = {.t = TIME_UNSET}};
     }
-    r->templates = tplfuncs_set_new(false);
-    r->html_templates = tplfuncs_set_new(true);
+    r->templates = tplfuncs_set_new();
+    r->html_templates = tpl_set_clone_as_html(r->templates);
     r->group = (struct notify_group){
         .receiver = S("team"), .group_key = S("{}:{}"), .group_labels = r->no_labels};
     r->context = (struct notify_context){.env = &r->fake.env,
@@ -191,8 +191,8 @@ static inline void attempt_rig_done(struct attempt_rig *r)
     assert_null(r->attempt);
     for (size_t i = 0; i < r->call_count; i++)
         assert_false(r->calls[i].is_open);
-    tpl_set_free(r->templates);
     tpl_set_free(r->html_templates);
+    tpl_set_free(r->templates);
     for (size_t i = 0; i < ARRAY_LEN(r->alert_labels); i++)
         labels_unref(r->alert_labels[i]);
     labels_unref(r->no_labels);

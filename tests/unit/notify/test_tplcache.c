@@ -19,7 +19,7 @@ static bool render(struct tplcache *c, const char *text, struct buf *out, struct
 static void texts_are_compiled_once(void **state)
 {
     (void)state;
-    struct tpl_set *base = tplfuncs_set_new(false);
+    struct tpl_set *base = tplfuncs_set_new();
     struct tplcache *c = tplcache_new(base);
     defer(buf_done) struct buf out = {0};
     struct err err = ERR_INIT;
@@ -40,7 +40,7 @@ static void texts_are_compiled_once(void **state)
 static void failures_are_the_same_each_time(void **state)
 {
     (void)state;
-    struct tpl_set *base = tplfuncs_set_new(false);
+    struct tpl_set *base = tplfuncs_set_new();
     struct tplcache *c = tplcache_new(base);
     defer(buf_done) struct buf out = {0};
     for (int i = 0; i < 2; i++) {
@@ -61,7 +61,7 @@ static void failures_are_the_same_each_time(void **state)
 static void a_full_cache_still_renders(void **state)
 {
     (void)state;
-    struct tpl_set *base = tplfuncs_set_new(false);
+    struct tpl_set *base = tplfuncs_set_new();
     struct tplcache *c = tplcache_new(base);
     defer(buf_done) struct buf out = {0};
     struct err err = ERR_INIT;

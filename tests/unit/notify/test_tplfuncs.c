@@ -45,11 +45,13 @@ static struct tpldata sample(void)
 
 static bool render(bool is_html, const char *text, struct buf *out, struct err *err)
 {
-    defer(tpl_set_free_p) struct tpl_set *set = tplfuncs_set_new(is_html);
+    defer(tpl_set_free_p) struct tpl_set *defaults = tplfuncs_set_new();
+    assert_true(tpldefaults_parse(defaults, err));
+    defer(tpl_set_free_p) struct tpl_set *html = tpl_set_clone_as_html(defaults);
     struct tpldata d = sample();
     struct tplfuncs_context context = {.now = DUR_SECONDS(1700000600)};
     struct tpl_run run = {.data = tpldata_value(&d), .mem = &mem, .context = &context};
-    return tpldefaults_parse(set, err) && tpl_render(set, str_c(text), &run, out, err);
+    return tpl_render(is_html ? html : defaults, str_c(text), &run, out, err);
 }
 
 static void check_output(bool is_html, const char *text, const char *want)
