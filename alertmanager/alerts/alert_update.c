@@ -104,9 +104,19 @@ static enum post_effect ignore_remembered(struct alert_update *u)
     return POST_RESENT;
 }
 
+// A peer whose clock is far ahead reads a report as a resolution. That one ends in the future and
+// has shortened no alert. If it were kept, R4 would ignore the real resolution as an earlier one.
+static void forget_misread_report(struct alert_update *u)
+{
+    struct alert_merge_state *h = &u->merge_state;
+    if (h->resolved_at > MAX(u->now, h->promised_until))
+        h->resolved_at = MIN(h->resolved_at, u->next->starts_at.t);
+}
+
 static enum post_effect start_firing(struct alert_update *u)
 {
     merge_with_known(u);
+    forget_misread_report(u);
     enter(u, PHASE_FIRING, 1, u->next->starts_at.t);
     u->merge_state.clock_shift = 0;
     u->merge_state.remembered_until = TIME_UNSET;

@@ -69,6 +69,11 @@ static const struct {
     {"F4: expired", "0:0..240 @300 0:0..540", "changed; firing 0..540"},
     {"F4: overlapping", OUTAGE "0:40..400", "changed; firing 0..400"},
     {"F4: a later episode", OUTAGE "0:~95..340", "changed; firing 95..340"},
+    {"F4: misread by a clock that is ahead", "1+3600 1:0..240 1>0 @60 0:0..300 @100 0:0..50",
+     "changed; resolved 0..50"},
+    {"F4: only the resolution was known", "@100 0:0..90 0:0..340 0:0..90", "ignored; firing"},
+    {"F4: a clock that is behind", "1-3600 " OUTAGE "0>1 @120 1:0..360 1>0 0:0..90",
+     "ignored; firing"},
 
     {"R1", "0:0..8 0>1 1?3 @20 0:0..28 0>1 1:0..12", "ignored; firing 0..28"},
     {"R1: delayed by the network", "0:0..12 0# @30 0:0..42 @33 0:0..15", "ignored; firing 0..42"},
