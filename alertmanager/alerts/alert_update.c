@@ -30,6 +30,13 @@ static bool is_of_resolved_episode(const struct alert_merge_state *h, const stru
     return a->starts_at.t < h->resolved_at;
 }
 
+// A peer whose clock is far ahead reads a report as a resolution. Such a resolution ends in the
+// future here, and has shortened no alert.
+static bool may_be_misread_report(const struct alert_update *u)
+{
+    return u->merge_state.resolved_at > MAX(u->now, u->merge_state.promised_until);
+}
+
 // Merges the stored alert into u->next. Upstream's merge keeps the earlier of the two startsAt.
 // This one keeps the later startsAt in two cases: a resolution lies between the two, or the earlier
 // one is from a remembered post (which the sender has resent without evaluating its rule).
@@ -78,7 +85,8 @@ static bool is_covered_by_resolution(const struct alert_update *u)
     const struct alert_merge_state *h = &u->merge_state;
     time_ns end = u->next->ends_at.t;
     bool is_misread = end <= add_saturated(u->now, h->clock_lag) || is_merged_resolution(u);
-    return end == h->resolved_at || (is_of_resolved_episode(h, u->next) && is_misread);
+    return (end == h->resolved_at && !may_be_misread_report(u)) ||
+           (is_of_resolved_episode(h, u->next) && is_misread);
 }
 
 // Redundant senders evaluate for the same times, so the report of one may start exactly where the
@@ -104,19 +112,9 @@ static enum post_effect ignore_remembered(struct alert_update *u)
     return POST_RESENT;
 }
 
-// A peer whose clock is far ahead reads a report as a resolution. That one ends in the future and
-// has shortened no alert. If it were kept, R4 would ignore the real resolution as an earlier one.
-static void forget_misread_report(struct alert_update *u)
-{
-    struct alert_merge_state *h = &u->merge_state;
-    if (h->resolved_at > MAX(u->now, h->promised_until))
-        h->resolved_at = MIN(h->resolved_at, u->next->starts_at.t);
-}
-
 static enum post_effect start_firing(struct alert_update *u)
 {
     merge_with_known(u);
-    forget_misread_report(u);
     enter(u, PHASE_FIRING, 1, u->next->starts_at.t);
     u->merge_state.clock_shift = 0;
     u->merge_state.remembered_until = TIME_UNSET;
@@ -270,7 +268,7 @@ static bool was_reported_after(const struct alert *known, time_ns end)
 
 static enum post_effect on_resolution(struct alert_update *u)
 {
-    const struct alert_merge_state *h = &u->merge_state;
+    struct alert_merge_state *h = &u->merge_state;
     const struct alert *known = u->known;
     time_ns end = u->next->ends_at.t;
     if (u->may_be_delayed || may_have_waited(u)) // R1
@@ -282,6 +280,8 @@ static enum post_effect on_resolution(struct alert_update *u)
     // one with the slightly earlier endsAt could then resolve the alert; the margin prevents that.
     if (end >= alert_posted_end(known, h) - (h->clock_shift > 0 ? OVERTAKEN_BY_MAX : 0)) // R2, R3
         return known->is_restored ? confirm_resolved(u) : POST_IGNORED;
+    if (may_be_misread_report(u)) // R4 would take the real resolution for an earlier one
+        h->resolved_at = MIN(h->resolved_at, known->starts_at.t);
     if (is_resent_by_replica(u)) // R4
         return POST_IGNORED;
     if (u->next->is_remembered && was_reported_after(known, end)) // R5

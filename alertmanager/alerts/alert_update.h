@@ -21,7 +21,7 @@
 //                   stored episode
 //
 // F1  resolved      the resolution, which looks like a report because the     ignored
-//                   local clock is behind
+//                   local clock is behind; only if it has shortened an alert
 // F2  any           a remembered report of an episode that has ended; one     ignored
 //                   whose series has returned since the resolution
 // F3  firing        a report                                                  merged as upstream

@@ -42,6 +42,7 @@ static const struct {
     {"F1: another replica's", "1-3600 " OUTAGE "0>1 @900 1:0..890", "ignored; resolved"},
     {"F1: a report all the same", "1-3600 " OUTAGE "0>1 @900 1:0..1140", "changed; firing"},
     {"F1: the clock was set back", OUTAGE "0-3600 0:0..90", "ignored; resolved"},
+    {"F1: a report that was misread", "1+3600 1:0..240 1>0 0:0..240", "changed; firing 0..240"},
     {"F1: a new outage after that", OUTAGE "0-3600 0:-3500..-3260", "changed; firing"},
 
     {"F2", OUTAGE "@120 0:~0..360", "ignored; resolved 0..90"},
@@ -69,11 +70,6 @@ static const struct {
     {"F4: expired", "0:0..240 @300 0:0..540", "changed; firing 0..540"},
     {"F4: overlapping", OUTAGE "0:40..400", "changed; firing 0..400"},
     {"F4: a later episode", OUTAGE "0:~95..340", "changed; firing 95..340"},
-    {"F4: misread by a clock that is ahead", "1+3600 1:0..240 1>0 @60 0:0..300 @100 0:0..50",
-     "changed; resolved 0..50"},
-    {"F4: only the resolution was known", "@100 0:0..90 0:0..340 0:0..90", "ignored; firing"},
-    {"F4: a clock that is behind", "1-3600 " OUTAGE "0>1 @120 1:0..360 1>0 0:0..90",
-     "ignored; firing"},
 
     {"R1", "0:0..8 0>1 1?3 @20 0:0..28 0>1 1:0..12", "ignored; firing 0..28"},
     {"R1: delayed by the network", "0:0..12 0# @30 0:0..42 @33 0:0..15", "ignored; firing 0..42"},
@@ -100,6 +96,12 @@ static const struct {
     {"R4: no later endsAt", OUTAGE "@120 0:0..300 0:0..90", "changed; resolved 0..90"},
     {"R4: no endsAt", OUTAGE "@120 0:0.. 0:0..90", "changed; resolved 0..90"},
     {"R4: no startsAt", OUTAGE "@120 0:0..360 0:..90", "changed; resolved"},
+    {"R4: a report that was misread", "1+3600 1:0..240 1>0 @60 0:0..300 @100 0:0..50",
+     "changed; resolved 0..50"},
+    {"R4: only the resolution was known", "@100 0:0..90 0:0..340 0:0..90", "ignored; firing"},
+    {"R4: the same, and a clock is behind", "1-60 @100 0:0..90 0>1 1:0..340 1>0 0:0..90",
+     "ignored; firing"},
+    {"R4: a clock that is behind", "1-60 " OUTAGE "0>1 @120 1:0..360 1:0..50", "ignored; firing"},
     {"R4: a future start", "0:500..900 @100 0:0..90", "changed; resolved 0..90"},
 
     {"R5", "@300 0:0..540 0:~0..200", "ignored; firing 0..540"},
