@@ -34,7 +34,8 @@ static bool is_of_resolved_episode(const struct alert_merge_state *h, const stru
 // future here, and has shortened no alert.
 static bool may_be_misread_report(const struct alert_update *u)
 {
-    return u->merge_state.resolved_at > MAX(u->now, u->merge_state.promised_until);
+    const struct alert_merge_state *h = &u->merge_state;
+    return h->resolved_at > MAX(u->now + CLOCK_TOLERANCE, h->promised_until);
 }
 
 // Merges the stored alert into u->next. Upstream's merge keeps the earlier of the two startsAt.

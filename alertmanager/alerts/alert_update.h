@@ -21,7 +21,8 @@
 //                   stored episode
 //
 // F1  resolved      the resolution, which looks like a report because the     ignored
-//                   local clock is behind; only if it has shortened an alert
+//                   local clock is behind; unless it may be a report that
+//                   a peer has misread, which R4 does not count either
 // F2  any           a remembered report of an episode that has ended; one     ignored
 //                   whose series has returned since the resolution
 // F3  firing        a report                                                  merged as upstream

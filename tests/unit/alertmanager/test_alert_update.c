@@ -43,6 +43,7 @@ static const struct {
     {"F1: a report all the same", "1-3600 " OUTAGE "0>1 @900 1:0..1140", "changed; firing"},
     {"F1: the clock was set back", OUTAGE "0-3600 0:0..90", "ignored; resolved"},
     {"F1: a report that was misread", "1+3600 1:0..240 1>0 0:0..240", "changed; firing 0..240"},
+    {"F1: clocks that nearly agree", "1-1 @90 0:0..90 0>1 1:0..90", "ignored; resolved"},
     {"F1: a new outage after that", OUTAGE "0-3600 0:-3500..-3260", "changed; firing"},
 
     {"F2", OUTAGE "@120 0:~0..360", "ignored; resolved 0..90"},
