@@ -182,8 +182,17 @@ static void store_resolution(struct alert_update *u)
     h->resolved_at = MAX(h->resolved_at, ends_at);
 }
 
+// The end of the last resolution that is believed, while the alert fires. With that of a misread
+// report, R4 would take the real resolution for an earlier one.
+static time_ns last_resolved_at(const struct alert_update *u)
+{
+    time_ns at = u->merge_state.resolved_at;
+    return may_be_misread_report(u) ? MIN(at, u->known->starts_at.t) : at;
+}
+
 static enum post_effect resolve(struct alert_update *u)
 {
+    u->merge_state.resolved_at = last_resolved_at(u);
     u->merge_state.promised_until = alert_posted_end(u->known, &u->merge_state);
     enter(u, PHASE_RESOLVED, 1, u->next->ends_at.t);
     store_resolution(u);
@@ -252,8 +261,9 @@ static bool is_resent_by_replica(const struct alert_update *u)
     bool ends_later =
         alert_posted_end(known, h) > add_saturated(h->promised_until, SAME_POST_WITHIN);
     bool is_in_doubt = u->next->is_remembered || known->is_restored || known->is_replica;
-    bool is_resent = end <= h->resolved_at ? is_before_start || (ends_later && !may_lag_here(u))
-                                           : is_before_start && is_in_doubt;
+    bool is_resent = end <= last_resolved_at(u)
+                         ? is_before_start || (ends_later && !may_lag_here(u))
+                         : is_before_start && is_in_doubt;
     return u->next->starts_at.t < end && !known->is_timeout && is_resent;
 }
 
@@ -269,7 +279,7 @@ static bool was_reported_after(const struct alert *known, time_ns end)
 
 static enum post_effect on_resolution(struct alert_update *u)
 {
-    struct alert_merge_state *h = &u->merge_state;
+    const struct alert_merge_state *h = &u->merge_state;
     const struct alert *known = u->known;
     time_ns end = u->next->ends_at.t;
     if (u->may_be_delayed || may_have_waited(u)) // R1
@@ -281,8 +291,6 @@ static enum post_effect on_resolution(struct alert_update *u)
     // one with the slightly earlier endsAt could then resolve the alert; the margin prevents that.
     if (end >= alert_posted_end(known, h) - (h->clock_shift > 0 ? OVERTAKEN_BY_MAX : 0)) // R2, R3
         return known->is_restored ? confirm_resolved(u) : POST_IGNORED;
-    if (may_be_misread_report(u)) // R4 would take the real resolution for an earlier one
-        h->resolved_at = MIN(h->resolved_at, known->starts_at.t);
     if (is_resent_by_replica(u)) // R4
         return POST_IGNORED;
     if (u->next->is_remembered && was_reported_after(known, end)) // R5
