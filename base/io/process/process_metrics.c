@@ -4,6 +4,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <math.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -186,8 +187,10 @@ static void collect_stat(struct process_metrics *p)
     put(p, FAULTS_MAJOR, fields[MAJOR]);
     put(p, VIRTUAL, fields[VSIZE]);
     put(p, RESIDENT, fields[RSS] * p->page_bytes);
+    // VictoriaMetrics may round a fraction differently beside a staleness marker, and changes()
+    // would count that as a restart. The boot time has whole seconds anyway.
     if (p->boot_time_s > 0)
-        put(p, START_TIME, p->boot_time_s + fields[STARTED] * tick_s);
+        put(p, START_TIME, p->boot_time_s + round(fields[STARTED] * tick_s));
 }
 
 static void collect_status(struct process_metrics *p)

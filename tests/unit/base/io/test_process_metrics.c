@@ -33,7 +33,8 @@ static void client_golang_families_are_there(void **state)
     assert_true(value_of(text, "process_virtual_memory_bytes") >
                 value_of(text, "process_resident_memory_bytes"));
     assert_true(value_of(text, "process_virtual_memory_max_bytes") > 1e6);
-    assert_true(value_of(text, "process_start_time_seconds") > 1.5e9);
+    double started_at = value_of(text, "process_start_time_seconds");
+    assert_true(started_at > 1.5e9 && started_at == (double)(int64_t)started_at);
     assert_true(value_of(text, "process_network_receive_bytes_total") >= 0);
     assert_true(str_find_str(text, S("# TYPE process_cpu_seconds_total counter\n")) != STR_NONE);
     assert_true(str_find_str(text, S("process_num_threads")) == STR_NONE);
