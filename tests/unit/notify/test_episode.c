@@ -67,6 +67,8 @@ static const struct {
     {"E8", "NONE", "resolved s10 t90 unconfirmed", "NONE OMITTED"},
     {"E8: sent", "SENT s10 t20", "resolved s10 t90 unconfirmed", "SENT s10 t20 OMITTED"},
     {"E8: a later episode", "SENT s40 t45", "resolved s10 e30 t30", "SENT s40 t45 OMITTED"},
+    {"E8: an outage between two flushes", "CLOSED s10 t30", "resolved s40 t90",
+     "CLOSED s10 t30 RESOLVED"},
     {"E9", "NONE", "resolved s10 t90", "UNSENT s10 t90 RESOLVED"},
     {"E8: not by a future start", "SENT s400 t45", "resolved s50 e50 t30 u60",
      "RESOLVING s400 t45 NEW_RESOLVED"},
@@ -189,10 +191,12 @@ static const struct {
     {"E23: too long ago", "SENT s10 t20", "lacked k21", "OPEN s10 t50"},
     {"E23: from upstream", "SENT s- t20", "lacked k20", "OPEN s- t50"},
     {"E23: listed", "SENT s10 t50", "lacked k99", "SENT s10 t50"},
+    {"E23: closed", "CLOSED s10 t20", "lacked k30", "CLOSED s10 t20"},
     {"E24", "SENT s10 t20", "crossed CLOSED s10 t30", "SENT s10 t31"},
     {"E25", "SENT s10 t20", "crossed CLOSED s10 t30 cut", "RESOLVING s10 t31"},
     {"E27", "CLOSED s10 t20", "moved OWED s30 t40", "OWED s30 t40"},
     {"E27: paid", "SENT s30 t45", "moved OWED s30 t40", "SENT s30 t45"},
+    {"E27: it pays the debt", "OWED s10 t20", "moved SENT s10 t25", "SENT s10 t25"},
     {"E28", "UNSENT s10 t45", "inherited SENT s30 t40 new", "OPEN s30 t40"},
     {"E28: listed under the former name", "SENT s10 t45 unlisted", "inherited SENT s10 t40",
      "SENT s10 t45"},
@@ -426,6 +430,71 @@ static void the_wait_for_a_fallback_counts_from_the_earliest_unpaid_debt(UNUSED 
     assert_int_equal(owed_since_after("OWED s10 t20", DUR_SECONDS(30)), DUR_SECONDS(45));
 }
 
+static void only_a_new_debt_waits_for_its_first_flush(UNUSED void **state)
+{
+    const struct notify_alert a = {.starts_at.t = DUR_SECONDS(10), .evidence = EVIDENCE_OBSERVED};
+    struct ledger_episode first = episode_of("NONE"), owed = episode_of("OWED s10 t20");
+    episode_owe_early(&first, &a, DUR_SECONDS(NOW));
+    episode_owe_early(&owed, &a, DUR_SECONDS(NOW));
+    assert_true(episode_awaits_flush(&first));
+    assert_false(episode_awaits_flush(&owed));
+
+    episode_observe(&first, &a, &(struct episode_policy){0}, DUR_SECONDS(NOW + 30));
+    assert_false(episode_awaits_flush(&first));
+    assert_int_equal(first.seen_s, NOW + 30);
+}
+
+static void a_debt_remembers_its_fallback_until_it_is_paid(UNUSED void **state)
+{
+    struct ledger_episode peers = episode_of("OWED s10 t20"), own = peers;
+    struct ledger_episode later = episode_of("OWED s40 t45");
+    episode_fall_back(&peers);
+    episode_adopt(&own, peers, 0);
+    episode_adopt(&later, peers, 0);
+    assert_int_equal(own.stage, STAGE_FALLEN_BACK);
+    assert_int_equal(later.stage, STAGE_DUE);
+
+    episode_merge(&own, episode_of("SENT s10 t50"));
+    assert_int_equal(own.stage, STAGE_DUE);
+}
+
+static void a_debt_is_shared_again_only_with_a_new_date(UNUSED void **state)
+{
+    struct ledger_episode e = episode_of("OWED s10 t20");
+    episode_mark_shared(&e);
+    assert_true(episode_date_page(&e, DUR_SECONDS(20)));
+    assert_false(e.is_shared);
+    episode_mark_shared(&e);
+    assert_false(episode_date_page(&e, DUR_SECONDS(20)));
+    assert_true(e.is_shared);
+}
+
+static void a_crash_in_a_request_may_have_opened_only_what_is_owed(UNUSED void **state)
+{
+    struct ledger_episode owed = episode_of("OWED s10 t20"), closed = episode_of("CLOSED s10 t30");
+    episode_note_crash(&owed);
+    episode_note_crash(&closed);
+    assert_true(episode_may_be_open(&owed));
+    assert_false(episode_may_be_open(&closed));
+}
+
+static void a_logged_resolution_does_not_cover_the_next_outage(UNUSED void **state)
+{
+    struct ledger_episode own = episode_of("OWED s40 t45 new");
+    own.is_unlisted = false;
+    struct ledger_episode logged = episode_as_logged(own);
+    assert_int_equal(logged.state, EPISODE_CLOSED);
+    assert_true(logged.starts_at < own.starts_at);
+}
+
+static void a_resolution_counts_as_seen_when_a_peer_lists_it_again(UNUSED void **state)
+{
+    struct ledger_episode e = episode_of("CLOSED s10 t30"), logged = e;
+    episode_see(&logged, DUR_SECONDS(NOW));
+    episode_merge(&e, logged);
+    assert_int_equal(e.seen_s, NOW);
+}
+
 static void each_row_decides_as_the_table_says(UNUSED void **state)
 {
     size_t failed = 0;
@@ -450,6 +519,12 @@ int test_episode(void)
         cmocka_unit_test(a_page_of_an_earlier_outage_cancels_no_later_one),
         cmocka_unit_test(only_an_accepted_firing_pays_a_debt_under_another_key),
         cmocka_unit_test(the_wait_for_a_fallback_counts_from_the_earliest_unpaid_debt),
+        cmocka_unit_test(only_a_new_debt_waits_for_its_first_flush),
+        cmocka_unit_test(a_debt_remembers_its_fallback_until_it_is_paid),
+        cmocka_unit_test(a_debt_is_shared_again_only_with_a_new_date),
+        cmocka_unit_test(a_crash_in_a_request_may_have_opened_only_what_is_owed),
+        cmocka_unit_test(a_logged_resolution_does_not_cover_the_next_outage),
+        cmocka_unit_test(a_resolution_counts_as_seen_when_a_peer_lists_it_again),
         cmocka_unit_test(each_row_decides_as_the_table_says),
         cmocka_unit_test(an_unconfirmed_resolution_still_separates_two_starts)};
     return run_group("episode", tests);
