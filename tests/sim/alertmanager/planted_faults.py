@@ -107,7 +107,7 @@ FAULTS = [
     Fault("resent-resolution-counts", "alertmanager/alerts/alert_update.c",
           "|| (ends_later &&", "|| (ends_later && false &&"),
     Fault("new-resolution-ignored", "alertmanager/alerts/alert_update.c",
-          "end <= h->resolved_at ? is_before", "h->resolved_at != TIME_UNSET ? is_before"),
+          "end <= last_resolved_at(u)", "h->resolved_at != TIME_UNSET"),
     Fault("ack-outlives-resolution", "alertmanager/states/ack.c",
           "if (!active || active->state != ACK_ACTIVE ||", "if (true ||"),
     Fault("ack-expires-late", "alertmanager/api/api_acks.c",
