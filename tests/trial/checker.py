@@ -253,7 +253,7 @@ class Checker(Truth):
         if listed.status == "resolved":
             history = self.history(notification.destination, listed.alert, notification.at)
             is_shown = [other.status for n, other in history if n.group_key == notification.group_key][-1:] == ["firing"]
-            return is_shown or self.is_between_flushes(notification, listed)
+            return is_shown or self.is_between_flushes(notification, listed) or self.may_be_shown(notification, listed)
         previous, episode = self.previous(notification), self.episode_of(listed)
         is_known = previous and any(other.status == "firing" and self.episode_of(other) is episode for other in previous.alerts)
         return not is_known or self.may_be_contested(notification, listed)
@@ -262,6 +262,21 @@ class Checker(Truth):
         """An episode that no flush saw firing is listed once as resolved, if its group's incident is open."""
         previous = self.previous(notification)
         return bool(previous and previous.status == "firing" and not self.statuses(notification, listed))
+
+    def may_be_shown(self, notification: Notification, listed: Listed) -> bool:
+        """G3: its peer was killed or frozen, and cannot know whether the destination shows the alert as firing.
+
+        Either a first "firing" may have been under way, or the peer's last one may have arrived after another's "resolved"."""
+        interruptions = [span for span in self.record.interruptions
+                         if span.subject == notification.peer and span.end < notification.at]
+        if not self.statuses(notification, listed):
+            episode, suppressions = self.episode_of(listed), self.suppressions(listed.alert)
+            return any(episode and episode.covers(span.start, span.start) and
+                       not cover(suppressions, span.start - TRANSIT_SECONDS, span.start) for span in interruptions)
+        history = [n for n, _ in self.history(notification.destination, listed.alert, notification.at)
+                   if n.group_key == notification.group_key]
+        own = next((n for n in reversed(history) if n.peer == notification.peer), None)
+        return bool(own and listed.alert in own.firing and cover(interruptions, own.at + TRANSIT_SECONDS, history[-1].at))
 
     def may_be_contested(self, notification: Notification, listed: Listed) -> bool:
         """Without send_resolved, the pair of a contested episode is one more "firing" after a first that may be late."""

@@ -321,6 +321,32 @@ class Findings(unittest.TestCase):
         self.notify(18, "chat", DISK).alerts.append(Listed(other, "resolved", 0))
         self.expect("duplicate", "chat")
 
+    def test_a_page_that_a_kill_may_have_cut_off_is_resolved_once(self):
+        self.record.episodes.append(Span(DISK, 10, 20))
+        self.notify(21, "ticket", DISK, "resolved")
+        for unrelated in (Span("am-1", 15, 16), Span("am-0", 5, 16), Span("am-0", 20.5, 20.6)):
+            self.record.interruptions.append(unrelated)
+            self.expect("duplicate", "ticket")
+        self.record.interruptions.append(Span("am-0", 17, 18))
+        self.record.silences.append(Span("node=n0", 0))
+        self.expect("duplicate", "ticket")
+        self.record.silences[0].end = 16.8
+        self.expect()
+        self.notify(23, "ticket", DISK, "resolved")
+        self.expect("duplicate", "ticket")
+
+    def test_a_resolution_that_may_have_overtaken_a_paused_peers_request_is_repeated_once(self):
+        self.fire(DISK, end=4)
+        self.notify(6, "ticket", DISK, "resolved").peer = "am-1"
+        self.notify(12, "ticket", DISK, "resolved")
+        for unrelated in (Span("am-0", 5, 11), Span("am-0", 1.1, 2), Span("am-2", 1.1, 11)):
+            self.record.interruptions = [unrelated]
+            self.expect("duplicate", "ticket")
+        self.record.interruptions = [Span("am-0", 1.1, 11)]
+        self.expect()
+        self.notify(14, "ticket", DISK, "resolved")
+        self.expect("duplicate", "ticket")
+
 
 class Plans(unittest.TestCase):
     def test_a_seed_fixes_the_plan(self):
