@@ -172,6 +172,8 @@ static void store_resolution(struct alert_update *u)
     time_ns ends_at = u->next->ends_at.t;
     if (ends_at > h->resolved_at || alert_update_is_firing(u, u->known))
         h->resolution_seen_at = MAX(h->resolution_seen_at, arrival(u));
+    else // an alert that was dropped since would otherwise seem to have resolved just now
+        alert_set_changed_at(u->next, h->resolution_seen_at);
     // A peer has already given this resolution the startsAt that its sender has left out.
     if (h->is_relayed && u->known && u->known->ends_at.t == ends_at &&
         u->next->starts_at.t == ends_at)

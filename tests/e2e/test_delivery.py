@@ -5,7 +5,7 @@ import json
 import pathlib
 import unittest
 
-from harness import World, alert, holds, request, wait_for
+from harness import World, alert, holds, request, rfc3339, wait_for
 
 
 def config(*webhooks, **route):
@@ -171,6 +171,22 @@ class Delivery(unittest.TestCase):
             self.expect_received(*[(token, "firing") for token in added])
         self.am.post_alerts([alert("A", starts_in=-60, ends_in=-0.1)])
         self.expect_received(("a", "resolved"), ("d", "resolved"))
+        self.am.stop()
+
+    def test_a_second_senders_resend_after_garbage_collection_is_not_notified(self):
+        self.start("--alerts.gc-interval=50ms")
+        copies = [alert("Over", starts_in=-60, ends_in=600), alert("Over", starts_in=-50, ends_in=600)]
+        self.am.post_alerts(copies)
+        self.sink.wait(1)
+        resolutions = [{**copy, "endsAt": rfc3339(-1)} for copy in copies]
+        self.am.post_alerts(resolutions)
+        self.sink.wait(2)
+        wait_for("the collection", lambda: self.am.metric("tocsin_alerts_stored") == 0)
+        holds("nothing is notified until the ledger's next second", lambda: len(self.sink.messages) == 2, 1)
+        self.am.post_alerts([alert("Next")])
+        self.sink.wait(3)
+        self.am.post_alerts(resolutions[1:])
+        holds("the resend is not notified", lambda: len(self.sink.messages) == 3, 1.5, seen=self.sink.find)
         self.am.stop()
 
     def test_other_parameter_is_a_new_destination(self):

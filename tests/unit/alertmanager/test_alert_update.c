@@ -315,6 +315,19 @@ static void a_resolution_is_kept_while_a_sender_remembers_its_episode(void **sta
     assert_int_equal(alerts_stats(w->at[0].alerts).tombstones, 0);
 }
 
+static void a_resent_resolution_keeps_its_time_after_the_alert_was_dropped(void **state)
+{
+    struct peers *w = *state;
+    struct peer *p = &w->at[0];
+    report(w, 0, 0, 240);
+    run_until(w, 100);
+    report(w, 0, 0, 90);
+    run_until(w, GC_AFTER + 1);
+    assert_null(alert_of(p));
+    report(w, 0, 0, 90);
+    assert_int_equal(alert_changed_at(alert_of(p), p->fake.now), time_at(w, 100));
+}
+
 // A later startsAt would end an acknowledgement.
 static void a_new_peer_takes_the_earlier_of_two_close_starts(void **state)
 {
@@ -404,6 +417,7 @@ int test_alert_update(void)
         cmocka_unit_test(each_row_decides_as_the_table_says),
         peers_test(disagreeing_replicas_cause_one_pair_each),
         peers_test(a_resolution_is_kept_while_a_sender_remembers_its_episode),
+        peers_test(a_resent_resolution_keeps_its_time_after_the_alert_was_dropped),
         peers_test(a_new_peer_takes_the_earlier_of_two_close_starts),
         peers_test(an_expiry_waits_for_the_peers),
         cmocka_unit_test(late_events_are_dropped_only_within_the_known_episode),
