@@ -199,14 +199,22 @@ void alerts_save_merge_state(struct alerts *s, struct alert *a, const struct ale
         alert_merge_states_remove(&s->merge_states, a->labels);
 }
 
+// Returns whether u->next is a later period of firing, although the stored alert is in the same
+// state: this peer has missed the post in between. A resolution without startsAt has no length, and
+// is no such period.
+static bool is_later_episode(const struct alert_update *u, bool is_firing)
+{
+    time_ns start = u->next->starts_at.t;
+    return is_firing ? u->next->is_replica && start > u->known->starts_at.t
+                     : start > u->known->ends_at.t && start < u->next->ends_at.t;
+}
+
 // Copies the time at which the alert began to fire, or resolved, from the stored alert to the new
-// version if both are in the same state. The exception is a peer's firing copy with a later
-// startsAt: it is a new period of firing, and keeps the time that the peer has sent.
+// version if both are in the same state of the same episode.
 static void keep_changed_at(const struct alert_update *u)
 {
     bool is_firing = alert_update_is_firing(u, u->next);
-    bool is_later_episode = u->next->is_replica && u->next->starts_at.t > u->known->starts_at.t;
-    if (is_firing == alert_update_is_firing(u, u->known) && !(is_firing && is_later_episode))
+    if (is_firing == alert_update_is_firing(u, u->known) && !is_later_episode(u, is_firing))
         alert_set_changed_at(u->next, alert_changed_at(u->known, is_firing ? TIME_MIN : u->now));
 }
 

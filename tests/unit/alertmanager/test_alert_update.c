@@ -328,6 +328,27 @@ static void a_resent_resolution_keeps_its_time_after_the_alert_was_dropped(void 
     assert_int_equal(alert_changed_at(alert_of(p), p->fake.now), time_at(w, 100));
 }
 
+static void a_later_outage_that_arrives_resolved_has_its_own_time(void **state)
+{
+    static const struct {
+        int64_t at, starts, ends, changed_at;
+    } POSTS[] = {
+        {100, 0, 90, 100},
+        {110, 90, 105, 100},      // another sender's view of the same outage
+        {200, NO_TIME, 190, 100}, // a script reports that all is well
+        {300, 250, 290, 300},
+    };
+    struct peers *w = *state;
+    struct peer *p = &w->at[0];
+    report(w, 0, 0, 240);
+    for (size_t i = 0; i < ARRAY_LEN(POSTS); i++) {
+        run_until(w, POSTS[i].at);
+        report(w, 0, POSTS[i].starts, POSTS[i].ends);
+        assert_int_equal(alert_changed_at(alert_of(p), p->fake.now),
+                         time_at(w, POSTS[i].changed_at));
+    }
+}
+
 // A later startsAt would end an acknowledgement.
 static void a_new_peer_takes_the_earlier_of_two_close_starts(void **state)
 {
@@ -418,6 +439,7 @@ int test_alert_update(void)
         peers_test(disagreeing_replicas_cause_one_pair_each),
         peers_test(a_resolution_is_kept_while_a_sender_remembers_its_episode),
         peers_test(a_resent_resolution_keeps_its_time_after_the_alert_was_dropped),
+        peers_test(a_later_outage_that_arrives_resolved_has_its_own_time),
         peers_test(a_new_peer_takes_the_earlier_of_two_close_starts),
         peers_test(an_expiry_waits_for_the_peers),
         cmocka_unit_test(late_events_are_dropped_only_within_the_known_episode),
