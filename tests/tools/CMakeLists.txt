@@ -46,7 +46,7 @@ function(tocsin_build preset cost)
 endfunction()
 
 tocsin_build(dev 4000)
-tocsin_build(opt 3000 paths_alertmanager paths_vmalert sim_alertmanager gossip_lab alertmanager)
+tocsin_build(opt 3000 paths_alertmanager paths_vmalert sim_alertmanager gossip_lab alertmanager vmalert)
 tocsin_build(tsan 2000 unit_base_io)
 tocsin_build(fuzz 1000 fuzzers)
 

@@ -19,7 +19,10 @@ foreach(scene rate-limit dead-receiver)
   set_tests_properties(${test} PROPERTIES LABELS trial COST 100)
 endforeach()
 
-# A quiet day takes three minutes, or 40 with production timers.
+# A quiet day takes three minutes, or 40 with production timers. Those are multiples of the evaluation interval, so
+# milliseconds decide whether a flush or a post comes first. Tocsin then runs without sanitizers, as upstream does.
 add_test(NAME trial_quiet_day_short COMMAND ${run} --quiet-day)
-add_test(NAME trial_quiet_day_production COMMAND ${run} --quiet-day --timers production CONFIGURATIONS nightly)
+add_test(NAME trial_quiet_day_production CONFIGURATIONS nightly
+  COMMAND ${run} --bin ${CMAKE_SOURCE_DIR}/build/opt/bin --quiet-day --timers production)
+set_tests_properties(trial_quiet_day_production PROPERTIES FIXTURES_REQUIRED opt)
 set_tests_properties(trial_quiet_day_short trial_quiet_day_production PROPERTIES LABELS trial COST 100)
