@@ -45,6 +45,11 @@ class Checker(Truth):
         """Where the destination had accepted the alert until then."""
         return [(n, listed) for n, listed in self.listings[destination, alert] if n.is_accepted and n.at < before]
 
+    def group_history(self, notification: Notification, alert: Alert) -> list[tuple[Notification, Listed]]:
+        """Where the destination had accepted the alert before this notification, under the same group key."""
+        return [(n, listed) for n, listed in self.history(notification.destination, alert, notification.at)
+                if n.group_key == notification.group_key]
+
     # ---- what must have happened ---------------------------------------------------------------
 
     def outstanding(self, checkpoint: Checkpoint) -> list[Finding]:
@@ -242,8 +247,8 @@ class Checker(Truth):
 
     def statuses(self, notification: Notification, listed: Listed) -> list[str]:
         """What the destination had accepted of this episode under this group key."""
-        return [other.status for n, other in self.history(notification.destination, listed.alert, notification.at)
-                if n.group_key == notification.group_key and self.episode_of(other) is self.episode_of(listed)]
+        return [other.status for _, other in self.group_history(notification, listed.alert)
+                if self.episode_of(other) is self.episode_of(listed)]
 
     def previous(self, notification: Notification) -> Notification | None:
         return next((n for n in reversed(self.accepted) if n.at < notification.at and
@@ -251,8 +256,7 @@ class Checker(Truth):
 
     def is_change(self, notification: Notification, listed: Listed) -> bool:
         if listed.status == "resolved":
-            history = self.history(notification.destination, listed.alert, notification.at)
-            is_shown = [other.status for n, other in history if n.group_key == notification.group_key][-1:] == ["firing"]
+            is_shown = [other.status for _, other in self.group_history(notification, listed.alert)][-1:] == ["firing"]
             return is_shown or self.is_between_flushes(notification, listed) or self.may_be_shown(notification, listed)
         previous, episode = self.previous(notification), self.episode_of(listed)
         is_known = previous and any(other.status == "firing" and self.episode_of(other) is episode for other in previous.alerts)
@@ -266,15 +270,16 @@ class Checker(Truth):
     def may_be_shown(self, notification: Notification, listed: Listed) -> bool:
         """G3: its peer was killed or frozen, and cannot know whether the destination shows the alert as firing.
 
-        Either a first "firing" may have been under way, or the peer's last one may have arrived after another's "resolved"."""
+        Either a first "firing" may have been under way, and a later suppression kept the peer from sending it again.
+        Or the peer's last "firing" may have arrived after another's "resolved"."""
         interruptions = [span for span in self.record.interruptions
                          if span.subject == notification.peer and span.end < notification.at]
         if not self.statuses(notification, listed):
             episode, suppressions = self.episode_of(listed), self.suppressions(listed.alert)
             return any(episode and episode.covers(span.start, span.start) and
-                       not cover(suppressions, span.start - TRANSIT_SECONDS, span.start) for span in interruptions)
-        history = [n for n, _ in self.history(notification.destination, listed.alert, notification.at)
-                   if n.group_key == notification.group_key]
+                       not cover(suppressions, span.start - TRANSIT_SECONDS, span.start) and
+                       overlap(suppressions, span.start, notification.at) for span in interruptions)
+        history = [n for n, _ in self.group_history(notification, listed.alert)]
         own = next((n for n in reversed(history) if n.peer == notification.peer), None)
         return bool(own and listed.alert in own.firing and cover(interruptions, own.at + TRANSIT_SECONDS, history[-1].at))
 
@@ -283,8 +288,7 @@ class Checker(Truth):
         episode = self.episode_of(listed)
         if notification.destination not in routes.WITHOUT_RESOLVED or not episode or notification.at < episode.end:
             return False
-        return sum(n.at > episode.end and n.group_key == notification.group_key
-                   for n, _ in self.history(notification.destination, listed.alert, notification.at)) <= 1
+        return sum(n.at > episode.end for n, _ in self.group_history(notification, listed.alert)) <= 1
 
     def is_repeat_due(self, notification: Notification) -> bool:
         previous = self.previous(notification)

@@ -323,6 +323,7 @@ class Findings(unittest.TestCase):
 
     def test_a_page_that_a_kill_may_have_cut_off_is_resolved_once(self):
         self.record.episodes.append(Span(DISK, 10, 20))
+        self.record.silences.append(Span("node=n0", 19))
         self.notify(21, "ticket", DISK, "resolved")
         for unrelated in (Span("am-1", 15, 16), Span("am-0", 5, 16), Span("am-0", 20.5, 20.6)):
             self.record.interruptions.append(unrelated)
@@ -330,9 +331,15 @@ class Findings(unittest.TestCase):
         self.record.interruptions.append(Span("am-0", 17, 18))
         self.record.silences.append(Span("node=n0", 0))
         self.expect("duplicate", "ticket")
-        self.record.silences[0].end = 16.8
+        self.record.silences[1].end = 16.8
         self.expect()
         self.notify(23, "ticket", DISK, "resolved")
+        self.expect("duplicate", "ticket")
+
+    def test_a_kill_alone_excuses_no_resolution_without_its_page(self):
+        self.record.episodes.append(Span(DISK, 10, 20))
+        self.record.interruptions.append(Span("am-0", 17, 18))
+        self.notify(21, "ticket", DISK, "resolved")
         self.expect("duplicate", "ticket")
 
     def test_a_resolution_that_may_have_overtaken_a_paused_peers_request_is_repeated_once(self):
