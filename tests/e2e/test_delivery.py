@@ -189,6 +189,20 @@ class Delivery(unittest.TestCase):
         holds("the resend is not notified", lambda: len(self.sink.messages) == 3, 1.5, seen=self.sink.find)
         self.am.stop()
 
+    def test_a_later_outage_of_which_only_the_resolution_arrives_is_notified(self):
+        self.start()
+        for count, posted in enumerate([alert("Lasting"), alert("Brief", starts_in=-60),
+                                        alert("Brief", starts_in=-60, ends_in=-30)], 1):
+            self.am.post_alerts([posted])
+            self.sink.wait(count)
+        holds("nothing is notified until the ledger's next second", lambda: len(self.sink.messages) == 3, 1)
+        self.am.post_alerts([alert("Next")])
+        self.sink.wait(4)
+        self.am.post_alerts([alert("Brief", starts_in=-10, ends_in=-0.1)])
+        listed = {a["labels"]["alertname"]: a["status"] for a in self.sink.wait(5)[4].body["alerts"]}
+        self.assertEqual(listed, {"Brief": "resolved", "Lasting": "firing", "Next": "firing"})
+        self.am.stop()
+
     def test_other_parameter_is_a_new_destination(self):
         self.start(url=self.url + "?channel=a&token=x")
         self.am.post_alerts([alert("A")])
