@@ -12,6 +12,7 @@ from harness import Failure
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / "build"
+LAST_RELEASE = re.findall(r"(?m)^## .* commit (\w+)", (ROOT / "CHANGELOG.md").read_text())[0]
 
 # Where ./check installs them.
 os.environ["PATH"] = f"{BUILD}/containerd/usr/bin:{BUILD}/containerd/usr/sbin:{BUILD}/conda/bin:{os.environ['PATH']}"

@@ -17,11 +17,10 @@ import time
 import unittest
 import urllib.parse
 
-from deploying import BUILD, ROOT, build_images, release_build, require, run
+from deploying import BUILD, LAST_RELEASE, ROOT, build_images, release_build, require, run
 from harness import VICTORIA_METRICS, Failure, Process, World, alert, exit_on_sigterm, holds, metrics, request, wait_for
 
 CLONE_NEWNET = 0x40000000
-OLD_RELEASE = re.search(r"(?m)^## .* commit (\w+)", (ROOT / "CHANGELOG.md").read_text())[1]
 SLOT_SECONDS, SLOTS_FIRING = 10, 12
 OUTAGE_SECONDS = 120
 PATIENCE = 300
@@ -240,11 +239,11 @@ class StatefulSet(Cluster):
 
     def disturb(self, is_ipv6):
         self.require_cluster()
-        builds = {OLD_RELEASE: release_build(OLD_RELEASE), "new": release_build()}
+        builds = {LAST_RELEASE: release_build(LAST_RELEASE), "new": release_build()}
         self.start_cluster(is_ipv6)
         self.add_images(builds)
         self.start_surroundings()
-        self.helm(f"image.tag={OLD_RELEASE}")
+        self.helm(f"image.tag={LAST_RELEASE}")
         self.wait_settled()
         wait_for("the first alerts", self.last_slot, PATIENCE, every=1)
         self.wait_slots(2)
