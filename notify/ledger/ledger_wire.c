@@ -198,7 +198,7 @@ static void put_memos(struct buf *out, const struct ledger_record *r)
 {
     defer(buf_done) struct buf times = {0}, memos = {0};
     size_t count = r->count;
-    while (count > 0 && !r->episodes[count - 1].owed_since)
+    while (count > 0 && !episode_owed_since(&r->episodes[count - 1]))
         count--;
     if (count == 0) {
         put_text(out, r->memos);
