@@ -30,6 +30,7 @@ static const struct {
     {'q', "qry", CHANNEL_CLAIMS},
 };
 
+// The seed `debts` has hashes of this configuration, without which the server takes no replica.
 static const char CONFIG[] = "route: {receiver: r, group_by: [alertname], group_wait: 0s}\n"
                              "receivers: [{name: r, webhook_configs: [{url: 'http://mock.test'}]}]";
 

@@ -14,7 +14,11 @@ static void check_round_trip(const struct ledger_record *r)
     ledger_record_put(&first, r);
     if (!ledger_record_load(&copy, buf_str(&first), NULL))
         abort();
-    ledger_record_put(&second, ledger_find(&copy, &r->key, r->destination));
+    uint32_t count;
+    const struct ledger_record *loaded = ledger_find(&copy, &r->key, r->destination);
+    if (ledger_record_peek(&copy, buf_str(&first), &count) != loaded || count < loaded->count)
+        abort();
+    ledger_record_put(&second, loaded);
     if (!str_eq(buf_str(&first), buf_str(&second)))
         abort();
     ledger_done(&copy);
@@ -29,6 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
     fake_env_init(&fake);
     ledger_init(&ledger, &(struct ledger_options){.env = &fake.env});
     ledger_add(&ledger, &key, 0);
+    ledger_record_peek(&ledger, str_from(bytes, n), &(uint32_t){0});
     ledger_record_load(&ledger, str_from(bytes, n), NULL);
     struct notify_log_entry entry = {.timestamp = fake.now, .version = 1};
     for (str rest = str_from(bytes, n); rest.n > 0; entry.version++) {
@@ -37,7 +42,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
     }
     map_each (struct ledger_record, r, &ledger.records) {
         const struct notify_memo *memos;
-        ledger_memos(r, &mem, &memos);
+        if (ledger_memos(r, &mem, &memos) > 0 &&
+            !str_eq(ledger_memo(r, memos[0].key), memos[0].value))
+            abort();
         check_round_trip(r);
     }
     ledger_done(&ledger);
