@@ -100,6 +100,16 @@ class Shards(unittest.TestCase):
             return at >= first and are_right and len(set().union(*by)) == len(self.members()) and by
         return wait_for("the groups to be shared out", last_interval, PATIENCE, every=0.5, alive=self.members())
 
+    def wait_settled(self):
+        """Like wait_shared_out, until two intervals agree: a group also has R members before it is handed over."""
+        seen = [self.wait_shared_out()]
+
+        def unchanged():
+            seen.append(self.wait_shared_out())
+            return seen[-1] == seen[-2]
+        wait_for("the groups to stay with their members", unchanged, PATIENCE)
+        return seen[-1]
+
     def longest_gap(self):
         """Between two evaluations of a group, in intervals."""
         times = [sorted({when for when, _ in asked}) for asked in self.source.asked]
@@ -118,7 +128,7 @@ class Shards(unittest.TestCase):
         def heat():  # twenty more alerts begin while the next thing happens
             hot.update({len(hot) + i: time.time() + 1 + i / 2 for i in range(20)})
         self.start(range(5), 5)
-        of_five = self.wait_shared_out()
+        of_five = self.wait_settled()
         heat()
         sink.wait(20, PATIENCE)
 
@@ -129,13 +139,13 @@ class Shards(unittest.TestCase):
         heat()
         self.start([victim, 5, 6], 7)
         self.roll([i for i in range(5) if i != victim], 7)
-        for before, after in zip(of_five, self.wait_shared_out()):
+        for before, after in zip(of_five, self.wait_settled()):
             self.assertLessEqual(set(after) - set(before), {"5", "6"})
         heat()
         self.slots[6].stop()
         self.slots[5].stop()
         self.roll(range(5), 5)
-        self.assertEqual(self.wait_shared_out(), of_five)
+        self.assertEqual(self.wait_settled(), of_five)
 
         sink.wait(len(hot), PATIENCE)
         for alert in (a for v in self.members() for a in self.alerts(v, "")):
