@@ -8,11 +8,10 @@ import os
 import pathlib
 import signal
 import unittest
-from datetime import datetime
 
 from deploying import LAST_RELEASE, release_build
 from harness import Process, exit_on_sigterm, holds, wait_for
-from on_call import OnCall, hosts
+from on_call import OnCall, due_times, hosts
 from test_remote_write import FOLDER, QUICK, Server, of_target, stored
 
 RULES = """groups:
@@ -23,8 +22,7 @@ RULES = """groups:
 
 
 def escalation_times(am):
-    return sorted(datetime.fromisoformat(answer["until"]).timestamp() for found in am.get("/api/v2/why").json()["alerts"]
-                  for answer in found["destinations"] if answer["state"] == "scheduled")
+    return [at for _, at in due_times(am)]
 
 
 def api_objects(am):

@@ -4,6 +4,7 @@
 import json
 import unittest
 import urllib.parse
+from datetime import datetime
 
 from harness import World, alert, request, rfc3339, wait_for
 
@@ -12,6 +13,13 @@ FLAGS = ["--cluster.peer-timeout=1s", "--cluster.settle-timeout=1s"]
 
 def hosts(message):
     return {a["labels"]["host"]: a["status"] for a in message.body["alerts"]}
+
+
+def due_times(am):
+    """Each escalation or fallback that is not due yet, as a pair of its receiver and the time."""
+    return [(answer["receiver"], datetime.fromisoformat(answer["until"]).timestamp())
+            for found in am.get("/api/v2/why").json()["alerts"] for answer in found["destinations"]
+            if answer["state"] == "scheduled"]
 
 
 class OnCall(unittest.TestCase):

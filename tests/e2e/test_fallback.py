@@ -7,10 +7,9 @@ import shutil
 import subprocess
 import time
 import unittest
-from datetime import datetime
 
 from harness import holds, request, rfc3339, wait_for
-from on_call import OnCall, hosts
+from on_call import OnCall, due_times, hosts
 
 
 class Waits(OnCall):
@@ -54,9 +53,7 @@ class Waits(OnCall):
         a.argv.append(f"--cluster.peer={b.gossip}")
 
         def ends(am):
-            return {answer["receiver"]: datetime.fromisoformat(answer["until"]).timestamp()
-                    for found in am.get("/api/v2/why").json()["alerts"] for answer in found["destinations"]
-                    if answer["state"] == "scheduled"}
+            return dict(due_times(am))
 
         self.fire(a, "h1")
         wait_for("both waits", lambda: all(ends(am).keys() == {"sms", "boss"} for am in (a, b)))
