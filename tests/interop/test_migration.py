@@ -19,6 +19,7 @@ from migrating_site import FOR, GROUP_INTERVAL, INTERVAL, PAGE_DELAY_MAX, SLOW, 
 
 PAGE = "migration.md"
 WITHOUT_DELAY = "Back to a version without a start delay"
+INHIBITION_SECONDS_MIN = 20
 
 
 class Migration(unittest.TestCase):
@@ -69,12 +70,19 @@ class Migration(unittest.TestCase):
             self.output(job)
         return printed
 
+    def prepare_for_no_start_delay(self) -> None:
+        """Does what the guide asks for before that section's steps."""
+        self.site.config["inhibit_rules"] += yaml.safe_load(examples(PAGE, WITHOUT_DELAY, "yaml")[0])["inhibit_rules"]
+        for peer in self.site.peers:
+            self.flags[peer] = re.sub(r" --cluster\.gossip-interval=\S+", "", self.flags[peer])
+        self.variables["DELAY"] = max(self.variables["DELAY"], INHIBITION_SECONDS_MIN)
+
     def replace_alertmanagers(self) -> None:
         site, section = self.site, "From upstream"
         usage = subprocess.run([UPSTREAM["alertmanager"], "--help"], capture_output=True, text=True)
         if site.peers[0].ours and "--dispatch.start-delay" not in usage.stdout + usage.stderr:
             section = WITHOUT_DELAY
-            site.config["inhibit_rules"] += yaml.safe_load(examples(PAGE, section, "yaml")[0])["inhibit_rules"]
+            self.prepare_for_no_start_delay()
         for peer in site.peers:
             self.world.write(peer.config_path, json.dumps(site.config))
             site.wait_worst_moment()
