@@ -173,7 +173,8 @@ class Delivery(unittest.TestCase):
         self.expect_received(("a", "resolved"), ("d", "resolved"))
         self.am.stop()
 
-    def test_a_second_senders_resend_after_garbage_collection_is_not_notified(self):
+    def collect_an_alert_of_two_senders(self):
+        """Returns the second sender's resolution."""
         self.start("--alerts.gc-interval=50ms")
         copies = [alert("Over", starts_in=-60, ends_in=600), alert("Over", starts_in=-50, ends_in=600)]
         self.am.post_alerts(copies)
@@ -182,10 +183,14 @@ class Delivery(unittest.TestCase):
         self.am.post_alerts(resolutions)
         self.sink.wait(2)
         wait_for("the collection", lambda: self.am.metric("tocsin_alerts_stored") == 0)
+        return resolutions[1]
+
+    def test_a_second_senders_resend_after_garbage_collection_is_not_notified(self):
+        resolution = self.collect_an_alert_of_two_senders()
         holds("nothing is notified until the ledger's next second", lambda: len(self.sink.messages) == 2, 1)
         self.am.post_alerts([alert("Next")])
         self.sink.wait(3)
-        self.am.post_alerts(resolutions[1:])
+        self.am.post_alerts([resolution])
         holds("the resend is not notified", lambda: len(self.sink.messages) == 3, 1.5, seen=self.sink.find)
         self.am.stop()
 
@@ -202,6 +207,24 @@ class Delivery(unittest.TestCase):
         listed = {a["labels"]["alertname"]: a["status"] for a in self.sink.wait(5)[4].body["alerts"]}
         self.assertEqual(listed, {"Brief": "resolved", "Lasting": "firing", "Next": "firing"})
         self.am.stop()
+
+    def expect_next_outage_to_survive(self, resolution):
+        self.am.post_alerts([alert("Over", starts_in=0, ends_in=600)])
+        self.sink.wait(2, status="firing")
+        self.am.post_alerts([resolution])
+        self.assertEqual(len(self.am.alerts()), 1)
+        holds("the last notification is firing", lambda: self.sink.find()[-1].status == "firing", 1.5, seen=self.sink.find)
+        self.am.stop()
+
+    def test_a_collected_resolution_does_not_end_the_next_outage(self):
+        self.expect_next_outage_to_survive(self.collect_an_alert_of_two_senders())
+
+    @unittest.expectedFailure  # A known defect of G4: tombstones are not stored.
+    def test_a_collected_resolution_does_not_end_the_next_outage_after_a_restart(self):
+        resolution = self.collect_an_alert_of_two_senders()
+        self.am.stop()
+        self.am.start()
+        self.expect_next_outage_to_survive(resolution)
 
     def test_other_parameter_is_a_new_destination(self):
         self.start(url=self.url + "?channel=a&token=x")
