@@ -69,9 +69,10 @@ time_ns plan_backlog_sent_at(const struct ledger_record *r, const struct integra
 struct findings {
     size_t sent_count; // the alerts in EPISODE_SENT that this peer has
     bool may_repeat;
-    bool has_muted_firing;       // the destination shows a muted alert, and will get its resolution
-    bool has_imminent_firing;    // an unanswered alert of an escalated group awaits its first page
-    bool has_resolution;         // a new one
+    bool has_muted_firing;    // the destination shows a muted alert, and will get its resolution
+    bool has_imminent_firing; // an unanswered alert of an escalated group awaits its first page
+    bool has_resolution;      // a new one
+    bool has_unmuted_resolution;
     bool has_usual_resolution;   // one that upstream sends too
     bool has_side_resolution;    // one under a former group key, or to a fallback
     time_ns replica_resolved_at; // of the first resolution, if only peers got them; otherwise 0
@@ -101,8 +102,11 @@ static bool do_resolutions_wait(const struct plan_input *in, const struct findin
         return true;
     if (found->has_usual_resolution)
         return false;
-    return found->has_muted_firing ||
-           (found->has_side_resolution && in->group->fires_elsewhere(in->group, in->record));
+    // A muted alert holds back only the resolutions of other muted ones. Otherwise a long silence
+    // would keep the incident open, and later outages would join it without paging anybody.
+    if (found->has_muted_firing && !found->has_unmuted_resolution)
+        return true;
+    return found->has_side_resolution && in->group->fires_elsewhere(in->group, in->record);
 }
 
 // The reasons and their order are upstream's (DedupStage.needsUpdate).
@@ -224,6 +228,7 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
             MIN(found->replica_resolved_at, a->is_replica ? a->changed_at : 0);
         found->has_resolution = true;
         found->has_side_resolution |= is_side;
+        found->has_unmuted_resolution |= a->mute == MUTE_NONE;
         found->has_usual_resolution |= !is_side && a->mute == MUTE_NONE;
     } else if (a->role == ROLE_MUTED && a->mute != MUTE_NONE && !a->is_resolved &&
                in->integration->send_resolved_when_muted) {
@@ -302,7 +307,7 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
         ledger_changed(r);
     if (given_up > 0)
         report_given_up(in, given_up);
-    plan.is_firing = plan_firing_count(&plan) > 0 || found.has_muted_firing;
+    plan.is_firing = plan_firing_count(&plan) > 0;
     plan.remind_at = MAX(plan.remind_at, found.mentioned_at);
     if (r->rejections.is_whole_owed && found.may_repeat)
         plan.remind_at = MAX(plan.remind_at, r->last.sent_at + 1);

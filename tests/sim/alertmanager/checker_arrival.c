@@ -234,8 +234,7 @@ static mono_ns resolution_due(const struct inbox *in, const struct notification 
     struct period gap = truth_gap_after(a, episode),
                   resolved = {earliest_end(a, n->alerts[alert].episode), gap.from};
     struct periods waits = inbox_firing_elsewhere(in, n), muted = others_firing_muted(in, alert);
-    if (!inbox_is_side_incident(in, n))
-        periods_remove_all(&muted, &in->alerts[alert]->notifiable.surely);
+    periods_remove_all(&muted, &in->alerts[alert]->notifiable.surely);
     if (in->webhook->send_resolved_when_muted)
         periods_add_all(&waits, &muted);
     if (in->webhook->max_alerts == 1 && allows(in->truth, ALLOW_RESOLVED_WAITS_FOR_ROOM)) {

@@ -332,7 +332,7 @@ static bool is_missing(const struct request *r, size_t alert)
 // ---- the status --------------------------------------------------------------------------------
 
 // With send_resolved_when_muted, an alert that the destination shows keeps the incident open also
-// while it is muted.
+// while it is muted, but only against the resolutions of other muted alerts.
 static bool keeps_incident_open(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
@@ -364,22 +364,8 @@ static void check_stays_open(const struct request *r, size_t alert)
         report(r, "false-close", alert,
                n->is_firing ? "fires, and no firing alert is listed"
                             : "fires, and the status is resolved");
-    else if (keeps_incident_open(r, alert) &&
-             (!n->is_firing || (lists_only_muted(r) && n->truncated_count == 0)))
+    else if (keeps_incident_open(r, alert) && lists_only_muted(r) && n->truncated_count == 0)
         report(r, "false-close", alert, "fires muted, and its resolution will be sent");
-}
-
-static bool may_fire_unlisted(const struct request *r, size_t alert)
-{
-    const struct inbox *in = r->inbox;
-    const struct truth_alert *a = &in->truth->alerts[alert];
-    if (!in->webhook->send_resolved_when_muted || !inbox_may_have(in, alert))
-        return false;
-    for (size_t e = 0; e < a->episode_count; e++) {
-        if (period_overlaps(a->episodes[e].possibly, r->composed))
-            return true;
-    }
-    return !r->is_informed;
 }
 
 static void check_status(const struct request *r)
@@ -387,10 +373,8 @@ static void check_status(const struct request *r)
     const struct notification *n = r->n;
     bool may_fire = n->firing_count + n->truncated_count > 0;
     for (size_t alert = 0; alert < r->inbox->truth->plan->alert_count && n->firing_count == 0;
-         alert++) {
+         alert++)
         check_stays_open(r, alert);
-        may_fire |= may_fire_unlisted(r, alert);
-    }
     if (n->is_firing ? !may_fire : n->firing_count > 0)
         checker_report(r->checker, r->inbox, n->at, "wrong-status", "the group is not %s",
                        n->is_firing ? "firing" : "resolved");

@@ -175,7 +175,7 @@ static void without_any_memory_all_alerts_are_sent_in_parts(UNUSED void **state)
     rig_free(r);
 }
 
-static void a_muted_alert_keeps_the_status_if_its_resolution_will_be_sent(UNUSED void **state)
+static void a_muted_alert_keeps_no_incident_open(UNUSED void **state)
 {
     for (int will_be_sent = 0; will_be_sent < 2; will_be_sent++) {
         struct rig *r = rig_with_flush_of(2);
@@ -186,7 +186,7 @@ static void a_muted_alert_keeps_the_status_if_its_resolution_will_be_sent(UNUSED
         set_alert(r, 2, true);
         flush_to(r, 1);
         assert_int_equal(r->attempts[1].firing_count, 0);
-        assert_int_equal(r->attempts[1].is_firing, will_be_sent);
+        assert_false(r->attempts[1].is_firing);
         pipeline_flush_cancel(r->flush);
         rig_free(r);
     }
@@ -466,7 +466,7 @@ int test_pipeline_limits(void)
         cmocka_unit_test(a_large_notification_waits_for_another_to_end),
         cmocka_unit_test(a_hanging_large_notification_delays_another_by_seconds),
         cmocka_unit_test(without_any_memory_all_alerts_are_sent_in_parts),
-        cmocka_unit_test(a_muted_alert_keeps_the_status_if_its_resolution_will_be_sent),
+        cmocka_unit_test(a_muted_alert_keeps_no_incident_open),
         cmocka_unit_test(muted_resolutions_wait_for_the_last_muted_alert),
         cmocka_unit_test(a_notification_that_is_too_large_is_halved),
         cmocka_unit_test(a_rate_limit_keeps_the_reduction_and_an_outage_ends_it),
