@@ -452,6 +452,9 @@ struct integration_ops {
     struct notify_attempt *(*start)(const struct integration *, const struct notify_message *,
                                     notify_done_fn *, void *owner);
     void (*cancel)(struct notify_attempt *); // no callback follows
+    // Makes the attempt fail instead of pausing for a rate limit, since a reload or shutdown waits
+    // for it. Never calls back before it returns. NULL: it never pauses.
+    void (*drain)(struct notify_attempt *);
     // Makes the first request. Only for integrations that use attempt_start and attempt_cancel.
     void (*begin)(struct notify_attempt *);
     // Returns the most alerts for which the integration needs template data at once; `begin` then

@@ -357,6 +357,8 @@ bool delivery_drain(struct delivery *d)
     if (d->attempt.request) {
         d->attempt.respond_by = response_deadline(d);
         await_response(d, d->state);
+        if (d->opt.integration->ops->drain)
+            d->opt.integration->ops->drain(d->attempt.request);
     }
     return true;
 }

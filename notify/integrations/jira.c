@@ -43,6 +43,8 @@ static const struct retrier RETRIER = {.retry_codes = RETRY_CODES, .retry_code_c
 struct conversation {
     struct attempt_request request; // the current one
     uint32_t refusal_count;         // of that request
+    mono_ns resumes_at;             // the end of the pause after its last refusal
+    bool is_draining;
     mono_ns began_at;
     bool is_cloud;
     str known_id;      // the issue ID from the notification log; may be empty
@@ -185,10 +187,28 @@ static bool wait_for_limit(struct notify_attempt *a, const struct http_response 
     dur_ns backoff = backoff_delay(&REFUSAL_BACKOFF, c->refusal_count++, env);
     dur_ns delay = MAX(backoff, notify_retry_after(response, env_now(env)));
     mono_ns at = now_of(a) + delay;
-    if (at >= a->message.deadline || (is_creating(c) && at > c->began_at + CREATE_DELAY_MAX))
+    if (c->is_draining || at >= a->message.deadline ||
+        (is_creating(c) && at > c->began_at + CREATE_DELAY_MAX))
         return false;
+    c->resumes_at = at;
     attempt_wait(a, delay, send_current);
     return true;
+}
+
+// The rest of the pause becomes the destination's, which outlasts a reload.
+static void fail_in_pause(struct notify_attempt *a)
+{
+    const struct conversation *c = a->state;
+    attempt_retry_after(a, dur_to_seconds(c->resumes_at - now_of(a)));
+    attempt_judge(a, &RETRIER, &(struct http_response){.status = 429}, c->request.prefix);
+}
+
+static void drain(struct notify_attempt *a)
+{
+    struct conversation *c = a->state;
+    c->is_draining = true;
+    if (now_of(a) < c->resumes_at)
+        attempt_wait(a, 0, fail_in_pause);
 }
 
 static void on_response(struct notify_attempt *a, const struct http_response *response)
@@ -513,5 +533,8 @@ static void jira_begin(struct notify_attempt *a)
         search(a, c->is_cloud ? find_memo(a) : S(""));
 }
 
-const struct integration_ops JIRA_OPS = {
-    .name = S_INIT("jira"), .start = attempt_start, .cancel = attempt_cancel, .begin = jira_begin};
+const struct integration_ops JIRA_OPS = {.name = S_INIT("jira"),
+                                         .start = attempt_start,
+                                         .cancel = attempt_cancel,
+                                         .drain = drain,
+                                         .begin = jira_begin};

@@ -610,6 +610,28 @@ static void other_refusals_end_the_attempt(UNUSED void **state)
     attempt_rig_done(&r);
 }
 
+static void a_reload_or_shutdown_waits_for_no_pause(UNUSED void **state)
+{
+    struct attempt_rig r;
+    struct jira_conf conf = plain();
+    attempt_rig_init(&r, &JIRA_OPS, &conf);
+    attempt_rig_start(&r); // in the pause
+    attempt_rig_answer(&r, 200, NONE_FOUND);
+    attempt_rig_answer_with(&r, 429, "Retry-After", "30", "");
+    fake_env_advance(&r.fake, DUR_SECONDS(10));
+    JIRA_OPS.drain(r.attempt);
+    fake_env_settle(&r.fake);
+    check_rate_limited(&r);
+    assert_int_equal(r.result.retry_after, DUR_SECONDS(20));
+
+    attempt_rig_start(&r); // before it
+    JIRA_OPS.drain(r.attempt);
+    attempt_rig_answer(&r, 200, FOUND("new"));
+    attempt_rig_answer_with(&r, 429, "Retry-After", "30", "");
+    check_rate_limited(&r);
+    attempt_rig_done(&r);
+}
+
 static void a_create_may_have_worked_despite_a_5xx(UNUSED void **state)
 {
     for (int status = 500; status <= 504; status++) {
@@ -651,6 +673,7 @@ int test_jira(void)
         cmocka_unit_test(an_update_leaves_out_create_only_fields),
         cmocka_unit_test(one_request_a_minute_reopens_an_issue),
         cmocka_unit_test(other_refusals_end_the_attempt),
+        cmocka_unit_test(a_reload_or_shutdown_waits_for_no_pause),
         cmocka_unit_test(a_create_may_have_worked_despite_a_5xx),
     };
     return run_group("notify/integrations/jira", tests);
