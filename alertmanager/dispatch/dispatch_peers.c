@@ -3,6 +3,7 @@
 #include "alertmanager/dispatch/dispatch_internal.h"
 #include "base/core/hash.h"
 #include "notify/delivery/delivery.h"
+#include "notify/delivery/throttle.h"
 #include "notify/ledger/ledger_log.h"
 
 static bool has_log_key(const void *item, const void *log_key)
@@ -42,12 +43,15 @@ struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_l
     struct group *g = dispatcher_find_by_key(d, key);
     if (!r || d->state == DISPATCHER_DRAINING)
         return g;
+    bool is_notification = r->last.version == entry->version; // and not an amendment
+    if (in && is_notification)
+        throttle_charge_peer(d->opt.pipeline, in, g ? &g->notify : NULL, entry->timestamp);
     delivery_record_changed(r);
     g = g ? g : rerouted_record_changed(d, r);
     if (!g)
         return NULL;
     g->has_merged_entry = true;
-    if (r->last.version == entry->version)
+    if (is_notification)
         schedule_follow_peer(g, r);
     return g;
 }

@@ -131,6 +131,6 @@ void delivery_queue_note_result(struct delivery *d, const struct notify_result *
     if (result->err.code != ERR_TIMEOUT &&
         (result->failure == FAILURE_RATE_LIMITED || result->retry_after > 0))
         on_refused(d, result->retry_after, now);
-    else if (!result->is_rejected)
+    else // also after a 500, which may be about this message or about all
         throttle_failed(d->opt.pipeline, backlog_of(d), notify_log_key_id(&d->opt.record->key));
 }

@@ -28,8 +28,3 @@ void rate_limit_usage(const struct notify_rate *r, struct rate_usage *u, mono_ns
 {
     u->recovers_at = MIN(u->recovers_at, now + burst_recovery(r));
 }
-
-void rate_use_up(const struct notify_rate *r, struct rate_usage *u, mono_ns now)
-{
-    u->recovers_at = MAX(u->recovers_at, now + burst_recovery(r));
-}

@@ -9,6 +9,7 @@
 struct rate_usage {
     mono_ns recovers_at;      // when a whole burst is allowed again
     mono_ns unaccepted_since; // the first request since the last accepted one; 0: none
+    bool is_complete;         // all notifications that this peer knows of are charged
 };
 
 // Returns when another request may start beside `under_way` others, of which the last has started
@@ -16,10 +17,8 @@ struct rate_usage {
 mono_ns rate_next_at(const struct notify_rate *r, const struct rate_usage *u, size_t under_way,
                      mono_ns started_at);
 
+// Requests must be charged in the order of their times.
 void rate_charge(const struct notify_rate *r, struct rate_usage *u, mono_ns now);
 
 // No more than a burst is ever used up, also after a reload has raised the rate.
 void rate_limit_usage(const struct notify_rate *r, struct rate_usage *u, mono_ns now);
-
-// Call it while a peer uses the rate.
-void rate_use_up(const struct notify_rate *r, struct rate_usage *u, mono_ns now);

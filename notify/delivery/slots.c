@@ -10,7 +10,9 @@
 #define ATTEMPT_BYTES ((uint64_t)32 << 10) // what an attempt allocates before it has a connection
 
 #define REFUSALS_MAX 2 // see slots_gate_pass
-#define LIVE_RUN_MIN 4 // so many live slots of a flow pass before one that is over gets a turn
+#define LIVE_RUN_MIN 4 // the fewest turns after a late page, before another one passes a live one
+
+enum priority { LIVE_PAGE, LATE_PAGE /* its alerts are over */, ROUTINE, PRIORITIES };
 
 struct queue_key {
     const struct integration *integration;
@@ -20,9 +22,9 @@ struct queue_key {
 struct slot_queue {
     struct queue_key key;
     size_t held, waiting, flow_count;
-    struct list flows[SLOT_URGENCIES][SLOT_KINDS]; // waiting flows, by the kind of their next slot
-    struct list in_ready[SLOT_KINDS];              // in slots.ready
-    uint64_t turn;
+    struct list flows[PRIORITIES][SLOT_KINDS]; // waiting flows, by the kind of their next slot
+    struct list in_ready[SLOT_KINDS];          // in slots.ready
+    struct slot_turns turns;
     bool is_newest_next;
 
     struct slot_gate *gate; // NULL: none
@@ -36,11 +38,9 @@ struct slot_queue {
 struct slot_flow {
     struct slot_queue *queue;
     uint64_t hash;
-    enum slot_urgency urgency;
-    size_t held, waiting;
-    struct list live; // struct slot, oldest first; a slot is live until its turn shows otherwise
-    struct list over;
-    uint64_t live_run; // turns since one went to `over`
+    enum priority priority;
+    size_t held;
+    struct list waiting; // struct slot, oldest first
     struct list in_queue;
 };
 
@@ -89,7 +89,7 @@ static void set_linked(struct list *head, struct list *node, bool is_wanted)
 static void join_gate(struct slot_queue *q, struct slot_gate *gate)
 {
     q->gate = gate;
-    q->probe_turn = gate->turn + (q->refusals > 0);
+    q->probe_turn = gate->turns.count + (q->refusals > 0);
     list_append(&gate->queues, &q->in_gate);
 }
 
@@ -105,8 +105,8 @@ static struct slot_queue *queue_get(struct slots *all, const struct integration 
     q->key = key;
     list_init(&q->untried);
     for (size_t kind = 0; kind < SLOT_KINDS; kind++) {
-        list_init(&q->flows[SLOT_PAGE][kind]);
-        list_init(&q->flows[SLOT_ROUTINE][kind]);
+        for (size_t priority = 0; priority < PRIORITIES; priority++)
+            list_init(&q->flows[priority][kind]);
     }
     if (gate)
         join_gate(q, gate);
@@ -114,23 +114,31 @@ static struct slot_queue *queue_get(struct slots *all, const struct integration 
     return q;
 }
 
+static enum priority priority_of(const struct slot *slot)
+{
+    if (slot->urgency == SLOT_ROUTINE)
+        return ROUTINE;
+    return slot->is_over ? LATE_PAGE : LIVE_PAGE;
+}
+
 static struct slot_flow *flow_get(struct slots *all, struct slot_queue *q, const struct slot *slot)
 {
-    uint64_t hash = hash_mix(slot->flow_key + slot->urgency, (uintptr_t)q);
+    uint64_t hash = hash_mix(slot->flow_key + slot->urgency, (uintptr_t)q + slot->is_over);
     struct slot_flow *f = map_find(&all->flows, hash, has_queue, q);
     if (f)
         return f;
     f = mem_new(struct slot_flow);
-    *f = (struct slot_flow){.queue = q, .hash = hash, .urgency = slot->urgency};
-    list_init(&f->live);
-    list_init(&f->over);
+    *f = (struct slot_flow){.queue = q, .hash = hash, .priority = priority_of(slot)};
+    list_init(&f->waiting);
     q->flow_count++;
     map_insert(&all->flows, hash, f);
     return f;
 }
 
-static void flow_free(struct slots *all, struct slot_flow *f)
+static void flow_free_if_unused(struct slots *all, struct slot_flow *f)
 {
+    if (f->held > 0 || !list_is_empty(&f->waiting))
+        return;
     struct slot_queue *q = f->queue;
     map_remove_item(&all->flows, f->hash, f);
     mem_free(f);
@@ -143,17 +151,20 @@ static void flow_free(struct slots *all, struct slot_flow *f)
 
 // ---- granting slots -----------------------------------------------------------------------------
 
-static bool could_use(const struct slot_queue *q, enum slot_urgency urgency, enum slot_kind kind)
+static bool could_use(const struct slot_queue *q, enum priority priority, enum slot_kind kind)
 {
     size_t held_max = SLOTS_PER_INTEGRATION + (kind == SLOT_FIRST ? SLOTS_RESERVE : 0);
-    return !list_is_empty(&q->flows[urgency][kind]) && q->held < held_max;
+    return !list_is_empty(&q->flows[priority][kind]) && q->held < held_max;
 }
 
 static void relist_queue(struct slots *all, struct slot_queue *q)
 {
-    for (enum slot_kind kind = 0; kind < SLOT_KINDS; kind++)
-        set_linked(&all->ready[kind], &q->in_ready[kind],
-                   !q->gate && (could_use(q, SLOT_PAGE, kind) || could_use(q, SLOT_ROUTINE, kind)));
+    for (enum slot_kind kind = 0; kind < SLOT_KINDS; kind++) {
+        bool is_ready = false;
+        for (enum priority priority = 0; priority < PRIORITIES; priority++)
+            is_ready |= could_use(q, priority, kind);
+        set_linked(&all->ready[kind], &q->in_ready[kind], is_ready && !q->gate);
+    }
 }
 
 // Updates the two waiting lists: the flow's place in its integration's list, and the integration's
@@ -162,8 +173,8 @@ static void relist_queue(struct slots *all, struct slot_queue *q)
 static void relist(struct slots *all, struct slot_flow *f)
 {
     struct slot_queue *q = f->queue;
-    set_linked(&q->flows[f->urgency][f->held ? SLOT_FURTHER : SLOT_FIRST], &f->in_queue,
-               f->waiting > 0);
+    set_linked(&q->flows[f->priority][f->held ? SLOT_FURTHER : SLOT_FIRST], &f->in_queue,
+               !list_is_empty(&f->waiting));
     relist_queue(all, q);
     if (q->gate)
         q->gate->on_changed(q->gate);
@@ -188,32 +199,57 @@ static bool is_lesser_turn(uint64_t turn)
     return turn % 2 == 1 && hash_mix(1, turn) % 4 == 0;
 }
 
-static struct slot *next_in_flow(const struct slots *all, struct slot_flow *f)
+// Returns all priorities, in the order that they have in the next turn.
+static const enum priority *order_of_turn(const struct slot_turns *turns)
 {
-    bool is_over_due = ++f->live_run > LIVE_RUN_MIN && is_lesser_turn(f->queue->turn + 1);
-    if (!is_over_due || list_is_empty(&f->over)) {
-        list_each_safe (node, &f->live) {
-            struct slot *slot = list_item(node, struct slot, node);
-            if (f->waiting == 1 || all->is_live(slot->owner))
-                return slot;
-            slot->is_over = true;
-            list_remove(node);
-            list_append(&f->over, node);
-        }
-    }
-    f->live_run = 0;
-    return list_item(f->over.next, struct slot, node);
+    static const enum priority BEGINNING_WITH[PRIORITIES][PRIORITIES] = {
+        {LIVE_PAGE, LATE_PAGE, ROUTINE},
+        {LATE_PAGE, LIVE_PAGE, ROUTINE},
+        {ROUTINE, LIVE_PAGE, LATE_PAGE},
+    };
+    if (is_lesser_turn(turns->count))
+        return BEGINNING_WITH[ROUTINE];
+    bool is_late_due = turns->since_late_page >= LIVE_RUN_MIN && is_lesser_turn(turns->count + 1);
+    return BEGINNING_WITH[is_late_due ? LATE_PAGE : LIVE_PAGE];
 }
 
-static struct slot *next_slot(const struct slots *all, struct slot_queue *q,
-                              enum slot_urgency urgency, enum slot_kind kind)
+static void count_turn(struct slot_turns *turns, enum priority served)
 {
-    const struct list *flows = &q->flows[urgency][kind];
-    if (kind == SLOT_FIRST)
-        q->is_newest_next = !q->is_newest_next;
-    bool is_newest = kind == SLOT_FIRST && !q->is_newest_next;
-    return next_in_flow(
-        all, list_item(is_newest ? flows->prev : flows->next, struct slot_flow, in_queue));
+    turns->count++;
+    turns->since_late_page = served == LATE_PAGE ? 0 : turns->since_late_page + 1;
+}
+
+static struct slot *next_slot(const struct slot_queue *q, enum priority priority,
+                              enum slot_kind kind)
+{
+    const struct list *flows = &q->flows[priority][kind];
+    assert(!list_is_empty(flows));
+    bool is_newest = kind == SLOT_FIRST && q->is_newest_next;
+    const struct slot_flow *f =
+        list_item(is_newest ? flows->prev : flows->next, struct slot_flow, in_queue);
+    return list_item(f->waiting.next, struct slot, node);
+}
+
+static void join_flow(struct slots *all, struct slot_queue *q, struct slot *slot)
+{
+    slot->flow = flow_get(all, q, slot);
+    list_append(&slot->flow->waiting, &slot->node);
+    relist(all, slot->flow);
+}
+
+// Returns whether the slot's alerts have resolved while it waited. It has then moved to another
+// flow, and the turn must be decided again. That happens to a slot only once.
+static bool put_back_if_over(struct slots *all, struct slot *slot)
+{
+    if (slot->is_over || all->waiting == 1 || all->is_live(slot->owner))
+        return false;
+    struct slot_flow *former = slot->flow;
+    slot->is_over = true;
+    list_remove(&slot->node);
+    join_flow(all, former->queue, slot);
+    relist(all, former);
+    flow_free_if_unused(all, former);
+    return true;
 }
 
 static void grant_to(struct slots *all, struct slot *slot, enum slot_kind kind)
@@ -229,32 +265,45 @@ static void grant_to(struct slots *all, struct slot *slot, enum slot_kind kind)
     all->held[kind]++;
     tally_subtract(q->waiting, 1);
     q->held++;
-    q->turn++;
+    count_turn(&q->turns, f->priority);
+    if (kind == SLOT_FIRST)
+        q->is_newest_next = !q->is_newest_next;
     f->held++;
-    tally_subtract(f->waiting, 1);
     list_remove(&f->in_queue);
     relist(all, f);
     if (has_waited)
         all->on_granted(slot->owner);
 }
 
-static void grant_next(struct slots *all, enum slot_kind kind)
+// Requires that the queue could use a slot of this kind.
+static struct slot *next_of_kind(const struct slot_queue *q, enum slot_kind kind)
 {
-    struct list *in_ready = list_take_first(&all->ready[kind]);
-    struct slot_queue *q = list_item(in_ready - kind, struct slot_queue, in_ready[0]);
-    bool is_routine = could_use(q, SLOT_ROUTINE, kind) &&
-                      (!could_use(q, SLOT_PAGE, kind) || is_lesser_turn(q->turn));
-    grant_to(all, next_slot(all, q, is_routine ? SLOT_ROUTINE : SLOT_PAGE, kind), kind);
+    const enum priority *priority = order_of_turn(&q->turns);
+    while (!could_use(q, *priority, kind))
+        priority++;
+    return next_slot(q, *priority, kind);
+}
+
+// Returns whether anything has changed, so that it is worth trying again.
+static bool advance(struct slots *all, enum slot_kind kind)
+{
+    if (list_is_empty(&all->ready[kind]) || !has_room(all, kind))
+        return false;
+    struct slot_queue *q = list_item(all->ready[kind].next - kind, struct slot_queue, in_ready[0]);
+    struct slot *slot = next_of_kind(q, kind);
+    if (put_back_if_over(all, slot))
+        return true;
+    list_remove(&q->in_ready[kind]);
+    grant_to(all, slot, kind);
+    return true;
 }
 
 // Grants slots while the limits allow. No timer is needed for the rest: a delivery only keeps
 // waiting while some slot is held, and releasing that slot calls this function again.
 static void grant(struct slots *all)
 {
-    for (enum slot_kind kind = 0; kind < SLOT_KINDS; kind++) {
-        while (!list_is_empty(&all->ready[kind]) && has_room(all, kind))
-            grant_next(all, kind);
-    }
+    while (advance(all, SLOT_FIRST) || advance(all, SLOT_FURTHER))
+        continue;
 }
 
 bool slot_take(struct slots *all, struct slot *slot, const struct integration *integration)
@@ -265,14 +314,12 @@ bool slot_take(struct slots *all, struct slot *slot, const struct integration *i
     if (slot->state != SLOT_NONE)
         return slot->state == SLOT_HELD;
     slot->state = SLOT_REQUESTED;
-    slot->flow = flow_get(all, queue_get(all, integration, gate), slot);
-    set_linked(&slot->flow->queue->untried, &slot->in_untried, gate && slot->is_untried);
+    struct slot_queue *q = queue_get(all, integration, gate);
+    set_linked(&q->untried, &slot->in_untried, gate && slot->is_untried);
     slot->is_over = slot->is_over && !all->is_live(slot->owner); // for a retry
-    list_append(slot->is_over ? &slot->flow->over : &slot->flow->live, &slot->node);
-    slot->flow->waiting++;
     all->waiting++;
-    slot->flow->queue->waiting++;
-    relist(all, slot->flow);
+    q->waiting++;
+    join_flow(all, q, slot);
     grant(all);
     if (slot->state == SLOT_REQUESTED)
         slot->state = SLOT_WAITING;
@@ -293,14 +340,12 @@ void slot_release(struct slots *all, struct slot *slot)
     } else {
         tally_subtract(all->waiting, 1);
         tally_subtract(f->queue->waiting, 1);
-        tally_subtract(f->waiting, 1);
         list_remove(&slot->node);
         list_remove(&slot->in_untried);
     }
     slot->state = SLOT_NONE;
     relist(all, f);
-    if (f->held + f->waiting == 0)
-        flow_free(all, f);
+    flow_free_if_unused(all, f);
     grant(all);
 }
 
@@ -341,51 +386,68 @@ void slots_gate_open(struct slots *all, struct slot_gate *gate)
     grant(all);
 }
 
-// Returns a number that is lowest for the integration whose turn it is.
-static uint64_t rank_at_gate(const struct slot_queue *q, bool is_preferred, bool is_probe)
+// Returns the index in `order` of the first priority that the queue has waiting, or PRIORITIES.
+static size_t first_wanted(const struct slot_queue *q, const enum priority *order)
 {
+    size_t i = 0;
+    while (i < PRIORITIES && !could_use(q, order[i], SLOT_FIRST) &&
+           !could_use(q, order[i], SLOT_FURTHER))
+        i++;
+    return i;
+}
+
+// Returns a number that is lowest for the integration whose turn it is, or UINT64_MAX.
+static uint64_t rank_at_gate(const struct slot_queue *q, const enum priority *order, bool is_probe)
+{
+    size_t wanted = first_wanted(q, order);
+    if (wanted == PRIORITIES)
+        return UINT64_MAX;
     if (is_probe)
-        return q->probe_turn + (is_preferred ? 0 : UINT64_MAX / 2);
-    return 2 * (q->refusals >= REFUSALS_MAX) + !is_preferred;
+        return wanted * (UINT64_MAX / PRIORITIES) + q->probe_turn;
+    return wanted + (q->refusals >= REFUSALS_MAX ? PRIORITIES : 0);
 }
 
-static bool wants(const struct slot_queue *q, enum slot_urgency urgency)
+static struct slot *next_at_gate(const struct slot_gate *gate, bool is_probe,
+                                 enum slot_kind *ret_kind)
 {
-    return could_use(q, urgency, SLOT_FIRST) || could_use(q, urgency, SLOT_FURTHER);
-}
-
-bool slots_gate_pass(struct slots *all, struct slot_gate *gate, bool is_probe)
-{
-    bool is_routine_turn = is_lesser_turn(gate->turn++);
-    enum slot_urgency preferred = is_routine_turn ? SLOT_ROUTINE : SLOT_PAGE;
-    enum slot_urgency other = is_routine_turn ? SLOT_PAGE : SLOT_ROUTINE;
-    struct slot_queue *q = NULL;
+    const enum priority *order = order_of_turn(&gate->turns);
+    const struct slot_queue *q = NULL;
     uint64_t lowest = UINT64_MAX;
     list_each (node, &gate->queues) {
-        struct slot_queue *it = list_item(node, struct slot_queue, in_gate);
-        uint64_t rank = rank_at_gate(it, wants(it, preferred), is_probe);
-        if (rank < lowest && (wants(it, preferred) || wants(it, other))) {
+        const struct slot_queue *it = list_item(node, struct slot_queue, in_gate);
+        uint64_t rank = rank_at_gate(it, order, is_probe);
+        if (rank < lowest) {
             q = it;
             lowest = rank;
         }
     }
     if (!q)
+        return NULL;
+    enum priority priority = order[first_wanted(q, order)];
+    bool is_further = could_use(q, priority, SLOT_FURTHER) &&
+                      (!could_use(q, priority, SLOT_FIRST) || is_lesser_turn(~q->turns.count));
+    *ret_kind = is_further ? SLOT_FURTHER : SLOT_FIRST;
+    bool takes_untried = !gate->is_rate_limit || (q->takes_untried && priority != ROUTINE);
+    if (takes_untried && !list_is_empty(&q->untried))
+        return list_item(q->untried.prev, struct slot, in_untried);
+    return next_slot(q, priority, *ret_kind);
+}
+
+bool slots_gate_pass(struct slots *all, struct slot_gate *gate, bool is_probe)
+{
+    enum slot_kind kind = SLOT_FIRST;
+    struct slot *slot;
+    do {
+        slot = next_at_gate(gate, is_probe, &kind);
+    } while (slot && put_back_if_over(all, slot));
+    if (!slot || (!is_probe && !has_room(all, kind)))
         return false;
-    enum slot_urgency urgency = wants(q, preferred) ? preferred : other;
-    bool is_further = could_use(q, urgency, SLOT_FURTHER) &&
-                      (!could_use(q, urgency, SLOT_FIRST) || is_lesser_turn(~q->turn));
-    enum slot_kind kind = is_further ? SLOT_FURTHER : SLOT_FIRST;
-    if (!is_probe && !has_room(all, kind))
-        return false;
-    q->probe_turn = is_probe ? gate->turn + 1 : q->probe_turn;
+    struct slot_queue *q = slot->flow->queue;
+    count_turn(&gate->turns, slot->flow->priority);
+    q->probe_turn = is_probe ? gate->turns.count + 1 : q->probe_turn;
     list_remove(&q->in_gate);
     list_append(&gate->queues, &q->in_gate);
-    bool takes_untried = !gate->is_rate_limit || (q->takes_untried && urgency == SLOT_PAGE);
-    bool is_untried = takes_untried && !list_is_empty(&q->untried);
-    grant_to(all,
-             is_untried ? list_item(q->untried.prev, struct slot, in_untried)
-                        : next_slot(all, q, urgency, kind),
-             kind);
+    grant_to(all, slot, kind);
     return true;
 }
 
@@ -411,7 +473,7 @@ void slot_note_response(const struct slot *slot, bool is_refusal)
     struct slot_queue *q = slot->flow->queue;
     q->refusals = is_refusal ? q->refusals + 1 : 0;
     if (is_refusal)
-        q->takes_untried = q->refusals >= REFUSALS_MAX && !is_lesser_turn(q->turn);
+        q->takes_untried = q->refusals >= REFUSALS_MAX && !is_lesser_turn(q->turns.count);
 }
 
 static bool has_rate_limit(const struct slot_queue *q)

@@ -10,9 +10,10 @@
 //                          does not delay a later alert either
 //   further slots          are granted round-robin among the flows
 //
-// Pages go before other notifications, which get about every eighth turn. Within a flow, what
-// still fires likewise goes before what is over. When the total or the
-// memory budget is the limit, the integrations are served round-robin.
+// Live pages go first, then pages for alerts that are over, then other notifications. So that they
+// do not starve, the latter two get about every twelfth and every eighth turn. What is over has
+// flows of its own, and moves there when its turn comes. When the total or the memory budget is the
+// limit, the integrations are served round-robin.
 //
 // While a destination has a gate, its deliveries have queues of their own, and get a slot only when
 // the gate's owner says so.
@@ -39,7 +40,6 @@ enum slot_kind { SLOT_FIRST, SLOT_FURTHER, SLOT_KINDS };
 enum slot_urgency {
     SLOT_PAGE,    // it has a new firing alert, or follows an expired acknowledgement
     SLOT_ROUTINE, // a further part, a resolution or a repeat
-    SLOT_URGENCIES
 };
 
 struct slots {
@@ -59,7 +59,7 @@ struct slot { // embedded in its owner
     uint64_t flow_key;         // a hash of the route and alert name, which selects the flow
     enum slot_urgency urgency; // selects the flow too
     bool is_untried;           // its group has not been refused (pages), or failed (in an outage)
-    bool is_over;              // it was not live at its turn, and waits behind the others
+    bool is_over;              // it was not live at its turn; selects the flow too
     enum slot_state state;
     enum slot_kind kind;    // valid in SLOT_HELD
     struct slot_flow *flow; // NULL in SLOT_NONE
@@ -78,12 +78,17 @@ void slot_release(struct slots *all, struct slot *slot); // also ends a wait; SL
 
 // ---- gates -------------------------------------------------------------------------------------
 
+struct slot_turns {
+    uint64_t count;
+    uint64_t since_late_page;
+};
+
 struct slot_gate { // embedded in its owner, which sets the first three members
     uint64_t destination;
     bool is_rate_limit;                     // and not an outage
     void (*on_changed)(struct slot_gate *); // a slot was requested or released; must not pass any
     struct list queues; // the integrations that hold or want a slot, in the order of their turns
-    uint64_t turn;
+    struct slot_turns turns;
 };
 
 void slots_gate_close(struct slots *all, struct slot_gate *gate);

@@ -3,11 +3,13 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "notify/ledger/ledger.h"
 #include "notify/templates/notify_data.h"
 
 #define UNTRIED_PAUSE_MAX DUR_SECONDS(10)
 #define OUTAGE_PAUSE      DUR_SECONDS(5)
 #define RATE_PATIENCE     DUR_SECONDS(10) // for an accepted request, before a peer may take over
+#define LOG_DELAY_MAX     DUR_SECONDS(5)  // a peer's log entry that is older may come out of order
 
 struct throttle {
     struct slot_gate gate;
@@ -15,7 +17,6 @@ struct throttle {
     struct timer timer;
     struct claim claim;
     const struct notify_rate *rate; // NULL: none is declared
-    mono_ns charged_until; // until then, the peers must know that this one has used the rate
 };
 
 static struct throttle *throttle_find(const struct pipeline *p, uint64_t destination)
@@ -54,18 +55,52 @@ static mono_ns share_pace(struct throttle *t, const struct pace *pace, mono_ns n
                                                                : 0;
 }
 
-// The same for a declared rate, which has no room for probes.
-static void share_rate(struct throttle *t, struct egress *e, mono_ns now)
+static int compare_times(const void *a, const void *b)
 {
-    bool joins_peer =
-        t->claim.state == CLAIM_RELEASED && claims_peer_succeeds(t->claim.all, t->claim.key);
+    const mono_ns *x = a, *y = b;
+    return (*x > *y) - (*x < *y);
+}
+
+// Derives the usage from each group's last notification. That takes a walk of the ledger, and is
+// only needed after a start or a partition.
+static void complete_usage(const struct throttle *t, struct rate_usage *usage)
+{
+    const struct pipeline_options *opt = &t->pipeline->opt;
+    mono_ns *sent_at = mem_array(mono_ns, opt->ledger->records.count + 1);
+    time_ns epoch = env_epoch(opt->env);
+    size_t count = 0;
+    map_each (const struct ledger_record, r, &opt->ledger->records) {
+        if (r->destination == t->gate.destination && r->last.sent_at)
+            sent_at[count++] = sub_saturated(r->last.sent_at, epoch);
+    }
+    qsort(sent_at, count, sizeof(*sent_at), compare_times);
+    struct rate_usage logged = {.recovers_at = TIME_MIN};
+    for (size_t i = 0; i < count; i++) {
+        rate_charge(t->rate, &logged, sent_at[i]);
+        rate_limit_usage(t->rate, &logged, sent_at[i]); // the rate may be newer than the request
+    }
+    usage->recovers_at = MAX(usage->recovers_at, logged.recovers_at);
+    usage->is_complete = true;
+    mem_free(sent_at);
+}
+
+// Like share_pace for a declared rate, which has no room for probes.
+static mono_ns share_rate(struct throttle *t, struct egress *e, mono_ns now)
+{
+    if (list_is_empty(&t->gate.queues)) {
+        claim_end(&t->claim);
+        return 0;
+    }
+    if (!e->usage.is_complete)
+        complete_usage(t, &e->usage);
+    rate_limit_usage(t->rate, &e->usage, now + CLAIM_RENEWAL);
     t->claim.failures =
         e->usage.unaccepted_since && now - e->usage.unaccepted_since > RATE_PATIENCE;
     claim_resume(&t->claim);
-    rate_limit_usage(t->rate, &e->usage, now + CLAIM_RENEWAL);
-    bool yields = t->claim.failures == 0 && claim_is_preceded(&t->claim);
-    if (joins_peer || yields)
-        rate_use_up(t->rate, &e->usage, now + CLAIM_RENEWAL);
+    if (t->claim.failures == 0 && claim_is_preceded(&t->claim))
+        return MONO_NEVER;
+    // A later peer needs a moment to yield, and to log its last request.
+    return claims_peer_succeeds(t->claim.all, t->claim.key) ? t->claim.since + CLAIM_RENEWAL : 0;
 }
 
 static mono_ns next_request_at(const struct throttle *t, const struct egress *e)
@@ -84,13 +119,13 @@ static void on_timer(void *owner)
     struct pace *pace = &e->pace;
     // Refused deliveries are outside the queue until the pause has ended.
     bool is_unused = list_is_empty(&t->gate.queues) &&
-                     now >= MAX(pace->resumes_at + CLAIM_PASS, t->charged_until);
+                     now >= MAX(pace->resumes_at + CLAIM_PASS, e->usage.recovers_at);
     if (is_unused || !(t->rate || pace_is_limited(pace, now))) {
         throttle_free(t);
         return;
     }
     if (t->rate)
-        share_rate(t, e, now);
+        yields_until = share_rate(t, e, now);
     else if (t->gate.is_rate_limit)
         yields_until = share_pace(t, pace, now);
     if (now >= pace->refused_at + UNTRIED_PAUSE_MAX && slot_gate_has_untried(&t->gate))
@@ -165,11 +200,36 @@ bool throttle_update(struct pipeline *p, uint64_t destination, const struct noti
 void throttle_charge(struct pipeline *p, uint64_t destination)
 {
     struct throttle *t = throttle_find(p, destination);
-    if (!t || !t->rate)
+    if (t && t->rate)
+        rate_charge(t->rate, &egress_of(p->opt.egress, destination)->usage, env_mono(p->opt.env));
+}
+
+static uint64_t destination_of_group(const struct pipeline *p, const struct integration *in,
+                                     struct notify_group *group)
+{
+    if (!group || in->destination_template.n == 0)
+        return in->destination;
+    struct notify_alerts alerts;
+    group->collect(group, env_now(p->opt.env), &alerts);
+    uint64_t destination = throttle_destination(in, group, &alerts);
+    group->release(group, &alerts);
+    return destination;
+}
+
+void throttle_charge_peer(struct pipeline *p, const struct integration *in,
+                          struct notify_group *group, time_ns sent_at)
+{
+    const struct notify_rate *rate = integration_shape(in).rate;
+    if (!rate)
         return;
-    struct rate_usage *usage = &egress_of(p->opt.egress, destination)->usage;
-    rate_charge(t->rate, usage, env_mono(p->opt.env));
-    t->charged_until = usage->recovers_at;
+    struct rate_usage *usage = &egress_of(p->opt.egress, destination_of_group(p, in, group))->usage;
+    mono_ns now = env_mono(p->opt.env);
+    if (sub_saturated(env_now(p->opt.env), sent_at) > LOG_DELAY_MAX) {
+        usage->is_complete = false;
+        return;
+    }
+    rate_charge(rate, usage, now);
+    rate_limit_usage(rate, usage, now);
 }
 
 void throttle_accepted(struct pipeline *p, uint64_t destination, mono_ns started_at)

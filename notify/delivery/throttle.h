@@ -12,7 +12,7 @@
 // refused too, they leave the queue to the first of them, and probe once a minute.
 //
 // A declared rate (rate.h) is shared likewise. The first peer with a queue uses it, for as long as
-// its requests are accepted.
+// its requests are accepted. The others charge the notifications that they find in the log.
 //
 // In an outage, the destination's backlog counts as a destination of its own, which is paused after
 // each probe. Live pages are not part of it. Each peer probes, since the destination may return for
@@ -32,6 +32,9 @@ uint64_t throttle_destination(const struct integration *in, struct notify_group 
 // refusal. Returns whether the destination is paused. `rate` may be NULL.
 bool throttle_update(struct pipeline *p, uint64_t destination, const struct notify_rate *rate);
 void throttle_charge(struct pipeline *p, uint64_t destination); // a written request has ended
+// A peer has logged a notification. `group` is NULL if this peer does not have it.
+void throttle_charge_peer(struct pipeline *p, const struct integration *in,
+                          struct notify_group *group, time_ns sent_at);
 void throttle_accepted(struct pipeline *p, uint64_t destination, mono_ns started_at);
 
 // An outage begins when a request fails after OUTAGE_GROUPS groups have, without a success in

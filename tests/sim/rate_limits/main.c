@@ -254,11 +254,31 @@ static void a_live_page_goes_before_a_storm_that_is_over(UNUSED void **state)
         scene_post(s, other);
         dur_ns took = scene_await(s, outage);
         took += scene_await(s, other);
-        printf("%.1f ", dur_to_seconds(took - GROUP_WAIT));
-        // assert_in_range(took, GROUP_WAIT, GROUP_WAIT + DUR_SECONDS(5));
+        assert_in_range(took, GROUP_WAIT, GROUP_WAIT + DUR_SECONDS(5));
         sim_run(s->world, DUR_MS(370) * (dur_ns)(i % 7));
     }
     scene_await(s, storm);
+    scene_free(s);
+}
+
+static void a_live_page_goes_before_other_names_and_receivers(UNUSED void **state)
+{
+    struct scene *s = scene_new((struct limit){1, .period = DUR_SECONDS(1), .is_bucket = true});
+    struct batch storms[30];
+    for (size_t i = 0; i < ARRAY_LEN(storms); i++) {
+        storms[i] = (struct batch){arena_printf(&s->mem, "Name%zu", i).p, i % 2 ? "chat" : "other",
+                                   8 * i, .count = 8};
+        scene_post(s, storms[i]);
+    }
+    sim_run(s->world, 2 * GROUP_WAIT);
+    for (size_t i = 0; i < ARRAY_LEN(storms); i++) {
+        storms[i].is_resolved = true;
+        scene_post(s, storms[i]);
+    }
+    for (size_t i = 0; i < 8; i++)
+        check_page(s, (struct batch){storms[3 * i].name, "chat", 900 + 4 * i, .count = 4},
+                   DUR_SECONDS(8));
+    scene_await(s, (struct batch){.count = 8 * ARRAY_LEN(storms)});
     scene_free(s);
 }
 
@@ -281,9 +301,10 @@ static size_t failures_in(struct scene *s, dur_ns time)
     return s->refused - before;
 }
 
-static void a_backlog_shares_one_probe(UNUSED void **state)
+static void check_probes(int status)
 {
     struct scene *s = scene_new(DEAD);
+    s->limit.status = status;
     struct batch backlog = STORM;
     fire_and_resolve(s, backlog, 2 * GROUP_INTERVAL);
     for (int i = 0; i < 8; i++) {
@@ -297,6 +318,12 @@ static void a_backlog_shares_one_probe(UNUSED void **state)
     assert_in_range(scene_await(s, backlog), 0, 2 * GROUP_INTERVAL);
     assert_int_equal(scene_duplicates(s), 0);
     scene_free(s);
+}
+
+static void a_backlog_shares_one_probe(UNUSED void **state)
+{
+    check_probes(502);
+    check_probes(500);
 }
 
 static void live_pages_and_fallbacks_wait_for_no_probe(UNUSED void **state)
@@ -316,7 +343,7 @@ static void live_pages_and_fallbacks_wait_for_no_probe(UNUSED void **state)
 
 static void rejections_and_single_groups_begin_no_outage(UNUSED void **state)
 {
-    const struct limit limits[] = {{NUMBERS, DUR_MS(1), .banned_below = 50, .status = 500},
+    const struct limit limits[] = {{NUMBERS, DUR_MS(1), .banned_below = 50, .status = 400},
                                    {NUMBERS, DUR_MS(1), .banned_below = 3, .status = 502}};
     for (size_t i = 0; i < ARRAY_LEN(limits); i++) {
         struct scene *s = scene_new(limits[i]);
@@ -331,17 +358,26 @@ static void rejections_and_single_groups_begin_no_outage(UNUSED void **state)
     }
 }
 
-static void a_group_that_has_not_failed_gets_the_next_probe(UNUSED void **state)
+static void check_next_probe(int status, const char *receiver)
 {
     struct scene *s =
-        scene_new((struct limit){NUMBERS, DUR_MS(1), .banned_below = 50, .status = 502});
+        scene_new((struct limit){NUMBERS, DUR_MS(1), .banned_below = 50, .status = status});
     struct batch page = PAGE;
     check_page(s, page, DUR_SECONDS(1));
-    fire_and_resolve(s, (struct batch){"Page", "chat", .count = 50}, GROUP_INTERVAL / 2);
+    fire_and_resolve(s, (struct batch){"Page", receiver, .count = 50}, GROUP_INTERVAL / 2);
     page.is_resolved = true;
     scene_post(s, page);
     assert_in_range(scene_await(s, page), 0, GROUP_INTERVAL / 2 + DUR_SECONDS(6));
+    sim_run(s->world, GROUP_INTERVAL);
+    check_page(s, (struct batch){"Page", "chat", .first = 998, .count = 1}, DUR_SECONDS(1));
     scene_free(s);
+}
+
+static void a_group_that_has_not_failed_gets_the_next_probe(UNUSED void **state)
+{
+    check_next_probe(502, "chat");
+    check_next_probe(500, "chat");
+    check_next_probe(500, "other");
 }
 
 static void each_peer_probes(UNUSED void **state)
@@ -391,11 +427,19 @@ static void cut_off_first_peer(struct scene *s)
     s->limit.status = 502;
 }
 
+static void restart_first_peer(struct scene *s)
+{
+    scene_kill(s, 0);
+    sim_run(s->world, DUR_SECONDS(20));
+    scene_start(s, 0);
+}
+
 static void the_cluster_keeps_a_declared_rate(UNUSED void **state)
 {
     check_declared(post_declared_page);
     check_declared(reload);
     check_declared(kill_first_peer);
+    check_declared(restart_first_peer);
     check_declared(cut_off_first_peer);
 }
 
@@ -405,6 +449,25 @@ static void a_failing_peer_uses_up_no_rate_of_the_next(UNUSED void **state)
     cut_off_first_peer(s);
     for (size_t i = 0; i < 10; i++)
         check_page(s, (struct batch){"Page", "declared", i, .count = 1}, DUR_SECONDS(20));
+    scene_free(s);
+}
+
+static void peers_share_one_burst(UNUSED void **state)
+{
+    struct scene *s = scene_new((struct limit){20, DUR_HOURS(1), .status = 400});
+    check_page(s, (struct batch){"Page", "hourly", 0, .count = 2}, DUR_SECONDS(1));
+    sim_run(s->world, DUR_SECONDS(1));
+    scene_kill(s, 0);
+    sim_run(s->world, DUR_SECONDS(20));
+    check_page(s, (struct batch){"Page", "hourly", 2, .count = 2}, DUR_SECONDS(3));
+    sim_run(s->world, DUR_SECONDS(20));
+    scene_start(s, 0);
+    sim_run(s->world, DUR_SECONDS(20));
+    scene_post(s, (struct batch){"Page", "hourly", 4, .count = 10});
+    sim_run(s->world, GROUP_WAIT + DUR_SECONDS(3));
+    assert_int_equal(s->accepted, 10);
+    sim_run(s->world, DUR_MINUTES(2));
+    assert_int_equal(s->accepted, 10);
     scene_free(s);
 }
 
@@ -433,6 +496,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(time_in_the_queue_counts_towards_the_fallback),
         cmocka_unit_test(the_queue_is_shown_while_it_lasts),
         cmocka_unit_test(a_live_page_goes_before_a_storm_that_is_over),
+        cmocka_unit_test(a_live_page_goes_before_other_names_and_receivers),
         cmocka_unit_test(what_is_over_does_not_starve),
         cmocka_unit_test(a_backlog_shares_one_probe),
         cmocka_unit_test(live_pages_and_fallbacks_wait_for_no_probe),
@@ -440,6 +504,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(the_cluster_keeps_a_declared_rate),
         cmocka_unit_test(a_group_that_has_not_failed_gets_the_next_probe),
         cmocka_unit_test(each_peer_probes),
+        cmocka_unit_test(peers_share_one_burst),
         cmocka_unit_test(a_failing_peer_uses_up_no_rate_of_the_next),
     };
     return run_group("rate_limits", tests);

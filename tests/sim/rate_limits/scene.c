@@ -17,7 +17,11 @@ static const char CONFIG[] =
     "  - {receiver: guarded, matchers: [to=guarded]}\n"
     "  - {receiver: channels, matchers: [to=channels]}\n"
     "  - {receiver: declared, matchers: [to=declared]}\n"
+    "  - {receiver: hourly, matchers: [to=hourly]}\n"
     "receivers:\n"
+    "- name: hourly\n"
+    "  webhook_configs:\n"
+    "  - {url: 'http://10.0.1.1/hourly', rate_limit: {requests: 20, per: 1h, burst: 10}}\n"
     "- name: declared\n"
     "  webhook_configs: [{url: 'http://10.0.1.1', rate_limit: {requests: 20, per: 1m, burst: 5}}]\n"
     "- {name: channels, webhook_configs: [{url: 'http://10.0.1.1/{{.CommonLabels.alertname}}'}]}\n"
@@ -94,10 +98,13 @@ static void on_request(void *owner, const struct http_exchange *x, struct sim_ht
 
 // ---- the peers ---------------------------------------------------------------------------------
 
-static void start_peer(struct scene *s, size_t i)
+void scene_start(struct scene *s, size_t i)
 {
     str name = arena_printf(&s->mem, "am-%zu", i), ip = arena_printf(&s->mem, "10.0.0.%zu", i + 1);
-    s->machines[i] = sim_node_new(s->world, name.p, ip.p);
+    if (s->machines[i])
+        sim_node_restart(s->machines[i]);
+    else
+        s->machines[i] = sim_node_new(s->world, name.p, ip.p);
     sim_disk_put(s->machines[i], "/config.yml", str_c(CONFIG));
     struct am_options opt = am_options_default(&s->mem);
     opt.config_file = S("/config.yml");
@@ -122,7 +129,7 @@ struct scene *scene_new(struct limit limit)
     sim_http_service(s->world, "service", "10.0.1.1", 80, on_request, s);
     sim_dns_set_ips(s->world, "peers.example", "10.0.0.1 10.0.0.2 10.0.0.3");
     for (size_t i = 0; i < PEERS; i++)
-        start_peer(s, i);
+        scene_start(s, i);
     sim_run(s->world, DUR_SECONDS(20));
     return s;
 }

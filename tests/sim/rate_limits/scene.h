@@ -3,7 +3,8 @@
 //
 // Each alert has a number, and a group of its own. The receivers "chat" and "other" have the
 // service's URL; "guarded" has it too, and a fallback without a limit. The URL of "channels" has
-// the alert name. "declared" declares 20 requests a minute, 5 of them at once.
+// the alert name. "declared" declares 20 requests a minute, 5 of them at once, and "hourly" 20
+// an hour, 10 at once.
 #pragma once
 #include "tests/sim/sim_env.h"
 
@@ -55,6 +56,7 @@ struct batch {
 struct scene *scene_new(struct limit limit);
 void scene_free(struct scene *s);
 void scene_kill(struct scene *s, size_t peer);
+void scene_start(struct scene *s, size_t i);          // a peer that was killed
 void scene_post(struct scene *s, struct batch batch); // to every peer
 // Runs until the service has accepted the batch, and returns how long that took.
 dur_ns scene_await(struct scene *s, struct batch batch);
