@@ -11,7 +11,11 @@
 //
 // An alert is old if its startsAt lies more than group_wait before its arrival. Upstream flushes a
 // new group at once for such an alert, before one that inhibits it can arrive. Here that flush only
-// records what is owed, and the notification follows after group_wait, but within 30 s.
+// records what is owed. The group is then gathered for group_wait, but at most 30 s:
+//
+//   an old alert that can be inhibited      is flushed when the gathering ends
+//   any other old alert                     is flushed after 1 s, with all of its group
+//   a later one that cannot be inhibited    causes a second flush when the gathering ends
 //
 // The group of an escalation or a fallback route notifies each alert only after a wait of its own.
 //
@@ -32,6 +36,7 @@
 
 struct dispatcher;
 struct group;
+struct inhibitor;
 
 #define DISPATCH_FLUSHES_PER_ITERATION 64
 
@@ -47,13 +52,14 @@ struct dispatcher_options {
     struct config *config; // the dispatcher takes a reference
     struct alerts *alerts; // the dispatcher subscribes to the store until it is freed
     struct label_store *labels;
-    struct pipeline *pipeline; // outlives the dispatcher
-    struct ledger *ledger;     // the ledger that the pipeline uses
-    const struct acks *acks;   // may be NULL
-    struct waits *waits;       // may be NULL if no route is an escalation
-    mono_ns start_at;          // no flush begins before this time (--dispatch.start-delay)
-    dur_ns unmute_delay_max;   // --dispatch.max-unmute-delay
-    bool old_alerts_skip_wait; // --dispatch.old-alerts-skip-wait
+    struct inhibitor *inhibitor; // must live until the dispatcher drains
+    struct pipeline *pipeline;   // outlives the dispatcher
+    struct ledger *ledger;       // the ledger that the pipeline uses
+    const struct acks *acks;     // may be NULL
+    struct waits *waits;         // may be NULL if no route is an escalation
+    mono_ns start_at;            // no flush begins before this time (--dispatch.start-delay)
+    dur_ns unmute_delay_max;     // --dispatch.max-unmute-delay
+    bool old_alerts_skip_wait;   // --dispatch.old-alerts-skip-wait
     // In safe mode, notifications that were sent under earlier routes are not followed up. An
     // alert from the disk that expires without a post is not notified as resolved while there are
     // peers, since its sender may post only to one of them.

@@ -177,7 +177,7 @@ static void adopt(struct group *g, size_t i, const struct alert *a,
         return;
     ledger_changed(r);
     if (g->schedule.state != GROUP_WAITING && alert_is_resolved(a, env_now(g->dispatcher->opt.env)))
-        schedule_resume(g, r, &e);
+        schedule_resume(g, a, r, &e);
 }
 
 // Returns whether one of the alert's groups has a destination with that id.

@@ -190,6 +190,8 @@ void group_join(struct group *g, struct group_entry *m, struct alert *a)
         schedule_reopen(g, a);
     else if (g->schedule.state != GROUP_ACTIVE || g->notify.flush_id == 0)
         schedule_alert(g, a);
+    else
+        schedule_if_old(g, a);
     if (g->schedule.state == GROUP_ACTIVE && !g->notify.has_wait && is_first_since_start(g))
         schedule_reopen(g, a);
     waits_check_soon(g);
@@ -230,6 +232,8 @@ void group_renew(struct group *g, struct group_entry *m, struct alert *a)
         schedule_alert(g, a);
     else if (g->schedule.state == GROUP_CLOSING)
         schedule_reopen(g, a);
+    else if (alert_is_resolved(before, a->updated_at))
+        schedule_if_old(g, a);
     if (m->mark.was_held && has_fired_at_peer(before, a))
         forget_hold(g, a);
     if (before->is_restored)

@@ -71,12 +71,13 @@ enum group_tick {
     // that time.
     TICK_PEER_PHASE,
     // An alert that was held back may now be notified: its sender has resent it after a restart,
-    // the wait for senders and peers is over, or its acknowledgement has run out.
+    // the wait for senders and peers or the gathering is over, or its acknowledgement has run out.
     TICK_CONFIRM,
     TICK_UNMUTE_CHECK, // a silence, time interval, acknowledgement or hold may have ended
     TICK_UNMUTE_LIMIT, // a silence or time interval ended unmute_delay_max ago
     TICK_WAITS,        // checks the waits of an escalation or fallback; flushes nothing itself
     TICK_RECORD,       // records what is owed while an old alert waits for its flush
+    TICK_GATHERED,     // the gathering ends for a group that an old alert has flushed early
     TICK_COUNT
 };
 
@@ -264,6 +265,8 @@ void schedule_tick(struct group *g, enum group_tick tick, dur_ns wait);
 // the group is idle.
 void schedule_alert(struct group *g, const struct alert *a);
 void schedule_reopen(struct group *g, const struct alert *a); // the same in GROUP_CLOSING
+// Brings forward the flush that a waiting group has, if the alert is an old one that fires.
+void schedule_if_old(struct group *g, const struct alert *a);
 void schedule_confirmed(struct group *g); // a sender has resent an alert loaded from disk
 // Flushes an active group after `wait`, besides its regular flushes.
 void schedule_extra_flush(struct group *g, dur_ns wait);
@@ -273,7 +276,7 @@ void schedule_waits_check(struct group *g, dur_ns wait); // DUR_MAX: none is nee
 void schedule_wait_over(struct group *g, time_ns since);
 // Schedules the group without group_wait if the ledger shows the alert as notified, or as due to be
 // notified: before a reload or restart, or by a peer.
-void schedule_resume(struct group *g, const struct ledger_record *r,
+void schedule_resume(struct group *g, const struct alert *a, const struct ledger_record *r,
                      const struct ledger_episode *e);
 // Schedules the first flush of a group that was created only to resolve rerouted alerts.
 void schedule_rerouted(struct group *g, const struct ledger_record *r);

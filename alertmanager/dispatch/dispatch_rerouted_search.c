@@ -304,7 +304,7 @@ static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r
         if (!o->heir || m->group->route->index < o->heir->index)
             o->heir = m->group->route;
         if (route_is_twin(o->heir, m->group->route))
-            schedule_resume(m->group, r, e);
+            schedule_resume(m->group, m->alert, r, e);
     }
 }
 

@@ -5,7 +5,9 @@
 
 #define PHASE_TOLERANCE DUR_SECONDS(1)
 // How long an old alert waits at most for the rest of its group, and for alerts that inhibit it.
-#define OLD_ALERT_WAIT_MAX DUR_SECONDS(30)
+#define GATHERING_MAX DUR_SECONDS(30)
+// How long it waits if nothing can inhibit it. One evaluation may arrive in several requests.
+#define EVALUATION_WAIT DUR_SECONDS(1)
 // After an alert from disk was resent, the flush waits this long for the sender's other requests.
 #define CONFIRM_DELAY DUR_SECONDS(1)
 
@@ -111,9 +113,20 @@ static void begin_group_wait(struct group *g, time_ns arrived_at)
     schedule_tick(g, TICK_REGULAR, group_wait_left(g, arrived_at));
 }
 
-static dur_ns old_alert_wait_left(const struct group *g, time_ns arrived_at)
+static dur_ns gathering_left(const struct group *g, time_ns arrived_at)
 {
-    return group_wait_left(g, arrived_at) - MAX(g->route->group_wait - OLD_ALERT_WAIT_MAX, 0);
+    return group_wait_left(g, arrived_at) - MAX(g->route->group_wait - GATHERING_MAX, 0);
+}
+
+static bool can_be_inhibited(const struct group *g, const struct alert *a)
+{
+    return inhibitor_is_target(g->dispatcher->opt.inhibitor, a->labels);
+}
+
+static void begin_old_alert_wait(struct group *g, const struct alert *a, time_ns arrived_at)
+{
+    dur_ns left = gathering_left(g, arrived_at);
+    schedule_tick(g, TICK_REGULAR, can_be_inhibited(g, a) ? left : MIN(left, EVALUATION_WAIT));
 }
 
 static bool is_old_at(const struct group *g, const struct alert *a, time_ns at)
@@ -127,22 +140,31 @@ static bool is_old_at(const struct group *g, const struct alert *a, time_ns at)
 static void flush_if_old(struct group *g, const struct alert *firing)
 {
     time_ns now = env_now(group_env(g)), arrived_at = alert_changed_at(firing, now);
-    dur_ns wait = old_alert_wait_left(g, arrived_at);
     if (is_old_at(g, firing, now))
-        schedule_tick(g, TICK_REGULAR, wait);
-    if (!is_old_at(g, firing, arrived_at) || g->schedule.old_alert_at || wait <= 0)
+        begin_old_alert_wait(g, firing, arrived_at);
+    if (!is_old_at(g, firing, arrived_at) || g->schedule.old_alert_at ||
+        gathering_left(g, arrived_at) <= 0)
         return;
     g->schedule.old_alert_at = arrived_at;
     schedule_tick(g, g->dispatcher->opt.old_alerts_skip_wait ? TICK_REGULAR : TICK_RECORD, 0);
 }
 
-void schedule_resume(struct group *g, const struct ledger_record *r, const struct ledger_episode *e)
+void schedule_if_old(struct group *g, const struct alert *a)
+{
+    // A group that an old alert has reopened is active, and waits all the same.
+    bool is_waiting = g->schedule.state == GROUP_WAITING || g->schedule.old_alert_at;
+    if (is_waiting && !alert_is_resolved(a, env_now(group_env(g))))
+        flush_if_old(g, a);
+}
+
+void schedule_resume(struct group *g, const struct alert *a, const struct ledger_record *r,
+                     const struct ledger_episode *e)
 {
     if (!episode_is_open(e))
         return;
     if (episode_awaits_flush(e)) {
         begin_group_wait(g, e->at);
-        schedule_tick(g, TICK_REGULAR, old_alert_wait_left(g, e->at));
+        begin_old_alert_wait(g, a, e->at);
         g->schedule.old_alert_at = MIN(g->schedule.old_alert_at ?: TIME_MAX, e->at);
         return;
     }
@@ -163,17 +185,15 @@ void schedule_rerouted(struct group *g, const struct ledger_record *r)
 void schedule_alert(struct group *g, const struct alert *a)
 {
     time_ns now = env_now(group_env(g));
-    bool is_firing = !alert_is_resolved(a, now);
-    if (is_firing)
+    if (!alert_is_resolved(a, now))
         begin_group_wait(g, alert_changed_at(a, now));
     else if (g->schedule.due[TICK_REGULAR] == MONO_NEVER)
         schedule_tick(g, TICK_REGULAR, group_wait_left(g, alert_changed_at(a, now)));
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_own_record(g, i);
-        schedule_resume(g, r, ledger_episode(r, labels_xxh64(a->labels)));
+        schedule_resume(g, a, r, ledger_episode(r, labels_xxh64(a->labels)));
     }
-    if (is_firing && g->schedule.state == GROUP_WAITING)
-        flush_if_old(g, a);
+    schedule_if_old(g, a);
 }
 
 void schedule_reopen(struct group *g, const struct alert *a)
@@ -184,6 +204,52 @@ void schedule_reopen(struct group *g, const struct alert *a)
     g->schedule.state = GROUP_ACTIVE;
     begin_group_wait(g, alert_changed_at(a, now));
     flush_if_old(g, a);
+}
+
+// ---- the second flush after an old alert -------------------------------------------------------
+
+static void await_newcomers(struct group *g)
+{
+    dur_ns left = gathering_left(g, g->schedule.old_alert_at);
+    if (left > 0 && !g->dispatcher->opt.old_alerts_skip_wait)
+        schedule_tick(g, TICK_GATHERED, left);
+}
+
+static bool is_new_to_a_destination(const struct group *g, const struct alert *a)
+{
+    uint64_t hash = labels_xxh64(a->labels);
+    for (size_t i = 0; i < g->notify.integration_count; i++) {
+        if (!episode_is_open(ledger_episode(group_record(g, i), hash)))
+            return true;
+    }
+    return false;
+}
+
+// The second flush must page. One that only sent "resolved" would close the group, and each return
+// of a flapping alert would then open a new one.
+static bool is_newcomer(struct group *g, const struct alert *a)
+{
+    const struct notify_muters *m = pipeline_muters(g->dispatcher->opt.pipeline);
+    time_ns now = env_now(group_env(g));
+    if (alert_is_resolved(a, now) || alert_changed_at(a, now) <= g->notify.flush_phase)
+        return false;
+    if (!is_new_to_a_destination(g, a)) // it has only returned, or a peer has notified it
+        return false;
+    if (can_be_inhibited(g, a)) // its source has until the next regular flush, as with upstream
+        return false;
+    return !m->is_inhibited(m->owner, &g->notify, a->labels) &&
+           !m->is_silenced(m->owner, &g->notify, a->labels);
+}
+
+static void end_gathering(struct group *g)
+{
+    g->schedule.due[TICK_GATHERED] = MONO_NEVER;
+    for (size_t i = 0; i < g->entry_count; i++) {
+        if (is_newcomer(g, g->entries[i]->alert)) {
+            schedule_extra_flush(g, 0);
+            return;
+        }
+    }
 }
 
 // ---- unconfirmed alerts ------------------------------------------------------------------------
@@ -257,7 +323,9 @@ static enum group_flush_kind advance_regular_tick(struct group *g)
     time_ns now = env_now(group_env(g)), phase = now;
     dur_ns wait = g->notify.group_interval;
     bool is_between = false;
+    s->due[TICK_GATHERED] = MONO_NEVER;
     if (s->old_alert_at) {
+        await_newcomers(g);
         phase = s->old_alert_at;
         wait = time_to_phase(g, phase);
         is_between = sub_saturated(now, phase) < g->notify.group_interval;
@@ -275,6 +343,8 @@ static void run_ticks(struct group *g)
     s->due[TICK_WAITS] = MONO_NEVER;
     if (g->notify.has_wait && !g->rerouted) // first, so that a flush sees the result
         wait_ops_of(g)->check(g);
+    if (s->due[TICK_GATHERED] <= env_mono(group_env(g)))
+        end_gathering(g);
     mono_ns now = env_mono(group_env(g));
     if (s->due[TICK_CONFIRM] <= now && !pipeline_is_settled(g->dispatcher->opt.pipeline))
         s->due[TICK_CONFIRM] = now + CONFIRM_DELAY;

@@ -380,6 +380,17 @@ bool inhibitor_mutes(struct inhibitor *in, const struct labels *labels, time_ns 
     return source != NULL;
 }
 
+bool inhibitor_is_target(struct inhibitor *in, const struct labels *labels)
+{
+    struct matcher_rows rules = matcher_table_candidates(in->by_target, labels);
+    for (size_t i = 0; i < rules.count; i++) {
+        const struct inhibit_rule *rule = &in->opt.rules[rules.items[i]];
+        if (matchers_match(&rule->target, labels) && !matchers_match(&rule->source, labels))
+            return true;
+    }
+    return false;
+}
+
 struct inhibitor_stats inhibitor_stats(const struct inhibitor *in)
 {
     size_t source_count = 0;

@@ -48,6 +48,9 @@ struct inhibit_hit {
 bool inhibitor_mutes(struct inhibitor *i, const struct labels *labels, time_ns now,
                      struct inhibit_hit *ret);
 
+// Returns whether the labels match a rule's target side, and not that rule's source side.
+bool inhibitor_is_target(struct inhibitor *i, const struct labels *labels);
+
 struct inhibitor_stats {
     size_t rules;
     size_t sources; // summed over all rules, including resolved alerts that are still stored

@@ -186,6 +186,7 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .config = r->config,
         .alerts = am->alerts,
         .labels = &am->labels,
+        .inhibitor = r->inhibitor,
         .pipeline = r->pipeline,
         .ledger = &am->ledger,
         .acks = am->acks,

@@ -11,17 +11,19 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from record import Notification, Span
-from scenes import INHIBITED_KINDS, REPEAT_FLUSHES, WITH_RESOLVED
+from scenes import INHIBITED_KINDS, REPEAT_FLUSHES, WITH_RESOLVED, can_be_inhibited
 from timers import Pace
 from truth import Truth
 
 GATHER_SECONDS = 30  # An old alert waits this long at most.
+EVALUATION_SECONDS = 1  # It waits this long if it cannot be inhibited.
 UNMUTE_SECONDS = 300  # the default of --dispatch.max-unmute-delay
 
 
 class Reason(enum.Enum):
     """The differences that Tocsin intends while nothing fails."""
-    GATHERED = "an old alert is gathered for up to 30 s"
+    GATHERED = "an old alert is gathered for 1 s, or for up to 30 s if it can be inhibited"
+    NEWCOMER = "a new alert that cannot be inhibited is sent when the gathering ends"
     FIRES_AGAIN = "an alert that a flush has seen resolved is notified when it fires again"
     PUNCTUAL_REPEAT = "repeats come on time"
     UNMUTED = "an unmuted alert waits five minutes at most"
@@ -65,6 +67,12 @@ class Setting(NamedTuple):
         if self.kind == "old-alert":
             return GATHER_SECONDS
         return min(GATHER_SECONDS, self.pace.group_wait) if self.sender == "vmalert" else 0
+
+    def wait_of(self, opening: Notification) -> float:
+        """How long the alerts of a group's first message are gathered."""
+        if all(map(can_be_inhibited, opening.firing)):
+            return self.gathering
+        return min(self.gathering, EVALUATION_SECONDS)
 
 
 class Messages:
@@ -152,14 +160,20 @@ class Pair:
         return Reason.GATHERED if self.setting.gathering and -surplus <= len(repeating) else None
 
     def why_later(self, change: Change, delay: float) -> Reason | None:
-        is_gathered = delay <= self.setting.gathering + self.setting.tolerance
-        return Reason.GATHERED if is_gathered and self.upstream.opens_group(self.upstream.first[change]) else None
+        opening = self.upstream.first[change]
+        is_gathered = delay <= self.setting.wait_of(opening) + self.setting.tolerance
+        return Reason.GATHERED if is_gathered and self.upstream.opens_group(opening) else None
 
     def why_earlier(self, change: Change) -> Reason | None:
         if self.setting.kind == "short-active-interval":
             return Reason.ACTIVE_INTERVAL
-        if self.is_gathered(self.side.first[change]):
-            return Reason.GATHERED
+        notification = self.side.first[change]
+        if self.is_in_gathering(notification):
+            if self.side.opens_group(notification):
+                return Reason.GATHERED
+            if any(other.status == "firing" and other.episode and not can_be_inhibited(other.episode.subject)
+                   for other in self.side.changes(notification)):
+                return Reason.NEWCOMER
         return Reason.FIRES_AGAIN if self.fires_again(change) else None
 
     def why_extra(self, change: Change) -> Reason | None:
@@ -181,12 +195,12 @@ class Pair:
         is_inhibited = self.setting.kind in INHIBITED_KINDS and change.episode and change.episode.subject.severity == "warning"
         return Reason.GATHERED if is_spared and is_inhibited else None
 
-    def is_gathered(self, notification: Notification) -> bool:
-        """Whether it is the side's later form of a message with which upstream opened the group."""
+    def is_in_gathering(self, notification: Notification) -> bool:
+        """Whether it follows closely on a message with which upstream opened the group."""
         gathering, tolerance = self.setting.gathering, self.setting.tolerance
         opening = self.upstream.last_before(notification.at, notification.receiver, WITH_RESOLVED)
         return bool(gathering and opening and notification.at - opening.at <= gathering + tolerance and
-                    self.upstream.opens_group(opening) and self.side.opens_group(notification))
+                    self.upstream.opens_group(opening))
 
     def fires_again(self, change: Change) -> bool:
         """Whether the destination still shows an earlier episode as firing, although a flush has seen it resolved."""

@@ -44,9 +44,11 @@ class Tally:
     counts: Counter[str] = field(default_factory=Counter)
     reasons: Counter[Reason] = field(default_factory=Counter)  # in scenes
     delays: list[float] = field(default_factory=list)  # of each group's first page, after upstream's
+    critical_delays: list[float] = field(default_factory=list)  # those of them that went to the person on call
 
     def __add__(self, other: "Tally") -> "Tally":
-        return Tally(self.counts + other.counts, self.reasons + other.reasons, self.delays + other.delays)
+        return Tally(self.counts + other.counts, self.reasons + other.reasons, self.delays + other.delays,
+                     self.critical_delays + other.critical_delays)
 
 
 class Result(NamedTuple):
@@ -64,7 +66,8 @@ def tally(scene: Scene, pair: Pair) -> Tally:
     if scene.kind in SIMULTANEOUS_KINDS and messages:
         counts["split"] += len(messages[0].firing) < len(scene.episodes)
     own, upstreams = ({n.receiver: n.at for n in reversed(side.all)} for side in (pair.side, pair.upstream))
-    return Tally(counts, Counter(pair.reasons()), [at - upstreams[name] for name, at in own.items() if name in upstreams])
+    delays = {name: at - upstreams[name] for name, at in own.items() if name in upstreams}
+    return Tally(counts, Counter(pair.reasons()), list(delays.values()), [delays["on-call"]] if "on-call" in delays else [])
 
 
 class Judge:
@@ -175,6 +178,8 @@ def sender_summary(results: list[Result], sender: str) -> Iterator[str]:
     yield table([["", "messages", "", "", "delay", "", "unintended", "", ""],
                  ["", *SIDES, TOCSIN, CONTROL, TOCSIN, CONTROL, "of scenes"],
                  *(row(kind, kind) for kind in KINDS), row("all", *KINDS)])
+    if critical := totals(*KINDS)[0].critical_delays:
+        yield f"The delay of {len(critical)} critical pages: {statistics.median(critical):+.1f} s"
     for title, count, kinds in (("Inhibited alerts that paged", "inhibited", INHIBITED_KINDS),
                                 ("Groups whose first message was incomplete", "split", SIMULTANEOUS_KINDS)):
         sides = totals(*kinds)

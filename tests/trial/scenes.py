@@ -41,6 +41,10 @@ RULE_GROUPS = {"general": (WATCHDOG, INFO_INHIBITOR, TARGET_DOWN),
                "node": (DISK, DISK_CRITICAL, VOLUME_CRITICAL, VOLUME, NODE_DOWN, ERRORS, LOAD)}
 
 
+def can_be_inhibited(alert: Alert) -> bool:
+    return alert.severity in ("warning", "info")
+
+
 class Silence(NamedTuple):
     start: float
     end: float

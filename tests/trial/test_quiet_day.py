@@ -98,6 +98,24 @@ class Judgement(unittest.TestCase):
         self.send([TOCSIN], 400, [A, B])
         self.expect(Reason.GATHERED, MORE)
 
+    def test_a_critical_page_is_not_gathered(self):
+        critical = A._replace(severity="critical")
+        self.begin("single", "vmalert")
+        self.fire(critical)
+        self.send(UPSTREAMS, 100, [critical])
+        self.send([TOCSIN], 130, [critical])
+        self.expect(LATER)
+
+    def test_only_a_critical_alert_gets_a_second_flush(self):
+        for severity, difference in (("critical", Reason.NEWCOMER), ("warning", EARLIER)):
+            with self.subTest(severity):
+                newcomer = B._replace(severity=severity)
+                self.page("staggered", "vmalert", 101, 100)
+                self.fire(newcomer)
+                self.send([TOCSIN], 130, [A, newcomer])
+                self.send(UPSTREAMS, 400, [A, newcomer])
+                self.expect(difference)
+
     def test_gathering_delays_only_the_first_message(self):
         self.begin("single", "vmalert")
         self.fire(A, end=50)

@@ -7,6 +7,7 @@
 
 #include "alertmanager/config/config.h"
 #include "alertmanager/dispatch/dispatch.h"
+#include "alertmanager/dispatch/inhibit.h"
 #include "alertmanager/dispatch/muting.h"
 #include "tests/support/cases.h"
 #include "tests/support/fake_env.h"
@@ -124,6 +125,7 @@ static inline void am_case_post(struct am_case *c, struct alerts *alerts, const 
 struct am_groups {
     struct alerts *alerts;
     struct ledger_rig rig;
+    struct inhibitor *inhibitor;
     struct pipeline *pipeline;
     struct dispatch_stats stats;
     struct dispatcher *dispatcher;
@@ -139,10 +141,13 @@ static inline void am_groups_init(struct am_groups *g, struct am_case *c, struct
         .env = &c->fake.env, .labels = &c->labels, .gc_interval = DUR_HOURS(1)});
     ledger_rig_init(&g->rig, &c->fake.env);
     g->pipeline = pipeline_new(ledger_rig_complete(&g->rig, &(struct pipeline_options){0}));
+    g->inhibitor = inhibitor_new(&(struct inhibitor_options){
+        .env = &c->fake.env, .labels = &c->labels, .alerts = g->alerts});
     g->dispatcher = dispatcher_new(&(struct dispatcher_options){.env = &c->fake.env,
                                                                 .config = config,
                                                                 .alerts = g->alerts,
                                                                 .labels = &c->labels,
+                                                                .inhibitor = g->inhibitor,
                                                                 .pipeline = g->pipeline,
                                                                 .ledger = &g->rig.ledger,
                                                                 .stats = &g->stats});
@@ -158,6 +163,7 @@ static inline void am_groups_done(struct am_groups *g)
 {
     dispatcher_free(g->dispatcher);
     pipeline_free(g->pipeline);
+    inhibitor_free(g->inhibitor);
     ledger_rig_done(&g->rig);
     alerts_free(g->alerts);
 }

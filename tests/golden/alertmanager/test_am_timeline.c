@@ -220,6 +220,7 @@ static void start(struct timeline *t)
                                                                 .config = t->config,
                                                                 .alerts = t->alerts,
                                                                 .labels = &t->c.labels,
+                                                                .inhibitor = t->inhibitor,
                                                                 .pipeline = t->pipeline,
                                                                 .ledger = &t->rig.ledger,
                                                                 .stats = &t->stats,

@@ -58,12 +58,12 @@ static void check_opening(struct checker *c, const struct inbox *in, size_t aler
 {
     const struct truth *t = in->truth;
     const struct truth_episode *e = &t->alerts[alert].episodes[episode];
-    mono_ns opened = due_group_opened(in, e->possibly.from);
+    mono_ns opened = due_group_opened(in, alert, episode);
     bool is_old = opened == e->possibly.from &&
                   t->plan->backdating > in->route->group_wait + t->plan->kind->clock_error_max;
     bool is_surely_old = is_old && !t->plan->kind->has_wrong_clock;
     mono_ns flush =
-        e->surely.from + (is_surely_old ? inbox_old_alert_wait(in) : in->route->group_wait);
+        e->surely.from + (is_surely_old ? inbox_old_alert_wait(in, alert) : in->route->group_wait);
     struct period seen = {opened, is_old ? e->surely.from + TRANSIT_TIME : flush};
     if (opened == FOREVER || seen.until >= e->surely.until ||
         !periods_cover(&in->alerts[alert]->notifiable.surely, seen))

@@ -395,6 +395,18 @@ static bool lists_current_alert(const struct inbox *in, const struct notificatio
     return false;
 }
 
+// Whether n can be the second flush of a gathering that `previous` has begun.
+static bool lists_newcomer(const struct inbox *in, const struct notification *previous,
+                           const struct notification *n)
+{
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
+        if (inbox_may_notify_firing(in, n, a) && previous->alerts[a].status != AS_FIRING &&
+            !inbox_can_inhibit(in, a))
+            return n->at <= previous->at + inbox_gathering(in);
+    }
+    return false;
+}
+
 // After an old alert the intervals count from its arrival. A group whose alerts are all over is
 // opened anew by the next one.
 static void check_group_interval(struct checker *c, const struct inbox *in,
@@ -404,7 +416,7 @@ static void check_group_interval(struct checker *c, const struct inbox *in,
     struct period recently = {previous->at - in->route->group_interval, n->at};
     struct period waited = {previous->at - in->route->group_wait - TRANSIT_TIME, previous->at};
     if (may_get_old_alert(in, waited))
-        least -= in->route->group_wait;
+        least = lists_newcomer(in, previous, n) ? 0 : least - in->route->group_wait;
     if (lists_current_alert(in, previous) && !checker_may_remind(in, recently) && gap < least)
         checker_report(c, in, n->at, "early", "group_interval ends after %.1f s",
                        dur_to_seconds(gap));

@@ -188,11 +188,25 @@ static bool has_group_ended(const struct inbox *in, struct period quiet)
     return true;
 }
 
-mono_ns due_group_opened(const struct inbox *in, mono_ns at)
+// For how long after an old alert the episode may arrive, and is still notified in the gathering.
+static dur_ns time_to_join(const struct inbox *in, size_t alert, size_t episode)
+{
+    dur_ns wait = inbox_gathering(in);
+    if (episode == 0 && !inbox_can_inhibit(in, alert)) // it causes a second flush
+        return wait;
+    for (size_t other = 0; other < in->truth->plan->alert_count; other++) {
+        if (in->alerts[other]->is_of_route)
+            wait = MIN(wait, inbox_old_alert_wait(in, other));
+    }
+    return wait;
+}
+
+mono_ns due_group_opened(const struct inbox *in, size_t alert, size_t episode)
 {
     const struct truth *t = in->truth;
+    mono_ns at = t->alerts[alert].episodes[episode].possibly.from;
     bool is_old = t->plan->backdating > in->route->group_wait;
-    dur_ns wait = is_old ? inbox_old_alert_wait(in) : in->route->group_wait;
+    dur_ns wait = is_old ? time_to_join(in, alert, episode) : in->route->group_wait;
     mono_ns since = MIN(at, at - wait + t->spread.delay + 2 * t->margin);
     struct period quiet = {0, at};
     for (size_t a = 0; a < t->plan->alert_count; a++) {

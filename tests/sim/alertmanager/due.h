@@ -25,9 +25,9 @@ mono_ns due_delivery(const struct inbox *in, size_t peer, struct period flush);
 mono_ns due_first(const struct inbox *in, unsigned peers, struct period state,
                   mono_ns regular_flush);
 
-// When the group was opened, if an alert that starts at `at` surely finds it in its group_wait, or
+// When the group was opened, if the episode surely finds it in its group_wait, or
 // opens it. Otherwise FOREVER.
-mono_ns due_group_opened(const struct inbox *in, mono_ns at);
+mono_ns due_group_opened(const struct inbox *in, size_t alert, size_t episode);
 
 // The least time from a "firing" for something that is over to its "resolved".
 dur_ns due_resolution_hold(const struct inbox *in);

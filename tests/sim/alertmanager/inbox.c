@@ -425,6 +425,24 @@ struct periods inbox_firing_elsewhere(const struct inbox *in, const struct notif
     return set;
 }
 
+bool inbox_can_inhibit(const struct inbox *in, size_t alert)
+{
+    const struct plan *p = in->truth->plan;
+    return p->versions[0].setup.has_inhibit_rule &&
+           p->alerts[alert].labels.values[SEVERITY] == WARNING;
+}
+
+static dur_ns old_alert_wait_max(const struct inbox *in, size_t alert)
+{
+    return inbox_can_inhibit(in, alert) ? GATHERING_MAX : EVALUATION_WAIT;
+}
+
+dur_ns inbox_old_alert_wait(const struct inbox *in, size_t alert)
+{
+    return inbox_has_wait(in) ? in->route->group_wait
+                              : MIN(in->route->group_wait, old_alert_wait_max(in, alert));
+}
+
 // A group that is built by a reload, or by a peer that joins, judges an alert's age at that time.
 mono_ns inbox_earliest_flush(const struct inbox *in)
 {
@@ -434,8 +452,17 @@ mono_ns inbox_earliest_flush(const struct inbox *in)
         age = wait;
     if (age < wait && p->version_count == 1 && in->truth->history->fault_count == 0)
         age = 0;
-    dur_ns least = inbox_old_alert_wait(in);
-    if (in->is_fallback && !in->route->is_escalation) // it counts from the first receiver's flush
-        least = MIN(least, OLD_ALERT_WAIT_MAX + in->route->fallback_after);
-    return in->first_alert_at + MAX(least, wait - age);
+    mono_ns earliest = in->first_alert_at + wait;
+    for (size_t alert = 0; alert < p->alert_count; alert++) {
+        const struct truth_alert *a = &in->truth->alerts[alert];
+        if (!in->alerts[alert]->is_of_route || a->episode_count == 0)
+            continue;
+        dur_ns least = inbox_old_alert_wait(in, alert);
+        if (in->is_fallback &&
+            !in->route->is_escalation) // it counts from the first receiver's flush
+            least = MIN(least, old_alert_wait_max(in, alert) + in->route->fallback_after);
+        mono_ns arrived = MAX(in->first_alert_at, a->episodes[0].possibly.from);
+        earliest = MIN(earliest, arrived + MAX(least, wait - age));
+    }
+    return earliest;
 }

@@ -6,7 +6,8 @@
 #include "base/core/arena.h"
 #include "tests/sim/alertmanager/truth.h"
 
-#define OLD_ALERT_WAIT_MAX DUR_SECONDS(30)
+#define GATHERING_MAX   DUR_SECONDS(30)
+#define EVALUATION_WAIT DUR_SECONDS(1)
 
 struct inbox_alert {
     bool is_of_route;          // in this group in some version, whatever its destinations are then
@@ -53,12 +54,16 @@ static inline bool inbox_has_wait(const struct inbox *in)
     return in->is_fallback || in->route->is_escalation;
 }
 
-// How long after its arrival an old alert is first flushed.
-static inline dur_ns inbox_old_alert_wait(const struct inbox *in)
+bool inbox_can_inhibit(const struct inbox *in, size_t alert);
+
+// How long the group of an old alert is gathered.
+static inline dur_ns inbox_gathering(const struct inbox *in)
 {
-    return inbox_has_wait(in) ? in->route->group_wait
-                              : MIN(in->route->group_wait, OLD_ALERT_WAIT_MAX);
+    return inbox_has_wait(in) ? in->route->group_wait : MIN(in->route->group_wait, GATHERING_MAX);
 }
+
+// How long after its arrival an old alert is first flushed.
+dur_ns inbox_old_alert_wait(const struct inbox *in, size_t alert);
 
 // The earliest time at which the group can be flushed.
 mono_ns inbox_earliest_flush(const struct inbox *in);

@@ -244,6 +244,7 @@ static inline void world_init_with(struct world *w, const char *text, dur_ns sta
                                              .config = w->config,
                                              .alerts = w->alerts,
                                              .labels = &w->labels,
+                                             .inhibitor = w->inhibitor,
                                              .pipeline = w->pipeline,
                                              .ledger = &w->rig.ledger,
                                              .waits = waits_new(&w->fake.env, NULL, NULL),

@@ -55,7 +55,7 @@ static void group_wait_counts_from_the_arrival(void **state)
 {
     (void)state;
     struct world w;
-    world_init(&w);
+    world_init_with(&w, SIMPLE "inhibit_rules: [{source_matchers: [n=0]}]", 0);
     put(&w, "n=1", -60, 1000);
     put(&w, "n=2", -60, 1000); // in the same batch
     run_until(&w, 1);

@@ -2,8 +2,13 @@
 // Alerts whose startsAt is older than group_wait when they open a group.
 #include "tests/unit/alertmanager/dispatch_world.h"
 
-#define ROUTE(more) "route: {receiver: r, group_wait: 3s, group_interval: 10s" more "}\n" RECEIVERS
-#define INHIBITING  ROUTE("") "inhibit_rules: [{source_matchers: [n=2], target_matchers: [n=1]}]"
+// Alerts can be inhibited unless they have the label s=critical.
+#define REST                                                                                       \
+    RECEIVERS "inhibit_rules:\n"                                                                   \
+              "- {source_matchers: [s=critical], target_matchers: ['s!=critical'], equal: [n]}\n"  \
+              "- {source_matchers: [both=yes], target_matchers: [both=yes]}\n"
+#define ROUTE(more) "route: {receiver: r, group_wait: 3s, group_interval: 10s" more "}\n" REST
+#define INHIBITING  ROUTE("") "- {source_matchers: [n=2], target_matchers: [n=1]}"
 
 // An old alert that fires for one second.
 static void put_event(struct world *w, const char *pairs, double at)
@@ -98,7 +103,7 @@ static void a_flag_skips_the_wait(UNUSED void **state)
 static void a_group_that_only_owes_resolved_is_opened_again(UNUSED void **state)
 {
     struct world w;
-    world_init_with(&w, "route: {receiver: r, group_wait: 5s, group_interval: 5s}\n" RECEIVERS, 0);
+    world_init_with(&w, "route: {receiver: r, group_wait: 5s, group_interval: 5s}\n" REST, 0);
     put_event(&w, "n=1", 0);
     put_event(&w, "n=2", 7);
     check_until(&w, 30, "5.0: 1; 10.0: -1 2; 12.0: -2; ");
@@ -107,7 +112,7 @@ static void a_group_that_only_owes_resolved_is_opened_again(UNUSED void **state)
 static void resolved_skips_a_flush_that_directly_follows_the_page(UNUSED void **state)
 {
     struct world w;
-    world_init_with(&w, "route: {receiver: r, group_wait: 9s, group_interval: 10s}\n" RECEIVERS, 0);
+    world_init_with(&w, "route: {receiver: r, group_wait: 9s, group_interval: 10s}\n" REST, 0);
     put_event(&w, "n=1", 0);
     check_until(&w, 30, "9.0: 1; 20.0: -1; ");
 }
@@ -155,8 +160,7 @@ static void an_outage_is_mentioned_again_after_a_notification_without_it(UNUSED 
     }
 }
 
-#define LONG_WAIT(more)                                                                            \
-    "route: {receiver: r, group_wait: 1h, group_interval: 5m" more "}\n" RECEIVERS
+#define LONG_WAIT(more) "route: {receiver: r, group_wait: 1h, group_interval: 5m" more "}\n" REST
 
 static void a_long_group_wait_gathers_for_30_seconds(UNUSED void **state)
 {
@@ -193,6 +197,101 @@ static void an_escalation_counts_its_whole_wait_from_that_page(UNUSED void **sta
     check_until(&w, 400, "30.0: 1; 150.0: 1; ");
 }
 
+// ---- alerts that cannot be inhibited -----------------------------------------------------------
+
+#define DEFAULTS(more) "route: {receiver: r" more "}\n" REST
+
+static void fire(struct world *w, const char *pairs, double at, double until)
+{
+    run_until(w, at);
+    put(w, pairs, at - 45, until);
+}
+
+static void a_critical_alert_leaves_after_a_second_with_its_group(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, DEFAULTS(""), 0);
+    fire(&w, "n=1 s=critical", 0, 0.5);
+    fire(&w, "n=2", 0.5, 1e6);
+    check_until(&w, 400, "1.0: 2 1; 300.0: 2 -1; ");
+}
+
+static void an_alert_on_both_sides_of_a_rule_is_not_gathered(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, DEFAULTS(""), 0);
+    fire(&w, "n=1 s=critical both=yes", 0, 1e6);
+    check_until(&w, 400, "1.0: 1; ");
+}
+
+static void a_critical_alert_ends_the_wait_of_any_group(UNUSED void **state)
+{
+    for (int has_resent_resolution = 0; has_resent_resolution < 2; has_resent_resolution++) {
+        struct world w;
+        world_init_with(&w, DEFAULTS(""), 0);
+        if (has_resent_resolution)
+            put(&w, "n=2 s=critical", -500, -400);
+        fire(&w, "n=1", 0, 1e6);
+        fire(&w, "n=2 s=critical", 10, 100);
+        check_until(&w, 400, "11.0: 1 2; 300.0: 1 -2; ");
+    }
+}
+
+static void a_critical_newcomer_gets_a_second_flush(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, DEFAULTS(""), 0);
+    fire(&w, "n=1 s=critical", 0, 1e6);
+    fire(&w, "n=2 s=critical", 10, 1e6);
+    fire(&w, "n=3 s=critical", 20, 1e6);
+    fire(&w, "n=4 s=critical", 31, 1e6);
+    check_until(&w, 400, "1.0: 1; 30.0: 1 2 3; 300.0: 1 2 3 4; ");
+}
+
+static dur_ns silenced_by_label(UNUSED void *owner, const struct labels *labels)
+{
+    return labels_value(labels, S("silenced"), NULL).n ? DUR_HOURS(1) : 0;
+}
+
+// Such a flush would notify that alert 1 has resolved.
+static void nothing_else_causes_a_second_flush(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, DEFAULTS("") "- {source_matchers: ['n=~[26]'], target_matchers: [n=6]}", 0);
+    w.muting.silenced_for = silenced_by_label;
+    fire(&w, "n=1 s=critical", 0, 5);
+    fire(&w, "n=2 s=critical", 0, 5);
+    fire(&w, "n=2 s=critical", 10, 1e6);
+    fire(&w, "n=3 s=critical", 10, 20);
+    fire(&w, "n=4", 10, 1e6);
+    fire(&w, "n=5 s=critical silenced=yes", 10, 1e6);
+    fire(&w, "n=6 s=critical", 10, 1e6);
+    check_until(&w, 299, "1.0: 1 2; ");
+}
+
+static void a_reload_delays_no_critical_alert(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, DEFAULTS(""), 0);
+    fire(&w, "n=1 s=critical", 0, 0.5);
+    run_until(&w, 0.5);
+    reload(&w);
+    fire(&w, "n=2 s=critical", 10, 1e6);
+    check_until(&w, 400, "1.5: 1; 30.0: 1 2; 300.0: -1 2; ");
+}
+
+static void an_escalation_counts_from_each_early_page(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w,
+                    DEFAULTS(", routes: [{continue: true}, "
+                             "{receiver: q, escalation: true, group_by: [n], group_wait: 2m}]"),
+                    0);
+    fire(&w, "n=1 s=critical", 0, 1e6);
+    fire(&w, "n=2 s=critical", 10, 1e6);
+    check_until(&w, 400, "1.0: 1; 30.0: 1 2; 121.0: 1; 150.0: 2; ");
+}
+
 int test_dispatch_old_alerts(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -212,6 +311,13 @@ int test_dispatch_old_alerts(void)
         cmocka_unit_test(a_long_group_wait_gathers_for_30_seconds),
         cmocka_unit_test(a_new_route_notifies_an_alert_that_has_become_old),
         cmocka_unit_test(an_escalation_counts_its_whole_wait_from_that_page),
+        cmocka_unit_test(a_critical_alert_leaves_after_a_second_with_its_group),
+        cmocka_unit_test(an_alert_on_both_sides_of_a_rule_is_not_gathered),
+        cmocka_unit_test(a_critical_alert_ends_the_wait_of_any_group),
+        cmocka_unit_test(a_critical_newcomer_gets_a_second_flush),
+        cmocka_unit_test(nothing_else_causes_a_second_flush),
+        cmocka_unit_test(a_reload_delays_no_critical_alert),
+        cmocka_unit_test(an_escalation_counts_from_each_early_page),
     };
     return run_group("dispatch_old_alerts", tests);
 }

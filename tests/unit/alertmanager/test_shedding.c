@@ -180,7 +180,7 @@ static void groups_that_have_not_been_flushed_count(UNUSED void **state)
     assert_in_range(stored(&w), 500, 3000);
     uint64_t reserved = w.budget.budget.reserved;
     api_world_ask(&w.api, "POST", "/-/reload", NULL);
-    fake_env_advance(&w.api.fake, DUR_SECONDS(1));
+    fake_env_advance(&w.api.fake, DUR_MS(500)); // old alerts are flushed after a second
     assert_int_equal(w.budget.budget.reserved, reserved);
     assert_int_equal(post(&w, (struct post){.name = "Canary", .count = 1}), 200);
     stop(&w);
