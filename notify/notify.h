@@ -91,6 +91,9 @@ struct notify_alert {
     // The destination needs a notification about the alert that is later than this; 0: none. For a
     // firing alert that is a repeat. A resolved alert is notified as if it had been seen firing.
     time_ns due_at;
+    // The alert fires, and a person had acknowledged an earlier outage, whose startsAt was at most
+    // this; 0: none.
+    time_ns former_started_by;
     const char *acknowledged_by; // a name if is_acknowledged is set, or else NULL
     // If not NULL, a configuration change has routed the alert to another group. The former group
     // lists the alert only for one destination, which still needs a notification about it. This is
@@ -109,8 +112,6 @@ struct notify_alert {
     // An owed "firing" is cancelled: the page before the wait was answered or accepted, or an edit
     // has routed the alert only to empty receivers.
     bool is_withdrawn;
-    // The alert fires, and a person had acknowledged an earlier period of firing.
-    bool follows_acknowledged;
     bool is_unlisted; // no request has listed it as firing; set by plan_make
     bool is_cut;      // the notification has no room for it; set by plan_leave_out
     enum notify_evidence evidence : 8;

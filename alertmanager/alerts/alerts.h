@@ -100,6 +100,9 @@ void alerts_record_expiry(struct alerts *s, struct alert *a);
 // when a flush sees it, and at the latest before the alert is replaced or dropped.
 typedef void alerts_episode_fn(void *owner, struct alert *a, struct alert_episode episode);
 void alerts_on_episode(struct alerts *s, alerts_episode_fn *on_episode, void *owner);
+// Called before the subscribers when `a` replaces `known`, and fires again or has a later startsAt.
+typedef void alerts_return_fn(void *owner, const struct alert *known, const struct alert *a);
+void alerts_on_return(struct alerts *s, alerts_return_fn *on_return, void *owner);
 
 // ---- peers -------------------------------------------------------------------------------------
 

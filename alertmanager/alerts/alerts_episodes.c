@@ -8,6 +8,12 @@ void alerts_on_episode(struct alerts *s, alerts_episode_fn *on_episode, void *ow
     s->episode_owner = owner;
 }
 
+void alerts_on_return(struct alerts *s, alerts_return_fn *on_return, void *owner)
+{
+    s->on_return = on_return;
+    s->return_owner = owner;
+}
+
 static void report_episode(struct alerts *s, struct alert *a, enum alert_outcome outcome,
                            time_ns began_at, time_ns ended_at)
 {
@@ -31,6 +37,10 @@ void alerts_report_change(struct alerts *s, const struct alert_update *u)
 {
     struct alert *a = u->next, *known = (struct alert *)u->known;
     bool was_firing = alert_update_is_firing(u, known), is_firing = alert_update_is_firing(u, a);
+    bool has_returned =
+        known && (a->starts_at.t > known->starts_at.t || (is_firing && !was_firing));
+    if (has_returned && s->on_return && !a->is_restored)
+        s->on_return(s->return_owner, known, a);
     if (was_firing && is_firing)
         return;
     if (known && !was_firing)

@@ -22,6 +22,8 @@ struct alerts {
     void *post_owner;
     alerts_episode_fn *on_episode;
     void *episode_owner;
+    alerts_return_fn *on_return;
+    void *return_owner;
     time_ns expired_until; // see struct alert_update
     struct alert_reach reach;
     time_ns epoch;                        // env_epoch at the last alerts_follow_clock

@@ -140,8 +140,7 @@ static void read_delivery(struct facts *f, size_t i, struct pages_notification l
         e = (struct ledger_episode){.state = EPISODE_SENT, .starts_at = TIME_UNSET};
     const struct ack *ack = acks_find(f->am->acks, f->alert->labels);
     const struct notify_alert current = {.starts_at = f->alert->starts_at,
-                                         .follows_acknowledged =
-                                             ack && ack_precedes(ack, f->alert)};
+                                         .former_started_by = ack_former_started_by(ack, f->alert)};
     bool is_sent = episode_is_sent(&e, &current);
     f->is_owed = !is_sent;
     if (alert_is_resolved(f->alert, f->now))

@@ -21,7 +21,7 @@ bool api_require_acks(struct web_request *r)
 // Returns the stored alert with these labels if it is firing, or NULL.
 static const struct alert *find_firing(struct am *am, const struct labels *labels, time_ns now)
 {
-    const struct alert *a = labels ? alerts_find(am->alerts, labels) : NULL;
+    const struct alert *a = alerts_find(am->alerts, labels);
     return a && !alerts_is_over(am->alerts, a, now) ? a : NULL;
 }
 
@@ -82,7 +82,7 @@ void api_get_acks(struct web_request *r, UNUSED str id)
 struct ack_call {
     struct web_request *r;
     struct ack_request request;
-    size_t skipped_count; // alerts that have resolved, or have fired again with a later startsAt
+    size_t skipped_count; // alerts for which it has no effect
 };
 
 static bool read_text(const json *object, const char *key, str *ret, struct err *err)
@@ -142,28 +142,44 @@ static bool read_labels(struct web_request *r, const json *object, struct labels
     return true;
 }
 
-// Reads the alerts to acknowledge. startsAt is compared in milliseconds, as the API shows it.
+// startsAt is compared in milliseconds, as the API shows it.
+static enum ack_effect effect_on(struct am *am, const struct ack_subject *s, const json *item,
+                                 time_ns now)
+{
+    const struct alert *a = s->alert;
+    if (!a)
+        return ACK_HAS_NO_EFFECT;
+    if (!alerts_is_over(am->alerts, a, now) &&
+        time_truncate(a->starts_at.t, DUR_MS(1)) <= s->starts_at)
+        return ACK_COVERS;
+    if (str_eq(json_str(json_get(item, S("status"))), S("resolved"))) // that was no page
+        return ACK_HAS_NO_EFFECT;
+    return dispatcher_late_ack_effect(am->runtime->dispatcher, a,
+                                      (struct page_times){s->starts_at, TIME_MAX});
+}
+
 static bool read_alerts(struct ack_call *c, const json *list, time_ns now, struct err *err)
 {
     size_t count = json_is_array(list) ? json_count(list) : 0, index = 0;
     if (count == 0 || count > ACK_ALERTS_MAX)
         return err_set(err, ERR_INVALID, "alerts must be a list of 1 to %d alerts", ACK_ALERTS_MAX);
-    const struct alert **alerts = arena_array(c->r->x->mem, const struct alert *, count);
+    struct ack_subject *alerts = arena_array(c->r->x->mem, struct ack_subject, count);
     defer(map_done) struct map seen = {0};
     c->request.alerts = alerts;
     json_each (item, list) {
         struct labels *labels = NULL;
-        time_ns starts_at = 0;
+        struct ack_subject s = {0};
         if (!read_labels(c->r, json_get(item, S("labels")), &labels, err) ||
-            !read_time(item, "startsAt", &starts_at, err))
+            !read_time(item, "startsAt", &s.starts_at, err))
             return err_wrap(err, "alerts[%zu]", index);
         index++;
-        const struct alert *a = find_firing(c->r->am, labels, now);
-        if (!a || time_truncate(a->starts_at.t, DUR_MS(1)) > starts_at) {
+        s.alert = labels ? alerts_find(c->r->am->alerts, labels) : NULL;
+        s.effect = effect_on(c->r->am, &s, item, now);
+        if (s.effect == ACK_HAS_NO_EFFECT) {
             c->skipped_count++;
         } else if (!map_find(&seen, labels_hash(labels), map_eq_any, NULL)) {
             map_insert(&seen, labels_hash(labels), labels);
-            alerts[c->request.alert_count++] = a;
+            alerts[c->request.alert_count++] = s;
         }
     }
     return true;

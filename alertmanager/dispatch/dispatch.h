@@ -55,7 +55,7 @@ struct dispatcher_options {
     struct inhibitor *inhibitor; // must live until the dispatcher drains
     struct pipeline *pipeline;   // outlives the dispatcher
     struct ledger *ledger;       // the ledger that the pipeline uses
-    const struct acks *acks;     // may be NULL
+    struct acks *acks;           // may be NULL
     struct waits *waits;         // may be NULL if no route is an escalation
     mono_ns start_at;            // no flush begins before this time (--dispatch.start-delay)
     dur_ns unmute_delay_max;     // --dispatch.max-unmute-delay
@@ -121,6 +121,21 @@ struct group *dispatcher_merge_entry(struct dispatcher *d, const struct notify_l
 // no longer muted are then flushed in time.
 void dispatcher_muting_changed(struct dispatcher *d);
 void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels);
+
+// ---- acknowledgements of a page whose alert has resolved since, and may have returned -----------
+
+struct page_times {
+    time_ns starts_at; // of the alert in the page; it may be cut to milliseconds
+    time_ns made_at;   // TIME_MAX: unknown
+};
+
+// Only the alert's latest page can be answered, and only while an escalation's wait runs.
+enum ack_effect dispatcher_late_ack_effect(const struct dispatcher *d, const struct alert *a,
+                                           struct page_times page);
+// Call it on the peer that has served the request. It ends the waits of a resolved alert too.
+void dispatcher_ack_made(struct dispatcher *d, const struct ack *made);
+// Returns whether a flush that ends acknowledgements has seen the stored alert as resolved.
+bool dispatcher_has_flushed_resolution(const struct dispatcher *d, const struct alert *resolved);
 
 // ---- debts: the "firing" notifications that are owed for an alert -------------------------------
 

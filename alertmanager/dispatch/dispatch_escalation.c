@@ -115,6 +115,15 @@ static void leave_resolved(const struct group *g, const struct alert *a, struct 
     waits_put(g->dispatcher->opt.waits, w);
 }
 
+void escalation_end_wait(const struct group *g, const struct labels *labels)
+{
+    struct wait w = wait_of(g, labels);
+    if (!wait_is_running(&w))
+        return;
+    leave(&w, WAIT_ACKNOWLEDGED, now_of(g));
+    waits_put(g->dispatcher->opt.waits, &w);
+}
+
 // In 0.2.1, a wait ran on during an acknowledgement, and began again at its end. That end may come
 // before the first check.
 void escalation_import(struct group *g, const struct alert *a, mono_ns since)
@@ -133,26 +142,37 @@ void escalation_import(struct group *g, const struct alert *a, mono_ns since)
 
 // ---- reminders ---------------------------------------------------------------------------------
 
-// Returns when the current episode was last answered, unless that was undone; otherwise TIME_MIN.
-static mono_ns answered_at(const struct group *g, const struct wait *w, time_ns changed_at)
+// Returns whether the alert's last answer has ended a wait of the outage that receivers still show.
+// An acknowledged outage spans short recoveries, and a reused startsAt looks the same to them.
+static bool is_outage_answered(const struct group *g, const struct wait *w, const struct alert *a)
 {
-    bool counts = wait_end_is_answer(w->end) && w->since > w->ended_at &&
-                  w->ended_at >= to_mono(g, changed_at);
-    return counts ? w->ended_at : TIME_MIN;
+    const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
+    if (w->end == WAIT_ACKNOWLEDGED && ack && a->starts_at.t <= ack->started_by)
+        return true;
+    return wait_end_is_answer(w->end) && w->ended_at >= to_mono(g, alert_changed_at(a, TIME_MIN));
+}
+
+// The same, unless an undo has restored the former wait.
+static bool follows_answer(const struct group *g, const struct wait *w, const struct alert *a)
+{
+    return w->since > w->ended_at && is_outage_answered(g, w, a);
 }
 
 time_ns escalation_reminder_at(const struct dispatcher *d, const struct ack *ack,
                                const struct notify_alert *a, time_ns now)
 {
-    time_ns at = 0;
+    // A later startsAt needs no reminder, since it is paged as a new episode.
+    bool has_ended =
+        ack && ack->state != ACK_UNDONE && ack->ends_at <= now && a->starts_at.t <= ack->started_by;
+    time_ns at = has_ended && ack->state == ACK_RESOLVED ? ack->ends_at : 0;
     each_group_entry (m, placement_find(d, a->labels)) {
         if (!m->group->escalation)
             continue;
-        if (ack && ack->state == ACK_ACTIVE && ack->ends_at <= now && !a->follows_acknowledged)
+        if (has_ended)
             at = MAX(at, ack->ends_at);
         struct wait w = find_wait(m->group, a->labels, a->hash);
-        if (w.end == WAIT_MUTED)
-            at = MAX(at, answered_at(m->group, &w, a->changed_at) + env_epoch(d->opt.env));
+        if (w.end == WAIT_MUTED && follows_answer(m->group, &w, m->alert))
+            at = MAX(at, w.ended_at + env_epoch(d->opt.env));
     }
     return at;
 }
@@ -183,11 +203,13 @@ static enum wait_end answer_of(struct group *g, const struct alert *a, time_ns n
     return ack ? WAIT_ACKNOWLEDGED : WAIT_NOT_ENDED;
 }
 
-// Returns whether an acknowledgement ended the wait during the current episode. The journal or a
+// Returns whether an acknowledgement ended the wait during the current outage. The journal or a
 // peer may still have the wait of a former one.
-static bool was_acknowledged(const struct group *g, const struct wait *w, const struct alert *a)
+static bool was_acknowledged(const struct group *g, const struct wait *w, const struct alert *a,
+                             const struct ack *ack)
 {
-    time_ns began_at = MIN(alert_changed_at(a, TIME_MIN), a->starts_at.t);
+    time_ns starts_at = a->starts_at.t <= ack->started_by ? ack->starts_at : a->starts_at.t;
+    time_ns began_at = MIN(alert_changed_at(a, TIME_MIN), starts_at);
     return w->end == WAIT_ACKNOWLEDGED && w->ended_at >= to_mono(g, began_at);
 }
 
@@ -195,13 +217,13 @@ static bool was_acknowledged(const struct group *g, const struct wait *w, const 
 static void end_answer(const struct group *g, const struct alert *a, const struct ack *ack,
                        struct wait *w)
 {
-    if (ack && ack->state == ACK_UNDONE && was_acknowledged(g, w, a)) {
+    if (ack && ack->state == ACK_UNDONE && was_acknowledged(g, w, a, ack)) {
         join(w, w->since, now_of(g));
         return;
     }
     if (!wait_is_running(w))
         w->since = MONO_NEVER;
-    if (wait_end_is_answer(w->end) && w->ended_at >= to_mono(g, alert_changed_at(a, TIME_MIN)))
+    if (is_outage_answered(g, w, a))
         levels_remind(g, a, w);
 }
 
@@ -239,7 +261,8 @@ static void observe_resolved(const struct group *g, struct group_entry *m, struc
     if (to_mono(g, m->alert->starts_at.t) <= w->expires_at)
         w->expires_at =
             MAX(w->expires_at, add_saturated(resolved_at, levels_shortest_wait(g, m->alert)));
-    if (!wait_is_running(w))
+    bool may_be_undone = acks_covering(g->dispatcher->opt.acks, m->alert, now) != NULL;
+    if (!wait_is_running(w) && !may_be_undone)
         w->since = MONO_NEVER;
     m->mark.answer = WAIT_NOT_ENDED;
 }
@@ -416,7 +439,7 @@ void escalation_apply(const struct group *g, struct notify_alert *a)
     a->is_waiting = a->awaits_page || (!is_due && !a->is_resolved);
     a->is_withdrawn = !is_due && w.end == WAIT_ACKNOWLEDGED && !wait_is_running(&w);
     if (is_due && !a->is_resolved && wait_is_running(&w) &&
-        answered_at(g, &w, a->changed_at) != TIME_MIN)
+        follows_answer(g, &w, group_find_entry(g, a->labels)->alert))
         a->due_at = add_saturated(since + w.length - margin, env_epoch(g->dispatcher->opt.env));
 }
 

@@ -14,6 +14,7 @@
 //   dispatch_flush.c     flushes a group
 //   dispatch_waits.c     delays escalations and fallbacks, whose rules have files of their own
 //   dispatch_levels.c    puts an alert's ordinary routes and escalations in order
+//   dispatch_acks.c      ends acknowledgements, and decides which pages can still get one
 //   dispatch_debts.c     shares with the peers what is owed
 //   dispatch_view.c      lets other modules read a group
 //   dispatch_peers.c     merges the peers' notification log entries
@@ -147,6 +148,11 @@ struct group {
 static inline bool group_is_active(const struct group *g)
 {
     return g->schedule.state >= GROUP_ACTIVE;
+}
+
+static inline const struct route *entry_route(const struct group_entry *m)
+{
+    return m->alert ? m->group->route : m->route;
 }
 
 struct rerouted_incidents {
@@ -315,6 +321,10 @@ void group_cancel_flushes(struct group *g);
 void group_import_marks(struct group *g, const struct alert_restored *restored);
 void flushes_init(struct dispatcher *d);
 
+// ---- dispatch_acks.c ---------------------------------------------------------------------------
+
+void group_end_ack(const struct group *g, const struct alert *resolved); // a flush has seen it
+
 // ---- dispatch_debts.c --------------------------------------------------------------------------
 
 void group_share_debts(struct group *g, struct slice *slice); // NULL: without a time limit
@@ -367,6 +377,7 @@ void levels_flush_began(const struct group *g); // of any group; checks the leve
 
 void escalation_init(struct group *g);
 void escalation_check(struct group *g);
+void escalation_end_wait(const struct group *g, const struct labels *labels);
 void escalation_flush_begins(struct group *g);
 void escalation_apply(const struct group *g, struct notify_alert *a);
 bool escalation_needs(const struct group *g, const struct labels *labels);

@@ -36,7 +36,7 @@ static bool was_page_due(const struct group *g, const struct alert *a, uint64_t 
 {
     const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
     const struct notify_alert shown = {.starts_at = a->starts_at,
-                                       .follows_acknowledged = ack && ack_precedes(ack, a)};
+                                       .former_started_by = ack_former_started_by(ack, a)};
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_record(g, i);
         const struct ledger_episode *e = ledger_episode(r, hash);
@@ -174,7 +174,7 @@ dur_ns levels_shortest_wait(const struct group *g, const struct alert *a)
 {
     dur_ns shortest = g->route->wait;
     for (struct group_entry *m = placement_of(g, a); m; m = entry_next(m)) {
-        const struct route *route = m->alert ? m->group->route : m->route;
+        const struct route *route = entry_route(m);
         if (route->is_escalation && route->wait > 0)
             shortest = MIN(shortest, route->wait);
     }

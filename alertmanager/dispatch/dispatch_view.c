@@ -86,7 +86,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         .has_unreachable_peer = alerts_reach(alerts) == REACH_SOME,
         .is_overdue = !is_resolved && r && now >= MAX(r->confirm_by, r->promised_end),
         .is_acknowledged = is_covered,
-        .follows_acknowledged = ack && ack_precedes(ack, a),
+        .former_started_by = ack_former_started_by(ack, a),
         .evidence = wait || is_held ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
     };
     if (!is_resolved && !g->escalation && (ack || !waits_is_empty(g->dispatcher->opt.waits)))
@@ -106,9 +106,8 @@ static uint64_t *hashes_of(struct alert *const *alerts, size_t count)
 
 #define RECOUNTED_ENTRIES_MIN 1000
 
-void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *ret)
+static void list_alerts(struct group *g, time_ns now, struct notify_alerts *ret)
 {
-    struct group *g = group_from_notify(n);
     alerts_follow_clock(g->dispatcher->opt.alerts);
     if (g->escalation && !g->rerouted && g->escalation->check.pass == CHECK_NONE_YET)
         escalation_check(g); // the cluster may just have settled
@@ -140,8 +139,19 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
         ret->items[i].only_for = rerouted->record;
         rerouted_apply(g, &ret->items[i], now);
     }
-    for (size_t i = 0; n->has_wait && i < g->entry_count; i++)
+    for (size_t i = 0; g->notify.has_wait && i < g->entry_count; i++)
         wait_ops_of(g)->apply(g, &ret->items[i]);
+}
+
+void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *ret)
+{
+    struct group *g = group_from_notify(n);
+    list_alerts(g, now, ret);
+    const struct alert_refs *refs = ret->refs;
+    for (size_t i = 0; i < ret->total; i++) {
+        if (ret->items[i].is_resolved && ret->items[i].evidence != EVIDENCE_UNCONFIRMED)
+            group_end_ack(g, refs->alerts[i]);
+    }
 }
 
 void group_release(UNUSED struct notify_group *n, struct notify_alerts *alerts)
@@ -241,7 +251,7 @@ const struct labels *group_route_labels(struct group *g)
     if (g->rendered || g->route->labels.count == 0)
         return g->rendered;
     struct notify_alerts alerts;
-    group_collect(&g->notify, env_now(g->dispatcher->opt.env), &alerts);
+    list_alerts(g, env_now(g->dispatcher->opt.env), &alerts);
     g->rendered = group_render(&g->notify, &alerts);
     group_release(&g->notify, &alerts);
     return g->rendered;

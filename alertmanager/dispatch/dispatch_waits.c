@@ -51,16 +51,6 @@ void waits_check_fallback_of(const struct group *g)
         schedule_waits_check(fallback, MIN(route->wait, WAITS_CHECK_INTERVAL_MIN));
 }
 
-void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels)
-{
-    each_group_entry (m, placement_find(d, labels)) {
-        if (m->group->escalation)
-            m->group->escalation->ack_changed_at = env_mono(d->opt.env);
-        waits_check_soon(m->group);
-    }
-    dispatcher_muting_changed(d);
-}
-
 time_ns group_due_at(const struct group *g, const struct labels *labels)
 {
     mono_ns at = wait_ops_of(g)->due_at(g, labels);

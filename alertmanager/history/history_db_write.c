@@ -204,6 +204,8 @@ static bool is_duplicate(const struct history_event *e, const struct history_eve
 {
     if (e->kind == HISTORY_MUTED)
         return is_same_muting(e, known);
+    if (e->kind == HISTORY_ACK) // its record gets a later version whenever the alert returns
+        return str_eq(e->id, known->id) && str_eq(e->outcome, known->outcome);
     return e->kind == HISTORY_FAILED ? str_eq(e->id, known->id) : e->time == known->time;
 }
 
@@ -239,7 +241,7 @@ static bool find_at_position(struct writer *w, struct history_event *e, struct h
 static bool find_at_other_time(struct writer *w, const struct history_event *e,
                                struct history_event *ret)
 {
-    if (e->kind != HISTORY_MUTED && e->kind != HISTORY_FAILED)
+    if (e->kind != HISTORY_MUTED && e->kind != HISTORY_ACK && e->kind != HISTORY_FAILED)
         return false;
     sqlite3_stmt *s = select_earlier(w, e, TIME_MAX);
     bool is_found = false;

@@ -8,16 +8,18 @@
 
 #define ACK_BYTES 200 // memory per acknowledgement, without its record
 
-// The least by which a user's change raises an acknowledgement's version. When the alert resolves,
-// every peer raises the version by 1; a step of 2 lets a concurrent change by a user win.
-#define VERSION_STEP 2
+// By how much a change raises the version. Of concurrent changes, a resolution wins against any
+// number of returns, and a user's against both.
+#define RETURN_STEP     1
+#define RESOLUTION_STEP (1 << 16)
+#define USER_STEP_MIN   (1 << 17)
 
 struct acks {
     struct acks_options opt;
     struct store store;
     struct store_stats stats;
     uint64_t seed;
-    struct buf resolutions; // ACK_RESOLVED records that wait for `timer`, to share one commit
+    struct buf updates; // changes by no user, which wait for `timer`, to share one commit
     struct timer timer;
 };
 
@@ -36,7 +38,7 @@ static bool has_labels(const void *ack, const void *labels)
     return ((const struct ack *)ack)->labels == labels;
 }
 
-static const struct ack *find(const struct acks *acks, const struct labels *labels)
+static struct ack *find(const struct acks *acks, const struct labels *labels)
 {
     if (acks->store.items.count == 0)
         return NULL;
@@ -104,16 +106,16 @@ static void add_to_journal(struct acks *acks, str records)
 
 // ---- lifecycle ----------------------------------------------------------------------------------
 
-static void commit_resolutions(void *owner)
+static void commit_updates(void *owner)
 {
     struct acks *acks = owner;
     env_timer_cancel(acks->opt.env, &acks->timer);
-    if (acks->resolutions.n == 0)
+    if (acks->updates.n == 0)
         return;
-    add_to_journal(acks, buf_str(&acks->resolutions));
+    add_to_journal(acks, buf_str(&acks->updates));
     journal_commit(acks->store.journal, NULL, NULL);
-    broadcast(acks, buf_str(&acks->resolutions));
-    buf_done(&acks->resolutions);
+    broadcast(acks, buf_str(&acks->updates));
+    buf_done(&acks->updates);
 }
 
 struct acks *acks_new(const struct acks_options *opt, struct journal_report *report,
@@ -134,7 +136,7 @@ struct acks *acks_new(const struct acks_options *opt, struct journal_report *rep
     struct acks *acks = mem_new(struct acks);
     acks->opt = *opt;
     acks->seed = opt->labels->symbols.seed;
-    timer_init(&acks->timer, commit_resolutions, acks);
+    timer_init(&acks->timer, commit_updates, acks);
     const struct store_options store = {
         .ops = &OPS,
         .owner = acks,
@@ -159,7 +161,7 @@ void acks_maintain(struct acks *acks)
 
 void acks_close(struct acks *acks, file_done_fn *on_done, void *owner)
 {
-    commit_resolutions(acks);
+    commit_updates(acks);
     store_gc(&acks->store);
     journal_close(acks->store.journal, on_done, owner);
 }
@@ -170,7 +172,7 @@ void acks_free(struct acks *acks)
         return;
     env_timer_cancel(acks->opt.env, &acks->timer);
     store_done(&acks->store);
-    buf_done(&acks->resolutions);
+    buf_done(&acks->updates);
     mem_free(acks);
 }
 
@@ -243,7 +245,7 @@ static size_t put_successor(const struct acks *acks, struct ack ack, struct buf 
     const struct ack *old = find(acks, ack.labels);
     ack.version = env_now(acks->opt.env);
     if (old) {
-        ack.version = MAX(ack.version, add_saturated(old->version, VERSION_STEP));
+        ack.version = MAX(ack.version, add_saturated(old->version, USER_STEP_MIN));
         ack.expires_at = MAX(ack.expires_at, old->expires_at);
     }
     defer(buf_done) struct buf record = {0};
@@ -255,12 +257,34 @@ static size_t put_successor(const struct acks *acks, struct ack ack, struct buf 
 // Returns the latest startsAt that another sender can have given to the alert's current period of
 // firing. The alert was evaluated as firing shortly before its last post, so a new period can only
 // start after that evaluation. An alert that was resent without an evaluation, or loaded from disk,
-// allows no such conclusion.
+// allows no such conclusion, nor does a resolved one.
 static time_ns latest_start(const struct alert *a)
 {
-    if (a->is_remembered || a->is_restored)
+    if (a->is_remembered || a->is_restored || alert_is_resolved(a, a->updated_at))
         return a->starts_at.t;
     return MAX(a->starts_at.t, sub_saturated(a->updated_at, ALERT_EVALUATION_DELAY_MAX));
+}
+
+static struct ack ack_of(const struct ack_request *request, const struct ack_subject *s,
+                         time_ns now)
+{
+    assert(s->effect != ACK_HAS_NO_EFFECT);
+    struct ack ack = {
+        .labels = s->alert->labels,
+        .id = request->id,
+        .ends_at = request->ends_at,
+        .expires_at = add_saturated(request->ends_at, ACK_EXPIRED_KEPT),
+        .starts_at = s->alert->starts_at.t,
+        .started_by = latest_start(s->alert),
+        .author = request->author,
+        .comment = request->comment,
+    };
+    if (s->effect == ACK_ENDS_WAITS) {
+        ack.state = ACK_RESOLVED;
+        ack.ends_at = MIN(ack.ends_at, alert_changed_at(s->alert, now));
+        ack.starts_at = ack.started_by = MIN(ack.starts_at, add_saturated(s->starts_at, DUR_MS(1)));
+    }
+    return ack;
 }
 
 bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn *on_done,
@@ -271,18 +295,9 @@ bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn
     size_t count = acks->store.items.count;
     bool shortens = false;
     for (size_t i = 0; i < request->alert_count; i++) {
-        const struct alert *a = request->alerts[i];
+        const struct alert *a = request->alerts[i].alert;
         const struct ack *old = find(acks, a->labels);
-        const struct ack ack = {
-            .labels = a->labels,
-            .id = request->id,
-            .ends_at = request->ends_at,
-            .expires_at = add_saturated(request->ends_at, ACK_EXPIRED_KEPT),
-            .starts_at = a->starts_at.t,
-            .started_by = latest_start(a),
-            .author = request->author,
-            .comment = request->comment,
-        };
+        const struct ack ack = ack_of(request, &request->alerts[i], env_now(acks->opt.env));
         size_t bytes = put_successor(acks, ack, &records);
         count += !old;
         shortens |= old && ack_covers(old, a, env_now(acks->opt.env)) && ack.ends_at < old->ends_at;
@@ -329,23 +344,75 @@ void acks_cancel(struct acks *acks, const void *owner)
 
 // ---- resolutions and peers ---------------------------------------------------------------------
 
+static void update(struct acks *acks, struct ack next, time_ns step)
+{
+    next.version = add_saturated(next.version, step);
+    defer(buf_done) struct buf record = {0};
+    ack_encode(&next, &record);
+    buf_put(&acks->updates,
+            store_write(&acks->store, ack_decode(buf_str(&record), acks->opt.labels, NULL)));
+    if (!timer_is_set(&acks->timer))
+        env_timer_after(acks->opt.env, &acks->timer, 0);
+}
+
+static bool is_doubted(const struct ack *ack, const struct alert *a)
+{
+    return !alert_is_resolution(a) && a->ends_at.t == ack->doubted_expiry;
+}
+
 void acks_resolve(struct acks *acks, const struct alert *resolved)
 {
     const struct ack *active = find(acks, resolved->labels);
     if (!active || active->state != ACK_ACTIVE || resolved->ends_at.t < active->starts_at ||
-        active->ends_at <= resolved->ends_at.t)
+        active->ends_at <= resolved->ends_at.t || is_doubted(active, resolved))
         return;
     struct ack ended = *active;
     ended.state = ACK_RESOLVED;
-    ended.version = add_saturated(active->version, 1);
+    // Not its endsAt, which a sender may backdate to before the last notification.
+    ended.ends_at = MIN(active->ends_at, alert_changed_at(resolved, env_now(acks->opt.env)));
     ended.author = (struct ack_author){0};
     ended.comment = S("");
-    defer(buf_done) struct buf record = {0};
-    ack_encode(&ended, &record);
-    buf_put(&acks->resolutions,
-            store_write(&acks->store, ack_decode(buf_str(&record), acks->opt.labels, NULL)));
-    if (!timer_is_set(&acks->timer))
-        env_timer_after(acks->opt.env, &acks->timer, 0);
+    update(acks, ended, RESOLUTION_STEP);
+}
+
+void acks_doubt_expiry(struct acks *acks, const struct alert *expired)
+{
+    struct ack *ack = find(acks, expired->labels);
+    if (ack)
+        ack->doubted_expiry = expired->ends_at.t;
+}
+
+void acks_extend(struct acks *acks, const struct alert *a)
+{
+    const struct ack *ack = find(acks, a->labels);
+    if (!ack || ack->state != ACK_ACTIVE || a->starts_at.t <= ack->started_by)
+        return;
+    struct ack extended = *ack;
+    extended.started_by = a->starts_at.t;
+    update(acks, extended, RETURN_STEP);
+}
+
+// Returns for how long the alert did not fire between the two versions; DUR_MAX if that is unknown.
+static dur_ns recovery_between(const struct alert *known, const struct alert *a)
+{
+    dur_ns by_sender = sub_saturated(a->starts_at.t, known->ends_at.t);
+    if (!alert_is_resolution(known))
+        return known->is_restored ? DUR_MAX : by_sender; // it may have resolved during the downtime
+    if (a->starts_at.t > known->starts_at.t)
+        return by_sender;
+    return sub_saturated(alert_changed_at(a, TIME_MIN), alert_changed_at(known, TIME_MIN));
+}
+
+// One that has run out is extended too, so that its reminder is the only further page.
+void acks_follow_return(struct acks *acks, const struct alert *known, const struct alert *a)
+{
+    const struct ack *ack = find(acks, a->labels);
+    if (!ack || !ack_covers(ack, known, TIME_MIN) || is_doubted(ack, known))
+        return;
+    if (recovery_between(known, a) <= ACK_RECOVERY_MAX)
+        acks_extend(acks, a);
+    else if (ack_is_followed_by(ack, known)) // a reused startsAt would stay covered
+        acks_resolve(acks, known);
 }
 
 bool acks_merge(struct acks *acks, str records, size_t *ret_changed, struct err *err)
@@ -369,6 +436,16 @@ bool ack_precedes(const struct ack *ack, const struct alert *firing)
 {
     return ack->state == ACK_RESOLVED ||
            (ack->state == ACK_ACTIVE && firing->starts_at.t > ack->started_by);
+}
+
+bool ack_is_followed_by(const struct ack *ack, const struct alert *a)
+{
+    return alert_is_resolution(a) && a->ends_at.t > ack->started_by;
+}
+
+time_ns ack_former_started_by(const struct ack *ack, const struct alert *firing)
+{
+    return ack && ack_precedes(ack, firing) ? ack->started_by : 0;
 }
 
 const struct ack *acks_covering(const struct acks *acks, const struct alert *firing, time_ns now)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// ack.h: acknowledgements. An acknowledgement says that a person has seen an episode (one period of
-// firing) of an alert, and is working on it.
+// ack.h: acknowledgements. An acknowledgement says that a person has seen an outage of an alert,
+// and is working on it. The outage includes short recoveries that no flush has seen.
 //
-//                 the episode resolves
-//   ACK_ACTIVE ──────────────────────► ACK_RESOLVED
-//        └───────────────────────────► ACK_UNDONE
+//                 a flush sees the alert resolved
+//   ACK_ACTIVE ───────────────────────────────────► ACK_RESOLVED
+//        └────────────────────────────────────────► ACK_UNDONE
 //
 // There is one record per label set, and the highest version wins, so peers reach the same state in
 // whatever order they merge records. A record that ends an acknowledgement is kept as long as the
@@ -23,6 +23,7 @@
 #define ACK_DURATION_MAX   DUR_DAYS(30)
 // How long a record outlives its acknowledgement, for the reminder that is then due.
 #define ACK_EXPIRED_KEPT DUR_HOURS(1)
+#define ACK_RECOVERY_MAX DUR_MINUTES(5) // an alert that returns later is a new outage
 
 enum ack_state { ACK_ACTIVE, ACK_UNDONE, ACK_RESOLVED }; // the numbers are stored and gossiped
 
@@ -36,15 +37,16 @@ struct ack {
     str id; // shared by the alerts of one request
     enum ack_state state;
     time_ns version; // the time of the change, or just after the previous version if that is later
-    time_ns ends_at; // when the acknowledgement expires
+    time_ns ends_at; // when it expires; in ACK_RESOLVED, when the alert resolved
     time_ns expires_at; // when the record is dropped
     // starts_at is the startsAt of the acknowledged alert. A firing alert whose startsAt is at most
-    // started_by counts as the same period of firing, since redundant senders (an HA pair) give it
-    // different start times. Both are by the sender's clock.
+    // started_by counts as the same outage, since redundant senders (an HA pair) give it
+    // different start times, and so does each short recovery. Both are by the sender's clock.
     time_ns starts_at, started_by;
     struct ack_author author; // who made this version; for ACK_UNDONE, who undid it
     str comment;
     str record;
+    time_ns doubted_expiry; // see acks_doubt_expiry; neither stored nor gossiped
 };
 
 struct acks;
@@ -74,8 +76,20 @@ void acks_free(struct acks *acks); // after acks_close has called back; NULL is 
 
 // ---- changes -----------------------------------------------------------------------------------
 
+enum ack_effect {
+    ACK_COVERS,
+    ACK_ENDS_WAITS, // a flush has seen the page's outage resolved, so the record is ACK_RESOLVED
+    ACK_HAS_NO_EFFECT,
+};
+
+struct ack_subject {
+    const struct alert *alert;
+    enum ack_effect effect; // not ACK_HAS_NO_EFFECT
+    time_ns starts_at;      // in the page; only for ACK_ENDS_WAITS
+};
+
 struct ack_request {
-    const struct alert *const *alerts; // firing, at most ACK_ALERTS_MAX
+    const struct ack_subject *alerts; // at most ACK_ALERTS_MAX
     size_t alert_count;
     str id;
     time_ns ends_at;
@@ -101,6 +115,14 @@ void acks_cancel(struct acks *acks, const void *owner);
 // Ends the acknowledgement of a resolved alert at once, unless the acknowledged alert started after
 // this resolution.
 void acks_resolve(struct acks *acks, const struct alert *resolved);
+// Replaces acks_resolve for an expiry that a peer might contradict. That expiry never ends the
+// acknowledgement, but a later startsAt after it is a new outage.
+void acks_doubt_expiry(struct acks *acks, const struct alert *expired);
+// Makes an active acknowledgement cover the alert's later startsAt.
+void acks_extend(struct acks *acks, const struct alert *a);
+// Call it when `a` replaces `known`, and fires again or has a later startsAt. The acknowledgement
+// then covers `a` if the recovery was short.
+void acks_follow_return(struct acks *acks, const struct alert *known, const struct alert *a);
 
 // Merges a peer's records. Malformed input changes nothing (ERR_SYNTAX, ERR_LIMIT).
 bool acks_merge(struct acks *acks, str records, size_t *ret_changed, struct err *err);
@@ -115,6 +137,10 @@ const struct ack *acks_find(const struct acks *acks, const struct labels *labels
 // the current period of firing. ack_precedes returns whether it was for an earlier one.
 bool ack_covers(const struct ack *ack, const struct alert *firing, time_ns now);
 bool ack_precedes(const struct ack *ack, const struct alert *firing);
+// Returns whether `a` is a posted resolution of the acknowledged outage, and not of an earlier one.
+bool ack_is_followed_by(const struct ack *ack, const struct alert *a);
+// Returns notify_alert.former_started_by. `ack` may be NULL.
+time_ns ack_former_started_by(const struct ack *ack, const struct alert *firing);
 // Returns the next record in any state, or NULL after the last.
 const struct ack *acks_walk(struct acks *acks, struct map_walk *walk);
 

@@ -70,6 +70,7 @@ export class AckPage {
     everyMs = 5000; // a peer may get the link's episodes late, and does not announce them
     typedName = "";
     rejection = "";
+    hasAnsweredResolved = false; // no card shows that acknowledgement
 
     /** @param {string} token */
     constructor(token) {
@@ -92,6 +93,7 @@ export class AckPage {
         const terms = { createdBy: settings.creator() || UNNAMED, comment: "", endsAt: time.iso(time.now() + DURATION) };
         return attempt(async () => {
             this.rejection = (await api.acknowledgeLinked(this.token, terms)).error ?? "";
+            this.hasAnsweredResolved = Boolean(this.linked.value?.link.waiting);
         }, () => this.load(), (message) => { this.rejection = message; });
     }
 
@@ -107,13 +109,13 @@ export class AckPage {
                 button("Silence…", () => { this.keepName(); silence(card, null, reload); }));
     }
 
-    /** @param {Card} card */
-    viewForm(card) {
-        const name = settings.creator(), open = card.count - card.acknowledged;
+    /** @param {Card | undefined} card @param {number} open the alerts that need an acknowledgement */
+    viewForm(card, open) {
+        const name = settings.creator();
         return h("form.stack", { onsubmit: (event) => { event.preventDefault(); return this.acknowledge(); } },
             h("button.primary", { type: "submit" }, `Acknowledge ${counted(open, "alert")} for ${span(DURATION)}`),
             this.rejection && error("Failed: " + this.rejection),
-            this.viewChoices(card),
+            card && this.viewChoices(card),
             h("p.soft", null,
                 `Stops repeats and escalations for ${open > 1 ? "these alerts" : "this alert"}${name && ", in the name of " + name}. `,
                 "New alerts and resolutions are still notified."),
@@ -123,15 +125,31 @@ export class AckPage {
 
     /** @param {Card} card @param {Linked["link"]} link */
     viewFiring(card, link) {
+        const open = card.count - card.acknowledged + (this.hasAnsweredResolved ? 0 : link.waiting);
         return [
-            card.acknowledged < card.count ? this.viewForm(card) : !link.otherCount &&
+            open > 0 ? this.viewForm(card, open) : !link.otherCount &&
                 verdict("good", "Acknowledged", "Repeats and escalations are stopped. The resolution is still notified."),
-            card.acknowledged === card.count && this.viewChoices(card),
+            open === 0 && this.viewChoices(card),
             viewOthers(link), viewPeerWarning(),
             h("div.lines", null, card.acks.map((ack) =>
                 ackLine(ack, () => this.load(), { what: `${counted(ack.count, "alert")} acknowledged` }))),
             panel(`${counted(card.count, "alert")} firing`,
                 h("ul.lines", null, card.rows.map((row) => viewRow(card, row, () => this.load())), more(card.count - card.rows.length)))];
+    }
+
+    /** @param {Linked["link"]} link @param {number} unknown */
+    viewResolved(link, unknown) {
+        if (this.hasAnsweredResolved) {
+            return [verdict("good", "Acknowledged", "A new outage is notified again."), viewOthers(link)];
+        }
+        if (link.waiting > 0) {
+            return [verdict("warning", "Resolved, but not acknowledged", "An alert that returns soon still escalates."),
+                this.viewForm(undefined, link.waiting), viewOthers(link)];
+        }
+        if (link.refired || link.otherCount) {
+            return [verdict("warning", "This notification is outdated"), viewOthers(link)];
+        }
+        return unknown === 0 && verdict("good", "Nothing to acknowledge", "All alerts of this notification have resolved.");
     }
 
     view() {
@@ -146,9 +164,7 @@ export class AckPage {
                 card && h("p.subjects", null, subjects(card)),
                 h("p.soft", null, `A notification of ${counted(link.count, "firing alert")}, `, time.relative(link.madeAt))),
             card && viewShared(card),
-            card ? this.viewFiring(card, link)
-                : link.refired || link.otherCount ? [verdict("warning", "This notification is outdated"), viewOthers(link)]
-                : unknown === 0 && verdict("good", "Nothing to acknowledge", "All alerts of this notification have resolved."),
+            card ? this.viewFiring(card, link) : this.viewResolved(link, unknown),
             unknown > 0 && verdict("warning", `This peer does not know ${counted(unknown, "alert")} of the notification`,
                 "Such an alert may still be firing on another peer, have resolved a while ago, or belong to a test. This page cannot acknowledge it."),
             viewEnded(link, link.resolved),

@@ -16,17 +16,18 @@ static void broadcast(void *owner, str records)
         channel_broadcast(am->gossip.ack_channel, records);
 }
 
-// Called when an acknowledgement has changed. If it came from a peer, the alert may already have
-// resolved here, and the acknowledgement is then ended at once. A resolution from before the
-// acknowledgement is ignored, because it ended an earlier period of firing.
+// While an acknowledgement was on its way from a peer or to the disk, a flush may have seen its
+// alert resolved.
 static void on_change(void *owner, const struct ack *ack)
 {
     struct am *am = owner;
     const struct alert *a = alerts_find(am->alerts, ack->labels);
     am_history_ack(am, ack);
-    if (am->runtime)
-        dispatcher_ack_changed(am->runtime->dispatcher, ack->labels);
-    if (a && alert_is_resolution(a) && a->ends_at.t > ack->started_by)
+    if (!am->runtime)
+        return;
+    struct dispatcher *d = am->runtime->dispatcher;
+    dispatcher_ack_changed(d, ack->labels);
+    if (a && ack_is_followed_by(ack, a) && dispatcher_has_flushed_resolution(d, a))
         acks_resolve(am->acks, a);
 }
 
@@ -44,12 +45,15 @@ static void on_user_change(void *owner, struct ack *const *acks, size_t count)
                  LOG_STR("created_by", first->author.name), LOG_STR("user", first->author.user));
     } else {
         am->ack_counts.made += count;
-        log_info(&am->log, "Alerts acknowledged", LOG_STR("id", first->id),
-                 LOG_INT("alerts", count), LOG_STR("alertname", name),
-                 LOG_STR("created_by", first->author.name), LOG_STR("user", first->author.user),
-                 LOG_DUR("duration", time_truncate(first->ends_at - first->version + DUR_MS(500),
-                                                   DUR_SECONDS(1))),
-                 LOG_STR("comment", first->comment));
+        for (size_t i = 0; i < count && am->runtime; i++)
+            dispatcher_ack_made(am->runtime->dispatcher, acks[i]);
+        log_info(
+            &am->log, "Alerts acknowledged", LOG_STR("id", first->id), LOG_INT("alerts", count),
+            LOG_STR("alertname", name), LOG_STR("created_by", first->author.name),
+            LOG_STR("user", first->author.user),
+            LOG_DUR("duration", time_truncate(MAX(first->ends_at - first->version, 0) + DUR_MS(500),
+                                              DUR_SECONDS(1))),
+            LOG_STR("comment", first->comment));
     }
     for (size_t i = 0; i < count; i++)
         am_events_put(am, &(struct event){.kind = is_undo ? EVENT_ACK_UNDONE : EVENT_ACKNOWLEDGED,

@@ -116,7 +116,8 @@ void am_history_peer_episode(void *owner, struct alert *copy, time_ns began_at)
 
 void am_history_ack(struct am *am, const struct ack *ack)
 {
-    struct arena *mem = ack->state == ACK_RESOLVED ? NULL : begin_event(am, HISTORY_ACK);
+    bool is_by_user = ack->state != ACK_RESOLVED || ack->author.name.n > 0;
+    struct arena *mem = is_by_user ? begin_event(am, HISTORY_ACK) : NULL;
     if (!mem)
         return;
     history_put(am->history->store,
@@ -125,9 +126,9 @@ void am_history_ack(struct am *am, const struct ack *ack)
                     .subject = ack->labels->fingerprint,
                     .time = ack->version,
                     .labels = history_labels_of(ack->labels, mem),
-                    .outcome = ack->state == ACK_ACTIVE ? S("acknowledged") : S("undone"),
+                    .outcome = ack->state == ACK_UNDONE ? S("undone") : S("acknowledged"),
                     .id = ack->id,
-                    .ends_at = ack->state == ACK_ACTIVE ? ack->ends_at : 0,
+                    .ends_at = ack->state == ACK_UNDONE ? 0 : MAX(ack->ends_at, ack->version),
                     .created_by = ack->author.name,
                     .user = ack->author.user,
                     .comment = ack->comment,

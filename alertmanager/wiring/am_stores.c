@@ -343,11 +343,15 @@ void am_stores_open_waits(struct am *am)
 static void on_episode(void *owner, struct alert *a, struct alert_episode episode)
 {
     struct am *am = owner;
-    if (am_stores_are_closed(am))
-        return;
-    if (am->acks && episode.outcome != OUTCOME_FIRING)
-        acks_resolve(am->acks, a);
-    am_history_episode(am, a, episode);
+    if (!am_stores_are_closed(am))
+        am_history_episode(am, a, episode);
+}
+
+static void on_return(void *owner, const struct alert *known, const struct alert *a)
+{
+    struct am *am = owner;
+    if (am->acks && !am_stores_are_closed(am))
+        acks_follow_return(am->acks, known, a);
 }
 
 void am_stores_open_alerts(struct am *am, const struct config *config)
@@ -361,6 +365,7 @@ void am_stores_open_alerts(struct am *am, const struct config *config)
         .log = am->stores.alert_log,
     });
     alerts_on_episode(am->alerts, on_episode, am);
+    alerts_on_return(am->alerts, on_return, am);
     struct dispatch_restore restore = {
         .budget = am->env->budget,
         .alerts = am->alerts,

@@ -3,8 +3,8 @@
 //
 // An episode is one firing period of a label set. A resolution that a flush has seen separates two
 // episodes. A different startsAt does not, because replicas of a sender disagree about startsAt.
-// The exception is an episode that a person has acknowledged: a later startsAt then begins a new
-// episode, since that person may assume that the outage is over.
+// The exception is an acknowledged episode: a later startsAt that the acknowledgement does not
+// cover begins a new one, so that the person on call is paged before any escalation.
 //
 //          fires          delivered           resolves                delivered
 //   NONE ─────────► OWED ───────────► SENT ──────────────► RESOLVING ───────────► CLOSED
@@ -174,6 +174,12 @@ static inline bool episode_is_delivered(const struct ledger_episode *e)
 static inline bool episode_awaits_resolution(const struct ledger_episode *e)
 {
     return e->state == EPISODE_SENT || e->state == EPISODE_OPEN;
+}
+
+// Returns whether the last flush that had the alert has seen it resolved.
+static inline bool episode_has_resolved(const struct ledger_episode *e)
+{
+    return e->state != EPISODE_NONE && e->state != EPISODE_OWED && !episode_awaits_resolution(e);
 }
 
 // Returns whether the destination may still need a notification about the alert.

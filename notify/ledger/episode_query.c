@@ -19,8 +19,9 @@ bool episode_owes_expiry(const struct ledger_episode *e)
 
 bool episode_is_sent(const struct ledger_episode *e, const struct notify_alert *a)
 {
-    bool is_later_episode = (a->follows_acknowledged || e->was_held) &&
-                            e->starts_at != TIME_UNSET && a->starts_at.t > e->starts_at;
+    bool was_acknowledged = a->former_started_by && e->starts_at <= a->former_started_by;
+    bool is_later_episode = (was_acknowledged || e->was_held) && e->starts_at != TIME_UNSET &&
+                            a->starts_at.t > e->starts_at;
     return e->state == EPISODE_SENT && !is_later_episode;
 }
 

@@ -76,19 +76,16 @@ class Acknowledgements(OnCall):
         self.sink.wait(1, peer="boss", status="firing")
         self.assertEqual(self.acknowledged(am), [])
 
-    def test_an_episode_that_follows_between_two_flushes_is_notified_once(self):
-        config = json.loads(self.config(repeat="1h", escalate_after="1h"))
-        config["route"]["group_interval"] = "3s"
-        peers = self.cluster("ab", json.dumps(config))
+    def test_it_survives_a_recovery_between_two_flushes_on_both_peers(self):
+        peers = self.cluster("ab", self.config(repeat="2h", escalate_after="1h").replace('"1s"', '"1h"'))
         self.fire(peers[0], "h1")
-        self.sink.wait(1, peer="team")
+        wait_for("both peers to know of the page", lambda: all(am.knows_a_notification() for am in peers), alive=peers)
         self.acknowledge(peers[0], "h1")
         wait_for("the other peer to have it", lambda: self.acknowledged(peers[1]))
         self.resolve(peers[0], "h1")
-        self.fire(peers[0], "h1")
-        peers[1].post_alerts([self.firing["h1"]])
-        self.sink.wait(2, peer="team", status="firing")
-        holds("two notifications", lambda: len(self.sink.find(status="firing")) == 2, 4, seen=lambda: self.sink.messages)
+        wait_for("the other peer to have the resolution", lambda: not peers[1].alerts())
+        self.fire(peers[1], "h1")
+        wait_for("both peers to cover the return", lambda: all(self.acknowledged(am) for am in peers), alive=peers)
 
     def test_an_escalation_that_would_be_deduplicated_away_is_rejected(self):
         am = self.single()
@@ -109,18 +106,19 @@ class Acknowledgements(OnCall):
         self.expect_quiet(2)
         alert_again = {**self.firing["h1"], "endsAt": rfc3339(3600)}
         am.post_alerts([alert_again])
+        wait_for("the second page", lambda: self.sink.messages[-1].status == "firing")
         self.acknowledge(am, "h1")
         self.resolve(am, "h1")
-        self.assertEqual(am.alerts(), [])
+        self.sink.wait(2, peer="team", status="resolved")
         am.post_alerts([alert_again])
         self.assertEqual(self.acknowledged(am), [])
 
     def test_an_expiry_ends_it(self):
-        am = self.single(self.config().replace('"1s"', '"1h"'))  # no flush sees it
+        am = self.single(self.config(escalate_after="1h"))
         self.firing["h1"] = alert("Down", 3600, host="h1")
         am.post_alerts([{**self.firing["h1"], "endsAt": rfc3339(3)}])
         self.acknowledge(am, "h1")
-        wait_for("the expiry", lambda: am.alerts() == [])
+        self.sink.wait(1, peer="team", status="resolved")
         am.post_alerts([self.firing["h1"]])
         self.assertEqual(self.acknowledged(am), [])
 

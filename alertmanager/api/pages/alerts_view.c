@@ -155,16 +155,20 @@ static bool is_first_to_receiver(const struct route_list *routes, size_t at)
     return i == at;
 }
 
+static void select_alert(struct alerts_view *s, const struct alert *a)
+{
+    struct labels *labels = labels_ref(a->labels);
+    buf_put(&s->selected, str_from(&labels, sizeof(struct labels *)));
+}
+
 static void add_to_card(struct alerts_view *s, const struct card_row *row)
 {
     struct card *c = card_of(s, row);
     if (!c || !has_room(s, c->count, CARD_BYTES_PER_ALERT))
         return;
     card_add(c, row, acks_covering(s->am->acks, row->alert, s->now));
-    if (s->has_link || (s->as_of && s->only)) {
-        struct labels *labels = labels_ref(row->alert->labels);
-        buf_put(&s->selected, str_from(&labels, sizeof(struct labels *)));
-    }
+    if (s->has_link || (s->as_of && s->only))
+        select_alert(s, row->alert);
 }
 
 // Chooses the row's main route among s->routes.
@@ -266,12 +270,25 @@ static bool counts_as_firing(const struct alerts_view *s, const struct alert *a)
 
 // Returns whether a firing alert is in a later episode than the link shows. An alert can return
 // with the same startsAt, after a resolution or an expiry.
-static bool is_after_link(const struct alerts_view *s, const struct alert *a, time_ns starts_at)
+static bool is_after_link(const struct am *am, const struct alert *a, struct page_times page,
+                          time_ns now)
 {
-    time_ns resolved_at = alerts_merge_state_of(s->am->alerts, a).resolution_seen_at;
-    return time_truncate(a->starts_at.t, DUR_MS(1)) > starts_at ||
-           (resolved_at != TIME_UNSET && resolved_at - DUR_MS(1) >= s->link.made_at) ||
-           alert_changed_at(a, s->now) - LINK_ARRIVAL_MARGIN > MAX(s->link.made_at, starts_at);
+    time_ns resolved_at = alerts_merge_state_of(am->alerts, a).resolution_seen_at;
+    return time_truncate(a->starts_at.t, DUR_MS(1)) > page.starts_at ||
+           (resolved_at != TIME_UNSET && resolved_at - DUR_MS(1) >= page.made_at) ||
+           alert_changed_at(a, now) - LINK_ARRIVAL_MARGIN > MAX(page.made_at, page.starts_at);
+}
+
+bool alerts_view_find_linked(const struct am *am, const struct ack_link_scope *link,
+                             const struct alert *a, time_ns now, struct ack_subject *ret)
+{
+    struct page_times page = {.made_at = link->made_at};
+    if (!ack_link_find(link, a->labels->fingerprint, &page.starts_at))
+        return false;
+    *ret = (struct ack_subject){a, ACK_COVERS, page.starts_at};
+    if (alert_is_resolved(a, now) || is_after_link(am, a, page, now))
+        ret->effect = dispatcher_late_ack_effect(am->runtime->dispatcher, a, page);
+    return true;
 }
 
 // Returns whether the alert's group on its main route or on an escalation is in s->linked_groups.
@@ -301,9 +318,9 @@ static bool visit_groups(struct alerts_view *s, struct labels *labels, bool adds
 
 static void read_other(struct alerts_view *s, const struct alert *a)
 {
-    time_ns starts_at;
-    bool is_covered = ack_link_find(&s->link, a->labels->fingerprint, &starts_at) &&
-                      !is_after_link(s, a, starts_at);
+    struct ack_subject linked;
+    bool is_covered =
+        alerts_view_find_linked(s->am, &s->link, a, s->now, &linked) && linked.effect == ACK_COVERS;
     if (is_covered || alert_is_resolved(a, s->now) || !visit_groups(s, a->labels, false))
         return;
     struct api_alert_status status;
@@ -318,13 +335,17 @@ static void read_other(struct alerts_view *s, const struct alert *a)
 // Returns whether the link covers the alert's current episode, and notes one that has ended.
 static bool read_linked(struct alerts_view *s, const struct alert *a)
 {
-    time_ns starts_at;
-    if (!ack_link_find(&s->link, a->labels->fingerprint, &starts_at))
+    struct ack_subject linked;
+    if (!alerts_view_find_linked(s->am, &s->link, a, s->now, &linked))
         return false;
     visit_groups(s, a->labels, true);
     bool is_firing = !alert_is_resolved(a, s->now);
-    if (is_firing && !is_after_link(s, a, starts_at))
+    if (is_firing && linked.effect == ACK_COVERS)
         return true;
+    if (linked.effect != ACK_HAS_NO_EFFECT) {
+        s->waiting++;
+        select_alert(s, a);
+    }
     s->resolved++;
     s->refired += is_firing;
     if (s->ended_count < VIEW_NAMED_MAX)

@@ -71,10 +71,11 @@ struct alerts_view {
     size_t suppressed, acknowledged; // among the shown alerts
     time_ns read_at; // when the last alert was read; a later request may pass it as `asOf`
     // With the parameter `link`, or with `asOf` and `only`: a reference to the label set of each
-    // alert in that card.
+    // alert in that card, and of those that `waiting` counts.
     struct buf selected;
     size_t resolved;                      // episodes of the link that are known to have ended
     size_t refired;                       // those among them whose alerts fire again
+    size_t waiting;                       // those among them that can still be acknowledged
     struct labels *ended[VIEW_NAMED_MAX]; // references; alerts of the link whose episode has ended
     size_t ended_count;
     // The alerts outside of the link that are neither suppressed nor acknowledged, and share a card
@@ -113,6 +114,10 @@ void alerts_view_done(struct alerts_view *s);
 // Frees an alerts_view.selected that the caller has taken over.
 void alerts_view_selection_done(struct buf *selected);
 bool alerts_view_continue(struct alerts_view *s); // runs one slice; returns true when done
+
+// Returns false if the link does not name the alert. Otherwise *ret has the link's effect on it.
+bool alerts_view_find_linked(const struct am *am, const struct ack_link_scope *link,
+                             const struct alert *a, time_ns now, struct ack_subject *ret);
 
 // Queues the view that the request's parameters describe (pages_alerts.c). on_done is called unless
 // the request fails or is cancelled, and the view is freed afterwards.

@@ -21,9 +21,10 @@ struct card_call { // in the request's arena
     struct buf selected;
     size_t next; // the next index into `selected`
     time_ns as_of;
+    struct ack_link_scope link; // empty for a card
     bool replaces;
     size_t acknowledged_count;
-    const struct alert *batch[ACK_ALERTS_MAX];
+    struct ack_subject batch[ACK_ALERTS_MAX];
 };
 
 static void call_done(void *owner)
@@ -53,17 +54,21 @@ static void respond(struct card_call *c, const struct err *err)
     pages_response_end(r, &w);
 }
 
-// Returns the alert if it has been firing since it was displayed and still needs the
-// acknowledgement, or else NULL.
-static const struct alert *find_episode(const struct card_call *c, const struct labels *labels)
+// Returns whether the alert still needs the acknowledgement. That of a card must have been firing
+// since it was displayed.
+static bool find_subject(const struct card_call *c, const struct labels *labels,
+                         struct ack_subject *ret)
 {
     struct am *am = c->r->am;
     time_ns now = env_now(am->env);
     const struct alert *a = alerts_find(am->alerts, labels);
-    if (!a || alert_is_resolved(a, now) ||
-        time_truncate(alert_changed_at(a, now), DUR_MS(1)) > c->as_of)
-        return NULL;
-    return c->replaces || !acks_covering(am->acks, a, now) ? a : NULL;
+    if (!a || (!c->replaces && acks_covering(am->acks, a, now)))
+        return false;
+    if (alerts_view_find_linked(am, &c->link, a, now, ret))
+        return ret->effect != ACK_HAS_NO_EFFECT;
+    *ret = (struct ack_subject){a, .effect = ACK_COVERS};
+    return !alert_is_resolved(a, now) &&
+           time_truncate(alert_changed_at(a, now), DUR_MS(1)) <= c->as_of;
 }
 
 // Called at the start, and whenever a batch is on the disk.
@@ -79,14 +84,13 @@ static void store_next_batch(void *owner, const struct err *previous)
     }
     c->acknowledged_count += c->request.alert_count;
     c->request.alert_count = 0;
-    while (c->next < count && c->request.alert_count < ACK_ALERTS_MAX) {
-        const struct alert *a = find_episode(c, selected[c->next++]);
-        if (a)
-            c->batch[c->request.alert_count++] = a;
-    }
     if (am_is_stopping(c->r->am))
         err_set(&err, ERR_CANCELED, "shutting down");
-    if (err.code != ERR_NONE || c->request.alert_count == 0 ||
+    while (err.code == ERR_NONE && c->next < count && c->request.alert_count < ACK_ALERTS_MAX) {
+        if (find_subject(c, selected[c->next++], &c->batch[c->request.alert_count]))
+            c->request.alert_count++;
+    }
+    if (c->request.alert_count == 0 ||
         !acks_add(c->r->am->acks, &c->request, store_next_batch, c, &err))
         respond(c, &err);
 }
@@ -119,6 +123,7 @@ static void on_view_done(struct web_request *r, struct alerts_view *s)
     c->selected = s->selected;
     s->selected = (struct buf){0};
     c->as_of = s->as_of;
+    c->link = (struct ack_link_scope){s->link.made_at, arena_str(r->x->mem, s->link.episodes)};
     c->replaces = api_param_bool(&s->query.params, S("replace"), false);
     web_on_cancel(r, call_done, c);
     store_next_batch(c, &err);

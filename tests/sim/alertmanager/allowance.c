@@ -145,7 +145,9 @@ static const struct {
     [ALLOW_OMITTED_IN_EXCHANGE] = {"omitted-in-exchange", POLICY,
         "Replicas are left out until the last batch of an exchange has arrived."},
     [ALLOW_RESOLUTION_ENDS_ACK] = {"resolution-ends-ack", POLICY,
-        "Any sender's resolution ends an acknowledgement."},
+        "Any sender's resolution may end an acknowledgement."},
+    [ALLOW_ACK_OUTLASTS_RECOVERY] = {"ack-outlasts-recovery", POLICY,
+        "An acknowledgement covers the outage after a short recovery that was not notified."},
 
     [ALLOW_WRONG_CLOCK_DUPLICATE] = {"wrong-clock-duplicate", REPEAT_AFTER_FAULT,
         "There are duplicates for as long as a peer's clock is wrong."},

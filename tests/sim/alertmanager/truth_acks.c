@@ -2,7 +2,8 @@
 // When episodes were acknowledged, by the rules of docs/reference/acknowledgements.md.
 #include "tests/sim/alertmanager/truth.h"
 
-#define NOTICE_TIME DUR_SECONDS(10) // by then a peer has seen that an acknowledgement ran out
+#define NOTICE_TIME  DUR_SECONDS(10) // by then a peer has seen that an acknowledgement ran out
+#define RECOVERY_MAX DUR_MINUTES(5)
 
 struct subject { // one alert of one acknowledgement
     struct truth *t;
@@ -96,7 +97,38 @@ static bool may_continue(const struct subject *s, size_t episode)
     return false;
 }
 
-// It may cover the episodes that the peer may have taken for firing, and no later one.
+// Whether a peer has notified the resolution between the episode and the next, and all others have
+// learned of that.
+static bool was_resolution_notified(const struct subject *s, size_t episode)
+{
+    const struct truth *t = s->t;
+    const struct truth_episode *e = &t->alerts[s->alert].episodes[episode];
+    struct period since = {s->ack->post.sent_at, e[1].possibly.until};
+    history_each_fault (f, t->history) {
+        bool separates =
+            fault_is_interruption(f) || fault_stops_replication(f) || f->kind == FAULT_PARTITION;
+        if (separates && period_overlaps(period_widen(f->period, REJOIN_TIME), since))
+            return false;
+    }
+    for (const struct notification *n = t->history->first; n; n = n->next) {
+        if (n->alerts[s->alert].status == AS_RESOLVED && n->at > e->last_start &&
+            n->at > MAX(e->surely.until, s->ack->post.answered_at + t->spread.relay_time) &&
+            n->at < e[1].possibly.from)
+            return true;
+    }
+    return false;
+}
+
+static bool may_survive_recovery(const struct subject *s, size_t episode)
+{
+    const struct truth_episode *e = &s->t->alerts[s->alert].episodes[episode];
+    dur_ns recovery = e->possibly.from - s->t->plan->backdating - e[-1].possibly.until;
+    return recovery <= RECOVERY_MAX && !was_resolution_notified(s, episode - 1) &&
+           allows(s->t, ALLOW_ACK_OUTLASTS_RECOVERY);
+}
+
+// It may cover the episodes that the peer may have taken for firing, and those after a short
+// recovery that nobody was told of.
 static void add_possibly(const struct subject *s)
 {
     struct truth_alert *a = &s->t->alerts[s->alert];
@@ -105,7 +137,8 @@ static void add_possibly(const struct subject *s)
     bool is_covered = false;
     for (size_t i = 0; i < a->episode_count; i++) {
         struct truth_episode *e = &a->episodes[i];
-        is_covered = period_overlaps(e->possibly, handled) || (is_covered && may_continue(s, i));
+        is_covered = period_overlaps(e->possibly, handled) || i == s->ack->episodes[s->alert] ||
+                     (is_covered && (may_survive_recovery(s, i) || may_continue(s, i)));
         if (is_covered)
             periods_add(&e->may_be_acknowledged,
                         (struct period){handled.from, MIN(until, e->possibly.until)});
@@ -124,8 +157,8 @@ static mono_ns replaced_at(const struct subject *s, const struct api_call *other
     return other->outcome == CALL_VOID || is_earlier ? FOREVER : other->sent_at;
 }
 
-// Any sender's resolution ends it, also one that its peer learns of later, and so does an expiry on
-// any peer.
+// A flush may see any sender's resolution, also one that its peer learns of later, or an expiry on
+// any peer. sim_answers demands that the acknowledgement survives otherwise.
 static mono_ns resolved_at(const struct subject *s, const struct truth_episode *e)
 {
     const struct truth *t = s->t;

@@ -58,7 +58,7 @@ static void begin(struct world *w, const char *config, const char *failing, int 
 
 static void end(struct world *w)
 {
-    struct acks *acks = (struct acks *)w->options.acks;
+    struct acks *acks = w->options.acks;
     acks_close(acks, on_ack_stored, NULL);
     fake_env_settle(&w->fake);
     acks_free(acks);
@@ -72,17 +72,17 @@ static const struct alert *first_alert(struct world *w)
 
 static void acknowledge_until(struct world *w, int seconds)
 {
-    const struct ack_request request = {.alerts = &(const struct alert *){first_alert(w)},
+    const struct ack_request request = {.alerts = &(struct ack_subject){.alert = first_alert(w)},
                                         .alert_count = 1,
                                         .id = S("id"),
                                         .ends_at = w->epoch + DUR_SECONDS(seconds)};
-    assert_true(acks_add((struct acks *)w->options.acks, &request, on_ack_stored, NULL, NULL));
+    assert_true(acks_add(w->options.acks, &request, on_ack_stored, NULL, NULL));
 }
 
 static void undo_ack(struct world *w)
 {
-    assert_true(acks_undo((struct acks *)w->options.acks, S("id"), NULL, (struct ack_author){0},
-                          on_ack_stored, NULL, NULL));
+    assert_true(acks_undo(w->options.acks, S("id"), NULL, (struct ack_author){0}, on_ack_stored,
+                          NULL, NULL));
 }
 
 static void fire_at(struct world *w, const char *labels, double seconds)
@@ -391,7 +391,7 @@ static void an_undo_does_not_restore_the_wait_of_a_former_episode(UNUSED void **
     run_until(&w, 15);
     waits_visit(w.options.waits, labels_xxh64(first_alert(&w)->labels), copy_wait, &former);
     resolve_at(&w, "n=1", 20);
-    acks_resolve((struct acks *)w.options.acks, first_alert(&w));
+    acks_resolve(w.options.acks, first_alert(&w));
 
     fire_at(&w, "n=1", 200);
     acknowledge_until(&w, 1000);
@@ -432,7 +432,7 @@ static void an_acknowledged_alert_that_returns_gets_the_whole_wait(UNUSED void *
         run_until(&w, cases[i].resolves_s - 5);
         acknowledge_until(&w, 1000);
         resolve_at(&w, "n=1", cases[i].resolves_s);
-        acks_resolve((struct acks *)w.options.acks, first_alert(&w));
+        acks_resolve(w.options.acks, first_alert(&w));
         fire_at(&w, "n=1", cases[i].resolves_s + 1);
         run_until(&w, 300);
         check_lead(&w, cases[i].want);
@@ -450,7 +450,7 @@ static void a_silence_does_not_hide_that_an_episode_was_acknowledged(UNUSED void
     run_until(&w, 20.5);
     silence_until(&w, 25);
     resolve_at(&w, "n=1", 30);
-    acks_resolve((struct acks *)w.options.acks, first_alert(&w));
+    acks_resolve(w.options.acks, first_alert(&w));
     fire_at(&w, "n=1", 35);
     run_until(&w, 300);
     check_lead(&w, "120.0: q 1; ");
@@ -470,7 +470,7 @@ static void no_wait_begins_while_the_resolution_is_under_way(UNUSED void **state
         run_until(&w, 20);
         silence_until(&w, 0);
         const struct alert resolved = {.labels = first_alert(&w)->labels, .ends_at.t = w.fake.now};
-        acks_resolve((struct acks *)w.options.acks, &resolved);
+        acks_resolve(w.options.acks, &resolved);
         dispatcher_ack_changed(w.dispatcher, resolved.labels); // as for a peer's record
         resolve_at(&w, "n=1", 20.5);
         fire_at(&w, "n=1", 70);
@@ -491,7 +491,7 @@ static void flapping_escalates_after_an_acknowledgement_has_run_out(UNUSED void 
         fire_at(&w, "n=1", at);
     }
     run_until(&w, 300);
-    check_lead(&w, "90.0: q 1; "); // with the page for its current outage
+    check_lead(&w, "70.0: q 1; "); // a wait after the reminder
     end(&w);
 }
 

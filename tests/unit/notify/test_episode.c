@@ -272,7 +272,7 @@ static struct notify_alert alert_of(const char *text)
                                  .only_for = has_word(text, "rerouted") ? &record : NULL,
                                  .is_cut = has_word(text, "cut"),
                                  .is_overdue = has_word(text, "overdue"),
-                                 .follows_acknowledged = has_word(text, "follows"),
+                                 .former_started_by = has_word(text, "follows") ? TIME_MAX : 0,
                                  .evidence = choice(text, EVIDENCE, ARRAY_LEN(EVIDENCE)),
                                  .mute = choice(text, MUTES, ARRAY_LEN(MUTES)),
                                  .role = choice(text, ROLES, ARRAY_LEN(ROLES))};

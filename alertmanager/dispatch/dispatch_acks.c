@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+// Relates acknowledgements to what people have been sent.
+//
+// The invariant: an acknowledgement covers no outage that begins after a flush has seen its alert
+// resolved. Before that flush, no notification can have reported the recovery.
+#include "alertmanager/dispatch/dispatch_internal.h"
+
+#define LINK_TIME_ERROR DUR_MS(100) // a link's time is cut to milliseconds, and may be a peer's
+
+// ---- the end of an acknowledgement -------------------------------------------------------------
+
+static bool has_notified(const struct group *g, const struct alert *a)
+{
+    const struct ledger_record *r;
+    for (size_t i = 0; (r = group_next_record(g, &i)) != NULL;) {
+        if (episode_is_open(ledger_episode(r, labels_xxh64(a->labels))))
+            return true;
+    }
+    return false;
+}
+
+static bool has_ordinary_route(const struct dispatcher *d, const struct alert *a)
+{
+    for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
+        if (!route_has_wait(entry_route(m)))
+            return true;
+    }
+    return false;
+}
+
+void group_end_ack(const struct group *g, const struct alert *resolved)
+{
+    const struct dispatcher *d = g->dispatcher;
+    if (!acks_find(d->opt.acks, resolved->labels))
+        return;
+    // A level is flushed while it waits, too. It then leaves the end to the person on call's flush.
+    if (g->notify.has_wait && !has_notified(g, resolved) && has_ordinary_route(d, resolved))
+        return;
+    if (!alert_is_resolution(resolved) && alerts_reach(d->opt.alerts) == REACH_SOME)
+        acks_doubt_expiry(d->opt.acks, resolved); // another peer may be getting the resends
+    else
+        acks_resolve(d->opt.acks, resolved);
+}
+
+// ---- what has become of a page -----------------------------------------------------------------
+
+struct page_search {
+    const struct dispatcher *dispatcher;
+    const struct alert *alert;
+    struct page_times page;
+    bool is_latest;           // some destination has got no page for a later outage
+    bool has_seen_resolution; // by a flush that ends acknowledgements
+    bool has_wait;            // at some level
+};
+
+static bool is_latest_page(const struct ledger_episode *e, struct page_times page)
+{
+    if (episode_is_unsent(e))
+        return false;
+    // "Resolved" has the startsAt of the last outage, even if that got no page.
+    if (e->state == EPISODE_CLOSED && e->is_unlisted)
+        return true;
+    // The time distinguishes two outages that have one startsAt.
+    if (!episode_has_resolved(e) && sub_saturated(e->at, page.made_at) > LINK_TIME_ERROR)
+        return false;
+    return e->starts_at < add_saturated(page.starts_at, DUR_MS(1));
+}
+
+static void read_episode(struct page_search *s, const struct route *route,
+                         const struct ledger_episode *e)
+{
+    bool is_of_other_outage = episode_is_unsent(e) || e->starts_at < s->page.starts_at;
+    if (route_has_wait(route) && is_of_other_outage) // the level has not notified this one
+        return;
+    s->is_latest |= is_latest_page(e, s->page);
+    s->has_seen_resolution |= episode_has_resolved(e);
+}
+
+// The alert may have left the route's group, and that group may be gone. Its records stay.
+static void read_route(struct page_search *s, const struct route *route)
+{
+    const struct dispatcher_options *opt = &s->dispatcher->opt;
+    defer(labels_unref_p) struct labels *labels =
+        route_group_labels(route, opt->labels, s->alert->labels);
+    const struct group *g = dispatcher_find(s->dispatcher, route, labels);
+    s->has_wait |= g && g->escalation && g->escalation->since != MONO_NEVER;
+    defer(buf_done) struct buf group_key = {0};
+    buf_put_group_key(&group_key, route, labels);
+    const struct notify_group former = {.group_key = buf_str(&group_key)};
+    for (size_t i = 0; i < route->receiver->integration_count; i++) {
+        const struct integration *in = route->receiver->integrations[i];
+        const struct notify_log_key key = notify_log_key_of(&former, in);
+        const struct ledger_record *r =
+            g ? group_record(g, i) : ledger_find(opt->ledger, &key, in->destination);
+        read_episode(s, route, ledger_episode(r, labels_xxh64(s->alert->labels)));
+    }
+}
+
+static struct page_search search_page(const struct dispatcher *d, const struct alert *a,
+                                      struct page_times page)
+{
+    struct group_entry *placement = placement_find(d, a->labels);
+    struct page_search s = {d, a, page, .has_seen_resolution = !placement};
+    for (struct group_entry *m = placement; m; m = entry_next(m))
+        read_route(&s, entry_route(m));
+    return s;
+}
+
+bool dispatcher_has_flushed_resolution(const struct dispatcher *d, const struct alert *resolved)
+{
+    const struct page_times page = {resolved->starts_at.t, TIME_MAX};
+    return dispatcher_is_loaded(d) && search_page(d, resolved, page).has_seen_resolution;
+}
+
+enum ack_effect dispatcher_late_ack_effect(const struct dispatcher *d, const struct alert *a,
+                                           struct page_times page)
+{
+    const struct page_search s = search_page(d, a, page);
+    if (!s.is_latest)
+        return ACK_HAS_NO_EFFECT;
+    time_ns now = env_now(d->opt.env);
+    const struct ack *ack = acks_find(d->opt.acks, a->labels);
+    if (ack && ack_covers(ack, a, now)) // it has ended the wait, and may still be prolonged
+        return alert_is_resolved(a, now) ? ACK_HAS_NO_EFFECT : ACK_COVERS;
+    if (!s.has_wait)
+        return ACK_HAS_NO_EFFECT;
+    // The page was answered before, and the next outage is owed one of its own.
+    if (ack && ack_precedes(ack, a) && page.starts_at <= ack->started_by &&
+        a->starts_at.t > ack->started_by)
+        return ACK_HAS_NO_EFFECT;
+    return s.has_seen_resolution ? ACK_ENDS_WAITS : ACK_COVERS;
+}
+
+// ---- changes -----------------------------------------------------------------------------------
+
+void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels)
+{
+    each_group_entry (m, placement_find(d, labels)) {
+        if (m->group->escalation)
+            m->group->escalation->ack_changed_at = env_mono(d->opt.env);
+        waits_check_soon(m->group);
+    }
+    dispatcher_muting_changed(d);
+}
+
+// The alert may have returned while the acknowledgement was being written.
+static void cover_return(struct dispatcher *d, const struct ack *made)
+{
+    const struct alert *a = alerts_find(d->opt.alerts, made->labels);
+    if (!a || a->starts_at.t <= made->started_by)
+        return;
+    const struct page_search s = search_page(d, a, (struct page_times){made->started_by, TIME_MAX});
+    if (s.is_latest && !s.has_seen_resolution)
+        acks_extend(d->opt.acks, a);
+}
+
+void dispatcher_ack_made(struct dispatcher *d, const struct ack *made)
+{
+    cover_return(d, made);
+    each_group_entry (m, placement_find(d, made->labels)) {
+        if (m->group->escalation)
+            escalation_end_wait(m->group, made->labels);
+    }
+}
