@@ -118,14 +118,14 @@ paths:
     post:
       operationId: postAcknowledgements
       summary: Acknowledge alerts (Tocsin only)
-      description: Stops repeat notifications and escalations until the alert resolves or the acknowledgement expires.
+      description: Stops repeat notifications and escalations until a flush sees the alert resolved, or the acknowledgement expires.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/PostableAcknowledgement'}}}}
       responses:
         '200':
           description: The acknowledgement is on disk, or shortens an earlier one and is written when the disk is back.
           content: {application/json: {schema: {$ref: '#/components/schemas/AcknowledgementCreated'}}}
         '400': {description: The request is invalid., content: {application/json: {schema: {type: string}}}}
-        '409': {description: None of the alerts is firing on this peer., content: {application/json: {schema: {type: string}}}}
+        '409': {description: None of the alerts fires or can still escalate on this peer., content: {application/json: {schema: {type: string}}}}
         '413': {description: The body is too large., content: {application/json: {schema: {type: string}}}}
         '500': {description: The acknowledgement could not be stored., content: {application/json: {schema: {type: string}}}}
         '503': {description: 'Memory is short, or this peer cannot read its acknowledgements.', content: {application/json: {schema: {type: string}}}}
@@ -562,7 +562,7 @@ components:
       required: [labels, startsAt]
       properties:
         labels: {type: object, additionalProperties: {type: string}, description: All labels of the alert.}
-        startsAt: {type: string, format: date-time, description: The alert is skipped if it started after this time.}
+        startsAt: {type: string, format: date-time, description: An alert that started later is skipped unless it can still escalate and has had no later page.}
     AcknowledgementCreated:
       type: object
       description: The result of acknowledging alerts.
@@ -571,7 +571,7 @@ components:
         id: {type: string}
         endsAt: {type: string, format: date-time}
         acknowledged: {type: integer, description: Number of alerts that were acknowledged.}
-        skipped: {type: integer, description: 'Number of alerts that do not fire, or started later.'}
+        skipped: {type: integer, description: 'Number of alerts that do not fire or started later, and whose page can no longer be acknowledged.'}
         unsupportedPeers:
           type: array
           items: {type: string}
