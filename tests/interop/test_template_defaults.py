@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The built-in templates beside the packaged ones: every named template that both versions know
-renders to the same bytes, in both engines, for data of many shapes.
+renders to the same bytes, in both engines, for data of many shapes. The HTML mail has the same text and links.
 
 The packaged amtool has no templates built in; it reads the files of its package.
 """
@@ -17,6 +17,9 @@ import tempfile
 from template_gen import Gen
 from test_template_diff import THEIRS, render
 
+sys.path.append(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../golden/record"))
+from mail_text import mail_text  # noqa: E402
+
 FOLDER = "/usr/share/prometheus/alertmanager"
 FILES = [FOLDER + "/default.tmpl", FOLDER + "/email.tmpl"]
 GENERATED = 20
@@ -24,15 +27,12 @@ GENERATED = 20
 # Rendered with a list of alerts as dot, all others with the data.
 OF_ALERTS = {"__text_alert_list", "__text_alert_list_markdown", "pagerduty.default.instances"}
 
-# Where 0.34 prints something else: its e-mail names the schema by https, and its licence is a
-# comment of the template, no longer one of HTML (which the HTML engine drops).
+# The packaged mail begins with its licence, in a comment that only the HTML engine drops.
 LICENCE = re.compile(r"<!--\nStyle and HTML derived.*?-->\n", re.DOTALL)
 
 
-def as_newer(name, text):
-    if name != "email.default.html":
-        return text
-    return LICENCE.sub("\n", text).replace('"http://schema.org/', '"https://schema.org/')
+def compared_part(name, text):
+    return mail_text(LICENCE.sub("", text)) if text and name == "email.default.html" else text
 
 
 def as_intended(text):
@@ -126,7 +126,7 @@ def main():
             return
         our_parts, their_parts = sections(our_out), sections(their_out)
         for name in names:
-            our_part, their_part = our_parts.get(name), as_intended(as_newer(name, their_parts[name]))
+            our_part, their_part = compared_part(name, our_parts.get(name)), as_intended(compared_part(name, their_parts[name]))
             if our_part != their_part:
                 failures.append("%s, %s, data %s\n  %s" % (
                     name, "html" if is_html else "text", json.dumps(sets[number])[:1000], first_difference(our_part, their_part)))

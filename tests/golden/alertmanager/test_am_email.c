@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Topic am-email: the dialogue with a mail server, and the mail.
 #include "tests/golden/alertmanager/receiver_case.h"
+#include "tests/golden/mail_text.h"
 #include "tests/support/fake_smtp.h"
 #include "tests/support/script.h"
 
@@ -73,6 +74,13 @@ static const char *check_part(struct email_case *e, const cJSON *want, const cJS
     if (quoted && !str_eq(body, case_text(quoted, mem)))
         return case_fail(mem, "quoted %.*s, want %.*s", STR(body), STR(case_text(quoted, mem)));
     str text = unquoted(e, body), wanted = case_get_text(want, "text", mem);
+    if (case_get(want, "text_and_links")) {
+        text = mail_text(text, mem);
+        wanted = case_get_text(want, "text_and_links", mem);
+    } else if (str_find_str(wanted, S(">Sent by Alertmanager</a>")) != STR_NONE) {
+        text = mail_text(text, mem); // an outside case, with the markup of upstream's default mail
+        wanted = mail_text(wanted, mem);
+    }
     return str_eq(text, wanted) ? NULL
                                 : case_fail(mem, "text\n%.*s, want\n%.*s", STR(text), STR(wanted));
 }

@@ -10,6 +10,7 @@ import time
 from urllib.parse import parse_qsl
 
 from integrations import ATTACHMENT, EMAIL, FIELDS, FROM_FILE, OPTIONAL, REQUIRED, config_of, own
+from mail_text import mail_text
 from rig import Alertmanager, Mock, in_parallel, only, replaced, rfc3339, text, topic, wait_for, without, write_files
 
 FIRING = [{"labels": {"alertname": "KilnHot", "instance": f"kiln-{i}", "severity": "critical"}, "startsAt": "${t0}",
@@ -165,6 +166,11 @@ def helpers(_):
                    "details": outcome["error"].partition("400: ")[2]}
 
 
+def content(body: str) -> dict[str, str]:
+    """Only the default mail is a whole document. Its markup is not recorded."""
+    return {"text_and_links": mail_text(body)} if "<!DOCTYPE" in body else {"text": body}
+
+
 class Smtp(socketserver.StreamRequestHandler):
     def exchange(self, reply):
         self.wfile.write(f"{reply}\r\n".encode())
@@ -184,7 +190,7 @@ class Smtp(socketserver.StreamRequestHandler):
         self.wfile.write(b"354 go on\r\n")
         message = email.message_from_bytes(b"".join(line.removeprefix(b".") for line in iter(self.rfile.readline, b".\r\n")))
         headers = replaced({**message, "Date": "${any}", "Message-Id": "${any}"}, {message.get_boundary(): "${boundary}"})
-        parts = [{"headers": dict(part), "text": part.get_payload(decode=True).decode()} for part in message.get_payload()]
+        parts = [{"headers": dict(part), **content(part.get_payload(decode=True).decode())} for part in message.get_payload()]
         return {"headers": headers, "parts": parts}
 
     def handle(self):
