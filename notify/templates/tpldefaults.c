@@ -34,17 +34,16 @@
     "{{ range .Annotations.SortedPairs }}" indent "- {{ .Name }} = {{ .Value }}\n{{ end }}" gap    \
     "Source: {{ .GeneratorURL }}\n{{ end }}"
 
-// Sets $priority from the highest severity among the Firing or Resolved alerts.
-#define PRIORITY_OF(which)                                                                         \
-    "{{ range .Alerts." which " }}{{ $severity := index .Labels \"severity\" }}"                   \
-    "{{ if eq $severity \"critical\" }}{{ $priority = \"High\" }}"                                 \
-    "{{ else if and (eq $severity \"warning\") (ne $priority \"High\") }}"                         \
-    "{{ $priority = \"Medium\" }}"                                                                 \
-    "{{ else if and (eq $severity \"info\") (eq $priority \"\") }}{{ $priority = \"Low\" }}"       \
-    "{{ end }}{{ end }}"
-#define PRIORITY                                                                                   \
-    "{{ $priority := \"\" }}" PRIORITY_OF("Firing") "{{ if eq $priority \"\" }}" PRIORITY_OF(      \
-        "Resolved") "{{ end }}{{ $priority }}"
+// The highest known severity of the firing alerts decides, or else that of the resolved ones. Each
+// search runs only while $found is empty.
+#define SEARCH(which, severity, priority)                                                          \
+    "{{ if not $found }}{{ range .Alerts." which " }}"                                             \
+    "{{ if eq (index .Labels \"severity\") \"" severity "\" }}"                                    \
+    "{{ $found = \"" priority "\" }}{{ break }}{{ end }}{{ end }}{{ end }}"
+#define SEARCHES(which)                                                                            \
+    SEARCH(which, "critical", "High")                                                              \
+    SEARCH(which, "warning", "Medium") SEARCH(which, "info", "Low")
+#define PRIORITY "{{ $found := \"\" }}" SEARCHES("Firing") SEARCHES("Resolved") "{{ $found }}"
 
 // A shortened notification may be firing and list only resolved alerts. It then shows no count.
 #define SUBJECT_TEXT                                                                               \
