@@ -44,6 +44,7 @@ function(tocsin_install component)
     tocsin_install_output(${of} completion-script-fish share/fish/vendor_completions.d/${program}.fish)
   endforeach()
   install(FILES LICENSE DESTINATION share/doc/${package} RENAME copyright COMPONENT ${component})
+  install(FILES NOTICE DESTINATION share/doc/${package} COMPONENT ${component})
 
   # Texts name the prefix, which `cmake --install --prefix` may change. What is in etc stays as its
   # admin left it.

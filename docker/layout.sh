@@ -42,6 +42,7 @@ rm -rf "$root"/usr/share/zoneinfo/{right,posix}
 
 cp -L /etc/os-release "$root/etc/"
 cp LICENSE "$root/licenses/tocsin"
+cp NOTICE "$root/licenses/NOTICE"
 cp -a /usr/share/common-licenses "$root/usr/share/" # the copyright files refer to these
 for library in "${!libraries[@]}" "$busybox" /usr/share/zoneinfo /etc/ssl/certs; do
     case $library in

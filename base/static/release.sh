@@ -70,7 +70,8 @@ make_tarball() {
     for program in "${PROGRAMS[@]}"; do
         "${CPU[$arch]}-linux-gnu-strip" -o "$dist/$directory/$program" "$build/bin/$program"
     done
-    cp -r LICENSE base/static/NOTICE "$build/libraries/licenses" "$dist/$directory/"
+    cp -r LICENSE "$build/libraries/licenses" "$dist/$directory/"
+    cat NOTICE base/static/NOTICE >"$dist/$directory/NOTICE"
     cp "$build/libraries/contents.txt" "$dist/$directory/LIBRARIES.txt"
     pack "$directory"
 }

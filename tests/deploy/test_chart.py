@@ -81,8 +81,15 @@ class Chart(unittest.TestCase):
         copy = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(ROOT / "docker", copy / "docker")
         (copy / "base").symlink_to(ROOT / "base")
+        shutil.copy(ROOT / "NOTICE", copy)
         run(copy / "docker/render.sh")
         run("diff", "--recursive", "--unified", ROOT / "docker", copy / "docker")
+
+    def test_the_package_has_the_notice(self):
+        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        run("helm", "package", "docker/chart", "--destination", directory)
+        packed = run("tar", "--extract", "--to-stdout", "--file", *directory.glob("*.tgz"), "tocsin/NOTICE")
+        self.assertEqual(packed, (ROOT / "NOTICE").read_text())
 
     def test_files_stay_text(self):
         rules = "groups: [{name: g, rules: [{alert: A, expr: up, annotations: {a: '{{ $labels.job }}'}}]}]\n"

@@ -40,6 +40,11 @@ class Images(unittest.TestCase):
             container, entry = self.container(program)
             self.assertIn(commit, run("buildah", "run", container, "--", "sh", "-c", f"{entry[0]} --version 2>&1"))
 
+    def test_every_image_has_the_notice(self):
+        for program in ("alertmanager", "vmalert", "vmalert-tool"):
+            root = self.root(self.container(program)[0])
+            self.assertEqual((root / "licenses/NOTICE").read_text(), (ROOT / "NOTICE").read_text())
+
     def test_scanners_find_every_library(self):
         for program in ("alertmanager", "vmalert"):
             root = self.root(self.container(program)[0])

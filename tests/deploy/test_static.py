@@ -67,6 +67,11 @@ class Static(unittest.TestCase):
             for program in PROGRAMS:
                 self.assertNotRegex(run("readelf", "--program-headers", "--dynamic", directory / program), "INTERP|NEEDED")
 
+    def test_every_tarball_has_both_notices(self):
+        for directory in self.unpacked.values():
+            for notice in ("NOTICE", "base/static/NOTICE"):
+                self.assertIn((ROOT / notice).read_text(), (directory / "NOTICE").read_text())
+
     def test_the_programs_are_hardened(self):
         marks = {"amd64": ("x86_64", "endbr64", r"orq +\$0x0,\(%rsp\)"),
                  "arm64": ("aarch64", "paciasp", r"str\txzr, \[sp, #1024\]")}

@@ -11,6 +11,7 @@ import unittest
 from harness import Process, World, free_port, request, wait_for
 
 LIB = "lib/systemd/system/"
+NOTICE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../NOTICE")
 
 
 def complete(script, program, *words):
@@ -52,6 +53,10 @@ class Install(unittest.TestCase):
         process = Process(self.world, name, argv, ours=True).start()
         wait_for(name, lambda: request("GET", address, path).status == 200, alive=[process])
         return process
+
+    def test_both_packages_have_the_notice(self):
+        for package in ("tocsin-alertmanager", "tocsin-vmalert"):
+            self.assertEqual(self.read(f"share/doc/{package}/NOTICE"), self.read(NOTICE))
 
     def test_units_are_in_order(self):
         if not shutil.which("systemd-analyze"):

@@ -80,6 +80,9 @@ is "amtool" "$(amtool --version)" "tocsin version"
 is "Debian's amtool" "$(amtool.debian --version 2>&1)" "version 0.25"
 is "vmalert" "$(vmalert -version)" "vmalert-tocsin"
 [ -x /usr/bin/vmalert.debian ]
+for package in tocsin-alertmanager tocsin-vmalert; do
+    is "$package" "$(dpkg --listfiles $package)" "/usr/share/doc/$package/NOTICE"
+done
 
 systemd-analyze verify --man=no /lib/systemd/system/{alertmanager.service,alertmanager.socket,vmalert.service}
 echo "ok: systemd-analyze verify"
