@@ -194,5 +194,6 @@ void advertise_warn(struct cluster *c, const struct addr *advertise)
     log_warn(&c->log, "this node advertises itself on an unroutable address",
              LOG_STR("addr", buf_str(&addr)));
     log_warn(&c->log, "this node will be unreachable in the cluster");
-    log_warn(&c->log, "provide --cluster.advertise-address as a routable IP address or hostname");
+    log_warn(&c->log,
+             "provide --cluster.advertise-address with an address that the other peers can reach");
 }

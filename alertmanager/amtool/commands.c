@@ -5,7 +5,8 @@
     "Command-line client for Alertmanager: alerts, silences, acknowledgements, history and "       \
     "configuration.\n\nDefaults for flags are read from $HOME/.config/amtool/config.yml and "      \
     "/etc/amtool/config.yml, one \"name: value\" per line, for instance alertmanager.url, "        \
-    "author, require-comment, output, date.format or http.config.file."
+    "author, require-comment, output, date.format or http.config.file."                            \
+    "\n\nTocsin's Alertmanager serves the manual at /manual/."
 
 // ---- the commands ------------------------------------------------------------------------------
 

@@ -134,14 +134,16 @@ static void warn_of_intervals(void *owner, const struct route *r)
         return;
     if (r->repeat_interval > am->opt.data_retention)
         log_warn(&am->log,
-                 "repeat_interval is greater than the data retention period. It can lead to "
-                 "notifications being repeated more often than expected.",
+                 "repeat_interval is greater than the data retention period. A repeat may come "
+                 "early, once its notification log entry expires. Raise --data.retention; see "
+                 "reference/alertmanager-config.md#route in the manual.",
                  LOG_DUR("repeat_interval", r->repeat_interval),
                  LOG_DUR("retention", am->opt.data_retention), LOG_STR("route", r->key));
     if (r->repeat_interval < r->group_interval)
         log_warn(&am->log,
-                 "repeat_interval is less than group_interval. Notifications will not repeat until "
-                 "the next group_interval.",
+                 "repeat_interval is less than group_interval. Repeats are sent only at a flush, "
+                 "so group_interval applies instead; see reference/alertmanager-config.md#route in "
+                 "the manual.",
                  LOG_DUR("repeat_interval", r->repeat_interval),
                  LOG_DUR("group_interval", r->group_interval), LOG_STR("route", r->key));
 }

@@ -210,7 +210,8 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
     return (struct flags){
         .style = FLAGS_KINGPIN,
         .program = program,
-        .about = "Groups, deduplicates and routes alerts, and notifies their receivers.",
+        .about = "Groups, deduplicates and routes alerts, and notifies their receivers. A running "
+                 "server has the manual at /manual/.",
         .items = copy,
         .count = ARRAY_LEN(items),
     };

@@ -217,8 +217,8 @@ static void probe_failed(struct swim *s)
     target->packet_path = PACKETS_FAIL;
     if (p->is_reached_over_tcp) {
         log_warn(&s->log,
-                 "Was able to connect to a member over TCP but UDP probes failed, network may be "
-                 "misconfigured",
+                 "Was able to connect to a member over TCP but UDP probes failed, so check that "
+                 "the cluster port is open for UDP",
                  LOG_STR("peer", target->name));
         s->awareness = awareness_add(s->awareness, -1);
         return;

@@ -149,7 +149,8 @@ static bool inherit(struct yaml_binder *b, const struct config_global *g, void *
     if (has_token(c) && http->authorization)
         return yaml_fail(b, "http authorization can't be set when using Slack App tokens");
     if ((c->update_message || c->post_updates_to_thread) && is_webhook(c))
-        return yaml_fail(b, "%s can only be used with bot tokens. api_url must be set to " POST_URL,
+        return yaml_fail(b,
+                         "%s can only be used with bot tokens. Use one, with the api_url " POST_URL,
                          c->update_message ? "update_message" : "post_updates_to_thread");
     return true;
 }

@@ -27,8 +27,8 @@ static bool check(struct yaml_binder *b, UNUSED const struct yaml_node *node, vo
     if (c->chat_id != 0 && c->chat_id_file.n > 0)
         return yaml_fail(b, "at most one of chat_id & chat_id_file must be configured");
     return is_parse_mode(c->parse_mode) ||
-           yaml_fail(b, "unknown parse_mode on telegram_config, must be Markdown, MarkdownV2, HTML "
-                        "or empty string");
+           yaml_fail(b, "unknown parse_mode on telegram_config, choose HTML, MarkdownV2, Markdown, "
+                        "or '' for plain text");
 }
 
 static bool inherit(struct yaml_binder *b, const struct config_global *g, void *conf)

@@ -22,8 +22,8 @@ static bool check_custom_fields(struct yaml_binder *b, const struct yaml_str_map
     for (size_t i = 0; i < ARRAY_LEN(RESERVED); i++) {
         if (yaml_str_map_find(fields, str_c(RESERVED[i])))
             return yaml_fail(b,
-                             "victorOps config contains custom field %s which cannot be used as it "
-                             "conflicts with the fixed/static fields",
+                             "victorOps config contains custom field %s which cannot be used: the "
+                             "name is reserved",
                              RESERVED[i]);
     }
     return true;

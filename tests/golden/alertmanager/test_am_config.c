@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which configuration files load.
 #include "tests/golden/alertmanager/am_cases.h"
+#include "tests/golden/leading_phrase.h"
 
 // What is printed must load again and print the same.
 static const char *check_print(struct am_case *c, const struct config *config,
@@ -22,7 +23,7 @@ static const char *check_print(struct am_case *c, const struct config *config,
 // One case has the text of older versions, which did not name the unit.
 static bool is_wanted(const struct err *err, str want)
 {
-    return str_find_str(err_str(err), want) != STR_NONE ||
+    return str_find_str(err_str(err), leading_phrase(want)) != STR_NONE ||
            (str_starts(want, S("not a valid duration string: ")) &&
             str_starts(err_str(err), S("unknown unit ")));
 }

@@ -32,8 +32,8 @@ static void errors_are_upstreams(void **state)
         {"", "telegram", "{chat_id: 1, bot_token: a, bot_token_file: b}",
          "at most one of bot_token & bot_token_file must be configured"},
         {"", "telegram", "{chat_id: 1, bot_token: a, parse_mode: html}",
-         "unknown parse_mode on telegram_config, must be Markdown, MarkdownV2, HTML or empty "
-         "string"},
+         "unknown parse_mode on telegram_config, choose HTML, MarkdownV2, Markdown, or '' for "
+         "plain text"},
         {"telegram_api_url: null", "telegram", "{chat_id: 1, bot_token: a}",
          "no global Telegram URL set"},
         {"", "telegram", "{chat_id: '@c', bot_token: a}",

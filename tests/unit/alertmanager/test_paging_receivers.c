@@ -64,8 +64,8 @@ static void errors_are_upstreams(void **state)
         {"victorops_api_url: null", "victorops", "{api_key: a, routing_key: r}",
          "no global VictorOps URL set"},
         {"", "victorops", "{routing_key: r, custom_fields: {entity_id: x, message_type: y}}",
-         "victorOps config contains custom field message_type which cannot be used as it conflicts "
-         "with the fixed/static fields"},
+         "victorOps config contains custom field message_type which cannot be used: the name is "
+         "reserved"},
         {"", "pushover", "{user_key: u, user_key_file: f, token: t}",
          "at most one of user_key & user_key_file must be configured"},
         {"", "pushover", "{user_key: u, token: t, retry: 30}",

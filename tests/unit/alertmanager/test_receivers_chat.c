@@ -79,11 +79,12 @@ static void slack_messages_are_followed_up_with_a_token(void **state)
     check_good("global: {slack_app_token: t}\n" TAIL
                "slack_configs: [{post_updates_to_thread: true}]}]",
                "post_updates_to_thread: true", NULL);
-    check_bad("global: {slack_api_url: 'https://hook/x'}\n" UPDATE,
-              "update_message can only be used with bot tokens. api_url must be set to " POST_URL);
+    check_bad(
+        "global: {slack_api_url: 'https://hook/x'}\n" UPDATE,
+        "update_message can only be used with bot tokens. Use one, with the api_url " POST_URL);
     check_bad(TAIL "slack_configs: [{api_url: 'https://hook/x', post_updates_to_thread: true}]}]",
-              "post_updates_to_thread can only be used with bot tokens. api_url must be set "
-              "to " POST_URL);
+              "post_updates_to_thread can only be used with bot tokens. Use one, with the "
+              "api_url " POST_URL);
 #undef UPDATE
 #undef POST_URL
 }
