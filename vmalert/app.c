@@ -43,10 +43,10 @@ static bool init_external_labels(struct vmalert *v, struct err *err)
         if (flags->items[i].n == 0)
             continue;
         if (!str_cut(flags->items[i], '=', &name, &value))
-            return err_set(err, ERR_INVALID,
-                           "missing '=' in `-label`. It must contain label in the form "
-                           "`Name=value`; got \"%.*s\"",
-                           STR(flags->items[i]));
+            return err_set(
+                err, ERR_INVALID,
+                "missing '=' in `-label`. Write -external.label=name=value, not \"%.*s\"",
+                STR(flags->items[i]));
         labels[count++] = (struct label){name, value};
     }
     v->shared.templates.external_labels = labels;
@@ -210,8 +210,8 @@ bool vmalert_check(struct env *env, const struct vmalert_options *opt, struct er
     bool ok = files && files->group_count > 0;
     if (files && !ok)
         err_set(err, ERR_INVALID,
-                "No rules for validation. Please specify path to file(s) with alerting and/or "
-                "recording rules using `-rule` flag");
+                "No rules for validation. -rule must match a file that has a group; see "
+                "reference/rule-files.md in the manual");
     rule_files_unref(files);
     tpl_set_free(templates);
     return ok;

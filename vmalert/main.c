@@ -380,9 +380,7 @@ static int read_flags(struct vmalert_options *opt, struct flags *flags, int argc
     if (!flags_parse(flags, argc, argv, mem, NULL, &err)) {
         if (err.code == ERR_INVALID)
             return complain(&err);
-        printf("%.*s\nRun \"%s -help\" in order to see the description for all the available "
-               "flags\n",
-               STR(err_str(&err)), argv[0]);
+        printf("%.*s\nRun \"%s -help\" to list the flags\n", STR(err_str(&err)), argv[0]);
         return EXIT_FLAGS;
     }
     if (opt->version) {

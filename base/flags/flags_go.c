@@ -164,9 +164,8 @@ static bool reject_rest(const struct go_parser *p)
         buf_put(&left, p->args[i]);
     }
     return err_set(p->err, ERR_INVALID,
-                   "unprocessed command-line args left: [%.*s]; the most likely reason is missing "
-                   "`=` between boolean flag name and value; see "
-                   "https://pkg.go.dev/flag#hdr-Command_line_flag_syntax",
+                   "unprocessed command-line args left: [%.*s]; a switch takes a value only as "
+                   "-name=value; see reference/flags.md#vmalert in the manual",
                    STR(buf_str(&left)));
 }
 

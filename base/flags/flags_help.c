@@ -318,22 +318,19 @@ static const char *go_type_name(const struct flag *flag)
     return "value";
 }
 
-// Returns the text that upstream appends to the help of VictoriaMetrics' own flag types.
+#define LIST_HINT "\nA list: repeat the flag, or write a,b."
+
+// Returns the lines that follow a flag's help, and explain the syntax of its type.
 static const char *go_type_hint(enum flag_type type)
 {
     if (type == FLAG_BYTES)
-        return "\nSupports the following optional suffixes for size values: KB, MB, GB, TB, KiB, "
-               "MiB, GiB, TiB";
+        return "\nIn bytes, or with a unit from KB to TB or from KiB to TiB.";
     if (type == FLAG_STRS)
-        return "\nSupports an array of values separated by comma or specified via multiple flags."
-               "\nEach array item can contain comma inside single-quoted or double-quoted string, "
-               "{}, [] and () braces.";
+        return LIST_HINT " A comma within quotes or brackets is part of its item.";
     if (type == FLAG_BOOLS)
-        return "\nSupports array of values separated by comma or specified via multiple flags."
-               "\nEmpty values are set to false.";
+        return LIST_HINT " An empty item is false.";
     if (type == FLAG_INTS || type == FLAG_DURS || type == FLAG_SIZES)
-        return "\nSupports array of values separated by comma or specified via multiple flags."
-               "\nEmpty values are set to default value.";
+        return LIST_HINT "\nAn empty item has the default.";
     return "";
 }
 

@@ -4,8 +4,7 @@
 #include "base/model/relabel_internal.h"
 #include "base/text/unicode.h"
 
-#define GRAPHITE_DOCS                                                                              \
-    "see https://docs.victoriametrics.com/victoriametrics/vmagent/#graphite-relabeling"
+#define GRAPHITE_DOCS "see reference/notifier-config.md#relabel_config in the manual"
 
 static const char *const ACTIONS[RELABEL_ACTIONS] = {
     [RELABEL_DROP] = "drop",
@@ -178,7 +177,7 @@ static bool check(const struct relabel_conf *c, enum relabel_action action, stru
     const char *unwanted = c->match.n ? "match" : c->labels.count ? "labels" : NULL;
     return action == RELABEL_GRAPHITE || !unwanted ||
            err_set(err, ERR_INVALID,
-                   "`%s` config cannot be applied to `action=%s`; it is applied only to "
+                   "`%s` config cannot be applied to `action=%s`; remove the key, or use "
                    "`action=graphite`",
                    unwanted, ACTIONS[action]);
 }

@@ -6,8 +6,7 @@
 #include "base/text/web/shown_url.h"
 #include "base/text/web/url.h"
 
-#define DOCS                                                                                       \
-    "see https://docs.victoriametrics.com/victoriametrics/sd_configs/#http-api-client-options"
+#define DOCS "see reference/notifier-config.md#basic_auth in the manual"
 
 // ---- headers -----------------------------------------------------------------------------------
 
@@ -189,15 +188,15 @@ static bool build_basic(const struct client_basic_auth *b, struct httpconf *ret,
     if (!b->username.n && !b->username_file.n && !b->password.n && !b->password_file.n)
         return err_set(err, ERR_INVALID,
                        "missing `username`, `username_file`, `password` and `password_file` in "
-                       "`basic_auth` section; please specify at least one; " DOCS);
+                       "`basic_auth` section; add credentials, or remove the section; " DOCS);
     if (b->username.n && b->username_file.n)
         return err_set(err, ERR_INVALID,
                        "both `username` and `username_file` are set in `basic_auth` section; "
-                       "please specify only one; " DOCS);
+                       "remove one of them; " DOCS);
     if (b->password.n && b->password_file.n)
         return err_set(err, ERR_INVALID,
                        "both `password` and `password_file` are set in `basic_auth` section; "
-                       "please specify only one; " DOCS);
+                       "remove one of them; " DOCS);
     ret->auth = HTTPCONF_BASIC;
     ret->username = (struct httpconf_secret){b->username, b->username_file};
     ret->password = (struct httpconf_secret){b->password, b->password_file};

@@ -9,14 +9,13 @@ FLAG = re.compile(r" {2,10}(-.+?)(?:  +(.*))?")
 COMMAND = re.compile(r"[a-z][a-z-]*(?: [a-z-]+)*\*?(?: [\[<-]\S+| \.\.\.)*")
 GO_INDENT = "    \t"
 # pages/flags.md says these once.
-GO_BOILERPLATE = ("Supports an array of values", "Supports array of values", "Each array item can contain")
+GO_BOILERPLATE = "A list: "
 SAID_ONCE = (
     " Each argument is one matcher: name=value, name!=value, name=~regex or name!~regex."
     " A first argument that is none of these is the value of alertname.",
     " As RFC 3339, for instance 2006-01-02T15:04:05-07:00.",
     " A local time such as 02:00, 'yesterday 22:00' or 2026-03-01, RFC 3339, or a duration before now such as 90m or 7d.",
-    ". Empty values are set to false.",
-    ". Supports the following optional suffixes for size values: KB, MB, GB, TB, KiB, MiB, GiB, TiB",
+    ". In bytes, or with a unit from KB to TB or from KiB to TiB.",
     " Repeatable.",
     "; repeatable",
     ": 'name:value', several separated by '^^'",

@@ -15,10 +15,12 @@ bool datasource_request_check(const struct datasource_target *t, const struct qu
     if (r->is_range && r->type == RULE_GRAPHITE)
         return err_set(err, ERR_UNSUPPORTED, "\"graphite\" is not supported for QueryRange");
     if (r->is_range && r->type == RULE_VLOGS && !r->interval_is_filter)
-        return err_set(err, ERR_UNSUPPORTED,
-                       "range query is not supported for LogsQL expression \"%.*s\" because it "
-                       "contains time filter. Remove time filter from the expression and try again",
-                       STR(r->expr));
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "range query is not supported for LogsQL expression \"%.*s\" because it "
+            "contains time filter. A replay needs a rule without its own time range; see "
+            "reference/logs.md#the-time-range in the manual",
+            STR(r->expr));
     return true;
 }
 

@@ -47,6 +47,7 @@ void vmalert_help(const struct flags *flags, bool has_colours, struct buf *out)
     struct flag *items = arena_array(&mem, struct flag, flags->count);
     buf_printf(out, "%s\n\nUsage: %s -rule=FILE -datasource.url=URL -notifier.url=URL [flags]\n",
                flags->about, flags->program);
+    buf_put(out, S("\nA running vmalert serves the manual at /vmalert/manual/.\n"));
     for (const struct topic *topic = TOPICS; topic < TOPICS + ARRAY_LEN(TOPICS); topic++) {
         struct flags part = {.style = FLAGS_GO, .items = items};
         for (size_t i = 0; i < flags->count; i++) {

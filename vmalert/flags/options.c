@@ -41,7 +41,7 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "Whether -datasource.url, -remoteRead.url and -remoteWrite.url name only the servers of "
           "a VictoriaMetrics cluster, and each group reads and writes the data of its tenant"),
         F("configCheckInterval", FLAG_DUR, config_check_interval, "0",
-          "Interval for checking for changes in '-rule' files; 0 disables it. SIGHUP and /-/reload "
+          "How often to look for edited '-rule' files; 0 disables it. SIGHUP and /-/reload "
           "reload at any time"),
         F("datasource.appendTypePrefix", FLAG_BOOL, datasource_append_type_prefix, "false",
           "Whether to add /prometheus or /graphite in front of the API path of -datasource.url"),

@@ -23,7 +23,7 @@ static void complain(const struct password *p, const struct err *why)
     defer(buf_done) struct buf quoted = {0};
     buf_put_quoted(&quoted, p->source);
     log_printf(&p->env->log, LOG_ERROR, LOG_WHERE,
-               "flagutil: fall back to the previous password for -%s, since failed to re-read it "
+               "flagutil: fall back to the previous password for -%s, which cannot be refreshed "
                "from %.*s: %.*s",
                p->flag, STR(buf_str(&quoted)), STR(err_str(why)));
 }

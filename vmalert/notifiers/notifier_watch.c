@@ -63,9 +63,8 @@ static void log_duplicate(const struct builder *b, const struct notifier_target 
     buf_put_label_list(&before, meta);
     buf_put_label_list(&after, &target->labels);
     log_printf(&w->env->log, LOG_ERROR, LOG_WHERE,
-               "skipping duplicate target with identical address \"%.*s\"; make sure service "
-               "discovery and relabeling is set up properly; original labels: %.*s; resulting "
-               "labels: %.*s",
+               "skipping duplicate target with identical address \"%.*s\"; discovery or relabeling "
+               "yields it twice; original labels: %.*s; resulting labels: %.*s",
                STR(shown_target(target->url, target->labels.mem)), STR(buf_str(&before)),
                STR(buf_str(&after)));
 }

@@ -104,7 +104,7 @@ static void print_group(const struct replay *r)
     if (g->concurrency > 1 && r->opt->rules_delay > 0)
         PRINT(r,
               "\nWarning: group concurrency %u will be ignored since `-replay.rulesDelay` is %.3f "
-              "seconds. Set -replay.rulesDelay=0 to enable concurrency for replay.\n",
+              "seconds. Rules run in parallel only with -replay.rulesDelay=0.\n",
               g->concurrency, dur_to_seconds(r->opt->rules_delay));
     buf_done(&interval);
     buf_done(&length);

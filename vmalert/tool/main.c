@@ -21,7 +21,7 @@
 #define EXIT_FATAL   255
 
 static const char HELP[] = "NAME:\n"
-                           "   vmalert-tool - VMAlert command-line tool\n"
+                           "   vmalert-tool - Tests and checks for vmalert's rules\n"
                            "\n"
                            "USAGE:\n"
                            "   vmalert-tool [global options] [command [command options]]\n"
@@ -30,18 +30,20 @@ static const char HELP[] = "NAME:\n"
                            "   " TOOL_VERSION "\n"
                            "\n"
                            "COMMANDS:\n"
-                           "   unittest  Run unittest for alerting and recording rules.\n"
+                           "   unittest  Test rules against series that a test file defines.\n"
                            "   lint      Find rules that load, but cannot work as intended.\n"
                            "   compare   Compare the alerts and rule health of two servers.\n"
-                           "   help, h   Shows a list of commands or help for one command\n"
+                           "   help, h   Describe the commands.\n"
                            "\n"
                            "GLOBAL OPTIONS:\n"
-                           "   --help, -h     show help\n"
-                           "   --version, -v  print the version\n";
+                           "   --help, -h     Print this text.\n"
+                           "   --version, -v  Print the tool's version.\n"
+                           "\n"
+                           "A running vmalert serves the manual at /vmalert/manual/.\n";
 
 static const char UNITTEST_HELP[] =
     "NAME:\n"
-    "   vmalert-tool unittest - Run unittest for alerting and recording rules.\n"
+    "   vmalert-tool unittest - Test rules against series that a test file defines.\n"
     "\n"
     "USAGE:\n"
     "   vmalert-tool unittest [options]\n"
@@ -65,7 +67,7 @@ static const char UNITTEST_HELP[] =
     "                                                        (default: ERROR).\n"
     "   --startTime string                                   When tests without start_timestamp\n"
     "                                                        start: RFC 3339 or Unix seconds.\n"
-    "   --help, -h                                           show help\n";
+    "   --help, -h                                           Print this text.\n";
 
 static volatile sig_atomic_t caught_signal; // global because a signal handler sets it
 

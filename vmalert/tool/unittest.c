@@ -73,9 +73,8 @@ static bool verify_test(const struct unittest_options *opt, const struct unittes
     }
     if (test->has_external_labels && f->dialect == UNITTEST_VMALERT)
         PRINT(opt,
-              "\n%.*s    warning: filed `external_labels` will be deprecated soon, please use "
-              "`-external.label` cmd-line flag instead. Check https://github.com/VictoriaMetrics/"
-              "VictoriaMetrics/issues/6735 for details.\n",
+              "\n%.*s    warning: filed `external_labels` will be deprecated soon, in favour of "
+              "--external.label; see reference/unit-tests.md in the manual.\n",
               STR(name));
     return true;
 }
@@ -258,10 +257,10 @@ static bool read_external_labels(struct unittest *u, struct arena *mem, struct e
         if (!given->items[i].n)
             continue;
         if (!str_cut(given->items[i], '=', &to->name, &to->value))
-            return err_set(err, ERR_INVALID,
-                           "missing '=' in `-label`. It must contain label in the form "
-                           "`name=value`; got \"%.*s\"",
-                           STR(given->items[i]));
+            return err_set(
+                err, ERR_INVALID,
+                "missing '=' in `-label`. Write -external.label=name=value, not \"%.*s\"",
+                STR(given->items[i]));
         u->external_label_count++;
     }
     u->external_label_count = label_sort_unique(u->external_labels, u->external_label_count);

@@ -113,10 +113,10 @@ void vmalert_servers_log_delay(const struct vmalert *v)
     for (size_t i = 0; i < v->web.listener_count && delay > 0; i++) {
         defer(buf_done) struct buf addr = {0};
         put_address(&addr, &v->web.listeners[i]);
-        log_printf(&v->env->log, LOG_INFO, LOG_WHERE,
-                   "Waiting for %.3fs before shutdown of http server \"%.*s\", so load balancers "
-                   "could re-route requests to other servers",
-                   dur_to_seconds(delay), STR(buf_str(&addr)));
+        log_printf(
+            &v->env->log, LOG_INFO, LOG_WHERE,
+            "Waiting for %.3fs before shutdown of http server \"%.*s\", during which /health fails",
+            dur_to_seconds(delay), STR(buf_str(&addr)));
     }
 }
 

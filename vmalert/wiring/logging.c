@@ -125,7 +125,7 @@ static bool read_json_names(struct logging *l, struct log_sink *sink, str text, 
         if (i == ARRAY_LEN(NAMES))
             return err_set(err, ERR_SYNTAX,
                            "unexpected json field name in -loggerJSONFields=\"%.*s\": \"%.*s\"; "
-                           "supported values: ts, level, caller, msg",
+                           "the fields are ts, level, caller and msg",
                            STR(text), STR(from));
         sink->json_names[i] = arena_c(&l->mem, to);
     }

@@ -272,7 +272,7 @@ static void fall_back_to_snappy(struct sender *s)
         log_printf(
             &w->env->log, LOG_INFO, LOG_WHERE,
             "received unsupported media type or bad request from remote storage at \"%.*s\". "
-            "Re-packing the block to Prometheus remote write and retrying.",
+            "The batch is sent again in Prometheus' format.",
             STR(w->opt.shown_url));
     encode_as(s, ENCODING_SNAPPY);
 }

@@ -48,11 +48,11 @@ static bool find_token(const struct consul_sd_conf *c, const struct sd_environme
         return true;
     }
     struct buf text = {0};
-    bool ok = env_file_read(from->env, file, CLIENT_CA_BYTES_MAX, &text, err) ||
-              err_wrap(err,
-                       "cannot read consul token file \"%.*s\"; probably, `token` arg is missing "
-                       "in `consul_sd_config`? error",
-                       STR(file));
+    bool ok =
+        env_file_read(from->env, file, CLIENT_CA_BYTES_MAX, &text, err) ||
+        err_wrap(err,
+                 "cannot read consul token file \"%.*s\"; it is read because `token` is not set",
+                 STR(file));
     *ret = arena_str(mem, str_trim_unicode(buf_str(&text)));
     buf_wipe(&text);
     return ok;

@@ -26,7 +26,7 @@ bool range_init(struct range *r, int64_t start, int64_t end, int64_t step, size_
     if (points > points_max)
         return err_set(err, ERR_LIMIT,
                        "too many points for the given start=%lld, end=%lld and step=%lld: %llu; "
-                       "the maximum number of points is %zu",
+                       "the limit is %zu",
                        (long long)start, (long long)end, (long long)step,
                        (unsigned long long)points, points_max);
     *r = (struct range){start, end, step, (size_t)points, points_max};

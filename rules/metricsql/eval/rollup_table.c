@@ -234,9 +234,9 @@ static bool add_steps(struct rollup_plan *p, struct eval *q, const struct mql_ca
 static bool add_named(struct rollup_plan *p, struct eval *q, const struct mql_expr *name)
 {
     if (name->kind != MQL_STRING)
-        return err_set(q->err, ERR_INVALID,
-                       "aggr_over_time() expects a quoted aggregate function name or a list of "
-                       "quoted aggregate function names");
+        return err_set(
+            q->err, ERR_INVALID,
+            "aggr_over_time() expects a quoted aggregate function name or several in parentheses");
     const struct rollup_func *f = rollup_func_find_in_aggr(name->string.value);
     if (!f)
         return err_set(q->err, ERR_INVALID,

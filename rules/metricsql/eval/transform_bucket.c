@@ -134,8 +134,8 @@ bool transform_histogram_fraction(struct transform *t, struct mql_vec *ret)
         return false;
     if (lower[0] >= upper[0])
         return err_set(t->q->err, ERR_INVALID,
-                       "lower le cannot be greater than upper le; got lower le: %f, upper le: %f",
-                       lower[0], upper[0]);
+                       "lower le cannot be greater than upper le; they are %f and %f", lower[0],
+                       upper[0]);
     if (!read_histograms(t, &t->args[2], true, &all))
         return false;
     for (size_t i = 0; i < all.count; i++) {

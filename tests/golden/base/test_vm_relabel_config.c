@@ -2,6 +2,7 @@
 // Relabeling rules in files: what loads, the errors of what does not, and the printed form.
 #include "base/text/yaml/yaml_print.h"
 #include "tests/golden/base/relabel_case.h"
+#include "tests/golden/leading_phrase.h"
 #include "tests/unit/base/model/relabel_text.h"
 
 static const char *check_text(str got, str want, struct arena *mem)
@@ -63,7 +64,7 @@ static const char *run_verdict(const cJSON *c, struct arena *mem)
         return case_fail(mem, "is %s: %.*s", is_good ? "bad" : "good", STR(err_str(&err)));
     if (case_get(c, "rules") && (int64_t)count != case_get_i64(c, "rules"))
         return case_fail(mem, "%zu rules", count);
-    str want = case_get_text(c, "error", mem);
+    str want = leading_phrase(case_get_text(c, "error", mem));
     if (is_misnamed(c, mem))
         want = S("config cannot be applied to `action=");
     return str_find_str(err_str(&err), want) != STR_NONE

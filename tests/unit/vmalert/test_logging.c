@@ -138,7 +138,7 @@ static void bad_settings_are_refused(void **state)
         {"-loggerJSONFields=ts", "missing ':' delimiter in -loggerJSONFields=\"ts\" for \"ts\" "
                                  "item"},
         {"-loggerJSONFields=a:b", "unexpected json field name in -loggerJSONFields=\"a:b\": \"a\"; "
-                                  "supported values: ts, level, caller, msg"},
+                                  "the fields are ts, level, caller and msg"},
         {"-loggerTimezone=No/Where", "cannot load timezone \"No/Where\": unknown time zone "
                                      "No/Where"},
         {"-loggerTimezone=../etc/passwd", "cannot load timezone \"../etc/passwd\": unknown time "

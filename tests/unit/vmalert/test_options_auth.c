@@ -139,8 +139,7 @@ static void conflicts_are_told(void **state)
     } cases[] = {
         {{"-datasource.basicAuth.username=u", "-datasource.basicAuth.usernameFile=f"},
          "failed to configure auth: both `username` and `username_file` are set in `basic_auth` "
-         "section; please specify only one; see "
-         "https://docs.victoriametrics.com/victoriametrics/sd_configs/#http-api-client-options"},
+         "section; remove one of them; see reference/notifier-config.md#basic_auth in the manual"},
         {{"-datasource.basicAuth.username=u", "-datasource.bearerToken=t"},
          "failed to configure auth: cannot simultaneously use `authorization`, `basic_auth` and "
          "`bearer_token`"},

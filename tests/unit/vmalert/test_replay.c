@@ -187,7 +187,7 @@ static void says_what_it_does(void **state)
                 "Warning: `limit: 3` param has no effect during replay.\n"
                 "\n"
                 "Warning: group concurrency 2 will be ignored since `-replay.rulesDelay` is 1.000 "
-                "seconds. Set -replay.rulesDelay=0 to enable concurrency for replay.\n"
+                "seconds. Rules run in parallel only with -replay.rulesDelay=0.\n"
                 "> Rule \"r\" (ID: 7)\n"
                 "> Rule \"a\" (ID: 8)\n"));
     world_done(&w);

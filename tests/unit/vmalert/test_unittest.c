@@ -301,8 +301,8 @@ static void set_ups_that_are_broken(void **state)
     world_init(&w, TEST_HEAD);
     w.opt.external_labels = (struct flag_strs){&label, 1};
     assert_int_equal(unittest_run(&w.fake.env, &w.opt, &err), UNITTEST_BROKEN);
-    check_str(err_str(&err), S("missing '=' in `-label`. It must contain label in the form "
-                               "`name=value`; got \"cluster\""));
+    check_str(err_str(&err),
+              S("missing '=' in `-label`. Write -external.label=name=value, not \"cluster\""));
     w.opt.external_labels.count = 0;
     w.file = S("/t/none.yml");
     assert_int_equal(unittest_run(&w.fake.env, &w.opt, &err), UNITTEST_BROKEN);

@@ -41,13 +41,13 @@ static const struct flag SERVER_FLAGS[] = {
     {.name = "web.systemd-socket",
      .type = FLAG_BOOL,
      .to = &server.systemd,
-     .help = "Use systemd socket activation listeners instead of port listeners (Linux only)."},
+     .help = "Serve on the sockets that systemd has passed to this process, and open none."},
     {.name = "web.listen-address",
      .type = FLAG_STRS,
      .to = &server.listen,
      .default_text = ":9093",
-     .help = "Addresses on which to expose metrics and web interface. Repeatable for multiple "
-             "addresses."},
+     .help =
+         "Where the web server waits for its incoming connections. Give it once for each address."},
     {.name = "cluster.peer",
      .type = FLAG_STRS,
      .to = &server.peers,
@@ -203,11 +203,11 @@ static void kingpin_help_has_two_columns(void **state)
                 "      --data.retention=120h      How long to keep data for.\n"
                 "      --limit=0                  Most.\n"
                 "      --ratio=0.9                R.\n"
-                "      --[no-]web.systemd-socket  Use systemd socket activation listeners instead\n"
-                "                                 of port listeners (Linux only).\n"
+                "      --[no-]web.systemd-socket  Serve on the sockets that systemd has passed to\n"
+                "                                 this process, and open none.\n"
                 "      --web.listen-address=:9093 ...  \n"
-                "                                 Addresses on which to expose metrics and web\n"
-                "                                 interface. Repeatable for multiple addresses.\n"
+                "                                 Where the web server waits for its incoming\n"
+                "                                 connections. Give it once for each address.\n"
                 "      --cluster.peer=CLUSTER.PEER ...  \n"
                 "                                 Initial peers (may be repeated).\n"
                 "      --log.level=info           Level.\n"
@@ -528,14 +528,12 @@ static void go_errors_read_as_upstreams(void **state)
          "invalid syntax"},
         {{"-dryRun", "true", "b"},
          ERR_INVALID,
-         "unprocessed command-line args left: [true b]; the most likely reason is missing `=` "
-         "between boolean flag name and value; see "
-         "https://pkg.go.dev/flag#hdr-Command_line_flag_syntax"},
+         "unprocessed command-line args left: [true b]; a switch takes a value only as "
+         "-name=value; see reference/flags.md#vmalert in the manual"},
         {{"-", "-x"},
          ERR_INVALID,
-         "unprocessed command-line args left: [- -x]; the most likely reason is missing `=` "
-         "between boolean flag name and value; see "
-         "https://pkg.go.dev/flag#hdr-Command_line_flag_syntax"},
+         "unprocessed command-line args left: [- -x]; a switch takes a value only as -name=value; "
+         "see reference/flags.md#vmalert in the manual"},
     };
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         char *argv[4] = {"program"};
@@ -664,8 +662,8 @@ static void go_help_is_sorted(void **state)
     flags_help(&f, &out);
     check_str(buf_str(&out),
               S("\nvm does things.\n\n"
-                "  -bytes size\n    \tSize.\n    \tSupports the following optional suffixes for "
-                "size values: KB, MB, GB, TB, KiB, MiB, GiB, TiB\n"
+                "  -bytes size\n    \tSize.\n    \tIn bytes, or with a unit from KB to TB or from "
+                "KiB to TiB.\n"
                 "  -count int\n    \tCount. (default 20)\n"
                 "  -dryRun\n    \tCheck only.\n"
                 "  -interval rules\n    \tHow often to evaluate rules (default 1m0s)\n"

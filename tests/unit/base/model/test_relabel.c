@@ -201,11 +201,11 @@ static void rules_are_checked(void **state)
     check_refused("- {action: hashmod, source_labels: [a], target_label: b}",
                   AT "1: unexpected `modulus` for `action=hashmod`: 0; must be greater than 0");
     check_refused("- {action: keep, if: up, match: a}",
-                  AT "1: `match` config cannot be applied to `action=keep`; it is applied only to "
+                  AT "1: `match` config cannot be applied to `action=keep`; remove the key, or use "
                      "`action=graphite`");
     check_refused("- {action: graphite, match: a}",
-                  AT "1: missing `labels` for `action=graphite`; see https://docs.victoriametrics."
-                     "com/victoriametrics/vmagent/#graphite-relabeling");
+                  AT "1: missing `labels` for `action=graphite`; see "
+                     "reference/notifier-config.md#relabel_config in the manual");
 }
 
 static void files_are_read_strictly(void **state)
