@@ -15,6 +15,7 @@ FENCED = re.compile(r"^ *```.*?^ *```$", re.MULTILINE | re.DOTALL)
 CODE_SPAN = re.compile(r"`[^`\n]*`")
 PRODUCT = ["alertmanager", "base", "gossip", "notify", "rules", "vmalert"]
 COMMENT_OR_LITERAL = re.compile(r"""//.*|/\*[\s\S]*?\*/|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'""")
+BETWEEN_LITERALS = re.compile(r'"[ \\]*\n *"')
 QUOTED = re.compile(r'`[^`]*`|"[^"]*"|\S*[/_]\S*|--\S+|\w+\.[ch]\b')  # and paths, identifiers and flags
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 
@@ -113,6 +114,17 @@ def check_comments() -> Iterator[str]:
                 yield from check_words(comments(source), COMMENT_VOCABULARY)
 
 
+def check_messages() -> Iterator[str]:
+    """The pages and sections that the programs' messages name exist."""
+    for directory in PRODUCT:
+        for source in sorted((ROOT / directory).rglob("*.[ch]")):
+            text = BETWEEN_LITERALS.sub("", source.read_text(encoding="utf-8"))
+            for link in re.findall(r"see (\S+) in the manual", text):
+                path, _, anchor = link.partition("#")
+                if not (DOCS / path).is_file() or (anchor and anchor not in anchors(DOCS / path)):
+                    yield f"{source.relative_to(ROOT)}: the manual has no {link}"
+
+
 def check_index(pages: list[pathlib.Path]) -> Iterator[str]:
     indexes = [page for page in pages if page.name == "README.md"]
     listed = {target for index in indexes for _, _, target, _ in links(index)}
@@ -149,7 +161,7 @@ def main() -> int:
     manual = sorted(DOCS.rglob("*.md"))
     pages = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *manual]
     problems = [problem for page in pages for check in (check_links, check_vocabulary) for problem in check(page)]
-    problems += [*check_index(manual), *check_guarantees(), *check_comments()]
+    problems += [*check_index(manual), *check_guarantees(), *check_comments(), *check_messages()]
     print(*problems, f"{len(pages)} pages, {len(problems)} problems", sep="\n")
     return 1 if problems else 0
 
