@@ -484,10 +484,12 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
     e->seen_s = MAX(e->seen_s, logged.seen_s);
 }
 
-// E24
+// E24. If a later episode has ended, so has `e`. An alert that fires now is then paged again.
 void episode_outlast(struct ledger_episode *e, const struct ledger_episode *closed)
 {
     e->at = MAX(e->at, closed->at + 1);
+    if (closed->starts_at > e->starts_at)
+        set_state(e, EPISODE_RESOLVING);
 }
 
 // E25

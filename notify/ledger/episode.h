@@ -53,6 +53,7 @@
 //      state        other inputs                                      result
 // E23  SENT         this peer's notification has lacked the alert     SENT for a while, then OPEN
 // E24  shown        a peer's "resolved" has crossed this "firing"     dated after that "resolved"
+//                   likewise, and is about a later episode            the same, and RESOLVING
 // E25  shown        a peer's max_alerts has cut its resolution        RESOLVING
 // E26  any          a log entry lacks it, or an old file has a mark   OPEN
 // E27  any          an edit changes its group key or a URL's token    moved, and then E29

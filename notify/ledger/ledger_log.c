@@ -108,16 +108,16 @@ struct merge {
     bool *is_mentioned;   // for each episode that the record had: whether the entry mentions it
 };
 
-// Returns whether to ignore a logged "resolved" because this peer sent "firing" after it. During a
+// Returns whether a logged "resolved" closes nothing, as this peer sent "firing" after it. During a
 // partition the order can be: the other peer sends "resolved" (logged->at), this peer sends
 // "firing" (e->at), and a further notification of the other peer is accepted. The third step is
-// required, because without it the other peer's clock might merely be behind.
+// required, because without it the other peer's clock might merely be behind. The startsAt does not
+// matter: a peer that has missed a resolution lists the next episode with the former one.
 static bool is_closed_too_early(const struct merge *m, const struct ledger_episode *logged,
                                 const struct ledger_episode *e)
 {
-    return logged->state == EPISODE_CLOSED && episode_is_delivered(e) &&
-           logged->starts_at <= e->starts_at && logged->at < e->at && e->at < m->accepted_at &&
-           sub_saturated(m->sent_at, logged->at) > PLAN_TO_REQUEST_MAX;
+    return logged->state == EPISODE_CLOSED && episode_is_delivered(e) && logged->at < e->at &&
+           e->at < m->accepted_at && sub_saturated(m->sent_at, logged->at) > PLAN_TO_REQUEST_MAX;
 }
 
 // Returns whether "resolved" and "firing", of which this peer sent one and another peer the other,
@@ -128,7 +128,6 @@ static bool have_crossed(const struct merge *m, const struct ledger_episode *res
 {
     return resolved->state == EPISODE_CLOSED && firing->state == EPISODE_SENT &&
            m->edit.record->is_last_own && !m->knows_local &&
-           resolved->starts_at <= firing->starts_at &&
            sub_saturated(resolved->at, firing->at) / PLAN_TO_REQUEST_MAX == 0;
 }
 
@@ -174,9 +173,9 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
                                         .is_unlisted = e->is_unlisted};
     if (was_cut(m, &logged, &shown))
         episode_owe_cut_resolution(e, &logged);
-    else if (have_crossed(m, &logged, &shown))
+    else if (have_crossed(m, &logged, &shown) || is_closed_too_early(m, &logged, e))
         episode_outlast(e, &logged);
-    else if (episode_logged_state(&logged) == logged.state && !is_closed_too_early(m, &logged, e))
+    else if (episode_logged_state(&logged) == logged.state)
         episode_merge(e, logged);
 }
 

@@ -155,12 +155,12 @@ struct peers_request { // in milliseconds on the world's clock
 };
 
 // The entry of a peer that knows of no notification from here has the only alert as closed.
-static void merge_closed(struct world *w, struct peers_request request)
+static void merge_closed_episode(struct world *w, time_ns starts_at, struct peers_request request)
 {
     const struct integration *in = only_integration(w->config);
     time_ns closed_at = w->epoch + DUR_MS(request.closed), at = w->epoch + DUR_MS(request.accepted);
     const struct ledger_episode closed = {.hash = labels_xxh64(only_alert(w)->labels),
-                                          .starts_at = only_alert(w)->starts_at.t,
+                                          .starts_at = starts_at,
                                           .at = closed_at,
                                           .seen_s = ledger_seconds(closed_at),
                                           .state = EPISODE_CLOSED};
@@ -174,6 +174,11 @@ static void merge_closed(struct world *w, struct peers_request request)
     dispatcher_merge_entry(
         w->dispatcher, &ledger_open(&w->rig.ledger, S("{}:{}"), in)->key,
         &(struct notify_log_entry){.timestamp = at, .version = at, .ledger = buf_str(&bytes)});
+}
+
+static void merge_closed(struct world *w, struct peers_request request)
+{
+    merge_closed_episode(w, only_alert(w)->starts_at.t, request);
 }
 
 static void a_late_firing_that_crosses_a_resolution_is_resolved_again(UNUSED void **state)
@@ -203,6 +208,48 @@ static void an_overlapping_request_with_an_earlier_resolution_closes_nothing(UNU
     run_until(&w, 300);
     check_told(&w, "60.0: 1; 120.0: -1; ");
     world_done(&w);
+}
+
+// This peer has missed the gap before an episode that began at 10 s.
+static void check_resolved_after_missed_gap(struct peers_request request)
+{
+    struct world w;
+    world_init_with(&w, PLAIN, 0);
+    run_until(&w, 60);
+    put(&w, "n=1", 0, 70);
+    run_until(&w, 100);
+    merge_closed_episode(&w, w.epoch + DUR_SECONDS(10), request);
+    run_until(&w, 300);
+    check_told(&w, "60.0: 1; 120.0: -1; ");
+    world_done(&w);
+}
+
+static void a_firing_after_a_later_episodes_resolution_is_resolved_again(UNUSED void **state)
+{
+    check_resolved_after_missed_gap((struct peers_request){30000, 90000, 90100});
+}
+
+static void a_firing_that_crosses_a_later_episodes_resolution_is_resolved_again(UNUSED void **state)
+{
+    check_resolved_after_missed_gap((struct peers_request){59990, 59990, 60100});
+}
+
+// The peer's last notification may have closed the incident.
+static void a_new_outage_after_a_later_episodes_resolution_is_paged(UNUSED void **state)
+{
+    const struct peers_request requests[] = {{30000, 90000, 90100}, {59990, 59990, 60100}};
+    for (size_t i = 0; i < ARRAY_LEN(requests); i++) {
+        struct world w;
+        world_init_with(&w, PLAIN, 0);
+        run_until(&w, 60);
+        put(&w, "n=1", 0, 70);
+        run_until(&w, 100);
+        merge_closed_episode(&w, w.epoch + DUR_SECONDS(10), requests[i]);
+        put(&w, "n=1", 100, 400);
+        run_until(&w, 300);
+        check_str(buf_str(&w.told), S("60.0: 1; 120.0: 1; ")); // the copies got no log entry
+        world_done(&w);
+    }
 }
 
 static void omit_resolutions(const struct config *c)
@@ -243,6 +290,9 @@ int test_dispatch_peers(void)
         cmocka_unit_test(a_debt_is_dated_by_the_monotonic_clock),
         cmocka_unit_test(a_late_firing_that_crosses_a_resolution_is_resolved_again),
         cmocka_unit_test(an_overlapping_request_with_an_earlier_resolution_closes_nothing),
+        cmocka_unit_test(a_firing_after_a_later_episodes_resolution_is_resolved_again),
+        cmocka_unit_test(a_firing_that_crosses_a_later_episodes_resolution_is_resolved_again),
+        cmocka_unit_test(a_new_outage_after_a_later_episodes_resolution_is_paged),
         cmocka_unit_test(a_former_key_is_not_logged_as_closed_while_it_owes_a_page),
     };
     return run_group("dispatch_peers", tests);

@@ -193,6 +193,7 @@ static const struct {
     {"E23: listed", "SENT s10 t50", "lacked k99", "SENT s10 t50"},
     {"E23: closed", "CLOSED s10 t20", "lacked k30", "CLOSED s10 t20"},
     {"E24", "SENT s10 t20", "crossed CLOSED s10 t30", "SENT s10 t31"},
+    {"E24", "SENT s10 t20", "crossed CLOSED s15 t30", "RESOLVING s10 t31"},
     {"E25", "SENT s10 t20", "crossed CLOSED s10 t30 cut", "RESOLVING s10 t31"},
     {"E27", "CLOSED s10 t20", "moved OWED s30 t40", "OWED s30 t40"},
     {"E27: paid", "SENT s30 t45", "moved OWED s30 t40", "SENT s30 t45"},
