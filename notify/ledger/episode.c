@@ -484,11 +484,17 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
     e->seen_s = MAX(e->seen_s, logged.seen_s);
 }
 
-// E24. If a later episode has ended, so has `e`. An alert that fires now is then paged again.
+// E24
 void episode_outlast(struct ledger_episode *e, const struct ledger_episode *closed)
 {
     e->at = MAX(e->at, closed->at + 1);
-    if (closed->starts_at > e->starts_at)
+}
+
+// E24. The destination may show either state, so the next flush sends the true one.
+void episode_cross(struct ledger_episode *e, const struct ledger_episode *closed)
+{
+    episode_outlast(e, closed);
+    if (closed->starts_at >= e->starts_at)
         set_state(e, EPISODE_RESOLVING);
 }
 

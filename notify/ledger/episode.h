@@ -53,7 +53,7 @@
 //      state        other inputs                                      result
 // E23  SENT         this peer's notification has lacked the alert     SENT for a while, then OPEN
 // E24  shown        a peer's "resolved" has crossed this "firing"     dated after that "resolved"
-//                   likewise, and is about a later episode            the same, and RESOLVING
+//                   likewise, and is about this episode or a later    the same, and RESOLVING
 // E25  shown        a peer's max_alerts has cut its resolution        RESOLVING
 // E26  any          a log entry lacks it, or an old file has a mark   OPEN
 // E27  any          an edit changes its group key or a URL's token    moved, and then E29
@@ -266,6 +266,7 @@ struct ledger_episode episode_as_logged(struct ledger_episode e);
 void episode_merge(struct ledger_episode *e, struct ledger_episode logged);
 // These replace episode_merge where a peer's "resolved" may not have closed the episode.
 void episode_outlast(struct ledger_episode *e, const struct ledger_episode *closed);
+void episode_cross(struct ledger_episode *e, const struct ledger_episode *closed);
 void episode_owe_cut_resolution(struct ledger_episode *e, const struct ledger_episode *closed);
 void episode_doubt(struct ledger_episode *e); // the destination may or may not show the alert
 

@@ -163,8 +163,10 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
     logged.seen_s = MIN(logged.seen_s, ledger_seconds(m->now));
     // If the "firing" may have arrived last, the episode is open. Its time is moved past the
     // "resolved", so that later entries that repeat the "resolved" do not close it either.
-    if (is_reopened || have_crossed(m, e, &logged))
+    if (is_reopened)
         episode_outlast(&logged, e);
+    else if (have_crossed(m, e, &logged))
+        episode_cross(&logged, e);
     struct ledger_episode shown = *e;
     if (e->state == EPISODE_RESOLVING) // the last notification may have listed it as firing
         shown = (struct ledger_episode){.state = EPISODE_SENT,
@@ -174,7 +176,7 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
     if (was_cut(m, &logged, &shown))
         episode_owe_cut_resolution(e, &logged);
     else if (have_crossed(m, &logged, &shown) || is_closed_too_early(m, &logged, e))
-        episode_outlast(e, &logged);
+        episode_cross(e, &logged);
     else if (episode_logged_state(&logged) == logged.state)
         episode_merge(e, logged);
 }

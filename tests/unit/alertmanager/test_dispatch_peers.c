@@ -235,20 +235,25 @@ static void a_firing_that_crosses_a_later_episodes_resolution_is_resolved_again(
 }
 
 // The peer's last notification may have closed the incident.
-static void a_new_outage_after_a_later_episodes_resolution_is_paged(UNUSED void **state)
+static void check_new_outage_paged(int closed_start_s, struct peers_request request)
 {
-    const struct peers_request requests[] = {{30000, 90000, 90100}, {59990, 59990, 60100}};
-    for (size_t i = 0; i < ARRAY_LEN(requests); i++) {
-        struct world w;
-        world_init_with(&w, PLAIN, 0);
-        run_until(&w, 60);
-        put(&w, "n=1", 0, 70);
-        run_until(&w, 100);
-        merge_closed_episode(&w, w.epoch + DUR_SECONDS(10), requests[i]);
-        put(&w, "n=1", 100, 400);
-        run_until(&w, 300);
-        check_str(buf_str(&w.told), S("60.0: 1; 120.0: 1; ")); // the copies got no log entry
-        world_done(&w);
+    struct world w;
+    world_init_with(&w, PLAIN, 0);
+    run_until(&w, 60);
+    put(&w, "n=1", 0, 70);
+    run_until(&w, 100);
+    merge_closed_episode(&w, w.epoch + DUR_SECONDS(closed_start_s), request);
+    put(&w, "n=1", 100, 400);
+    run_until(&w, 300);
+    check_str(buf_str(&w.told), S("60.0: 1; 120.0: 1; ")); // the copies got no log entry
+    world_done(&w);
+}
+
+static void a_new_outage_after_a_crossed_resolution_is_paged(UNUSED void **state)
+{
+    for (int start_s = 0; start_s <= 10; start_s += 10) {
+        check_new_outage_paged(start_s, (struct peers_request){30000, 90000, 90100});
+        check_new_outage_paged(start_s, (struct peers_request){59990, 59990, 60100});
     }
 }
 
@@ -292,7 +297,7 @@ int test_dispatch_peers(void)
         cmocka_unit_test(an_overlapping_request_with_an_earlier_resolution_closes_nothing),
         cmocka_unit_test(a_firing_after_a_later_episodes_resolution_is_resolved_again),
         cmocka_unit_test(a_firing_that_crosses_a_later_episodes_resolution_is_resolved_again),
-        cmocka_unit_test(a_new_outage_after_a_later_episodes_resolution_is_paged),
+        cmocka_unit_test(a_new_outage_after_a_crossed_resolution_is_paged),
         cmocka_unit_test(a_former_key_is_not_logged_as_closed_while_it_owes_a_page),
     };
     return run_group("dispatch_peers", tests);

@@ -192,7 +192,8 @@ static const struct {
     {"E23: from upstream", "SENT s- t20", "lacked k20", "OPEN s- t50"},
     {"E23: listed", "SENT s10 t50", "lacked k99", "SENT s10 t50"},
     {"E23: closed", "CLOSED s10 t20", "lacked k30", "CLOSED s10 t20"},
-    {"E24", "SENT s10 t20", "crossed CLOSED s10 t30", "SENT s10 t31"},
+    {"E24", "SENT s10 t20", "crossed CLOSED s5 t30", "SENT s10 t31"},
+    {"E24", "SENT s10 t20", "crossed CLOSED s10 t30", "RESOLVING s10 t31"},
     {"E24", "SENT s10 t20", "crossed CLOSED s15 t30", "RESOLVING s10 t31"},
     {"E25", "SENT s10 t20", "crossed CLOSED s10 t30 cut", "RESOLVING s10 t31"},
     {"E27", "CLOSED s10 t20", "moved OWED s30 t40", "OWED s30 t40"},
@@ -317,7 +318,7 @@ static void play(struct ledger_episode e, const char *input, struct buf *out)
     else if (has_word(input, "lacked"))
         episode_check_listed(&e, DUR_SECONDS(PLANNED_AT), time_named(input, 'k', 0), true);
     else if (has_word(input, "crossed"))
-        (a.is_cut ? episode_owe_cut_resolution : episode_outlast)(&e, &other);
+        (a.is_cut ? episode_owe_cut_resolution : episode_cross)(&e, &other);
     else if (has_word(input, "moved"))
         episode_move(&e, &other);
     else if (has_word(input, "inherited"))
