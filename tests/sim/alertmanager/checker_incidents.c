@@ -125,19 +125,26 @@ static bool has_former_start(const struct truth *t, size_t alert, size_t episode
     return episode > 0 && e[-1].expires && e->firing.from - p->backdating <= e[-1].firing.until;
 }
 
-// Whether upstream's last notification before the episode would have listed the alert as resolved.
-// Tocsin's lists a resent resolution only in some cases.
+// Whether upstream's last notification before the episode would have had the alert as resolved.
+// Its log entry includes what max_alerts cuts. Tocsin lists a resent resolution only in some cases.
 static bool was_resolved_in_last(const struct inbox *in, size_t alert, size_t episode)
 {
     const struct truth_episode *e = &in->truth->alerts[alert].episodes[episode];
     const struct plan *p = in->truth->plan;
-    const struct notification *last = NULL;
-    for (size_t i = 0; i < in->accepted_count && in->accepted[i]->at < e->surely.from; i++)
+    const struct notification *last = NULL, *previous = NULL;
+    for (size_t i = 0; i < in->accepted_count && in->accepted[i]->at < e->surely.from; i++) {
+        previous = last;
         last = in->accepted[i];
+    }
     if (!last || episode == 0 || last->alerts[alert].status != NOT_LISTED)
         return last && last->alerts[alert].status == AS_RESOLVED;
+    if (last->at < e[-1].surely.until)
+        return false;
+    if (previous && previous == inbox_cut_late_firing(in, alert, episode - 1) &&
+        inbox_may_have_cut(in, last, alert))
+        return true;
     dur_ns resent_for = plan_has(p, WITH_VMALERT) ? DUR_MINUTES(15) : p->resolved_resend_time;
-    return inbox_last_listing(in, last, alert) &&
+    return mention_arrived(in, alert, 0) <= last->at &&
            last->at < due_regular_flush(in, e[-1].possibly.until + resent_for);
 }
 

@@ -301,6 +301,19 @@ bool inbox_may_have_cut(const struct inbox *in, const struct notification *n, si
            allows(in->truth, ALLOW_MAX_ALERTS);
 }
 
+const struct notification *inbox_cut_late_firing(const struct inbox *in, size_t alert,
+                                                 size_t episode)
+{
+    struct period fired = in->truth->alerts[alert].episodes[episode].surely;
+    for (size_t i = 0; i < in->accepted_count; i++) {
+        const struct notification *n = in->accepted[i];
+        if (n->at > fired.from)
+            return n->at >= fired.until && n->is_firing && inbox_may_have_cut(in, n, alert) ? n
+                                                                                            : NULL;
+    }
+    return NULL;
+}
+
 bool inbox_may_notify_firing(const struct inbox *in, const struct notification *n, size_t alert)
 {
     return n->alerts[alert].status == AS_FIRING ||

@@ -72,6 +72,9 @@ mono_ns inbox_earliest_flush(const struct inbox *in);
 bool inbox_may_be_minimal(const struct inbox *in, const struct notification *n);
 // Whether the alert may be among those that max_alerts has cut from n.
 bool inbox_may_have_cut(const struct inbox *in, const struct notification *n, size_t alert);
+// The episode's first notification, if that is a late "firing" that max_alerts has cut; or NULL.
+const struct notification *inbox_cut_late_firing(const struct inbox *in, size_t alert,
+                                                 size_t episode);
 // Whether n lists the alert as firing, or may count it as such.
 bool inbox_may_notify_firing(const struct inbox *in, const struct notification *n, size_t alert);
 // When the peer may have looked at its alerts for this request.
