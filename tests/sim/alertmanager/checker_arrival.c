@@ -226,6 +226,29 @@ static struct periods others_firing_muted(const struct inbox *in, size_t alert)
     return muted;
 }
 
+// When an escalated group may fire only by alerts that await their page to the person on call.
+static struct periods others_awaiting_page(const struct inbox *in, size_t alert, size_t peer)
+{
+    struct periods awaiting = {0}, listed = {0};
+    for (size_t other = 0; other < in->truth->plan->alert_count; other++) {
+        const struct truth_alert *a = &in->truth->alerts[other];
+        if (other == alert || !inbox_may_have(in, other))
+            continue;
+        for (size_t e = 0; e < a->episode_count; e++) {
+            const struct bounds *waited = &in->alerts[other]->waited[e][peer];
+            struct periods unanswered =
+                periods_intersect(&waited->possibly, &in->alerts[other]->notifiable.possibly);
+            periods_remove_all(&unanswered, &a->episodes[e].acknowledged[peer]);
+            periods_remove(&unanswered,
+                           (struct period){inbox_firing_arrived(in, other, e), FOREVER});
+            periods_add_all(&awaiting, &unanswered);
+            periods_add_all(&listed, &waited->surely);
+        }
+    }
+    periods_remove_all(&awaiting, &listed);
+    return awaiting;
+}
+
 // A resolution that upstream does not send waits while it would close an incident that still fires.
 static mono_ns resolution_due(const struct inbox *in, const struct notification *n, size_t alert,
                               size_t episode)
@@ -237,6 +260,10 @@ static mono_ns resolution_due(const struct inbox *in, const struct notification 
     periods_remove_all(&muted, &in->alerts[alert]->notifiable.surely);
     if (in->webhook->send_resolved_when_muted)
         periods_add_all(&waits, &muted);
+    if (in->route->is_escalation && !in->is_fallback) {
+        struct periods awaiting = others_awaiting_page(in, alert, n->peer);
+        periods_add_all(&waits, &awaiting);
+    }
     if (in->webhook->max_alerts == 1 && allows(in->truth, ALLOW_RESOLVED_WAITS_FOR_ROOM)) {
         struct periods others = others_firing(in, alert);
         periods_add_all(&waits, &others);
@@ -251,20 +278,6 @@ static mono_ns resolution_due(const struct inbox *in, const struct notification 
     }
 }
 
-// Returns the episode's first notification, if that is a late "firing" that max_alerts has cut.
-static const struct notification *cut_late_firing(const struct inbox *in, size_t alert,
-                                                  size_t episode)
-{
-    struct period fired = in->truth->alerts[alert].episodes[episode].surely;
-    for (size_t i = 0; i < in->accepted_count; i++) {
-        const struct notification *n = in->accepted[i];
-        if (n->at > fired.from)
-            return n->at >= fired.until && n->is_firing && inbox_may_have_cut(in, n, alert) ? n
-                                                                                            : NULL;
-    }
-    return NULL;
-}
-
 // The resolution is due in the first gap that lasts until the deadline.
 static void check_resolved(struct checker *c, const struct inbox *in, size_t index, size_t alert)
 {
@@ -273,7 +286,7 @@ static void check_resolved(struct checker *c, const struct inbox *in, size_t ind
     for (size_t e = n->alerts[alert].episode; e < a->episode_count; e++) {
         struct period gap = truth_gap_after(a, e);
         mono_ns due = resolution_due(in, n, alert, e);
-        const struct notification *cut = cut_late_firing(in, alert, e);
+        const struct notification *cut = inbox_cut_late_firing(in, alert, e);
         if (cut && cut->at < due && e > n->alerts[alert].episode)
             due = MAX(due, resolution_due(in, cut, alert, e));
         const struct notification *late = inbox_last_late_firing(in, MIN(due, gap.until), alert);
