@@ -71,6 +71,8 @@ FAULTS = [
           "return EPISODE_CLOSED;", "return EPISODE_SENT;"),
     Fault("resolved-without-firing", "notify/ledger/episode_query.c",
           "? ROLE_RESOLVED :", "? ROLE_NEW_RESOLVED :"),
+    Fault("later-start-closes-a-crossed-firing", "notify/ledger/ledger_log.c",
+          "logged->at < e->at &&", "logged->at < e->at && logged->starts_at <= e->starts_at &&", rare_seed="770000409"),
     Fault("ledger-not-loaded", "alertmanager/wiring/ledger_file.c",
           "return ledger_record_load(", "return true || ledger_record_load("),
     Fault("edits-not-followed", "alertmanager/dispatch/dispatch_rerouted_search.c",
