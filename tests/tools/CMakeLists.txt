@@ -76,6 +76,8 @@ tocsin_preset_test(sim_alertmanager_opt opt COMMAND ${builds}/opt/bin/sim_alertm
 tocsin_preset_test(sim_alertmanager_opt_long opt NIGHTLY
   COMMAND ${builds}/opt/bin/sim_alertmanager --first 1501 --seeds 18500
     --except tests/sim/alertmanager/rare_seeds.txt)
+tocsin_preset_test(sim_alertmanager_new opt NIGHTLY
+  COMMAND ${CMAKE_SOURCE_DIR}/tests/sim/alertmanager/new_seeds.sh ${builds}/opt/bin/sim_alertmanager)
 # Rare interleavings that the first 1,500 seeds do not reach. A line may add options to its seed.
 tocsin_preset_test(sim_alertmanager_rare opt
   COMMAND sh -c "grep ^[0-9] tests/sim/alertmanager/rare_seeds.txt | xargs -L 1 ${builds}/opt/bin/sim_alertmanager --seeds 1 --first")
@@ -83,7 +85,7 @@ tocsin_preset_test(sim_alertmanager_long dev NIGHTLY COMMAND sim_alertmanager)
 tocsin_preset_test(sim_vmalert_long dev NIGHTLY COMMAND sim_vmalert)
 tocsin_preset_test(gossip_lab_opt opt COMMAND ${builds}/opt/bin/gossip_lab --quick --check)
 set_property(TEST sim_alertmanager_opt sim_alertmanager_opt_long sim_alertmanager_long
-  sim_alertmanager_rare sim_vmalert_long gossip_lab_opt APPEND PROPERTY LABELS sim)
+  sim_alertmanager_new sim_alertmanager_rare sim_vmalert_long gossip_lab_opt APPEND PROPERTY LABELS sim)
 set_tests_properties(sim_alertmanager_opt PROPERTIES COST 500)
 
 file(GLOB fuzzers CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/fuzz/fuzz_*.c)

@@ -16,6 +16,7 @@
 //   --expect RULE  a known defect: violations of this rule do not fail the run; may be repeated
 //   --except FILE  skips the seeds that a line of this file has with --expect; ignores empty
 //                  lines and those that start with #
+//   --only-serious only a serious violation (is_serious) fails the run; the others are printed
 //   --allowances   prints for each allowance (allowance.c) how many seeds fail without it
 //   --without NAME switches off that allowance, or all of that class; may be repeated
 //   --world KIND   skips the seeds of other kinds (faults.c)
@@ -42,8 +43,9 @@ struct batch { // in memory that the processes of all jobs share
     struct run_options options;
     struct allowances allowances;
     bool prints_timeline, prints_all_groups, prints_posts, counts_allowances;
+    bool fails_only_serious;
     atomic_ullong seeds_using[ALLOWANCES];
-    atomic_ullong seeds, violating_seeds, requests, excused_duplicates;
+    atomic_ullong seeds, violating_seeds, failed_seeds, requests, excused_duplicates;
     atomic_ullong digest; // of all events and requests; a change of structure alone keeps it
 };
 
@@ -71,6 +73,27 @@ static const struct violation *first_unexpected(const struct batch *batch, const
 {
     const struct violation *v = c->violations;
     while (v && is_expected(batch, v))
+        v = v->next;
+    return v;
+}
+
+// A lost or misdirected notification, a false "resolved", or an incident that stays open.
+static bool is_serious(const struct violation *v)
+{
+    static const char *const PREFIXES[] = {"lost-",          "incomplete",  "misrouted",
+                                           "false-resolved", "false-close", "wrong-status",
+                                           "left-open"};
+    for (size_t i = 0; i < ARRAY_LEN(PREFIXES); i++) {
+        if (strncmp(v->rule, PREFIXES[i], strlen(PREFIXES[i])) == 0)
+            return true;
+    }
+    return false;
+}
+
+static const struct violation *first_failing(const struct batch *batch, const struct checker *c)
+{
+    const struct violation *v = c->violations;
+    while (v && (is_expected(batch, v) || (batch->fails_only_serious && !is_serious(v))))
         v = v->next;
     return v;
 }
@@ -131,7 +154,8 @@ static void check_seed(uint64_t seed, void *owner)
     run_play(run);
     defer(checker_done) struct checker checker = {.allowances = batch->allowances};
     checker_run(&checker, &run->plan, &run->history);
-    const struct violation *first = first_unexpected(batch, &checker);
+    const struct violation *failing = first_failing(batch, &checker);
+    const struct violation *first = failing ?: first_unexpected(batch, &checker);
     if (!first && batch->counts_allowances)
         count_allowances(batch, run, &checker);
     if (batch->expected_count > 0)
@@ -148,6 +172,7 @@ static void check_seed(uint64_t seed, void *owner)
     batch->seeds++;
     batch->digest += sim_trace_hash(run->world) + run->history.requests_hash;
     batch->violating_seeds += first != NULL;
+    batch->failed_seeds += failing != NULL;
     batch->requests += run->history.notification_count;
     batch->excused_duplicates += checker.excused_count;
     run_free(run);
@@ -180,6 +205,8 @@ static int take_options(struct batch *batch, int argc, char **argv)
             batch->options.omits_full_budget = true;
         else if (str_eq(name, S("--small")))
             batch->options.is_small = true;
+        else if (str_eq(name, S("--only-serious")))
+            batch->fails_only_serious = true;
         else if (str_eq(name, S("--allowances")))
             batch->counts_allowances = true;
         else if (str_eq(name, S("--without")) && i + 1 < argc &&
@@ -222,5 +249,5 @@ int main(int argc, char **argv)
         return status;
     if (batch->seeds == 0)
         return EXIT_USAGE;
-    return batch->violating_seeds > 0 ? EXIT_VIOLATION : EXIT_SUCCESS;
+    return batch->failed_seeds > 0 ? EXIT_VIOLATION : EXIT_SUCCESS;
 }
