@@ -203,13 +203,12 @@ static enum wait_end answer_of(struct group *g, const struct alert *a, time_ns n
     return ack ? WAIT_ACKNOWLEDGED : WAIT_NOT_ENDED;
 }
 
-// Returns whether an acknowledgement ended the wait during the current outage. The journal or a
-// peer may still have the wait of a former one.
+// Returns whether the wait has ended in the outage that `ack` is about. The journal or a peer may
+// still have the wait of a former one.
 static bool was_acknowledged(const struct group *g, const struct wait *w, const struct alert *a,
                              const struct ack *ack)
 {
-    time_ns starts_at = a->starts_at.t <= ack->started_by ? ack->starts_at : a->starts_at.t;
-    time_ns began_at = MIN(alert_changed_at(a, TIME_MIN), starts_at);
+    time_ns began_at = MIN(alert_changed_at(a, TIME_MIN), MIN(a->starts_at.t, ack->starts_at));
     return w->end == WAIT_ACKNOWLEDGED && w->ended_at >= to_mono(g, began_at);
 }
 
@@ -261,8 +260,9 @@ static void observe_resolved(const struct group *g, struct group_entry *m, struc
     if (to_mono(g, m->alert->starts_at.t) <= w->expires_at)
         w->expires_at =
             MAX(w->expires_at, add_saturated(resolved_at, levels_shortest_wait(g, m->alert)));
-    bool may_be_undone = acks_covering(g->dispatcher->opt.acks, m->alert, now) != NULL;
-    if (!wait_is_running(w) && !may_be_undone)
+    const struct ack *ack = acks_find(g->dispatcher->opt.acks, m->alert->labels);
+    bool may_be_restored = ack && ack->state != ACK_RESOLVED; // by an undo, when the alert returns
+    if (!wait_is_running(w) && !may_be_restored)
         w->since = MONO_NEVER;
     m->mark.answer = WAIT_NOT_ENDED;
 }
