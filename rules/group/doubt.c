@@ -9,6 +9,7 @@
 #define UNRECORDED_DELAY     DUR_SECONDS(10)
 #define DISTANCE_MAX         8              // ends the doubt of rules that read each other's series
 #define RECOVERY_MIN         DUR_SECONDS(5) // a shorter one is within the usual delay of samples
+#define HANG_FACTOR          4 // load alone may double or triple the time that a query takes
 
 // ---- outages -----------------------------------------------------------------------------------
 
@@ -67,7 +68,7 @@ static bool shows_outage(const struct evaluation *e)
     const struct rule_update *last = rule_updates_at(&r->updates, 0);
     if (e->has_no_response)
         return e->err.detail != ERR_DETAIL_QUERY && (!last || last->has_response);
-    return last && e->duration > MAX(r->group->interval, 4 * last->duration);
+    return last && e->duration > MAX(r->group->interval, HANG_FACTOR * last->duration);
 }
 
 // A heartbeat or a recorded constant succeeds without the storage.
@@ -88,29 +89,52 @@ static void follow_datasource(const struct evaluation *e, struct datasource_heal
         datasource_health_succeed(h, now);
 }
 
-static void follow_outage(const struct evaluation *e, struct outage *o, mono_ns now)
+// Returns for how long samples would be missing if the outage ended now, or 0 if that is too short
+// to matter. The agents are taken to need as long as both the group and the datasource were out.
+static dur_ns recovery_time(const struct evaluation *e, const struct outage *o, mono_ns now)
 {
-    follow_datasource(e, o->health, now);
-    if (!o->since && shows_outage(e))
-        o->since = now - e->duration ?: -1;
-    if (!o->since)
-        return;
-    const struct rule *r = any_rule_base(&e->rule);
-    dur_ns length = now - o->since, interval = r->group->interval;
     struct recovery recovery = datasource_health_recovery(o->health, now);
+    dur_ns length = now - o->since;
     // The queried time reaches a gap in the samples only later.
     dur_ns left = add_saturated(recovery.until - now, MAX(sub_saturated(e->started_at, e->ts), 0));
-    mono_ns until = now + MIN(MIN(length, left), DATASOURCE_RECOVERY_MAX);
-    if (!e->has_no_response)
-        o->since = 0;
-    if (MIN(until - now, recovery.until - recovery.from) < MIN(interval / 4, RECOVERY_MIN))
+    dur_ns time = MIN(MIN(length, left), DATASOURCE_RECOVERY_MAX);
+    // A fast group reads short ranges, so its limit stays well below one missed evaluation.
+    dur_ns time_min = MIN(any_rule_base(&e->rule)->group->interval / 4, RECOVERY_MIN);
+    return MIN(time, recovery.until - recovery.from) < time_min ? 0 : time;
+}
+
+// A datasource that fails at every other evaluation must not keep all responses in doubt.
+static void begin_recovery(struct outage *o, dur_ns interval, dur_ns time, mono_ns now)
+{
+    dur_ns length = now - o->since;
+    // Outages last about a whole number of intervals, so one and a half separates one from two.
+    bool is_single = length / 3 < interval / 2;
+    if (is_single && now < o->flaps_until)
         return;
-    share_outage(r->shared, xxh64(r->group->datasource), until);
-    if (e->has_no_response || (length / 3 < interval / 2 && now < o->flaps_until))
-        return;
+    // The next such outage ends two intervals from now, and the one after it four.
     o->flaps_until = now + 3 * MIN(length, interval);
-    o->recovers_until = MAX(o->recovers_until, until);
+    o->recovers_until = MAX(o->recovers_until, now + time);
     o->is_recovering = true;
+}
+
+// A query that hangs and then succeeds both begins an outage and ends it.
+static void follow_outage(const struct evaluation *e, struct outage *o, mono_ns now)
+{
+    const struct rule *r = any_rule_base(&e->rule);
+    follow_datasource(e, o->health, now);
+    if (o->state == OUTAGE_NONE) {
+        if (!shows_outage(e))
+            return;
+        o->since = now - e->duration;
+    }
+    o->state = e->has_no_response ? OUTAGE_ONGOING : OUTAGE_NONE;
+    dur_ns time = recovery_time(e, o, now);
+    if (time == 0)
+        return;
+    // An ongoing outage is shared too, since another process may be the one that sees it end.
+    share_outage(r->shared, xxh64(r->group->datasource), now + time);
+    if (o->state == OUTAGE_NONE)
+        begin_recovery(o, r->group->interval, time, now);
 }
 
 // Returns whether the response may lack series for a reason that lies with the datasource, and

@@ -15,12 +15,18 @@
 
 #define DOUBT_HOLD_MAX DUR_MINUTES(10)
 
+enum outage_state {
+    OUTAGE_NONE,    // the group's queries get responses
+    OUTAGE_ONGOING, // one has failed or hung, and none has had a response since
+};
+
 struct outage {                       // of a datasource, as one group sees it; zeroed at first
     struct datasource_health *health; // as all groups see it; NULL: not tracked
-    mono_ns since; // when the first query without a response began; 0: there is none
-    mono_ns recovers_until;
-    mono_ns flaps_until; // until then, another outage of a single interval does not count
-    bool is_recovering;  // during this iteration
+    enum outage_state state;
+    mono_ns since;          // when the first query of an ongoing outage began
+    mono_ns recovers_until; // after the outages that have ended
+    mono_ns flaps_until;    // until then, another outage of a single interval does not count
+    bool is_recovering;     // during this iteration, so that all its rules are treated alike
 };
 
 // Call it before each iteration. A new rule takes over the outages that other groups of its
