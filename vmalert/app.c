@@ -89,6 +89,7 @@ static void init_shared(struct vmalert *v)
     v->shared.unrecorded = &v->unrecorded;
     v->shared.datasource_healths = &v->datasource_healths;
     v->shared.log_positions = &v->log_positions;
+    v->shared.write_positions = &v->write_positions;
     v->hooks.owner = v;
     v->hooks.on_iteration = vmalert_metrics_iteration;
     v->hooks.on_detach = on_detach;
@@ -314,6 +315,7 @@ void vmalert_free(struct vmalert *v)
     unrecorded_done(&v->unrecorded);
     datasource_healths_done(&v->datasource_healths);
     recent_values_done(&v->log_positions);
+    recent_values_done(&v->write_positions);
     rule_texts_done(&v->config.link);
     findings_retire_templates(&v->findings, v->config.templates);
     findings_done(&v->findings);

@@ -156,7 +156,7 @@ void doubt_assess(struct evaluation *e, struct outage *outage)
     if (outage->health)
         follow_outage(e, outage, env_mono(shared->env));
     if (!outage->is_recovering && shared->unrecorded && !e->has_no_response)
-        e->gap = unrecorded_find(shared->unrecorded, r);
+        e->gap = unrecorded_find(shared->unrecorded, r, e->datasource, e->ts);
     r->awaits_data = awaits_data(e, outage);
     if (e->result.freshness != DATA_FRESH)
         e->hold = shared->failure_hold;

@@ -5,7 +5,7 @@
 //
 //   the response is partial                                       partial_response_hold
 //   the group has just met an outage (datasource_health.h)        DOUBT_HOLD_MAX
-//   the rule reads series that were not recorded (unrecorded.h)   DOUBT_HOLD_MAX
+//   the rule sees a gap in recorded series (unrecorded.h)         DOUBT_HOLD_MAX
 //   the datasource's freshness check fails, or has just done so   failure_hold
 //
 // A failure_hold of 0 switches the last three off.

@@ -99,11 +99,16 @@ static void rule_free(struct any_rule *r)
     *r = (struct any_rule){0};
 }
 
-static void detach_alerts(const struct group *g, struct any_rule *r)
+// Leaves the rule's positions and alerts to the rules that follow it.
+static void detach_state(const struct group *g, struct any_rule *r)
 {
+    defer(buf_done) struct buf position = {0};
+    if (r->alerting || r->recording)
+        write_position_put(any_rule_base(r), &position);
+    write_position_take(g->shared, buf_str(&position));
     if (!r->alerting)
         return;
-    defer(buf_done) struct buf position = {0};
+    buf_clear(&position);
     log_position_put(r->alerting, &position);
     log_position_take(g->shared, buf_str(&position));
     if (g->hooks->on_detach)
@@ -126,7 +131,7 @@ static void rule_update(struct any_rule *r, const struct group *g, const struct 
         return;
     }
     if (changes_alerts(&r->alerting->rule, g->conf, conf))
-        detach_alerts(g, r);
+        detach_state(g, r);
     alerting_update(r->alerting, g->files, g->conf, conf);
 }
 
@@ -276,7 +281,7 @@ void group_update(struct group *g, struct rule_files *files, const struct group_
             g->rules[i] = rule_new(g, &conf->rules[i]);
     }
     for (size_t i = 0; i < old_count; i++) {
-        detach_alerts(g, &old[i]);
+        detach_state(g, &old[i]);
         rule_free(&old[i]);
     }
     mem_free(old);
@@ -292,7 +297,7 @@ void group_remove(struct group *g)
 {
     cancel_work(g);
     for (size_t i = 0; i < g->rule_count; i++)
-        detach_alerts(g, &g->rules[i]);
+        detach_state(g, &g->rules[i]);
     group_free(g);
 }
 
@@ -523,12 +528,17 @@ void group_start(struct group *g)
     start_after(g, now, delay);
 }
 
-void group_note_downtime(const struct group *g, time_ns since)
+void group_note_downtime(struct group *g, time_ns since)
 {
-    if (sub_saturated(g->eval_ts, since) < g->conf->interval)
-        return;
-    for (size_t i = 0; i < g->rule_count; i++)
+    g->idle_since = since;
+    // The previous process had the same phase, so its last evaluation is whole intervals ago.
+    int64_t missed = sub_saturated(g->eval_ts, MAX(since, 0)) / g->conf->interval;
+    for (size_t i = 0; i < g->rule_count && missed > 0; i++) {
+        dur_ns gap = mul_saturated(missed + 1, g->conf->interval);
+        write_position_begin(any_rule_base(&g->rules[i]),
+                             sub_saturated(group_ts_at(g, g->eval_ts), gap));
         doubt_note_unrecorded(&g->rules[i]);
+    }
 }
 
 void group_take_over(struct group *g, dur_ns gap)
@@ -537,7 +547,7 @@ void group_take_over(struct group *g, dur_ns gap)
         sub_saturated(env_now(g->shared->env), add_saturated(gap, g->conf->interval));
     g->logs_read_until = group_query_ts(g->conf, g->shared->eval_delay, evaluated_at);
     group_start(g);
-    group_note_downtime(g, TIME_MIN);
+    group_note_downtime(g, g->idle_since ?: evaluated_at);
 }
 
 void group_resume(struct group *g, time_ns eval_ts)

@@ -72,6 +72,8 @@ struct group {
     struct group_stats stats;
     struct outage outage;
     time_ns logs_read_until; // assumed for rules without a log position; 0: now
+    // The time of group_note_downtime for a resting group; 0 once a member is seen to evaluate it.
+    time_ns idle_since;
     // True if this process does not evaluate the group, usually because another shard member does.
     // The group then has no rule objects and no schedule.
     bool is_resting;
@@ -121,8 +123,8 @@ void group_start(struct group *g);
 void group_resume(struct group *g, time_ns eval_ts);
 
 // Declares that no vmalert has run the group since that time. If it has missed an evaluation, the
-// series of its recording rules have a gap. Call it after group_start.
-void group_note_downtime(const struct group *g, time_ns since);
+// series of its recording rules have a gap. Call it after group_start, or while the group rests.
+void group_note_downtime(struct group *g, time_ns since);
 
 // Like group_start, for a group that another vmalert may have evaluated until `gap` ago.
 void group_take_over(struct group *g, dur_ns gap);

@@ -5,8 +5,9 @@
 #include "rules/rule/alerting_state.h"
 
 // In place of a rule's ID. Earlier releases take the entry for an unknown rule without alerts.
-#define LOG_POSITION_ID UINT64_MAX
-#define OUTAGE_ID       (UINT64_MAX - 1)
+#define LOG_POSITION_ID   UINT64_MAX
+#define OUTAGE_ID         (UINT64_MAX - 1)
+#define WRITE_POSITION_ID (UINT64_MAX - 2)
 
 void group_state_put_length(struct buf *out, size_t start)
 {
@@ -26,12 +27,16 @@ static void put_entry(struct buf *out, uint64_t id, struct buf *bytes)
     bytes->n = 0;
 }
 
-static void put_missing_data(const struct alerting_rule *r, struct buf *out)
+static void put_missing_data(const struct any_rule *rule, struct buf *out)
 {
     defer(buf_done) struct buf bytes = {0};
-    log_position_put(r, &bytes);
+    write_position_put(any_rule_base(rule), &bytes);
+    put_entry(out, WRITE_POSITION_ID, &bytes);
+    if (!rule->alerting)
+        return;
+    log_position_put(rule->alerting, &bytes);
     put_entry(out, LOG_POSITION_ID, &bytes);
-    doubt_put(&r->rule, &bytes);
+    doubt_put(any_rule_base(rule), &bytes);
     put_entry(out, OUTAGE_ID, &bytes);
 }
 
@@ -43,9 +48,9 @@ void group_state_put(const struct group *g, size_t bytes_max, struct buf *out)
     buf_put_u64le(out, (uint64_t)add_saturated(g->eval_ts, is_done ? g->conf->interval : 0));
     for (size_t i = 0; i < g->rule_count; i++) {
         const struct alerting_rule *r = g->rules[i].alerting;
+        put_missing_data(&g->rules[i], out);
         if (!r)
             continue;
-        put_missing_data(r, out);
         buf_put_u64le(out, r->rule.conf->id);
         size_t start = out->n;
         alerting_state_put(r, (bytes_max - MIN(bytes_max, start)) / 2, out);
@@ -96,16 +101,26 @@ static void link_copies(struct group *g)
     }
 }
 
+// Returns false if the entry is that of a rule.
+static bool take_missing_data(const struct rules_shared *shared, uint64_t id, str bytes)
+{
+    if (id == LOG_POSITION_ID)
+        log_position_take(shared, bytes);
+    else if (id == OUTAGE_ID)
+        doubt_take(shared, bytes);
+    else if (id == WRITE_POSITION_ID)
+        write_position_take(shared, bytes);
+    return id >= WRITE_POSITION_ID;
+}
+
 static bool merge(struct group *g, str rules)
 {
     struct cursor c = cursor_from(rules);
     for (size_t at = 0; cursor_left(&c);) {
         uint64_t id = cursor_u64le(&c);
         str state = cursor_bytes(&c, cursor_uvarint(&c));
-        if (id == LOG_POSITION_ID || id == OUTAGE_ID) {
-            (id == OUTAGE_ID ? doubt_take : log_position_take)(g->shared, state);
+        if (take_missing_data(g->shared, id, state))
             continue;
-        }
         struct alerting_rule *r = find_rule(g, id, &at);
         if (!r)
             r = find_edited_rule(g, rules, state, &at);

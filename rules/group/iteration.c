@@ -18,8 +18,9 @@ struct slot {
     struct timer timer; // schedules the next time slice
     bool has_series;    // series remain to be pushed
     size_t pushed_count;
-    bool is_push_rejected;
-    bool has_alerts; // alerts are to be sent
+    bool is_push_rejected; // by a target
+    bool is_push_lost;     // by all of them
+    bool has_alerts;       // alerts are to be sent
     struct alert_round alerts;
 };
 
@@ -177,6 +178,26 @@ static void all_rules_done(struct iteration *it)
         iteration_end(it);
 }
 
+static enum write_outcome write_outcome_of(const struct slot *s)
+{
+    const struct evaluation *e = s->evaluation;
+    if (e->err.code != ERR_NONE)
+        return WRITE_OUTCOME_FAILED;
+    if (e->hold > 0 && e->rule.recording)
+        return WRITE_OUTCOME_DOUBTED;
+    if (s->is_push_lost)
+        return WRITE_OUTCOME_FAILED;
+    return s->pushed_count > 0 ? WRITE_OUTCOME_QUEUED : WRITE_OUTCOME_EMPTY;
+}
+
+static void note_written(const struct slot *s)
+{
+    struct rule *r = rule_of(s);
+    write_position_note(r, s->evaluation->ts, write_outcome_of(s));
+    if (r->shared->unrecorded)
+        unrecorded_update(r->shared->unrecorded, r);
+}
+
 static bool push_series(struct slot *s)
 {
     struct iteration *it = s->iteration;
@@ -190,14 +211,18 @@ static bool push_series(struct slot *s)
         struct err err = ERR_INIT;
         s->has_series = evaluation_series(s->evaluation, &series);
         if (series.count &&
-            !hooks->push(hooks->owner, series.items, series.count, s->pushed_count, &err))
+            !hooks->push(hooks->owner, series.items, series.count, s->pushed_count, &err)) {
             doubt_note_unrecorded(&s->evaluation->rule);
+            s->is_push_lost = true;
+        }
         if (err.code != ERR_NONE && !s->is_push_rejected) {
             log_failure(s, RULE_REMOTE_WRITE, &err);
             s->is_push_rejected = true;
         }
         s->pushed_count += series.count;
         arena_clear(&mem);
+        if (!s->has_series)
+            note_written(s);
     }
     if (s->pushed_count > 0 && !s->is_push_rejected)
         rule_log_success(rule_of(s), RULE_REMOTE_WRITE);
@@ -313,7 +338,7 @@ static void start_rule(struct slot *s, time_ns ts)
          missed_before(&g->rules[s->rule], it->late_ts + g->conf->interval) != it->late_ts))
         return;
     s->pushed_count = 0;
-    s->is_push_rejected = false;
+    s->is_push_rejected = s->is_push_lost = false;
     s->is_busy = true;
     it->open_count++;
     timer_init(&s->timer, hand_over, s);
@@ -369,6 +394,8 @@ struct iteration *iteration_start(struct group *g, time_ns ts, void (*on_done)(v
     for (size_t i = 0; i < it->slot_count; i++)
         it->slots[i].iteration = it;
     query_pool_init(&it->template_queries, MAX(g->conf->concurrency, TEMPLATE_QUERIES_MAX));
+    for (size_t i = 0; i < g->rule_count; i++)
+        write_position_begin(any_rule_base(&g->rules[i]), sub_saturated(ts, g->conf->interval));
     if (g->is_prompt)
         it->prompt = prompt_round_new(g, ts, on_begin, it);
     timer_init(&it->timer, on_begin, it);

@@ -4,23 +4,26 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/model/matcher.h"
+#include "rules/metricsql/funcs.h"
 #include "rules/metricsql/metricsql.h"
 #include "rules/metricsql/node.h"
 
 #define ANALYZED_BYTES_MAX 4096 // mql_common_filters takes quadratic time
 
 struct unrecorded_metric {
-    struct map items; // struct item, by its labels
+    struct map items; // struct item, by its writer
 };
 
-struct item {
+struct item { // outlives its rule
+    uint64_t writer;
+    struct write_position written;
     struct labels *labels; // the fixed ones; an empty value says that the label is absent
     struct recording_gap gap;
 };
 
 static void item_remove(struct unrecorded_metric *metric, struct item *item)
 {
-    map_remove_item(&metric->items, labels_hash(item->labels), item);
+    map_remove_item(&metric->items, item->writer, item);
     labels_unref(item->labels);
     mem_free(item);
 }
@@ -65,36 +68,53 @@ static struct labels *find_fixed_labels(const struct rule *r)
     return labels_get(r->shared->labels, labels, count);
 }
 
-static bool has_labels(const void *item, const void *labels)
+static uint64_t metric_of(const struct rule *writer)
 {
-    return ((const struct item *)item)->labels == labels;
+    return xxh64(writer->conf->is_recording ? writer->conf->name : S("ALERTS"));
+}
+
+// An edit of the group's labels keeps both IDs, but gives the rule other series.
+static uint64_t key_of(struct rule *writer)
+{
+    writer->fixed_labels = writer->fixed_labels ?: find_fixed_labels(writer);
+    return hash_mix(hash_mix(writer->group->id, writer->conf->id),
+                    labels_hash(writer->fixed_labels));
 }
 
 void unrecorded_put(struct unrecorded *all, struct rule *writer, struct recording_gap gap)
 {
-    uint64_t name = xxh64(writer->conf->is_recording ? writer->conf->name : S("ALERTS"));
-    struct unrecorded_metric *metric = map_find(&all->metrics, name, map_eq_any, NULL);
+    struct unrecorded_metric *metric = map_find(&all->metrics, metric_of(writer), map_eq_any, NULL);
     if (!metric) {
         metric = mem_new(struct unrecorded_metric);
-        map_insert(&all->metrics, name, metric);
+        map_insert(&all->metrics, metric_of(writer), metric);
     }
-    struct labels *labels = writer->fixed_labels =
-        writer->fixed_labels ?: find_fixed_labels(writer);
-    struct item *item = map_find(&metric->items, labels_hash(labels), has_labels, labels);
+    struct item *item = map_find(&metric->items, key_of(writer), map_eq_any, NULL);
     if (!item) {
         item = mem_new(struct item);
-        item->labels = labels_ref(labels);
-        map_insert(&metric->items, labels_hash(labels), item);
+        *item = (struct item){key_of(writer), .labels = labels_ref(writer->fixed_labels)};
+        map_insert(&metric->items, item->writer, item);
     }
+    item->written = writer->written;
     item->gap = (struct recording_gap){MAX(gap.until, item->gap.until), gap.distance};
     all->until = MAX(all->until, gap.until);
+}
+
+void unrecorded_update(struct unrecorded *all, struct rule *writer)
+{
+    struct unrecorded_metric *metric = map_find(&all->metrics, metric_of(writer), map_eq_any, NULL);
+    struct item *item = metric ? map_find(&metric->items, key_of(writer), map_eq_any, NULL) : NULL;
+    if (item)
+        item->written = writer->written;
 }
 
 // ---- readers -----------------------------------------------------------------------------------
 
 struct search {
     struct unrecorded *all;
+    const struct rules_shared *shared;
     mono_ns now;
+    time_ns ts;
+    dur_ns lookback; // shorter gaps are passed over
     struct arena mem;
     struct recording_gap found;
 };
@@ -130,7 +150,8 @@ static void search_metric(struct search *s, struct unrecorded_metric *metric,
     map_each (struct item, item, &metric->items) {
         if (item->gap.until <= s->now)
             item_remove(metric, item);
-        else if (can_match(&matchers, item->labels))
+        else if (can_match(&matchers, item->labels) &&
+                 write_position_gap(&item->written, s->shared, s->ts) >= s->lookback)
             s->found = (struct recording_gap){MAX(s->found.until, item->gap.until),
                                               MIN(s->found.distance, item->gap.distance)};
     }
@@ -148,6 +169,25 @@ static void search_selector(void *search, const struct mql_expr *e,
         search_metric(s, metric, &e->selector.alternatives[i]);
 }
 
+// MetricsQL gives rate(x) a range of its own accord.
+static void search_range(void *search, const struct mql_expr *e,
+                         UNUSED const struct mql_modifier *m)
+{
+    const struct mql_func *func = e && e->kind == MQL_CALL ? e->call.func : NULL;
+    if ((e && e->kind == MQL_ROLLUP) || (func && func->class == MQL_FUNC_ROLLUP))
+        mql_visit(e, search_selector, search);
+}
+
+static void search_rule(struct search *s, const struct rule *reader, const struct datasource *ds)
+{
+    const struct mql_expr *root = mql_parse(reader->conf->expr, &s->mem, &(struct err){0});
+    struct query_request request = rule_request(reader, reader->conf->expr, s->ts);
+    s->lookback = 0; // a range sees every gap
+    mql_visit(root, search_range, s);
+    s->lookback = datasource_settings(ds, &request).lookback;
+    mql_visit(root, search_selector, s);
+}
+
 static bool names_any(const struct unrecorded *all, struct rule *reader)
 {
     for (const uint64_t *name = rule_read_metrics(reader); *name; name++) {
@@ -158,15 +198,17 @@ static bool names_any(const struct unrecorded *all, struct rule *reader)
     return false;
 }
 
-struct recording_gap unrecorded_find(struct unrecorded *all, struct rule *reader)
+struct recording_gap unrecorded_find(struct unrecorded *all, struct rule *reader,
+                                     const struct datasource *ds, time_ns ts)
 {
     if (all->metrics.count == 0 || reader->group->type != RULE_PROMETHEUS)
         return (struct recording_gap){0};
-    struct search s = {all, env_mono(reader->shared->env), .found.distance = INT64_MAX};
+    struct search s = {all, reader->shared, env_mono(reader->shared->env), ts,
+                       .found.distance = INT64_MAX};
     if (s.now >= all->until)
         unrecorded_done(all);
     else if (names_any(all, reader)) // so it parses
-        mql_visit(mql_parse(reader->conf->expr, &s.mem, &(struct err){0}), search_selector, &s);
+        search_rule(&s, reader, ds);
     arena_done(&s.mem);
     return s.found;
 }

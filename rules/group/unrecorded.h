@@ -5,6 +5,9 @@
 // sets, or that its expression selects by equality. A selector can match them unless one of its
 // filters excludes a fixed label.
 //
+// A selector without a range, subquery or offset finds the last sample within the datasource's
+// lookback. It cannot see a shorter gap (write_position.h), so that one does not count for it.
+//
 // Cost: a lookup for each metric name of a rule while anything is unrecorded. Only a rule that
 // names such a metric is parsed.
 #pragma once
@@ -23,5 +26,8 @@ struct unrecorded { // A zeroed struct is empty.
 void unrecorded_done(struct unrecorded *all);
 // Notes a gap in the rule's series, which is ALERTS for an alerting rule.
 void unrecorded_put(struct unrecorded *all, struct rule *writer, struct recording_gap gap);
-// Returns the latest end and the shortest distance of the gaps that the rule can read.
-struct recording_gap unrecorded_find(struct unrecorded *all, struct rule *reader);
+// Call it when the rule's write position has changed.
+void unrecorded_update(struct unrecorded *all, struct rule *writer);
+// Returns the latest end and the shortest distance of the gaps that the rule can see at `ts`.
+struct recording_gap unrecorded_find(struct unrecorded *all, struct rule *reader,
+                                     const struct datasource *ds, time_ns ts);

@@ -66,6 +66,15 @@ struct query_outcome {
     dur_ns duration;
 };
 
+// How far back Prometheus looks for a selector's sample, and VictoriaMetrics without a step.
+#define QUERY_LOOKBACK_DEFAULT DUR_MINUTES(5)
+
+struct query_settings { // what the flags, the URL and the group's parameters ask of the server
+    // A selector without a range finds samples that are younger than this. A longer step does not
+    // raise it above the default, since Prometheus ignores the step.
+    dur_ns lookback;
+};
+
 struct query;
 // The outcome is borrowed until the callback returns. The text of `err` does not include the
 // expression. ERR_BUDGET means that the datasource responded, but there is no memory for the
@@ -79,4 +88,12 @@ struct datasource {
     void (*cancel)(struct query *); // the callback is not called afterwards
     // Writes the request as a curl command, for the web UI. May be NULL.
     void (*put_curl)(void *owner, const struct query_request *, struct buf *out);
+    struct query_settings (*settings)(void *owner, const struct query_request *); // may be NULL
 };
+
+static inline struct query_settings datasource_settings(const struct datasource *ds,
+                                                        const struct query_request *r)
+{
+    return ds->settings ? ds->settings(ds->owner, r)
+                        : (struct query_settings){.lookback = QUERY_LOOKBACK_DEFAULT};
+}

@@ -5,6 +5,7 @@
 #include "base/trace/span.h"
 #include "rules/file/rule_file.h"
 #include "rules/rule/recent_values.h"
+#include "rules/rule/write_position.h"
 #include "rules/templates/template.h"
 
 // ---- series that a rule writes -----------------------------------------------------------------
@@ -73,10 +74,13 @@ struct rules_shared {
     dur_ns max_start_delay;
     // The counters of the process. Never NULL.
     struct rules_counters *counters;
-    // Each may be NULL. See rules/group/doubt.h and log_position.h.
-    struct recent_values *outages, *log_positions;
+    // Each may be NULL. See rules/group/doubt.h, log_position.h and write_position.h.
+    struct recent_values *outages, *log_positions, *write_positions;
     struct unrecorded *unrecorded;
     struct map *datasource_healths;
+    // Returns what has become of the series that were pushed then. NULL without remote write.
+    enum write_fate (*write_fate)(void *owner, mono_ns pushed_at);
+    void *write_owner;
     // The metrics that this process records. NULL unless a datasource has servers that lack them.
     struct recent_values *recorded_metrics;
     // Called when an alert becomes active or inactive, or its times or its rule change. May be
@@ -144,6 +148,7 @@ struct rule {
     uint64_t *read_metrics;      // caches rule_read_metrics; owned
     struct labels *fixed_labels; // a cache of rules/group/unrecorded.c; a reference, or NULL
     struct rule_progress progress;
+    struct write_position written;
 
     // The outcome of the last evaluation.
     int64_t last_samples, last_series_fetched; // -1: not reported

@@ -234,6 +234,8 @@ static void review_share(struct shares *s, struct share *share, struct review *r
 {
     const struct view v = view_of(s, share, r->places);
     assess(share, r);
+    if (v.holding)
+        share->group->idle_since = 0;
     share->merged_from &= v.holding & r->continuous;
     share->taken_from &= v.offering & r->continuous;
     uint64_t owners = owners_with(s, share, &v, r, &share->own);

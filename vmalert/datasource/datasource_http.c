@@ -400,10 +400,17 @@ static void query_put_curl(void *owner, const struct query_request *r, struct bu
     buf_put_datasource_curl(out, &d->target.opt, &request);
 }
 
+static struct query_settings query_settings(void *owner, const struct query_request *r)
+{
+    const struct http_datasource *d = owner;
+    return datasource_request_settings(d->env, &d->target, r);
+}
+
 struct datasource http_datasource_interface(struct http_datasource *d)
 {
     return (struct datasource){.owner = d,
                                .start = query_start,
                                .cancel = http_datasource_cancel,
-                               .put_curl = query_put_curl};
+                               .put_curl = query_put_curl,
+                               .settings = query_settings};
 }

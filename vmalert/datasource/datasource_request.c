@@ -246,10 +246,9 @@ static void put_headers(struct datasource_request *to, const struct http_datasou
 
 // ---- the request -------------------------------------------------------------------------------
 
-struct datasource_request datasource_request_of(struct env *env, const struct datasource_target *t,
-                                                const struct query_request *r, struct arena *mem)
+static struct param_list params_of(struct env *env, const struct datasource_target *t,
+                                   const struct query_request *r, struct arena *mem)
 {
-    struct datasource_request request = {.method = r->kind == QUERY_EXPR ? S("POST") : S("GET")};
     struct param_list params = {.mem = mem};
     params_merge(&params, &t->base_params);
     if (r->kind == QUERY_EXPR)
@@ -257,6 +256,14 @@ struct datasource_request datasource_request_of(struct env *env, const struct da
     else
         put_listing_params(&params, env, r);
     params_merge(&params, r->params);
+    return params;
+}
+
+struct datasource_request datasource_request_of(struct env *env, const struct datasource_target *t,
+                                                const struct query_request *r, struct arena *mem)
+{
+    struct datasource_request request = {.method = r->kind == QUERY_EXPR ? S("POST") : S("GET")};
+    struct param_list params = params_of(env, t, r, mem);
     if (r->kind == QUERY_EXPR && r->type != RULE_GRAPHITE)
         request.form = place_expr(&params, r->expr);
 
@@ -268,4 +275,22 @@ struct datasource_request datasource_request_of(struct env *env, const struct da
     request.url = buf_str(&text);
     put_headers(&request, &t->opt, r, mem);
     return request;
+}
+
+struct query_settings datasource_request_settings(struct env *env,
+                                                  const struct datasource_target *t,
+                                                  const struct query_request *r)
+{
+    static const char *const LOOKBACKS[] = {"step", "max_lookback", "lookback_delta"};
+    defer(arena_done) struct arena mem = {0};
+    struct param_list list = params_of(env, t, r, &mem);
+    const struct url_params params = {list.items, list.count};
+    struct query_settings settings = {.lookback = QUERY_LOOKBACK_DEFAULT};
+    for (size_t i = 0; i < ARRAY_LEN(LOOKBACKS); i++) {
+        str text = url_param_first(&params, str_c(LOOKBACKS[i]), NULL);
+        dur_ns lookback;
+        if (text.n && dur_parse_vm(text, &lookback, NULL))
+            settings.lookback = MIN(settings.lookback, lookback);
+    }
+    return settings;
 }

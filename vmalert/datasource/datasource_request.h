@@ -25,3 +25,6 @@ bool datasource_request_check(const struct datasource_target *t, const struct qu
 // The result is in mem, or borrowed from the target.
 struct datasource_request datasource_request_of(struct env *env, const struct datasource_target *t,
                                                 const struct query_request *r, struct arena *mem);
+struct query_settings datasource_request_settings(struct env *env,
+                                                  const struct datasource_target *t,
+                                                  const struct query_request *r);

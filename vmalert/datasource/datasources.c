@@ -393,8 +393,15 @@ static void put_curl(void *owner, const struct query_request *r, struct buf *out
     target.put_curl(target.owner, r, out);
 }
 
+static struct query_settings settings(void *owner, const struct query_request *r)
+{
+    const struct named_datasource *d = target_of(owner, r);
+    struct datasource target = http_datasource_interface(d->servers[d->current].client);
+    return datasource_settings(&target, r);
+}
+
 struct datasource datasources_interface(struct datasources *all)
 {
     return (struct datasource){
-        .owner = all, .start = start, .cancel = cancel, .put_curl = put_curl};
+        .owner = all, .start = start, .cancel = cancel, .put_curl = put_curl, .settings = settings};
 }

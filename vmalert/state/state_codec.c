@@ -17,14 +17,15 @@
 //           | u8 6  u64 rule key  time of the last good evaluation
 //   head    = time written  time of the last good evaluation  u64 identity[6]
 //             u64 group ID  i64 interval  bytes group name  bytes rule name
-#define KIND                S("rules 1")
-#define RECORD_ALERTS       1
-#define RECORD_LOG_POSITION 2
-#define RECORD_OUTAGE       3
-#define RECORD_WRITTEN_AT   4
-#define RECORD_REMOVED      5
-#define RECORD_GOOD_AT      6
-#define RECORD_BYTES_SOFT   ((size_t)64 << 10) // No further alert is added to a record of this size.
+#define KIND                  S("rules 1")
+#define RECORD_ALERTS         1
+#define RECORD_LOG_POSITION   2
+#define RECORD_OUTAGE         3
+#define RECORD_WRITTEN_AT     4
+#define RECORD_REMOVED        5
+#define RECORD_GOOD_AT        6
+#define RECORD_WRITE_POSITION 7
+#define RECORD_BYTES_SOFT     ((size_t)64 << 10) // No further alert is added to a record of this size.
 
 _Static_assert(IDENTITY_PARTS == 6, "the format has six");
 
@@ -124,13 +125,25 @@ static void add_log_position(struct state_encoder *e, const struct alerting_rule
     end_record(e);
 }
 
+static void end_optional_record(struct state_encoder *e) // omits one that has only its type
+{
+    if (e->record.n > 1)
+        end_record(e);
+    e->record.n = 0;
+}
+
 static void add_outage(struct state_encoder *e, const struct rule *r)
 {
     buf_put_c(&e->record, RECORD_OUTAGE);
     doubt_put(r, &e->record);
-    if (e->record.n > 1)
-        end_record(e);
-    e->record.n = 0;
+    end_optional_record(e);
+}
+
+void state_encoder_add_write_position(struct state_encoder *e, const struct rule *r)
+{
+    buf_put_c(&e->record, RECORD_WRITE_POSITION);
+    write_position_put(r, &e->record);
+    end_optional_record(e);
 }
 
 static void add_good_at(struct state_encoder *e, const struct rule *r, str head)
@@ -347,6 +360,8 @@ static bool decode_record(void *owner, str record, struct err *err)
         log_position_take(d->shared, cursor_rest(&c));
     if (type == RECORD_OUTAGE)
         doubt_take(d->shared, cursor_rest(&c));
+    if (type == RECORD_WRITE_POSITION)
+        write_position_take(d->shared, cursor_rest(&c));
     return type != RECORD_ALERTS || decode_alerts(d, record, err);
 }
 

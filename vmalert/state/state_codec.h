@@ -43,6 +43,7 @@ void state_encoder_init(struct state_encoder *e, time_ns now);
 void state_encoder_init_changes(struct state_encoder *e, time_ns now,
                                 const struct state_snapshot *since);
 void state_encoder_done(struct state_encoder *e);
+void state_encoder_add_write_position(struct state_encoder *e, const struct rule *r);
 // If identity is NULL, it is computed from the rule's configuration.
 void state_encoder_add(struct state_encoder *e, const struct alerting_rule *r,
                        const struct rule_identity *identity);

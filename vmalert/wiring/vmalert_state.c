@@ -16,6 +16,7 @@ static void add_rules(void *owner, struct state_encoder *e)
     for (size_t i = 0; i < v->group_count; i++) {
         const struct group *g = v->groups[i];
         for (size_t j = 0; j < g->rule_count; j++) {
+            state_encoder_add_write_position(e, any_rule_base(&g->rules[j]));
             if (g->rules[j].alerting)
                 state_encoder_add(e, g->rules[j].alerting, NULL);
         }

@@ -171,6 +171,15 @@ static bool is_behind(void *owner)
     return true;
 }
 
+static enum write_fate fate_of(void *owner, mono_ns pushed_at)
+{
+    const struct vmalert *v = owner;
+    enum write_fate fate = WRITE_WAITING;
+    for (size_t i = 0; i < v->write.count; i++)
+        fate = MAX(fate, remote_write_fate(v->write.items[i].writer, pushed_at));
+    return fate;
+}
+
 static bool has_recordings(void *owner)
 {
     const struct vmalert *v = owner;
@@ -223,6 +232,8 @@ bool vmalert_write_init(struct vmalert *v, struct err *err)
         v->hooks.push = push_series;
         v->hooks.is_write_behind = is_behind;
         v->hooks.flush = flush;
+        v->shared.write_fate = fate_of;
+        v->shared.write_owner = v;
         metrics_on_collect(v->metrics, vmalert_metrics_write, v);
     }
     return true;

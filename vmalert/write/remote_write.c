@@ -60,6 +60,7 @@ bool remote_write_push(struct remote_write *w, const struct series *series, size
     struct quota quota = {0};
     size_t i = 0, room = w->is_closed ? 0 : room_make(w, count, pushed_before, &quota);
     w->stats.pushed += count;
+    w->checkpoint.later_rows += room;
     if (w->spool && w->queued == 0 && !w->is_closed)
         env_timer_after(w->env, &w->keep_timer, REMOTE_WRITE_KEEP_DELAY);
     while (i < room) {
@@ -229,7 +230,7 @@ static void on_flush(void *owner)
     room_log_drops(w);
     if (w->spool && spool_stats(w->spool).dropped_rows > w->disk_dropped_rows) {
         w->disk_dropped_rows = spool_stats(w->spool).dropped_rows;
-        stay_behind_for(w, REMOTE_WRITE_DROP_REMEMBERED);
+        note_drop(w);
     }
     remote_write_flush(w);
     env_timer_after(w->env, &w->flush_timer, w->opt.flush_interval);
@@ -272,6 +273,31 @@ bool remote_write_is_behind(const struct remote_write *w)
             return true;
     }
     return w->is_catching_up || env_mono(w->env) < w->behind_until;
+}
+
+static uint64_t unfinished_rows(const struct remote_write *w)
+{
+    struct spool_stats disk = w->spool ? spool_stats(w->spool) : (struct spool_stats){0};
+    uint64_t rows = rows_in_memory(w) + (disk.put - disk.taken) + (w->lanes ? w->lanes->rows : 0);
+    for (size_t i = 0; i < w->opt.concurrency; i++)
+        rows += w->senders[i].batch ? w->senders[i].batch->rows : 0;
+    return rows;
+}
+
+void remote_write_note_progress(struct remote_write *w)
+{
+    uint64_t rows = unfinished_rows(w);
+    if (rows > w->checkpoint.later_rows)
+        return;
+    w->done_until = rows == 0 ? env_mono(w->env) : w->checkpoint.at;
+    w->checkpoint = (struct write_checkpoint){.at = env_mono(w->env)};
+}
+
+enum write_fate remote_write_fate(const struct remote_write *w, mono_ns pushed_at)
+{
+    if (pushed_at <= w->dropped_at)
+        return WRITE_LOST;
+    return pushed_at < w->done_until ? WRITE_STORED : WRITE_WAITING;
 }
 
 struct remote_write_stats remote_write_stats(const struct remote_write *w)

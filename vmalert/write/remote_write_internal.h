@@ -63,6 +63,14 @@ struct remote_write {
     bool is_catching_up; // The backlog began with a late request or an earlier process.
     mono_ns behind_until;
 
+    mono_ns dropped_at; // the last drop of queued samples
+    mono_ns done_until; // all that was pushed before it has been delivered or dropped
+    // The next done_until. Rows leave in order, so it is reached when only the later ones are left.
+    struct write_checkpoint {
+        mono_ns at;
+        uint64_t later_rows;
+    } checkpoint;
+
     // Used without a directory.
     struct lanes *lanes; // the regrouping in progress, or NULL
     bool is_flush_due;   // A partial batch is sent as soon as a sender is free.
@@ -93,6 +101,12 @@ static inline void stay_behind_for(struct remote_write *w, dur_ns duration)
     w->behind_until = MAX(w->behind_until, env_mono(w->env) + duration);
 }
 
+static inline void note_drop(struct remote_write *w)
+{
+    w->dropped_at = env_mono(w->env);
+    stay_behind_for(w, REMOTE_WRITE_DROP_REMEMBERED);
+}
+
 // Returns the rank of a run that ends with its evaluation's pushed_count-th series.
 static inline uint32_t room_rank(size_t pushed_count)
 {
@@ -114,4 +128,5 @@ void sender_on_close(struct sender *s);
 
 // Starts whatever work is possible. Call it when series arrive or a batch ends.
 void remote_write_go_on(struct remote_write *w);
+void remote_write_note_progress(struct remote_write *w);     // call it when a batch has ended
 bool remote_write_has_backlog(const struct remote_write *w); // true if a full batch is waiting

@@ -110,7 +110,7 @@ static size_t shed(struct remote_write *w, size_t rows, uint32_t rank_min)
     w->stats.errors += dropped;
     w->unlogged_rows += dropped;
     if (dropped > 0)
-        stay_behind_for(w, REMOTE_WRITE_DROP_REMEMBERED);
+        note_drop(w);
     return dropped;
 }
 

@@ -64,11 +64,12 @@ static void end_batch(struct sender *s)
                    s->dropped_rows);
     }
     if (s->dropped_rows == s->batch->rows)
-        stay_behind_for(w, REMOTE_WRITE_DROP_REMEMBERED);
+        note_drop(w);
     if (w->is_catching_up)
         stay_behind_for(w, REMOTE_WRITE_STALLED_AFTER); // for the backlog's last requests
     w->is_catching_up &= remote_write_has_backlog(w);
     sender_cancel(s);
+    remote_write_note_progress(w);
     remote_write_go_on(w);
 }
 

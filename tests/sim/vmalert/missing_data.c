@@ -155,11 +155,12 @@ static void start(struct lab *l)
                       "-rule.evalDelay=0s",
                       "-storageDataPath=/data",
                       "-datasource.queryTimeout=30s",
+                      "-datasource.queryStep=30s", // RULE_WINDOW
                       "-notifier.url=http://10.0.0.20:9093",
                       "-remoteWrite.url=http://10.0.0.12:8428",
                       l->layout == SERVER_NAME ? "-datasource.url=http://dns+select.example:8428"
                                                : "-datasource.url=http://10.0.0.10:8428"};
-    int argc = 8;
+    int argc = 9;
     if (l->layout == SERVER_LIST)
         argv[argc++] = "-datasource.replicaURL=http://10.0.0.11:8428";
     if (l->has_check)

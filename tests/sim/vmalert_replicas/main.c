@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Each seed runs one random day and one of the scripted scenes.
+// Each seed runs one random day and one scripted scene of each kind.
 #include "tests/sim/seeds.h"
-#include "tests/sim/vmalert_replicas/site.h"
+#include "tests/sim/vmalert_replicas/storage.h"
 
 static void run_seed(uint64_t seed, UNUSED void *ctx)
 {
     run_ordinary_day(seed);
     run_scene(seed);
+    run_gap_scene(seed);
 }
 
 int main(int argc, char **argv)

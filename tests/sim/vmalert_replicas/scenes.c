@@ -62,13 +62,9 @@ static struct site *begin(struct scene *c, const char *rules, const struct line 
     return &c->site;
 }
 
-static void expect_at(struct site *s, int64_t step, const char *name, const char *messages)
-{
-    site_run_to(s, step);
-    site_expect(s, name, messages);
-}
-
 // ---- doubt -------------------------------------------------------------------------------------
+
+#define SEES_EVERY_GAP "-datasource.queryStep=10s"
 
 static const char CHAIN[] =
     "groups: [{name: g, rules: [{record: a, expr: raw}, {record: b, expr: a}, "
@@ -81,9 +77,9 @@ static void a_chain_adds_one_interval_for_each_rule(struct scene *c)
                                  {"c", 12, EVER, {0}, BOTH},
                                  {"", 0, EVER, ONE, BOTH},
                                  {0}};
-    struct site *s = begin(c, CHAIN, lines, "");
-    expect_at(s, 25, "High", "F");
-    expect_at(s, 28, "High", "Fr");
+    struct site *s = begin(c, CHAIN, lines, SEES_EVERY_GAP);
+    site_expect_at(s, 25, "High", "F");
+    site_expect_at(s, 28, "High", "Fr");
 }
 
 static void a_held_alert_reopens_only_after_its_for(struct scene *c)
@@ -93,10 +89,10 @@ static void a_held_alert_reopens_only_after_its_for(struct scene *c)
                                  {"c", 15, 17, ONE, BOTH},
                                  {"c", 20, EVER, ONE, FIRST},
                                  {0}};
-    struct site *s = begin(c, CHAIN, lines, "");
-    site_start(s, 1, "");
-    expect_at(s, 24, "High", "Fr");
-    expect_at(s, 26, "High", "FrF");
+    struct site *s = begin(c, CHAIN, lines, SEES_EVERY_GAP);
+    site_start(s, 1, SEES_EVERY_GAP);
+    site_expect_at(s, 24, "High", "Fr");
+    site_expect_at(s, 26, "High", "FrF");
 }
 
 static void a_heartbeat_does_not_hide_an_outage(struct scene *c)
@@ -108,8 +104,8 @@ static void a_heartbeat_does_not_hide_an_outage(struct scene *c)
                            "{name: h, interval: 5s, rules: [{alert: Watchdog, expr: vector(1)}, "
                            "{record: goal, expr: vector(1)}]}]",
                            lines, "");
-    expect_at(s, 48, "High", "F");
-    expect_at(s, 53, "High", "Fr");
+    site_expect_at(s, 48, "High", "F");
+    site_expect_at(s, 53, "High", "Fr");
 }
 
 // ---- inhibition --------------------------------------------------------------------------------
@@ -125,10 +121,10 @@ static void a_broken_inhibitor_releases_its_target(struct scene *c)
                                  {"target", 10, 25, ONE, BOTH},
                                  {0}};
     struct site *s = begin(c, INHIBITION, lines, "");
-    expect_at(s, 13, "Target", "");
+    site_expect_at(s, 13, "Target", "");
     site_reload_alertmanager(s);
-    expect_at(s, 16, "Target", "F");
-    expect_at(s, 27, "Target", "Fr");
+    site_expect_at(s, 16, "Target", "F");
+    site_expect_at(s, 27, "Target", "Fr");
     site_expect(s, "Source", "F");
 }
 
@@ -139,7 +135,7 @@ static void the_end_of_an_outage_releases_no_target(struct scene *c)
                                  {"source", 0, EVER, ONE, BOTH},
                                  {"target", 3, EVER, ONE, BOTH},
                                  {0}};
-    expect_at(begin(c, INHIBITION, lines, ""), 50, "Target", "");
+    site_expect_at(begin(c, INHIBITION, lines, ""), 50, "Target", "");
 }
 
 static void an_inhibitor_whose_data_returns_late_releases_no_target(struct scene *c)
@@ -149,7 +145,7 @@ static void an_inhibitor_whose_data_returns_late_releases_no_target(struct scene
                                  {"source", 0, EVER, ONE, BOTH},
                                  {"target", 3, EVER, ONE, BOTH},
                                  {0}};
-    expect_at(begin(c, INHIBITION, lines, ""), 50, "Target", "");
+    site_expect_at(begin(c, INHIBITION, lines, ""), 50, "Target", "");
 }
 
 static void an_inhibitor_that_one_replica_observes_releases_no_target(struct scene *c)
@@ -160,7 +156,7 @@ static void an_inhibitor_that_one_replica_observes_releases_no_target(struct sce
                                  {0}};
     struct site *s = begin(c, INHIBITION, lines, "");
     site_start(s, 1, "");
-    expect_at(s, 50, "Target", "");
+    site_expect_at(s, 50, "Target", "");
 }
 
 // ---- several servers ---------------------------------------------------------------------------
@@ -170,15 +166,15 @@ static void one_failed_query_moves_nothing(struct scene *c)
     const struct line lines[] = {
         {"c", 7, 8, BUSY, FIRST}, {"c", 12, 13, BUSY, FIRST}, {"c", 5, EVER, ONE, FIRST}, {0}};
     struct site *s = begin(c, CHAIN, lines, "-datasource.replicaURL=" SERVER_2);
-    expect_at(s, 11, "High", "F");
-    expect_at(s, 30, "High", "F");
+    site_expect_at(s, 11, "High", "F");
+    site_expect_at(s, 30, "High", "F");
     assert_int_equal(c->query_counts[1], 2);
 }
 
 static void a_slow_first_server_is_awaited_for_recorded_series(struct scene *c)
 {
     const struct line lines[] = {{"", 5, EVER, {.count = 1, .delay = STEP / 3}, FIRST}, {0}};
-    expect_at(begin(c, CHAIN, lines, "-datasource.replicaURL=" SERVER_2), 14, "High", "F");
+    site_expect_at(begin(c, CHAIN, lines, "-datasource.replicaURL=" SERVER_2), 14, "High", "F");
 }
 
 static void a_brief_outage_makes_no_recorded_series_absent(struct scene *c)
@@ -188,7 +184,7 @@ static void a_brief_outage_makes_no_recorded_series_absent(struct scene *c)
                            "groups: [{name: g, rules: [{record: a, expr: raw}, "
                            "{alert: Gone, expr: absent(a)}]}]",
                            lines, "-datasource.replicaURL=" SERVER_2);
-    expect_at(s, 10, "Gone", "");
+    site_expect_at(s, 10, "Gone", "");
 }
 
 static void a_first_server_that_hangs_stops_no_other_rule(struct scene *c)
@@ -199,7 +195,7 @@ static void a_first_server_that_hangs_stops_no_other_rule(struct scene *c)
                            "groups: [{name: g, rules: [{alert: High, expr: a}, "
                            "{record: a, expr: raw}, {alert: Down, expr: up}]}]",
                            lines, "-datasource.replicaURL=" SERVER_2);
-    expect_at(s, 14, "Down", "F");
+    site_expect_at(s, 14, "Down", "F");
 }
 
 static void queries_return_in_doubt_once_the_recordings_are_written(struct scene *c)
@@ -216,8 +212,8 @@ static void queries_return_in_doubt_once_the_recordings_are_written(struct scene
     s->is_write_failing = false;
     site_run_to(s, 35);
     before = c->query_counts[1];
-    expect_at(s, 40, "High", "F");
-    expect_at(s, 70, "High", "Fr");
+    site_expect_at(s, 40, "High", "F");
+    site_expect_at(s, 70, "High", "Fr");
     assert_int_equal(c->query_counts[1], before);
 }
 
@@ -234,16 +230,16 @@ static void an_event_that_both_replicas_have_missed_pages(struct scene *c)
     site_stop(s, 0);
     site_run_to(s, 10);
     site_start(s, 1, "");
-    expect_at(s, 20, "Event", "Fr");
+    site_expect_at(s, 20, "Event", "Fr");
     site_start(s, 0, "");
-    expect_at(s, 30, "Event", "FrFr");
+    site_expect_at(s, 30, "Event", "FrFr");
 }
 
 static void a_lone_vmalert_pages_an_event_behind_a_remembered_one(struct scene *c)
 {
     const struct line lines[] = {
         {"panic", 6, 12, BUSY, BOTH}, {"", 5, 6, ONE, BOTH}, {"", 9, 10, ONE, BOTH}, {0}};
-    expect_at(begin(c, LOGS, lines, "-rule.keepFiringOnError=0"), 30, "Event", "FrFr");
+    site_expect_at(begin(c, LOGS, lines, "-rule.keepFiringOnError=0"), 30, "Event", "FrFr");
 }
 
 // ---- prompt evaluation, and templates ----------------------------------------------------------
@@ -255,7 +251,7 @@ static void each_brief_prompt_alert_pages(struct scene *c)
     c->site.group_wait = "30s";
     struct site *s = begin(c, "groups: [{name: g, rules: [{alert: Brief, expr: raw}]}]", lines,
                            "-rule.evalDelay=30s -rule.promptDelay=5s");
-    expect_at(s, 30, "Brief", "FrFrFr");
+    site_expect_at(s, 30, "Brief", "FrFrFr");
     const struct site_message *m = s->messages.items;
     assert_true(m[2].starts_at < s->epoch + 9 * STEP); // upstream's Alertmanager takes it as old
     assert_true(m[4].starts_at > m[3].ends_at);

@@ -87,13 +87,14 @@ void site_open(struct site *s, uint64_t seed)
     for (size_t i = 0; i < ARRAY_LEN(s->replicas); i++) {
         s->servers[i].site = s;
         sim_http_service(s->world, i ? "ds2" : "ds1", i ? "10.0.0.11" : "10.0.0.10", 8428,
-                         on_request, &s->servers[i]);
+                         s->serve ?: on_request, &s->servers[i]);
         s->replicas[i].node =
             sim_node_new(s->world, i ? "vm2" : "vm1", i ? "10.0.0.2" : "10.0.0.1");
         // The path decides when in its interval a group is evaluated.
         str path = arena_printf(&s->mem, "/rules/%llu.yml",
                                 (unsigned long long)sim_random_below(s->world, 1000));
-        sim_disk_put(s->replicas[i].node, arena_c(&s->mem, path), str_c(s->rules));
+        s->replicas[i].rules_path = arena_c(&s->mem, path);
+        sim_disk_put(s->replicas[i].node, s->replicas[i].rules_path, str_c(s->rules));
     }
     sim_http_service(s->world, "webhook", "10.0.0.30", 80, on_notification, s);
     start_alertmanager(s);
@@ -137,4 +138,10 @@ void site_expect(const struct site *s, const char *name, const char *messages)
     if (!str_eq(buf_str(&got), str_c(messages)))
         panic("%s at step %lld: expected \"%s\", got \"%.*s\"", name, (long long)site_step(s),
               messages, STR(buf_str(&got)));
+}
+
+void site_expect_at(struct site *s, int64_t step, const char *name, const char *messages)
+{
+    site_run_to(s, step);
+    site_expect(s, name, messages);
 }

@@ -33,6 +33,8 @@ struct site_message { // an alert in a notification; each has its own group
 
 struct site {
     struct site_response (*respond)(struct site *, const struct site_query *);
+    // If set, it handles all requests to a struct site_server in place of `respond`.
+    void (*serve)(void *server, const struct http_exchange *, struct sim_http_answer *);
     const char *rules;
     const char *group_wait; // NULL: 1s
     bool is_write_failing;
@@ -48,6 +50,7 @@ struct site {
     struct site_replica {
         struct sim_node *node;
         struct vmalert *app;
+        const char *rules_path;
     } replicas[2];
     VEC(struct site_message) messages;
 };
@@ -59,12 +62,17 @@ void site_close(struct site *s);
 // Replica i queries server i, unless the flags say otherwise. All write to the first.
 void site_start(struct site *s, size_t replica, const char *flags);
 void site_stop(struct site *s, size_t replica);
+void site_kill(struct site *s, size_t replica);
+void site_edit_rules(struct site *s, size_t replica, const char *rules); // and reloads
+// Returns the replica's pending or firing alert of that name, or NULL.
+const struct rule_alert *site_alert(const struct site *s, size_t replica, const char *name);
 void site_reload_alertmanager(struct site *s);
 
 int64_t site_step(const struct site *s); // the current one
 void site_run_to(struct site *s, int64_t step);
 // Checks the messages about alerts of that name so far: F is firing, and r resolved.
 void site_expect(const struct site *s, const char *name, const char *messages);
+void site_expect_at(struct site *s, int64_t step, const char *name, const char *messages);
 
 void run_ordinary_day(uint64_t seed);
 void run_scene(uint64_t seed);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Starts and stops the vmalerts.
+// Starts, stops and inspects the vmalerts.
 #include "tests/sim/tokens.h"
 #include "tests/sim/vmalert_replicas/site.h"
 #include "vmalert/app.h"
@@ -12,7 +12,7 @@ void site_start(struct site *s, size_t replica, const char *flags)
                             "-notifier.url=http://10.0.0.20:9093 -remoteWrite.url=" SERVER_1
                             " -datasource.url=%s %s",
                             replica ? SERVER_2 : SERVER_1, flags);
-    char *argv[16] = {"vmalert", TOKEN_FLAG("datasource"), TOKEN_FLAG("remoteWrite")};
+    char *argv[20] = {"vmalert", TOKEN_FLAG("datasource"), TOKEN_FLAG("remoteWrite")};
     int argc = 3;
     for (str word; line.n > 0; argv[argc++] = arena_c(&s->mem, word))
         str_cut(line, ' ', &word, &line);
@@ -39,4 +39,33 @@ void site_stop(struct site *s, size_t replica)
     while (!has_stopped)
         sim_run(s->world, DUR_MS(100));
     vmalert_free(take(&r->app));
+}
+
+void site_kill(struct site *s, size_t replica)
+{
+    struct site_replica *r = &s->replicas[replica];
+    sim_node_crash(r->node);
+    vmalert_free(take(&r->app));
+    sim_node_restart(r->node);
+}
+
+void site_edit_rules(struct site *s, size_t replica, const char *rules)
+{
+    struct site_replica *r = &s->replicas[replica];
+    sim_disk_put(r->node, r->rules_path, str_c(rules));
+    vmalert_reload(r->app, true);
+}
+
+const struct rule_alert *site_alert(const struct site *s, size_t replica, const char *name)
+{
+    const struct vmalert *v = s->replicas[replica].app;
+    for (size_t i = 0; i < v->group_count; i++) {
+        for (size_t j = 0; j < v->groups[i]->rule_count; j++) {
+            const struct alerting_rule *r = v->groups[i]->rules[j].alerting;
+            const struct rule_alert *a = r ? map_next(&r->alerts, &(size_t){0}) : NULL;
+            if (a && a->state != ALERT_INACTIVE && str_eq(r->rule.conf->name, str_c(name)))
+                return a;
+        }
+    }
+    return NULL;
 }

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tests/sim/vmalert_replicas/storage.h"
+
+#include <math.h>
+
+#include "base/text/codec/compress.h"
+#include "base/text/web/url.h"
+#include "rules/metricsql/eval/eval.h"
+#include "vmalert/write/write_request.h"
+
+#define LABELS_MAX 8
+
+static str read_field(struct cursor *c)
+{
+    cursor_u8(c); // the tag
+    return cursor_bytes(c, cursor_uvarint(c));
+}
+
+static void store_series(struct storage *st, const struct encoded_series *s)
+{
+    struct label labels[LABELS_MAX];
+    size_t count = 0;
+    for (struct cursor c = cursor_from(s->labels); cursor_left(&c) && count < LABELS_MAX; count++) {
+        struct cursor pair = cursor_from(read_field(&c));
+        labels[count].name = read_field(&pair);
+        labels[count].value = read_field(&pair);
+    }
+    struct sample sample = {.ts_ms = s->ts_ms};
+    const char *first = s->labels.p + s->labels.n + 2; // after the sample's tag and length
+    if (*first == 0x09)                                // a value of 0 is omitted
+        memcpy(&sample.value, first + 1, sizeof(double));
+    assert_true(memstore_add(st->store, labels, count, &sample, 1, NULL));
+}
+
+static void on_write(struct storage *st, str body, struct sim_http_answer *answer)
+{
+    defer(buf_done) struct buf plain = {0};
+    answer->status = st->site.is_write_failing ? 503 : 204;
+    answer->delay = st->write_delay;
+    assert_true(zstd_decompress(body, 1 << 20, &plain, NULL));
+    struct cursor c = cursor_from(buf_str(&plain));
+    for (struct encoded_series s; answer->status == 204 && write_request_next(&c, &s);)
+        store_series(st, &s);
+}
+
+static double rounded(double value, const struct url_params *params)
+{
+    int64_t digits;
+    if (!str_to_i64(url_param_first(params, S("round_digits"), NULL), &digits))
+        return value;
+    return round(value * pow(10, (double)digits)) / pow(10, (double)digits);
+}
+
+static str evaluate(struct storage *st, str expr, const struct url_params *params)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct zoned_time at;
+    dur_ns step;
+    assert_true(time_parse_rfc3339(url_param_first(params, S("time"), NULL), &at));
+    assert_true(dur_parse_vm(url_param_first(params, S("step"), NULL), &step, NULL));
+    const struct mql_query query = {st->store, at.t / DUR_MS(1), at.t / DUR_MS(1),
+                                    .step_ms = step / DUR_MS(1)};
+    struct mql_result result;
+    assert_true(mql_eval(mql_parse(expr, &mem, NULL), &query, &mem, &result, NULL));
+    struct buf body = {.mem = &st->site.mem};
+    buf_put(&body, S("{\"status\":\"success\",\"data\":{\"resultType\":\"vector\",\"result\":["));
+    for (size_t i = 0; i < result.count; i++) {
+        const struct mql_series *s = result.series[i];
+        buf_printf(&body, "%s{\"metric\":{", i ? "," : "");
+        for (size_t j = 0; j < s->label_count; j++)
+            buf_printf(&body, "%s\"%.*s\":\"%.*s\"", j ? "," : "", STR(s->labels[j].name),
+                       STR(s->labels[j].value));
+        buf_printf(&body, "},\"value\":[%lld,\"%.17g\"]}", (long long)(query.end_ms / 1000),
+                   rounded(s->values[0], params));
+    }
+    buf_put(&body, S("]}}"));
+    return buf_str(&body);
+}
+
+static void serve(void *server, const struct http_exchange *x, struct sim_http_answer *answer)
+{
+    struct storage *st = container_of(((struct site_server *)server)->site, struct storage, site);
+    struct url_params params;
+    url_params_parse(x->query, &st->site.mem, &params);
+    str expr = url_param_first(&params, S("query"), NULL);
+    if (expr.n == 0) {
+        on_write(st, x->body, answer);
+        return;
+    }
+    if (st->faulty && str_contains(expr, str_c(st->faulty)))
+        *answer = (struct sim_http_answer){.status = st->fault.status, .delay = st->fault.delay};
+    answer->body = answer->status ? S("failed") : evaluate(st, expr, &params);
+}
+
+struct site *storage_open(struct storage *st, const char *rules)
+{
+    st->store = memstore_new(NULL);
+    st->site = (struct site){.serve = serve, .rules = rules};
+    site_open(&st->site, st->seed);
+    return &st->site;
+}
+
+void storage_close(struct storage *st)
+{
+    site_close(&st->site);
+    memstore_free(st->store);
+}
+
+void storage_scrape(struct storage *st, const char *metric, const char *values)
+{
+    const struct label name = {S("__name__"), str_c(metric)};
+    struct sample sample = {.ts_ms = st->site.epoch / DUR_MS(1)};
+    for (str left = str_c(values), value, times; left.n > 0;) {
+        uint64_t count;
+        str_cut(left, 'x', &value, &left);
+        str_cut(left, ' ', &times, &left);
+        assert_true(str_to_u64(times, &count));
+        sample.value = strtod(arena_c(&st->site.mem, value), NULL);
+        for (; count > 0; count--, sample.ts_ms += STEP / DUR_MS(1))
+            assert_true(memstore_add(st->store, &name, 1, &sample, 1, NULL));
+    }
+}
