@@ -11,6 +11,7 @@
 #include "rules/group/recovery_value.h"
 #include "rules/group/restore.h"
 #include "rules/group/takeover.h"
+#include "rules/group/veto.h"
 #include "rules/rule/rule_identity.h"
 
 // ---- time --------------------------------------------------------------------------------------
@@ -142,7 +143,7 @@ static void restore_rules_before(struct group *g, time_ns eval_ts)
     time_ns ts = group_ts_at(g, eval_ts);
     for (size_t i = 0; i < g->rule_count && g->hooks->remote_read; i++) {
         if (g->rules[i].alerting)
-            alerting_restore_from(g->rules[i].alerting, sub_saturated(ts, DUR_SECONDS(1)));
+            alerting_restore_from(g->rules[i].alerting, sub_saturated(ts, RESTORE_LEAD));
     }
 }
 
@@ -221,6 +222,7 @@ static void cancel_work(struct group *g)
     recovery_value_end_all(g);
     iteration_cancel(take(&g->iteration));
     restore_cancel(take(&g->restore));
+    veto_end(g);
     group_resend_cancel(g);
     g->has_pending_tick = false;
 }
@@ -263,6 +265,7 @@ void group_update(struct group *g, struct rule_files *files, const struct group_
     g->is_prompt &= rules_are_prompt(g->shared, conf);
     // Rules that wait for recorded samples would otherwise lose their turn.
     bool goes_on = g->iteration && g->prompt_shift == 0 && g->is_prompt;
+    bool owes_resend = g->veto != NULL;
 
     cancel_work(g);
     g->files = rule_files_ref(files);
@@ -287,6 +290,8 @@ void group_update(struct group *g, struct rule_files *files, const struct group_
     mem_free(old);
     if (g->is_started)
         restore_rules_before(g, add_saturated(g->eval_ts, goes_on ? 0 : conf->interval));
+    if (owes_resend)
+        group_resend(g);
     if (goes_on)
         g->iteration = iteration_start(g, group_ts_at(g, g->eval_ts), on_iteration_done, g);
     rule_files_unref(old_files);
@@ -432,7 +437,7 @@ static void group_iterate(struct group *g)
     start_iteration(g);
 }
 
-static dur_ns state_wait(const struct group *g)
+dur_ns group_state_wait(const struct group *g)
 {
     return MIN(g->conf->interval / 2, GROUP_STATE_WAIT_MAX);
 }
@@ -447,7 +452,7 @@ static void on_tick(void *owner)
     if (g->is_tick_put_off) {
         cancel_work(g);
         group_state_merge_waiting(g);
-        env_timer_after(g->shared->env, &g->tick, state_wait(g));
+        env_timer_after(g->shared->env, &g->tick, group_state_wait(g));
         return;
     }
     g->next_tick += (late / g->conf->interval + 1) * g->conf->interval;
@@ -473,16 +478,32 @@ static void start_ticking(void *owner)
 {
     struct group *g = owner;
     restore_cancel(take(&g->restore)); // the remaining rules are restored after the iteration
+    veto_end(g);
     env_timer_cancel(g->shared->env, &g->tick);
     timer_init(&g->tick, on_tick, g);
     env_timer_set(g->shared->env, &g->tick, g->next_tick);
     start_iteration(g);
 }
 
+static void start_if_ready(void *owner)
+{
+    struct group *g = owner;
+    if (g->is_started && g->stats.iterations == 0 && !g->restore && !g->veto)
+        start_ticking(g);
+}
+
 static void on_restored_ahead(void *owner)
 {
     on_restore_done(owner);
-    start_ticking(owner);
+    veto_review(owner);
+    start_if_ready(owner);
+}
+
+static void restore_ahead(struct group *g)
+{
+    restore_rules_before(g, g->eval_ts);
+    if (!g->restore)
+        g->restore = restore_start(g, on_restored_ahead, g);
 }
 
 static void on_start(void *owner)
@@ -490,15 +511,16 @@ static void on_start(void *owner)
     struct group *g = owner;
     g->is_started = true;
     g->next_tick = add_saturated(env_mono(g->shared->env), g->conf->interval - g->start_lag);
-    restore_rules_before(g, g->eval_ts);
-    if (g->hooks->is_member)
-        g->restore = restore_start(g, on_restored_ahead, g);
-    if (!g->restore) {
-        start_ticking(g);
-        return;
-    }
     timer_init(&g->tick, start_ticking, g);
-    env_timer_after(g->shared->env, &g->tick, state_wait(g));
+    env_timer_after(g->shared->env, &g->tick, group_state_wait(g));
+    restore_ahead(g);
+    start_if_ready(g);
+}
+
+void group_check_stored(struct group *g)
+{
+    veto_begin(g, start_if_ready);
+    restore_ahead(g);
 }
 
 // A negative `delay` means that the first evaluation is overdue.

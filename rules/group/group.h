@@ -41,7 +41,7 @@ struct group_hooks {
     // sends the alert again.
     void (*send)(void *owner, const struct group *g, const struct alerting_rule *rule,
                  const struct alert_due *due, size_t count);
-    // Called after an iteration that leaves alerts in question (takeover.h). May be NULL.
+    // Called when the notifiers' alerts are needed (takeover.h, veto.h). May be NULL.
     void (*ask_notifiers)(void *owner, const struct group *g);
     // Called after each iteration, so that the program can record its duration.
     void (*on_iteration)(void *owner, const struct group *g, dur_ns duration);
@@ -98,6 +98,7 @@ struct group {
 
     struct iteration *iteration; // the running iteration, or NULL
     struct restore *restore;     // the running restore pass, or NULL
+    struct veto *veto;           // the running check of stored firing alerts, or NULL
     size_t next_restore;         // the index of the rule that restore looked at last
     enum restore_dialect restore_dialect;
     struct group_resend resend;
@@ -125,6 +126,10 @@ void group_resume(struct group *g, time_ns eval_ts);
 // Declares that no vmalert has run the group since that time. If it has missed an evaluation, the
 // series of its recording rules have a gap. Call it after group_start, or while the group rests.
 void group_note_downtime(struct group *g, time_ns since);
+
+// Checks the alerts that the group has got from the state file (veto.h). Call it after group_start.
+void group_check_stored(struct group *g);
+dur_ns group_state_wait(const struct group *g); // see GROUP_STATE_WAIT_MAX
 
 // Like group_start, for a group that another vmalert may have evaluated until `gap` ago.
 void group_take_over(struct group *g, dur_ns gap);

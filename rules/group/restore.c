@@ -36,9 +36,20 @@ static bool is_ahead(const struct group *g)
     return g->stats.iterations == 0;
 }
 
+static bool awaits_check(const struct group *g, const struct alerting_rule *r)
+{
+    return r->restore_at != TIME_UNSET &&
+           (alerting_has_check(r, ALERT_PENDING, ALERT_CHECK_DUE) ||
+            (g->veto && alerting_has_check(r, ALERT_FIRING, ALERT_CHECK_DUE)));
+}
+
 static bool waits(const struct group *g, struct alerting_rule *r)
 {
-    return is_ahead(g) ? r->rule.good_at == TIME_UNSET : alerting_wants_restore(r);
+    if (awaits_check(g, r))
+        return true;
+    if (is_ahead(g))
+        return g->hooks->is_member && g->is_started && r->rule.good_at == TIME_UNSET;
+    return alerting_wants_restore(r);
 }
 
 // Advances to the next rule that needs its state, in round-robin order across passes.
@@ -57,6 +68,7 @@ static bool find_next(struct restore *r)
 
 static void restore_rule(const struct restore *r, const struct query_result *result)
 {
+    alerting_check_stored(r->rule, result, r->group->eval_ts);
     size_t restored = is_ahead(r->group) ? alerting_state_presume(r->rule, result)
                                          : alerting_restore(r->rule, result);
     if (restored)

@@ -7,8 +7,8 @@
 // PromQL, and vice versa. Each group remembers its dialect, since its headers may select a
 // different server.
 //
-// If a pass runs before the group's first evaluation, it queries every alerting rule that has no
-// state yet, since the pending alerts are not known.
+// A shard member's pass just before the group's first evaluation queries every alerting rule that
+// has no state yet, since the pending alerts are not known. Any pass checks stored alerts (veto.h).
 #pragma once
 #include "rules/group/group.h"
 

@@ -34,9 +34,9 @@ void takeover_ask(struct group *g)
     bool are_complete = !awaits_restore;
     for (size_t i = 0; i < g->rule_count; i++) {
         const struct alerting_rule *r = g->rules[i].alerting;
-        if (!r || (r->rule.conf->for_ns <= 0 && !r->hysteresis))
+        if (!r || !alerting_depends_on_history(r))
             continue;
-        if (hysteresis_has_candidates(r) || (!awaits_restore && has_question(g, r))) {
+        if (g->veto || hysteresis_has_candidates(r) || (!awaits_restore && has_question(g, r))) {
             g->hooks->ask_notifiers(g->hooks->owner, g);
             return;
         }

@@ -451,6 +451,7 @@ static void resolve(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
     rule_debug_alert(&r->rule, ts, a->id, a->labels, "FIRING => INACTIVE");
     a->state = ALERT_INACTIVE;
     a->resolved_at = ts;
+    a->check = ALERT_CHECK_NONE;
     a->marks = (struct alert_marks){.events_from = a->marks.events_from,
                                     .events_until = a->marks.events_until};
     a->owed_to = ALERT_TO_ALL;

@@ -27,6 +27,7 @@
 #include "rules/rule/log_position.h"
 #include "rules/rule/stale.h"
 
+#define RESTORE_LEAD    DUR_SECONDS(1)  // by which restore_at precedes the first queried time
 #define ALERT_RETENTION DUR_MINUTES(15) // how long resolved alerts are kept and resent
 
 enum rule_alert_state { ALERT_INACTIVE, ALERT_PENDING, ALERT_FIRING };
@@ -45,16 +46,23 @@ struct alert_marks {
     bool was_missing; // from a response before returned_at
 };
 
+enum alert_check { // of an alert from an old state file (rules/group/veto.h)
+    ALERT_CHECK_NONE,
+    ALERT_CHECK_DUE,      // remote read has yet to respond
+    ALERT_CHECK_DISPUTED, // it does not know the firing alert, but a notifier may
+};
+
 struct rule_alert {
     uint64_t id;
     uint32_t refs; // one for the rule, and one for each entry in a notifier's queue
     enum rule_alert_state state;
     bool is_restored;
-    bool is_unconfirmed;   // read from the state file, and not yet returned by an evaluation
-    bool is_seen;          // returned by the current evaluation
-    bool is_remembered;    // it was last sent without a fresh evaluation ("remembered")
-    bool is_late;          // fired by a missed interval of the logs, and not evaluated since
-    bool awaits_value;     // its resolution is not sent yet (rules/group/recovery_value.h)
+    bool is_unconfirmed; // read from the state file, and not yet returned by an evaluation
+    bool is_seen;        // returned by the current evaluation
+    bool is_remembered;  // it was last sent without a fresh evaluation ("remembered")
+    bool is_late;        // fired by a missed interval of the logs, and not evaluated since
+    bool awaits_value;   // its resolution is not sent yet (rules/group/recovery_value.h)
+    enum alert_check check : 8;
     uint32_t episode;      // how many times it has started to fire
     uint32_t stored_index; // its place in the state file's snapshot, if it is in that
     struct labels *labels;
@@ -115,6 +123,7 @@ struct rule_alert *alerting_find(const struct alerting_rule *r, uint64_t id);
 bool alerting_has_had(const struct alerting_rule *r, uint64_t id);
 // Sorts `labels` and adds an inactive alert with them. Returns NULL if the alert exists already.
 struct rule_alert *alerting_add(struct alerting_rule *r, struct label *labels, size_t count);
+void alerting_delete(struct alerting_rule *r, struct rule_alert *a); // sends no resolution
 size_t alerting_count(const struct alerting_rule *r, enum rule_alert_state state);
 
 // Sets paused_at of the pending alerts to the rule's last successful evaluation. Call it for alerts
@@ -312,6 +321,12 @@ static inline bool alerting_has_unknown_start(const struct alerting_rule *r,
     return r->complete_at == TIME_UNSET || a->active_at <= r->complete_at;
 }
 
+// Returns whether it takes more than one evaluation to know which of the rule's alerts fire.
+static inline bool alerting_depends_on_history(const struct alerting_rule *r)
+{
+    return r->rule.conf->for_ns > 0 || r->hysteresis;
+}
+
 enum restore_dialect { RESTORE_METRICSQL, RESTORE_PROMQL };
 
 // Writes the query for the last ALERTS_FOR_STATE sample of each alert within `lookback`, unless a
@@ -326,6 +341,13 @@ void alerting_restore_from(struct alerting_rule *r, time_ns at);
 size_t alerting_restore(struct alerting_rule *r, const struct query_result *result);
 // Returns whether remote read should be queried, because a pending alert may predate this process.
 bool alerting_wants_restore(struct alerting_rule *r);
+
+bool alerting_has_check(const struct alerting_rule *r, enum rule_alert_state state,
+                        enum alert_check check);
+// Applies the result of the restore query to the alerts with ALERT_CHECK_DUE. `eval_at` is the time
+// of the group's current or first evaluation.
+void alerting_check_stored(struct alerting_rule *r, const struct query_result *result,
+                           time_ns eval_at);
 
 // alerting_replay runs the rule over [start, end], treating each sample of each series as one
 // evaluation. Alerts that are still active at `end` are kept for the next range. If ret_points is

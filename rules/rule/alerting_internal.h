@@ -28,8 +28,6 @@ bool alert_is_resolved_everywhere(const struct rule_alert *a); // each notifier 
 // Returns one heap block: the array, followed by its strings.
 struct label *alert_copy_annotations(const struct label *items, size_t count);
 
-void alerting_delete(struct alerting_rule *r, struct rule_alert *a);
-
 // Deletes the alert if it was resolved more than ALERT_RETENTION ago, and returns whether it did.
 bool alerting_forget_if_old(struct alerting_rule *r, struct rule_alert *a, time_ns ts);
 

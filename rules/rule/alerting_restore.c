@@ -35,7 +35,7 @@ static void end_restore(struct alerting_rule *r)
 
 bool alerting_wants_restore(struct alerting_rule *r)
 {
-    if (r->restore_at == TIME_UNSET || (r->rule.conf->for_ns == 0 && !r->hysteresis))
+    if (r->restore_at == TIME_UNSET || !alerting_depends_on_history(r))
         return false;
     if (hysteresis_has_candidates(r))
         return true;
@@ -124,19 +124,25 @@ void alerting_restore_query(const struct alerting_rule *r, enum restore_dialect 
                STR(buf_str(&firing)), STR(buf_str(&active)));
 }
 
+// Returns TIME_UNSET if the value is not a time.
+static time_ns active_at_of(const struct alerting_rule *r, const struct series *s)
+{
+    double value = s->samples[0].value, active_s = r->hysteresis && value < 0 ? -value : value;
+    return active_s > -9e9 && active_s < 9e9 ? (int64_t)active_s * DUR_SECONDS(1) : TIME_UNSET;
+}
+
 size_t alerting_restore(struct alerting_rule *r, const struct query_result *result)
 {
     size_t restored = 0;
     for (size_t i = 0; i < result->count; i++) {
         const struct series *s = &result->series[i];
-        double value = s->samples[0].value, active_s = r->hysteresis && value < 0 ? -value : value;
-        if (!(active_s > -9e9 && active_s < 9e9))
+        time_ns active_at = active_at_of(r, s);
+        if (active_at == TIME_UNSET)
             continue;
         uint64_t id = alert_id(s->labels, s->label_count);
-        time_ns active_at = (int64_t)active_s * DUR_SECONDS(1);
         time_ns start = add_saturated(active_at, r->rule.conf->for_ns);
         struct rule_alert *a = alerting_find(r, id), *candidate = hysteresis_find_candidate(r, id);
-        bool had_fired = r->hysteresis && value > 0 && start <= r->restore_at;
+        bool had_fired = r->hysteresis && s->samples[0].value > 0 && start <= r->restore_at;
         if (candidate && had_fired)
             candidate->start = start;
         if (!a || !is_restorable(r, a))
@@ -151,6 +157,52 @@ size_t alerting_restore(struct alerting_rule *r, const struct query_result *resu
         rules_note_alerts_changed(r->rule.shared);
     end_restore(r);
     return restored;
+}
+
+// ---- checking stored alerts --------------------------------------------------------------------
+
+bool alerting_has_check(const struct alerting_rule *r, enum rule_alert_state state,
+                        enum alert_check check)
+{
+    map_each (const struct rule_alert, a, &r->alerts) {
+        if (a->state == state && a->check == check)
+            return true;
+    }
+    return false;
+}
+
+// `active_at` is the start of the alert's current episode, according to remote read.
+static void check_alert(const struct rule *r, struct rule_alert *a, time_ns active_at,
+                        time_ns eval_at)
+{
+    // A prompt alert's start is backdated, possibly to before its active_at.
+    bool is_later_episode = active_at > MAX(a->start, add_saturated(a->active_at, r->conf->for_ns));
+    a->check =
+        a->state == ALERT_FIRING && is_later_episode ? ALERT_CHECK_DISPUTED : ALERT_CHECK_NONE;
+    if (a->state != ALERT_PENDING ||
+        active_at <= alert_resumed_active_at(a, eval_at, r->group->interval))
+        return;
+    a->active_at = active_at;
+    if (a->paused_at != TIME_UNSET) // the downtime must not be added to the new time
+        a->paused_at = eval_at;
+    rules_note_alerts_changed(r->shared);
+}
+
+void alerting_check_stored(struct alerting_rule *r, const struct query_result *result,
+                           time_ns eval_at)
+{
+    for (size_t i = 0; i < result->count && !result->is_partial; i++) {
+        const struct series *s = &result->series[i];
+        struct rule_alert *a = alerting_find(r, alert_id(s->labels, s->label_count));
+        if (a && a->check == ALERT_CHECK_DUE)
+            check_alert(&r->rule, a, active_at_of(r, s), eval_at);
+    }
+    // An episode that remote read does not know begins with the first evaluation at the earliest.
+    time_ns earliest = result->is_partial ? TIME_UNSET : add_saturated(r->restore_at, RESTORE_LEAD);
+    map_each (struct rule_alert, a, &r->alerts) {
+        if (a->check == ALERT_CHECK_DUE)
+            check_alert(&r->rule, a, earliest, eval_at);
+    }
 }
 
 // ---- replay ------------------------------------------------------------------------------------

@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "rules/group/takeover.h"
+#include "rules/group/veto.h"
 #include "rules/rule/rule_identity.h"
 #include "vmalert/notifiers/notifier_hold.h"
 #include "vmalert/notifiers/notifier_listing.h"
@@ -72,8 +73,21 @@ static void reader_free(struct reader *r)
     mem_free(r);
 }
 
+static void report_read(const struct reader *r)
+{
+    const struct notifier_restore *all = r->all;
+    struct veto_read read = {r->notifier->bit, .is_complete = r->listing.state == LISTING_COMPLETE};
+    for (size_t i = 0; i < notifiers_count(all->notifiers); i++)
+        read.all_notifiers |= notifiers_at(all->notifiers, i)->bit;
+    for (size_t i = 0; i < all->group_count; i++) {
+        if (all->groups[i]->veto && rule_identity_tenant(all->groups[i]->conf) == r->tenant)
+            veto_note_read(all->groups[i], &read);
+    }
+}
+
 static void begin_pause(struct reader *r)
 {
+    report_read(r);
     if (r->fired_count)
         log_printf(&r->all->env->log, LOG_INFO, LOG_WHERE,
                    "restored %zu firing alerts from addr \"%.*s\"", r->fired_count,
@@ -139,6 +153,7 @@ static void compare_alert(struct reader *r, struct group *g, const struct alerti
     struct listed_alert *listed = counts ? find_listed(r, a) : NULL;
     if (listed && is_claiming) {
         listed->for_min = MIN(listed->for_min, conf->for_ns);
+        veto_note_listed(a);
     } else if (listed && listed->for_min == conf->for_ns && !may_be_claimed(r, conf, a)) {
         takeover_fire(g, rule, a, listed->start);
         r->fired_count++;
@@ -218,7 +233,7 @@ static void note_failure(struct reader *r, const struct http_response *response,
                STR(r->notifier->shown), STR(err_str(r->err.code != ERR_NONE ? &r->err : why)));
 }
 
-// Only the presence of an alert counts, so a list that was cut short is used as far as it goes.
+// A list that was cut short still shows the presence of the alerts that it has.
 static void on_response(void *owner, const struct http_response *response, const struct err *why)
 {
     struct reader *r = owner;

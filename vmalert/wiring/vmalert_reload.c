@@ -145,8 +145,10 @@ void vmalert_start_groups(void *owner)
     datasources_start_checks(&v->datasources.query);
     bool has_stored_alerts = detached_alerts_count(v->detached) > 0;
     apply_files(v, take(&v->config.first_files), false);
-    for (size_t i = 0; i < v->group_count && has_stored_alerts; i++)
+    for (size_t i = 0; i < v->group_count && has_stored_alerts; i++) {
         group_note_downtime(v->groups[i], state_file_recorded_until(v->state));
+        group_check_stored(v->groups[i]);
+    }
 }
 
 void vmalert_free_groups(struct vmalert *v)

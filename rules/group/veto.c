@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "rules/group/veto.h"
+
+#include "base/core/alloc.h"
+#include "rules/group/group_send.h"
+
+struct veto {
+    enum { NOTIFIERS_AWAITED, NOTIFIERS_READ, NOTIFIERS_FAILED } notifiers;
+    uint64_t read_from; // a bit mask of notifiers
+    struct timer deadline;
+    void (*on_done)(void *group);
+};
+
+// ---- which alerts are checked ------------------------------------------------------------------
+
+// An empty response means something only if the previous process has written its alerts.
+static bool can_check(const struct group_hooks *hooks)
+{
+    return hooks->remote_read && hooks->push &&
+           !(hooks->is_write_behind && hooks->is_write_behind(hooks->owner));
+}
+
+static bool is_rule_checked(const struct group *g, const struct alerting_rule *r)
+{
+    dur_ns interval = g->conf->interval, away = sub_saturated(g->eval_ts, r->rule.good_at);
+    bool has_missed = away / 3 > interval / 2; // evaluations are about whole intervals apart
+    bool is_within_lookback = add_saturated(away, interval) < g->hooks->remote_read_lookback;
+    return has_missed && is_within_lookback && alerting_depends_on_history(r);
+}
+
+// No replica can have resolved the alert before keep_firing_for has passed.
+static bool is_kept_firing(const struct group *g, const struct rule *r, const struct rule_alert *a)
+{
+    time_ns since = a->keep_firing_since != TIME_UNSET ? a->keep_firing_since : r->good_at;
+    return r->conf->keep_firing_for_ns > MAX(sub_saturated(group_ts_at(g, g->eval_ts), since), 0);
+}
+
+static void mark_alerts(const struct group *g, struct alerting_rule *r)
+{
+    map_each (struct rule_alert, a, &r->alerts) {
+        bool is_decidable = a->state == ALERT_PENDING ||
+                            (g->hooks->ask_notifiers && !is_kept_firing(g, &r->rule, a));
+        if (a->is_unconfirmed && is_decidable)
+            a->check = ALERT_CHECK_DUE;
+    }
+}
+
+// ---- the decision about firing alerts ----------------------------------------------------------
+
+static bool has_firing(const struct group *g, enum alert_check check)
+{
+    for (size_t i = 0; i < g->rule_count; i++) {
+        if (g->rules[i].alerting && alerting_has_check(g->rules[i].alerting, ALERT_FIRING, check))
+            return true;
+    }
+    return false;
+}
+
+static void decide(const struct group *g, struct alerting_rule *r)
+{
+    size_t before = r->alerts.count;
+    map_each (struct rule_alert, a, &r->alerts) {
+        if (a->check == ALERT_CHECK_DISPUTED && g->veto->notifiers == NOTIFIERS_READ)
+            alerting_delete(r, a);
+        else if (a->state == ALERT_FIRING)
+            a->check = ALERT_CHECK_NONE;
+    }
+    if (r->alerts.count == before)
+        return;
+    rules_note_alerts_changed(g->shared);
+    log_printf(&g->shared->env->log, LOG_INFO, LOG_WHERE,
+               "group \"%.*s\": rule \"%.*s\": %zu stored alerts have resolved during the downtime",
+               STR(g->conf->name), STR(r->rule.conf->name), before - r->alerts.count);
+}
+
+void veto_end(struct group *g)
+{
+    if (!g->veto)
+        return;
+    assert(!g->iteration); // it would refer to the deleted alerts
+    for (size_t i = 0; i < g->rule_count; i++) {
+        if (g->rules[i].alerting)
+            decide(g, g->rules[i].alerting);
+    }
+    env_timer_cancel(g->shared->env, &g->veto->deadline);
+    mem_free(take(&g->veto));
+    group_resend(g);
+}
+
+static void finish(void *group)
+{
+    struct group *g = group;
+    void (*on_done)(void *) = g->veto->on_done;
+    veto_end(g);
+    on_done(g);
+}
+
+void veto_begin(struct group *g, void (*on_done)(void *group))
+{
+    for (size_t i = 0; i < g->rule_count && can_check(g->hooks); i++) {
+        if (g->rules[i].alerting && is_rule_checked(g, g->rules[i].alerting))
+            mark_alerts(g, g->rules[i].alerting);
+    }
+    if (!has_firing(g, ALERT_CHECK_DUE))
+        return;
+    group_resend_cancel(g);
+    g->veto = mem_new(struct veto);
+    g->veto->on_done = on_done;
+    timer_init(&g->veto->deadline, finish, g);
+    env_timer_after(g->shared->env, &g->veto->deadline, group_state_wait(g));
+    g->hooks->ask_notifiers(g->hooks->owner, g);
+}
+
+static bool awaits_response(const struct group *g)
+{
+    if (g->veto->notifiers == NOTIFIERS_FAILED)
+        return false;
+    return (g->restore && has_firing(g, ALERT_CHECK_DUE)) ||
+           (g->veto->notifiers == NOTIFIERS_AWAITED && has_firing(g, ALERT_CHECK_DISPUTED));
+}
+
+void veto_review(struct group *g)
+{
+    if (g->veto && !awaits_response(g))
+        finish(g);
+}
+
+void veto_note_listed(struct rule_alert *a)
+{
+    if (a->state == ALERT_FIRING)
+        a->check = ALERT_CHECK_NONE;
+}
+
+void veto_note_read(struct group *g, const struct veto_read *read)
+{
+    struct veto *v = g->veto;
+    v->read_from |= read->notifier;
+    if (!read->is_complete)
+        v->notifiers = NOTIFIERS_FAILED;
+    else if ((read->all_notifiers & ~v->read_from) == 0)
+        v->notifiers = NOTIFIERS_READ;
+    veto_review(g);
+}

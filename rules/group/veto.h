@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+// veto.h: checks the alerts of an old state file against remote read and the notifiers.
+//
+// While this process was down, another replica may have seen an alert end. If a rule has missed an
+// evaluation, its stored alerts are therefore checked (enum alert_check):
+//
+//   stored    remote read has            the notifiers     result
+//   pending   the alert                                    the later of the two activeAt
+//             nothing                                      starts anew
+//   firing    the same episode                             stays
+//             nothing, or a later one    one lists it      stays
+//                                        none lists it     deleted, and so starts anew
+//
+// Only a complete response counts: one that fails, is partial or is late leaves the alert as it is.
+//
+// Firing alerts are decided before the group sends or evaluates anything, since the notifiers would
+// otherwise list this process's own post. That takes at most group_state_wait. Pending alerts are
+// not sent, so their check is retried with each restore pass (restore.h).
+#pragma once
+#include "rules/group/group.h"
+
+// Call it after group_start, before any notifier is read. Sets g->veto while firing alerts await
+// their check, and calls on_done with the group when that ends.
+void veto_begin(struct group *g, void (*on_done)(void *group));
+// Call it when a restore pass has ended.
+void veto_review(struct group *g);
+// Decides by the responses so far, and resends the remaining alerts. No callback.
+void veto_end(struct group *g);
+
+// A notifier lists the alert as active.
+void veto_note_listed(struct rule_alert *a);
+
+struct veto_read {                    // of one notifier's alerts
+    uint64_t notifier, all_notifiers; // bit masks
+    bool is_complete;
+};
+
+// Call it for a group with a veto, once its alerts have been compared with the list.
+void veto_note_read(struct group *g, const struct veto_read *read);
