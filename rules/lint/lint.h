@@ -33,7 +33,7 @@ enum lint_check {
     LINT_CUT_TIME_RANGE,     // a log rule reads less than its time filter says
     LINT_DUPLICATE_KEY,      // a second `groups` key replaces the first
     LINT_ALWAYS_TRUE,        // up == bool 0
-    LINT_RECOVERY_THRESHOLD, // vmalert ignores it
+    LINT_RECOVERY_THRESHOLD, // vmalert ignores it, or applies it to a part
     LINT_COMMENT,            // a comment disables a check that does not exist
 
     LINT_DATASOURCE, // a query of a live check failed

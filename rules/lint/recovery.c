@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The check recovery-threshold: a recovery threshold that vmalert ignores.
+// The check recovery-threshold: a recovery threshold that vmalert ignores, or applies to a part
+// of the expression.
 #include "base/text/typo_distance.h"
 #include "rules/lint/subject.h"
 #include "rules/syntax/threshold.h"
@@ -46,5 +47,10 @@ void lint_recovery(const struct subject *s)
     } else if (!threshold_read(s->group->type, s->rule, s->mem, &t, &err)) {
         report(s, LINT_IN_ANNOTATION, key, err_str(&err),
                S("correct it, or use keep_firing_for, which works with any rule"));
+    } else if (t.guarded.n) {
+        subject_warn(s, LINT_RECOVERY_THRESHOLD,
+                     (struct lint_span){.field = LINT_IN_ANNOTATION, .key = key},
+                     arena_printf(s->mem, "the recovery threshold applies to %.*s", STR(t.guarded)),
+                     S("the alert also resolves when \"and\" or \"unless\" drops its series"));
     }
 }

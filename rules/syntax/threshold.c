@@ -52,12 +52,22 @@ str threshold_operand_text(str expr, const struct mql_expr *part, struct arena *
     return reads_as(written, part, mem) ? written : canonical(part, mem);
 }
 
+static bool is_guarded(const struct mql_expr *e)
+{
+    return e->kind == MQL_BINARY && (e->binary.op == MQL_OP_AND || e->binary.op == MQL_OP_UNLESS);
+}
+
 // The constant is replaced in the text, unless a WITH template defines it for other uses too.
 static str with_constant(str expr, const struct mql_expr *root, struct mql_expr *constant,
                          struct arena *mem)
 {
-    struct mql_expr wanted = *root;
-    struct mql_binary *b = &wanted.binary;
+    struct mql_expr wanted = *root, *e = &wanted;
+    for (; is_guarded(e); e = e->binary.left) { // trees are immutable, so the path is copied
+        struct mql_expr *copy = arena_new(mem, struct mql_expr);
+        *copy = *e->binary.left;
+        e->binary.left = copy;
+    }
+    struct mql_binary *b = &e->binary;
     struct mql_expr **side = b->right->kind == MQL_NUMBER ? &b->right : &b->left;
     str head = str_slice(expr, 0, (*side)->begin), tail = str_skip(expr, (*side)->end);
     str number = canonical(constant, mem);
@@ -71,8 +81,11 @@ static str with_constant(str expr, const struct mql_expr *root, struct mql_expr 
 static void read_comparison(str expr, const struct mql_expr *root, struct arena *mem,
                             struct threshold *ret)
 {
-    const struct mql_binary *b = &root->binary;
-    if (root->kind != MQL_BINARY || !mql_op_is_comparison(b->op) || b->is_bool ||
+    const struct mql_expr *e = root;
+    while (is_guarded(e))
+        e = e->binary.left;
+    const struct mql_binary *b = &e->binary;
+    if (e->kind != MQL_BINARY || !mql_op_is_comparison(b->op) || b->is_bool ||
         b->group.kind != MQL_MODIFIER_NONE)
         return;
     bool is_mirrored = b->left->kind == MQL_NUMBER;
@@ -80,8 +93,40 @@ static void read_comparison(str expr, const struct mql_expr *root, struct arena 
     if (constant->kind != MQL_NUMBER)
         return;
     ret->operand = threshold_operand_text(expr, is_mirrored ? b->right : b->left, mem);
+    if (e != root)
+        ret->guarded = canonical(e, mem);
     ret->op = is_mirrored ? threshold_mirrored(b->op) : b->op;
     ret->fires_at = ret->recovers_at = constant->number.value;
+}
+
+static bool is_ordering(enum mql_op op)
+{
+    return mql_op_is_comparison(op) && op != MQL_OP_EQ && op != MQL_OP_NE;
+}
+
+// A comparison with 0 tests for a sign or for any activity, as in `predict_linear(…) < 0`.
+static bool is_level(const struct mql_expr *e)
+{
+    return e->kind == MQL_NUMBER && e->number.value != 0;
+}
+
+static void note_threshold(void *found, const struct mql_expr *e,
+                           UNUSED const struct mql_modifier *m)
+{
+    if (e && e->kind == MQL_BINARY && is_ordering(e->binary.op) &&
+        (is_level(e->binary.left) || is_level(e->binary.right)))
+        *(const struct mql_expr **)found = e;
+}
+
+// The annotation could mean such a one as well, and the alert would still flap at it.
+static const struct mql_expr *find_second_threshold(const struct mql_expr *e)
+{
+    const struct mql_expr *found = NULL;
+    for (; is_guarded(e); e = e->binary.left) {
+        if (e->binary.op == MQL_OP_AND)
+            mql_visit(e->binary.right, note_threshold, &found);
+    }
+    return found;
 }
 
 bool threshold_read(enum rule_type type, const struct rule_conf *conf, struct arena *mem,
@@ -94,10 +139,15 @@ bool threshold_read(enum rule_type type, const struct rule_conf *conf, struct ar
     const str *written = yaml_str_map_find(&conf->annotations, S(RECOVERY_THRESHOLD_ANNOTATION));
     if (!written)
         return true;
-    if (!root || ret->operand.n == 0 || ret->op == MQL_OP_EQ || ret->op == MQL_OP_NE)
-        return err_set(err, ERR_INVALID,
-                       "the whole expression must be one comparison of metrics with a number, "
-                       "by >, >=, < or <= and without bool");
+    if (!root || ret->operand.n == 0 || !is_ordering(ret->op))
+        return err_set(
+            err, ERR_INVALID,
+            "the expression, or the left side of its \"and\" or \"unless\", must compare "
+            "metrics with a number, by >, >=, < or <= and without bool");
+    const struct mql_expr *second = find_second_threshold(root);
+    if (second)
+        return err_set(err, ERR_INVALID, "another operand of \"and\" has a threshold too: %.*s",
+                       STR(canonical(second, mem)));
     const struct mql_expr *number = mql_parse(*written, mem, NULL);
     if (!number || number->kind != MQL_NUMBER || !isfinite(number->number.value))
         return err_set(err, ERR_INVALID, "\"%.*s\" is not a number such as 80 or 0.8",

@@ -4,8 +4,11 @@
 //   expr: disk_used_percent > 90
 //   annotations: {tocsin_recovery_threshold: "80"}
 //
-// This alert fires above 90, and resolves when `disk_used_percent > 80` no longer holds. Only a
-// comparison at the root qualifies, since an `and` or `unless` above it could end the alert too.
+// This alert fires above 90, and resolves when `disk_used_percent > 80` no longer holds.
+//
+// The comparison may have *guards*, as in `free < 10 and readonly == 0 unless maintenance`. They
+// only drop series of their left side, so the result has the compared values. They stay as they are
+// written, and an alert resolves when one of them drops its series.
 #pragma once
 #include "rules/file/rule_file.h"
 #include "rules/metricsql/metricsql.h"
@@ -14,7 +17,8 @@
 
 struct threshold {
     str operand;    // the query for the series that are compared; empty: the rule has another form
-    enum mql_op op; // with those on its left
+    str guarded;    // the comparison, if it has guards
+    enum mql_op op; // with the operand on its left
     double fires_at, recovers_at; // equal without a recovery threshold
     str looser;                   // the expression with the recovery threshold; empty without one
 };

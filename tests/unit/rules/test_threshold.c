@@ -4,7 +4,8 @@
 
 #include "tests/support/check.h"
 
-#define OTHER_FORM "the whole expression must be"
+#define OTHER_FORM "the expression, or the left side"
+#define SECOND     "another operand of \"and\" has a threshold too: "
 
 static bool read_rule(const char *expr, const char *recovery, struct arena *mem,
                       struct threshold *ret, struct err *err)
@@ -15,7 +16,7 @@ static bool read_rule(const char *expr, const char *recovery, struct arena *mem,
     return threshold_read(RULE_PROMETHEUS, &conf, mem, ret, err);
 }
 
-static void only_the_constant_at_the_root_is_replaced(UNUSED void **state)
+static void only_the_outermost_constant_is_replaced(UNUSED void **state)
 {
     static const char *const ROWS[][4] = {
         {"x > 90", "80", "x > 80", "x"},
@@ -26,6 +27,9 @@ static void only_the_constant_at_the_root_is_replaced(UNUSED void **state)
         {"x < -5", "-3", "x < -3", "x"},
         {"x > (4 * 1024)", "3Ki", "x > (3072)", "x"},
         {"with (t = 90) x / t > t", "80", "(x / 90) > 80", "x / 90"},
+        {"x < 5 and y < 0 and z == 5", "9", "x < 9 and y < 0 and z == 5", "x"},
+        {"(5 > x unless y > 5) and on (a) z", "9", "(9 > x unless y > 5) and on (a) z", "x"},
+        {"with (c = x > 9) c unless c", "8", "(x > 8) unless (x > 9)", "x"},
         {"up == 0", NULL, "", "up"},
         {"x > y", NULL, "", ""},
     };
@@ -41,7 +45,10 @@ static void only_the_constant_at_the_root_is_replaced(UNUSED void **state)
 static void any_other_rule_runs_as_written(UNUSED void **state)
 {
     static const char *const ROWS[][3] = {
-        {"x > 90 unless y", "80", OTHER_FORM},
+        {"y and x > 90", "80", OTHER_FORM},
+        {"x > 90 and y or z", "80", OTHER_FORM},
+        {"x > 90 and y > (2 * 3)", "80", SECOND "y > 6"},
+        {"x > 90 and (y or 1 <= z) unless w", "80", SECOND "1 <= z"},
         {"x > bool 90", "80", OTHER_FORM},
         {"x == 90", "80", OTHER_FORM},
         {"x > y", "80", OTHER_FORM},
@@ -80,7 +87,7 @@ static void both_thresholds_compare_as_the_operator_does(UNUSED void **state)
 int test_threshold(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_the_constant_at_the_root_is_replaced),
+        cmocka_unit_test(only_the_outermost_constant_is_replaced),
         cmocka_unit_test(any_other_rule_runs_as_written),
         cmocka_unit_test(both_thresholds_compare_as_the_operator_does),
     };
