@@ -196,6 +196,8 @@ static bool is_within_limit(struct evaluation *e)
 static void filter_result(struct evaluation *e, struct slice *slice)
 {
     size_t count = e->result.count;
+    struct query_request request = rule_request(base_rule(e), S(""), e->ts);
+    e->filter.settings = datasource_settings(e->datasource, &request);
     e->filter.is_in_doubt = e->hold > 0;
     if (!hysteresis_filter_slice(e->rule.alerting, &e->result, e->ts, &e->queries, slice,
                                  &e->filter)) {
@@ -203,6 +205,7 @@ static void filter_result(struct evaluation *e, struct slice *slice)
         return;
     }
     bool is_pending = e->filter.is_pending;
+    e->moves.is_between = e->filter.is_between;
     hysteresis_filter_done(&e->filter);
     if (is_pending) {
         run_template_queries(e);
@@ -382,6 +385,7 @@ static void start_query(struct evaluation *e, enum evaluation_query kind)
         request.expr = any_rule_widest_expr(&e->rule);
     else if (e->limit > 0)
         request.series_max = (uint64_t)MAX(e->limit, LIMIT_CHECKED_SERIES_MAX);
+    request.is_exact = kind == QUERY_LOOSER;
     request.reads_recorded = r->shared->recorded_metrics && follow_recorded(r);
     e->query_kind = kind;
     e->query = e->datasource->start(e->datasource->owner, &request, on_query, e);

@@ -15,6 +15,7 @@ struct value_lookup {
     struct group *group;
     struct alerting_rule *rule;
     struct threshold threshold;
+    struct query_settings settings;
     struct arena mem, result_mem;
     struct query *query;
     struct query_result result;
@@ -54,7 +55,8 @@ static void annotate(const struct value_lookup *l, const struct series *s, struc
     alerting_labels(l->rule, s, &queries, mem, &labels, &(struct err){0});
     struct rule_alert *a = alerting_find(l->rule, labels.id);
     if (a && a->awaits_value && !isnan(value) && !threshold_keeps_firing(&l->threshold, value))
-        alert_annotate(a, (struct label){S(RECOVERY_VALUE_ANNOTATION), value_text(value, mem)});
+        alert_annotate(a, (struct label){S(RECOVERY_VALUE_ANNOTATION),
+                                         value_text(query_round(&l->settings, value), mem)});
 }
 
 static bool annotate_slice(struct value_lookup *l, struct env *env)
@@ -110,6 +112,8 @@ void recovery_value_look_up(struct group *g, struct alerting_rule *r, time_ns ts
     const struct datasource *ds = &g->hooks->datasource;
     struct query_request request = rule_request(&r->rule, l->threshold.operand, ts);
     request.requester = &g->value_lookups; // it must not take the place of a rule's query
+    request.is_exact = true;
+    l->settings = datasource_settings(ds, &request);
     l->query = ds->start(ds->owner, &request, on_response, l);
     env_timer_set(env, &l->timer, l->deadline);
 }

@@ -2,6 +2,8 @@
 // datasource.h: the interface through which rules query a datasource. It is implemented in
 // vmalert/datasource.
 #pragma once
+#include <math.h>
+
 #include "base/env/env.h"
 #include "base/env/http_header.h"
 #include "base/text/web/url.h"
@@ -38,6 +40,7 @@ struct query_request {
     bool interval_is_filter;
     bool is_prompt;      // VictoriaMetrics must not replace a recent `ts` with an earlier one
     bool reads_recorded; // see rules_shared.recorded_metrics
+    bool is_exact;       // no round_digits is sent, since the caller compares the values
     bool is_range;       // use start, end and step instead of ts
     time_ns start, end;
     dur_ns step;
@@ -73,7 +76,14 @@ struct query_settings { // what the flags, the URL and the group's parameters as
     // A selector without a range finds samples that are younger than this. A longer step does not
     // raise it above the default, since Prometheus ignores the step.
     dur_ns lookback;
+    double round_scale; // 10 to the power of round_digits; 0: values are not rounded
 };
+
+// Rounds a value of an exact query as VictoriaMetrics would have.
+static inline double query_round(const struct query_settings *s, double value)
+{
+    return s->round_scale > 0 ? round(value * s->round_scale) / s->round_scale : value;
+}
 
 struct query;
 // The outcome is borrowed until the callback returns. The text of `err` does not include the

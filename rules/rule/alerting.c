@@ -373,16 +373,10 @@ static void mark_events(const struct alerting_rule *r, struct rule_alert *a, tim
     }
 }
 
-// Such a value must not reopen an alert that another replica has resolved, so it counts as a
-// return.
-static bool is_between_thresholds(const struct alerting_rule *r, double value)
-{
-    return r->hysteresis && !threshold_fires(&r->hysteresis->threshold, value);
-}
-
 static void take_input(struct alerting_rule *r, const struct alert_input *in, double value,
-                       time_ns late_ts, time_ns ts)
+                       const struct alert_moves *m, time_ns ts)
 {
+    time_ns late_ts = m->late_ts;
     struct rule_alert *a = in->active ? in->active : alerting_find(r, in->id);
     if (!a)
         a = alert_new(r, &r->alerts, in);
@@ -390,7 +384,8 @@ static void take_input(struct alerting_rule *r, const struct alert_input *in, do
     if (late_ts && a->state == ALERT_FIRING && a->missing_since == TIME_UNSET)
         return; // a later interval has returned it
     a->is_late = late_ts != 0;
-    if (a->state == ALERT_FIRING && is_between_thresholds(r, value))
+    // A value between the thresholds must not reopen an alert that another replica has resolved.
+    if (a->state == ALERT_FIRING && m->is_between && m->is_between[m->next])
         a->marks = (struct alert_marks){.returned_at = ts, .early_s = a->marks.early_s};
     else if (a->state == ALERT_FIRING && (r->rule.conf->for_ns > 0 || a->marks.returned_at))
         mark_return(&r->rule, a, ts);
@@ -665,8 +660,7 @@ bool alerting_apply_slice(struct alerting_rule *r, const struct query_result *re
             break;
         case ALERT_STEP_TAKE:
             if (m->next < result->count) {
-                take_input(r, &inputs[m->next], result->series[m->next].samples[0].value,
-                           m->late_ts, ts);
+                take_input(r, &inputs[m->next], result->series[m->next].samples[0].value, m, ts);
                 release_growth(m, result->count - m->next++);
                 break;
             }

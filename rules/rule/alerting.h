@@ -193,10 +193,11 @@ bool alerting_prepare(struct alerting_rule *r, const struct query_result *result
 enum alert_step { ALERT_STEP_FORGET, ALERT_STEP_CHECK, ALERT_STEP_TAKE, ALERT_STEP_MOVE };
 
 struct alert_moves {
-    // The caller sets these three.
+    // The caller sets these four.
     dur_ns hold;     // how long a firing alert may be missing
     time_ns late_ts; // the end of the missed interval of the logs that the result is about, or 0
     dur_ns lead;     // see prompt_lead
+    const bool *is_between; // by series: between the two thresholds (hysteresis.h); NULL: none is
 
     enum alert_step step;
     size_t next;     // the index of the next input, or the position in the rule's alerts

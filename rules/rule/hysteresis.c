@@ -128,12 +128,27 @@ static bool counts(struct alerting_rule *r, const struct alert_labels *l, bool i
     return true;
 }
 
-static void remove_others(struct query_result *result, const bool *is_kept)
+static struct series rounded(const struct series *s, const struct query_settings *settings,
+                             struct arena *mem)
+{
+    struct sample *sample = arena_new(mem, struct sample);
+    *sample = (struct sample){query_round(settings, s->samples[0].value), s->samples[0].ts_ms};
+    return (struct series){s->labels, s->label_count, sample, 1};
+}
+
+static void keep_counted(const struct threshold *t, struct query_result *result, struct arena *mem,
+                         struct hysteresis_filter *f)
 {
     size_t count = 0;
+    f->is_between = arena_array(mem, bool, result->count + 1);
     for (size_t i = 0; i < result->count; i++) {
-        if (is_kept[i])
-            result->series[count++] = result->series[i];
+        if (!f->is_kept[i])
+            continue;
+        struct series s = result->series[i];
+        f->is_between[count] = !threshold_fires(t, s.samples[0].value);
+        if (f->settings.round_scale > 0)
+            s = rounded(&s, &f->settings, mem);
+        result->series[count++] = s;
     }
     result->count = count;
 }
@@ -154,14 +169,15 @@ bool hysteresis_filter_slice(struct alerting_rule *r, struct query_result *resul
         if (is_between != (f->step >= result->count))
             continue;
         struct alert_labels l;
-        if (alerting_labels(r, s, queries, &mem, &l, &(struct err){0}))
+        struct series shown = rounded(s, &f->settings, &mem); // a label may use $value
+        if (alerting_labels(r, &shown, queries, &mem, &l, &(struct err){0}))
             f->is_kept[i] = counts(r, &l, is_between, f);
         else
             f->is_pending = true;
     }
     if (f->is_pending)
         return true;
-    remove_others(result, f->is_kept);
+    keep_counted(&r->hysteresis->threshold, result, queries->mem, f);
     if (!result->is_partial && !f->is_in_doubt)
         end_candidates(r, ts);
     return true;

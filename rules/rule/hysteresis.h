@@ -37,14 +37,18 @@ bool hysteresis_has_fired(const struct alerting_rule *r, const struct rule_alert
 struct hysteresis_filter { // the progress through one result; zeroed at first
     size_t step;           // each series takes two: the first pass keeps those beyond the threshold
     struct map kept_ids;
-    bool *is_kept;    // by series
+    bool *is_kept;                  // by series
+    struct query_settings settings; // set by the caller
+    // The outcome for alert_moves, by remaining series. Allocated in the arena of `queries`.
+    bool *is_between;
     bool is_in_doubt; // set by the caller: the result may lack series, so no candidate ends
     bool is_pending;  // label templates need queries: run them, and start over
     struct quota quota;
 };
 
-// Removes the series that do not count from a result of the looser query. Returns false if the
-// slice ends first. After true, the result is unchanged if f->is_pending is set.
+// Removes the series that do not count from an exact result of the looser query, and rounds the
+// others. Returns false if the slice ends first. After true, the result is unchanged if
+// f->is_pending is set.
 bool hysteresis_filter_slice(struct alerting_rule *r, struct query_result *result, time_ns ts,
                              struct rule_queries *queries, struct slice *slice,
                              struct hysteresis_filter *f);

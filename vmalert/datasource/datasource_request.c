@@ -264,6 +264,8 @@ struct datasource_request datasource_request_of(struct env *env, const struct da
 {
     struct datasource_request request = {.method = r->kind == QUERY_EXPR ? S("POST") : S("GET")};
     struct param_list params = params_of(env, t, r, mem);
+    if (r->is_exact)
+        params_drop(&params, S("round_digits"));
     if (r->kind == QUERY_EXPR && r->type != RULE_GRAPHITE)
         request.form = place_expr(&params, r->expr);
 
@@ -276,6 +278,8 @@ struct datasource_request datasource_request_of(struct env *env, const struct da
     put_headers(&request, &t->opt, r, mem);
     return request;
 }
+
+#define ROUND_DIGITS_LIMIT 100 // from which VictoriaMetrics does not round
 
 struct query_settings datasource_request_settings(struct env *env,
                                                   const struct datasource_target *t,
@@ -292,5 +296,9 @@ struct query_settings datasource_request_settings(struct env *env,
         if (text.n && dur_parse_vm(text, &lookback, NULL))
             settings.lookback = MIN(settings.lookback, lookback);
     }
+    int64_t digits;
+    if (str_to_i64(url_param_first(&params, S("round_digits"), NULL), &digits) &&
+        digits > -ROUND_DIGITS_LIMIT && digits < ROUND_DIGITS_LIMIT)
+        settings.round_scale = pow(10, (double)digits);
     return settings;
 }

@@ -273,6 +273,7 @@ static void send_query(struct piece *p)
     struct query_request request =
         rule_group_request(g, any_rule_widest_expr(&p->run->rule), p->end);
     request.is_range = true;
+    request.is_exact = p->run->rule.alerting && p->run->rule.alerting->hysteresis;
     request.start = p->start;
     request.end = p->end;
     request.step = g->interval;

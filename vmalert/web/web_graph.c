@@ -244,6 +244,7 @@ static bool start(struct vmalert *v, struct http_exchange *x, const struct subje
                         .queries = queries,
                         .request = range_request(s->group->conf, range, env_now(v->env)),
                         .w = {.out = &g->body}};
+    g->request.is_exact = t.looser.n > 0;
     g->request.requester = &v->web.graphs;
     list_append(&v->web.graphs, &g->link);
     timer_init(&g->timeout, on_timeout, g);

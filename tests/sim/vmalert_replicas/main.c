@@ -9,6 +9,7 @@ static void run_seed(uint64_t seed, UNUSED void *ctx)
     run_scene(seed);
     run_gap_scene(seed);
     run_veto_scene(seed);
+    run_threshold_scene(seed);
 }
 
 int main(int argc, char **argv)
