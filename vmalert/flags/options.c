@@ -247,7 +247,7 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
           "times "
           "the interval"),
         F("rule.promptDelay", FLAG_DUR, rule_prompt_delay, "0",
-          "Evaluate rules as soon as their data is this old, such as 15s, and rules that read "
+          "Evaluate rules as soon as their data is this old, preferably 30s, and rules that read "
           "recorded series in the same round. At most -rule.evalDelay is used; 0: off"),
         F("rule.recoveryValue", FLAG_BOOL, rule_recovery_value, "false",
           "When an alert of a rule such as x > 90 resolves, query x once, and send its value as "
