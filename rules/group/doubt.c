@@ -158,12 +158,15 @@ void doubt_assess(struct evaluation *e, struct outage *outage)
     if (!outage->is_recovering && shared->unrecorded && !e->has_no_response)
         e->gap = unrecorded_find(shared->unrecorded, r, e->datasource, e->ts);
     r->awaits_data = awaits_data(e, outage);
+    dur_ns brief_hold = MIN(shared->failure_hold, DOUBT_HOLD_MAX);
     if (e->result.freshness != DATA_FRESH)
-        e->hold = shared->failure_hold;
-    else if (outage->is_recovering || e->gap.until)
-        e->hold = MIN(shared->failure_hold, DOUBT_HOLD_MAX);
+        evaluation_hold(e, HOLD_STALE_DATA, shared->failure_hold);
     if (e->result.is_partial)
-        e->hold = MAX(e->hold, shared->partial_response_hold);
+        evaluation_hold(e, HOLD_PARTIAL_RESPONSE, shared->partial_response_hold);
+    if (outage->is_recovering)
+        evaluation_hold(e, HOLD_OUTAGE, brief_hold);
+    if (e->gap.until)
+        evaluation_hold(e, HOLD_RECORDING_GAP, brief_hold);
 }
 
 // ---- series that were not recorded -------------------------------------------------------------

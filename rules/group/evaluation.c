@@ -158,6 +158,8 @@ static void evaluation_end(struct evaluation *e)
     if (r->is_too_large && e->rule.alerting)
         alerting_forget_resolved(e->rule.alerting);
     bool is_failed = e->err.code != ERR_NONE;
+    if (e->rule.alerting)
+        e->rule.alerting->hold_reason = is_failed ? HOLD_EVALUATION_FAILED : e->hold_reason;
     const struct err *err = is_failed ? &e->err : &e->template_err;
     if (is_failed) {
         r->shared->counters->execution_errors++;
@@ -259,10 +261,13 @@ static void assess(struct evaluation *e)
     if (e->outage)
         doubt_assess(e, e->outage);
     if (e->query_kind == QUERY_INSTEAD)
-        e->hold = MAX(e->hold, MAX(base_rule(e)->shared->failure_hold, DOUBT_HOLD_MAX));
+        evaluation_hold(e, HOLD_RECOVERY_QUERY_FAILED,
+                        MAX(base_rule(e)->shared->failure_hold, DOUBT_HOLD_MAX));
     // The intervals that are read once more would fire the alerts again right after they resolve.
     bool rereads = e->rule.alerting && e->rule.alerting->log_position.doubted;
     e->moves.hold = !e->hold && rereads ? base_rule(e)->shared->failure_hold : e->hold;
+    if (e->moves.hold > e->hold)
+        e->hold_reason = HOLD_UNREAD_LOGS;
     e->moves.late_ts = e->current_ts ? e->ts : 0;
     e->moves.lead = e->lead;
     if (e->moves.late_ts)

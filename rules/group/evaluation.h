@@ -61,7 +61,8 @@ struct evaluation {
     // The outcome, which on_done reads. If err is set, the evaluation failed and produces no
     // series.
     struct err err;
-    dur_ns hold;              // 0 unless the response is in doubt (doubt.h)
+    dur_ns hold; // 0 unless the response is in doubt (doubt.h)
+    enum hold_reason hold_reason;
     struct recording_gap gap; // in the series that the rule reads, if that is the cause
     bool has_no_response;     // the failure is that the datasource gave no result
 
@@ -92,6 +93,15 @@ struct evaluation {
     struct list in_pool;
     uint32_t rounds;
 };
+
+// Puts the response in doubt. Of several holds the longest applies.
+static inline void evaluation_hold(struct evaluation *e, enum hold_reason reason, dur_ns hold)
+{
+    if (hold > e->hold) {
+        e->hold = hold;
+        e->hold_reason = reason;
+    }
+}
 
 // Never calls back before it returns. The rule and the datasource must outlive the evaluation.
 struct evaluation *evaluation_start(struct any_rule rule, const struct datasource *ds, time_ns ts,

@@ -412,12 +412,18 @@ dur_ns group_alert_lifetime(const struct group *g)
                                   g->shared->max_resolve_duration);
 }
 
-time_ns group_rule_late_since(const struct group *g, const struct any_rule *rule)
+time_ns group_rule_late_since(const struct group *g, const struct rule *r)
 {
-    const struct rule_update *last = rule_updates_at(&any_rule_base(rule)->updates, 0);
+    const struct rule_update *last = rule_updates_at(&r->updates, 0);
     time_ns since = last ? last->time : g->stats.last_evaluation;
     dur_ns age = sub_saturated(env_now(g->shared->env), since);
     return g->is_late && age >= mul_saturated(g->conf->interval, 2) ? since : TIME_UNSET;
+}
+
+enum hold_reason group_hold_reason(const struct group *g, const struct alerting_rule *r)
+{
+    bool hangs = g->is_late && group_rule_late_since(g, &r->rule) != TIME_UNSET;
+    return hangs ? HOLD_EVALUATION_FAILED : r->hold_reason;
 }
 
 static void group_iterate(struct group *g)
@@ -469,7 +475,7 @@ static void on_tick(void *owner)
         begin_late(g);
     g->has_pending_tick = true;
     for (size_t i = 0; i < g->rule_count; i++) {
-        if (group_rule_late_since(g, &g->rules[i]) != TIME_UNSET)
+        if (group_rule_late_since(g, any_rule_base(&g->rules[i])) != TIME_UNSET)
             doubt_note_unrecorded(&g->rules[i]);
     }
 }

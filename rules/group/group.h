@@ -150,7 +150,10 @@ dur_ns group_alert_lifetime(const struct group *g);
 
 // Returns when the rule was last evaluated, if that is at least two intervals ago because its group
 // still waits for responses. Otherwise returns TIME_UNSET.
-time_ns group_rule_late_since(const struct group *g, const struct any_rule *rule);
+time_ns group_rule_late_since(const struct group *g, const struct rule *r);
+
+// Returns the reason of the rule's last evaluation, unless the next one is overdue (hold.h).
+enum hold_reason group_hold_reason(const struct group *g, const struct alerting_rule *r);
 
 // These log that the group's rules cannot be evaluated, and that they can again. Repeated calls log
 // nothing.

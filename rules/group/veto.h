@@ -6,10 +6,10 @@
 //
 //   stored    remote read has            the notifiers     result
 //   pending   the alert                                    the later of the two activeAt
-//             nothing                                      starts anew
+//             nothing                                      starts again
 //   firing    the same episode                             stays
 //             nothing, or a later one    one lists it      stays
-//                                        none lists it     deleted, and so starts anew
+//                                        none lists it     deleted, and so starts again
 //
 // Only a complete response counts: one that fails, is partial or is late leaves the alert as it is.
 //

@@ -9,7 +9,7 @@
 // T3   any         returned                                          unchanged; holds end
 // T4   any         absent from a late result                         unchanged
 // T5   firing      absent for the first time since a late result     unchanged
-// T6   firing      absent from a response that is in doubt, and      unchanged, and remembered
+// T6   firing      absent from a response that is in doubt, and      unchanged, and held
 //                  missing for less than the hold; not after T9
 // T7   any         absent, and another rule has a copy               deleted
 // T8   pending     absent                                            deleted
@@ -74,6 +74,7 @@ struct alerting_rule *alerting_new(const struct rules_shared *shared, struct rul
 {
     struct alerting_rule *r = mem_new(struct alerting_rule);
     r->restore_at = r->complete_at = TIME_UNSET;
+    r->hold_reason = HOLD_NOT_EVALUATED;
     rule_init(&r->rule, shared, files, group, conf);
     take_texts(r);
     return r;

@@ -16,14 +16,14 @@
 // evaluations, so they do not count towards `for`.
 //
 // An alert is sent as "observed" if an evaluation has just produced its state. It is sent as
-// "remembered" if the rule's query fails or hangs, or if it is only missing from a response
-// that is in doubt (rules/group/doubt.h).
+// "remembered" while it is held (hold.h).
 //
 // An evaluation has two halves. alerting_prepare expands the labels and annotations of the returned
 // series, and may have to wait for template queries. alerting_apply_slice then updates the states.
 // upstream: app/vmalert/rule/alerting.go.
 #pragma once
 #include "base/env/slice.h"
+#include "rules/rule/hold.h"
 #include "rules/rule/log_position.h"
 #include "rules/rule/stale.h"
 
@@ -92,6 +92,7 @@ struct alerting_rule {
     struct rule_texts labels, annotations;
     // False for a heartbeat like vector(1), whose alert is never resent without an evaluation.
     bool reads_series;
+    enum hold_reason hold_reason; // see group_hold_reason
     struct log_position log_position;
     struct hysteresis *hysteresis; // hysteresis.h; NULL without a recovery threshold
     struct map alerts;             // by id, in order of creation

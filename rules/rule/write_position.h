@@ -14,7 +14,7 @@ struct rule;
 struct rules_shared;
 
 // What has become of samples that were pushed. Of several targets the greatest counts: a loss ranks
-// above waiting, so that a target that is down for good keeps nobody waiting.
+// above waiting, so that a target that is permanently down does not stop the position.
 enum write_fate { WRITE_WAITING, WRITE_LOST, WRITE_STORED };
 
 struct write_position { // zeroed until write_position_begin

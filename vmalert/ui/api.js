@@ -9,7 +9,7 @@
 /** @typedef {{
  *     id: string, rule_id: string, group_id: string, name: string, state: string, value: string,
  *     labels?: Labels, annotations: Labels, activeAt: string, expression: string, source: string,
- *     restored: boolean, stabilizing: boolean,
+ *     restored: boolean, stabilizing: boolean, heldSince?: string, heldReason?: string,
  * }} Alert */
 
 /** One evaluation of a rule.

@@ -14,7 +14,23 @@ import { chips, empty, facts, joined, linkOut, panel, verdict } from "./pieces.j
 /** @typedef {Alert & { shared: Labels }} Row */
 
 /** @param {Alert} a */
-const marks = (a) => [a.restored && "restored", a.stabilizing && "stabilizing"];
+const marks = (a) => [a.restored && "restored", a.stabilizing && "stabilizing", a.heldSince && "held"];
+
+/** @type {Record<string, string>} */
+const HOLD_REASONS = {
+    not_evaluated: "its rule has not been evaluated here yet",
+    evaluation_failed: "its rule cannot be evaluated",
+    partial_response: "the datasource's responses are partial",
+    outage: "the datasource may still lack samples after an outage",
+    recording_gap: "its rule reads a recorded series that has a gap",
+    stale_data: "the datasource may lack recent samples",
+    recovery_query_failed: "the query with its recovery threshold fails",
+    unread_logs: "earlier logs have to be read again",
+};
+
+/** @param {Alert} a */
+const viewHold = ({ heldSince, heldReason = "" }) => heldSince && h("p.warning", null, "Held since ", timeOf(heldSince),
+    `: ${HOLD_REASONS[heldReason] ?? heldReason}. The problem may have ended.`);
 
 /** @param {Labels | undefined} labels @param {(name: string, value: string) => boolean} isKept */
 const some = (labels, isKept) => Object.fromEntries(Object.entries(labels ?? {}).filter((pair) => isKept(...pair)));
@@ -120,7 +136,7 @@ export class AlertPage {
                 linkOut(a.source, "Source"))),
             verdict(stateOf(a.state).kind, [a.state === "firing" ? "Firing" : "Pending", ", active for ", since(a.activeAt)],
                 joined([["Since ", timeOf(a.activeAt)], ...marks(a)])),
-            this.rule && ruleProblems([this.rule]), a.state === "firing" && notifierProblems(this.targets)],
+            viewHold(a), this.rule && ruleProblems([this.rule]), a.state === "firing" && notifierProblems(this.targets)],
         (a || graph) && this.graph?.view(),
         a && panel("Details", facts([["Annotations", annotations(a.annotations)], ["Value", a.value],
             ["Expression", h("pre", null, a.expression)], ["Labels", chips(a.labels)]])));

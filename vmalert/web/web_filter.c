@@ -161,7 +161,7 @@ static str extend_state(const struct group *g, const struct any_rule *any, str s
     const struct rule *r = any_rule_base(any);
     if (str_eq(state, S("firing")) || str_eq(state, S("pending")))
         return state;
-    if (r->last_error.n || group_rule_late_since(g, any) != TIME_UNSET)
+    if (r->last_error.n || group_rule_late_since(g, r) != TIME_UNSET)
         return S("unhealthy");
     if (r->last_samples == 0 && r->last_series_fetched == 0)
         return S("nomatch");

@@ -104,6 +104,12 @@ void api_put_alert(struct api *a, const struct group *g, const struct alerting_r
     json_member_str(w, "source", buf_str(&source));
     json_member_bool(w, "restored", alert->is_restored);
     json_member_bool(w, "stabilizing", alert->keep_firing_since != TIME_UNSET);
+    enum hold_reason reason = group_hold_reason(g, r);
+    time_ns held_since = hold_since(r, reason, alert);
+    if (held_since != TIME_UNSET) {
+        put_time(a, "heldSince", held_since);
+        json_member_str(w, "heldReason", hold_reason_str(reason));
+    }
     json_object_end(w);
     buf_done(&source);
 }
@@ -183,7 +189,7 @@ static str rule_problem(struct api *a, const struct group *g, const struct any_r
 {
     const struct rule *r = any_rule_base(any);
     const struct rule_update *last = rule_updates_at(&r->updates, 0);
-    time_ns late_since = group_rule_late_since(g, any);
+    time_ns late_since = group_rule_late_since(g, r);
     bool is_old = late_since != TIME_UNSET || (last && last->time != r->good_at);
     struct buf text = {0};
     if (r->last_error.n) {

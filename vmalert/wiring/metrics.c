@@ -109,7 +109,7 @@ static const struct {
     [REJECTED] = {METRIC_COUNTER, "tocsin_notifier_alerts_rejected_total",
                   "New alerts that the notifier rejected for lack of memory"},
     [HELD] = {METRIC_GAUGE, "tocsin_notifier_alerts_held",
-              "Remembered alerts that are resent only if the notifier lists them as active"},
+              "Held alerts that are resent only if the notifier lists them as active"},
     [READS] = {METRIC_COUNTER, "tocsin_notifier_reads_total",
                "Requests for the notifier's active alerts"},
     [READ_ERRORS] = {METRIC_COUNTER, "tocsin_notifier_read_errors_total",

@@ -141,8 +141,39 @@ static bool next_rule(void *owner, const void *what, struct metric_row *row)
     return false;
 }
 
+static size_t count_held(const struct group *g, enum hold_reason reason)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < g->rule_count; i++) {
+        const struct alerting_rule *r = g->rules[i].alerting;
+        if (!r || group_hold_reason(g, r) != reason)
+            continue;
+        map_each (const struct rule_alert, a, &r->alerts)
+            count += hold_since(r, reason, a) != TIME_UNSET;
+    }
+    return count;
+}
+
+static bool next_hold_reason(void *owner, UNUSED const void *what, struct metric_row *row)
+{
+    const struct vmalert *v = owner;
+    enum hold_reason reason = ++row->at[0]; // HOLD_NONE has no row
+    if (reason >= HOLD_REASON_COUNT)
+        return false;
+    row->values[0] = hold_reason_str(reason);
+    row->value = 0;
+    for (size_t i = 0; i < v->group_count; i++)
+        row->value += (double)count_held(v->groups[i], reason);
+    return true;
+}
+
 void vmalert_metrics_init_rules(struct vmalert *v)
 {
+    metric_read_rows(
+        metrics_family(v->metrics, METRIC_GAUGE, "tocsin_alerts_held",
+                       "Alerts that keep firing until a trusted response returns or lacks them",
+                       "reason", NULL, 0),
+        next_hold_reason, v, NULL);
     for (size_t i = 0; i < ARRAY_LEN(GROUP_SERIES); i++) {
         const struct group_series *s = &GROUP_SERIES[i];
         metric_read_rows(

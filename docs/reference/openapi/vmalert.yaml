@@ -419,6 +419,11 @@ components:
         source: {type: string, description: The link that is sent as generatorURL.}
         restored: {type: boolean, description: Whether its state was restored after a restart.}
         stabilizing: {type: boolean, description: Whether only keep_firing_for keeps it firing.}
+        heldSince: {type: string, format: date-time, description: Since when no response has returned it. Only while it is held.}
+        heldReason:
+          type: string
+          description: Why it is held. Later releases may add reasons.
+          enum: [not_evaluated, evaluation_failed, partial_response, outage, recording_gap, stale_data, recovery_query_failed, unread_logs]
     NotifiersResponse:
       type: object
       description: A list of notifiers.

@@ -87,7 +87,7 @@ static void a_read_that_hangs_resets_nothing(struct storage *st)
 
 // ---- firing alerts -----------------------------------------------------------------------------
 
-static void a_resolved_alert_starts_anew(struct storage *st)
+static void a_resolved_alert_starts_again(struct storage *st)
 {
     struct site *s = be_away(st, PAIR, "1x15 0x5 1x30", 15, 20);
     site_start(s, 0, READ);
@@ -164,7 +164,7 @@ void run_veto_scene(uint64_t seed)
         a_late_response_is_not_misled_by_own_writes,
         downtime_does_not_count,
         a_read_that_hangs_resets_nothing,
-        a_resolved_alert_starts_anew,
+        a_resolved_alert_starts_again,
         a_later_pending_alert_does_not_confirm_it,
         remote_read_alone_keeps_it,
         a_notifier_alone_keeps_it,

@@ -73,6 +73,7 @@ int test_changes(void);
 int test_dialogues(void);
 int test_edits(void);
 int test_for_state(void);
+int test_holds(void);
 int test_invalid_files(void);
 int test_memory(void);
 int test_missed(void);
