@@ -13,8 +13,7 @@
 struct rule;
 struct rules_shared;
 
-// What has become of samples that were pushed. Of several targets the greatest counts: a loss ranks
-// above waiting, so that a target that is permanently down does not stop the position.
+// What has become of samples that were pushed. One target that has stored them is enough.
 enum write_fate { WRITE_WAITING, WRITE_LOST, WRITE_STORED };
 
 struct write_position { // zeroed until write_position_begin

@@ -171,12 +171,18 @@ static bool is_behind(void *owner)
     return true;
 }
 
+// A loss counts although another target still waits, since that one may be down permanently.
 static enum write_fate fate_of(void *owner, mono_ns pushed_at)
 {
     const struct vmalert *v = owner;
     enum write_fate fate = WRITE_WAITING;
-    for (size_t i = 0; i < v->write.count; i++)
-        fate = MAX(fate, remote_write_fate(v->write.items[i].writer, pushed_at));
+    for (size_t i = 0; i < v->write.count; i++) {
+        struct remote_write_progress progress = remote_write_progress(v->write.items[i].writer);
+        if (pushed_at <= progress.dropped_at)
+            fate = WRITE_LOST;
+        else if (pushed_at < progress.done_until)
+            return WRITE_STORED;
+    }
     return fate;
 }
 

@@ -289,15 +289,13 @@ void remote_write_note_progress(struct remote_write *w)
     uint64_t rows = unfinished_rows(w);
     if (rows > w->checkpoint.later_rows)
         return;
-    w->done_until = rows == 0 ? env_mono(w->env) : w->checkpoint.at;
+    w->progress.done_until = rows == 0 ? env_mono(w->env) : w->checkpoint.at;
     w->checkpoint = (struct write_checkpoint){.at = env_mono(w->env)};
 }
 
-enum write_fate remote_write_fate(const struct remote_write *w, mono_ns pushed_at)
+struct remote_write_progress remote_write_progress(const struct remote_write *w)
 {
-    if (pushed_at <= w->dropped_at)
-        return WRITE_LOST;
-    return pushed_at < w->done_until ? WRITE_STORED : WRITE_WAITING;
+    return w->progress;
 }
 
 struct remote_write_stats remote_write_stats(const struct remote_write *w)

@@ -25,7 +25,6 @@
 #include "base/env/http_header.h"
 #include "base/metrics/metrics.h"
 #include "rules/query/result.h"
-#include "rules/rule/write_position.h"
 
 struct balancer;
 struct remote_write;
@@ -103,8 +102,14 @@ void remote_write_drain(struct remote_write *w, void (*on_drained)(void *owner),
 // A large rule's backlog does not count, nor does a failed push or the rejection of only a part of
 // a batch. Cost: one look at each sender.
 bool remote_write_is_behind(const struct remote_write *w);
-// Returns what has become of the series of a successful push. A drop counts for all that were
-// pushed before it. Delivery may be reported late, by as long again as it took.
-enum write_fate remote_write_fate(const struct remote_write *w, mono_ns pushed_at);
+
+struct remote_write_progress {
+    mono_ns dropped_at; // the last drop of queued samples
+    // All that was pushed before it has been delivered or dropped. While the queue is never empty,
+    // it lags by up to twice the time that a sample spends there.
+    mono_ns done_until;
+};
+
+struct remote_write_progress remote_write_progress(const struct remote_write *w);
 
 struct remote_write_stats remote_write_stats(const struct remote_write *w);

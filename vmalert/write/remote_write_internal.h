@@ -63,8 +63,7 @@ struct remote_write {
     bool is_catching_up; // The backlog began with a late request or an earlier process.
     mono_ns behind_until;
 
-    mono_ns dropped_at; // the last drop of queued samples
-    mono_ns done_until; // all that was pushed before it has been delivered or dropped
+    struct remote_write_progress progress;
     // The next done_until. Rows leave in order, so it is reached when only the later ones are left.
     struct write_checkpoint {
         mono_ns at;
@@ -103,7 +102,7 @@ static inline void stay_behind_for(struct remote_write *w, dur_ns duration)
 
 static inline void note_drop(struct remote_write *w)
 {
-    w->dropped_at = env_mono(w->env);
+    w->progress.dropped_at = env_mono(w->env);
     stay_behind_for(w, REMOTE_WRITE_DROP_REMEMBERED);
 }
 
