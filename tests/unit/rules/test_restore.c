@@ -34,7 +34,7 @@ static size_t count_queries(enum err_code code)
     struct rules_counters counters = {0};
     struct rules_shared shared = {
         .env = &fake.env, .templates.env = &fake.env, .counters = &counters};
-    struct group_hooks hooks = {.remote_read = &remote_read};
+    struct group_hooks hooks = {.remote_read = &remote_read, .is_member = true};
     struct rule_files files = {.refs = 1};
     const struct rule_conf rules[] = {{.name = S("A"), .id = 1}, {.name = S("B"), .id = 2}};
     const struct group_conf conf = {.name = S("g"),
@@ -44,6 +44,7 @@ static size_t count_queries(enum err_code code)
                                     .rules = rules,
                                     .rule_count = 2};
     struct group *g = group_new(&shared, &hooks, &files, &conf, false);
+    g->is_started = true;
 
     bool is_done = false;
     size_t count = 0;
