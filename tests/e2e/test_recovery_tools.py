@@ -13,7 +13,7 @@ from past_series import HOUR, MINUTE, NOW, victoria_metrics_with
 COURSE = [85] * 10 + [95] + [85] * 9 + [95] * 5 + [85] * 10 + [95] * 5 + [85] * 5 + [80] * 3 + [85] * 13
 FIRING = list(range(22, 45))
 ANNOTATIONS = {"tocsin_recovery_threshold": "80"}
-RULE = {"alert": "Full", "expr": "disk > 90", "for": "2m", "annotations": ANNOTATIONS}
+RULE = {"alert": "Full", "expr": "disk > 90 and disk != 0", "for": "2m", "annotations": ANNOTATIONS}
 SERIES = [({"__name__": "disk", "host": "db"}, HOUR, 0, lambda ago: COURSE[(HOUR - ago) // MINUTE]),
           ({"__name__": "disk", "host": "web"}, HOUR, 0, lambda ago: 85)]
 
