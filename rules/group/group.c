@@ -556,12 +556,12 @@ void group_start(struct group *g)
     start_after(g, now, delay);
 }
 
-void group_note_downtime(struct group *g, time_ns since)
+void group_note_downtime(struct group *g, struct downtime downtime)
 {
-    g->idle_since = since;
+    g->idle_since = downtime.since;
     // The previous process had the same phase, so its last evaluation is whole intervals ago.
-    int64_t missed = sub_saturated(g->eval_ts, MAX(since, 0)) / g->conf->interval;
-    for (size_t i = 0; i < g->rule_count && missed > 0; i++) {
+    int64_t missed = MAX(sub_saturated(g->eval_ts, downtime.since), 0) / g->conf->interval;
+    for (size_t i = 0; i < g->rule_count && (missed > 0 || downtime.may_follow_gap); i++) {
         dur_ns gap = mul_saturated(missed + 1, g->conf->interval);
         write_position_begin(any_rule_base(&g->rules[i]),
                              sub_saturated(group_ts_at(g, g->eval_ts), gap));
@@ -575,7 +575,8 @@ void group_take_over(struct group *g, dur_ns gap)
         sub_saturated(env_now(g->shared->env), add_saturated(gap, g->conf->interval));
     g->logs_read_until = group_query_ts(g->conf, g->shared->eval_delay, evaluated_at);
     group_start(g);
-    group_note_downtime(g, g->idle_since ?: evaluated_at);
+    group_note_downtime(g,
+                        (struct downtime){g->idle_since ?: evaluated_at, .may_follow_gap = true});
 }
 
 void group_resume(struct group *g, time_ns eval_ts)

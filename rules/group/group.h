@@ -61,6 +61,11 @@ struct group_resend { // the progress of group_resend (group_send.h)
     struct alert_round round;
 };
 
+struct downtime {
+    time_ns since;
+    bool may_follow_gap; // recorded series may have had a gap before it began
+};
+
 struct group {
     const struct rules_shared *shared;
     const struct group_hooks *hooks;
@@ -123,9 +128,9 @@ void group_start(struct group *g);
 // eval_ts. If that time has passed, the group evaluates at once.
 void group_resume(struct group *g, time_ns eval_ts);
 
-// Declares that no vmalert has run the group since that time. If it has missed an evaluation, the
+// Declares that no vmalert has run the group for a while. If it has missed an evaluation, the
 // series of its recording rules have a gap. Call it after group_start, or while the group rests.
-void group_note_downtime(struct group *g, time_ns since);
+void group_note_downtime(struct group *g, struct downtime downtime);
 
 // Checks the alerts that the group has got from the state file (veto.h). Call it after group_start.
 void group_check_stored(struct group *g);

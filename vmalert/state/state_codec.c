@@ -342,8 +342,8 @@ static bool decode_alerts(struct decoder *d, str record, struct err *err)
     alerting_pause_pending(r);
     mark_restored(r, head.written_at);
     d->report->is_too_large |= d->quota.is_exceeded;
-    d->report->recorded_until =
-        MIN(d->report->recorded_until, has_missing(r) ? TIME_MIN : head.written_at);
+    d->report->downtime.since = MIN(d->report->downtime.since, head.written_at);
+    d->report->downtime.may_follow_gap |= has_missing(r);
     d->report->restored += r->alerts.count;
     detached_alerts_add_stored(d->detached, r, &head.identity);
     return true;
@@ -409,7 +409,7 @@ void state_decode(struct file_reader *snapshot, struct file_reader *changes,
 {
     struct decoder d = {shared, lookback, into, ret,
                         .quota = {.budget = shared->env->budget, .is_loading = true}};
-    *ret = (struct state_report){.recorded_until = TIME_MAX};
+    *ret = (struct state_report){.downtime.since = TIME_MAX};
     if (changes)
         decode_file(&d, changes, decode_change);
     d.changes = d.next_changes;

@@ -59,8 +59,8 @@ struct state_report {
     size_t restored;   // the number of alerts restored
     size_t outdated;   // the number of records whose write time is more than `lookback` from now
     bool is_too_large; // Alerts of the largest rules were omitted for lack of memory.
-    time_ns recorded_until; // see state_file_recorded_until
-    struct err damage;      // the first damage found, or ERR_NONE
+    struct downtime downtime; // see state_file_downtime
+    struct err damage;        // the first damage found, or ERR_NONE
 };
 
 // Changes belong to the snapshot with the same generation. Returns 0 for an invalid header.

@@ -17,7 +17,7 @@ struct state_file {
     struct state_file_options opt;
     struct arena mem;
     str path, changes_path;
-    time_ns recorded_until;
+    struct downtime downtime;
 
     struct state_snapshot snapshot;      // the one on disk
     size_t snapshot_bytes, change_bytes; // its size, and that of all writes since
@@ -100,7 +100,7 @@ static void load(struct state_file *f, struct detached_alerts *into)
         env_file_rename(f->env, f->changes_path,
                         arena_printf(&f->mem, "%.*s.set-aside", STR(f->changes_path)), NULL);
     }
-    f->recorded_until = report.recorded_until;
+    f->downtime = report.downtime;
     if (file.err.code != ERR_NONE)
         set_aside(f, ".unreadable",
                   arena_printf(&f->mem,
@@ -120,9 +120,9 @@ static void load(struct state_file *f, struct detached_alerts *into)
         metric_set(f->lost_at, dur_to_seconds(env_now(f->env)));
 }
 
-time_ns state_file_recorded_until(const struct state_file *f)
+struct downtime state_file_downtime(const struct state_file *f)
 {
-    return f->recorded_until;
+    return f->downtime;
 }
 
 // ---- writing -----------------------------------------------------------------------------------

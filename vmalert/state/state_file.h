@@ -43,9 +43,8 @@ struct state_file_options {
 // renamed.
 struct state_file *state_file_open(const struct state_file_options *opt,
                                    struct detached_alerts *into);
-// Returns until when the previous process is known to have recorded its series: when it stored
-// those alerts, or TIME_MIN if one of them was in doubt.
-time_ns state_file_recorded_until(const struct state_file *f);
+// Returns when the previous process stored those alerts, and whether one of them was missing.
+struct downtime state_file_downtime(const struct state_file *f);
 
 void state_file_note_change(void *state_file); // the rules_shared.on_alerts_changed callback
 

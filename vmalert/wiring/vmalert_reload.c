@@ -146,7 +146,7 @@ void vmalert_start_groups(void *owner)
     bool has_stored_alerts = detached_alerts_count(v->detached) > 0;
     apply_files(v, take(&v->config.first_files), false);
     for (size_t i = 0; i < v->group_count && has_stored_alerts; i++) {
-        group_note_downtime(v->groups[i], state_file_recorded_until(v->state));
+        group_note_downtime(v->groups[i], state_file_downtime(v->state));
         group_check_stored(v->groups[i]);
     }
 }

@@ -56,6 +56,19 @@ static void a_restart_holds_only_ranges_and_offsets(struct storage *st)
     site_expect(s, "Offset", "F");
 }
 
+static void a_stored_hold_does_not_spread(struct storage *st)
+{
+    struct site *s = begin(st, "1x12 0x2 1x2 0x1 1x20", "");
+    site_stop(s, 0);
+    site_run_to(s, 12);
+    site_start(s, 0, "");
+    site_run_to(s, 14);
+    site_stop(s, 0);
+    site_start(s, 0, "");
+    expect_plain_at(s, 19, "FrFrF");
+    site_expect(s, "Range", "F");
+}
+
 static void a_gap_that_has_closed_grows_no_further(struct storage *st)
 {
     struct site *s = begin(st, "1x39 0x1 1x20", "");
@@ -146,8 +159,8 @@ static void a_gap_continues_through_an_edit(struct storage *st)
 static void a_gap_continues_through_a_restart(struct storage *st)
 {
     struct site *s = begin(st, "1x90", "");
-    break_recording(st, 25);
-    site_stop(s, 0);
+    break_recording(st, sim_chance(s->world, 50) ? 25 : 55);
+    (sim_chance(s->world, 50) ? site_stop : site_kill)(s, 0);
     site_start(s, 0, "");
     expect_plain_at(s, 70, "F");
 }
@@ -166,6 +179,7 @@ void run_gap_scene(uint64_t seed)
 {
     static void (*const SCENES[])(struct storage *) = {
         a_restart_holds_only_ranges_and_offsets,
+        a_stored_hold_does_not_spread,
         a_gap_that_has_closed_grows_no_further,
         writes_that_are_always_slow_hold_nothing,
         nor_do_they_through_the_disk,
