@@ -310,10 +310,13 @@ void group_remove(struct group *g)
 
 static void group_iterate(struct group *g);
 
+// An alert that stayed pending until the second evaluation could end there without a resolution.
 static void on_restore_done(void *owner)
 {
     struct group *g = owner;
     g->restore = NULL;
+    if (g->stats.iterations == 1)
+        takeover_ask(g);
 }
 
 static void on_iteration_done(void *owner)
@@ -500,9 +503,10 @@ static void start_if_ready(void *owner)
 
 static void on_restored_ahead(void *owner)
 {
-    on_restore_done(owner);
-    veto_review(owner);
-    start_if_ready(owner);
+    struct group *g = owner;
+    g->restore = NULL;
+    veto_review(g);
+    start_if_ready(g);
 }
 
 static void restore_ahead(struct group *g)

@@ -104,6 +104,15 @@ static void a_later_pending_alert_does_not_confirm_it(struct storage *st)
     expect_state_at(s, 29, "Busy", ALERT_FIRING);
 }
 
+static void one_evaluation_is_enough_to_resolve_the_partners_alert(struct storage *st)
+{
+    struct site *s = be_away(st, PAIR, "0x6 1x15 0x20", 5, 20);
+    site_start(s, 0, READ);
+    site_run_to(s, 21);
+    site_stop(s, 1);
+    site_expect_at(s, 23, "Busy", "Fr");
+}
+
 static void remote_read_alone_keeps_it(struct storage *st)
 {
     struct site *s = be_away(st, ALONE, "1x90", 15, 30);
@@ -166,6 +175,7 @@ void run_veto_scene(uint64_t seed)
         a_read_that_hangs_resets_nothing,
         a_resolved_alert_starts_again,
         a_later_pending_alert_does_not_confirm_it,
+        one_evaluation_is_enough_to_resolve_the_partners_alert,
         remote_read_alone_keeps_it,
         a_notifier_alone_keeps_it,
         keep_firing_for_alone_keeps_it,
