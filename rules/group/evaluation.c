@@ -158,6 +158,8 @@ static void evaluation_end(struct evaluation *e)
     if (r->is_too_large && e->rule.alerting)
         alerting_forget_resolved(e->rule.alerting);
     bool is_failed = e->err.code != ERR_NONE;
+    if (e->rule.alerting)
+        e->rule.alerting->hold_reason = is_failed ? HOLD_EVALUATION_FAILED : e->hold_reason;
     const struct err *err = is_failed ? &e->err : &e->template_err;
     if (is_failed) {
         r->shared->counters->execution_errors++;
@@ -196,6 +198,8 @@ static bool is_within_limit(struct evaluation *e)
 static void filter_result(struct evaluation *e, struct slice *slice)
 {
     size_t count = e->result.count;
+    struct query_request request = rule_request(base_rule(e), S(""), e->ts);
+    e->filter.settings = datasource_settings(e->datasource, &request);
     e->filter.is_in_doubt = e->hold > 0;
     if (!hysteresis_filter_slice(e->rule.alerting, &e->result, e->ts, &e->queries, slice,
                                  &e->filter)) {
@@ -203,6 +207,7 @@ static void filter_result(struct evaluation *e, struct slice *slice)
         return;
     }
     bool is_pending = e->filter.is_pending;
+    e->moves.is_between = e->filter.is_between;
     hysteresis_filter_done(&e->filter);
     if (is_pending) {
         run_template_queries(e);
@@ -256,10 +261,13 @@ static void assess(struct evaluation *e)
     if (e->outage)
         doubt_assess(e, e->outage);
     if (e->query_kind == QUERY_INSTEAD)
-        e->hold = MAX(e->hold, MAX(base_rule(e)->shared->failure_hold, DOUBT_HOLD_MAX));
+        evaluation_hold(e, HOLD_RECOVERY_QUERY_FAILED,
+                        MAX(base_rule(e)->shared->failure_hold, DOUBT_HOLD_MAX));
     // The intervals that are read once more would fire the alerts again right after they resolve.
     bool rereads = e->rule.alerting && e->rule.alerting->log_position.doubted;
     e->moves.hold = !e->hold && rereads ? base_rule(e)->shared->failure_hold : e->hold;
+    if (e->moves.hold > e->hold)
+        e->hold_reason = HOLD_UNREAD_LOGS;
     e->moves.late_ts = e->current_ts ? e->ts : 0;
     e->moves.lead = e->lead;
     if (e->moves.late_ts)
@@ -382,6 +390,7 @@ static void start_query(struct evaluation *e, enum evaluation_query kind)
         request.expr = any_rule_widest_expr(&e->rule);
     else if (e->limit > 0)
         request.series_max = (uint64_t)MAX(e->limit, LIMIT_CHECKED_SERIES_MAX);
+    request.is_exact = kind == QUERY_LOOSER;
     request.reads_recorded = r->shared->recorded_metrics && follow_recorded(r);
     e->query_kind = kind;
     e->query = e->datasource->start(e->datasource->owner, &request, on_query, e);

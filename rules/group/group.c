@@ -11,6 +11,7 @@
 #include "rules/group/recovery_value.h"
 #include "rules/group/restore.h"
 #include "rules/group/takeover.h"
+#include "rules/group/veto.h"
 #include "rules/rule/rule_identity.h"
 
 // ---- time --------------------------------------------------------------------------------------
@@ -99,11 +100,16 @@ static void rule_free(struct any_rule *r)
     *r = (struct any_rule){0};
 }
 
-static void detach_alerts(const struct group *g, struct any_rule *r)
+// Leaves the rule's positions and alerts to the rules that follow it.
+static void detach_state(const struct group *g, struct any_rule *r)
 {
+    defer(buf_done) struct buf position = {0};
+    if (r->alerting || r->recording)
+        write_position_put(any_rule_base(r), &position);
+    write_position_take(g->shared, buf_str(&position));
     if (!r->alerting)
         return;
-    defer(buf_done) struct buf position = {0};
+    buf_clear(&position);
     log_position_put(r->alerting, &position);
     log_position_take(g->shared, buf_str(&position));
     if (g->hooks->on_detach)
@@ -126,7 +132,7 @@ static void rule_update(struct any_rule *r, const struct group *g, const struct 
         return;
     }
     if (changes_alerts(&r->alerting->rule, g->conf, conf))
-        detach_alerts(g, r);
+        detach_state(g, r);
     alerting_update(r->alerting, g->files, g->conf, conf);
 }
 
@@ -137,7 +143,7 @@ static void restore_rules_before(struct group *g, time_ns eval_ts)
     time_ns ts = group_ts_at(g, eval_ts);
     for (size_t i = 0; i < g->rule_count && g->hooks->remote_read; i++) {
         if (g->rules[i].alerting)
-            alerting_restore_from(g->rules[i].alerting, sub_saturated(ts, DUR_SECONDS(1)));
+            alerting_restore_from(g->rules[i].alerting, sub_saturated(ts, RESTORE_LEAD));
     }
 }
 
@@ -216,6 +222,7 @@ static void cancel_work(struct group *g)
     recovery_value_end_all(g);
     iteration_cancel(take(&g->iteration));
     restore_cancel(take(&g->restore));
+    veto_end(g);
     group_resend_cancel(g);
     g->has_pending_tick = false;
 }
@@ -258,6 +265,7 @@ void group_update(struct group *g, struct rule_files *files, const struct group_
     g->is_prompt &= rules_are_prompt(g->shared, conf);
     // Rules that wait for recorded samples would otherwise lose their turn.
     bool goes_on = g->iteration && g->prompt_shift == 0 && g->is_prompt;
+    bool owes_resend = g->veto != NULL;
 
     cancel_work(g);
     g->files = rule_files_ref(files);
@@ -276,12 +284,14 @@ void group_update(struct group *g, struct rule_files *files, const struct group_
             g->rules[i] = rule_new(g, &conf->rules[i]);
     }
     for (size_t i = 0; i < old_count; i++) {
-        detach_alerts(g, &old[i]);
+        detach_state(g, &old[i]);
         rule_free(&old[i]);
     }
     mem_free(old);
     if (g->is_started)
         restore_rules_before(g, add_saturated(g->eval_ts, goes_on ? 0 : conf->interval));
+    if (owes_resend)
+        group_resend(g);
     if (goes_on)
         g->iteration = iteration_start(g, group_ts_at(g, g->eval_ts), on_iteration_done, g);
     rule_files_unref(old_files);
@@ -292,7 +302,7 @@ void group_remove(struct group *g)
 {
     cancel_work(g);
     for (size_t i = 0; i < g->rule_count; i++)
-        detach_alerts(g, &g->rules[i]);
+        detach_state(g, &g->rules[i]);
     group_free(g);
 }
 
@@ -300,10 +310,13 @@ void group_remove(struct group *g)
 
 static void group_iterate(struct group *g);
 
+// An alert that stayed pending until the second evaluation could end there without a resolution.
 static void on_restore_done(void *owner)
 {
     struct group *g = owner;
     g->restore = NULL;
+    if (g->stats.iterations == 1)
+        takeover_ask(g);
 }
 
 static void on_iteration_done(void *owner)
@@ -402,12 +415,18 @@ dur_ns group_alert_lifetime(const struct group *g)
                                   g->shared->max_resolve_duration);
 }
 
-time_ns group_rule_late_since(const struct group *g, const struct any_rule *rule)
+time_ns group_rule_late_since(const struct group *g, const struct rule *r)
 {
-    const struct rule_update *last = rule_updates_at(&any_rule_base(rule)->updates, 0);
+    const struct rule_update *last = rule_updates_at(&r->updates, 0);
     time_ns since = last ? last->time : g->stats.last_evaluation;
     dur_ns age = sub_saturated(env_now(g->shared->env), since);
     return g->is_late && age >= mul_saturated(g->conf->interval, 2) ? since : TIME_UNSET;
+}
+
+enum hold_reason group_hold_reason(const struct group *g, const struct alerting_rule *r)
+{
+    bool hangs = g->is_late && group_rule_late_since(g, &r->rule) != TIME_UNSET;
+    return hangs ? HOLD_EVALUATION_FAILED : r->hold_reason;
 }
 
 static void group_iterate(struct group *g)
@@ -427,7 +446,7 @@ static void group_iterate(struct group *g)
     start_iteration(g);
 }
 
-static dur_ns state_wait(const struct group *g)
+dur_ns group_state_wait(const struct group *g)
 {
     return MIN(g->conf->interval / 2, GROUP_STATE_WAIT_MAX);
 }
@@ -442,7 +461,7 @@ static void on_tick(void *owner)
     if (g->is_tick_put_off) {
         cancel_work(g);
         group_state_merge_waiting(g);
-        env_timer_after(g->shared->env, &g->tick, state_wait(g));
+        env_timer_after(g->shared->env, &g->tick, group_state_wait(g));
         return;
     }
     g->next_tick += (late / g->conf->interval + 1) * g->conf->interval;
@@ -459,7 +478,7 @@ static void on_tick(void *owner)
         begin_late(g);
     g->has_pending_tick = true;
     for (size_t i = 0; i < g->rule_count; i++) {
-        if (group_rule_late_since(g, &g->rules[i]) != TIME_UNSET)
+        if (group_rule_late_since(g, any_rule_base(&g->rules[i])) != TIME_UNSET)
             doubt_note_unrecorded(&g->rules[i]);
     }
 }
@@ -468,16 +487,33 @@ static void start_ticking(void *owner)
 {
     struct group *g = owner;
     restore_cancel(take(&g->restore)); // the remaining rules are restored after the iteration
+    veto_end(g);
     env_timer_cancel(g->shared->env, &g->tick);
     timer_init(&g->tick, on_tick, g);
     env_timer_set(g->shared->env, &g->tick, g->next_tick);
     start_iteration(g);
 }
 
+static void start_if_ready(void *owner)
+{
+    struct group *g = owner;
+    if (g->is_started && g->stats.iterations == 0 && !g->restore && !g->veto)
+        start_ticking(g);
+}
+
 static void on_restored_ahead(void *owner)
 {
-    on_restore_done(owner);
-    start_ticking(owner);
+    struct group *g = owner;
+    g->restore = NULL;
+    veto_review(g);
+    start_if_ready(g);
+}
+
+static void restore_ahead(struct group *g)
+{
+    restore_rules_before(g, g->eval_ts);
+    if (!g->restore)
+        g->restore = restore_start(g, on_restored_ahead, g);
 }
 
 static void on_start(void *owner)
@@ -485,15 +521,16 @@ static void on_start(void *owner)
     struct group *g = owner;
     g->is_started = true;
     g->next_tick = add_saturated(env_mono(g->shared->env), g->conf->interval - g->start_lag);
-    restore_rules_before(g, g->eval_ts);
-    if (g->hooks->is_member)
-        g->restore = restore_start(g, on_restored_ahead, g);
-    if (!g->restore) {
-        start_ticking(g);
-        return;
-    }
     timer_init(&g->tick, start_ticking, g);
-    env_timer_after(g->shared->env, &g->tick, state_wait(g));
+    env_timer_after(g->shared->env, &g->tick, group_state_wait(g));
+    restore_ahead(g);
+    start_if_ready(g);
+}
+
+void group_check_stored(struct group *g)
+{
+    veto_begin(g, start_if_ready);
+    restore_ahead(g);
 }
 
 // A negative `delay` means that the first evaluation is overdue.
@@ -523,12 +560,17 @@ void group_start(struct group *g)
     start_after(g, now, delay);
 }
 
-void group_note_downtime(const struct group *g, time_ns since)
+void group_note_downtime(struct group *g, struct downtime downtime)
 {
-    if (sub_saturated(g->eval_ts, since) < g->conf->interval)
-        return;
-    for (size_t i = 0; i < g->rule_count; i++)
+    g->idle_since = downtime.since;
+    // The previous process had the same phase, so its last evaluation is whole intervals ago.
+    int64_t missed = MAX(sub_saturated(g->eval_ts, downtime.since), 0) / g->conf->interval;
+    for (size_t i = 0; i < g->rule_count && (missed > 0 || downtime.may_follow_gap); i++) {
+        dur_ns gap = mul_saturated(missed + 1, g->conf->interval);
+        write_position_begin(any_rule_base(&g->rules[i]),
+                             sub_saturated(group_ts_at(g, g->eval_ts), gap));
         doubt_note_unrecorded(&g->rules[i]);
+    }
 }
 
 void group_take_over(struct group *g, dur_ns gap)
@@ -537,7 +579,8 @@ void group_take_over(struct group *g, dur_ns gap)
         sub_saturated(env_now(g->shared->env), add_saturated(gap, g->conf->interval));
     g->logs_read_until = group_query_ts(g->conf, g->shared->eval_delay, evaluated_at);
     group_start(g);
-    group_note_downtime(g, TIME_MIN);
+    group_note_downtime(g,
+                        (struct downtime){g->idle_since ?: evaluated_at, .may_follow_gap = true});
 }
 
 void group_resume(struct group *g, time_ns eval_ts)

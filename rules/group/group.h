@@ -41,7 +41,7 @@ struct group_hooks {
     // sends the alert again.
     void (*send)(void *owner, const struct group *g, const struct alerting_rule *rule,
                  const struct alert_due *due, size_t count);
-    // Called after an iteration that leaves alerts in question (takeover.h). May be NULL.
+    // Called when the notifiers' alerts are needed (takeover.h, veto.h). May be NULL.
     void (*ask_notifiers)(void *owner, const struct group *g);
     // Called after each iteration, so that the program can record its duration.
     void (*on_iteration)(void *owner, const struct group *g, dur_ns duration);
@@ -61,6 +61,11 @@ struct group_resend { // the progress of group_resend (group_send.h)
     struct alert_round round;
 };
 
+struct downtime {
+    time_ns since;
+    bool may_follow_gap; // recorded series may have had a gap before it began
+};
+
 struct group {
     const struct rules_shared *shared;
     const struct group_hooks *hooks;
@@ -72,6 +77,8 @@ struct group {
     struct group_stats stats;
     struct outage outage;
     time_ns logs_read_until; // assumed for rules without a log position; 0: now
+    // The time of group_note_downtime for a resting group; 0 once a member is seen to evaluate it.
+    time_ns idle_since;
     // True if this process does not evaluate the group, usually because another shard member does.
     // The group then has no rule objects and no schedule.
     bool is_resting;
@@ -96,6 +103,7 @@ struct group {
 
     struct iteration *iteration; // the running iteration, or NULL
     struct restore *restore;     // the running restore pass, or NULL
+    struct veto *veto;           // the running check of stored firing alerts, or NULL
     size_t next_restore;         // the index of the rule that restore looked at last
     enum restore_dialect restore_dialect;
     struct group_resend resend;
@@ -120,9 +128,13 @@ void group_start(struct group *g);
 // eval_ts. If that time has passed, the group evaluates at once.
 void group_resume(struct group *g, time_ns eval_ts);
 
-// Declares that no vmalert has run the group since that time. If it has missed an evaluation, the
-// series of its recording rules have a gap. Call it after group_start.
-void group_note_downtime(const struct group *g, time_ns since);
+// Declares that no vmalert has run the group for a while. If it has missed an evaluation, the
+// series of its recording rules have a gap. Call it after group_start, or while the group rests.
+void group_note_downtime(struct group *g, struct downtime downtime);
+
+// Checks the alerts that the group has got from the state file (veto.h). Call it after group_start.
+void group_check_stored(struct group *g);
+dur_ns group_state_wait(const struct group *g); // see GROUP_STATE_WAIT_MAX
 
 // Like group_start, for a group that another vmalert may have evaluated until `gap` ago.
 void group_take_over(struct group *g, dur_ns gap);
@@ -143,7 +155,10 @@ dur_ns group_alert_lifetime(const struct group *g);
 
 // Returns when the rule was last evaluated, if that is at least two intervals ago because its group
 // still waits for responses. Otherwise returns TIME_UNSET.
-time_ns group_rule_late_since(const struct group *g, const struct any_rule *rule);
+time_ns group_rule_late_since(const struct group *g, const struct rule *r);
+
+// Returns the reason of the rule's last evaluation, unless the next one is overdue (hold.h).
+enum hold_reason group_hold_reason(const struct group *g, const struct alerting_rule *r);
 
 // These log that the group's rules cannot be evaluated, and that they can again. Repeated calls log
 // nothing.

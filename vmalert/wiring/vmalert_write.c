@@ -171,6 +171,21 @@ static bool is_behind(void *owner)
     return true;
 }
 
+// A loss counts although another target still waits, since that one may be down permanently.
+static enum write_fate fate_of(void *owner, mono_ns pushed_at)
+{
+    const struct vmalert *v = owner;
+    enum write_fate fate = WRITE_WAITING;
+    for (size_t i = 0; i < v->write.count; i++) {
+        struct remote_write_progress progress = remote_write_progress(v->write.items[i].writer);
+        if (pushed_at <= progress.dropped_at)
+            fate = WRITE_LOST;
+        else if (pushed_at < progress.done_until)
+            return WRITE_STORED;
+    }
+    return fate;
+}
+
 static bool has_recordings(void *owner)
 {
     const struct vmalert *v = owner;
@@ -223,6 +238,8 @@ bool vmalert_write_init(struct vmalert *v, struct err *err)
         v->hooks.push = push_series;
         v->hooks.is_write_behind = is_behind;
         v->hooks.flush = flush;
+        v->shared.write_fate = fate_of;
+        v->shared.write_owner = v;
         metrics_on_collect(v->metrics, vmalert_metrics_write, v);
     }
     return true;

@@ -103,4 +103,13 @@ void remote_write_drain(struct remote_write *w, void (*on_drained)(void *owner),
 // a batch. Cost: one look at each sender.
 bool remote_write_is_behind(const struct remote_write *w);
 
+struct remote_write_progress {
+    mono_ns dropped_at; // the last drop of queued samples
+    // All that was pushed before it has been delivered or dropped. While the queue is never empty,
+    // it lags by up to twice the time that a sample spends there.
+    mono_ns done_until;
+};
+
+struct remote_write_progress remote_write_progress(const struct remote_write *w);
+
 struct remote_write_stats remote_write_stats(const struct remote_write *w);
