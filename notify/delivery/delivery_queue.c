@@ -8,6 +8,8 @@
 // How often one notification pauses a destination that accepts others. After that the limit is
 // taken for its own, and it waits alone.
 #define PAUSES_CAUSED_MAX 2
+// A group that has failed no more often may be healthy, and gets the next probe of an outage.
+#define STRAY_FAILURES_MAX 1
 
 // ---- the order ---------------------------------------------------------------------------------
 
@@ -76,7 +78,7 @@ bool delivery_has_slot(struct delivery *d)
     uint64_t backlog = backlog_of(d);
     bool is_backlog = !rate && throttle_has_outage(p, backlog) && !is_live_page(d);
     d->slot.destination = is_backlog ? backlog : d->destination;
-    d->slot.is_untried = is_backlog ? !d->opt.record->has_failed
+    d->slot.is_untried = is_backlog ? d->opt.record->failure_count <= STRAY_FAILURES_MAX
                                     : d->slot.urgency == SLOT_PAGE && !d->opt.record->is_refused;
     if (throttle_update(p, d->slot.destination, rate) && d->slot.state == SLOT_HELD)
         slot_release(&p->slots, &d->slot);
@@ -96,6 +98,7 @@ static void on_accepted(struct delivery *d)
     slot_note_response(&d->slot, false);
     d->opt.record->pauses_caused = 0;
     d->opt.record->is_refused = false;
+    d->opt.record->failure_count = 0;
 }
 
 static void on_refused(struct delivery *d, dur_ns retry_after, mono_ns now)
@@ -115,11 +118,11 @@ void delivery_queue_note_result(struct delivery *d, const struct notify_result *
     mono_ns now = env_mono(delivery_env(d));
     if (d->state == SENDING)
         throttle_charge(d->opt.pipeline, d->destination);
-    d->opt.record->has_failed = !result->is_delivered;
     if (result->is_delivered) {
         on_accepted(d);
         return;
     }
+    d->opt.record->failure_count += d->opt.record->failure_count < UINT8_MAX;
     if (!result->may_retry)
         return;
     // A queued delivery has no deadline, but alerts on the counter of failures must still fire.

@@ -58,8 +58,8 @@ struct slot { // embedded in its owner
     uint64_t destination;      // selects the gate
     uint64_t flow_key;         // a hash of the route and alert name, which selects the flow
     enum slot_urgency urgency; // selects the flow too
-    bool is_untried;           // its group has not been refused (pages), or failed (in an outage)
-    bool is_over;              // it was not live at its turn; selects the flow too
+    bool is_untried; // its group has not been refused (pages), or may be healthy (outages)
+    bool is_over;    // it was not live at its turn; selects the flow too
     enum slot_state state;
     enum slot_kind kind;    // valid in SLOT_HELD
     struct slot_flow *flow; // NULL in SLOT_NONE

@@ -77,7 +77,7 @@ struct ledger_record {
     mono_ns retry_at;        // the destination's Retry-After
     uint32_t pauses_caused;  // of the destination, since it accepted a notification of this group
     bool is_refused;         // by a rate limit, since then
-    bool has_failed;         // in any way, since then
+    uint8_t failure_count;   // of any kind, since then; it stops at UINT8_MAX
     mono_ns unanswered_at;   // notify_message.unanswered_at
     struct ledger_rejections rejections;
     char texts[]; // holds the strings of `key`

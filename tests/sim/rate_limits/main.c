@@ -380,6 +380,23 @@ static void a_group_that_has_not_failed_gets_the_next_probe(UNUSED void **state)
     check_next_probe(500, "other");
 }
 
+static void one_stray_error_costs_one_more_probe(UNUSED void **state)
+{
+    struct scene *s =
+        scene_new((struct limit){NUMBERS, DUR_MS(1), .banned_below = 20, .status = 500});
+    struct batch page = PAGE;
+    for (size_t i = 1; i < PEERS; i++) // a peer has not seen the error
+        scene_kill(s, i);
+    scene_post(s, page);
+    scene_await(s, page);
+    fire_and_resolve(s, (struct batch){"Page", "chat", .count = 20}, GROUP_INTERVAL / 2);
+    s->fails_once = page.first;
+    page.is_resolved = true;
+    scene_post(s, page);
+    assert_in_range(scene_await(s, page), 0, GROUP_INTERVAL / 2 + DUR_SECONDS(11));
+    scene_free(s);
+}
+
 static void each_peer_probes(UNUSED void **state)
 {
     struct scene *s = scene_new(DEAD);
@@ -503,6 +520,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(rejections_and_single_groups_begin_no_outage),
         cmocka_unit_test(the_cluster_keeps_a_declared_rate),
         cmocka_unit_test(a_group_that_has_not_failed_gets_the_next_probe),
+        cmocka_unit_test(one_stray_error_costs_one_more_probe),
         cmocka_unit_test(each_peer_probes),
         cmocka_unit_test(peers_share_one_burst),
         cmocka_unit_test(a_failing_peer_uses_up_no_rate_of_the_next),

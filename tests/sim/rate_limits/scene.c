@@ -80,6 +80,10 @@ static void on_request(void *owner, const struct http_exchange *x, struct sim_ht
     answer->delay = s->limit.response_time;
     size_t peer = peer_at(s, &x->peer);
     bool is_banned = n < s->limit.banned_below || (peer == 0 && s->limit.bans_first_peer);
+    if (n > 0 && n == s->fails_once) {
+        is_banned = true;
+        s->fails_once = 0;
+    }
     struct usage *usage = &s->usage[s->limit.is_per_address ? peer : 0];
     dur_ns wait = is_banned ? s->limit.period : admit(&s->limit, usage, now);
     if (wait == 0) {

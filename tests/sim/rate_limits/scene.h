@@ -43,6 +43,7 @@ struct scene {
     } usage[PEERS];
     struct arrivals firing[NUMBERS], resolved[NUMBERS], fallback[NUMBERS];
     size_t accepted, refused;
+    size_t fails_once; // the number of an alert whose next request is not accepted; 0: none
     mono_ns requested_at;
     dur_ns gap_max; // between two requests
 };
