@@ -8,6 +8,7 @@
 #define GATHERING_MAX DUR_SECONDS(30)
 // How long it waits if nothing can inhibit it. One evaluation may arrive in several requests.
 #define EVALUATION_WAIT DUR_SECONDS(1)
+#define RESEND_TIME     DUR_MINUTES(2) // by then, senders with usual intervals have resent all alerts
 // After an alert from disk was resent, the flush waits this long for the sender's other requests.
 #define CONFIRM_DELAY DUR_SECONDS(1)
 
@@ -123,10 +124,25 @@ static bool can_be_inhibited(const struct group *g, const struct alert *a)
     return inhibitor_is_target(g->dispatcher->opt.inhibitor, a->labels);
 }
 
+// Upstream hands over its notification log, but no alerts. Just after a swap, an early notification
+// would lack those of the open incident.
+static bool awaits_resends(const struct group *g)
+{
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    const struct notify_log *log = &opt->ledger->opt.log;
+    if (env_mono(opt->env) > add_saturated(opt->start_at, RESEND_TIME) ||
+        g->notify.integration_count == 0)
+        return false;
+    const struct notify_log_key key = notify_log_key_of(&g->notify, g->notify.integrations[0]);
+    struct notify_log_entry entry;
+    return log->find(log->owner, &key, &entry) && entry.ledger.n == 0 && entry.firing_count > 0;
+}
+
 static void begin_old_alert_wait(struct group *g, const struct alert *a, time_ns arrived_at)
 {
     dur_ns left = gathering_left(g, arrived_at);
-    schedule_tick(g, TICK_REGULAR, can_be_inhibited(g, a) ? left : MIN(left, EVALUATION_WAIT));
+    bool is_gathered = can_be_inhibited(g, a) || awaits_resends(g);
+    schedule_tick(g, TICK_REGULAR, is_gathered ? left : MIN(left, EVALUATION_WAIT));
 }
 
 static bool is_old_at(const struct group *g, const struct alert *a, time_ns at)

@@ -280,6 +280,18 @@ static void a_reload_delays_no_critical_alert(UNUSED void **state)
     check_until(&w, 400, "1.5: 1; 30.0: 1 2; 300.0: -1 2; ");
 }
 
+static void an_incident_of_upstream_is_gathered_just_after_the_start(UNUSED void **state)
+{
+    for (int at = 0; at <= 200; at += 200) {
+        struct world w;
+        world_init_with(&w, DEFAULTS(""), 0);
+        peer_notifies(&w, "1");
+        fire(&w, "n=2 s=critical", at, 1e6);
+        fire(&w, "n=1", at + 10, 1e6);
+        check_until(&w, 250, at == 0 ? "30.0: 1 2; " : "201.0: 2; ");
+    }
+}
+
 static void an_escalation_counts_from_each_early_page(UNUSED void **state)
 {
     struct world w;
@@ -317,6 +329,7 @@ int test_dispatch_old_alerts(void)
         cmocka_unit_test(a_critical_newcomer_gets_a_second_flush),
         cmocka_unit_test(nothing_else_causes_a_second_flush),
         cmocka_unit_test(a_reload_delays_no_critical_alert),
+        cmocka_unit_test(an_incident_of_upstream_is_gathered_just_after_the_start),
         cmocka_unit_test(an_escalation_counts_from_each_early_page),
     };
     return run_group("dispatch_old_alerts", tests);
