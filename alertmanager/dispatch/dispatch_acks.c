@@ -50,7 +50,8 @@ struct page_search {
     struct page_times page;
     bool is_latest;           // some destination has got no page for a later outage
     bool has_seen_resolution; // by a flush that ends acknowledgements
-    bool has_wait;            // at some level
+    bool has_wait;            // in its group at some level
+    bool is_in_wait;          // it has not left that wait to other alerts
 };
 
 static bool is_latest_page(const struct ledger_episode *e, struct page_times page)
@@ -83,7 +84,10 @@ static void read_route(struct page_search *s, const struct route *route)
     defer(labels_unref_p) struct labels *labels =
         route_group_labels(route, opt->labels, s->alert->labels);
     const struct group *g = dispatcher_find(s->dispatcher, route, labels);
-    s->has_wait |= g && g->escalation && g->escalation->since != MONO_NEVER;
+    if (g && g->escalation && g->escalation->since != MONO_NEVER) {
+        s->has_wait = true;
+        s->is_in_wait |= escalation_needs(g, s->alert->labels);
+    }
     defer(buf_done) struct buf group_key = {0};
     buf_put_group_key(&group_key, route, labels);
     const struct notify_group former = {.group_key = buf_str(&group_key)};
@@ -128,7 +132,9 @@ enum ack_effect dispatcher_late_ack_effect(const struct dispatcher *d, const str
     if (ack && ack_precedes(ack, a) && page.starts_at <= ack->started_by &&
         a->starts_at.t > ack->started_by)
         return ACK_HAS_NO_EFFECT;
-    return s.has_seen_resolution ? ACK_ENDS_WAITS : ACK_COVERS;
+    if (!s.has_seen_resolution) // its return would join the wait without a page
+        return ACK_COVERS;
+    return s.is_in_wait ? ACK_ENDS_WAITS : ACK_HAS_NO_EFFECT;
 }
 
 // ---- changes -----------------------------------------------------------------------------------

@@ -64,7 +64,7 @@ import { iso, setServerTime } from "./time.js";
 
 /** A notification's link. Its one card has the episodes that still fire. `count` is that of all its episodes, and 0 if the link is
  * unknown; `ended` names the first few that have ended, and `others` the first few unacknowledged alerts of its groups.
- * @typedef {Part<Card> & { link: { count: number, madeAt: number, resolved: number, refired: number, waiting: number,
+ * @typedef {Part<Card> & { link: { count: number, madeAt: number, resolved: number, refired: number, waiting: number, answered: number,
  *     ended: { id: string, labels: Labels }[], otherCount: number, others: { id: string, labels: Labels }[] } }} Linked */
 
 /** @typedef {{

@@ -70,7 +70,6 @@ export class AckPage {
     everyMs = 5000; // a peer may get the link's episodes late, and does not announce them
     typedName = "";
     rejection = "";
-    hasAnsweredResolved = false; // no card shows that acknowledgement
 
     /** @param {string} token */
     constructor(token) {
@@ -93,7 +92,6 @@ export class AckPage {
         const terms = { createdBy: settings.creator() || UNNAMED, comment: "", endsAt: time.iso(time.now() + DURATION) };
         return attempt(async () => {
             this.rejection = (await api.acknowledgeLinked(this.token, terms)).error ?? "";
-            this.hasAnsweredResolved = Boolean(this.linked.value?.link.waiting);
         }, () => this.load(), (message) => { this.rejection = message; });
     }
 
@@ -113,11 +111,12 @@ export class AckPage {
     viewForm(card, open) {
         const name = settings.creator();
         return h("form.stack", { onsubmit: (event) => { event.preventDefault(); return this.acknowledge(); } },
-            h("button.primary", { type: "submit" }, `Acknowledge ${counted(open, "alert")} for ${span(DURATION)}`),
+            h("button.primary", { type: "submit" }, `Acknowledge ${counted(open, "alert")}`, card && ` for ${span(DURATION)}`),
             this.rejection && error("Failed: " + this.rejection),
             card && this.viewChoices(card),
             h("p.soft", null,
-                `Stops repeats and escalations for ${open > 1 ? "these alerts" : "this alert"}${name && ", in the name of " + name}. `,
+                card ? "Stops repeats and escalations" : "Stops the escalation",
+                ` for ${open > 1 ? "these alerts" : "this alert"}${name && ", in the name of " + name}. `,
                 "New alerts and resolutions are still notified."),
             !name && h("label.field", null, h("span", null, "Your name (optional)"), h("input", {
                 value: this.typedName, autocomplete: "name", oninput: (event) => { this.typedName = event.target.value; } })));
@@ -125,7 +124,7 @@ export class AckPage {
 
     /** @param {Card} card @param {Linked["link"]} link */
     viewFiring(card, link) {
-        const open = card.count - card.acknowledged + (this.hasAnsweredResolved ? 0 : link.waiting);
+        const open = card.count - card.acknowledged + link.waiting;
         return [
             open > 0 ? this.viewForm(card, open) : !link.otherCount &&
                 verdict("good", "Acknowledged", "Repeats and escalations are stopped. The resolution is still notified."),
@@ -139,15 +138,16 @@ export class AckPage {
 
     /** @param {Linked["link"]} link @param {number} unknown */
     viewResolved(link, unknown) {
-        if (this.hasAnsweredResolved) {
-            return [verdict("good", "Acknowledged", "A new outage is notified again."), viewOthers(link)];
-        }
         if (link.waiting > 0) {
             return [verdict("warning", "Resolved, but not acknowledged", "An alert that returns soon still escalates."),
                 this.viewForm(undefined, link.waiting), viewOthers(link)];
         }
         if (link.refired || link.otherCount) {
             return [verdict("warning", "This notification is outdated"), viewOthers(link)];
+        }
+        if (link.answered > 0) {
+            return verdict("good", "Acknowledged and resolved",
+                "An alert that returns is notified again, unless its recovery was too brief to be notified.");
         }
         return unknown === 0 && verdict("good", "Nothing to acknowledge", "All alerts of this notification have resolved.");
     }

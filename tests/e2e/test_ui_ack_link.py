@@ -24,9 +24,9 @@ class UiAckLink(OnCall):
     def setUpClass(cls):
         cls.browser = cls.enterClassContext(browser.Browser())
 
-    def start(self, prefix="", flags=()):
+    def start(self, prefix="", flags=(), wait=f"{ESCALATE_AFTER}s"):
         self.mails = self.enterContext(MailServer())
-        config = json.loads(self.config(repeat="1h", escalate_after=f"{ESCALATE_AFTER}s"))
+        config = json.loads(self.config(repeat="1h", escalate_after=wait))
         config["receivers"][0] = {"name": "team", "email_configs": recipes(self.sink, self.mails)["email_configs"]}
         self.phone = self.browser.open("about:blank")
         self.addCleanup(self.phone.close)
@@ -71,7 +71,7 @@ class UiAckLink(OnCall):
               max(escalates_at - time.time(), 0) + 3)
 
     def test_what_has_changed_since_the_mail(self):
-        am, phone = self.start(), self.phone
+        am, phone = self.start(wait="1h"), self.phone
         self.fire(am, "db-1", "db-2", "db-3", "db-4")
         link = self.link(4)
         self.acknowledge(am, "db-2", createdBy="bob")
@@ -95,12 +95,24 @@ class UiAckLink(OnCall):
         self.acknowledge(am, "db-5")
         phone.wait_text("Repeats and escalations are stopped")
         self.resolve(am, "db-1", "db-2", "db-4")
-        phone.wait_text("Nothing to acknowledge")
+        phone.wait_text("Acknowledged and resolved")
         phone.go(link.split("=")[0] + "=" + "01" * 20)  # one alert that this peer never had
         phone.wait_text("This peer does not know 1 alert")
         self.assertNotIn("Nothing to acknowledge", phone.text())
         phone.go(link[:-1])
         phone.wait_text("This link is not known here")
+
+    def test_a_spike_can_be_acknowledged_after_its_end(self):
+        am, phone = self.start(wait="1h"), self.phone
+        self.fire(am, "db-1")
+        link = self.link(1)
+        self.resolve(am, "db-1")
+        phone.go(link)
+        phone.wait_text("Resolved, but not acknowledged")
+        self.picture("spike")
+        phone.fill("main input", "ann")
+        phone.press("Enter")
+        phone.wait_text("Acknowledged and resolved")
 
     def test_the_page_says_what_to_do_and_offers_other_answers(self):
         am, phone = self.start(), self.phone

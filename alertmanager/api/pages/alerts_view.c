@@ -332,6 +332,14 @@ static void read_other(struct alerts_view *s, const struct alert *a)
     s->other_count++;
 }
 
+static bool is_answered(const struct alerts_view *s, const struct alert *a)
+{
+    const struct ack *ack = acks_find(s->am->acks, a->labels);
+    if (!ack || ack->version < s->link.made_at)
+        return false;
+    return ack->state == ACK_RESOLVED || ack_covers(ack, a, s->now);
+}
+
 // Returns whether the link covers the alert's current episode, and notes one that has ended.
 static bool read_linked(struct alerts_view *s, const struct alert *a)
 {
@@ -342,7 +350,9 @@ static bool read_linked(struct alerts_view *s, const struct alert *a)
     bool is_firing = !alert_is_resolved(a, s->now);
     if (is_firing && linked.effect == ACK_COVERS)
         return true;
-    if (linked.effect != ACK_HAS_NO_EFFECT) {
+    if (is_answered(s, a)) {
+        s->answered++;
+    } else if (linked.effect != ACK_HAS_NO_EFFECT) {
         s->waiting++;
         select_alert(s, a);
     }

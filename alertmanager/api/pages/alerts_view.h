@@ -76,6 +76,7 @@ struct alerts_view {
     size_t resolved;                      // episodes of the link that are known to have ended
     size_t refired;                       // those among them whose alerts fire again
     size_t waiting;                       // those among them that can still be acknowledged
+    size_t answered;                      // those among them that have been since the notification
     struct labels *ended[VIEW_NAMED_MAX]; // references; alerts of the link whose episode has ended
     size_t ended_count;
     // The alerts outside of the link that are neither suppressed nor acknowledged, and share a card

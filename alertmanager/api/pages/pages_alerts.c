@@ -195,6 +195,7 @@ static void put_link(struct json_writer *w, const struct alerts_view *s)
     json_member_u64(w, "resolved", s->resolved);
     json_member_u64(w, "refired", s->refired);
     json_member_u64(w, "waiting", s->waiting);
+    json_member_u64(w, "answered", s->answered);
     put_named(w, "ended", s->ended);
     json_member_u64(w, "otherCount", s->other_count);
     put_named(w, "others", s->others);
