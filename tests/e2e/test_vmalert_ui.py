@@ -35,7 +35,7 @@ class Ui(PageTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        storage = cls.world.victoria_metrics().start()
+        storage = cls.storage = cls.world.victoria_metrics().start()
         storage.write('up{instance="a"} 0', 'up{instance="b"} 1')
         storage.wait_series("up", 2)
         cls.notifier = f"127.0.0.1:{free_port()}"  # nobody is there
@@ -137,6 +137,18 @@ class Ui(PageTest):
         page.wait_text("This alert has resolved")
         page.click("Rules of nodes")
         page.wait_text("up == 0")
+
+    def test_a_held_alert(self):
+        rules = "groups: [{name: g, interval: 1s, rules: [{alert: Held, expr: 'held > 0'}], limit: 1}]"
+        self.storage.write('held{n="1"} 1')
+        vmalert = self.world.vmalert("held", rules, self.storage.address, [self.notifier], flags=["-rule.evalDelay=0s"]).start()
+        alert, = wait_for("the alert", lambda: vmalert.get("/api/v1/alerts").json()["data"]["alerts"])
+        self.storage.write('held{n="2"} 1')
+        wait_for("the hold", lambda: "heldSince" in vmalert.get("/api/v1/alerts").text)
+        self.page.go(f"http://{vmalert.address}/vmalert/alert?group_id={alert['group_id']}&alert_id={alert['id']}")
+        self.page.wait_text("Held since")
+        self.page.wait_text("its rule cannot be evaluated")
+        vmalert.stop()
 
     def test_notifiers(self):
         self.page.click("Notifiers", "nav")
