@@ -12,6 +12,7 @@
 
 static str read_field(struct cursor *c)
 {
+    assert(c->p);
     cursor_u8(c); // the tag
     return cursor_bytes(c, cursor_uvarint(c));
 }
