@@ -7,6 +7,7 @@
 #include "base/text/unicode.h"
 #include "base/trace/tracer.h"
 #include "vmalert/cluster/shares.h"
+#include "vmalert/flags/external_labels.h"
 #include "vmalert/flags/external_url.h"
 #include "vmalert/load/loader.h"
 #include "vmalert/state/state_file.h"
@@ -35,23 +36,9 @@ static bool init_external_url(struct vmalert *v, struct err *err)
 
 static bool init_external_labels(struct vmalert *v, struct err *err)
 {
-    const struct flag_strs *flags = &v->opt->external_label;
-    struct label *labels = arena_array(&v->mem, struct label, flags->count + 1);
-    size_t count = 0;
-    for (size_t i = 0; i < flags->count; i++) {
-        str name, value;
-        if (flags->items[i].n == 0)
-            continue;
-        if (!str_cut(flags->items[i], '=', &name, &value))
-            return err_set(
-                err, ERR_INVALID,
-                "missing '=' in `-label`. Write -external.label=name=value, not \"%.*s\"",
-                STR(flags->items[i]));
-        labels[count++] = (struct label){name, value};
-    }
-    v->shared.templates.external_labels = labels;
-    v->shared.templates.external_label_count = label_sort_unique(labels, count);
-    return true;
+    return external_labels_parse(&v->opt->external_label, &v->mem,
+                                 &v->shared.templates.external_labels,
+                                 &v->shared.templates.external_label_count, err);
 }
 
 // ---- start -------------------------------------------------------------------------------------

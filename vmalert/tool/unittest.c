@@ -4,6 +4,7 @@
 #include "base/core/vec.h"
 #include "base/env/files.h"
 #include "rules/templates/template.h"
+#include "vmalert/flags/external_labels.h"
 #include "vmalert/load/file_glob.h"
 #include "vmalert/load/loader.h"
 #include "vmalert/load/rule_urls.h"
@@ -248,25 +249,6 @@ static bool load_texts(struct env *env, const struct unittest_options *opt, stru
     return t->count > 0 || err_set(err, ERR_NOT_FOUND, "no test file found");
 }
 
-static bool read_external_labels(struct unittest *u, struct arena *mem, struct err *err)
-{
-    const struct flag_strs *given = &u->opt->external_labels;
-    u->external_labels = arena_array(mem, struct label, given->count + 1);
-    for (size_t i = 0; i < given->count; i++) {
-        struct label *to = &u->external_labels[u->external_label_count];
-        if (!given->items[i].n)
-            continue;
-        if (!str_cut(given->items[i], '=', &to->name, &to->value))
-            return err_set(
-                err, ERR_INVALID,
-                "missing '=' in `-label`. Write -external.label=name=value, not \"%.*s\"",
-                STR(given->items[i]));
-        u->external_label_count++;
-    }
-    u->external_label_count = label_sort_unique(u->external_labels, u->external_label_count);
-    return true;
-}
-
 static bool read_start(struct unittest *u, struct err *err)
 {
     u->start = TIME_UNSET;
@@ -289,7 +271,8 @@ enum unittest_outcome unittest_run(struct env *env, const struct unittest_option
     opt->vmalert->rule_validate_templates = false;
     opt->vmalert->evaluation_interval = DUR_MINUTES(1);
     if (!read_start(&u, err) || !load_texts(env, opt, &texts, err) ||
-        !read_external_labels(&u, &mem, err))
+        !external_labels_parse(&opt->external_labels, &mem, &u.external_labels,
+                               &u.external_label_count, err))
         outcome = UNITTEST_BROKEN;
     // The run stops at the first file that fails.
     for (size_t i = 0; outcome == UNITTEST_PASSED && i < texts.count; i++) {

@@ -15,7 +15,7 @@
 struct unittest {
     struct env *env;
     const struct unittest_options *opt;
-    struct label *external_labels; // from the command line, sorted
+    const struct label *external_labels; // from the command line, sorted
     size_t external_label_count;
     struct tpl_set *templates;
     time_ns start; // from --startTime; TIME_UNSET: not given
