@@ -131,6 +131,8 @@ static bool counts(struct alerting_rule *r, const struct alert_labels *l, bool i
 static struct series rounded(const struct series *s, const struct query_settings *settings,
                              struct arena *mem)
 {
+    if (settings->round_scale == 0)
+        return *s;
     struct sample *sample = arena_new(mem, struct sample);
     *sample = (struct sample){query_round(settings, s->samples[0].value), s->samples[0].ts_ms};
     return (struct series){s->labels, s->label_count, sample, 1};
@@ -146,9 +148,7 @@ static void keep_counted(const struct threshold *t, struct query_result *result,
             continue;
         struct series s = result->series[i];
         f->is_between[count] = !threshold_fires(t, s.samples[0].value);
-        if (f->settings.round_scale > 0)
-            s = rounded(&s, &f->settings, mem);
-        result->series[count++] = s;
+        result->series[count++] = rounded(&s, &f->settings, mem);
     }
     result->count = count;
 }
