@@ -37,6 +37,7 @@ static bool is_kept_firing(const struct group *g, const struct rule *r, const st
 
 static void mark_alerts(const struct group *g, struct alerting_rule *r)
 {
+    r->observed_until = group_ts_at(g, r->rule.good_at);
     map_each (struct rule_alert, a, &r->alerts) {
         bool is_decidable = a->state == ALERT_PENDING ||
                             (g->hooks->ask_notifiers && !is_kept_firing(g, &r->rule, a));

@@ -5,7 +5,8 @@
 // evaluation, its stored alerts are therefore checked (enum alert_check):
 //
 //   stored    remote read has            the notifiers     result
-//   pending   the alert                                    the later of the two activeAt
+//   pending   the same episode                             stays
+//             a later one                                  the later of the two activeAt
 //             nothing                                      starts again
 //   firing    the same episode                             stays
 //             nothing, or a later one    one lists it      stays

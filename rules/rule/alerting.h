@@ -102,6 +102,7 @@ struct alerting_rule {
     // The time as of which remote read is queried for pending alerts. It precedes everything that
     // this process has written. TIME_UNSET if no restore is needed any more.
     time_ns restore_at;
+    time_ns observed_until; // the last queried time before the downtime, for ALERT_CHECK_DUE
     // The IDs of deleted alerts that had fired; NULL until there is one.
     struct forgotten_ids *forgotten;
     // The time of the first evaluation with a complete response, or TIME_UNSET. An alert that

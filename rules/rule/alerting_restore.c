@@ -172,20 +172,21 @@ bool alerting_has_check(const struct alerting_rule *r, enum rule_alert_state sta
 }
 
 // `active_at` is the start of the alert's current episode, according to remote read.
-static void check_alert(const struct rule *r, struct rule_alert *a, time_ns active_at,
+static void check_alert(const struct alerting_rule *r, struct rule_alert *a, time_ns active_at,
                         time_ns eval_at)
 {
-    // A prompt alert's start is backdated, possibly to before its active_at.
-    bool is_later_episode = active_at > MAX(a->start, add_saturated(a->active_at, r->conf->for_ns));
+    // No episode can have begun while this vmalert observed the stored one. Such an active_at is
+    // another replica's, which includes that replica's downtime.
+    bool is_later_episode = active_at > r->observed_until;
     a->check =
         a->state == ALERT_FIRING && is_later_episode ? ALERT_CHECK_DISPUTED : ALERT_CHECK_NONE;
-    if (a->state != ALERT_PENDING ||
-        active_at <= alert_resumed_active_at(a, eval_at, r->group->interval))
+    if (a->state != ALERT_PENDING || !is_later_episode ||
+        active_at <= alert_resumed_active_at(a, eval_at, r->rule.group->interval))
         return;
     a->active_at = active_at;
     if (a->paused_at != TIME_UNSET) // the downtime must not be added to the new time
         a->paused_at = eval_at;
-    rules_note_alerts_changed(r->shared);
+    rules_note_alerts_changed(r->rule.shared);
 }
 
 void alerting_check_stored(struct alerting_rule *r, const struct query_result *result,
@@ -195,13 +196,13 @@ void alerting_check_stored(struct alerting_rule *r, const struct query_result *r
         const struct series *s = &result->series[i];
         struct rule_alert *a = alerting_find(r, alert_id(s->labels, s->label_count));
         if (a && a->check == ALERT_CHECK_DUE)
-            check_alert(&r->rule, a, active_at_of(r, s), eval_at);
+            check_alert(r, a, active_at_of(r, s), eval_at);
     }
     // An episode that remote read does not know begins with the first evaluation at the earliest.
     time_ns earliest = result->is_partial ? TIME_UNSET : add_saturated(r->restore_at, RESTORE_LEAD);
     map_each (struct rule_alert, a, &r->alerts) {
         if (a->check == ALERT_CHECK_DUE)
-            check_alert(&r->rule, a, earliest, eval_at);
+            check_alert(r, a, earliest, eval_at);
     }
 }
 

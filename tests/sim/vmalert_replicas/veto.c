@@ -54,6 +54,18 @@ static void the_second_counts_from_when_the_partner_saw_it(struct storage *st)
     site_expect_at(s, 23, "Busy", "F");
 }
 
+// The first replica writes an activeAt that includes its downtime.
+static void a_partners_downtime_delays_no_page(struct storage *st)
+{
+    struct site *s = be_away(st, PAIR, "1x15 0x20", 2, 8);
+    site_start(s, 0, READ);
+    site_run_to(s, 9);
+    site_stop(s, 1);
+    site_run_to(s, 11);
+    site_start(s, 1, READ);
+    site_expect_at(s, 20, "Busy", "Fr");
+}
+
 static void a_late_response_is_not_misled_by_own_writes(struct storage *st)
 {
     struct site *s = be_away(st, PAIR, "1x5 0x10 1x9 0x20", 5, 15);
@@ -170,6 +182,7 @@ void run_veto_scene(uint64_t seed)
     static void (*const SCENES[])(struct storage *) = {
         two_spikes_do_not_add_up,
         the_second_counts_from_when_the_partner_saw_it,
+        a_partners_downtime_delays_no_page,
         a_late_response_is_not_misled_by_own_writes,
         downtime_does_not_count,
         a_read_that_hangs_resets_nothing,
