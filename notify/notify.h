@@ -180,8 +180,10 @@ struct notify_group {
     uint64_t flush_id;   // 1 for the group's first flush
     const char *uuid;
 
-    // Returns the group's current alerts. Called at the start of a flush and again before every
-    // attempt, so that no stale copy is ever sent.
+    // Returns the group's current alerts.
+    void (*list)(struct notify_group *, time_ns now, struct notify_alerts *ret);
+    // The same for a flush, which ends the acknowledgements of resolved alerts. Called at its start
+    // and again before every attempt, so that no stale copy is ever sent.
     void (*collect)(struct notify_group *, time_ns now, struct notify_alerts *ret);
     void (*release)(struct notify_group *, struct notify_alerts *); // releases `refs`, frees mem
     // Renders the route's labels for these alerts. Returns a reference that the caller releases, or

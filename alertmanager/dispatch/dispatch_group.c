@@ -67,6 +67,7 @@ static void describe(struct group *g, struct labels *group_labels, str group_key
         .integrations = r->receiver->integrations,
         .integration_count = r->receiver->integration_count,
         .uuid = env_uuid(g->dispatcher->opt.env, g->uuid).p,
+        .list = group_list,
         .collect = group_collect,
         .release = group_release,
         .route_labels = group_render,

@@ -397,6 +397,7 @@ void group_put_fallback_reason(struct notify_group *n, struct buf *out);
 
 // ---- dispatch_view.c: the functions of notify_group --------------------------------------------
 
+void group_list(struct notify_group *n, time_ns now, struct notify_alerts *ret);
 void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *ret);
 void group_release(struct notify_group *n, struct notify_alerts *alerts);
 bool group_fires_elsewhere(const struct notify_group *n, const struct ledger_record *r);

@@ -106,8 +106,9 @@ static uint64_t *hashes_of(struct alert *const *alerts, size_t count)
 
 #define RECOUNTED_ENTRIES_MIN 1000
 
-static void list_alerts(struct group *g, time_ns now, struct notify_alerts *ret)
+void group_list(struct notify_group *n, time_ns now, struct notify_alerts *ret)
 {
+    struct group *g = group_from_notify(n);
     alerts_follow_clock(g->dispatcher->opt.alerts);
     if (g->escalation && !g->rerouted && g->escalation->check.pass == CHECK_NONE_YET)
         escalation_check(g); // the cluster may just have settled
@@ -146,7 +147,7 @@ static void list_alerts(struct group *g, time_ns now, struct notify_alerts *ret)
 void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *ret)
 {
     struct group *g = group_from_notify(n);
-    list_alerts(g, now, ret);
+    group_list(n, now, ret);
     const struct alert_refs *refs = ret->refs;
     for (size_t i = 0; i < ret->total; i++) {
         if (ret->items[i].is_resolved && ret->items[i].evidence != EVIDENCE_UNCONFIRMED)
@@ -251,7 +252,7 @@ const struct labels *group_route_labels(struct group *g)
     if (g->rendered || g->route->labels.count == 0)
         return g->rendered;
     struct notify_alerts alerts;
-    list_alerts(g, env_now(g->dispatcher->opt.env), &alerts);
+    group_list(&g->notify, env_now(g->dispatcher->opt.env), &alerts);
     g->rendered = group_render(&g->notify, &alerts);
     group_release(&g->notify, &alerts);
     return g->rendered;

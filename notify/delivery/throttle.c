@@ -210,7 +210,7 @@ static uint64_t destination_of_group(const struct pipeline *p, const struct inte
     if (!group || in->destination_template.n == 0)
         return in->destination;
     struct notify_alerts alerts;
-    group->collect(group, env_now(p->opt.env), &alerts);
+    group->list(group, env_now(p->opt.env), &alerts);
     uint64_t destination = throttle_destination(in, group, &alerts);
     group->release(group, &alerts);
     return destination;

@@ -98,7 +98,7 @@ static void respond(struct web_request *r, const struct pages_group *g, str give
                         .context = &r->am->runtime->config->context,
                         .field = {.mem = mem}};
     struct notify_alerts alerts;
-    group->collect(group, env_now(r->am->env), &alerts);
+    group->list(group, env_now(r->am->env), &alerts);
     struct integration integration = {.context = p.context, .receiver = g->route->receiver->name};
     struct notify_message message = {
         .group = group,
