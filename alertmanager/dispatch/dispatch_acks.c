@@ -119,6 +119,8 @@ bool dispatcher_has_flushed_resolution(const struct dispatcher *d, const struct 
 enum ack_effect dispatcher_late_ack_effect(const struct dispatcher *d, const struct alert *a,
                                            struct page_times page)
 {
+    if (page.starts_at > a->ends_at.t) // this peer has not got that outage yet
+        return ACK_HAS_NO_EFFECT;
     const struct page_search s = search_page(d, a, page);
     if (!s.is_latest)
         return ACK_HAS_NO_EFFECT;
