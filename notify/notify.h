@@ -293,6 +293,8 @@ struct notify_log {
     void (*forget)(struct notify_log_write *); // drops the callback; the write continues
     // Counts one query for the metrics, per flush and integration.
     void (*count)(void *owner, bool has_entry);
+    // Returns whether the log has had an entry of upstream's that lists a firing alert.
+    bool (*has_seen_upstream_incident)(void *owner);
 };
 
 // ---- integrations ------------------------------------------------------------------------------

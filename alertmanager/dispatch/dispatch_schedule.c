@@ -125,17 +125,13 @@ static bool can_be_inhibited(const struct group *g, const struct alert *a)
 }
 
 // Upstream hands over its notification log, but no alerts. Just after a swap, an early notification
-// would lack those of the open incident.
+// would lack those of an open incident, or list a warning that one of them inhibits.
 static bool awaits_resends(const struct group *g)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     const struct notify_log *log = &opt->ledger->opt.log;
-    if (env_mono(opt->env) > add_saturated(opt->start_at, RESEND_TIME) ||
-        g->notify.integration_count == 0)
-        return false;
-    const struct notify_log_key key = notify_log_key_of(&g->notify, g->notify.integrations[0]);
-    struct notify_log_entry entry;
-    return log->find(log->owner, &key, &entry) && entry.ledger.n == 0 && entry.firing_count > 0;
+    return env_mono(opt->env) <= add_saturated(opt->start_at, RESEND_TIME) &&
+           log->has_seen_upstream_incident(log->owner);
 }
 
 static void begin_old_alert_wait(struct group *g, const struct alert *a, time_ns arrived_at)

@@ -81,8 +81,10 @@ static bool declines(void *owner, const void *item, enum store_source from)
 
 static void *put(void *owner, void *old, void *item, enum store_source from)
 {
-    const struct nflog_out *out = &((struct nflog *)owner)->opt.out;
-    const struct nflog_entry *replaced = old;
+    struct nflog *log = owner;
+    const struct nflog_out *out = &log->opt.out;
+    const struct nflog_entry *replaced = old, *e = item;
+    log->stats.upstream_firing += e->firing_count > 0 && e->ledger.bytes == 0;
     if (from == STORE_FROM_PEER && replaced && replaced->is_own && out->on_own_replaced)
         out->on_own_replaced(out->owner, replaced, item);
     mem_free(old);

@@ -127,11 +127,12 @@ struct nflog_options {
 
 struct nflog_stats {
     struct store_stats store;
-    uint64_t queries;      // calls of nflog_count_query
-    uint64_t query_misses; // upstream counts "not found" as a query error
-    uint64_t written;      // entries that nflog_record wrote
-    uint64_t evicted;      // entries evicted from memory, or while loading
-    uint64_t merge_ahead;  // merged entries with a timestamp more than ahead_max in the future
+    uint64_t queries;         // calls of nflog_count_query
+    uint64_t query_misses;    // upstream counts "not found" as a query error
+    uint64_t written;         // entries that nflog_record wrote
+    uint64_t evicted;         // entries evicted from memory, or while loading
+    uint64_t merge_ahead;     // merged entries with a timestamp more than ahead_max in the future
+    uint64_t upstream_firing; // loaded or merged entries with a firing alert, and without a ledger
 };
 
 // Loads the stored entries. `report` (see journal.h) may be NULL. Returns NULL with ERR_IO if the

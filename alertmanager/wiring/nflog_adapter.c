@@ -151,6 +151,12 @@ static void count_query(void *owner, bool has_entry)
     nflog_count_query(a->nflog, has_entry);
 }
 
+static bool has_seen_upstream_incident(void *owner)
+{
+    const struct nflog_adapter *a = owner;
+    return nflog_stats(a->nflog)->upstream_firing > 0;
+}
+
 struct notify_log nflog_adapter_init(struct nflog_adapter *a, struct env *env, struct nflog *nflog)
 {
     *a = (struct nflog_adapter){.env = env, .nflog = nflog};
@@ -159,7 +165,8 @@ struct notify_log nflog_adapter_init(struct nflog_adapter *a, struct env *env, s
                                .find = find_entry,
                                .write = write_entry,
                                .forget = forget_write,
-                               .count = count_query};
+                               .count = count_query,
+                               .has_seen_upstream_incident = has_seen_upstream_incident};
 }
 
 void nflog_adapter_done(struct nflog_adapter *a)

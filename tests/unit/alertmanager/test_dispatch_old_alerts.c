@@ -292,6 +292,16 @@ static void an_incident_of_upstream_is_gathered_just_after_the_start(UNUSED void
     }
 }
 
+static void another_group_awaits_its_inhibitor_just_after_a_swap(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, DEFAULTS(", group_by: [g]"), 0);
+    peer_notifies(&w, "9");
+    fire(&w, "n=1 g=a", 0, 1e6);
+    fire(&w, "n=2 g=a s=critical", 1, 1e6);
+    check_until(&w, 250, "30.0: 1 2; ");
+}
+
 static void an_escalation_counts_from_each_early_page(UNUSED void **state)
 {
     struct world w;
@@ -330,6 +340,7 @@ int test_dispatch_old_alerts(void)
         cmocka_unit_test(nothing_else_causes_a_second_flush),
         cmocka_unit_test(a_reload_delays_no_critical_alert),
         cmocka_unit_test(an_incident_of_upstream_is_gathered_just_after_the_start),
+        cmocka_unit_test(another_group_awaits_its_inhibitor_just_after_a_swap),
         cmocka_unit_test(an_escalation_counts_from_each_early_page),
     };
     return run_group("dispatch_old_alerts", tests);
