@@ -192,6 +192,7 @@ mono_ns cluster_woke_at(struct cluster *c);
 mono_ns cluster_lost_peer_at(const struct cluster *c);
 // Returns since when more peers are unreachable than not, or 0.
 mono_ns cluster_isolated_since(struct cluster *c);
+bool cluster_was_isolated_within(struct cluster *c, dur_ns period);
 // Makes cluster_is_caught_up query the unreachable peers too, for a few seconds. Call it on a sign
 // that the network is back.
 void cluster_seek_peers(struct cluster *c);

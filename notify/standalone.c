@@ -16,7 +16,7 @@ static dur_ns no_time(UNUSED void *owner)
     return 0;
 }
 
-static bool has_peers(UNUSED void *owner)
+static bool never(UNUSED void *owner)
 {
     return false;
 }
@@ -36,7 +36,8 @@ const struct notify_cluster NOTIFY_STANDALONE = {
     .position = position,
     .stale_send_window = no_time,
     .health_delay = no_time,
-    .has_peers = has_peers,
+    .has_peers = never,
+    .is_isolated = never,
     .is_caught_up = is_caught_up,
     .woke_at = no_time,
     .seeks_peers = seeks_peers,

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/alerts/alert_reach.h"
 
-// The time in which peers exchange their alerts, once they can ask each other.
-#define EXCHANGE_TIME  DUR_SECONDS(10)
 #define DETECTION_TIME DUR_SECONDS(10) // until a peer counts as unreachable
 // A round of queries begins within a second, and a query that times out renews the hold.
 #define QUERY_TIME_MIN       DUR_SECONDS(4)
@@ -18,7 +16,7 @@ void alert_reach_set(struct alert_reach *r, enum peers_reach reach, bool is_repl
     r->unasked_until = reach != REACH_ALL ? MONO_NEVER : MIN(r->unasked_until, now);
     if (reach != REACH_ALL)
         r->query_time =
-            MIN(QUERY_TIME_MIN + (dur_ns)alert_count * QUERY_TIME_PER_ALERT, EXCHANGE_TIME);
+            MIN(QUERY_TIME_MIN + (dur_ns)alert_count * QUERY_TIME_PER_ALERT, ALERT_EXCHANGE_TIME);
     bool may_agree = reach == REACH_ALL && is_replicated;
     r->agreed_since = may_agree ? MIN(r->agreed_since, env_now(r->env)) : TIME_MAX;
 }
@@ -40,7 +38,7 @@ void alert_reach_count_peers(struct alert_reach *r, size_t count)
 void alert_reach_date_lost_peer(struct alert_reach *r, mono_ns lost_at)
 {
     mono_ns now = env_mono(r->env);
-    if (lost_at < r->lost_at && now - r->lost_checked_at < EXCHANGE_TIME)
+    if (lost_at < r->lost_at && now - r->lost_checked_at < ALERT_EXCHANGE_TIME)
         return;
     r->lost_at = lost_at;
     r->lost_checked_at = now;
@@ -81,7 +79,8 @@ bool alert_reach_holds(const struct alert_reach *r, const struct alert *a, time_
 
 time_ns alert_reach_agreed_until(const struct alert_reach *r, time_ns asked_until)
 {
-    return r->agreed_since < asked_until - EXCHANGE_TIME ? asked_until - EXCHANGE_TIME : TIME_MIN;
+    return r->agreed_since < asked_until - ALERT_EXCHANGE_TIME ? asked_until - ALERT_EXCHANGE_TIME
+                                                               : TIME_MIN;
 }
 
 void alert_reach_note_post(struct alert_reach *r, const struct alert *known, time_ns previous_at,

@@ -13,6 +13,9 @@
 #include "alertmanager/states/alert.h"
 #include "base/env/env.h"
 
+// The time in which peers exchange their alerts, once they can ask each other.
+#define ALERT_EXCHANGE_TIME DUR_SECONDS(10)
+
 enum peers_reach {
     REACH_ALL,
     // A live peer does not replicate, as in safe mode. Only replicas are held.

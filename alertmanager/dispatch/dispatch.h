@@ -134,8 +134,8 @@ enum ack_effect dispatcher_late_ack_effect(const struct dispatcher *d, const str
                                            struct page_times page);
 // Call it on the peer that has served the request. It ends the waits of a resolved alert too.
 void dispatcher_ack_made(struct dispatcher *d, const struct ack *made);
-// Returns whether a flush that ends acknowledgements has seen the stored alert as resolved.
-bool dispatcher_has_flushed_resolution(const struct dispatcher *d, const struct alert *resolved);
+// Ends the stored alert's acknowledgement if a flush has already seen its posted resolution.
+void dispatcher_end_ack_if_flushed(const struct dispatcher *d, const struct alert *a);
 
 // ---- debts: the "firing" notifications that are owed for an alert -------------------------------
 

@@ -2,45 +2,11 @@
 // Relates acknowledgements to what people have been sent.
 //
 // The invariant: an acknowledgement covers no outage that begins after a flush has seen its alert
-// resolved. Before that flush, no notification can have reported the recovery.
+// resolved, unless the peers may disagree with that flush. Before it, no notification can have
+// reported the recovery.
 #include "alertmanager/dispatch/dispatch_internal.h"
 
 #define LINK_TIME_ERROR DUR_MS(100) // a link's time is cut to milliseconds, and may be a peer's
-
-// ---- the end of an acknowledgement -------------------------------------------------------------
-
-static bool has_notified(const struct group *g, const struct alert *a)
-{
-    const struct ledger_record *r;
-    for (size_t i = 0; (r = group_next_record(g, &i)) != NULL;) {
-        if (episode_is_open(ledger_episode(r, labels_xxh64(a->labels))))
-            return true;
-    }
-    return false;
-}
-
-static bool has_ordinary_route(const struct dispatcher *d, const struct alert *a)
-{
-    for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
-        if (!route_has_wait(entry_route(m)))
-            return true;
-    }
-    return false;
-}
-
-void group_end_ack(const struct group *g, const struct alert *resolved)
-{
-    const struct dispatcher *d = g->dispatcher;
-    if (!acks_find(d->opt.acks, resolved->labels))
-        return;
-    // A level is flushed while it waits, too. It then leaves the end to the person on call's flush.
-    if (g->notify.has_wait && !has_notified(g, resolved) && has_ordinary_route(d, resolved))
-        return;
-    if (!alert_is_resolution(resolved) && alerts_reach(d->opt.alerts) == REACH_SOME)
-        acks_doubt_expiry(d->opt.acks, resolved); // another peer may be getting the resends
-    else
-        acks_resolve(d->opt.acks, resolved);
-}
 
 // ---- what has become of a page -----------------------------------------------------------------
 
@@ -48,10 +14,11 @@ struct page_search {
     const struct dispatcher *dispatcher;
     const struct alert *alert;
     struct page_times page;
-    bool is_latest;           // some destination has got no page for a later outage
-    bool has_seen_resolution; // by a flush that ends acknowledgements
-    bool has_wait;            // in its group at some level
-    bool is_in_wait;          // it has not left that wait to other alerts
+    bool is_latest;                        // some destination has got no page for a later outage
+    bool has_seen_resolution;              // by a flush that ends acknowledgements
+    bool owes_resolved, has_sent_resolved; // to some destination
+    bool has_wait;                         // in its group at some level
+    bool is_in_wait;                       // it has not left that wait to other alerts
 };
 
 static bool is_latest_page(const struct ledger_episode *e, struct page_times page)
@@ -68,13 +35,15 @@ static bool is_latest_page(const struct ledger_episode *e, struct page_times pag
 }
 
 static void read_episode(struct page_search *s, const struct route *route,
-                         const struct ledger_episode *e)
+                         const struct integration *in, const struct ledger_episode *e)
 {
     bool is_of_other_outage = episode_is_unsent(e) || e->starts_at < s->page.starts_at;
     if (route_has_wait(route) && is_of_other_outage) // the level has not notified this one
         return;
     s->is_latest |= is_latest_page(e, s->page);
     s->has_seen_resolution |= episode_has_resolved(e);
+    s->owes_resolved |= in->send_resolved && episode_is_open(e);
+    s->has_sent_resolved |= in->send_resolved && e->state == EPISODE_CLOSED;
 }
 
 // The alert may have left the route's group, and that group may be gone. Its records stay.
@@ -96,7 +65,7 @@ static void read_route(struct page_search *s, const struct route *route)
         const struct notify_log_key key = notify_log_key_of(&former, in);
         const struct ledger_record *r =
             g ? group_record(g, i) : ledger_find(opt->ledger, &key, in->destination);
-        read_episode(s, route, ledger_episode(r, labels_xxh64(s->alert->labels)));
+        read_episode(s, route, in, ledger_episode(r, labels_xxh64(s->alert->labels)));
     }
 }
 
@@ -110,10 +79,9 @@ static struct page_search search_page(const struct dispatcher *d, const struct a
     return s;
 }
 
-bool dispatcher_has_flushed_resolution(const struct dispatcher *d, const struct alert *resolved)
+static struct page_search search_outage(const struct dispatcher *d, const struct alert *a)
 {
-    const struct page_times page = {resolved->starts_at.t, TIME_MAX};
-    return dispatcher_is_loaded(d) && search_page(d, resolved, page).has_seen_resolution;
+    return search_page(d, a, (struct page_times){a->starts_at.t, TIME_MAX});
 }
 
 enum ack_effect dispatcher_late_ack_effect(const struct dispatcher *d, const struct alert *a,
@@ -137,6 +105,66 @@ enum ack_effect dispatcher_late_ack_effect(const struct dispatcher *d, const str
     if (!s.has_seen_resolution) // its return would join the wait without a page
         return ACK_COVERS;
     return s.is_in_wait ? ACK_ENDS_WAITS : ACK_HAS_NO_EFFECT;
+}
+
+// ---- the end of an acknowledgement -------------------------------------------------------------
+
+static bool has_notified(const struct group *g, const struct alert *a)
+{
+    const struct ledger_record *r;
+    for (size_t i = 0; (r = group_next_record(g, &i)) != NULL;) {
+        if (episode_is_open(ledger_episode(r, labels_xxh64(a->labels))))
+            return true;
+    }
+    return false;
+}
+
+static bool has_ordinary_route(const struct dispatcher *d, const struct alert *a)
+{
+    for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
+        if (!route_has_wait(entry_route(m)))
+            return true;
+    }
+    return false;
+}
+
+static bool may_peers_disagree(const struct dispatcher *d, const struct alert *resolved)
+{
+    if (!alert_is_resolution(resolved)) // another peer may be getting the resends
+        return alerts_reach(d->opt.alerts) == REACH_SOME;
+    if (!pipeline_is_isolated(d->opt.pipeline))
+        return false;
+    // A sender that has lost its network together with this peer resolves every alert. The
+    // receivers are then unreachable too, so that nobody is sent that.
+    const struct page_search s = search_outage(d, resolved);
+    return s.owes_resolved && !s.has_sent_resolved;
+}
+
+static void end_ack(const struct dispatcher *d, const struct alert *resolved)
+{
+    if (may_peers_disagree(d, resolved))
+        acks_doubt_end(d->opt.acks, resolved);
+    else
+        acks_resolve(d->opt.acks, resolved);
+}
+
+void group_end_ack(const struct group *g, const struct alert *resolved)
+{
+    const struct dispatcher *d = g->dispatcher;
+    if (!acks_find(d->opt.acks, resolved->labels))
+        return;
+    // A level is flushed while it waits, too. It then leaves the end to the person on call's flush.
+    if (g->notify.has_wait && !has_notified(g, resolved) && has_ordinary_route(d, resolved))
+        return;
+    end_ack(d, resolved);
+}
+
+void dispatcher_end_ack_if_flushed(const struct dispatcher *d, const struct alert *a)
+{
+    const struct ack *ack = acks_find(d->opt.acks, a->labels);
+    if (ack && ack->state == ACK_ACTIVE && ack_is_followed_by(ack, a) && dispatcher_is_loaded(d) &&
+        search_outage(d, a).has_seen_resolution)
+        end_ack(d, a);
 }
 
 // ---- changes -----------------------------------------------------------------------------------

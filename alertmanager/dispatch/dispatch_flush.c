@@ -81,6 +81,7 @@ static void drop_resolved(struct group *g, const struct group_flush *f)
         if (!alerts_is_over(opt->alerts, a, seen_at) || alert_changed_at(a, seen_at) > seen_at)
             continue;
         resolved_count++;
+        dispatcher_end_ack_if_flushed(g->dispatcher, a); // an isolated peer has waited for this
         if (is_needed(g, a))
             continue;
         finished_count++;

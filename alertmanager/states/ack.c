@@ -355,16 +355,16 @@ static void update(struct acks *acks, struct ack next, time_ns step)
         env_timer_after(acks->opt.env, &acks->timer, 0);
 }
 
-static bool is_doubted(const struct ack *ack, const struct alert *a)
+static bool is_doubted_expiry(const struct ack *ack, const struct alert *a)
 {
-    return !alert_is_resolution(a) && a->ends_at.t == ack->doubted_expiry;
+    return !alert_is_resolution(a) && a->ends_at.t == ack->doubted_end;
 }
 
 void acks_resolve(struct acks *acks, const struct alert *resolved)
 {
     const struct ack *active = find(acks, resolved->labels);
     if (!active || active->state != ACK_ACTIVE || resolved->ends_at.t < active->starts_at ||
-        active->ends_at <= resolved->ends_at.t || is_doubted(active, resolved))
+        active->ends_at <= resolved->ends_at.t || is_doubted_expiry(active, resolved))
         return;
     struct ack ended = *active;
     ended.state = ACK_RESOLVED;
@@ -375,11 +375,11 @@ void acks_resolve(struct acks *acks, const struct alert *resolved)
     update(acks, ended, RESOLUTION_STEP);
 }
 
-void acks_doubt_expiry(struct acks *acks, const struct alert *expired)
+void acks_doubt_end(struct acks *acks, const struct alert *resolved)
 {
-    struct ack *ack = find(acks, expired->labels);
+    struct ack *ack = find(acks, resolved->labels);
     if (ack)
-        ack->doubted_expiry = expired->ends_at.t;
+        ack->doubted_end = resolved->ends_at.t;
 }
 
 void acks_extend(struct acks *acks, const struct alert *a)
@@ -407,12 +407,18 @@ static dur_ns recovery_between(const struct alert *known, const struct alert *a)
 void acks_follow_return(struct acks *acks, const struct alert *known, const struct alert *a)
 {
     const struct ack *ack = find(acks, a->labels);
-    if (!ack || !ack_covers(ack, known, TIME_MIN) || is_doubted(ack, known))
+    if (!ack || !ack_covers(ack, known, TIME_MIN))
         return;
-    if (recovery_between(known, a) <= ACK_RECOVERY_MAX)
+    if (known->ends_at.t == ack->doubted_end) {
+        bool has_fired_throughout =
+            a->is_replica && alert_changed_at(a, TIME_MIN) < known->ends_at.t;
+        if (has_fired_throughout)
+            acks_extend(acks, a);
+    } else if (recovery_between(known, a) <= ACK_RECOVERY_MAX) {
         acks_extend(acks, a);
-    else if (ack_is_followed_by(ack, known)) // a reused startsAt would stay covered
+    } else if (ack_is_followed_by(ack, known)) { // a reused startsAt would stay covered
         acks_resolve(acks, known);
+    }
 }
 
 bool acks_merge(struct acks *acks, str records, size_t *ret_changed, struct err *err)

@@ -46,7 +46,7 @@ struct ack {
     struct ack_author author; // who made this version; for ACK_UNDONE, who undid it
     str comment;
     str record;
-    time_ns doubted_expiry; // see acks_doubt_expiry; neither stored nor gossiped
+    time_ns doubted_end; // see acks_doubt_end; neither stored nor gossiped
 };
 
 struct acks;
@@ -115,9 +115,10 @@ void acks_cancel(struct acks *acks, const void *owner);
 // Ends the acknowledgement of a resolved alert at once, unless the acknowledged alert started after
 // this resolution.
 void acks_resolve(struct acks *acks, const struct alert *resolved);
-// Replaces acks_resolve for an expiry that a peer might contradict. That expiry never ends the
-// acknowledgement, but a later startsAt after it is a new outage.
-void acks_doubt_expiry(struct acks *acks, const struct alert *expired);
+// Replaces acks_resolve for an end that a peer might contradict. Such an expiry never ends the
+// acknowledgement. A later startsAt is a new outage, unless the alert has fired throughout at a
+// peer.
+void acks_doubt_end(struct acks *acks, const struct alert *resolved);
 // Makes an active acknowledgement cover the alert's later startsAt.
 void acks_extend(struct acks *acks, const struct alert *a);
 // Call it when `a` replaces `known`, and fires again or has a later startsAt. The acknowledgement

@@ -27,8 +27,8 @@ static void on_change(void *owner, const struct ack *ack)
         return;
     struct dispatcher *d = am->runtime->dispatcher;
     dispatcher_ack_changed(d, ack->labels);
-    if (a && ack_is_followed_by(ack, a) && dispatcher_has_flushed_resolution(d, a))
-        acks_resolve(am->acks, a);
+    if (a)
+        dispatcher_end_ack_if_flushed(d, a);
 }
 
 // Only the peer that has served the request reports it, so that a cluster reports it once.

@@ -392,6 +392,11 @@ static mono_ns woke_at(void *owner)
     return cluster_woke_at(((struct am *)owner)->cluster);
 }
 
+static bool is_isolated(void *owner)
+{
+    return cluster_was_isolated_within(((struct am *)owner)->cluster, ALERT_EXCHANGE_TIME);
+}
+
 static bool seeks_peers(void *owner, mono_ns network_worked_at)
 {
     struct cluster *c = ((struct am *)owner)->cluster;
@@ -416,6 +421,7 @@ struct notify_cluster am_notify_cluster(struct am *am)
         .stale_send_window = stale_send_window,
         .is_caught_up = is_caught_up,
         .woke_at = woke_at,
+        .is_isolated = is_isolated,
         .seeks_peers = seeks_peers,
     };
 }

@@ -54,6 +54,12 @@ mono_ns cluster_isolated_since(struct cluster *c)
     return c->isolated_since;
 }
 
+bool cluster_was_isolated_within(struct cluster *c, dur_ns period)
+{
+    return cluster_isolated_since(c) != 0 ||
+           (c->rejoined_at != 0 && env_mono(c->env) - c->rejoined_at < period);
+}
+
 mono_ns cluster_woke_at(struct cluster *c)
 {
     if (c->isolated_since)

@@ -114,6 +114,12 @@ bool pipeline_has_peers(const struct pipeline *p)
     return c->has_peers(c->owner);
 }
 
+bool pipeline_is_isolated(const struct pipeline *p)
+{
+    const struct notify_cluster *c = &p->opt.cluster;
+    return c->is_isolated(c->owner);
+}
+
 dur_ns pipeline_stale_send_window(const struct pipeline *p)
 {
     const struct notify_cluster *c = &p->opt.cluster;

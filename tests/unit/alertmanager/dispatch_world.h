@@ -29,7 +29,7 @@ struct world {
     struct ledger_rig rig;
     struct notify_counters counters;
     uint64_t suppressed[NOTIFY_SUPPRESSION_COUNT];
-    bool has_peers;
+    bool has_peers, is_isolated;
     time_ns settles_at;
     dur_ns old_news; // for how long a member may wait that tells what was true before
     struct dispatch_stats stats;
@@ -120,6 +120,11 @@ static const struct integration_ops TEST_OPS = {
 static inline bool has_peers(void *owner)
 {
     return ((struct world *)owner)->has_peers;
+}
+
+static inline bool is_isolated(void *owner)
+{
+    return ((struct world *)owner)->is_isolated;
 }
 
 static inline bool is_settled(void *owner)
@@ -238,6 +243,7 @@ static inline void world_init_with(struct world *w, const char *text, dur_ns sta
     cluster->owner = w;
     cluster->is_settled = is_settled;
     cluster->has_peers = has_peers;
+    cluster->is_isolated = is_isolated;
     cluster->stale_send_window = old_news;
     w->pipeline = pipeline_new(&w->pipeline_options);
     w->options = (struct dispatcher_options){.env = &w->fake.env,

@@ -106,6 +106,50 @@ static void a_posted_resolution_counts_beside_an_unreachable_peer(UNUSED void **
     end_with(&w, peers, false);
 }
 
+// A peer whose sender has reported the alert throughout overrules the resolution.
+static void merge_unbroken_copy(struct world *w)
+{
+    struct alert_merge_state state = alerts_merge_state_of(w->alerts, the_alert(w));
+    state.version++;
+    state.phase = PHASE_FIRING;
+    struct alert *copy = alert_copy(the_alert(w));
+    copy->is_replica = true;
+    copy->updated_at = w->fake.now;
+    copy->ends_at.t = w->fake.now + DUR_HOURS(1);
+    alert_set_changed_at(copy, w->epoch);
+    enum replica_effect effect;
+    assert_true(alerts_merge(w->alerts, copy, &state, true, &effect));
+    assert_int_equal(effect, REPLICA_TAKEN);
+}
+
+static void an_isolated_peer_that_notifies_nobody_leaves_a_resolution_open(UNUSED void **state)
+{
+    enum {
+        PEERS_DISAGREE,
+        PEERS_AGREE,
+        RESOLVED_IS_ACCEPTED,
+        SAME_START_RETURNS,
+        LATER_START_RETURNS
+    };
+    for (int next = PEERS_DISAGREE; next <= LATER_START_RETURNS; next++) {
+        struct world w;
+        struct peer peers[2];
+        begin(&w, peers);
+        run_until(&w, 5);
+        w.is_isolated = true;
+        w.fails_until = next == RESOLVED_IS_ACCEPTED ? w.fake.now + DUR_SECONDS(20) : TIME_MAX;
+        put(&w, "n=1", 0, 5);
+        run_until(&w, 50);
+        w.is_isolated = next != PEERS_AGREE;
+        run_until(&w, 100);
+        if (next >= SAME_START_RETURNS)
+            put(&w, "n=1", next == SAME_START_RETURNS ? 0 : 100, 1000);
+        else
+            merge_unbroken_copy(&w);
+        end_with(&w, peers, next == PEERS_DISAGREE || next == SAME_START_RETURNS);
+    }
+}
+
 static void an_undo_or_resolution_wins_against_later_returns(UNUSED void **state)
 {
     enum { NOTHING, UNDO, RESOLUTION };
@@ -133,6 +177,7 @@ int test_dispatch_acks(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_expiry_counts_only_while_all_peers_are_reachable),
         cmocka_unit_test(a_posted_resolution_counts_beside_an_unreachable_peer),
+        cmocka_unit_test(an_isolated_peer_that_notifies_nobody_leaves_a_resolution_open),
         cmocka_unit_test(an_undo_or_resolution_wins_against_later_returns),
     };
     return run_group("dispatch_acks", tests);

@@ -401,10 +401,11 @@ static inline struct rig *rig_new(void)
         .integrations = r->receivers,
     };
     claims_start(r);
-    ledger_init(&r->ledger, &(struct ledger_options){&r->fake.env,
-                                                     {r, log_find, log_put, log_forget, log_count},
-                                                     DUR_HOURS(1),
-                                                     DUR_HOURS(120)});
+    ledger_init(&r->ledger,
+                &(struct ledger_options){&r->fake.env,
+                                         {r, log_find, log_put, log_forget, log_count, NULL},
+                                         DUR_HOURS(1),
+                                         DUR_HOURS(120)});
     r->pipeline = pipeline_new(&(struct pipeline_options){
         .env = &r->fake.env,
         .muters = {.owner = r,
