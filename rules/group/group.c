@@ -565,11 +565,13 @@ void group_note_downtime(struct group *g, struct downtime downtime)
     g->idle_since = downtime.since;
     // The previous process had the same phase, so its last evaluation is whole intervals ago.
     int64_t missed = MAX(sub_saturated(g->eval_ts, downtime.since), 0) / g->conf->interval;
-    for (size_t i = 0; i < g->rule_count && (missed > 0 || downtime.may_follow_gap); i++) {
-        dur_ns gap = mul_saturated(missed + 1, g->conf->interval);
-        write_position_begin(any_rule_base(&g->rules[i]),
-                             sub_saturated(group_ts_at(g, g->eval_ts), gap));
-        doubt_note_unrecorded(&g->rules[i]);
+    time_ns last_ts =
+        sub_saturated(group_ts_at(g, g->eval_ts), mul_saturated(missed + 1, g->conf->interval));
+    for (size_t i = 0; i < g->rule_count; i++) {
+        struct rule *r = any_rule_base(&g->rules[i]);
+        write_position_begin(r, last_ts);
+        if (missed > 0 || downtime.may_follow_gap || write_position_lags(&r->written))
+            doubt_note_unrecorded(&g->rules[i]);
     }
 }
 

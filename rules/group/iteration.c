@@ -181,8 +181,10 @@ static void all_rules_done(struct iteration *it)
 static enum write_outcome write_outcome_of(const struct slot *s)
 {
     const struct evaluation *e = s->evaluation;
-    if (e->err.code != ERR_NONE)
-        return WRITE_OUTCOME_FAILED;
+    if (e->err.code != ERR_NONE) { // without a success, it may have been failing before the start
+        bool has_unknown_gap = e->rule.recording && rule_of(s)->good_at == TIME_UNSET;
+        return has_unknown_gap ? WRITE_OUTCOME_DOUBTED : WRITE_OUTCOME_FAILED;
+    }
     if (e->hold > 0 && e->rule.recording)
         return WRITE_OUTCOME_DOUBTED;
     if (s->is_push_lost)

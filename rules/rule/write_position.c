@@ -88,11 +88,16 @@ dur_ns write_position_gap(struct write_position *p, const struct rules_shared *s
     return MAX(sub_saturated(ts, p->stored_ts), closed);
 }
 
+bool write_position_lags(const struct write_position *p)
+{
+    dur_ns usual_lag = p->queued.ts ? p->interval : 0;
+    return sub_saturated(p->evaluated_ts, p->stored_ts) > usual_lag;
+}
+
 void write_position_put(const struct rule *r, struct buf *out)
 {
     const struct write_position *p = &r->written;
-    dur_ns usual_lag = p->queued.ts ? p->interval : 0;
-    if (sub_saturated(p->evaluated_ts, p->stored_ts) <= usual_lag)
+    if (!write_position_lags(p))
         return;
     buf_put_u64le(out, key_of(r));
     buf_put_u64le(out, (uint64_t)p->stored_ts);

@@ -34,8 +34,9 @@ struct write_position { // zeroed until write_position_begin
 enum write_outcome { // of one evaluation
     WRITE_OUTCOME_QUEUED,
     WRITE_OUTCOME_EMPTY,
-    WRITE_OUTCOME_FAILED,  // the rule has failed, or the queue has rejected its series
-    WRITE_OUTCOME_DOUBTED, // it has recorded a response in doubt, and may have ended live series
+    WRITE_OUTCOME_FAILED, // the rule has failed, or the queue has rejected its series
+    // Its series may have ended: it has recorded a response in doubt, or has failed from the start.
+    WRITE_OUTCOME_DOUBTED,
 };
 
 // Gives a new rule its position: that of its predecessor if one was taken, and at most assumed_ts.
@@ -44,6 +45,7 @@ void write_position_begin(struct rule *r, time_ns assumed_ts);
 void write_position_note(struct rule *r, time_ns ts, enum write_outcome outcome);
 // Returns the longest time without a sample that a query for `ts` may meet.
 dur_ns write_position_gap(struct write_position *p, const struct rules_shared *shared, time_ns ts);
+bool write_position_lags(const struct write_position *p); // behind the rule's evaluations
 
 // Appends 16 bytes if the position lags. write_position_take keeps them for the next rule with the
 // same name and labels, after an edit, a restart or a hand-over.

@@ -165,6 +165,26 @@ static void a_gap_continues_through_a_restart(struct storage *st)
     expect_plain_at(s, 70, "F");
 }
 
+static void a_gap_continues_through_two_kills(struct storage *st)
+{
+    struct site *s = begin(st, "1x90", "-datasource.queryStep=1m");
+    for (int64_t step = 13; step <= 15; step += 2) {
+        break_recording(st, step);
+        site_kill(s, 0);
+        site_start(s, 0, "-datasource.queryStep=1m");
+    }
+    expect_plain_at(s, 70, "F");
+}
+
+static void a_rule_that_fails_from_the_start_has_a_gap_of_any_length(struct storage *st)
+{
+    struct site *s = begin(st, "1x90", "");
+    break_recording(st, 25);
+    site_stop(s, 0);
+    site_start(s, 1, "");
+    expect_plain_at(s, 70, "F");
+}
+
 static void a_gap_continues_through_a_hand_over(struct storage *st)
 {
     struct site *s = begin(st, "1x90", MEMBER "0");
@@ -191,6 +211,8 @@ void run_gap_scene(uint64_t seed)
         a_long_downtime_holds,
         a_gap_continues_through_an_edit,
         a_gap_continues_through_a_restart,
+        a_gap_continues_through_two_kills,
+        a_rule_that_fails_from_the_start_has_a_gap_of_any_length,
         a_gap_continues_through_a_hand_over,
     };
     struct storage st = {.seed = seed};
