@@ -9,6 +9,7 @@ struct restore {
     struct alerting_rule *rule; // the rule being queried
     size_t left;                // rules that this pass has yet to look at
     struct query *query;
+    time_ns ts; // the queried time for that rule
     bool has_changed_dialect;
     void (*on_done)(void *owner);
     void *owner;
@@ -77,9 +78,29 @@ static void restore_rule(const struct restore *r, const struct query_result *res
                    "alert \"%.*s\": %zu states restored", STR(r->rule->rule.conf->name), restored);
 }
 
-static void send_query(struct restore *r);
+static void ask_state(struct restore *r);
+static void ask_observed(struct restore *r);
 
-static void on_response(void *owner, const struct query_outcome *outcome, const struct err *err)
+static void continue_pass(struct restore *r)
+{
+    if (find_next(r))
+        ask_state(r);
+    else
+        restore_end(r);
+}
+
+// After a failure, the alerts keep the time that this vmalert has observed.
+static void on_observed(void *owner, const struct query_outcome *outcome,
+                        UNUSED const struct err *err)
+{
+    struct restore *r = owner;
+    r->query = NULL;
+    alerting_credit_observed(r->rule, outcome->result ?: &(struct query_result){0}, r->ts,
+                             r->group->eval_ts);
+    continue_pass(r);
+}
+
+static void on_state(void *owner, const struct query_outcome *outcome, const struct err *err)
 {
     struct restore *r = owner;
     struct group *g = r->group;
@@ -89,7 +110,7 @@ static void on_response(void *owner, const struct query_outcome *outcome, const 
         g->restore_dialect =
             g->restore_dialect == RESTORE_PROMQL ? RESTORE_METRICSQL : RESTORE_PROMQL;
         r->has_changed_dialect = true;
-        send_query(r);
+        ask_state(r);
         return;
     }
     if (!outcome->result) {
@@ -102,23 +123,23 @@ static void on_response(void *owner, const struct query_outcome *outcome, const 
         restore_rule(r, outcome->result);
     }
     bool is_source_up = outcome->result || err->code == ERR_BUDGET;
-    if (is_source_up && find_next(r))
-        send_query(r);
-    else
+    if (!is_source_up)
         restore_end(r);
+    else if (alerting_has_check(r->rule, ALERT_PENDING, ALERT_CHECK_RESUMED))
+        ask_observed(r);
+    else
+        continue_pass(r);
 }
 
-static void send_query(struct restore *r)
+static void send_query(struct restore *r, str expr, query_done_fn *on_response)
 {
     const struct group *g = r->group;
     const struct datasource *ds = g->hooks->remote_read;
-    struct buf expr = {0};
-    alerting_restore_query(r->rule, g->restore_dialect, g->hooks->remote_read_lookback, &expr);
     struct query_request request = {
         .type = RULE_PROMETHEUS,
-        .expr = buf_str(&expr),
+        .expr = expr,
         .tenant = g->conf->tenant,
-        .ts = r->rule->restore_at,
+        .ts = r->ts,
         .interval = g->conf->interval,
         .requester = g->conf,
     };
@@ -129,7 +150,22 @@ static void send_query(struct restore *r)
         request.header_count = g->conf->header_count - g->conf->has_source_tenants;
     }
     r->query = ds->start(ds->owner, &request, on_response, r);
-    buf_done(&expr);
+}
+
+static void ask_state(struct restore *r)
+{
+    const struct group *g = r->group;
+    defer(buf_done) struct buf expr = {0};
+    alerting_restore_query(r->rule, g->restore_dialect, g->hooks->remote_read_lookback, &expr);
+    r->ts = r->rule->restore_at;
+    send_query(r, buf_str(&expr), on_state);
+}
+
+static void ask_observed(struct restore *r)
+{
+    defer(buf_done) struct buf expr = {0};
+    alerting_observed_query(r->rule, &expr);
+    send_query(r, buf_str(&expr), on_observed);
 }
 
 struct restore *restore_start(struct group *g, void (*on_done)(void *owner), void *owner)
@@ -139,6 +175,6 @@ struct restore *restore_start(struct group *g, void (*on_done)(void *owner), voi
         return NULL;
     struct restore *r = mem_new(struct restore);
     *r = first;
-    send_query(r);
+    ask_state(r);
     return r;
 }

@@ -25,7 +25,9 @@ static bool is_rule_checked(const struct group *g, const struct alerting_rule *r
     dur_ns interval = g->conf->interval, away = sub_saturated(g->eval_ts, r->rule.good_at);
     bool has_missed = away / 3 > interval / 2; // evaluations are about whole intervals apart
     bool is_within_lookback = add_saturated(away, interval) < g->hooks->remote_read_lookback;
-    return has_missed && is_within_lookback && alerting_depends_on_history(r);
+    time_ns written_until = add_saturated(r->rule.written.stored_ts, interval);
+    bool was_written = written_until >= group_ts_at(g, r->rule.good_at);
+    return has_missed && is_within_lookback && was_written && alerting_depends_on_history(r);
 }
 
 // No replica can have resolved the alert before keep_firing_for has passed.

@@ -13,6 +13,7 @@
 //                                        none lists it     deleted, and so starts again
 //
 // Only a complete response counts: one that fails, is partial or is late leaves the alert as it is.
+// A pending alert then gets the part of the downtime in which another replica has observed it.
 //
 // Firing alerts are decided before the group sends or evaluates anything, since the notifiers would
 // otherwise list this process's own post. That takes at most group_state_wait. Pending alerts are

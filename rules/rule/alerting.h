@@ -50,6 +50,7 @@ enum alert_check { // of an alert from an old state file (rules/group/veto.h)
     ALERT_CHECK_NONE,
     ALERT_CHECK_DUE,      // remote read has yet to respond
     ALERT_CHECK_DISPUTED, // it does not know the firing alert, but a notifier may
+    ALERT_CHECK_RESUMED,  // it is pending, and another replica may have observed the downtime
 };
 
 struct rule_alert {
@@ -351,6 +352,11 @@ bool alerting_has_check(const struct alerting_rule *r, enum rule_alert_state sta
 // of the group's current or first evaluation.
 void alerting_check_stored(struct alerting_rule *r, const struct query_result *result,
                            time_ns eval_at);
+// The query returns for how long any replica has observed each alert. Its result takes the place of
+// this vmalert's shorter time, for the alerts with ALERT_CHECK_RESUMED.
+void alerting_observed_query(const struct alerting_rule *r, struct buf *out);
+void alerting_credit_observed(struct alerting_rule *r, const struct query_result *result,
+                              time_ns queried_at, time_ns eval_at);
 
 // alerting_replay runs the rule over [start, end], treating each sample of each series as one
 // evaluation. Alerts that are still active at `end` are kept for the next range. If ret_points is

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// Alert state that comes from a datasource: restoring pending alerts after a restart, and replaying
-// a rule over a time range.
-#include "base/core/alloc.h"
+// Restores alerts from remote read after a restart, and checks those of the state file against it.
+#include "base/core/hash.h"
 #include "base/text/unicode.h"
 #include "rules/file/tenant.h"
 #include "rules/rule/alerting_internal.h"
 #include "rules/rule/hysteresis.h"
+
+#define OBSERVED_S_MAX (366 * 86400) // a larger value is not from a pending alert
 
 // ---- restore -----------------------------------------------------------------------------------
 
@@ -171,6 +172,58 @@ bool alerting_has_check(const struct alerting_rule *r, enum rule_alert_state sta
     return false;
 }
 
+// Finds the alerts of a result's series. A proxy may have added labels to what vmalert has written.
+struct alert_finder {
+    const struct alerting_rule *rule;
+    struct map names; // has an item for the hash of each label name of the rule's alerts
+    struct buf labels;
+};
+
+static struct alert_finder finder_of(const struct alerting_rule *r)
+{
+    struct alert_finder f = {.rule = r};
+    map_each (struct rule_alert, a, &r->alerts) {
+        for (size_t i = 0; i < a->labels->count; i++) {
+            uint64_t name = xxh64(labels_name_at(a->labels, i));
+            if (!map_find(&f.names, name, map_eq_any, NULL))
+                map_insert(&f.names, name, a);
+        }
+    }
+    return f;
+}
+
+static void finder_done(struct alert_finder *f)
+{
+    map_done(&f->names);
+    buf_done(&f->labels);
+}
+
+static struct rule_alert *find_alert(struct alert_finder *f, const struct series *s)
+{
+    buf_clear(&f->labels);
+    for (size_t i = 0; i < s->label_count; i++) {
+        if (map_find(&f->names, xxh64(s->labels[i].name), map_eq_any, NULL))
+            buf_put(&f->labels, str_from(&s->labels[i], sizeof(struct label)));
+    }
+    const struct label *own = (const struct label *)f->labels.p;
+    return alerting_find(f->rule, alert_id(own, f->labels.n / sizeof(*own)));
+}
+
+static time_ns resumed_active_at(const struct alerting_rule *r, const struct rule_alert *a,
+                                 time_ns eval_at)
+{
+    return alert_resumed_active_at(a, eval_at, r->rule.group->interval);
+}
+
+static void set_active_at(const struct alerting_rule *r, struct rule_alert *a, time_ns active_at,
+                          time_ns eval_at)
+{
+    a->active_at = active_at;
+    if (a->paused_at != TIME_UNSET) // the downtime must not be added to the new time
+        a->paused_at = eval_at;
+    rules_note_alerts_changed(r->rule.shared);
+}
+
 // `active_at` is the start of the alert's current episode, according to remote read.
 static void check_alert(const struct alerting_rule *r, struct rule_alert *a, time_ns active_at,
                         time_ns eval_at)
@@ -178,25 +231,23 @@ static void check_alert(const struct alerting_rule *r, struct rule_alert *a, tim
     // No episode can have begun while this vmalert observed the stored one. Such an active_at is
     // another replica's, which includes that replica's downtime.
     bool is_later_episode = active_at > r->observed_until;
-    a->check =
-        a->state == ALERT_FIRING && is_later_episode ? ALERT_CHECK_DISPUTED : ALERT_CHECK_NONE;
-    if (a->state != ALERT_PENDING || !is_later_episode ||
-        active_at <= alert_resumed_active_at(a, eval_at, r->rule.group->interval))
+    if (a->state == ALERT_FIRING) {
+        a->check = is_later_episode ? ALERT_CHECK_DISPUTED : ALERT_CHECK_NONE;
         return;
-    a->active_at = active_at;
-    if (a->paused_at != TIME_UNSET) // the downtime must not be added to the new time
-        a->paused_at = eval_at;
-    rules_note_alerts_changed(r->rule.shared);
+    }
+    a->check = ALERT_CHECK_RESUMED;
+    if (is_later_episode && active_at > resumed_active_at(r, a, eval_at))
+        set_active_at(r, a, active_at, eval_at);
 }
 
 void alerting_check_stored(struct alerting_rule *r, const struct query_result *result,
                            time_ns eval_at)
 {
+    defer(finder_done) struct alert_finder finder = finder_of(r);
     for (size_t i = 0; i < result->count && !result->is_partial; i++) {
-        const struct series *s = &result->series[i];
-        struct rule_alert *a = alerting_find(r, alert_id(s->labels, s->label_count));
+        struct rule_alert *a = find_alert(&finder, &result->series[i]);
         if (a && a->check == ALERT_CHECK_DUE)
-            check_alert(r, a, active_at_of(r, s), eval_at);
+            check_alert(r, a, active_at_of(r, &result->series[i]), eval_at);
     }
     // An episode that remote read does not know begins with the first evaluation at the earliest.
     time_ns earliest = result->is_partial ? TIME_UNSET : add_saturated(r->restore_at, RESTORE_LEAD);
@@ -206,125 +257,33 @@ void alerting_check_stored(struct alerting_rule *r, const struct query_result *r
     }
 }
 
-// ---- replay ------------------------------------------------------------------------------------
+// ---- the time that another replica has observed ------------------------------------------------
 
-struct replay {
-    struct alerting_rule *rule;
-    time_ns start, end;
-    struct series_list *out;
-    struct replay_point *points; // the next point to fill, or NULL
-    struct map held;             // alerts still active at `end`
-};
-
-static bool has_id(const void *item, const void *key)
+void alerting_observed_query(const struct alerting_rule *r, struct buf *out)
 {
-    return ((const struct rule_alert *)item)->id == *(const uint64_t *)key;
+    defer(buf_done) struct buf selector = {0};
+    put_selector(r, S("ALERTS_FOR_STATE{"), &selector);
+    buf_printf(out, "timestamp(%.*s) - %.*s", STR(buf_str(&selector)), STR(buf_str(&selector)));
 }
 
-static struct rule_alert *held_alert(const struct alerting_rule *r, uint64_t id)
+void alerting_credit_observed(struct alerting_rule *r, const struct query_result *result,
+                              time_ns queried_at, time_ns eval_at)
 {
-    return map_find(&r->alerts, id, has_id, &id);
-}
-
-static void hold(struct replay *p, const struct rule_alert *a)
-{
-    struct rule_alert *copy = mem_new(struct rule_alert);
-    *copy = *a;
-    copy->refs = 1;
-    copy->annotations = NULL;
-    copy->annotation_count = 0;
-    labels_ref(copy->labels);
-    map_insert(&p->held, copy->id, copy);
-}
-
-// Copies the label strings, because the series outlive the alert's label set.
-static void put_series(const struct rule_alert *a, time_ns at, struct series_list *out)
-{
-    size_t first = out->count;
-    alert_put_series(a, at, out);
-    series_list_keep_texts(out, first);
-}
-
-// Each sample is one evaluation. After a gap longer than the interval, the alert starts over.
-static void replay_series(struct replay *p, const struct series *s, const struct alert_labels *in)
-{
-    const struct rule *rule = &p->rule->rule;
-    const struct hysteresis *h = p->rule->hysteresis; // the samples are of its looser query
-    struct rule_alert a = {
-        .id = in->id,
-        .labels = labels_get(rule->shared->labels, in->labels, in->label_count),
-        .active_at = TIME_UNSET,
-        .start = TIME_UNSET,
-    };
-    time_ns previous = TIME_UNSET;
-    for (size_t i = 0; i < s->sample_count; i++) {
-        time_ns at = mul_saturated(s->samples[i].ts_ms, 1000000);
-        const struct rule_alert *held = at == p->start ? held_alert(p->rule, in->id) : NULL;
-        if (held) {
-            a.state = held->state;
-            a.active_at = held->active_at;
-            a.start = held->start;
-            previous = at;
-        }
-        bool is_after_gap = sub_saturated(at, previous) > rule->group->interval;
-        if (h && !threshold_fires(&h->threshold, s->samples[i].value) &&
-            (is_after_gap || a.state != ALERT_FIRING)) {
-            previous = TIME_UNSET;
+    // The last sample stands for the evaluation before this process's first.
+    time_ns previous_ts = sub_saturated(queried_at + RESTORE_LEAD, r->rule.group->interval);
+    defer(finder_done) struct alert_finder finder = finder_of(r);
+    for (size_t i = 0; i < result->count && !result->is_partial; i++) {
+        struct rule_alert *a = find_alert(&finder, &result->series[i]);
+        double observed_s = result->series[i].samples[0].value;
+        if (!a || a->check != ALERT_CHECK_RESUMED ||
+            !(observed_s >= 0 && observed_s < OBSERVED_S_MAX))
             continue;
-        }
-        if (is_after_gap) {
-            a.state = ALERT_PENDING;
-            a.active_at = at;
-            a.start = TIME_UNSET;
-        } else if (sub_saturated(at, a.active_at) >= rule->conf->for_ns &&
-                   a.state != ALERT_FIRING) {
-            a.state = ALERT_FIRING;
-            a.start = at;
-        }
-        previous = at;
-        if (rule->conf->for_ns == 0)
-            a.state = ALERT_FIRING;
-        if (p->points)
-            *p->points++ = (struct replay_point){labels_ref(a.labels), a.state, a.active_at};
-        if (p->out)
-            put_series(&a, at, p->out);
-        if ((rule->conf->for_ns > 0 || h) && at == p->end)
-            hold(p, &a);
+        time_ns active_at = previous_ts - DUR_SECONDS((int64_t)observed_s);
+        if (a->state == ALERT_PENDING && active_at < resumed_active_at(r, a, eval_at))
+            set_active_at(r, a, active_at, eval_at);
     }
-    labels_unref(a.labels);
-}
-
-static void free_alerts(struct map *m)
-{
-    map_each (struct rule_alert, a, m)
-        rule_alert_unref(a);
-    map_clear(m);
-}
-
-bool alerting_replay(struct alerting_rule *r, const struct query_result *result, time_ns start,
-                     time_ns end, int64_t limit, struct rule_queries *queries, struct arena *mem,
-                     struct series_list *out, struct replay_point *ret_points, struct err *err)
-{
-    (void)limit; // upstream also ignores it in a replay
-    struct replay p = {.rule = r, .start = start, .end = end, .out = out, .points = ret_points};
-    bool ok = true;
-    for (size_t i = 0; i < result->count && ok; i++) {
-        struct alert_labels in;
-        struct err why = ERR_INIT;
-        alerting_labels(r, &result->series[i], queries, mem, &in, &why);
-        ok = why.code == ERR_NONE;
-        if (ok)
-            replay_series(&p, &result->series[i], &in);
-        else if (err)
-            *err = why;
+    map_each (struct rule_alert, a, &r->alerts) {
+        if (a->check == ALERT_CHECK_RESUMED)
+            a->check = ALERT_CHECK_NONE;
     }
-    if (ok && (p.held.count > 0 || r->hysteresis)) {
-        free_alerts(&r->alerts);
-        map_done(&r->alerts);
-        r->alerts = p.held;
-        return true;
-    }
-    free_alerts(&p.held);
-    map_done(&p.held);
-    return ok;
 }

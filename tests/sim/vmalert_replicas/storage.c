@@ -19,13 +19,15 @@ static str read_field(struct cursor *c)
 
 static void store_series(struct storage *st, const struct encoded_series *s)
 {
-    struct label labels[LABELS_MAX];
+    struct label labels[LABELS_MAX + 1];
     size_t count = 0;
     for (struct cursor c = cursor_from(s->labels); cursor_left(&c) && count < LABELS_MAX; count++) {
         struct cursor pair = cursor_from(read_field(&c));
         labels[count].name = read_field(&pair);
         labels[count].value = read_field(&pair);
     }
+    if (st->adds_label)
+        labels[count++] = (struct label){S("site"), S("a")};
     struct sample sample = {.ts_ms = s->ts_ms};
     const char *first = s->labels.p + s->labels.n + 2; // after the sample's tag and length
     if (*first == 0x09)                                // a value of 0 is omitted
@@ -40,7 +42,8 @@ static void on_write(struct storage *st, str body, struct sim_http_answer *answe
     answer->delay = st->write_delay;
     assert_true(zstd_decompress(body, 1 << 20, &plain, NULL));
     struct cursor c = cursor_from(buf_str(&plain));
-    for (struct encoded_series s; answer->status == 204 && write_request_next(&c, &s);)
+    bool is_stored = answer->status == 204 && !st->loses_writes;
+    for (struct encoded_series s; is_stored && write_request_next(&c, &s);)
         store_series(st, &s);
 }
 

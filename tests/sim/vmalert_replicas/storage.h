@@ -11,6 +11,8 @@ struct storage {
     uint64_t seed;
     struct memstore *store;
     dur_ns write_delay;
+    bool adds_label;   // to each written series, as a proxy may
+    bool loses_writes; // after it has accepted them
     // Queries that contain this text get that status and delay. NULL: none.
     const char *faulty;
     struct site_response fault;

@@ -66,6 +66,26 @@ static void a_partners_downtime_delays_no_page(struct storage *st)
     site_expect_at(s, 20, "Busy", "Fr");
 }
 
+static void replicas_that_stop_in_turn_page_on_time(struct storage *st)
+{
+    struct site *s = be_away(st, PAIR, "1x14 0x20", 2, 8);
+    site_start(s, 0, READ);
+    site_run_to(s, 9);
+    site_stop(s, 1);
+    site_expect_at(s, 10, "Busy", "");
+    site_expect_at(s, 20, "Busy", "Fr");
+}
+
+static void time_that_no_replica_has_observed_does_not_count(struct storage *st)
+{
+    struct site *s = be_away(st, PAIR, "1x90", 2, 6);
+    site_stop(s, 1);
+    site_run_to(s, 15);
+    site_start(s, 0, READ);
+    site_expect_at(s, 19, "Busy", "");
+    site_expect_at(s, 22, "Busy", "F");
+}
+
 static void a_late_response_is_not_misled_by_own_writes(struct storage *st)
 {
     struct site *s = be_away(st, PAIR, "1x5 0x10 1x9 0x20", 5, 15);
@@ -87,6 +107,23 @@ static void expect_resumed(struct site *s)
 static void downtime_does_not_count(struct storage *st)
 {
     expect_resumed(be_away(st, ALONE, "1x90", 6, 15));
+}
+
+static void a_label_that_the_storage_adds_resets_nothing(struct storage *st)
+{
+    st->adds_label = true;
+    expect_resumed(be_away(st, ALONE, "1x90", 6, 15));
+}
+
+static void failed_writes_reset_nothing(struct storage *st)
+{
+    struct site *s = be_away(st, ALONE, "0x2 1x90", 1, 1);
+    s->is_write_failing = true;
+    site_start(s, 0, READ);
+    site_run_to(s, 8);
+    site_kill(s, 0);
+    site_run_to(s, 15);
+    expect_resumed(s);
 }
 
 static void a_read_that_hangs_resets_nothing(struct storage *st)
@@ -136,7 +173,7 @@ static void remote_read_alone_keeps_it(struct storage *st)
 static struct site *return_unwritten(struct storage *st, int64_t step)
 {
     struct site *s = be_away(st, ALONE, "0x2 1x90", 1, 1);
-    s->is_write_failing = true;
+    st->loses_writes = true;
     site_start(s, 0, READ);
     site_run_to(s, 15);
     site_kill(s, 0);
@@ -184,7 +221,11 @@ void run_veto_scene(uint64_t seed)
         the_second_counts_from_when_the_partner_saw_it,
         a_partners_downtime_delays_no_page,
         a_late_response_is_not_misled_by_own_writes,
+        replicas_that_stop_in_turn_page_on_time,
+        time_that_no_replica_has_observed_does_not_count,
         downtime_does_not_count,
+        a_label_that_the_storage_adds_resets_nothing,
+        failed_writes_reset_nothing,
         a_read_that_hangs_resets_nothing,
         a_resolved_alert_starts_again,
         a_later_pending_alert_does_not_confirm_it,
