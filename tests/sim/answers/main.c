@@ -8,8 +8,7 @@
 #define NIGHT        DUR_HOURS(1)
 #define RECOVERY_MAX DUR_SECONDS(290)
 #define REACTION_MAX DUR_MINUTES(3)
-// Flushes are whole seconds apart. With this step, none coincides with a post, whose order would
-// then differ between two runs.
+// Flushes are whole seconds apart, so few coincide with a post.
 #define STEP DUR_MS(3141)
 
 static struct shift_plan draw_plan(uint64_t seed, struct rand *r)

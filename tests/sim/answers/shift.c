@@ -7,6 +7,10 @@
 #include "tests/sim/seeds.h"
 #include "tests/support/check.h"
 
+// It is fixed, so that a post and a flush of the same moment have one order in both runs of a
+// night.
+#define LATENCY DUR_US(300)
+
 // The option --log prints the timeline.
 static void trace(const struct shift *s, const char *who, const char *what, size_t number)
 {
@@ -71,8 +75,10 @@ void shift_begin(struct shift *s, const struct shift_plan *plan)
         fprintf(stderr, "%.*sduration %.0f s, reuses_start %d, lets_expire %d, uses_link %d\n",
                 STR(config_text(s)), dur_to_seconds(plan->ack_duration), plan->reuses_start,
                 plan->lets_expire, plan->uses_link);
-    s->world =
-        sim_world_new(&(struct sim_options){.seed = plan->seed, .log_level = seeds_log_level()});
+    s->world = sim_world_new(&(struct sim_options){.seed = plan->seed,
+                                                   .log_level = seeds_log_level(),
+                                                   .latency_min = LATENCY,
+                                                   .latency_max = LATENCY});
     s->client = sim_node_new(s->world, "client", "10.0.2.1");
     s->machine = sim_node_new(s->world, "peer", "10.0.0.1");
     sim_http_service(s->world, "phones", "10.0.1.1", 80, on_notification, s);
