@@ -70,7 +70,7 @@ struct findings {
     size_t sent_count; // the alerts in EPISODE_SENT that this peer has
     bool may_repeat;
     bool has_muted_firing;    // the destination shows a muted alert, and will get its resolution
-    bool has_imminent_firing; // an unanswered alert of an escalated group awaits its first page
+    bool has_unlisted_firing; // an unmuted alert of an escalated group, which it may not list yet
     bool has_resolution;      // a new one
     bool has_unmuted_resolution;
     bool has_usual_resolution;   // one that upstream sends too
@@ -98,7 +98,7 @@ static bool is_left_to_peer(const struct plan_input *in, const struct findings *
 // upstream does not send therefore wait while the incident is still needed.
 static bool do_resolutions_wait(const struct plan_input *in, const struct findings *found)
 {
-    if (found->has_imminent_firing || is_left_to_peer(in, found))
+    if (found->has_unlisted_firing || is_left_to_peer(in, found))
         return true;
     if (found->has_usual_resolution)
         return false;
@@ -208,12 +208,21 @@ static void date_page(const struct plan_input *in, const struct notify_alert *a,
         ledger_changed(in->record);
 }
 
+// After an answer, a level does not list the alert to a new URL, which may have the same incident.
+static bool is_withheld_from_incident(const struct notify_alert *a, const struct ledger_episode *e)
+{
+    return (a->is_acknowledged || a->is_waiting) && e->state == EPISODE_OPEN &&
+           e->origin != ORIGIN_RELISTED && e->starts_at == a->starts_at.t;
+}
+
 static void count_alert(const struct plan_input *in, const struct notify_alert *a,
                         const struct ledger_episode *e, struct plan *plan, struct findings *found)
 {
     plan->counts[a->role]++;
     found->sent_count += e->state == EPISODE_SENT;
-    found->has_imminent_firing |= a->awaits_page && a->mute == MUTE_NONE && !a->is_acknowledged;
+    bool is_imminent = a->awaits_page && !a->is_acknowledged;
+    found->has_unlisted_firing |=
+        a->mute == MUTE_NONE && (is_imminent || is_withheld_from_incident(a, e));
     plan->acknowledged_count += a->is_acknowledged;
     if (is_repeated(a)) {
         found->may_repeat = true;
