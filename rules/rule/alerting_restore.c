@@ -172,41 +172,9 @@ bool alerting_has_check(const struct alerting_rule *r, enum rule_alert_state sta
     return false;
 }
 
-// Finds the alerts of a result's series. A proxy may have added labels to what vmalert has written.
-struct alert_finder {
-    const struct alerting_rule *rule;
-    struct map names; // has an item for the hash of each label name of the rule's alerts
-    struct buf labels;
-};
-
-static struct alert_finder finder_of(const struct alerting_rule *r)
+static struct rule_alert *find_alert(const struct alerting_rule *r, const struct series *s)
 {
-    struct alert_finder f = {.rule = r};
-    map_each (struct rule_alert, a, &r->alerts) {
-        for (size_t i = 0; i < a->labels->count; i++) {
-            uint64_t name = xxh64(labels_name_at(a->labels, i));
-            if (!map_find(&f.names, name, map_eq_any, NULL))
-                map_insert(&f.names, name, a);
-        }
-    }
-    return f;
-}
-
-static void finder_done(struct alert_finder *f)
-{
-    map_done(&f->names);
-    buf_done(&f->labels);
-}
-
-static struct rule_alert *find_alert(struct alert_finder *f, const struct series *s)
-{
-    buf_clear(&f->labels);
-    for (size_t i = 0; i < s->label_count; i++) {
-        if (map_find(&f->names, xxh64(s->labels[i].name), map_eq_any, NULL))
-            buf_put(&f->labels, str_from(&s->labels[i], sizeof(struct label)));
-    }
-    const struct label *own = (const struct label *)f->labels.p;
-    return alerting_find(f->rule, alert_id(own, f->labels.n / sizeof(*own)));
+    return alerting_find(r, alert_id(s->labels, s->label_count));
 }
 
 static time_ns resumed_active_at(const struct alerting_rule *r, const struct rule_alert *a,
@@ -235,20 +203,56 @@ static void check_alert(const struct alerting_rule *r, struct rule_alert *a, tim
         a->check = is_later_episode ? ALERT_CHECK_DISPUTED : ALERT_CHECK_NONE;
         return;
     }
-    a->check = ALERT_CHECK_RESUMED;
+    // A storage that lags may still return the episode before, whose time must not count.
+    bool is_earlier_episode = add_saturated(active_at, r->rule.group->interval) < a->active_at;
+    a->check = is_earlier_episode ? ALERT_CHECK_NONE : ALERT_CHECK_RESUMED;
     if (is_later_episode && active_at > resumed_active_at(r, a, eval_at))
         set_active_at(r, a, active_at, eval_at);
+}
+
+// Returns a map with an item for the hash of each name.
+static struct map label_names_of(const struct alerting_rule *r)
+{
+    struct map names = {0};
+    map_each (struct rule_alert, a, &r->alerts) {
+        for (size_t i = 0; i < a->labels->count; i++) {
+            uint64_t name = xxh64(labels_name_at(a->labels, i));
+            if (!map_find(&names, name, map_eq_any, NULL))
+                map_insert(&names, name, a);
+        }
+    }
+    return names;
+}
+
+// A proxy may have added labels to what vmalert has written. Such a series may also be another
+// site's, so it only leaves the stored alert as it is.
+static void keep_relabeled(const struct alerting_rule *r, const struct query_result *result)
+{
+    defer(map_done) struct map names = label_names_of(r);
+    defer(buf_done) struct buf own = {0};
+    for (size_t i = 0; i < result->count; i++) {
+        const struct series *s = &result->series[i];
+        buf_clear(&own);
+        for (size_t k = 0; k < s->label_count; k++) {
+            if (map_find(&names, xxh64(s->labels[k].name), map_eq_any, NULL))
+                buf_put(&own, str_from(&s->labels[k], sizeof(struct label)));
+        }
+        struct rule_alert *a =
+            alerting_find(r, alert_id((const struct label *)own.p, own.n / sizeof(struct label)));
+        if (a && a->check == ALERT_CHECK_DUE && active_at_of(r, s) <= r->observed_until)
+            a->check = ALERT_CHECK_NONE;
+    }
 }
 
 void alerting_check_stored(struct alerting_rule *r, const struct query_result *result,
                            time_ns eval_at)
 {
-    defer(finder_done) struct alert_finder finder = finder_of(r);
     for (size_t i = 0; i < result->count && !result->is_partial; i++) {
-        struct rule_alert *a = find_alert(&finder, &result->series[i]);
+        struct rule_alert *a = find_alert(r, &result->series[i]);
         if (a && a->check == ALERT_CHECK_DUE)
             check_alert(r, a, active_at_of(r, &result->series[i]), eval_at);
     }
+    keep_relabeled(r, result);
     // An episode that remote read does not know begins with the first evaluation at the earliest.
     time_ns earliest = result->is_partial ? TIME_UNSET : add_saturated(r->restore_at, RESTORE_LEAD);
     map_each (struct rule_alert, a, &r->alerts) {
@@ -271,9 +275,8 @@ void alerting_credit_observed(struct alerting_rule *r, const struct query_result
 {
     // The last sample stands for the evaluation before this process's first.
     time_ns previous_ts = sub_saturated(queried_at + RESTORE_LEAD, r->rule.group->interval);
-    defer(finder_done) struct alert_finder finder = finder_of(r);
     for (size_t i = 0; i < result->count && !result->is_partial; i++) {
-        struct rule_alert *a = find_alert(&finder, &result->series[i]);
+        struct rule_alert *a = find_alert(r, &result->series[i]);
         double observed_s = result->series[i].samples[0].value;
         if (!a || a->check != ALERT_CHECK_RESUMED ||
             !(observed_s >= 0 && observed_s < OBSERVED_S_MAX))

@@ -86,6 +86,33 @@ static void time_that_no_replica_has_observed_does_not_count(struct storage *st)
     site_expect_at(s, 22, "Busy", "F");
 }
 
+static void the_time_of_an_alert_with_more_labels_does_not_count(struct storage *st)
+{
+    struct site *s =
+        storage_open(st, "groups: [{name: g, rules: [{alert: Busy, expr: load > 0, for: 100s}, "
+                         "{alert: Busy, expr: steady, for: 1h, labels: {site: b}}]}]");
+    storage_scrape(st, "steady", "1x90");
+    storage_scrape(st, "load", "0x10 1x9 0x20");
+    site_start(s, 0, READ);
+    site_run_to(s, 12);
+    site_stop(s, 0);
+    site_run_to(s, 15);
+    site_start(s, 0, READ);
+    site_expect_at(s, 30, "Busy", "");
+}
+
+static void nor_does_that_of_an_earlier_spike(struct storage *st)
+{
+    struct site *s = be_away(st, ALONE, "1x8 0x2 1x9 0x20", 7, 7);
+    st->loses_writes = true;
+    site_start(s, 0, READ);
+    site_run_to(s, 12);
+    site_stop(s, 0);
+    site_run_to(s, 15);
+    site_start(s, 0, READ);
+    site_expect_at(s, 30, "Busy", "");
+}
+
 static void a_late_response_is_not_misled_by_own_writes(struct storage *st)
 {
     struct site *s = be_away(st, PAIR, "1x5 0x10 1x9 0x20", 5, 15);
@@ -223,6 +250,8 @@ void run_veto_scene(uint64_t seed)
         a_late_response_is_not_misled_by_own_writes,
         replicas_that_stop_in_turn_page_on_time,
         time_that_no_replica_has_observed_does_not_count,
+        the_time_of_an_alert_with_more_labels_does_not_count,
+        nor_does_that_of_an_earlier_spike,
         downtime_does_not_count,
         a_label_that_the_storage_adds_resets_nothing,
         failed_writes_reset_nothing,
