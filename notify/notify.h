@@ -240,8 +240,8 @@ struct notify_cluster { // standalone.h has the one of a process without gossip
     bool (*is_caught_up)(void *owner, struct waiter *w);
     // When this process last continued after a pause or isolation; 0: never.
     mono_ns (*woke_at)(void *owner);
-    // Returns whether most peers are unreachable, or have not sent their alerts since they were.
-    bool (*is_isolated)(void *owner);
+    // Returns whether most peers are unreachable, or were less than `period` ago.
+    bool (*was_isolated_within)(void *owner, dur_ns period);
     // Returns whether this peer became isolated after that time. If so, is_caught_up then tries the
     // unreachable peers.
     bool (*seeks_peers)(void *owner, mono_ns network_worked_at);

@@ -16,7 +16,7 @@ static dur_ns no_time(UNUSED void *owner)
     return 0;
 }
 
-static bool never(UNUSED void *owner)
+static bool has_peers(UNUSED void *owner)
 {
     return false;
 }
@@ -24,6 +24,11 @@ static bool never(UNUSED void *owner)
 static bool is_caught_up(UNUSED void *owner, UNUSED struct waiter *w)
 {
     return true;
+}
+
+static bool was_isolated_within(UNUSED void *owner, UNUSED dur_ns period)
+{
+    return false;
 }
 
 static bool seeks_peers(UNUSED void *owner, UNUSED mono_ns network_worked_at)
@@ -36,9 +41,9 @@ const struct notify_cluster NOTIFY_STANDALONE = {
     .position = position,
     .stale_send_window = no_time,
     .health_delay = no_time,
-    .has_peers = never,
-    .is_isolated = never,
+    .has_peers = has_peers,
     .is_caught_up = is_caught_up,
     .woke_at = no_time,
+    .was_isolated_within = was_isolated_within,
     .seeks_peers = seeks_peers,
 };

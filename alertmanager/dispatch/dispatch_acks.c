@@ -132,7 +132,7 @@ static bool may_peers_disagree(const struct dispatcher *d, const struct alert *r
 {
     if (!alert_is_resolution(resolved)) // another peer may be getting the resends
         return alerts_reach(d->opt.alerts) == REACH_SOME;
-    if (!pipeline_is_isolated(d->opt.pipeline))
+    if (!pipeline_was_isolated_within(d->opt.pipeline, ALERT_EXCHANGE_TIME))
         return false;
     // A sender that has lost its network together with this peer resolves every alert. The
     // receivers are then unreachable too, so that nobody is sent that.
@@ -165,6 +165,34 @@ void dispatcher_end_ack_if_flushed(const struct dispatcher *d, const struct aler
     if (ack && ack->state == ACK_ACTIVE && ack_is_followed_by(ack, a) && dispatcher_is_loaded(d) &&
         search_outage(d, a).has_seen_resolution)
         end_ack(d, a);
+}
+
+static bool has_listed_since(const struct group *g, const struct alert *firing, time_ns since)
+{
+    const struct ledger_record *r;
+    for (size_t i = 0; (r = group_next_record(g, &i)) != NULL;) {
+        const struct ledger_episode *e = ledger_episode(r, labels_xxh64(firing->labels));
+        if (e->state == EPISODE_SENT && e->at >= since)
+            return true;
+    }
+    return false;
+}
+
+// An isolated peer that a receiver has accepted a notification from has not lost its network.
+void group_settle_doubts(const struct group *g, time_ns flush_began_at)
+{
+    const struct dispatcher *d = g->dispatcher;
+    for (size_t i = 0; i < g->entry_count; i++) {
+        const struct alert *a = g->entries[i]->alert;
+        const struct ack *ack = acks_find(d->opt.acks, a->labels);
+        if (!ack || !ack->doubted.resolved_at)
+            continue;
+        if (alert_is_resolution(a))
+            dispatcher_end_ack_if_flushed(d, a);
+        else if (pipeline_was_isolated_within(d->opt.pipeline, 0) &&
+                 has_listed_since(g, a, flush_began_at))
+            acks_confirm_resolution(d->opt.acks, ack);
+    }
 }
 
 // ---- changes -----------------------------------------------------------------------------------

@@ -81,7 +81,6 @@ static void drop_resolved(struct group *g, const struct group_flush *f)
         if (!alerts_is_over(opt->alerts, a, seen_at) || alert_changed_at(a, seen_at) > seen_at)
             continue;
         resolved_count++;
-        dispatcher_end_ack_if_flushed(g->dispatcher, a); // an isolated peer has waited for this
         if (is_needed(g, a))
             continue;
         finished_count++;
@@ -157,6 +156,7 @@ static void on_flushed(void *owner, const struct err *err)
         struct slice slice = slice_begin(opt->env, DEBTS_SLICE);
         group_share_debts(g, &slice);
     }
+    group_settle_doubts(g, f->began_at);
     rerouted_group_flushed(g, f->began_at);
     if (!g->rerouted && pipeline_is_settled(opt->pipeline))
         drop_resolved(g, f);

@@ -324,6 +324,7 @@ void flushes_init(struct dispatcher *d);
 // ---- dispatch_acks.c ---------------------------------------------------------------------------
 
 void group_end_ack(const struct group *g, const struct alert *resolved); // a flush has seen it
+void group_settle_doubts(const struct group *g, time_ns flush_began_at); // at that flush's end
 
 // ---- dispatch_debts.c --------------------------------------------------------------------------
 

@@ -355,31 +355,44 @@ static void update(struct acks *acks, struct ack next, time_ns step)
         env_timer_after(acks->opt.env, &acks->timer, 0);
 }
 
-static bool is_doubted_expiry(const struct ack *ack, const struct alert *a)
+// `resolved_at` is not the alert's endsAt, which a sender may backdate to before the last
+// notification.
+static void end_by_resolution(struct acks *acks, struct ack ack, time_ns resolved_at)
 {
-    return !alert_is_resolution(a) && a->ends_at.t == ack->doubted_end;
+    ack.state = ACK_RESOLVED;
+    ack.ends_at = MIN(ack.ends_at, resolved_at);
+    ack.author = (struct ack_author){0};
+    ack.comment = S("");
+    update(acks, ack, RESOLUTION_STEP);
+}
+
+// Returns the acknowledgement that was active when the alert resolved, or NULL.
+static struct ack *find_active(const struct acks *acks, const struct alert *resolved)
+{
+    struct ack *ack = find(acks, resolved->labels);
+    time_ns end = resolved->ends_at.t;
+    return ack && ack->state == ACK_ACTIVE && ack->starts_at <= end && end < ack->ends_at ? ack
+                                                                                          : NULL;
 }
 
 void acks_resolve(struct acks *acks, const struct alert *resolved)
 {
-    const struct ack *active = find(acks, resolved->labels);
-    if (!active || active->state != ACK_ACTIVE || resolved->ends_at.t < active->starts_at ||
-        active->ends_at <= resolved->ends_at.t || is_doubted_expiry(active, resolved))
-        return;
-    struct ack ended = *active;
-    ended.state = ACK_RESOLVED;
-    // Not its endsAt, which a sender may backdate to before the last notification.
-    ended.ends_at = MIN(active->ends_at, alert_changed_at(resolved, env_now(acks->opt.env)));
-    ended.author = (struct ack_author){0};
-    ended.comment = S("");
-    update(acks, ended, RESOLUTION_STEP);
+    const struct ack *ack = find_active(acks, resolved);
+    if (ack && (alert_is_resolution(resolved) || resolved->ends_at.t != ack->doubted.ends_at))
+        end_by_resolution(acks, *ack, alert_changed_at(resolved, env_now(acks->opt.env)));
 }
 
 void acks_doubt_end(struct acks *acks, const struct alert *resolved)
 {
-    struct ack *ack = find(acks, resolved->labels);
+    struct ack *ack = find_active(acks, resolved);
+    time_ns resolved_at = alert_is_resolution(resolved) ? alert_changed_at(resolved, TIME_MIN) : 0;
     if (ack)
-        ack->doubted_end = resolved->ends_at.t;
+        ack->doubted = (struct doubted_end){resolved->ends_at.t, resolved_at};
+}
+
+void acks_confirm_resolution(struct acks *acks, const struct ack *ack)
+{
+    end_by_resolution(acks, *ack, ack->doubted.resolved_at);
 }
 
 void acks_extend(struct acks *acks, const struct alert *a)
@@ -409,7 +422,7 @@ void acks_follow_return(struct acks *acks, const struct alert *known, const stru
     const struct ack *ack = find(acks, a->labels);
     if (!ack || !ack_covers(ack, known, TIME_MIN))
         return;
-    if (known->ends_at.t == ack->doubted_end) {
+    if (known->ends_at.t == ack->doubted.ends_at) {
         bool has_fired_throughout =
             a->is_replica && alert_changed_at(a, TIME_MIN) < known->ends_at.t;
         if (has_fired_throughout)

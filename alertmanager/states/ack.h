@@ -46,7 +46,10 @@ struct ack {
     struct ack_author author; // who made this version; for ACK_UNDONE, who undid it
     str comment;
     str record;
-    time_ns doubted_end; // see acks_doubt_end; neither stored nor gossiped
+    struct doubted_end {     // see acks_doubt_end; neither stored nor gossiped
+        time_ns ends_at;     // the alert's
+        time_ns resolved_at; // when its resolution arrived; 0 for an expiry
+    } doubted;
 };
 
 struct acks;
@@ -119,6 +122,7 @@ void acks_resolve(struct acks *acks, const struct alert *resolved);
 // acknowledgement. A later startsAt is a new outage, unless the alert has fired throughout at a
 // peer.
 void acks_doubt_end(struct acks *acks, const struct alert *resolved);
+void acks_confirm_resolution(struct acks *acks, const struct ack *ack); // the one in ack->doubted
 // Makes an active acknowledgement cover the alert's later startsAt.
 void acks_extend(struct acks *acks, const struct alert *a);
 // Call it when `a` replaces `known`, and fires again or has a later startsAt. The acknowledgement

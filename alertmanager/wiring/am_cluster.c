@@ -392,9 +392,9 @@ static mono_ns woke_at(void *owner)
     return cluster_woke_at(((struct am *)owner)->cluster);
 }
 
-static bool is_isolated(void *owner)
+static bool was_isolated_within(void *owner, dur_ns period)
 {
-    return cluster_was_isolated_within(((struct am *)owner)->cluster, ALERT_EXCHANGE_TIME);
+    return cluster_was_isolated_within(((struct am *)owner)->cluster, period);
 }
 
 static bool seeks_peers(void *owner, mono_ns network_worked_at)
@@ -421,7 +421,7 @@ struct notify_cluster am_notify_cluster(struct am *am)
         .stale_send_window = stale_send_window,
         .is_caught_up = is_caught_up,
         .woke_at = woke_at,
-        .is_isolated = is_isolated,
+        .was_isolated_within = was_isolated_within,
         .seeks_peers = seeks_peers,
     };
 }

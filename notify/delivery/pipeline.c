@@ -114,10 +114,10 @@ bool pipeline_has_peers(const struct pipeline *p)
     return c->has_peers(c->owner);
 }
 
-bool pipeline_is_isolated(const struct pipeline *p)
+bool pipeline_was_isolated_within(const struct pipeline *p, dur_ns period)
 {
     const struct notify_cluster *c = &p->opt.cluster;
-    return c->is_isolated(c->owner);
+    return c->was_isolated_within(c->owner, period);
 }
 
 dur_ns pipeline_stale_send_window(const struct pipeline *p)

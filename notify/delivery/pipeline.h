@@ -114,5 +114,5 @@ void pipeline_report_waits(struct pipeline *p, const struct notify_group *group,
 // These call the functions of notify_cluster with the same names.
 bool pipeline_is_settled(const struct pipeline *p);
 bool pipeline_has_peers(const struct pipeline *p);
-bool pipeline_is_isolated(const struct pipeline *p);
+bool pipeline_was_isolated_within(const struct pipeline *p, dur_ns period);
 dur_ns pipeline_stale_send_window(const struct pipeline *p);

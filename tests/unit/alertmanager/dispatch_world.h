@@ -122,7 +122,7 @@ static inline bool has_peers(void *owner)
     return ((struct world *)owner)->has_peers;
 }
 
-static inline bool is_isolated(void *owner)
+static inline bool was_isolated_within(void *owner, UNUSED dur_ns period)
 {
     return ((struct world *)owner)->is_isolated;
 }
@@ -243,7 +243,7 @@ static inline void world_init_with(struct world *w, const char *text, dur_ns sta
     cluster->owner = w;
     cluster->is_settled = is_settled;
     cluster->has_peers = has_peers;
-    cluster->is_isolated = is_isolated;
+    cluster->was_isolated_within = was_isolated_within;
     cluster->stale_send_window = old_news;
     w->pipeline = pipeline_new(&w->pipeline_options);
     w->options = (struct dispatcher_options){.env = &w->fake.env,

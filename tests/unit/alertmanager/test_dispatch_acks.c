@@ -150,6 +150,25 @@ static void an_isolated_peer_that_notifies_nobody_leaves_a_resolution_open(UNUSE
     }
 }
 
+static void an_isolated_peer_that_pages_again_has_a_new_outage(UNUSED void **state)
+{
+    for (int has_rejoined = 0; has_rejoined < 2; has_rejoined++) {
+        struct world w;
+        struct peer peers[2];
+        begin(&w, peers);
+        run_until(&w, 5);
+        w.is_isolated = true;
+        w.fails_until = TIME_MAX;
+        put(&w, "n=1", 0, 5);
+        run_until(&w, 50);
+        put(&w, "n=1", 0, 1000);
+        w.fails_until = 0;
+        w.is_isolated = !has_rejoined;
+        run_until(&w, 100);
+        end_with(&w, peers, has_rejoined);
+    }
+}
+
 static void an_undo_or_resolution_wins_against_later_returns(UNUSED void **state)
 {
     enum { NOTHING, UNDO, RESOLUTION };
@@ -178,6 +197,7 @@ int test_dispatch_acks(void)
         cmocka_unit_test(an_expiry_counts_only_while_all_peers_are_reachable),
         cmocka_unit_test(a_posted_resolution_counts_beside_an_unreachable_peer),
         cmocka_unit_test(an_isolated_peer_that_notifies_nobody_leaves_a_resolution_open),
+        cmocka_unit_test(an_isolated_peer_that_pages_again_has_a_new_outage),
         cmocka_unit_test(an_undo_or_resolution_wins_against_later_returns),
     };
     return run_group("dispatch_acks", tests);
