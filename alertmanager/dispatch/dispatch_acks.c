@@ -135,7 +135,7 @@ static bool may_peers_disagree(const struct dispatcher *d, const struct alert *r
     if (!pipeline_was_isolated_within(d->opt.pipeline, ALERT_EXCHANGE_TIME))
         return false;
     // A sender that has lost its network together with this peer resolves every alert. The
-    // receivers are then unreachable too, so that nobody is sent that.
+    // receivers are then unreachable too, so that no person is sent that.
     const struct page_search s = search_outage(d, resolved);
     return s.owes_resolved && !s.has_sent_resolved;
 }

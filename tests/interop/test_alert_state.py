@@ -20,7 +20,9 @@ class Exporter(mock_http.Server):
 
         class Handler(mock_http.Handler):
             def do_GET(self):
-                body = "".join(f'disk_used{{host="{k}"}} {v}\n' for k, v in exporter.used.items()).encode()
+                # With timestamps, a scrape that times out does not make the series stale and resolve their alerts.
+                now_ms = int(time.time() * 1000)
+                body = "".join(f'disk_used{{host="{k}"}} {v} {now_ms}\n' for k, v in exporter.used.items()).encode()
                 self.respond(200, body)
 
         super().__init__(Handler)

@@ -111,7 +111,7 @@ FAULTS = [
     Fault("new-resolution-ignored", "alertmanager/alerts/alert_update.c",
           "end <= last_resolved_at(u)", "h->resolved_at != TIME_UNSET"),
     Fault("ack-outlives-resolution", "alertmanager/states/ack.c",
-          "if (!active || active->state != ACK_ACTIVE ||", "if (true ||"),
+          "update(acks, ack, RESOLUTION_STEP);", "(void)acks;"),
     Fault("ack-expires-late", "alertmanager/api/api_acks.c",
           "add_saturated(now, duration);", "add_saturated(now, duration + DUR_SECONDS(20));"),
     Fault("ack-not-undone", "alertmanager/states/ack.c",
