@@ -22,6 +22,15 @@ tests:
   metricsql_expr_test:
   - {expr: 'ALERTS', eval_time: 45m, exp_samples: []}
 
+- name: stray errors of rules are not reported
+  interval: 1m
+  input_series:
+  - {series: 'vmalert_alerting_rules_errors_total{job="va", instance="a", group="g", id="1"}', values: "0x2 1x40"}
+  - {series: 'vmalert_alerting_rules_errors_total{job="va", instance="a", group="g", id="2"}', values: "0x6 1x40"}
+  - {series: 'vmalert_recording_rules_errors_total{job="va", instance="a", group="g", id="3"}', values: "0x10 1x3 2x3 3x30"}
+  metricsql_expr_test:
+  - {expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 40m, exp_samples: []}
+
 - name: each trouble is told
   interval: 1m
   input_series:

@@ -16,6 +16,7 @@ alertmanager:
       group_by: [alertname]
       routes:
       - {matchers: [alertname="Watchdog"], receiver: heartbeat, group_wait: 0s, group_interval: 1m, repeat_interval: 1m}
+      - {matchers: [severity="none"], receiver: none} # helper alerts, such as InfoInhibitor
       # Either receiver may be the one that fails.
       - {matchers: [alertname=~"AlertmanagerReceiverFails|TocsinFileUnusable"], receiver: chat, continue: true}
       - {matchers: [severity=~"warning|info"], receiver: chat}
@@ -27,6 +28,7 @@ alertmanager:
       webhook_configs: [{url_file: /etc/receivers/chat}]
     - name: heartbeat
       webhook_configs: [{url_file: /etc/receivers/heartbeat, send_resolved: false}]
+    - name: none
 vmalert:
   replicas: 2
   externalURL: https://vmalert.example.org

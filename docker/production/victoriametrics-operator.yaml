@@ -10,6 +10,7 @@ stringData:
       group_by: [alertname]
       routes:
       - {matchers: [alertname="Watchdog"], receiver: heartbeat, group_wait: 0s, group_interval: 1m, repeat_interval: 1m}
+      - {matchers: [severity="none"], receiver: none} # helper alerts, such as InfoInhibitor
       # Either receiver may be the one that fails.
       - {matchers: [alertname=~"AlertmanagerReceiverFails|TocsinFileUnusable"], receiver: chat, continue: true}
       - {matchers: [severity=~"warning|info"], receiver: chat}
@@ -21,6 +22,7 @@ stringData:
       webhook_configs: [{url_file: /etc/vm/secrets/receivers/chat}]
     - name: heartbeat
       webhook_configs: [{url_file: /etc/vm/secrets/receivers/heartbeat, send_resolved: false}]
+    - name: none
 ---
 # The operator rejects Tocsin's own keys in the main file.
 apiVersion: v1

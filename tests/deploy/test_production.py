@@ -59,9 +59,11 @@ class Production(unittest.TestCase):
         self.assertEqual(request("GET", self.am, "/api/v2/troubles").json(), [])
         self.assertRegex(request("GET", self.am, "/api/v2/status").text, "send_resolved_when_muted: true")
         request("POST", self.am, "/api/v2/alerts", [
+            alert("InfoInhibitor", severity="none"), alert("Watchdog", severity="none"),
             alert("Outage"), alert("Slow", severity="warning"), alert("AlertmanagerReceiverFails", severity="critical")])
-        self.sink.wait(4)
+        self.sink.wait(5)
         self.assertCountEqual([(m.peer, *m.names) for m in self.sink.find()], [
+            ("heartbeat", "Watchdog"),
             ("pager", "Outage"), ("chat", "Slow"), ("pager", "AlertmanagerReceiverFails"), ("chat", "AlertmanagerReceiverFails")])
 
     def check_vmalert(self, arguments):
@@ -71,7 +73,7 @@ class Production(unittest.TestCase):
         arguments = [re.sub(r"http://victoria-metrics:8428|\$\(DATASOURCE\)", f"http://{source.address}", a) for a in arguments]
         address = self.start("vmalert", arguments, "-httpListenAddr", f"-notifier.url=http://{self.am}",
                              "-evaluationInterval=1s", "-rule.evalDelay=0s")
-        self.sink.wait(1, name="Watchdog", peer="heartbeat")
+        wait_for("vmalert's Watchdog", lambda: len(request("GET", self.am, "/api/v2/alerts?receiver=heartbeat").json()) == 2)
 
         def health():
             groups = request("GET", address, "/api/v1/rules").json()["data"]["groups"]

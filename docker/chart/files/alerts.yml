@@ -108,15 +108,16 @@ groups:
 
 - name: vmalert
   rules:
-  - alert: VmalertRuleFails
+  - alert: VmalertRuleFails # a rule counts from its third error, so that stray errors do not add up
     expr: >-
-      sum by (job, instance, group) (increase(vmalert_alerting_rules_errors_total[5m])
-      or increase(vmalert_recording_rules_errors_total[5m])) > 0
+      sum by (job, instance, group) (
+      increase(vmalert_alerting_rules_errors_total[5m]) > 0 and increase(vmalert_alerting_rules_errors_total[15m]) > 2.5
+      or increase(vmalert_recording_rules_errors_total[5m]) > 0 and increase(vmalert_recording_rules_errors_total[15m]) > 2.5)
     for: 10m # longer than the window, or the restart of a peer would be enough
     labels: {severity: critical}
     annotations:
       summary: "Rules of {{ $labels.group }} cannot be evaluated by {{ $labels.instance }}"
-      description: "The web UI shows which rules fail, and why. Firing alerts are resent, but no new alert can fire."
+      description: "The web UI shows which rules fail, and why. Their firing alerts are resent, but they can start no new ones."
   - alert: VmalertEvaluationsMissed
     expr: sum by (job, instance, group) (increase(vmalert_iteration_missed_total[5m])) > 0
     for: 10m

@@ -4,6 +4,7 @@ route:
   group_by: [alertname]
   routes:
   - {matchers: [alertname="Watchdog"], receiver: heartbeat, group_wait: 0s, group_interval: 1m, repeat_interval: 1m}
+  - {matchers: [severity="none"], receiver: none} # helper alerts, such as InfoInhibitor
   # Either receiver may be the one that fails.
   - {matchers: [alertname=~"AlertmanagerReceiverFails|TocsinFileUnusable"], receiver: chat, continue: true}
   - {matchers: [severity=~"warning|info"], receiver: chat}
@@ -15,3 +16,4 @@ receivers:
   webhook_configs: [{url_file: /etc/alertmanager/receivers/chat}]
 - name: heartbeat
   webhook_configs: [{url_file: /etc/alertmanager/receivers/heartbeat, send_resolved: false}]
+- name: none
