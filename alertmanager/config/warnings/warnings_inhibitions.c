@@ -19,13 +19,24 @@ static bool matches_all_alerts(struct warner *w, struct terms terms)
     return condition_implies(&named, terms, &w->steps[WARNING_BROAD_INHIBITION]);
 }
 
+// A rule without a source is the usual way to hide a helper alert, such as InfoInhibitor.
+static bool hides_named_alerts(struct terms source, struct terms target)
+{
+    for (size_t i = 0; source.count == 0 && i < target.count; i++) {
+        const struct term *t = &target.items[i];
+        if (t->kind == TERM_ONE_OF && str_eq(t->matcher->name, S("alertname")))
+            return true;
+    }
+    return false;
+}
+
 static void warn_if_broad(struct warner *w, const struct config_rule *rule, struct terms source,
                           struct terms target)
 {
     // Alerts that match both sides do not inhibit each other, so a rule whose sides both match all
     // alerts has no effect.
     bool targets_all = matches_all_alerts(w, target);
-    if (targets_all == matches_all_alerts(w, source))
+    if (targets_all == matches_all_alerts(w, source) || hides_named_alerts(source, target))
         return;
     warner_add(w, (struct warning){
                       .check = WARNING_BROAD_INHIBITION,

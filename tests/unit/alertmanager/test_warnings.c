@@ -383,6 +383,8 @@ static void inhibition_rules_are_checked(UNUSED void **state)
         {"source_matchers: [x=1], target_match_re: {y: .*}", "broad-inhibition inhibit_rules[0]"},
         {"source_matchers: [x=1], target_matchers: [alertname=~.+], equal: []",
          "broad-inhibition inhibit_rules[0]"},
+        {"target_matchers: [alertname=InfoInhibitor]", ""},
+        {"target_matchers: [alertname!=Watchdog]", "broad-inhibition inhibit_rules[0]"},
         {"target_matchers: [x=1]", "broad-inhibition inhibit_rules[0]"},
         {"source_matchers: [x=1, x=2]", "impossible-matchers inhibit_rules[0]"},
         {"target_matchers: [x=1, x=2], equal: [y]", "impossible-matchers inhibit_rules[0]"},
