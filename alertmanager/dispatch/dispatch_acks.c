@@ -182,6 +182,8 @@ static bool has_listed_since(const struct group *g, const struct alert *firing, 
 void group_settle_doubts(const struct group *g, time_ns flush_began_at)
 {
     const struct dispatcher *d = g->dispatcher;
+    if (!pipeline_was_isolated_within(d->opt.pipeline, ACK_DURATION_MAX)) // so it has no doubts
+        return;
     for (size_t i = 0; i < g->entry_count; i++) {
         const struct alert *a = g->entries[i]->alert;
         const struct ack *ack = acks_find(d->opt.acks, a->labels);

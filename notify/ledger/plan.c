@@ -220,9 +220,9 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
 {
     plan->counts[a->role]++;
     found->sent_count += e->state == EPISODE_SENT;
-    bool is_imminent = a->awaits_page && !a->is_acknowledged;
-    found->has_unlisted_firing |=
-        a->mute == MUTE_NONE && (is_imminent || is_withheld_from_incident(a, e));
+    if (in->group->has_wait && a->mute == MUTE_NONE)
+        found->has_unlisted_firing |=
+            (a->awaits_page && !a->is_acknowledged) || is_withheld_from_incident(a, e);
     plan->acknowledged_count += a->is_acknowledged;
     if (is_repeated(a)) {
         found->may_repeat = true;

@@ -122,9 +122,9 @@ static inline bool has_peers(void *owner)
     return ((struct world *)owner)->has_peers;
 }
 
-static inline bool was_isolated_within(void *owner, UNUSED dur_ns period)
+static inline bool was_isolated_within(void *owner, dur_ns period)
 {
-    return ((struct world *)owner)->is_isolated;
+    return ((struct world *)owner)->is_isolated || period > DUR_HOURS(1);
 }
 
 static inline bool is_settled(void *owner)
