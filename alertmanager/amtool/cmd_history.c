@@ -7,7 +7,7 @@
 #include "base/core/controls.h"
 
 #define RANGE_DEFAULT DUR_DAYS(1)
-#define FIXED_PARAMS  6 // from, to, receiver, the kind "gap", limit, cursor
+#define FIXED_PARAMS  7 // from, to, receiver, the kind "gap", limit, cursor, places
 
 struct history_request {
     struct client client;
@@ -184,6 +184,8 @@ bool cmd_history_query(struct amtool *t, struct err *err)
         args_add_param(&q.query, "kind", t->history.kinds.items[i]);
     if (t->history.kinds.count > 0)
         args_add_param(&q.query, "kind", S("gap"));
+    if (output_of(t).has_names)
+        args_add_param(&q.query, "places", S("true"));
     if (!fetch_pages(&q, &fetched, &last, err))
         return false;
 

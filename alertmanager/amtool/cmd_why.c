@@ -4,10 +4,13 @@
 #include "alertmanager/amtool/args.h"
 #include "alertmanager/amtool/cells.h"
 #include "alertmanager/amtool/client.h"
+#include "alertmanager/amtool/names.h"
 
 static struct url_params query_params(struct amtool *t)
 {
-    struct url_params p = args_filters(t, 1);
+    struct url_params p = args_filters(t, 2);
+    if (output_of(t).has_names)
+        args_add_param(&p, "places", S("true"));
     if (t->alerts.receiver.n)
         args_add_param(&p, "receiver", t->alerts.receiver);
     return p;
@@ -16,7 +19,7 @@ static struct url_params query_params(struct amtool *t)
 static void put_alert_cell(struct buf *text, const struct output *o, const json *alert)
 {
     defer(buf_done) struct buf labels = {0};
-    buf_put_alert_labels(&labels, member(alert, "labels"));
+    buf_put_alert_name(&labels, member(alert, "labels"), member(alert, "place"));
     cell_put_data(text, o, buf_str(&labels));
 }
 
@@ -33,6 +36,10 @@ static bool is_shared(const json *label, const json *alerts)
 static void put_short_alert_cell(struct buf *text, const struct output *o, const json *alert,
                                  const json *alerts)
 {
+    if (member(alert, "place")) {
+        put_alert_cell(text, o, alert);
+        return;
+    }
     defer(buf_done) struct buf cell = {0};
     const json *labels = member(alert, "labels"), *name = member(labels, "alertname");
     size_t count = 0;

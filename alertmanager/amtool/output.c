@@ -1,20 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/amtool/output.h"
 
-#include "alertmanager/alerts/severity.h"
 #include "alertmanager/amtool/cells.h"
+#include "alertmanager/amtool/names.h"
 #include "alertmanager/amtool/table.h"
 #include "alertmanager/config/overlay_silence.h"
 #include "base/env/env.h"
 #include "base/model/matcher.h"
+#include "base/model/severity.h"
 
 struct output output_of(const struct amtool *t)
 {
     enum output_kind kind = str_eq(t->output, S("json"))       ? OUTPUT_JSON
                             : str_eq(t->output, S("extended")) ? OUTPUT_EXTENDED
                                                                : OUTPUT_SIMPLE;
-    return (struct output){kind, t->date_format, t->world->has_colours, t->world->is_terminal,
-                           t->world->columns};
+    return (struct output){kind,
+                           t->date_format,
+                           t->world->has_colours,
+                           t->world->is_terminal,
+                           t->world->columns,
+                           kind == OUTPUT_SIMPLE && t->world->is_terminal};
 }
 
 struct json_list json_list_of(const json *array, struct arena *mem)
@@ -74,7 +79,7 @@ static enum paint paint_of_alert(const json *v)
     return PAINTS[severity_of(member_text(labels, "severity"), member_text(labels, "priority"))];
 }
 
-static void put_alert_row(struct buf *text, const struct output *o, const json *v)
+static void put_alert_row(struct buf *text, const struct output *o, const json *v, const str *name)
 {
     size_t from = text->n;
     if (o->kind == OUTPUT_EXTENDED) {
@@ -84,7 +89,7 @@ static void put_alert_row(struct buf *text, const struct output *o, const json *
         cell_put_time(text, o, v, "endsAt");
         cell_put(text, o, member_text(v, "generatorURL"));
     } else {
-        cell_put(text, o, json_str(json_get(member(v, "labels"), S("alertname"))));
+        cell_put(text, o, name ? *name : json_str(json_get(member(v, "labels"), S("alertname"))));
         cell_put_time(text, o, v, "startsAt");
         cell_put(text, o, json_str(json_get(member(v, "annotations"), S("summary"))));
     }
@@ -104,8 +109,10 @@ void output_alerts(struct buf *out, const struct output *o, struct json_list *al
     buf_put(&text, o->kind == OUTPUT_EXTENDED
                        ? S("Labels\tAnnotations\tStarts At\tEnds At\tGenerator URL\tState\t\n")
                        : S("Alertname\tStarts At\tSummary\tState\t\n"));
+    defer(arena_done) struct arena mem = {0};
+    const str *names = o->has_names ? names_of(alerts, &mem) : NULL;
     for (size_t i = 0; i < alerts->count; i++)
-        put_alert_row(&text, o, alerts->items[i]);
+        put_alert_row(&text, o, alerts->items[i], names ? &names[i] : NULL);
     cells_put_table(out, o, buf_str(&text));
 }
 

@@ -12,6 +12,7 @@ struct output {
     bool has_colours;
     bool escapes_controls; // Control codes in cells are escaped.
     size_t columns;        // amtool_world.columns
+    bool has_names; // Alerts have their short names (names.h). Scripts get what they always got.
 };
 
 struct output output_of(const struct amtool *t); // reads --output and --date.format

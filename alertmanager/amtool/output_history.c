@@ -2,6 +2,7 @@
 // The tables of amtool history. The members of each kind of event are listed in
 // docs/reference/history.md.
 #include "alertmanager/amtool/cells.h"
+#include "alertmanager/amtool/names.h"
 #include "alertmanager/config/overlay_silence.h"
 #include "base/model/annotations.h"
 
@@ -123,7 +124,11 @@ static void describe_resolved(struct details *d)
 static void describe_muted(struct details *d)
 {
     add_text(d, "", "cause");
-    add_labels(d, "by ", member(d->event, "inhibitedBy"));
+    const json *source = member(d->event, "inhibitedBy");
+    if (d->o->has_names && member_text(source, "alertname").n > 0)
+        buf_put(begin_clause(d, "by "), member_text(source, "alertname"));
+    else
+        add_labels(d, "by ", source);
     add_text(d, "", "timeIntervals");
     add_author(d);
 }
@@ -203,8 +208,10 @@ static void put_details(struct buf *text, const struct output *o, const json *ev
 {
     struct details d = {.o = o, .event = event, .separator = ": "};
     buf_put(&d.text, member_text(event, "matchers"));
+    const json *place =
+        member(event, "place") ?: member(json_first(member(event, "alerts")), "place");
     if (d.text.n == 0)
-        buf_put_alert_labels(&d.text, member(event, "labels"));
+        buf_put_alert_name(&d.text, member(event, "labels"), place);
     kind->describe(&d);
     cell_put_data(text, o, buf_str(&d.text));
     buf_done(&d.text);

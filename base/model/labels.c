@@ -334,6 +334,21 @@ size_t label_sort_unique(struct label *labels, size_t count)
     return kept;
 }
 
+struct label_view label_view_of(const struct labels *l, struct arena *mem)
+{
+    size_t count = l ? l->count : 0;
+    struct label *items = arena_array(mem, struct label, count);
+    for (size_t i = 0; i < count; i++)
+        items[i] = (struct label){labels_name_at(l, i), labels_value_at(l, i)};
+    return (struct label_view){items, count};
+}
+
+str label_view_value(struct label_view view, str name)
+{
+    const struct label *l = label_find(view.items, view.count, name);
+    return l ? l->value : S("");
+}
+
 const struct label *label_find(const struct label *labels, size_t count, str name)
 {
     for (size_t i = 0; i < count; i++) {

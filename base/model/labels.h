@@ -112,6 +112,14 @@ size_t label_sort_unique(struct label *labels, size_t count);
 // A linear search.
 const struct label *label_find(const struct label *labels, size_t count, str name);
 
+struct label_view { // borrowed
+    const struct label *items;
+    size_t count;
+};
+
+struct label_view label_view_of(const struct labels *l, struct arena *mem); // NULL: empty
+str label_view_value(struct label_view view, str name);                     // absent: empty
+
 // ---- hashes and formatting (upstream: common/model, prometheus/labels) --------------------------
 
 // The API's "fingerprint": FNV-1a 64 over name 0xff value 0xff …, sorted by name.

@@ -8,9 +8,9 @@
 //
 // Thread: core. Memory: CARD_BYTES, plus CARD_BYTES_PER_ALERT for each alert.
 #pragma once
-#include "alertmanager/alerts/severity.h"
 #include "alertmanager/api/pages/pages.h"
 #include "base/core/heap.h"
+#include "base/model/severity.h"
 
 #define CARD_BYTES           600 // memory per card, including its rows and labels
 #define CARD_BYTES_PER_ALERT 32

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "alertmanager/alerts/severity.h"
+#include "base/model/severity.h"
 
 str severity_str(enum severity s)
 {
