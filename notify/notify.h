@@ -424,6 +424,7 @@ struct notify_context {
     // Counts the fields that could not be rendered (texts.h), by receiver, integration, field and
     // template. May be NULL.
     struct metric_family *failed_texts;
+    bool are_messages_readable; // colours then follow the severity
     str external_url;
     str user_agent;                    // "Alertmanager/0.35.0"
     const struct aws_environment *aws; // the AWS environment variables; may be NULL

@@ -31,6 +31,19 @@ str truncate_runes(str s, size_t max, bool *ret_is_cut, struct arena *mem)
     return out.n ? buf_str(&out) : S("");
 }
 
+str truncate_middle(str s, size_t max, struct arena *mem)
+{
+    bool is_cut;
+    truncate_runes(s, max, &is_cut, mem);
+    if (!is_cut)
+        return s;
+    size_t end = s.n - max / 3;
+    while (((uint8_t)str_at(s, end) & 0xC0) == 0x80)
+        end++;
+    str head = truncate_runes(s, max - max / 3, &is_cut, mem), tail = str_skip(s, end);
+    return arena_printf(mem, "%.*s%.*s", STR(head), STR(tail));
+}
+
 str truncate_bytes(str s, size_t max, bool *ret_is_cut, struct arena *mem)
 {
     *ret_is_cut = s.n > max;
@@ -59,4 +72,30 @@ str truncate_to_line(str s, struct arena *mem)
         buf_put_rune(&out, is_control(rune) ? ' ' : rune);
     }
     return found ? str_trim_unicode(buf_str(&out)) : s;
+}
+
+// Ten parts, which is the most that AWS delivers.
+#define SMS_SEPTETS_MAX 1530
+#define SMS_UTF16_MAX   630
+
+// Returns more than a message can have for a character outside the alphabet.
+static size_t septets_of(uint32_t rune, str bytes)
+{
+    if (str_contains(S("^{}\\[~]|€"), bytes))
+        return 2;
+    bool is_basic = (rune >= ' ' && rune <= 'z' && rune != '`') ||
+                    str_contains(S("\n\r£¥èéùìòÇØøÅåΔΦΓΛΩΠΨΣΘΞÆæßÉ¤¡ÄÖÑÜ§¿äöñüà"), bytes);
+    return is_basic ? 1 : SMS_SEPTETS_MAX + 1;
+}
+
+str truncate_to_sms(str s)
+{
+    for (size_t end = 0, width, septets = 0, units = 0; end < s.n; end += width) {
+        uint32_t rune = utf8_decode(str_skip(s, end), &width);
+        septets += septets_of(rune, str_slice(s, end, end + width));
+        units += rune > 0xffff ? 2 : 1;
+        if (septets > SMS_SEPTETS_MAX && units > SMS_UTF16_MAX)
+            return str_slice(s, 0, end);
+    }
+    return s;
 }

@@ -39,6 +39,7 @@ const struct readable_field READABLE_FIELDS[] = {
     FIELD_AT(MATTERMOST, mattermost, title, own.title, "plain.title"),
     FIELD_AT(MATTERMOST, mattermost, fallback, own.fallback, "plain.title"),
     FIELD_AT(MATTERMOST, mattermost, text, own.text, "mattermost.text"),
+    FIELD_AT(MATTERMOST, mattermost, color, own.color, "color"),
     FIELD(MSTEAMS, msteams, title, "plain.title"),
     FIELD(MSTEAMS, msteams, summary, "plain.title"),
     FIELD(MSTEAMS, msteams, text, "msteams.text"),
@@ -52,9 +53,11 @@ const struct readable_field READABLE_FIELDS[] = {
     FIELD(PUSHOVER, pushover, message, "pushover.text"),
     FIELD(ROCKETCHAT, rocketchat, title, "plain.title"),
     FIELD(ROCKETCHAT, rocketchat, text, "rocketchat.text"),
+    FIELD(ROCKETCHAT, rocketchat, color, "color"),
     FIELD(SLACK, slack, title, "slack.title"),
     FIELD(SLACK, slack, fallback, "slack.title"),
     FIELD(SLACK, slack, text, "slack.text"),
+    FIELD(SLACK, slack, color, "color"),
     FIELD(SNS, sns, subject, "sns.title"),
     FIELD(SNS, sns, message, "sns.text"),
     FIELD(TELEGRAM, telegram, message, "telegram.html"),
@@ -109,8 +112,11 @@ static void add_text_part(struct email_conf *c)
         c->text = S(CALL("plain.text"));
 }
 
+// Gmail begins a new thread when the subject changes after its tag.
 static void replace_subject(struct email_conf *c, str subject)
 {
+    if (c->threading.is_enabled && subject.p != EMAIL_USUAL_SUBJECT.p)
+        subject = S(CALL("email.thread"));
     for (size_t i = 0; i < c->headers.count; i++) {
         if (c->headers.items[i].value.p == EMAIL_USUAL_SUBJECT.p)
             c->headers.items[i].value = subject;

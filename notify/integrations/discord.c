@@ -12,8 +12,9 @@
 #define TITLE_RUNES_MAX       256
 #define DESCRIPTION_RUNES_MAX 4096
 
-#define COLOR_FIRING   0x992d22
 #define COLOR_RESOLVED 0x2ecc71
+static const int COLORS[] = {
+    [SEVERITY_CRITICAL] = 0x992d22, [SEVERITY_WARNING] = 0xdaa038, [SEVERITY_INFO] = 0x439fe0};
 
 static void put_embed(struct notify_attempt *a, struct json_writer *w, str content)
 {
@@ -26,7 +27,8 @@ static void put_embed(struct notify_attempt *a, struct json_writer *w, str conte
     json_object_begin(w);
     json_member_str(w, "title", attempt_truncate(a, title, TITLE_RUNES_MAX, "title"));
     json_member_str(w, "description", text_main_fit(&a->texts, "message", conf->message, &fit));
-    json_member_i64(w, "color", attempt_is_resolved(a) ? COLOR_RESOLVED : COLOR_FIRING);
+    json_member_i64(w, "color",
+                    attempt_is_resolved(a) ? COLOR_RESOLVED : COLORS[attempt_severity(a)]);
     json_object_end(w);
 }
 

@@ -3,8 +3,10 @@
 
 #include "notify/integrations/common/teams.h"
 
-#define COLOR_FIRING   S("8C1A1A")
 #define COLOR_RESOLVED S("2DC72D")
+static const str COLORS[] = {[SEVERITY_CRITICAL] = S_INIT("8C1A1A"),
+                             [SEVERITY_WARNING] = S_INIT("DAA038"),
+                             [SEVERITY_INFO] = S_INIT("439FE0")};
 
 static void put_message(struct notify_attempt *a, const struct teams_message *m, str text)
 {
@@ -15,7 +17,8 @@ static void put_message(struct notify_attempt *a, const struct teams_message *m,
     json_member_str(&w, "title", m->title);
     json_member_str(&w, "summary", m->summary);
     json_member_str(&w, "text", text);
-    json_member_str(&w, "themeColor", attempt_is_resolved(a) ? COLOR_RESOLVED : COLOR_FIRING);
+    json_member_str(&w, "themeColor",
+                    attempt_is_resolved(a) ? COLOR_RESOLVED : COLORS[attempt_severity(a)]);
     json_object_end(&w);
 }
 

@@ -3,6 +3,10 @@
 
 #include "notify/integrations/common/teams.h"
 
+static const str COLORS[] = {[SEVERITY_CRITICAL] = S_INIT("Attention"),
+                             [SEVERITY_WARNING] = S_INIT("Warning"),
+                             [SEVERITY_INFO] = S_INIT("Accent")};
+
 static void put_text_block(struct json_writer *w, str text, str heading_color)
 {
     json_object_begin(w);
@@ -27,7 +31,7 @@ static void put_card(struct notify_attempt *a, struct json_writer *w, str title,
     json_member_str(w, "type", S("AdaptiveCard"));
     json_member_str(w, "version", S("1.2"));
     json_member_array(w, "body");
-    put_text_block(w, title, attempt_is_resolved(a) ? S("Good") : S("Attention"));
+    put_text_block(w, title, attempt_is_resolved(a) ? S("Good") : COLORS[attempt_severity(a)]);
     put_text_block(w, text, S(""));
     json_array_end(w);
     json_member_object(w, "msteams");

@@ -3,6 +3,7 @@
 
 #include "base/model/annotations.h"
 #include "base/model/matcher.h"
+#include "base/model/place.h"
 #include "base/text/web/url.h"
 #include "notify/notify.h"
 #include "notify/templates/markup.h"
@@ -11,9 +12,12 @@
 #define NAMES_MAX          16 // distinct alert names that a silence can cover
 #define NAMES_SHOWN_MAX    2
 #define PLACES_MAX         3
+#define GROUP_LABELS_MAX   4 // more, as with `group_by: [...]`, are no selection
 #define NOTES_MAX          5
 #define LINKS_MAX          6
-#define DESCRIBED_ROWS_MAX 3 // in a longer list, an alert with a summary has no description
+#define GROUP_RUNES_MAX    72  // leaves room for any tag in a title
+#define TITLE_RUNES        102 // for the headline and the place, beside a usual tag
+#define HEADLINE_RUNES_MIN 40
 #define HEADLINE_RUNES_MAX 64
 #define WORD_RUNES_MAX     40
 
@@ -22,11 +26,11 @@
 #define DESCRIPTION "description message"
 #define RUNBOOK     "runbook_url runbook"
 #define DASHBOARD   "dashboard_url dashboard"
-#define WORKLOAD    "deployment statefulset daemonset job_name persistentvolumeclaim"
 
 struct ranking { // the alerts of one status; new ones come first, and then the more severe
     const struct tpldata_alert *top[BRIEF_ROWS_MAX];
     size_t ranks[BRIEF_ROWS_MAX];
+    struct place *places; // parallel to `top`
     size_t count, new_count;
 };
 
@@ -38,6 +42,7 @@ struct brief_survey {
     // The rest is about the subject.
     const struct ranking *subject;
     const struct tpldata_alert *worst;
+    struct place place;               // of `worst`
     struct tplkv labels, annotations; // shared
     struct gotime began, ended;
     str names[NAMES_MAX + 1]; // one more shows that there are too many
@@ -61,9 +66,10 @@ static bool has_resolved(const struct tpldata_alert *a)
 
 // ---- the survey --------------------------------------------------------------------------------
 
-static const char *const SEVERITIES[] = {"critical page emergency fatal disaster p1",
-                                         "error high major p2", "warning warn medium p3",
-                                         "minor low info p4 p5"};
+static const char *const SEVERITY_WORDS[] = {"critical page emergency fatal disaster p1",
+                                             "error high major p2", "warning warn medium p3",
+                                             "minor low info p4 p5"};
+#define SEVERITY_RANKS (ARRAY_LEN(SEVERITY_WORDS) + 1)
 
 static size_t severity_rank(const struct tpldata_alert *a)
 {
@@ -71,14 +77,15 @@ static size_t severity_rank(const struct tpldata_alert *a)
     struct buf lower = {.p = bytes, .cap = sizeof(bytes), .max = sizeof(bytes)};
     buf_put_lower(&lower, str_slice(tplkv_get(&a->labels, S("severity")), 0, sizeof(bytes) - 1));
     size_t rank = 0;
-    while (rank < ARRAY_LEN(SEVERITIES) && !str_is_one_of(buf_str(&lower), SEVERITIES[rank]))
+    while (rank < ARRAY_LEN(SEVERITY_WORDS) &&
+           !str_is_one_of(buf_str(&lower), SEVERITY_WORDS[rank]))
         rank++;
     return rank;
 }
 
 static void rank_alert(struct ranking *r, const struct tpldata_alert *a, size_t severity)
 {
-    size_t rank = a->is_known * (ARRAY_LEN(SEVERITIES) + 1) + severity;
+    size_t rank = a->is_known * SEVERITY_RANKS + severity;
     size_t at = MIN(r->count, (size_t)BRIEF_ROWS_MAX - 1);
     r->new_count += !a->is_known;
     if (r->count++ >= BRIEF_ROWS_MAX && r->ranks[at] <= rank)
@@ -121,6 +128,33 @@ static void note_name(struct brief_survey *s, const struct tpldata_alert *a)
         s->names[s->name_count++] = name;
 }
 
+static struct label_view view_of(const struct tplkv *kv)
+{
+    return (struct label_view){kv->items, kv->count};
+}
+
+static struct place place_of_alert(const struct tpldata_alert *a)
+{
+    return place_of(view_of(&a->labels), view_of(&a->annotations));
+}
+
+static size_t top_count(const struct ranking *r)
+{
+    return MIN(r->count, (size_t)BRIEF_ROWS_MAX);
+}
+
+static void survey_places(struct brief_survey *s, struct arena *mem)
+{
+    size_t firing = top_count(&s->firing), count = firing + top_count(&s->resolved);
+    struct place *places = arena_array(mem, struct place, count + 1);
+    for (size_t i = 0; i < count; i++)
+        places[i] = place_of_alert(i < firing ? s->firing.top[i] : s->resolved.top[i - firing]);
+    places_distinguish(places, count);
+    s->firing.places = places;
+    s->resolved.places = places + firing;
+    s->place = s->subject->count == 1 ? s->subject->places[0] : place_of_alert(s->worst);
+}
+
 static void survey_subject(struct brief_survey *s, struct arena *mem)
 {
     s->labels = copy_of(&s->worst->labels, mem);
@@ -128,7 +162,8 @@ static void survey_subject(struct brief_survey *s, struct arena *mem)
     s->began = s->worst->starts_at;
     s->ended = s->worst->ends_at;
     note_name(s, s->worst);
-    note_name(s, s->subject->top[0] ?: s->worst);
+    for (size_t i = 0; i < top_count(s->subject); i++)
+        note_name(s, s->subject->top[i]);
     for (size_t i = 0; i < s->data->alert_count; i++) {
         const struct tpldata_alert *a = &s->data->alerts[i];
         if (has_resolved(a) != has_resolved(s->worst))
@@ -155,7 +190,7 @@ const struct brief_survey *brief_survey(const struct tpldata *d, time_ns now,
     for (size_t i = 0, worst_rank = SIZE_MAX; i < d->alert_count; i++) {
         const struct tpldata_alert *a = &d->alerts[i];
         size_t severity = severity_rank(a);
-        size_t rank = 2 * (has_resolved(a) * (ARRAY_LEN(SEVERITIES) + 1) + severity) + a->is_known;
+        size_t rank = 2 * (has_resolved(a) * SEVERITY_RANKS + severity) + a->is_known;
         rank_alert(has_resolved(a) ? &s->resolved : &s->firing, a, severity);
         if (rank < worst_rank) {
             worst_rank = rank;
@@ -164,6 +199,7 @@ const struct brief_survey *brief_survey(const struct tpldata *d, time_ns now,
     }
     s->subject = s->firing.count ? &s->firing : &s->resolved;
     survey_subject(s, mem);
+    survey_places(s, mem);
     return s;
 }
 
@@ -242,6 +278,20 @@ static str label_words(const struct maker *m, const struct tplkv *kv, const stru
     return line(m, buf_str(&out));
 }
 
+static str shared_label_words(const struct maker *m)
+{
+    const struct brief_survey *s = m->s;
+    if (!m->room.has_labels && first_of(&s->worst->annotations, DESCRIPTION).n > 0)
+        return S("");
+    struct label *kept = arena_array(m->mem, struct label, s->labels.count);
+    size_t count = 0;
+    for (size_t i = 0; i < s->labels.count; i++) {
+        if (!place_is_scrape_label(&s->place, &s->labels.items[i]))
+            kept[count++] = s->labels.items[i];
+    }
+    return label_words(m, &(struct tplkv){kept, count}, &(struct tplkv){0});
+}
+
 static str name_words(const struct maker *m)
 {
     const struct brief_survey *s = m->s;
@@ -255,48 +305,73 @@ static str name_words(const struct maker *m)
     return buf_str(&out);
 }
 
-static bool has_word(str text, str word)
+static bool is_shared(const struct maker *m, const struct label *l)
 {
-    size_t at = str_find_str(text, word);
-    return at != STR_NONE && (at == 0 || !char_is_alnum(str_at(text, at - 1))) &&
-           !char_is_alnum(str_at(text, at + word.n));
+    return str_eq(tplkv_get(&m->s->labels, l->name), l->value);
 }
 
-// The namespace and pod are those of the exporter if its series have none of their own.
-static bool names_exporter(const struct tplkv *labels)
+// Kubernetes' names often differ only at their ends, so a long one loses its middle.
+static void put_place_label(const struct maker *m, const struct place *p, const struct label *l,
+                            size_t runes_max, struct buf *out)
 {
-    str job = first_of(labels, "job");
-    return (str_ends(job, S("exporter")) || str_eq(job, S("kube-state-metrics"))) &&
-           str_contains(first_of(labels, "pod"), job);
+    struct buf text = {.mem = m->mem};
+    buf_put_place_label(&text, p, l);
+    buf_put(out, out->n ? S(", ") : S(""));
+    buf_put(out, truncate_to_line(truncate_middle(buf_str(&text), runes_max, m->mem), m->mem));
 }
 
-// Returns where the subject is, from wide to narrow, as far as the headline does not say it.
-static str place_words(const struct maker *m, str headline)
+static str own_place_words(const struct maker *m, const struct place *p)
 {
-    const struct tplkv *labels = &m->s->labels, *group = &m->s->data->group_labels;
-    // Beside a namespace, `instance` and `job` usually name the exporter.
-    bool is_kubernetes = first_of(labels, "namespace").n > 0;
-    str places[2 * PLACES_MAX + 1] = {
-        first_of(labels, "cluster environment env region datacenter site"),
-        first_of(labels, "namespace service app"),
-        first_of(labels, is_kubernetes ? WORKLOAD " pod node" : "host hostname node instance job")};
-    if (names_exporter(labels) && first_of(labels, WORKLOAD).n == 0) {
-        places[1] = first_of(labels, "node instance");
-        places[2] = first_of(labels, "mountpoint device");
-    }
-    size_t count = PLACES_MAX;
-    // With more group labels than that, as with `group_by: [...]`, they are no selection.
-    for (size_t i = 0; group->count <= PLACES_MAX + 1 && i < group->count; i++) {
-        if (!str_is_one_of(group->items[i].name, "alertname severity job"))
-            places[count++] = group->items[i].value;
-    }
     struct buf out = {.mem = m->mem};
-    for (size_t i = 0, shown = 0; i < count && shown < PLACES_MAX; i++) {
-        str place = line_within(m, places[i], WORD_RUNES_MAX);
-        if (place.n && !has_word(headline, place) && !has_word(buf_str(&out), place))
-            buf_printf(&out, "%s%.*s", shown++ ? ", " : "", STR(place));
+    for (size_t i = 0; i < p->count; i++) {
+        if (!is_shared(m, p->chosen[i]))
+            put_place_label(m, p, p->chosen[i], m->room.text_runes / 4, &out);
     }
     return buf_str(&out);
+}
+
+static bool may_fill(const struct place *p, const struct label *group_label)
+{
+    for (size_t i = 0; i < p->count; i++) {
+        if (str_eq(p->chosen[i]->value, group_label->value))
+            return false;
+    }
+    return !str_is_one_of(group_label->name, "alertname severity job") &&
+           !place_is_scrape_label(p, group_label);
+}
+
+// Returns where the subject is, as far as the headline does not say it.
+static str place_words(const struct maker *m, str headline)
+{
+    const struct place *p = &m->s->place;
+    const struct tplkv *group = &m->s->data->group_labels;
+    struct buf out = {.mem = m->mem};
+    size_t group_count = group->count <= GROUP_LABELS_MAX ? group->count : 0;
+    for (size_t i = 0, shown = 0; i < p->count + group_count; i++) {
+        const struct label *l = i < p->count ? p->chosen[i] : &group->items[i - p->count];
+        bool is_wanted = i < p->count ? is_shared(m, l) : shown < PLACES_MAX && may_fill(p, l);
+        if (is_wanted && !place_is_mentioned(headline, l->value)) {
+            put_place_label(m, p, l, WORD_RUNES_MAX, &out);
+            shown++;
+        }
+    }
+    return buf_str(&out);
+}
+
+// Names the group by its labels alone, so the result is the same in all its notifications.
+static str group_words(const struct maker *m)
+{
+    const struct tplkv *group = &m->s->data->group_labels;
+    const struct place p = place_of(view_of(group), (struct label_view){0});
+    struct buf out = {.mem = m->mem};
+    buf_put(&out, tplkv_get(group, S("alertname")));
+    for (size_t i = 0; i < p.count; i++)
+        put_place_label(m, &p, p.chosen[i], WORD_RUNES_MAX, &out);
+    for (size_t i = 0; i < group->count && out.n < GROUP_RUNES_MAX; i++) {
+        if (may_fill(&p, &group->items[i]))
+            put_place_label(m, &p, &group->items[i], WORD_RUNES_MAX, &out);
+    }
+    return line_within(m, buf_str(&out), GROUP_RUNES_MAX);
 }
 
 // Returns the shared annotations that have no place of their own, and are not meant for programs.
@@ -400,18 +475,36 @@ static str own_value(const struct tplkv *kv, const struct tplkv *shared, const c
     return str_eq(value, first_of(shared, names)) ? S("") : value;
 }
 
-static struct brief_row make_row(const struct maker *m, const struct ranking *r,
-                                 const struct tpldata_alert *a)
+// Many public rules end their description with a line that has all labels.
+static str without_label_dump(str text)
 {
+    size_t dump = str_find_str(text, S("map["));
+    str before, last_line;
+    bool is_last_line = dump != STR_NONE && str_find(str_skip(text, dump), '\n') == STR_NONE;
+    return is_last_line && str_cut_last(text, '\n', &before, &last_line) ? before : text;
+}
+
+static bool is_described(const struct maker *m, const struct ranking *r, size_t row)
+{
+    size_t severity = r->ranks[row] % SEVERITY_RANKS, ahead = 0;
+    for (size_t i = 0; i < MIN(r->count, m->room.rows); i++)
+        ahead += r->ranks[i] % SEVERITY_RANKS < severity + (i < row);
+    return ahead < m->room.described;
+}
+
+static struct brief_row make_row(const struct maker *m, const struct ranking *r, size_t i)
+{
+    const struct tpldata_alert *a = r->top[i];
     const struct brief_survey *s = m->s;
     struct brief_row row = {
         .name = line(m, own_value(&a->labels, &s->labels, "alertname")),
+        .place = own_place_words(m, &r->places[i]),
         .labels = label_words(m, &a->labels, &s->labels),
         .url = alert_url(m, a),
         .duration = time_between(m, &a->starts_at, has_resolved(a) ? &a->ends_at : &s->now),
         .is_new = !a->is_known && r->new_count < r->count,
     };
-    if (row.name.n + row.labels.n == 0)
+    if (row.name.n + row.place.n == 0)
         row.name = line(m, first_of(&a->labels, "alertname"));
     if (has_resolved(a)) {
         row.recovery_value = line(m, first_of(&a->annotations, RECOVERY_VALUE_ANNOTATION));
@@ -419,8 +512,9 @@ static struct brief_row make_row(const struct maker *m, const struct ranking *r,
     }
     row.acknowledged_by = line(m, str_c(a->acknowledged_by));
     row.summary = line(m, own_value(&a->annotations, &s->annotations, SUMMARY));
-    if (row.summary.n == 0 || r->count <= DESCRIBED_ROWS_MAX)
-        row.description = line(m, own_value(&a->annotations, &s->annotations, DESCRIPTION));
+    if (row.summary.n == 0 || is_described(m, r, i))
+        row.description =
+            line(m, without_label_dump(own_value(&a->annotations, &s->annotations, DESCRIPTION)));
     row.runbook_url = fitting_url(m, a, own_value(&a->annotations, &s->annotations, RUNBOOK));
     return row;
 }
@@ -434,7 +528,7 @@ static struct brief_list make_list(const struct maker *m, const struct ranking *
     list.unlisted_count = r->count - list.row_count;
     list.rows = arena_array(m->mem, struct brief_row, list.row_count);
     for (size_t i = 0; i < list.row_count; i++)
-        list.rows[i] = make_row(m, r, r->top[i]);
+        list.rows[i] = make_row(m, r, i);
     return list;
 }
 
@@ -451,8 +545,24 @@ static void describe_firing(const struct maker *m, struct brief *b)
         b->unanswered_for = duration_words(s->data->escalation_wait, m->mem);
     else if (b->count == 1)
         b->acknowledged_by = line(m, str_c(s->worst->acknowledged_by));
-    if (b->summary.n)
-        b->headline = cut(m, str_trim_right(b->summary, '.'), HEADLINE_RUNES_MAX);
+}
+
+// Many public rules end each summary with "(instance …)", even if that is an exporter's address.
+static str without_instance(const struct maker *m, str summary)
+{
+    str end = arena_printf(m->mem, " (instance %.*s)", STR(first_of(&m->s->labels, "instance")));
+    return str_ends(summary, end) ? str_slice(summary, 0, summary.n - end.n) : summary;
+}
+
+// A long place shortens the headline, which the text repeats.
+static void make_title(const struct maker *m, struct brief *b)
+{
+    bool has_summary = b->firing.count > 0 && b->summary.n > 0;
+    str text = has_summary ? str_trim_right(without_instance(m, b->summary), '.') : b->names;
+    size_t place_bytes = place_words(m, cut(m, text, HEADLINE_RUNES_MAX)).n;
+    size_t room = TITLE_RUNES - MIN(place_bytes, (size_t)TITLE_RUNES - HEADLINE_RUNES_MIN);
+    b->headline = cut(m, text, MIN(room, (size_t)HEADLINE_RUNES_MAX));
+    b->place = place_words(m, b->headline);
 }
 
 const struct brief *brief_make(const struct brief_survey *s, struct brief_room room,
@@ -465,15 +575,16 @@ const struct brief *brief_make(const struct brief_survey *s, struct brief_room r
         .data = s->data,
         .is_resolved = str_eq(s->data->status, S("resolved")),
         .severity = line_within(&m, first_of(&s->worst->labels, "severity"), WORD_RUNES_MAX / 2),
+        .level = severity_str(tpldata_severity(s->data)),
         .names = name_words(&m),
+        .group = group_words(&m),
         .summary = line(&m, first_of(&s->annotations, SUMMARY)),
-        .labels = label_words(&m, &s->labels, &(struct tplkv){0}),
+        .labels = shared_label_words(&m),
         .began = time_words(&m, s->began),
         .count = s->subject->count,
         .firing = make_list(&m, &s->firing),
         .resolved = make_list(&m, &s->resolved),
     };
-    b->headline = cut(&m, b->names, HEADLINE_RUNES_MAX);
     if (b->firing.count > 0) {
         describe_firing(&m, b);
     } else {
@@ -482,7 +593,7 @@ const struct brief *brief_make(const struct brief_survey *s, struct brief_room r
         b->recovery_value =
             b->count == 1 ? line(&m, first_of(&s->annotations, RECOVERY_VALUE_ANNOTATION)) : S("");
     }
-    b->place = place_words(&m, b->headline);
+    make_title(&m, b);
     make_links(&m, b);
     return b;
 }

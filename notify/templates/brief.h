@@ -12,8 +12,10 @@
 
 struct brief_room {
     size_t rows;       // listed alerts of each status; at most BRIEF_ROWS_MAX
+    size_t described;  // of those, the most severe have their descriptions
     size_t text_runes; // of a description; other texts get half
     size_t url_bytes;  // a longer link leads to the alert's page instead
+    bool has_labels;   // also beside descriptions
 };
 
 struct brief_link {
@@ -21,7 +23,7 @@ struct brief_link {
 };
 
 struct brief_row {
-    str name, labels, summary, description, runbook_url; // empty if the subject shares it
+    str name, place, labels, summary, description, runbook_url; // empty if the subject shares it
     str url, duration, recovery_value, acknowledged_by;
     bool is_new; // and others are not
 };
@@ -34,7 +36,7 @@ struct brief_list {
 struct brief {
     const struct tpldata *data;
     bool is_resolved, is_over, is_reminder;
-    str severity, names, headline, place, summary, description, labels;
+    str severity, level, names, group, headline, place, summary, description, labels;
     str began, ended, duration, recovery_value, acknowledged_by;
     str unanswered_for, fallback_reason;
     size_t count; // of the subject

@@ -2,6 +2,7 @@
 #include "notify/templates/markup.h"
 
 #include "base/core/utf8.h"
+#include "notify/truncate.h"
 
 // A span of a draft is SPAN_BEGIN text SPAN_END if bold, or SPAN_BEGIN label SPAN_URL url SPAN_END.
 #define SPAN_BEGIN '\x02'
@@ -24,6 +25,7 @@ struct markup {
     const char *separated; // from the next character, by a zero-width space
     bool has_blocks;       // the start of a line can make a list or a heading
     bool links_urls;       // a URL in the text becomes a link, because escaping would break it
+    bool is_sms;
 };
 
 #define MARKDOWN                                                                                   \
@@ -35,10 +37,11 @@ struct markup {
 static const struct markup MARKUPS[] = {
     // Some services find HTML or Markdown's links even in plain text.
     {"plain", .link = "$t: $u", .separated = "<]"},
+    {"sms", .link = "$t: $u", .separated = "<]", .is_sms = true},
     {"html", .bold = "<b>$t</b>", .link = "<a href=\"$u\">$t</a>", .as_entity = "&<>\""},
     {"markdown", MARKDOWN, .line_break = "  \n", .as_entity = "&<>", .backslashed = "\\`*~[]|$"},
-    {"teams", MARKDOWN, .line_break = "\n\n", .as_entity = "&<>", .backslashed = "\\`*~[]",
-     .separated = "{"},
+    // Teams' phone apps decode no entity, and remove a backslash reliably only before * and _.
+    {"teams", MARKDOWN, .line_break = "\n\n", .backslashed = "*", .separated = "{<]&~\\"},
     {"discord", MARKDOWN, .backslashed = "\\`*~[]|<>"},
     {"slack", .bold = "*$t*", .link = "<$u|$t>", .as_entity = "&<>", .replaced_at_edge = "*_~`",
      .links_urls = true},
@@ -83,6 +86,11 @@ const struct markup *markup_find(str name, struct err *err)
 bool markup_escapes_html(const struct markup *m)
 {
     return is_in('<', m->as_entity);
+}
+
+bool markup_can_carry(const struct markup *m, str output)
+{
+    return !m->is_sms || truncate_to_sms(output).n == output.n;
 }
 
 static size_t scheme_bytes(str url)
@@ -140,6 +148,16 @@ static bool is_url_char(char c) // it ends a link in no markup
     return char_is_alnum(c) || char_is_one_of(c, URL_PUNCTUATION);
 }
 
+static void put_encoded_url(struct buf *out, str url)
+{
+    for (size_t i = 0, kept = ipv6_origin_bytes(url); i < url.n; i++) {
+        if (i < kept || is_url_char(url.p[i]))
+            buf_put_c(out, url.p[i]);
+        else
+            buf_printf(out, "%%%02X", (uint8_t)url.p[i]);
+    }
+}
+
 void markup_draft_link(struct buf *draft, str label, str url)
 {
     if (!markup_is_web_url(url)) {
@@ -149,12 +167,7 @@ void markup_draft_link(struct buf *draft, str label, str url)
     buf_put_c(draft, SPAN_BEGIN);
     put_without_controls(draft, label, false);
     buf_put_c(draft, SPAN_URL);
-    for (size_t i = 0, kept = ipv6_origin_bytes(url); i < url.n; i++) {
-        if (i < kept || is_url_char(url.p[i]))
-            buf_put_c(draft, url.p[i]);
-        else
-            buf_printf(draft, "%%%02X", (uint8_t)url.p[i]);
-    }
+    put_encoded_url(draft, url);
     buf_put_c(draft, SPAN_END);
 }
 
@@ -173,18 +186,59 @@ static str substitute_of(char c)
     return str_skip(SUBSTITUTES[i], 1);
 }
 
+static bool begins_entity(str after_ampersand)
+{
+    size_t end = str_at(after_ampersand, 0) == '#';
+    while (char_is_alnum(str_at(after_ampersand, end)))
+        end++;
+    return str_at(after_ampersand, end) == ';';
+}
+
 // A mail address or "a < b" stays as it is, so that it can be copied.
 static bool needs_separator(const struct markup *m, bool follows_word, char c, str rest)
 {
     char next = str_at(rest, 0);
     if (c == '@')
         return !follows_word || str_starts(rest, S("everyone")) || str_starts(rest, S("here"));
-    return is_in(c, m->separated) && (c == ']' ? next == '(' : !char_is_one_of(next, " ="));
+    if (!is_in(c, m->separated))
+        return false;
+    switch (c) {
+    case ']':
+        return next == '(' || (next == ':' && m->has_blocks); // a link, or its definition
+    case '~':
+        return next == '~';
+    case '&':
+        return begins_entity(rest);
+    case '\\':
+        return !char_is_alnum(next) && next != ' ';
+    default:
+        return !char_is_one_of(next, " =");
+    }
+}
+
+// Writes the ASCII form of the sign that the text begins with, and returns the sign's length or 0.
+// These are the signs of readable.tmpl, any of which would halve the room in an SMS.
+static size_t put_ascii_sign(struct buf *out, str text)
+{
+    static const char *const SIGNS[][2] = {{"·", "-"}, {"–", "-"},  {"•", "*"},
+                                           {"×", "x"}, {"✓", "OK"}, {"…", "..."}};
+    for (size_t i = 0; i < ARRAY_LEN(SIGNS); i++) {
+        if (str_starts(text, str_c(SIGNS[i][0]))) {
+            buf_put(out, str_c(SIGNS[i][1]));
+            return strlen(SIGNS[i][0]);
+        }
+    }
+    return 0;
 }
 
 static void put_escaped(struct buf *out, const struct markup *m, str text)
 {
     for (size_t i = 0; i < text.n; i++) {
+        size_t sign_bytes = m->is_sms ? put_ascii_sign(out, str_skip(text, i)) : 0;
+        if (sign_bytes > 0) {
+            i += sign_bytes - 1;
+            continue;
+        }
         char c = text.p[i];
         bool follows_word = i > 0 && char_is_alnum(text.p[i - 1]);
         bool is_edge = !follows_word || !char_is_alnum(str_at(text, i + 1)) || is_in(c, "*`");
@@ -230,29 +284,71 @@ static void put_pattern(struct buf *out, const struct markup *m, const char *pat
     }
 }
 
-// Returns the URL that the text begins with, without the punctuation of its sentence.
-static str leading_url(str text)
+// Returns the URL that the text begins with, without the punctuation of its sentence. It ends at a
+// bracket that it has not opened, or at the quote that stands `before` it. Scripts without spaces
+// end it too; their UTF-8 begins with 0xe0 or more.
+static str leading_url(str text, char before)
 {
     size_t host = scheme_bytes(text), end = host;
-    while (host > 0 && is_url_char(str_at(text, end)))
-        end++;
-    while (end > host && char_is_one_of(text.p[end - 1], ".,;:?"))
+    char closing = before == '<' ? '|' : is_in(before, "\"'*") ? before : ' ';
+    for (int depth = 0; host > 0 && end < text.n; end++) {
+        char c = text.p[end];
+        depth += is_in(c, "([{") - is_in(c, ")]}");
+        if (depth < 0 || (depth == 0 && (c == closing || is_in(c, "<>`"))) || c == ' ' ||
+            (uint8_t)c >= 0xe0)
+            break;
+    }
+    while (end > host && char_is_one_of(text.p[end - 1], ".,;:?!"))
         end--;
     return str_slice(text, 0, end > host ? end : 0);
 }
 
+// Where the service finds links itself, it too would end one at a bracket that is not encoded.
+static void put_found_url(struct buf *out, const struct markup *m, str url)
+{
+    defer(buf_done) struct buf encoded = {0}, label = {0};
+    put_encoded_url(&encoded, url);
+    if (!m->links_urls) {
+        put_escaped(out, m, buf_str(&encoded));
+        return;
+    }
+    size_t plain = ipv6_origin_bytes(url);
+    while (is_url_char(str_at(url, plain)))
+        plain++;
+    // Discord shows no link whose label has a scheme.
+    buf_put(&label, str_slice(url, scheme_bytes(url), plain));
+    buf_put(&label, plain < url.n ? S("…") : S(""));
+    if (str_ends(buf_str(out), S("!"))) // the link would be an image
+        buf_put(out, ZERO_WIDTH_SPACE);
+    put_pattern(out, m, m->link, buf_str(&label), buf_str(&encoded));
+}
+
+// Returns the rest of Slack's <URL> or <URL|label>, or nothing if the text does not begin with it.
+static str slack_link_tail(str after_url)
+{
+    size_t end = str_find_any(after_url, 0, "<>");
+    bool is_tail = is_in(str_at(after_url, 0), "|>") && str_at(after_url, end) == '>';
+    return str_slice(after_url, 0, is_tail ? end + 1 : 0);
+}
+
+// A link always shows its address, so that a label's value cannot disguise one.
 static void put_text(struct buf *out, const struct markup *m, str text)
 {
     size_t done = 0;
-    for (size_t i = 0; m->links_urls && i < text.n; i++) {
-        // After "!", a link would be an image.
-        str url = i == 0 || text.p[i - 1] == ' ' ? leading_url(str_skip(text, i)) : S("");
+    for (size_t i = 0; i < text.n; i = MAX(i + 1, done)) {
+        char before = i > done ? text.p[i - 1] : ' ';
+        str url = char_is_alnum(before) ? S("") : leading_url(str_skip(text, i), before);
         if (url.n == 0)
             continue;
-        put_pattern(out, m, m->text, str_slice(text, done, i), S(""));
-        // Discord shows no link whose label has a scheme.
-        put_pattern(out, m, m->link, str_skip(url, scheme_bytes(url)), url);
-        done = i + url.n;
+        str tail = before == '<' ? slack_link_tail(str_skip(text, i + url.n)) : S("");
+        // The label is escaped together with the text before it, or the two could form markup.
+        defer(buf_done) struct buf lead = {0};
+        buf_put(&lead, str_slice(text, done, i - (tail.n > 0)));
+        if (tail.n > 2)
+            buf_printf(&lead, "%.*s: ", (int)tail.n - 2, tail.p + 1);
+        put_pattern(out, m, m->text, buf_str(&lead), S(""));
+        put_found_url(out, m, url);
+        done = i + url.n + tail.n;
     }
     put_pattern(out, m, m->text, str_skip(text, done), S(""));
 }

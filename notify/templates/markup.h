@@ -13,7 +13,8 @@ struct markup;
 
 // Errors (NULL): ERR_NOT_FOUND, with the known names.
 const struct markup *markup_find(str name, struct err *err);
-bool markup_escapes_html(const struct markup *m); // its output must not be escaped again
+bool markup_escapes_html(const struct markup *m);          // its output must not be escaped again
+bool markup_can_carry(const struct markup *m, str output); // an SMS has a limit of its own
 
 bool markup_is_web_url(str url); // http or https, and without white space
 

@@ -11,16 +11,25 @@
 
 #define BYTES_PER_ROW 300 // of a text's limit, so that a chat gets a short list
 
-static const struct brief_room ROOMS[] = {{BRIEF_ROWS_MAX, 2000, 2000},
-                                          {20, 1000, 2000},
-                                          {10, 600, 2000},
-                                          {5, 400, 1000},
-                                          {3, 400, 500},
-                                          {3, 300, 250},
-                                          {3, 300, 100},
-                                          {2, 200, 100},
-                                          {1, 120, 100},
-                                          {1, 40, 60}};
+// Each is tried in turn, until the text fits.
+// clang-format off
+static const struct brief_room ROOMS[] = {
+    // rows          described       text  url   labels
+    {BRIEF_ROWS_MAX, BRIEF_ROWS_MAX, 2000, 2000, true},
+    {BRIEF_ROWS_MAX, BRIEF_ROWS_MAX, 2000, 2000, false},
+    {20,             20,             1000, 2000, false},
+    {10,             10,             600,  1000, false},
+    {10,             5,              600,  500,  false},
+    {5,              5,              600,  500,  false},
+    {5,              3,              600,  250,  false},
+    {3,              3,              400,  100,  false},
+    {3,              1,              400,  100,  false},
+    {2,              1,              300,  100,  false},
+    {1,              1,              200,  100,  false},
+    {1,              1,              120,  100,  false},
+    {1,              1,              40,   60,   false},
+};
+// clang-format on
 
 extern const struct asset NOTIFY_TEMPLATES[];
 
@@ -58,6 +67,7 @@ STRUCT_TYPE(LINK, "tocsin.Link");
 
 #define ROW_MEMBERS(X)                                                                             \
     TEXT(X, brief_row, Name, name)                                                                 \
+    TEXT(X, brief_row, Place, place)                                                               \
     TEXT(X, brief_row, Labels, labels)                                                             \
     TEXT(X, brief_row, Summary, summary)                                                           \
     TEXT(X, brief_row, Description, description)                                                   \
@@ -124,6 +134,8 @@ static const struct tpl_func LAYOUT_METHODS[] = {
     FLAG(X, brief, IsOver, is_over)                                                                \
     FLAG(X, brief, IsReminder, is_reminder)                                                        \
     TEXT(X, brief, Severity, severity)                                                             \
+    TEXT(X, brief, Level, level)                                                                   \
+    TEXT(X, brief, Group, group)                                                                   \
     TEXT(X, brief, Names, names)                                                                   \
     TEXT(X, brief, Headline, headline)                                                             \
     TEXT(X, brief, Place, place)                                                                   \
@@ -196,7 +208,7 @@ bool tplbrief_compose_title(TPL_ARGS)
     struct buf draft = {.mem = call->mem}, title = TPL_RESULT(call);
     const struct markup *markup = check_arguments(args, err);
     const struct brief *brief =
-        brief_make(survey(call), (struct brief_room){3, 400, 500}, call->mem);
+        brief_make(survey(call), (struct brief_room){3, 3, 400, 500, true}, call->mem);
     if (!markup || !tpl_call_execute(call, args[0].s, tpl_struct(&BRIEF, brief), markup_draft_text,
                                      &draft, err))
         return false;
@@ -209,7 +221,7 @@ static bool fits(struct buf *text, const struct markup *markup, str draft)
 {
     buf_clear(text);
     markup_put(text, markup, draft);
-    return !text->is_full;
+    return !text->is_full && markup_can_carry(markup, buf_str(text));
 }
 
 bool tplbrief_compose_text(TPL_ARGS)

@@ -11,11 +11,8 @@
 
 struct tplkv tplkv_from_labels(const struct labels *l, struct arena *mem)
 {
-    size_t count = l ? l->count : 0;
-    struct label *items = arena_array(mem, struct label, count);
-    for (size_t i = 0; i < count; i++)
-        items[i] = (struct label){labels_name_at(l, i), labels_value_at(l, i)};
-    return (struct tplkv){items, count};
+    const struct label_view view = label_view_of(l, mem);
+    return (struct tplkv){view.items, view.count};
 }
 
 static const struct label *kv_find(const struct tplkv *kv, str name)
@@ -562,4 +559,19 @@ struct tpl_value tpldata_plain_value(const struct tpldata *d)
 const struct tpldata *tpldata_of(const struct tpl_value *v)
 {
     return v->type == &DATA ? v->obj : NULL;
+}
+
+enum severity tpldata_severity(const struct tpldata *d)
+{
+    d = d->whole ?: d;
+    enum severity highest = SEVERITY_OTHER;
+    for (size_t i = 0; i < d->alert_count && highest != SEVERITY_CRITICAL; i++) {
+        const struct tplkv *labels = &d->alerts[i].labels;
+        if (str_eq(d->alerts[i].status, S("resolved")))
+            continue;
+        enum severity own =
+            severity_of(tplkv_get(labels, S("severity")), tplkv_get(labels, S("priority")));
+        highest = own == SEVERITY_OTHER ? SEVERITY_CRITICAL : MIN(highest, own);
+    }
+    return highest == SEVERITY_OTHER ? SEVERITY_CRITICAL : highest;
 }

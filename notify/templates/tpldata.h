@@ -6,6 +6,7 @@
 #pragma once
 #include "base/core/arena.h"
 #include "base/model/labels.h"
+#include "base/model/severity.h"
 #include "base/text/gotpl/gotpl.h"
 
 struct ack_link;
@@ -61,6 +62,10 @@ str tpldata_quote_receiver(str name, struct arena *mem);
 
 // Fills status, common_labels and common_annotations from the alerts.
 void tpldata_summarize(struct tpldata *d, struct arena *mem);
+
+// Returns the highest severity of the group's firing alerts, for a colour. One that is unknown
+// counts as critical.
+enum severity tpldata_severity(const struct tpldata *d);
 
 // Replaces d->alerts by a sorted copy, for a text that has no room for all alerts. Alerts that are
 // new to the destination come first, and within each kind firing ones come before resolved ones.

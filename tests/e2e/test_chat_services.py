@@ -58,7 +58,8 @@ class Matrix(Service):
 
     def read(self, url, authorization, body):
         is_event = re.fullmatch(r"/_matrix/client/v3/rooms/![^/]+/send/m\.room\.message/[\w-]+", url)
-        return body["body"] if is_event and authorization == "Bearer TOKEN" and body["msgtype"] == "m.text" else None
+        is_text = (body["msgtype"], body["m.mentions"]) == ("m.text", {})
+        return body["body"] if is_event and authorization == "Bearer TOKEN" and is_text else None
 
     def accept(self, url, text):
         if url.path in self.transactions:
@@ -150,19 +151,31 @@ class Recipes(unittest.TestCase):
             for service, am in servers.items():
                 wait_for(f"message {count} in {service.TITLE}", lambda: service.confirmed >= count, alive=[am])
 
-        notify([summarized("Disk", "db-1", "disk is full")], 1)
+        notify([summarized("Disk", "db-1", 'disk is full @room <users/all> <at user_id="all"></at>')], 1)
         notify([summarized("Disk", "db-1", "disk is full", ends_in=-0.01)], 2)
         for service in servers:
             service.request_times.clear()
         notify([summarized("Storm", f"db-{i}", "满" * (30000 if i == 0 else 400)) for i in range(60)], 3)
         for service, am in servers.items():
             with self.subTest(service.TITLE):
-                self.assertEqual(service.texts[:2], [f"Alert {s}\n[{s}] Disk db-1: disk is full" for s in ("firing", "resolved")])
-                counted = int(re.search(r"… and (\d+) more alerts$", service.texts[2])[1])
-                self.assertEqual(service.texts[2].count("[firing] Storm") + counted, 60)
+                self.assertRegex(service.texts[0], r"^Alert \[FIRING] disk is full.* · db-1\nDisk: disk is full")
+                self.assertRegex(service.texts[1], r"^Alert \[RESOLVED] Disk · db-1")
+                self.assertNotRegex(service.texts[0], "@room|<users/|<at ")
+                counted = int(re.search(r"… and (\d+) more firing", service.texts[2])[1])
+                self.assertEqual(service.texts[2].count("• db-") + counted, 60)
                 self.assertEqual(len(service.request_times), 1)
-                bytes_max = getattr(service, "MESSAGE_BYTES_MAX", service.BYTES_MAX)
-                self.assertGreater(len(service.texts[2].encode()), 0.85 * bytes_max)
+
+    def test_a_template_of_ones_own_fills_the_declared_size(self):
+        service = Ntfy(self)
+        service.is_limited = False
+        config = recipe(self.world, service.TITLE, service.address)
+        self.world.write("chat.tmpl", '{{ define "chat.text" }}{{ range .Alerts }}[{{ .Annotations.summary }}]{{ end }}{{ end }}')
+        am = self.world.alertmanager("a", config, cluster=False).start()
+        am.post_alerts([summarized("Storm", f"db-{i}", "满" * 100) for i in range(60)])
+        text, = wait_for("the message", lambda: service.texts, alive=[am])
+        self.assertEqual(text.count("[") + int(re.search(r"… and (\d+) more alerts$", text)[1]), 60)
+        self.assertEqual(len(service.request_times), 1)
+        self.assertGreater(len(text.encode()), 0.85 * service.MESSAGE_BYTES_MAX)
 
     def test_feishu_gets_at_most_five_requests_a_second(self):
         service = Feishu(self)

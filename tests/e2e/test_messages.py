@@ -12,8 +12,9 @@ import unittest
 import urllib.parse
 
 import browser
+import example_site
 import mock_http
-from harness import World, alert, request, wait_for
+from harness import World, alert, request, rfc3339, wait_for
 from mail_server import MailServer, make_certificate
 from night import silence
 from test_integrations import ANSWERS, dig
@@ -24,6 +25,8 @@ HOSTILE = ("@channel x@everyone <!here> <@U1> <at>Al</at> [~al] <a href='http://
 MARKDOWN, HTML, PLAIN = r"\[%s\]\((http[^ )]+)\)", r'<a href="(http[^"]+)"[^>]*>%s</a>', r"%s: (http\S+)"
 ATTACHMENT = "attachments.0.title", "attachments.0.text"
 CARD = "attachments.0.content.body.0.text", "attachments.0.content.body.1.text"
+THREADED = {"email": {"threading": {"enabled": True, "thread_by_date": "none"}}}
+SMS_SIGNS = str.maketrans("·×", "-x")
 
 # Integration and variant -> the places of title and text, their limits in characters and bytes, and the form of a link.
 FORMS = {
@@ -77,6 +80,10 @@ class Service(mock_http.Handler):
     do_GET = do_PUT = do_POST
 
 
+def as_in(form, text):
+    return text.translate(SMS_SIGNS) if form == "sns" else text
+
+
 class Message:
     def __init__(self, form, body):
         self.form, self.body = form, body
@@ -106,7 +113,7 @@ class Messages(unittest.TestCase):
         url, login = f"{self.url}/{form}/", {"http_config": {"authorization": {"credentials": "c"}}}
         return {
             "email": {"to": form + "@example.com", "from": "am@example.com", "smarthost": self.mail.address,
-                      "require_tls": False, "threading": {"enabled": True, "thread_by_date": "none"}},
+                      "require_tls": False},
             "jira": {"api_url": url + (variant or "2"), "project": "OPS", "issue_type": "Bug", **login},
             "opsgenie": {"api_url": url, "api_key": "k"},
             "pagerduty": {"url": url, "routing_key": "k"},
@@ -152,13 +159,13 @@ class Messages(unittest.TestCase):
 
     def expect(self, title, *texts, lacks=(), links=("Acknowledge", "Runbook", "Graph", "Silence"), but=""):
         """Waits for every form's message that has texts[0], and checks it."""
-        messages = {form: Message(form, self.body(form, texts[0])) for form in FORMS if form != but}
+        messages = {form: Message(form, self.body(form, as_in(form, texts[0]))) for form in FORMS if form != but}
         for form, m in messages.items():
             with self.subTest(form):
-                self.assertTrue(m.title.startswith(title), m.title)
+                self.assertTrue(m.title.startswith(as_in(form, title)), m.title)
                 self.assertLessEqual(len(m.raw_title), FORMS[form][2])
                 self.assertLessEqual(len(m.raw.encode()), FORMS[form][3])
-                self.assertEqual([text for text in texts if text not in m.title + m.text], [], m.text)
+                self.assertEqual([text for text in texts if as_in(form, text) not in m.title + m.text], [], m.text)
                 self.assertEqual([text for text in (*lacks, "tocsin_", "internal") if text in m.text], [], m.text)
                 self.assertEqual([name for name in links if not m.link(name)], [], m.raw)
         self.assertNotRegex(self.am.log(), "template failed|no room for all")
@@ -182,12 +189,12 @@ class Messages(unittest.TestCase):
 
     def test_fifty_alerts_show_what_differs_and_new_ones_first(self):
         self.start(*(self.payments(pod=f"p{i:02}") for i in range(50)))
-        for m in self.expect("[CRITICAL ×50] Payments", "×50", "pod=p00", lacks=["New"]).values():
+        for m in self.expect("[CRITICAL ×50] Payments", "×50", "p00", lacks=["New"]).values():
             self.assertEqual((m.text.count("times out"), m.text.count("cluster=prod-eu")), (1, 1), m.text)
-            self.assertEqual(m.text.count("pod=") + sum(map(int, re.findall(r"(\d+) more firing", m.text))), 50)
+            self.assertEqual(len(re.findall(r"\bp\d\d\b", m.text)) + sum(map(int, re.findall(r"(\d+) more firing", m.text))), 50)
         self.am.post_alerts([self.payments(pod="p07", ends_in=-1), self.payments(pod="zz")])
-        for m in self.expect("[CRITICAL ×50]", "zz", "New", "pod=p07", "resolved after 2").values():
-            self.assertLess(m.text.index("pod=zz"), m.text.index("pod=p00"))
+        for m in self.expect("[CRITICAL ×50]", "zz", "New", "p07", "resolved after 2").values():
+            self.assertLess(m.text.index("zz"), m.text.index("p00"))
 
     def test_ten_thousand_alerts(self):
         self.start()
@@ -209,8 +216,54 @@ class Messages(unittest.TestCase):
                     links=["Acknowledge", "Silence"])
 
     def test_the_title_names_the_node_instead_of_its_exporter(self):
-        self.start(self.payments(job="node-exporter", namespace="mon", pod="node-exporter-x7", instance="w3", mountpoint="/var"))
-        self.expect("[CRITICAL] Payments fails 31 % of requests · prod-eu, w3, /var", "PaymentErrors")
+        self.start(self.payments(job="node-exporter", namespace="mon", pod="node-exporter-x7", instance="w-3", mountpoint="/var"))
+        self.expect("[CRITICAL] Payments fails 31 % of requests · prod-eu, w-3, /var", "PaymentErrors")
+
+    def test_a_namespace_has_its_most_severe_description_and_no_scrape_labels(self):
+        self.start(*example_site.outage_of_the_shop(), group_by=["namespace"])
+        got = self.expect("[CRITICAL ×6] VolumeFilling, RequestsFailing, ", "×6", "data-orders-0 has 1.2% left",
+                          lacks=["uid=", "endpoint=", "10.42.0.9", "prometheus="])
+        self.assertIn("PodRestarting · cart-7d9f8b6c5-x2k4p, cart: A pod keeps restarting. – The container", got["discord"].text)
+
+    def test_colours_follow_the_highest_severity(self):
+        self.start()
+        for severity, colours in (("info", ("#439fe0", 0x439fe0, "439FE0", "Accent")), ("warning", ("warning", 0xdaa038, "DAA038", "Warning")),
+                                  ("page", ("danger", 0x992d22, "8C1A1A", "Attention"))):
+            self.am.post_alerts([self.payments(severity=severity)])
+            got = {form: m.body for form, m in self.expect("[" + severity.upper(), severity.upper()).items()}
+            self.assertEqual((*{got[form]["attachments"][0]["color"] for form in ("slack", "mattermost", "rocketchat")},
+                              got["discord"]["embeds"][0]["color"], got["msteams"]["themeColor"],
+                              got["msteamsv2"]["attachments"][0]["content"]["body"][0]["color"]), colours)
+
+    def test_a_thread_keeps_its_subject(self):
+        first, second = example_site.outage_of_the_shop()[:2]
+        self.start(own=THREADED, group_by=["namespace"])
+        for alerts, tag in (([first], "[CRITICAL]"), ([second], "[CRITICAL ×2]"),
+                            ([{**a, "endsAt": rfc3339()} for a in (first, second)], "[RESOLVED ×2]")):
+            self.am.post_alerts(alerts)
+            self.assertEqual(self.body("email", tag)["subject"], tag + " shop")
+
+    def test_an_sms_fits_its_alphabet(self):
+        self.start(*(self.payments(name, {"description": word * 300}) for name, word in (("Latin", "zu spät "), ("Greek", "αργά "))),
+                   group_by=["alertname"])
+        latin, greek = (self.body("sns", name)["Message"] for name in ("Latin", "Greek"))
+        self.assertTrue(latin.replace("ä", "a").isascii() and 630 < len(latin) <= 1530, latin)
+        self.assertTrue("αργά" in greek and "Acknowledge: http" in greek and len(greek) <= 630, greek)
+
+    def test_teams_shows_no_escapes(self):
+        text = r"C:\data is > 90% [full] & <b>grows</b> &lt; ~2h, see \\nas"
+        self.start(self.payments(annotations={"description": text}))
+        got = Message("msteamsv2", self.body("msteamsv2"))
+        self.assertTrue(got.raw_title.startswith("[CRITICAL] "), got.raw_title)
+        self.assertIn(text, got.raw.replace("\u200b", ""))
+        self.assertNotRegex(got.raw, r"&lt;|<b>|\\\\")
+
+    def test_an_address_arrives_whole(self):
+        urls = "https://l/#/?_g=(a:(b:'c'))&d=!(e)", 'https://g/?l=["a",{"b":"c|d"}]', "https://w/_a", "https://q/b", "https://s/c"
+        self.start(alert("A") | {"annotations": {"description": 'See %s, %s. (%s) "%s" <%s|the runbook>' % urls}})
+        for form, m in self.expect("[FIRING] A", "the runbook", links=[], but="email").items():
+            found = re.findall(r"https://[\w%/#?=&:,]*[\w%]", m.text)
+            self.assertEqual(tuple(map(urllib.parse.unquote, found)), urls, form)
 
     def test_an_alert_that_is_over_says_so(self):
         self.start(self.payments(), group_wait="4s")
@@ -243,7 +296,7 @@ class Messages(unittest.TestCase):
                     self.assertNotRegex(m.raw, r"\*c\*")
                 self.assertEqual([m.link(name) for name in "af"], [None, None])
         self.assertIn("&lt;!here&gt;", got["slack"].raw)
-        self.assertIn("\\[b\\](http://e/) \\*c\\* \\_d\\_ \\`e\\`", got["mattermost"].raw)
+        self.assertIn("\\[b\\]([e/](http://e/)) \\*c\\* \\_d\\_ \\`e\\`", got["mattermost"].raw)
         self.assertIn("  \n\u200b# g", got["mattermost"].raw)
         self.assertNotRegex(re.sub(r"\\.|" + MARKDOWN % r"\w+", "", got["telegram-MarkdownV2"].raw), r"[][_()~`>#+=|{}.!-]")
 
@@ -282,7 +335,7 @@ class Messages(unittest.TestCase):
         self.assertNotRegex(str(self.body("pagerduty")), "'links'|'alerts'")
 
     def test_switching_it_on_pages_nobody_and_keeps_the_incidents(self):
-        self.start(self.payments(), flags=[])
+        self.start(self.payments(), flags=[], own=THREADED)
         wait_for("the log entries", lambda: self.am.metric("alertmanager_notifications_total") == len(FORMS))
         before = {form: self.body(form) for form in FORMS}
         self.assertNotIn("Acknowledge", str(before))

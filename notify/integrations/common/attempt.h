@@ -114,6 +114,13 @@ static inline bool attempt_is_resolved(const struct notify_attempt *a) // all al
     return str_eq(a->data->status, S("resolved"));
 }
 
+// Returns the severity whose colour a firing notification has; never SEVERITY_OTHER.
+static inline enum severity attempt_severity(const struct notify_attempt *a)
+{
+    return a->integration->context->are_messages_readable ? tpldata_severity(a->data)
+                                                          : SEVERITY_CRITICAL;
+}
+
 // attempt_json clears a->body and returns a writer for it. attempt_body returns the body, with the
 // final newline that Go's encoder writes.
 struct json_writer attempt_json(struct notify_attempt *a);
