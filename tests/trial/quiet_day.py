@@ -22,7 +22,7 @@ from harness import Failure, World, request, under_load, wait_for
 from network import Loopback
 from plan import EVALUATORS, PEERS
 from quiet_record import CHAINS, CONTROL, SIDES, TOCSIN, UPSTREAM, Chain, Day
-from record import Span, latest
+from record import Listed, Span, latest
 from routes import Alert
 from scenes import Scene
 from senders import Datasource, Evaluator, has_flag, parse_time, timestamp
@@ -140,7 +140,7 @@ class QuietDay(contextlib.ExitStack):
     # ---- recording ------------------------------------------------------------------------------
 
     def receive(self, chain: Chain, webhook: Request) -> Response:
-        self.day.notifications[chain].append(parse_notification(webhook, self.peers[chain], parse_listed))
+        self.day.notifications[chain].append(parse_notification(webhook, self.peers[chain], parse_site_alert))
         return Response(200, {})
 
     def note_post(self, chains: list[Chain], post: Request) -> Response:
@@ -149,7 +149,7 @@ class QuietDay(contextlib.ExitStack):
             return Response(200, {}, "[]")
         now = time.time()
         for item in json.loads(post.body):
-            listed = parse_listed({**item, "status": "firing" if parse_time(item["endsAt"]) > now else "resolved"})
+            listed = parse_site_alert({**item, "status": "firing" if parse_time(item["endsAt"]) > now else "resolved"})
             for chain in chains:
                 self.day.posts[chain].setdefault(listed, now)
         return Response(200, {})
@@ -189,6 +189,11 @@ class QuietDay(contextlib.ExitStack):
         latest(self.day.record.silences, f"service={scene.name}").end = time.time()
         for peer in self.peer_of_each_chain(scene):
             call(peer, "DELETE", f"/api/v2/silence/{self.silence_ids[scene.name, peer]}")
+
+
+def parse_site_alert(item: dict[str, Any]) -> Listed:
+    """Its other labels follow from these."""
+    return parse_listed({**item, "labels": {name: item["labels"][name] for name in Alert._fields}})
 
 
 def keeps_empty_groups(upstream: Peer) -> bool:

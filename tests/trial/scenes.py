@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""What happens on a quiet day, and its rules and routes. The seed alone decides it.
+"""What happens on a quiet day of the example site, and its rules and routes. The seed alone decides it.
 
 A scene is an everyday event with its own `service` label, and so its own groups. Each kind of scene is played several times.
 Times are seconds since the day began, at production speed.
@@ -11,6 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
+import example_site
 from record import Span
 from routes import Alert
 from timers import Pace
@@ -30,12 +31,17 @@ class Rule(NamedTuple):
     pending: int  # its `for`
 
 
-CRASH, NOT_READY, REPLICAS, LOAD, TARGET_DOWN, DISK, VOLUME = (
-    Rule(name, "warning", 120) for name in ("PodCrash", "PodNotReady", "Replicas", "Load", "TargetDown", "Disk", "Volume"))
-DISK_CRITICAL, VOLUME_CRITICAL, NODE_DOWN = (Rule(name, "critical", 120) for name in ("Disk", "Volume", "NodeDown"))
-ERRORS, LATENCY, OUT_OF_MEMORY = Rule("Errors", "critical", 60), Rule("Latency", "warning", 60), Rule("Oom", "warning", 0)
-THROTTLED = Rule("Throttled", "info", 180)
-INFO_INHIBITOR, WATCHDOG = Rule("InfoInhibitor", "none", 0), Rule("Watchdog", "none", 0)
+def site_rule(name: str, severity: str | None = None) -> Rule:
+    rule = example_site.find_rule(name, severity)
+    return Rule(name, rule["labels"]["severity"], 60 * int(rule.get("for", "0m").removesuffix("m")))
+
+
+CRASH, NOT_READY, REPLICAS, LOAD, TARGET_DOWN, DISK, VOLUME, LATENCY, OUT_OF_MEMORY = (site_rule(name, "warning") for name in (
+    "PodRestarting", "PodNotReady", "ReplicasMissing", "NodeOverloaded", "TargetDown", "DiskFilling", "VolumeFilling",
+    "RequestsSlow", "ContainerOutOfMemory"))
+DISK_CRITICAL, VOLUME_CRITICAL, NODE_DOWN, ERRORS = (
+    site_rule(name, "critical") for name in ("DiskFilling", "VolumeFilling", "NodeDown", "RequestsFailing"))
+THROTTLED, INFO_INHIBITOR, WATCHDOG = map(site_rule, ("ContainerThrottled", "InfoInhibitor", "Watchdog"))
 RULE_GROUPS = {"general": (WATCHDOG, INFO_INHIBITOR, TARGET_DOWN),
                "apps": (CRASH, NOT_READY, REPLICAS, LATENCY, THROTTLED, OUT_OF_MEMORY),
                "node": (DISK, DISK_CRITICAL, VOLUME_CRITICAL, VOLUME, NODE_DOWN, ERRORS, LOAD)}
@@ -269,10 +275,17 @@ def expression(alertname: str, severity: str) -> str:
     return f'{alertname}{{severity="{severity}"}} == 1'
 
 
+def rule_definition(rule: Rule, copy: int, pace: Pace) -> dict[str, Any]:
+    """The site's rule, whose condition the scenes decide. A scene's service stands for a namespace."""
+    name, original = f"{rule.name}{copy}", example_site.find_rule(rule.name, rule.severity)
+    scraped = {label: value for label, value in example_site.scrape_labels(original).items() if label not in Alert._fields}
+    return {"alert": name, "expr": expression(name, rule.severity), "for": duration(rule.pending / pace.speed),
+            "labels": {**scraped, "namespace": "{{ $labels.service }}"}, "annotations": original["annotations"]}
+
+
 def rule_groups(pace: Pace) -> list[dict[str, Any]]:
     return [{"name": f"{group}{copy}", "interval": duration(pace.evaluation),
-             "rules": [{"alert": f"{rule.name}{copy}", "expr": expression(f"{rule.name}{copy}", rule.severity),
-                        "for": duration(rule.pending / pace.speed)} for rule in rules]}
+             "rules": [rule_definition(rule, copy, pace) for rule in rules]}
             for group, rules in RULE_GROUPS.items() for copy in range(RULE_COPIES)]
 
 
