@@ -141,7 +141,15 @@ static bool is_still_firing(struct am *am, const struct history_event *e, struct
            a->starts_at.t < add_saturated(e->time, HISTORY_MISSED_RESOLUTION);
 }
 
-static void put_members(struct json_writer *w, const struct history_item *item)
+// Writes the next of history_query.places, if the request has asked for them.
+static void put_place(struct json_writer *w, const struct place **next)
+{
+    if (*next)
+        json_member_place(w, (*next)++);
+}
+
+static void put_members(struct json_writer *w, const struct history_item *item,
+                        const struct place **places)
 {
     str members = item->event.members;
     struct history_member m;
@@ -154,13 +162,15 @@ static void put_members(struct json_writer *w, const struct history_item *item)
         if (item->member_labels[i].n > 0) {
             json_put_key(w, S("labels"));
             history_labels_put_json(w, item->member_labels[i]);
+            put_place(w, places);
         }
         json_object_end(w);
     }
     json_array_end(w);
 }
 
-static void put_item(struct json_writer *w, struct web_request *r, const struct history_item *item)
+static void put_item(struct json_writer *w, struct web_request *r, const struct history_item *item,
+                     const struct place **places)
 {
     static const char *const OTHER_TIME_KEYS[HISTORY_KIND_END] = {
         [HISTORY_FIRING] = "resolvedAt",
@@ -181,18 +191,20 @@ static void put_item(struct json_writer *w, struct web_request *r, const struct 
     if (history_kind_is_of_alert(e.kind)) {
         json_put_key(w, S("fingerprint"));
         json_put_fingerprint(w, e.subject);
+        put_place(w, places);
     }
     if (e.members.n > 0)
-        put_members(w, item);
+        put_members(w, item, places);
     json_object_end(w);
 }
 
 static void put_page(struct json_writer *w, const struct history_call *c)
 {
     const struct history_query *q = c->query;
+    const struct place *places = q->places.items;
     json_member_array(w, "events");
     for (size_t i = 0; i < q->count; i++)
-        put_item(w, c->r, &q->items[i]);
+        put_item(w, c->r, &q->items[i], &places);
     json_array_end(w);
     if (q->scan.state == SCAN_STOPPED)
         put_cursor(w, &q->scan.position);
@@ -383,6 +395,7 @@ void api_get_history(struct web_request *r, UNUSED str id)
         return;
     struct history_query *q = c->query;
     q->limit = LIMIT_DEFAULT;
+    q->wants_places = api_param_bool(&p, S("places"), false);
     q->scan.filter.to = TIME_MAX;
     if (read_filter(r->am, &p, q, &err) && read_kinds(&p, &q->scan.filter.kinds, &err) &&
         read_count(&p, "limit", HISTORY_PAGE_EVENTS_MAX, &q->limit, &err))

@@ -143,10 +143,24 @@ static void put_answer(struct json_writer *w, const struct alert_answer *a, stru
     json_object_end(w);
 }
 
+// Returns an array that is parallel to c->worst, or NULL unless the request asks for places.
+static const struct place *find_places(struct why_call *c)
+{
+    if (!api_param_bool(&c->query.params, S("places"), false))
+        return NULL;
+    struct place *places = arena_array(&c->query.mem, struct place, WHY_ALERTS_MAX);
+    size_t count = 0;
+    for (; c->worst[count].alert; count++)
+        places[count] = pages_place(c->worst[count].alert, &c->query.mem);
+    places_distinguish(places, count);
+    return places;
+}
+
 static void respond(void *owner)
 {
     struct why_call *c = owner;
     struct json_writer *w = &c->w;
+    const struct place *places = find_places(c);
     json_member_u64(w, "total", c->total);
     json_member_array(w, "alerts");
     for (const struct ranked_alert *item = c->worst; item->alert; item++) {
@@ -157,6 +171,8 @@ static void respond(void *owner)
         pages_put_hash(w, "fingerprint", item->alert->labels->fingerprint);
         json_put_key(w, S("labels"));
         json_put_labels(w, item->alert->labels);
+        if (places)
+            json_member_place(w, &places[item - c->worst]);
         json_member_array(w, "destinations");
         for (size_t i = 0; i < answers.count; i++)
             put_answer(w, &answers.items[i], &c->scratch);

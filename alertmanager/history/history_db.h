@@ -142,6 +142,8 @@ str history_scan_member_name(struct history_scan *scan, struct history_db *db,
 time_ns history_db_oldest(struct history_db *db); // the time of the oldest event; 0: none
 uint64_t history_db_count_gaps(struct history_db *db, time_ns from, time_ns to);
 str history_db_labels(struct history_db *db, uint64_t fingerprint, struct arena *mem); // or empty
+// Returns those of the alert's latest episode, or nothing.
+str history_db_annotations(struct history_db *db, uint64_t fingerprint, struct arena *mem);
 // Returns when the destination accepted the notification that a HISTORY_FAILED event is about, or
 // 0.
 time_ns history_db_delivered_at(struct history_db *db, const struct history_event *failed);

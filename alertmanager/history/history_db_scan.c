@@ -43,6 +43,16 @@ str history_db_labels(struct history_db *db, uint64_t fingerprint, struct arena 
     return arena_str(mem, stored_labels(db, fingerprint));
 }
 
+str history_db_annotations(struct history_db *db, uint64_t fingerprint, struct arena *mem)
+{
+    struct history_position at;
+    sqlite3_stmt *s = history_sql(db,
+                                  "SELECT " POSITION_COLUMNS " FROM keys WHERE subject = ?"
+                                  " AND kind = ? ORDER BY time DESC LIMIT 1",
+                                  (int64_t)fingerprint, HISTORY_FIRING);
+    return history_sql_first(db, s, &at) ? history_db_event(db, at, mem).annotations : S("");
+}
+
 time_ns history_db_oldest(struct history_db *db)
 {
     const struct history_block *b = history_db_oldest_block(db);

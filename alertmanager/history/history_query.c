@@ -11,6 +11,24 @@ static struct history_query *query_of(struct history_scan *scan)
 
 // ---- pages -------------------------------------------------------------------------------------
 
+static struct label_view view_of(str labels, struct arena *mem)
+{
+    VEC(struct label) list = {0};
+    for (struct label l; history_labels_next(&labels, &l);)
+        vec_push_in(&list, mem, l);
+    return (struct label_view){list.items, list.count};
+}
+
+static void add_place(struct history_query *q, struct history_db *db, uint64_t fingerprint,
+                      str labels)
+{
+    defer(arena_done) struct arena scratch = {0};
+    struct label_view annotations =
+        view_of(history_db_annotations(db, fingerprint, &scratch), &scratch);
+    const struct place place = place_of(view_of(labels, &q->mem), annotations);
+    vec_push_in(&q->places, &q->mem, place);
+}
+
 static bool add_to_page(struct history_scan *scan, struct history_db *db, struct history_event *e)
 {
     struct history_query *q = query_of(scan);
@@ -22,10 +40,15 @@ static bool add_to_page(struct history_scan *scan, struct history_db *db, struct
     item->event = *e;
     if (e->kind == HISTORY_FAILED)
         item->delivered_at = history_db_delivered_at(db, e);
+    if (q->wants_places && history_kind_is_of_alert(e->kind))
+        add_place(q, db, e->subject, e->labels);
     str members = e->members;
     struct history_member m;
-    for (size_t i = 0; i < HISTORY_MEMBERS_SHOWN && history_members_next(&members, &m); i++)
+    for (size_t i = 0; i < HISTORY_MEMBERS_SHOWN && history_members_next(&members, &m); i++) {
         item->member_labels[i] = history_db_labels(db, m.fingerprint, &q->mem);
+        if (q->wants_places && item->member_labels[i].n > 0)
+            add_place(q, db, m.fingerprint, item->member_labels[i]);
+    }
     q->page_bytes += q->mem.used_bytes - used_before;
     return true;
 }
@@ -195,7 +218,10 @@ static void finish_summary(struct history_query *q)
 
 static void run_slice(struct history_task *task, struct history_db *db)
 {
-    history_scan_run(&container_of(task, struct history_query, task)->scan, db);
+    struct history_query *q = container_of(task, struct history_query, task);
+    history_scan_run(&q->scan, db);
+    if (q->scan.state != SCAN_UNDER_WAY)
+        places_distinguish(q->places.items, q->places.count);
 }
 
 static void on_slice_done(struct history_task *task, const struct err *err)

@@ -5,6 +5,8 @@
 // Thread: core, except that a started query belongs to the worker until on_done.
 #pragma once
 #include "alertmanager/history/history.h"
+#include "base/core/vec.h"
+#include "base/model/place.h"
 
 #define HISTORY_PAGE_EVENTS_MAX  1000
 #define HISTORY_PAGE_BYTES_MAX   ((size_t)2 << 20) // a page ends early once it has this many bytes
@@ -44,6 +46,10 @@ struct history_query {
     size_t limit;
     struct history_item *items;
     size_t count, page_bytes;
+    // If wants_places is set: one for each event of an alert, and each of member_labels that is
+    // known, in the order of the items.
+    bool wants_places;
+    VEC(struct place) places;
 
     // It reads a page of alerts if lists_alerts is set, and counts the gaps in gap_count.
     bool lists_alerts;

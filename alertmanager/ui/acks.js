@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Acknowledgements: making them, showing them, undoing them. `then` is called when something has changed.
-import { author, values } from "./alert_words.js";
+import { alertName, author } from "./alert_words.js";
 import * as api from "./api.js";
 import { attempt } from "./attempt.js";
 import { h } from "./dom.js";
@@ -28,7 +28,8 @@ export const isAcknowledged = (card) => card.acknowledged > 0 && card.unhandled 
 /** "DiskFull · db-1" for one alert, and what they share for several.
  * @param {Card} card @param {Row[]} rows none if they are not all loaded */
 function nameOf(card, rows) {
-    return values({ ...card.labels, ...rows.length === 1 && rows[0].labels, severity: "" }) || "several kinds of alerts";
+    const labels = { ...card.labels, ...rows.length === 1 && rows[0].labels, severity: "" };
+    return alertName({ labels, place: (rows.at(0) ?? card.lead).place }) || "several kinds of alerts";
 }
 
 /** Other people's acknowledgements are replaced only if there is nothing else to acknowledge.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A group of alerts as a card: what its alerts share is shown once, and each row has what differs.
 import { ackButton, ackLine, ackSummary, cardTarget, isAcknowledged, offerAck, rowsTarget, undo } from "./acks.js";
-import { headline, subjects, suppressionLine, suppressionsOf, suppressionText, values } from "./alert_words.js";
+import { headline, shownGroupLabels, subjects, suppressionLine, suppressionsOf, suppressionText, values, without } from "./alert_words.js";
 import { deliveryLines, deliverySummary, dueLines, receiverLines, statusesOf } from "./delivery.js";
 import { h } from "./dom.js";
 import { copy } from "./frame.js";
@@ -24,6 +24,14 @@ import { counted, figure } from "./words.js";
 /** What the card shows once for all of its rows. @typedef {{ source: boolean, suppressions: boolean, ack: boolean }} Shared */
 
 const PAGE_ROWS = 50; // CARD_PAGE_ROWS of the server
+const OTHER_LABELS_MAX = 3; // more are folded
+
+/** The labels of the row's name, and then the others. @param {Row["labels"]} labels @param {Row} row @param {Context} page */
+function labelChips(labels, { place }, { choose }) {
+    const others = without(labels, { ...place, alertname: "" }), count = Object.keys(others).length;
+    return count <= OTHER_LABELS_MAX ? chips(labels, choose) : [chips(without(labels, others), choose),
+        h("details", null, h("summary.soft", null, counted(count, "more label")), chips(others, choose))];
+}
 
 /** @param {Card} c @param {boolean} isOpen */
 function receiverSummary(c, isOpen) {
@@ -42,7 +50,7 @@ function alertRow(c, row, shared, page) {
     const rare = { class: "action rare" };
     return h("div.row", { key: row.id },
         isSuppressed ? shape("held", "suppressed") : row.ack ? shape("acknowledged", "acknowledged") : shape(row.severity, row.severity),
-        h("div.what", null, chips(row.labels, page.choose), annotationTexts({ summary })),
+        h("div.what", null, labelChips(row.labels, row, page), annotationTexts({ summary })),
         h("p.actions", null,
             !row.ack && !isSuppressed && ackButton(() => rowsTarget(c, [row]), page.reload, rare),
             row.ack && shared.ack && action("Unacknowledge", () => undo([row.ack?.id ?? ""], page.reload, row.id), rare),
@@ -72,7 +80,7 @@ function body(c, page) {
             shared.suppressions && suppressions.map((s) => h("p", null, suppressionLine(s))),
             annotationTexts({ ...c.annotations, summary: "" }),
             h("div.title", null,
-                h("div.line", null, chips(c.labels, page.choose), Object.keys(routeLabels).length > 0 &&
+                h("div.line", null, labelChips(c.labels, c.lead, page), Object.keys(routeLabels).length > 0 &&
                     [h("span.soft", null, "Route"), chips(routeLabels)]),
                 links.length > 0 && h("p.actions", null, links)),
             h("div.lines", null,
@@ -118,7 +126,7 @@ export function alertCard(c, page) {
             strip(c)],
         when: time.since(c.since),
         details: [about && h("b.subjects", null, about),
-            joined([values({ ...c.groupLabels, alertname: name }), receiverSummary(c, page.isOpen)], c.routes.length ? " → " : " · "),
+            joined([values({ ...shownGroupLabels(c), alertname: name }), receiverSummary(c, page.isOpen)], c.routes.length ? " → " : " · "),
             ackSummary(c), dueLines(c, page.isOpen)],
         actions: actions(c, page),
         body: () => body(c, page),

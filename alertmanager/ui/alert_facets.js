@@ -10,14 +10,19 @@ import { figure } from "./words.js";
 /** @import { AlertsPage } from "./page_alerts.js" */
 
 const LABELS_SHOWN = 4, VALUES_SHOWN = 5;
+const FIRST = ["alertname", "cluster", "namespace"];
+/** These say how a series was scraped. */
+const LAST = ["alertgroup", "endpoint", "metrics_path", "prometheus", "uid"];
+const rank = (/** @type {Facet} */ f) => Number(LAST.includes(f.name)) - Number(FIRST.includes(f.name));
 
 /** Labels that divide many alerts into few kinds. By name, so that they keep their places.
  * @param {Survey} survey @param {string[]} chosen names */
 function usefulLabels(survey, chosen) {
     const worth = (/** @type {Facet} */ f) => (chosen.includes(f.name) ? Infinity : f.kinds > 1
         ? (f.count - f.kinds) / Math.log2(f.kinds + 6) : 0);
-    return survey.labels.filter((f) => f.name !== "severity" && worth(f) > 0)
-        .sort((a, b) => worth(b) - worth(a)).slice(0, LABELS_SHOWN).sort((a, b) => (a.name < b.name ? -1 : 1));
+    return survey.labels.filter((f) => f.name !== "severity" && (worth(f) > 0 || (rank(f) < 0 && f.kinds > 1)))
+        .sort((a, b) => Number(chosen.includes(b.name)) - Number(chosen.includes(a.name)) || rank(a) - rank(b) || worth(b) - worth(a))
+        .slice(0, LABELS_SHOWN).sort((a, b) => rank(a) - rank(b) || (a.name < b.name ? -1 : 1));
 }
 
 /** @param {string} title @param {Facet} facet @param {(value: string) => boolean} isChosen

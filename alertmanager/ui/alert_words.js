@@ -19,18 +19,37 @@ export function headline({ lead, labels, annotations }) {
 /** "InstanceDown · eu-west-1" @param {Labels} labels */
 export const values = ({ alertname, ...others }) => [alertname, ...Object.values(others)].filter(Boolean).join(" · ");
 
-/** Labels that say how an alert was collected or ranked, and not what it is about. */
-const INCIDENTAL = ["alertgroup", "endpoint", "job", "metrics_path", "priority", "prometheus", "severity", "uid"];
 const SUBJECTS_MAX = 3;
+const GROUP_LABELS_MAX = 4; // more, as with `group_by: [...]`, are no selection
+
+/** "shop, cart-1": the part of a place that has these labels. @param {Labels} labels @param {Labels} [place] */
+export const placeText = (labels, place = {}) =>
+    Object.entries(place).filter(([name]) => Object.hasOwn(labels, name)).map(([, text]) => text).join(", ");
+
+/** "PodRestarting · shop, cart-1". Without a place, all values are shown. @param {{ labels?: Labels, place?: Labels }} alert */
+export const alertName = ({ labels = {}, place }) =>
+    (place && [labels.alertname, placeText(labels, place)].filter(Boolean).join(" · ")) || values(labels);
+
+/** @param {Labels} labels @param {Labels} known */
+export const without = (labels, known) => Object.fromEntries(Object.entries(labels).filter(([name]) => !Object.hasOwn(known, name)));
+
+/** What distinguishes a row in its card; the whole name if it is alone. @param {Card} card @param {Row} row */
+export const rowName = (card, row) =>
+    (card.count > 1 && alertName(row)) || alertName({ labels: { ...card.labels, ...row.labels }, place: row.place });
+
+/** @param {Card} card */
+export const shownGroupLabels = ({ groupLabels }) => (Object.keys(groupLabels).length > GROUP_LABELS_MAX ? {} : groupLabels);
 
 /** What a card's alerts are about, beyond its group's labels: "db-1: /var, /home". @param {Card} card */
-export function subjects({ labels, groupLabels, rows, count }) {
-    /** @param {Labels} all */
-    const telling = (all) => values(Object.fromEntries(Object.entries(all).filter(([name]) =>
-        !INCIDENTAL.includes(name) && !Object.hasOwn(groupLabels, name))));
-    const own = rows.slice(0, SUBJECTS_MAX).map((row) => telling(row.labels) || values(row.labels)).filter(Boolean);
+export function subjects(card) {
+    const { labels, lead, rows, count } = card;
+    const own = rows.slice(0, SUBJECTS_MAX).map((row, i) => { // a name is not repeated
+        const isRepeated = i > 0 && row.labels.alertname === rows[i - 1].labels.alertname;
+        return (isRepeated && placeText(row.labels, row.place)) || alertName(row);
+    }).filter(Boolean);
     const rest = own.length > 0 && count > own.length ? ` and ${figure(count - own.length)} more` : "";
-    return [telling({ ...labels, alertname: "" }), own.join(", ") + rest].filter(Boolean).join(": ");
+    const separator = own.some((name) => /[,·]/.test(name)) ? "; " : ", ";
+    return [placeText(without(labels, shownGroupLabels(card)), lead.place), own.join(separator) + rest].filter(Boolean).join(": ");
 }
 
 /** The name that a person gave, and the authenticated user where that differs; or the overlay's entry.

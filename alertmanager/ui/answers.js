@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The server's answers to "why was I notified, or not?", which `amtool why` also prints.
-import { values } from "./alert_words.js";
+import { alertName } from "./alert_words.js";
 import { h } from "./dom.js";
 import { alertLink, silenceLink, whyLink } from "./links.js";
 import { joined, panel, shape, verdict } from "./pieces.js";
@@ -25,8 +25,8 @@ function cause({ detail, silencedBy, inhibitedBy }) {
 }
 
 /** The values that distinguish an alert from the others. @param {Answers["alerts"][0]} alert @param {Answers["alerts"]} all */
-const nameAmong = ({ labels }, all) => values(Object.fromEntries(Object.entries(labels).filter(([name, value]) =>
-    all.some((other) => other.labels[name] !== value)))) || values(labels);
+const nameAmong = ({ labels, place }, all) => alertName({ place, labels: Object.fromEntries(Object.entries(labels).filter(([name, value]) =>
+    all.some((other) => other.labels[name] !== value))) }) || alertName({ labels, place });
 
 /** The worst destination of the worst alert. @param {Answers} answers */
 export function answerVerdict({ alerts, total, unresponsivePeers }) {

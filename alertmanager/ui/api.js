@@ -18,10 +18,10 @@ import { iso, setServerTime } from "./time.js";
  * @typedef {{ kind: "silence", id: string, createdBy: string, user?: string, comment: string, until: number, overlay?: Entry }
  *     | { kind: "inhibition", labels: Labels } | { kind: "during" | "outside", name: string }} Suppression */
 
-/** An alert, without the labels and annotations that its whole card shares.
+/** An alert, without the labels and annotations that its whole card shares. `place` has the texts that name it, by label.
  * @typedef {{
  *     id: string, severity: Severity, since: number, source: string, labels: Labels, annotations: Labels, suppressions: Suppression[],
- *     ack?: Ack,
+ *     place: Labels, ack?: Ack,
  * }} Row */
 
 /** `count` is that of the card's alerts which it covers.
@@ -65,7 +65,8 @@ import { iso, setServerTime } from "./time.js";
 /** A notification's link. Its one card has the episodes that still fire. `count` is that of all its episodes, and 0 if the link is
  * unknown; `ended` names the first few that have ended, and `others` the first few unacknowledged alerts of its groups.
  * @typedef {Part<Card> & { link: { count: number, madeAt: number, resolved: number, refired: number, waiting: number, answered: number,
- *     ended: { id: string, labels: Labels }[], otherCount: number, others: { id: string, labels: Labels }[] } }} Linked */
+ *     ended: Named[], otherCount: number, others: Named[] } }} Linked */
+/** @typedef {{ id: string, labels: Labels, place: Labels }} Named */
 
 /** @typedef {{
  *     id?: string, matchers: ApiMatcher[], startsAt: string, endsAt: string, createdBy: string, comment: string, annotations?: Labels,
@@ -113,7 +114,7 @@ import { iso, setServerTime } from "./time.js";
 /** @typedef {{ state: "failing" | "waiting" | "scheduled" | "suppressed" | "sent" | "unneeded", route: string, summary: string }
  *     & Partial<Record<"integration" | "detail" | "silencedBy" | "inhibitedBy" | "since" | "until" | "notifiedAt", string>>} Answer */
 /** @typedef {{
- *     total: number, unresponsivePeers: string[], alerts: { fingerprint: string, labels: Labels, destinations: Answer[] }[],
+ *     total: number, unresponsivePeers: string[], alerts: { fingerprint: string, labels: Labels, place?: Labels, destinations: Answer[] }[],
  * }} Answers */
 
 /** @typedef {{ alerts: number, texts: { field: string, template: string, text: string, error?: string }[] }} Preview */
@@ -127,12 +128,12 @@ import { iso, setServerTime } from "./time.js";
 
 /** The members of each kind are in docs/reference/history.md.
  * @typedef {{ kind: string, time: string }
- *     & Partial<Record<"labels" | "annotations" | "groupLabels" | "inhibitedBy", Labels>>
+ *     & Partial<Record<"labels" | "place" | "annotations" | "groupLabels" | "inhibitedBy", Labels>>
  *     & Partial<Record<"firing" | "resolved" | "attempts" | "lost", number>>
  *     & Partial<Record<"endsAt" | "resolvedAt" | "firedAt" | "lastAttemptAt" | "deliveredAt" | "since", string>>
  *     & Partial<Record<"fingerprint" | "id" | "outcome" | "cause" | "peer" | "receiver" | "integration" | "error", string>>
  *     & Partial<Record<"generatorURL" | "timeIntervals" | "matchers" | "createdBy" | "user" | "comment", string>>
- *     & { alerts?: { fingerprint: string, status: string, labels?: Labels }[], overlay?: Entry }} HistoryEvent */
+ *     & { alerts?: { fingerprint: string, status: string, labels?: Labels, place?: Labels }[], overlay?: Entry }} HistoryEvent */
 /** @typedef {{ prunedUntil?: string, queued: number, dropped: number, writeError?: string, unsharedPeers: string[] }} HistoryStatus */
 /** @typedef {{ matchers?: Matcher[], receiver?: string, fingerprint?: string, kind?: string, cursor?: string }} HistoryFilter */
 /** @typedef {{ from: number, to: number }} Range */
@@ -221,7 +222,8 @@ export const routes = (labels) => call("GET", "pages/routes", labelParams(labels
 /** @type {(g: GroupName) => Promise<Why>} */
 export const why = (g) => call("GET", "pages/why", groupParams(g));
 /** @type {(matchers: Matcher[], more: { group?: string, fingerprint?: string }) => Promise<Answers>} */
-export const answers = (matchers, more) => call("GET", "why", [...filterParams({ matchers, words: [] }), ...Object.entries(more)]);
+export const answers = (matchers, more) =>
+    call("GET", "why", [...filterParams({ matchers, words: [] }), ...Object.entries(more), ["places", true]]);
 /** @type {(g: GroupName, template: string) => Promise<Preview>} */
 export const preview = (g, template) => call("POST", "pages/preview", groupParams(g), { template });
 /** @type {(receiver: string, alert: { labels: Labels, annotations?: Labels, endsAt?: string }) => Promise<Trial[]>} */
@@ -258,6 +260,6 @@ async function callHistory(path, { matchers = [], receiver, fingerprint }, { fro
 /** @type {(f: HistoryFilter, range: Partial<Range>, limit: number) =>
  *     Promise<{ events: HistoryEvent[], next?: string, status: HistoryStatus }>} */
 export const history = (f, range, limit) =>
-    callHistory("history", f, range, [["kind", f.kind ?? ""], ["cursor", f.cursor ?? ""], ["limit", limit]]);
+    callHistory("history", f, range, [["kind", f.kind ?? ""], ["cursor", f.cursor ?? ""], ["limit", limit], ["places", true]]);
 /** @type {(f: HistoryFilter, range: Range, buckets: number, top: number) => Promise<Summary>} */
 export const summary = (f, range, buckets, top) => callHistory("history/summary", f, range, [["buckets", buckets], ["top", top]]);

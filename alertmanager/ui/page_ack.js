@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The page that a notification links to. It is made for a phone: one button acknowledges the notification's episodes.
 import { ackLine, DURATION, offerAck, viewPeerWarning } from "./acks.js";
-import { author, headline, subjects, suppressionText, values } from "./alert_words.js";
+import { alertName, author, headline, rowName, subjects, suppressionText } from "./alert_words.js";
 import * as api from "./api.js";
 import { attempt } from "./attempt.js";
 import { h } from "./dom.js";
@@ -39,9 +39,8 @@ const silence = (card, row, then) => offerSilence(
 
 /** @param {Card} card @param {Row} row @param {Then} then */
 function viewRow(card, row, then) {
-    const name = values(card.count > 1 ? row.labels : card.labels) || values(card.labels);
     return h("li.marked", { key: row.id }, row.ack ? shape("acknowledged") : shape(row.severity, row.severity), h("div", null,
-        h("a", { href: alertLink(row.id) }, name),
+        h("a", { href: alertLink(row.id) }, rowName(card, row)),
         h("p.soft", null, joined([row.annotations.summary, ["firing for ", time.since(row.since)],
             row.ack && card.acks[0]?.count !== card.count && `acknowledged by ${author(row.ack)}`,
             ...row.suppressions.slice(0, 1).map(suppressionText)])),
@@ -52,7 +51,7 @@ function viewRow(card, row, then) {
 
 /** @param {Linked["link"]["ended"]} alerts the first ones @param {number} count */
 const viewNamed = (alerts, count) => h("ul.lines", null,
-    alerts.map(({ id, labels }) => h("li", { key: id }, h("a", { href: alertLink(id) }, values(labels)))), more(count - alerts.length));
+    alerts.map((a) => h("li", { key: a.id }, h("a", { href: alertLink(a.id) }, alertName(a)))), more(count - alerts.length));
 
 /** @param {Linked["link"]} link */
 const viewOthers = ({ others, otherCount }) => otherCount > 0 &&

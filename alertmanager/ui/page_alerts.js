@@ -3,7 +3,7 @@
 import { viewPeerWarning } from "./acks.js";
 import { alertCard } from "./alert_card.js";
 import { alertFacets } from "./alert_facets.js";
-import { values } from "./alert_words.js";
+import { alertName } from "./alert_words.js";
 import * as api from "./api.js";
 import { isFailing, refreshFailures } from "./delivery.js";
 import { h } from "./dom.js";
@@ -38,7 +38,7 @@ export class AlertsPage {
         const kind = this.query.receiver ? "delivered" : "resolved", filter = this.recentFilter;
         const page = await api.history({ matchers: filter, kind }, { from: time.now() - RESOLVED_WITHIN }, RESOLVED_READ);
         const events = page.events.flatMap((e) =>
-            (e.alerts ?? [e]).map(({ fingerprint, labels }) => ({ fingerprint, labels, time: e.time }))).filter((e) => e.labels);
+            (e.alerts ?? [e]).map((alert) => ({ ...alert, time: e.time }))).filter((e) => e.labels);
         const latest = events.filter((e, i) => events.findIndex((other) => other.fingerprint === e.fingerprint) === i);
         return { filter: printMatchers(filter), events: latest.slice(0, RESOLVED_SHOWN) };
     });
@@ -194,7 +194,7 @@ export class AlertsPage {
         return events.length > 0 && filter === printMatchers(this.recentFilter) && !this.query.words.length &&
             h("div.recent", null, panel(this.query.receiver ? "Recently sent to this receiver" : "Recently resolved",
             h("ol.lines", null, events.map((e) => h("li.title", null,
-                h("a", { href: alertLink(e.fingerprint ?? "") }, values(e.labels ?? {})),
+                h("a", { href: alertLink(e.fingerprint ?? "") }, alertName(e)),
                 h("span.soft", null, time.at(Date.parse(e.time)))))),
             h("p.actions", null, h("a", { href: historyLink({ matchers: this.recentFilter, from: "7d" }) }, "History"))));
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Making a silence and changing one, in a dialog or as a page, beside what it will silence.
-import { values } from "./alert_words.js";
+import { alertName } from "./alert_words.js";
 import * as api from "./api.js";
 import { Calendar } from "./calendar.js";
 import { all, draw, h } from "./dom.js";
@@ -32,7 +32,7 @@ export const affectedList = (s) => h("ul.affected", null,
     s.items.map((card) => h("li", { key: card.id }, shape(card.severity, card.severity),
         h("b", null, card.groupLabels.alertname ?? "Without a name"), h("span.soft", null, figure(card.count)),
         h("div.soft", null, card.rows.map((row) =>
-            h("p", null, values(card.count > 1 ? row.labels : { ...card.labels, alertname: "" }))),
+            h("p", null, alertName({ labels: { ...card.labels, ...row.labels, alertname: "" }, place: row.place }))),
             card.count > card.rows.length && h("p", null, `and ${figure(card.count - card.rows.length)} more`)))),
     s.total > s.items.length && h("li.soft", null, h("div", null, `and ${counted(s.total - s.items.length, "other name")}`)));
 

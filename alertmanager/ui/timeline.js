@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Events of the history as a list, newest first. Similar events that are close together are folded into a run.
-import { author, values } from "./alert_words.js";
+import { alertName, author, values, without } from "./alert_words.js";
 import { h } from "./dom.js";
 import { alertLink, historyLink, silenceLink } from "./links.js";
 import { NO_END } from "./overlay.js";
@@ -32,6 +32,12 @@ const until = (e) => e.endsAt && (moment(e.endsAt) === NO_END ? "no end" : ["unt
 /** @param {HistoryEvent} e */
 const by = (e) => author(e) && "by " + author(e);
 
+/** @param {import("./pieces.js").Labels} labels */
+const inhibitor = (labels) =>
+    ["by ", h("a", { href: historyLink({ matchers: matchersOfLabels(labels), from: "30d" }) }, labels.alertname ?? values(labels))];
+/** A notification is named by what its first alert shares with the others. @param {HistoryEvent} e */
+const placeOf = (e) => e.place ?? e.alerts?.[0]?.place;
+
 /** What has become of a `firing` event. @param {HistoryEvent} e */
 export const episodeOutcome = (e) => (e.resolvedAt ? `${e.outcome} after ${between(e.time, e.resolvedAt)}`
     : e.outcome === "firing" ? "still firing" : "its resolution was not recorded");
@@ -49,7 +55,7 @@ const WORDINGS = {
             e.annotations?.tocsin_recovery_value && "value at recovery " + e.annotations.tocsin_recovery_value,
             e.outcome === "expired" && "its sender stopped resending it"] }),
     muted: (e) => ({ mark: "held", title: MUTINGS[e.cause ?? ""] ?? "Muted", note: e.comment && linked(e.comment),
-        details: [by(e), until(e), e.id && h("a", { href: silenceLink(e.id) }, "silence"), e.inhibitedBy && "by " + values(e.inhibitedBy),
+        details: [by(e), until(e), e.id && h("a", { href: silenceLink(e.id) }, "silence"), e.inhibitedBy && inhibitor(e.inhibitedBy),
             e.timeIntervals && `for ${e.receiver} by the time interval ${e.timeIntervals}`] }),
     delivered: (e) => ({ mark: "good", title: (e.outcome === "not sent" ? "Would be sent to " : "Delivered to ") + e.receiver,
         details: [...notificationDetails(e), (e.attempts ?? 1) > 1 && `${e.attempts} attempts`] }),
@@ -83,13 +89,12 @@ function subject(e) {
         return h("a", { href: silenceLink(e.id ?? "") }, e.matchers ?? "silence");
     }
     const href = fingerprint ? alertLink(fingerprint) : historyLink({ matchers: matchersOfLabels(labels), from: "30d" });
-    return e.kind !== "gap" && h("a", { href }, values(labels) || counted(total || 1, "alert"));
+    return e.kind !== "gap" && h("a", { href }, alertName({ labels, place: placeOf(e) }) || counted(total || 1, "alert"));
 }
 
 /** The alerts of a notification, by the labels in which they differ. @param {HistoryEvent} e */
 function members({ alerts = [], labels = {}, firing = 0, resolved = 0 }) {
-    const differing = (/** @type {typeof alerts[0]} */ a) =>
-        values(Object.fromEntries(Object.entries(a.labels ?? {}).filter(([name]) => !Object.hasOwn(labels, name))));
+    const differing = (/** @type {typeof alerts[0]} */ a) => alertName({ ...a, labels: without(a.labels ?? {}, labels) });
     return alerts.length > 1 && h("p.chips", null,
         alerts.map((a) => h("a.chip", { href: alertLink(a.fingerprint) }, differing(a) || a.labels?.alertname || a.fingerprint,
             a.status === "resolved" && firing > 0 && h("span.soft", null, " resolved"))),
@@ -113,7 +118,8 @@ function viewRun(run, isOfOneAlert) {
     }
     const shared = Object.entries(newest.labels ?? {}).filter(([name, value]) => run.every((e) => e.labels?.[name] === value));
     return h("li.event", { key: "run " + keyOf(oldest) }, time.clock(moment(newest.time)), shape(mark), h("details", null,
-        h("summary", null, h("b", null, title), " ", !isOfOneAlert && values(Object.fromEntries(shared)) + " ",
+        h("summary", null, h("b", null, title), " ",
+            !isOfOneAlert && alertName({ labels: Object.fromEntries(shared), place: placeOf(newest) }) + " ",
             h("span.chip", null, `${figure(run.length)} ×`),
             moment(newest.time) - moment(oldest.time) >= MINUTE && ` over ${between(oldest.time, newest.time)}`),
         h("ol", null, run.map((e) => viewEvent(e, isOfOneAlert)))));

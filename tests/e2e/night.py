@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A bad night in a cluster of three, for the tests of the pages and for their pictures.
+"""A bad night in a cluster of three, for the tests of the pages.
 
-    TOCSIN_BIN=build/release/bin python3 tests/e2e/night.py FOLDER     # takes the pictures
+    TOCSIN_BIN=build/release/bin python3 tests/e2e/night.py FOLDER     # takes a picture of each view
 """
 
 import itertools

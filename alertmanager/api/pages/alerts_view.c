@@ -316,7 +316,7 @@ static bool visit_groups(struct alerts_view *s, struct labels *labels, bool adds
     return is_linked;
 }
 
-static void read_other(struct alerts_view *s, const struct alert *a)
+static void read_other(struct alerts_view *s, struct alert *a)
 {
     struct ack_subject linked;
     bool is_covered =
@@ -328,7 +328,7 @@ static void read_other(struct alerts_view *s, const struct alert *a)
     if (status.ack || status.silenced_by.count || status.inhibited_by)
         return;
     if (s->other_count < VIEW_NAMED_MAX)
-        s->others[s->other_count] = labels_ref(a->labels);
+        s->others[s->other_count] = alert_ref(a);
     s->other_count++;
 }
 
@@ -341,7 +341,7 @@ static bool is_answered(const struct alerts_view *s, const struct alert *a)
 }
 
 // Returns whether the link covers the alert's current episode, and notes one that has ended.
-static bool read_linked(struct alerts_view *s, const struct alert *a)
+static bool read_linked(struct alerts_view *s, struct alert *a)
 {
     struct ack_subject linked;
     if (!alerts_view_find_linked(s->am, &s->link, a, s->now, &linked))
@@ -359,7 +359,7 @@ static bool read_linked(struct alerts_view *s, const struct alert *a)
     s->resolved++;
     s->refired += is_firing;
     if (s->ended_count < VIEW_NAMED_MAX)
-        s->ended[s->ended_count++] = labels_ref(a->labels);
+        s->ended[s->ended_count++] = alert_ref(a);
     return false;
 }
 
@@ -514,8 +514,8 @@ void alerts_view_done(struct alerts_view *s)
         card_done(c);
     alerts_view_selection_done(&s->selected);
     for (size_t i = 0; i < VIEW_NAMED_MAX; i++) {
-        labels_unref(s->ended[i]);
-        labels_unref(s->others[i]);
+        alert_unref(s->ended[i]);
+        alert_unref(s->others[i]);
     }
     notified_done(&s->notified);
     map_done(&s->linked_groups);

@@ -73,16 +73,16 @@ struct alerts_view {
     // With the parameter `link`, or with `asOf` and `only`: a reference to the label set of each
     // alert in that card, and of those that `waiting` counts.
     struct buf selected;
-    size_t resolved;                      // episodes of the link that are known to have ended
-    size_t refired;                       // those among them whose alerts fire again
-    size_t waiting;                       // those among them that can still be acknowledged
-    size_t answered;                      // those among them that have been since the notification
-    struct labels *ended[VIEW_NAMED_MAX]; // references; alerts of the link whose episode has ended
+    size_t resolved;                     // episodes of the link that are known to have ended
+    size_t refired;                      // those among them whose alerts fire again
+    size_t waiting;                      // those among them that can still be acknowledged
+    size_t answered;                     // those among them that have been since the notification
+    struct alert *ended[VIEW_NAMED_MAX]; // references; alerts of the link whose episode has ended
     size_t ended_count;
     // The alerts outside of the link that are neither suppressed nor acknowledged, and share a card
     // or an escalation's group with one of its alerts.
     size_t other_count;
-    struct labels *others[VIEW_NAMED_MAX]; // references to the first ones
+    struct alert *others[VIEW_NAMED_MAX]; // references to the first ones
     struct facets labels, receivers;
     struct map cards;
     struct card **order; // the cards (alert groups) in display order, up to index `to`

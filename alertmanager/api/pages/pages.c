@@ -303,3 +303,8 @@ time_ns pages_due_at(const struct group *live, const struct labels *labels, time
     time_ns due_at = group_due_at(live, labels);
     return due_at > now ? due_at : 0;
 }
+
+struct place pages_place(const struct alert *a, struct arena *mem)
+{
+    return place_of(label_view_of(a->labels, mem), label_view_of(a->annotations, mem));
+}

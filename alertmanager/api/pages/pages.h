@@ -19,6 +19,7 @@
 #include "alertmanager/api/api.h"
 #include "alertmanager/api/pages/peer_query.h"
 #include "alertmanager/api/pages/state_digest.h"
+#include "base/model/place.h"
 
 #define PAGES_PATH "/api/v2/pages/"
 // The most requests that may wait for a change; further ones get a response at once.
@@ -148,3 +149,5 @@ void peer_failures_read(struct peer_failures *all, const struct peer_query *q, s
 // Returns NULL if there is none. An empty key stands for the groups that did not fit in a response.
 const struct peer_failure *peer_failures_find(const struct peer_failures *all, str group_key,
                                               const struct integration *in);
+
+struct place pages_place(const struct alert *a, struct arena *mem);

@@ -3,6 +3,7 @@
 #include "alertmanager/api/pages/alerts_view.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
+#include "base/core/vec.h"
 
 struct view_request {
     struct list node; // in pages->views
@@ -63,7 +64,7 @@ static void put_acks(struct json_writer *w, struct am *am, const struct card *c)
 }
 
 static void put_row(struct json_writer *w, struct am *am, const struct card *c,
-                    const struct card_row *row)
+                    const struct card_row *row, const struct place *place)
 {
     json_object_begin(w);
     pages_put_hash(w, "id", row->alert->labels->fingerprint);
@@ -71,6 +72,7 @@ static void put_row(struct json_writer *w, struct am *am, const struct card *c,
     pages_put_time(w, "since", row->alert->starts_at.t);
     json_member_str(w, "source", symbol_str(row->alert->generator_url));
     put_texts(w, c, row->alert, false);
+    json_member_place(w, place);
     pages_put_suppressions(w, am, row->alert->labels, row->route);
     const struct ack *ack = acks_covering(am->acks, row->alert, env_now(am->env));
     if (ack) {
@@ -143,7 +145,9 @@ static void put_route(struct json_writer *w, struct am *am, const struct card_ro
     json_object_end(w);
 }
 
-static void put_card(struct json_writer *w, struct am *am, const struct card *c)
+// Advances *place past the places of its lead and its rows.
+static void put_card(struct json_writer *w, struct am *am, const struct card *c,
+                     const struct place **place)
 {
     json_object_begin(w);
     pages_put_hash(w, "id", c->id);
@@ -165,23 +169,48 @@ static void put_card(struct json_writer *w, struct am *am, const struct card *c)
     }
     json_array_end(w);
     json_put_key(w, S("lead"));
-    put_row(w, am, c, &c->rows[0]);
+    put_row(w, am, c, &c->rows[0], (*place)++);
     json_member_u64(w, "from", c->rows_from);
     json_member_array(w, "rows");
     for (size_t i = c->rows_from; i < c->row_count; i++)
-        put_row(w, am, c, &c->rows[i]);
+        put_row(w, am, c, &c->rows[i], (*place)++);
     json_array_end(w);
     json_object_end(w);
 }
 
-static void put_named(struct json_writer *w, const char *key, struct labels *const *alerts)
+static void put_cards(struct json_writer *w, const struct alerts_view *s)
 {
+    defer(arena_done) struct arena mem = {0};
+    VEC(struct place) places = {0};
+    for (size_t i = s->from; i < s->to; i++) {
+        const struct card *c = s->order[i];
+        vec_push_in(&places, &mem, pages_place(c->rows[0].alert, &mem));
+        for (size_t k = c->rows_from; k < c->row_count; k++)
+            vec_push_in(&places, &mem, pages_place(c->rows[k].alert, &mem));
+    }
+    places_distinguish(places.items, places.count);
+    const struct place *next = places.items;
+    json_member_array(w, "items");
+    for (size_t i = s->from; i < s->to && !w->out->is_full; i++)
+        put_card(w, s->am, s->order[i], &next);
+    json_array_end(w);
+}
+
+static void put_named(struct json_writer *w, const char *key, struct alert *const *alerts)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct place places[VIEW_NAMED_MAX];
+    size_t count = 0;
+    for (; count < VIEW_NAMED_MAX && alerts[count]; count++)
+        places[count] = pages_place(alerts[count], &mem);
+    places_distinguish(places, count);
     json_member_array(w, key);
-    for (size_t i = 0; i < VIEW_NAMED_MAX && alerts[i]; i++) {
+    for (size_t i = 0; i < count; i++) {
         json_object_begin(w);
-        pages_put_hash(w, "id", alerts[i]->fingerprint);
+        pages_put_hash(w, "id", alerts[i]->labels->fingerprint);
         json_put_key(w, S("labels"));
-        json_put_labels(w, alerts[i]);
+        json_put_labels(w, alerts[i]->labels);
+        json_member_place(w, &places[i]);
         json_object_end(w);
     }
     json_array_end(w);
@@ -222,10 +251,7 @@ static void respond(struct web_request *r, struct alerts_view *s)
         put_link(&w, s);
     json_member_u64(&w, "total", s->cards.count);
     json_member_u64(&w, "from", s->from);
-    json_member_array(&w, "items");
-    for (size_t i = s->from; i < s->to && !w.out->is_full; i++)
-        put_card(&w, s->am, s->order[i]);
-    json_array_end(&w);
+    put_cards(&w, s);
     pages_response_end(r, &w);
 }
 

@@ -145,7 +145,7 @@ paths:
     get:
       operationId: getWhy
       summary: Say who was notified of the matching alerts, and why the others were not (Tocsin only)
-      parameters: [{$ref: '#/components/parameters/filter'}, {$ref: '#/components/parameters/fingerprint'}, {$ref: '#/components/parameters/receiver'}]
+      parameters: [{$ref: '#/components/parameters/filter'}, {$ref: '#/components/parameters/fingerprint'}, {$ref: '#/components/parameters/receiver'}, {$ref: '#/components/parameters/places'}]
       responses:
         '200': {description: The answers., content: {application/json: {schema: {$ref: '#/components/schemas/Why'}}}}
         '400': {description: A parameter is invalid., content: {application/json: {schema: {type: string}}}}
@@ -175,6 +175,7 @@ paths:
         - {$ref: '#/components/parameters/kind'}
         - {$ref: '#/components/parameters/limit'}
         - {$ref: '#/components/parameters/cursor'}
+        - {$ref: '#/components/parameters/places'}
       responses:
         '200': {description: A page of events., content: {application/json: {schema: {$ref: '#/components/schemas/HistoryPage'}}}}
         '400': {description: A parameter is invalid., content: {application/json: {schema: {type: string}}}}
@@ -425,6 +426,7 @@ components:
     kind: {name: kind, in: query, description: Comma-separated kinds of events; all by default., schema: {type: string}}
     limit: {name: limit, in: query, description: 'Events per page, at most 1000.', schema: {type: integer, default: 100}}
     cursor: {name: cursor, in: query, description: The value of next in the previous page., schema: {type: string}}
+    places: {name: places, in: query, description: Add the member place to each alert., schema: {type: boolean, default: false}}
     top: {name: top, in: query, description: 'Names per list, at most 100.', schema: {type: integer, default: 10}}
     buckets: {name: buckets, in: query, description: 'Number of equal parts of the range, at most 1440.', schema: {type: integer, default: 48}}
     testedReceiver: {name: receiver, in: query, required: true, description: Name of the receiver to test., schema: {type: string}}
@@ -601,6 +603,10 @@ components:
         labels: {type: object, additionalProperties: {type: string}}
         fingerprint: {type: string}
         startsAt: {type: string, format: date-time, description: When the alert began.}
+    Place:
+      type: object
+      additionalProperties: {type: string}
+      description: The texts that name an alert for a person, by label name. A later release may choose other labels.
     Why:
       type: object
       description: The answers for the alerts that match.
@@ -617,6 +623,7 @@ components:
             properties:
               fingerprint: {type: string}
               labels: {type: object, additionalProperties: {type: string}}
+              place: {$ref: '#/components/schemas/Place'}
               destinations: {type: array, items: {$ref: '#/components/schemas/Answer'}, description: The worst comes first.}
     Answer:
       type: object
@@ -715,6 +722,7 @@ components:
         peer: {type: string, description: 'The peer that notified, or lost events.'}
         receiver: {type: string}
         integration: {type: string}
+        place: {$ref: '#/components/schemas/Place'}
         groupLabels: {type: object, additionalProperties: {type: string}}
         firing: {type: integer, description: Number of firing alerts in the notification.}
         resolved: {type: integer, description: Number of resolved alerts in the notification.}
@@ -740,6 +748,7 @@ components:
         fingerprint: {type: string}
         status: {type: string, enum: [firing, resolved]}
         labels: {type: object, additionalProperties: {type: string}}
+        place: {$ref: '#/components/schemas/Place'}
     HistoryStatus:
       type: object
       description: Why a result may lack events.
