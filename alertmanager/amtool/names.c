@@ -37,14 +37,26 @@ static str name_of(const struct place *p, const json *labels, struct arena *mem)
 str *names_of(const struct json_list *items, struct arena *mem)
 {
     struct place *places = arena_array(mem, struct place, items->count);
-    for (size_t i = 0; i < items->count; i++)
-        places[i] = place_of(view_of(member(items->items[i], "labels"), mem),
-                             view_of(member(items->items[i], "annotations"), mem));
+    for (size_t i = 0; i < items->count; i++) {
+        const json *annotations = member(items->items[i], "annotations");
+        places[i] =
+            place_of(view_of(member(items->items[i], "labels"), mem), view_of(annotations, mem));
+        if (!annotations)
+            place_add_details(&places[i]);
+    }
     places_distinguish(places, items->count);
     str *names = arena_array(mem, str, items->count);
     for (size_t i = 0; i < items->count; i++)
         names[i] = name_of(&places[i], member(items->items[i], "labels"), mem);
     return names;
+}
+
+void buf_put_name_of_labels(struct buf *text, const json *labels)
+{
+    defer(arena_done) struct arena mem = {0};
+    struct place p = place_of(view_of(labels, &mem), (struct label_view){0});
+    place_add_details(&p);
+    buf_put(text, name_of(&p, labels, &mem));
 }
 
 void buf_put_alert_name(struct buf *text, const json *labels, const json *place)
@@ -58,6 +70,8 @@ void buf_put_alert_name(struct buf *text, const json *labels, const json *place)
         buf_put(text, separator_before(count++, alertname));
         buf_put(text, json_str(v));
     }
-    if (text->n == from)
+    if (text->n == from && place)
+        buf_put_name_of_labels(text, labels);
+    else if (text->n == from)
         buf_put_alert_labels(text, labels);
 }

@@ -125,8 +125,8 @@ static void describe_muted(struct details *d)
 {
     add_text(d, "", "cause");
     const json *source = member(d->event, "inhibitedBy");
-    if (d->o->has_names && member_text(source, "alertname").n > 0)
-        buf_put(begin_clause(d, "by "), member_text(source, "alertname"));
+    if (d->o->has_names && source)
+        buf_put_name_of_labels(begin_clause(d, "by "), source);
     else
         add_labels(d, "by ", source);
     add_text(d, "", "timeIntervals");

@@ -25,7 +25,8 @@ static void add_place(struct history_query *q, struct history_db *db, uint64_t f
     defer(arena_done) struct arena scratch = {0};
     struct label_view annotations =
         view_of(history_db_annotations(db, fingerprint, &scratch), &scratch);
-    const struct place place = place_of(view_of(labels, &q->mem), annotations);
+    struct place place = place_of(view_of(labels, &q->mem), annotations);
+    place_add_details(&place);
     vec_push_in(&q->places, &q->mem, place);
 }
 

@@ -5,6 +5,7 @@
 
 #define FILLED_COUNT    3
 #define MENTIONED_MAX   4
+#define DETAILED_MAX    5
 #define SHORT_BYTES_MAX 2
 // What is searched for mentions.
 #define TEXT_BYTES_MAX 1024
@@ -56,19 +57,30 @@ static bool has_exporters_pod(const struct place *p)
     return str_ends(job, S("exporter")) && str_contains(pod, job);
 }
 
+static bool is_about_node(const struct place *p)
+{
+    return is_of_state_metrics(p) ? value_of(p, "node").n > 0
+                                  : str_ends(value_of(p, "job"), S("node-exporter"));
+}
+
 bool place_is_scrape_label(const struct place *p, const struct label *l)
 {
-    if (str_is_one_of(l->name, "alertgroup metrics_path prometheus uid"))
+    bool is_in_kubernetes = value_of(p, "namespace").n > 0;
+    str exporter = is_of_state_metrics(p) ? S(STATE_METRICS) : value_of(p, "job");
+    if (str_is_one_of(l->name, "alertgroup metrics_path"))
         return true;
-    if (str_eq(l->name, S("endpoint"))) // outside Kubernetes, it may be an API's path
-        return value_of(p, "namespace").n > 0 && !str_contains(l->value, S("/"));
+    if (str_eq(l->name, S("prometheus"))) // the operator's has the form namespace/name
+        return str_contains(l->value, S("/"));
+    if (str_eq(l->name, S("endpoint")) && is_of_state_metrics(p)) // or it is the Endpoints object
+        return str_starts(l->value, S("http")) || str_ends(l->value, S("metrics"));
+    if (str_is_one_of(l->name, "endpoint uid")) // a port's name has no slash
+        return is_in_kubernetes && !str_contains(l->value, S("/"));
     if (str_is_one_of(l->name, "instance job"))
         return is_of_state_metrics(p);
     if (str_eq(l->name, S("service")))
-        return is_of_state_metrics(p) ? str_contains(l->value, S(STATE_METRICS))
-                                      : has_exporters_pod(p);
-    if (str_eq(l->name, S("namespace"))) // every object but a node has its own
-        return has_exporters_pod(p) && (!is_of_state_metrics(p) || value_of(p, "node").n > 0);
+        return (is_of_state_metrics(p) || has_exporters_pod(p)) && str_contains(l->value, exporter);
+    if (str_eq(l->name, S("namespace"))) // a node has none of its own
+        return has_exporters_pod(p) && is_about_node(p);
     if (str_eq(l->name, S("container")) && str_eq(l->value, S(STATE_METRICS)))
         return true;
     return str_is_one_of(l->name, "pod container") && has_exporters_pod(p);
@@ -82,6 +94,16 @@ static bool is_never_chosen(const struct place *p, const struct label *l)
         return true;
     bool is_address = str_is_one_of(l->name, "instance pod") && is_of_state_metrics(p);
     return (is_address || str_eq(l->name, S("endpoint"))) && place_is_scrape_label(p, l);
+}
+
+bool place_is_detail(const struct place *p, const struct label *l)
+{
+    for (size_t i = 0; i < p->count; i++) {
+        if (str_eq(p->chosen[i]->value, l->value))
+            return false;
+    }
+    return tier_of(l) == TIER_OTHER && !str_eq(l->name, S("job")) && !is_never_chosen(p, l) &&
+           !place_is_scrape_label(p, l);
 }
 
 static bool says_little(str value)
@@ -220,11 +242,22 @@ struct place place_of(struct label_view labels, struct label_view annotations)
     choose_mentioned(&p, label_view_value(annotations, S("description")));
     choose_mentioned(&p, label_view_value(annotations, S("message")));
     p.count = MIN(p.count, (size_t)MENTIONED_MAX);
+    p.has_mentions = p.count > has_tier(&p, TIER_ADDRESS); // many rules add `instance` by habit
     const char *const usual[] = {TIERS[TIER_VOLUME], workload_names(&p), TIERS[TIER_SERVICE]};
     for (size_t i = 0; i < ARRAY_LEN(usual) && p.count < FILLED_COUNT; i++)
         choose_first(&p, usual[i]);
+    if (!has_tier(&p, TIER_ADDRESS))
+        choose_first(&p, workload_names(&p));
     choose_first(&p, TIERS[TIER_CLUSTER]); // the same pod may run in each
     return p;
+}
+
+void place_add_details(struct place *p)
+{
+    for (size_t i = 0; !p->has_mentions && i < p->labels.count && p->count < DETAILED_MAX; i++) {
+        if (place_is_detail(p, &p->labels.items[i]))
+            choose(p, &p->labels.items[i]);
+    }
 }
 
 // ---- distinguishing ----------------------------------------------------------------------------

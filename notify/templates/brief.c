@@ -14,7 +14,6 @@
 #define PLACES_MAX         3
 #define GROUP_LABELS_MAX   4 // more, as with `group_by: [...]`, are no selection
 #define NOTES_MAX          5
-#define LINKS_MAX          6
 #define GROUP_RUNES_MAX    72  // leaves room for any tag in a title
 #define TITLE_RUNES        102 // for the headline and the place, beside a usual tag
 #define HEADLINE_RUNES_MIN 40
@@ -278,18 +277,44 @@ static str label_words(const struct maker *m, const struct tplkv *kv, const stru
     return line(m, buf_str(&out));
 }
 
+static bool is_no_scrape_label(const struct place *p, const struct label *l)
+{
+    return !place_is_scrape_label(p, l);
+}
+
+static struct tplkv labels_where(const struct maker *m, const struct tplkv *kv,
+                                 const struct place *p,
+                                 bool (*is_kept)(const struct place *, const struct label *))
+{
+    struct label *kept = arena_array(m->mem, struct label, kv->count);
+    size_t count = 0;
+    for (size_t i = 0; i < kv->count; i++) {
+        if (is_kept(p, &kv->items[i]))
+            kept[count++] = kv->items[i];
+    }
+    return (struct tplkv){kept, count};
+}
+
+// Where room is short, details remain only if the alert's text does not say what it is about.
+static str detail_words(const struct maker *m, const struct tplkv *kv, const struct place *p,
+                        const struct tplkv *known)
+{
+    if (p->has_mentions && !m->room.has_labels)
+        return S("");
+    const struct tplkv details = labels_where(m, kv, p, place_is_detail);
+    return cut(m, label_words(m, &details, known), m->room.text_runes / 4);
+}
+
 static str shared_label_words(const struct maker *m)
 {
     const struct brief_survey *s = m->s;
-    if (!m->room.has_labels && first_of(&s->worst->annotations, DESCRIPTION).n > 0)
-        return S("");
-    struct label *kept = arena_array(m->mem, struct label, s->labels.count);
-    size_t count = 0;
-    for (size_t i = 0; i < s->labels.count; i++) {
-        if (!place_is_scrape_label(&s->place, &s->labels.items[i]))
-            kept[count++] = s->labels.items[i];
-    }
-    return label_words(m, &(struct tplkv){kept, count}, &(struct tplkv){0});
+    const struct tplkv none = {0};
+    if (first_of(&s->worst->annotations, SUMMARY " " DESCRIPTION).n == 0)
+        return label_words(m, &s->labels, &none);
+    if (!m->room.has_labels)
+        return detail_words(m, &s->labels, &s->place, &none);
+    const struct tplkv shown = labels_where(m, &s->labels, &s->place, is_no_scrape_label);
+    return label_words(m, &shown, &none);
 }
 
 static str name_words(const struct maker *m)
@@ -336,7 +361,7 @@ static bool may_fill(const struct place *p, const struct label *group_label)
         if (str_eq(p->chosen[i]->value, group_label->value))
             return false;
     }
-    return !str_is_one_of(group_label->name, "alertname severity job") &&
+    return !str_is_one_of(group_label->name, "alertname severity") &&
            !place_is_scrape_label(p, group_label);
 }
 
@@ -349,7 +374,8 @@ static str place_words(const struct maker *m, str headline)
     size_t group_count = group->count <= GROUP_LABELS_MAX ? group->count : 0;
     for (size_t i = 0, shown = 0; i < p->count + group_count; i++) {
         const struct label *l = i < p->count ? p->chosen[i] : &group->items[i - p->count];
-        bool is_wanted = i < p->count ? is_shared(m, l) : shown < PLACES_MAX && may_fill(p, l);
+        bool fills = shown < PLACES_MAX && may_fill(p, l) && !str_eq(l->name, S("job"));
+        bool is_wanted = i < p->count ? is_shared(m, l) : fills;
         if (is_wanted && !place_is_mentioned(headline, l->value)) {
             put_place_label(m, p, l, WORD_RUNES_MAX, &out);
             shown++;
@@ -440,7 +466,7 @@ static str filter_url(const struct maker *m, const char *page, str filter)
 
 static str add_link(struct brief *b, str name, str url)
 {
-    assert(b->link_count < LINKS_MAX);
+    assert(b->link_count < BRIEF_LINKS_MAX);
     if (markup_is_web_url(url))
         b->links[b->link_count++] = (struct brief_link){name, url};
     return url;
@@ -452,7 +478,7 @@ static void make_links(const struct maker *m, struct brief *b)
     struct buf ack = {.mem = m->mem};
     bool is_firing = b->firing.count > 0;
     str filter = make_filter(m), dashboard = first_of(&a->annotations, DASHBOARD);
-    b->links = arena_array(m->mem, struct brief_link, LINKS_MAX);
+    b->links = arena_array(m->mem, struct brief_link, BRIEF_LINKS_MAX);
     tpldata_put_ack_url(b->data, &ack);
     b->ack_url = add_link(b, S("Acknowledge"), buf_str(&ack));
     if (is_firing)
@@ -465,6 +491,7 @@ static void make_links(const struct maker *m, struct brief *b)
     b->details_url = b->firing.count > 1 ? filter_url(m, "alerts", filter) : alert_url(m, a);
     if (!is_firing) // otherwise the page that acknowledges shows the alerts
         add_link(b, S("Details"), b->details_url);
+    b->link_count = MIN(b->link_count, m->room.links);
 }
 
 // ---- the brief ---------------------------------------------------------------------------------
@@ -498,6 +525,8 @@ static struct brief_row make_row(const struct maker *m, const struct ranking *r,
     const struct brief_survey *s = m->s;
     struct brief_row row = {
         .name = line(m, own_value(&a->labels, &s->labels, "alertname")),
+        .severity = line(m, own_value(&a->labels, &s->labels, "severity")),
+        .other_labels = detail_words(m, &a->labels, &r->places[i], &s->labels),
         .place = own_place_words(m, &r->places[i]),
         .labels = label_words(m, &a->labels, &s->labels),
         .url = alert_url(m, a),
@@ -525,10 +554,15 @@ static struct brief_list make_list(const struct maker *m, const struct ranking *
     if (r == m->s->subject && r->count == 1)
         return list;
     list.row_count = MIN(r->count, m->room.rows);
-    list.unlisted_count = r->count - list.row_count;
-    list.rows = arena_array(m->mem, struct brief_row, list.row_count);
+    list.rows = arena_array(m->mem, struct brief_row, list.row_count + 1);
     for (size_t i = 0; i < list.row_count; i++)
         list.rows[i] = make_row(m, r, i);
+    // New alerts must not displace the one whose severity the title has.
+    for (size_t i = list.row_count; i < top_count(r); i++) {
+        if (r->top[i] == m->s->worst)
+            list.rows[list.row_count++] = make_row(m, r, i);
+    }
+    list.unlisted_count = r->count - list.row_count;
     return list;
 }
 

@@ -8,14 +8,16 @@
 #pragma once
 #include "notify/templates/tpldata.h"
 
-#define BRIEF_ROWS_MAX 50
+#define BRIEF_ROWS_MAX  50
+#define BRIEF_LINKS_MAX 6
 
 struct brief_room {
-    size_t rows;       // listed alerts of each status; at most BRIEF_ROWS_MAX
+    size_t rows;       // listed alerts of each status, beside the most severe one
     size_t described;  // of those, the most severe have their descriptions
     size_t text_runes; // of a description; other texts get half
     size_t url_bytes;  // a longer link leads to the alert's page instead
-    bool has_labels;   // also beside descriptions
+    size_t links;
+    bool has_labels; // also beside descriptions
 };
 
 struct brief_link {
@@ -23,7 +25,8 @@ struct brief_link {
 };
 
 struct brief_row {
-    str name, place, labels, summary, description, runbook_url; // empty if the subject shares it
+    // Each of these is empty if the subject shares it.
+    str name, severity, place, labels, other_labels, summary, description, runbook_url;
     str url, duration, recovery_value, acknowledged_by;
     bool is_new; // and others are not
 };

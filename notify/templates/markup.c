@@ -148,10 +148,15 @@ static bool is_url_char(char c) // it ends a link in no markup
     return char_is_alnum(c) || char_is_one_of(c, URL_PUNCTUATION);
 }
 
-static void put_encoded_url(struct buf *out, str url)
+static bool is_readable_url_char(char c) // also the letters of other alphabets
+{
+    return is_url_char(c) || (uint8_t)c >= 0x80;
+}
+
+static void put_encoded_url(struct buf *out, str url, bool (*is_kept)(char))
 {
     for (size_t i = 0, kept = ipv6_origin_bytes(url); i < url.n; i++) {
-        if (i < kept || is_url_char(url.p[i]))
+        if (i < kept || is_kept(url.p[i]))
             buf_put_c(out, url.p[i]);
         else
             buf_printf(out, "%%%02X", (uint8_t)url.p[i]);
@@ -167,7 +172,7 @@ void markup_draft_link(struct buf *draft, str label, str url)
     buf_put_c(draft, SPAN_BEGIN);
     put_without_controls(draft, label, false);
     buf_put_c(draft, SPAN_URL);
-    put_encoded_url(draft, url);
+    put_encoded_url(draft, url, is_url_char);
     buf_put_c(draft, SPAN_END);
 }
 
@@ -284,18 +289,27 @@ static void put_pattern(struct buf *out, const struct markup *m, const char *pat
     }
 }
 
+// Typographic signs end a URL, and so does a script without spaces that directly follows a word.
+static bool ends_url(uint32_t rune, char before)
+{
+    bool is_sign =
+        (rune >= 0xa0 && rune <= 0xbf) || (rune >= 0x2000 && rune <= 0x303f) || rune >= 0xff00;
+    return rune == ' ' || is_sign || (rune >= 0x800 && char_is_alnum(before));
+}
+
 // Returns the URL that the text begins with, without the punctuation of its sentence. It ends at a
-// bracket that it has not opened, or at the quote that stands `before` it. Scripts without spaces
-// end it too; their UTF-8 begins with 0xe0 or more.
+// bracket that it has not opened, or at the quote that stands `before` it.
 static str leading_url(str text, char before)
 {
-    size_t host = scheme_bytes(text), end = host;
+    size_t host = scheme_bytes(text), end = host, width;
     char closing = before == '<' ? '|' : is_in(before, "\"'*") ? before : ' ';
-    for (int depth = 0; host > 0 && end < text.n; end++) {
+    const char *delimiters = "<>`|'\"";
+    for (int depth = 0; host > 0 && end < text.n; end += width) {
         char c = text.p[end];
         depth += is_in(c, "([{") - is_in(c, ")]}");
-        if (depth < 0 || (depth == 0 && (c == closing || is_in(c, "<>`"))) || c == ' ' ||
-            (uint8_t)c >= 0xe0)
+        delimiters = is_in(c, "?#") ? "<>`" : delimiters; // a query has quotes and bars of its own
+        if (ends_url(utf8_decode(str_skip(text, end), &width), text.p[end - 1]) || depth < 0 ||
+            (depth == 0 && (c == closing || is_in(c, delimiters))))
             break;
     }
     while (end > host && char_is_one_of(text.p[end - 1], ".,;:?!"))
@@ -307,13 +321,13 @@ static str leading_url(str text, char before)
 static void put_found_url(struct buf *out, const struct markup *m, str url)
 {
     defer(buf_done) struct buf encoded = {0}, label = {0};
-    put_encoded_url(&encoded, url);
+    put_encoded_url(&encoded, url, m->links_urls ? is_url_char : is_readable_url_char);
     if (!m->links_urls) {
         put_escaped(out, m, buf_str(&encoded));
         return;
     }
     size_t plain = ipv6_origin_bytes(url);
-    while (is_url_char(str_at(url, plain)))
+    while (is_readable_url_char(str_at(url, plain)))
         plain++;
     // Discord shows no link whose label has a scheme.
     buf_put(&label, str_slice(url, scheme_bytes(url), plain));

@@ -14,20 +14,22 @@
 // Each is tried in turn, until the text fits.
 // clang-format off
 static const struct brief_room ROOMS[] = {
-    // rows          described       text  url   labels
-    {BRIEF_ROWS_MAX, BRIEF_ROWS_MAX, 2000, 2000, true},
-    {BRIEF_ROWS_MAX, BRIEF_ROWS_MAX, 2000, 2000, false},
-    {20,             20,             1000, 2000, false},
-    {10,             10,             600,  1000, false},
-    {10,             5,              600,  500,  false},
-    {5,              5,              600,  500,  false},
-    {5,              3,              600,  250,  false},
-    {3,              3,              400,  100,  false},
-    {3,              1,              400,  100,  false},
-    {2,              1,              300,  100,  false},
-    {1,              1,              200,  100,  false},
-    {1,              1,              120,  100,  false},
-    {1,              1,              40,   60,   false},
+    // rows          described       text  url   links            labels
+    {BRIEF_ROWS_MAX, BRIEF_ROWS_MAX, 2000, 2000, BRIEF_LINKS_MAX, true},
+    {BRIEF_ROWS_MAX, BRIEF_ROWS_MAX, 2000, 2000, BRIEF_LINKS_MAX, false},
+    {20,             20,             1000, 2000, BRIEF_LINKS_MAX, false},
+    {10,             10,             600,  1000, BRIEF_LINKS_MAX, false},
+    {10,             5,              600,  500,  BRIEF_LINKS_MAX, false},
+    {5,              5,              600,  500,  BRIEF_LINKS_MAX, false},
+    {5,              3,              600,  250,  BRIEF_LINKS_MAX, false},
+    {3,              3,              400,  100,  BRIEF_LINKS_MAX, false},
+    {3,              1,              400,  100,  BRIEF_LINKS_MAX, false},
+    {2,              1,              300,  100,  BRIEF_LINKS_MAX, false},
+    {1,              1,              200,  100,  BRIEF_LINKS_MAX, false},
+    {1,              1,              120,  100,  BRIEF_LINKS_MAX, false},
+    {1,              1,              40,   60,   BRIEF_LINKS_MAX, false},
+    {1,              1,              120,  100,  2,               false},
+    {1,              1,              40,   60,   2,               false},
 };
 // clang-format on
 
@@ -69,6 +71,8 @@ STRUCT_TYPE(LINK, "tocsin.Link");
     TEXT(X, brief_row, Name, name)                                                                 \
     TEXT(X, brief_row, Place, place)                                                               \
     TEXT(X, brief_row, Labels, labels)                                                             \
+    TEXT(X, brief_row, OtherLabels, other_labels)                                                  \
+    TEXT(X, brief_row, Severity, severity)                                                         \
     TEXT(X, brief_row, Summary, summary)                                                           \
     TEXT(X, brief_row, Description, description)                                                   \
     TEXT(X, brief_row, RunbookURL, runbook_url)                                                    \
@@ -207,8 +211,8 @@ bool tplbrief_compose_title(TPL_ARGS)
     bool is_cut;
     struct buf draft = {.mem = call->mem}, title = TPL_RESULT(call);
     const struct markup *markup = check_arguments(args, err);
-    const struct brief *brief =
-        brief_make(survey(call), (struct brief_room){3, 3, 400, 500, true}, call->mem);
+    const struct brief *brief = brief_make(
+        survey(call), (struct brief_room){3, 3, 400, 500, BRIEF_LINKS_MAX, true}, call->mem);
     if (!markup || !tpl_call_execute(call, args[0].s, tpl_struct(&BRIEF, brief), markup_draft_text,
                                      &draft, err))
         return false;

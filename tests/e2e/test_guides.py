@@ -73,7 +73,7 @@ class Guides(unittest.TestCase):
         am = self.serve("slack.md")
         am.post_alerts([disk_full()])
         message, = self.sink.wait(1)[0].body["attachments"]
-        self.assertEqual(message["title"], "[FIRING] 97% full · eu, db-1")
+        self.assertEqual(message["title"], "[FIRING] 97% full · cluster=eu, db-1")
         self.assertRegex(message["text"], r"^\*DiskFull\*: 97% full\n")
         self.press_acknowledge(am, re.search(r"<(\S+)\|Acknowledge>", message["text"])[1])
         am.post_alerts([disk_full(-0.1)])
@@ -85,7 +85,7 @@ class Guides(unittest.TestCase):
         am.post_alerts([disk_full()])
         opened = self.sink.wait(1)[0].body
         self.assertEqual((opened["routing_key"], opened["event_action"], opened["payload"]["summary"]),
-                         ("the-key", "trigger", "[FIRING] 97% full · eu, db-1"))
+                         ("the-key", "trigger", "[FIRING] 97% full · cluster=eu, db-1"))
         self.assertEqual([link["text"] for link in opened["links"]], ["Open in Tocsin", "Silence"])
         self.shell("amtool silence add DiskFull --comment=maintenance --author=ann", am)
         am.post_alerts([disk_full(-0.1)])

@@ -216,14 +216,31 @@ class Messages(unittest.TestCase):
                     links=["Acknowledge", "Silence"])
 
     def test_the_title_names_the_node_instead_of_its_exporter(self):
-        self.start(self.payments(job="node-exporter", namespace="mon", pod="node-exporter-x7", instance="w-3", mountpoint="/var"))
+        self.start(self.payments(job="node-exporter", namespace="mon", pod="node-exporter-x7", service="node-exporter",
+                                 instance="w-3", mountpoint="/var"))
         self.expect("[CRITICAL] Payments fails 31 % of requests · prod-eu, w-3, /var", "PaymentErrors")
 
     def test_a_namespace_has_its_most_severe_description_and_no_scrape_labels(self):
         self.start(*example_site.outage_of_the_shop(), group_by=["namespace"])
         got = self.expect("[CRITICAL ×6] VolumeFilling, RequestsFailing, ", "×6", "data-orders-0 has 1.2% left",
                           lacks=["uid=", "endpoint=", "10.42.0.9", "prometheus="])
-        self.assertIn("PodRestarting · cart-7d9f8b6c5-x2k4p, cart: A pod keeps restarting. – The container", got["discord"].text)
+        self.assertIn("PodRestarting · cart-7d9f8b6c5-x2k4p, cart (warning): A pod keeps restarting. – The container", got["discord"].text)
+
+    def test_a_label_that_no_text_mentions_still_names_the_object(self):
+        text = {"annotations": {"summary": "A unit has failed", "description": "Look at its journal. " * 90}}
+        self.start(*(alert("Unit", instance=host, unit=name, slice="batch") | text for host, name in (("db-1", "postgres"), ("web-1", "nginx"))))
+        self.expect("[FIRING ×2] A unit has failed", "×2", "unit=postgres", "unit=nginx", "slice=batch", links=[])
+
+    def test_new_warnings_do_not_displace_the_critical_alert(self):
+        self.start(self.payments(pod="ledger-0"))
+        self.expect("[CRITICAL]", "ledger-0")
+        self.am.post_alerts([self.payments(pod=f"p{i:02}", severity="warning") for i in range(20)])
+        self.expect("[CRITICAL ×21]", "×21", "ledger-0", "(critical)", "(warning)", links=["Acknowledge"])
+
+    def test_a_link_has_the_letters_of_any_alphabet_and_no_signs(self):
+        self.start(alert("A") | {"annotations": {"description": "«https://möbel.de/a» https://e/障害。 https://e/f|status=500 https://e/gを見る"}})
+        shown = re.sub(r"<http[^|]*\|", "<", Message("slack", self.body("slack")).raw)
+        self.assertIn("«<möbel.de/a>» <e/障害>。 <e/f>|status=500 <e/g>を見る", shown)
 
     def test_colours_follow_the_highest_severity(self):
         self.start()

@@ -72,17 +72,17 @@ class UiOnCall(OnCall):
         page.press("Enter")
         page.click("Notifications")
         page.wait_gone("Acknowledged by", ".timeline")
-        for text in "Delivered to team Down", "3 resolved", "Not delivered to boss Down · h3", "Gap in the history":
+        for text in "Delivered to team Down", "3 resolved", "Not delivered to boss Down · host=h3", "Gap in the history":
             page.wait_text(text, ".timeline")
         self.assertEqual(page.clicks, 3)
         self.assertRegex(page.evaluate("location.hash"), "from=.*&to=.*&kind=delivered%2Cfailed")
 
-        page.click("Down · h3", ".timeline")
+        page.click("Down · host=h3", ".timeline")
         page.wait_text("Resolved", ".verdict")
         for text in "h3 is down", "status code 400", "no later delivery is recorded":
             page.wait_text(text)
         page.go(f"http://{a.address}/#/alerts?filter={{host=h1}}")
-        page.click("Down · h1", ".recent")
+        page.click("Down · host=h1", ".recent")
         page.wait_text("Acknowledged by ann", ".timeline")
 
     def test_a_failure_on_another_peer_is_shown_per_integration(self):
@@ -118,7 +118,7 @@ class UiOnCall(OnCall):
         self.fire(am, "h4", name="Slow")
         page = self.open(am)
         page.wait_text("4 alerts in 2 groups")
-        for text in "Down → chat, failing since", "h1, h2, h3", "2 more receivers", "escalates in 4 min to boss":
+        for text in "Down → chat, failing since", "host=h1, host=h2, host=h3", "2 more receivers", "escalates in 4 min to boss":
             page.wait_text(text, ".details")
         page.click("Down")
         for text in "team, notified", "night, muted during always":

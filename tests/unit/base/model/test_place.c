@@ -51,6 +51,7 @@ static void usual_names_fill_up_to_three_beside_the_cluster(UNUSED void **state)
                  "shop cart 10.0.0.1:80");
     check_places("a=one b=two cluster=prod namespace=shop pod=cart", "one two",
                  "prod cart one two");
+    check_places("a=one b=two c=six instance=db-7", "one two six", "db-7 one two six");
 }
 
 static void an_exporter_is_no_place(UNUSED void **state)
@@ -62,6 +63,8 @@ static void an_exporter_is_no_place(UNUSED void **state)
                  "shop cart");
     check_places("job=node-exporter pod=node-exporter-x namespace=mon instance=w-1 endpoint=web",
                  "web", "w-1");
+    check_places("job=pg-exporter pod=pg-exporter-x namespace=shop instance=db-1", "", "shop db-1");
+    check_places(STATE_METRICS "namespace=shop endpoint=checkout", "checkout", "shop checkout");
 }
 
 static void no_two_alerts_look_the_same(UNUSED void **state)
