@@ -102,7 +102,8 @@ bool place_is_detail(const struct place *p, const struct label *l)
         if (str_eq(p->chosen[i]->value, l->value))
             return false;
     }
-    return tier_of(l) == TIER_OTHER && !str_eq(l->name, S("job")) && !is_never_chosen(p, l) &&
+    bool may_be_name = !str_eq(l->name, S("job")) && !str_is_one_of(l->value, "true false");
+    return may_be_name && tier_of(l) == TIER_OTHER && !is_never_chosen(p, l) &&
            !place_is_scrape_label(p, l);
 }
 
