@@ -165,6 +165,7 @@ class Replication(unittest.TestCase):
             post(peers, "Again", size=1 << 20, endsAt=rfc3339())  # more than a socket's buffer takes
             post(peers, "Over")
             self.sink.wait(3, alive=others)
+            holds("a pause, since posts within 0.5 s have no order", lambda: len(self.sink.find()) == 3, 2)
             post(others, "Again")
             post(others, "Over", endsAt=rfc3339())
             self.sink.wait(5, alive=others)
