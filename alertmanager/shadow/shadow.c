@@ -153,7 +153,7 @@ static void send_request(void *owner)
 void shadow_differs(struct shadow *s, str topic, struct difference d)
 {
     d.last_at = env_now(s->env);
-    if (differences_add(&s->period.differences, topic, d))
+    if (differences_add(&s->period.differences, topic, d) && !d.explanation)
         log_warn(&s->env->log, "The shadow has found a difference", LOG_C("kind", d.kind),
                  LOG_STR("subject", d.subject), LOG_STR("at_source", d.source),
                  LOG_STR("at_shadow", d.shadow));

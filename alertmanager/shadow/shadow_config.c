@@ -44,8 +44,11 @@ void shadow_load_configs(struct shadow *s, str status)
     str text = json_str(json_get(config, S("original")));
     str own = arena_str(&mem, s->server.config->original); // a reload may come between two reads
     struct printed_config *source = place_of(c, text);
-    if (c->error.code == ERR_NONE && load(s, own, &c->own, &c->error) &&
-        load(s, text, source, &c->error))
+    bool ok = c->error.code == ERR_NONE && load(s, own, &c->own, &c->error) &&
+              load(s, text, source, &c->error);
+    c->has_same_inhibitions =
+        ok && route_diff_has_same_inhibitions(c->own.skeleton, source->skeleton);
+    if (ok)
         source->last_poll = s->poll.number + 1;
 }
 

@@ -18,6 +18,7 @@ enum cause { // a notification has the greatest cause among its alerts
     CAUSE_NEVER_FIRED,
     CAUSE_MUTED,
     CAUSE_BRIEF,
+    CAUSE_INHIBITION,
     CAUSE_PEERS,
     CAUSE_UNLISTED,
     CAUSE_UNKNOWN,
@@ -31,6 +32,7 @@ static const char *const EXPLANATIONS[CAUSE_UNKNOWN + 1] = {
     [CAUSE_NEVER_FIRED] = "resolution: the other side has no open notification of the alert",
     [CAUSE_MUTED] = "muted: the alert was silenced or inhibited when it resolved, or just after",
     [CAUSE_BRIEF] = "brief: the alert changed twice between two flushes",
+    [CAUSE_INHIBITION] = SHADOW_LOST_INHIBITION,
     [CAUSE_PEERS] = "peers: only some of the source's peers listed the alert",
     [CAUSE_UNLISTED] = "unlisted: no poll saw the alert",
 };
@@ -179,6 +181,14 @@ static int compare_changes(const void *x, const void *y)
     return ORDER(a->fingerprint, b->fingerprint) ?: ORDER(a->at, b->at) ?: ORDER(a->to, b->to);
 }
 
+// Searches back from all[i], among the changes of its alert.
+static bool had_inhibitor(const struct change *all, size_t i, time_ns at)
+{
+    while (all[i].at > at && i > 0 && all[i - 1].fingerprint == all[i].fingerprint)
+        i--;
+    return all[i].to == LISTED_WITH_INHIBITOR;
+}
+
 // Looks for the cause in what the polls saw of the alert around the time of the notification.
 static enum cause cause_in_polls(const struct shadow *s, const struct fact *f, dur_ns tolerance)
 {
@@ -196,9 +206,11 @@ static enum cause cause_in_polls(const struct shadow *s, const struct fact *f, d
     if (i == 0 || all[--i].fingerprint != end.fingerprint ||
         (all[i].to < LISTED_ACTIVE && all[i].at < n->at - tolerance && !f->alert.is_resolved))
         return n->is_shadows ? CAUSE_UNKNOWN : CAUSE_UNLISTED;
+    if (!n->is_shadows && had_inhibitor(all, i, n->at))
+        return CAUSE_INHIBITION;
     for (; i > 0 && all[i - 1].fingerprint == end.fingerprint; i--) {
         bool is_afterwards = all[i].to == LISTED_NOT_AND_MUTED;
-        bool has_ended_muted = all[i].to == LISTED_NOT && all[i - 1].to == LISTED_MUTED;
+        bool has_ended_muted = all[i].to == LISTED_NOT && listing_is_muted(all[i - 1].to);
         if (f->alert.is_resolved && (is_afterwards || has_ended_muted))
             return CAUSE_MUTED;
         if (all[i].to == LISTED_BY_SOME && all[i].at <= n->at)

@@ -57,9 +57,26 @@ struct configs {
     struct err error;  // of the last poll
     struct map alerts; // the label sets that were ever listed, each with a reference
     bool lacks_alerts;
+    bool has_same_inhibitions; // as the process of the last poll
 };
 
-enum listing { LISTED_NOT, LISTED_NOT_AND_MUTED, LISTED_ACTIVE, LISTED_MUTED, LISTED_BY_SOME };
+enum listing {
+    LISTED_NOT,
+    LISTED_NOT_AND_MUTED,
+    LISTED_ACTIVE,
+    LISTED_MUTED,
+    LISTED_WITH_INHIBITOR, // by the source's own rules, whether or not the source applies them
+    LISTED_BY_SOME,
+};
+
+// Upstream remembers one inhibiting alert per set of `equal` labels, and that one may resolve.
+#define SHADOW_LOST_INHIBITION                                                                     \
+    "inhibition: the source did not apply its rule, although it listed an inhibiting alert"
+
+static inline bool listing_is_muted(enum listing l)
+{
+    return l == LISTED_MUTED || l == LISTED_WITH_INHIBITOR;
+}
 
 struct change { // an alert's state in the source's list has changed
     uint64_t fingerprint;
@@ -138,7 +155,7 @@ dur_ns shadow_current_gap(const struct shadow *s); // 0 unless a poll is overdue
 // Returns by how much the two sides' notifications for a route may be apart.
 dur_ns shadow_tolerance(const struct shadow *s, const struct route *r);
 void shadow_differs(struct shadow *s, str topic,
-                    struct difference d); // adds it, and logs a new one
+                    struct difference d); // logs it if it is new and unexplained
 
 // shadow_mirror.c: the lists are valid JSON arrays. `process` is the bit of the one that sent them.
 void shadow_mirror_silences(struct shadow *s, str list);

@@ -16,8 +16,10 @@ struct mirrored {
     uint64_t listed_by; // the processes that have ever listed it
     time_ns held_until; // in LISTED_NOT: until when a flush may still notify its resolution
     enum listing state;
-    bool is_from_start;     // it has been listed as active since the first poll
-    str at_source[ASPECTS]; // valid while last_poll is being applied
+    bool is_from_start; // it has been listed as active since the first poll
+    // Both are valid while last_poll is being applied.
+    str at_source[ASPECTS];
+    bool is_muted_at_source;
     struct comparison {
         mono_ns period; // its began_at
         bool is_counted;
@@ -38,6 +40,18 @@ static const json *read_item(struct json_reader *r)
 {
     arena_clear(r->mem);
     return json_parse(json_read_raw(r), false, r->mem, NULL);
+}
+
+static void set_state(struct shadow *s, struct mirrored *m, enum listing state)
+{
+    if (m->state == state)
+        return;
+    m->state = state;
+    m->is_from_start = (m->is_from_start || s->poll.number == 1) && state != LISTED_NOT &&
+                       !listing_is_muted(state);
+    if (shadow_log_has_room(s))
+        vec_push_in(&s->log.changes, &s->log.mem,
+                    (struct change){m->labels->fingerprint, env_now(s->env), state});
 }
 
 static void report_rejected(struct shadow *s, str subject, str why)
@@ -148,13 +162,15 @@ static void compare_aspect(struct shadow *s, struct mirrored *m, enum aspect asp
     bool differed = d->at_last_poll || (d->with & process);
     d->at_last_poll = !str_eq(ours, m->at_source[aspect]);
     d->with = d->at_last_poll ? d->with | process : d->with & ~process;
-    s->period.undecided_count += d->at_last_poll && !differed;
+    bool is_explained = aspect == ASPECT_INHIBITION && m->state == LISTED_WITH_INHIBITOR;
+    s->period.undecided_count += d->at_last_poll && !differed && !is_explained;
     if (!d->at_last_poll || !differed)
         return;
     defer(buf_done) struct buf labels = {0};
     buf_put_labels(&labels, m->labels);
     shadow_differs(s, labels_value(m->labels, S("alertname"), NULL),
                    (struct difference){KINDS[aspect], buf_str(&labels), m->at_source[aspect], ours,
+                                       is_explained ? SHADOW_LOST_INHIBITION : NULL,
                                        .count = !d->is_reported});
     d->is_reported = true;
 }
@@ -181,23 +197,16 @@ static void compare(struct shadow *s, struct mirrored *m, uint64_t process, stru
     bool is_inhibited = inhibitor_mutes(s->server.inhibitor, m->labels, env_now(s->env), &hit);
     const struct mirrored *by =
         is_inhibited ? labels_map_find(&s->mirrored, hit.source->labels) : NULL;
-    if (!by || by->last_poll == s->poll.number) // or else this process lacks the inhibiting alert
+    bool lists_inhibitor = by && by->last_poll == s->poll.number;
+    if (lists_inhibitor && s->configs.has_same_inhibitions)
+        set_state(s, m, LISTED_WITH_INHIBITOR);
+    else
+        set_state(s, m, m->is_muted_at_source ? LISTED_MUTED : LISTED_ACTIVE);
+    if (!by || lists_inhibitor) // or else this process lacks the inhibiting alert
         compare_aspect(s, m, ASPECT_INHIBITION, inhibition_text(is_inhibited), process);
 }
 
 // ---- alerts ------------------------------------------------------------------------------------
-
-static void set_state(struct shadow *s, struct mirrored *m, enum listing state)
-{
-    if (m->state == state)
-        return;
-    m->state = state;
-    m->is_from_start =
-        (m->is_from_start || s->poll.number == 1) && state != LISTED_NOT && state != LISTED_MUTED;
-    if (shadow_log_has_room(s))
-        vec_push_in(&s->log.changes, &s->log.mem,
-                    (struct change){m->labels->fingerprint, env_now(s->env), state});
-}
 
 static bool store(struct shadow *s, struct alert_draft *d, struct err *err)
 {
@@ -243,7 +252,7 @@ static struct mirrored *mirror_alert(struct shadow *s, const json *v, struct are
     return m;
 }
 
-static void read_status(struct shadow *s, struct mirrored *m, const json *v, struct arena *mem)
+static void read_status(struct mirrored *m, const json *v, struct arena *mem)
 {
     const json *status = json_get(v, S("status"));
     bool is_silenced = json_first(json_get(status, S("silencedBy")));
@@ -254,7 +263,7 @@ static void read_status(struct shadow *s, struct mirrored *m, const json *v, str
     m->at_source[ASPECT_ROUTING] = sorted_names(receivers, mem);
     m->at_source[ASPECT_SILENCE] = silence_text(is_silenced);
     m->at_source[ASPECT_INHIBITION] = inhibition_text(is_inhibited);
-    set_state(s, m, is_silenced || is_inhibited ? LISTED_MUTED : LISTED_ACTIVE);
+    m->is_muted_at_source = is_silenced || is_inhibited;
     vec_done(&receivers);
 }
 
@@ -298,7 +307,7 @@ static void follow_unlisted(struct shadow *s, struct mirrored *m, uint64_t proce
     time_ns now = env_now(s->env);
     if (m->state != LISTED_NOT) {
         if (!(m->listed_by & process) && now < m->held_until) {
-            set_state(s, m, m->state == LISTED_MUTED ? LISTED_MUTED : LISTED_BY_SOME);
+            set_state(s, m, listing_is_muted(m->state) ? m->state : LISTED_BY_SOME);
             return;
         }
         resolve(s, alerts_find(s->server.alerts, m->labels), mem);
@@ -325,7 +334,7 @@ void shadow_mirror_alerts(struct shadow *s, str list, uint64_t process)
         if (!m)
             continue;
         m->listed_by |= process;
-        read_status(s, m, v, &mem);
+        read_status(m, v, &mem);
     }
     for (size_t i = 0; (m = labels_map_next(&s->mirrored, &i)); arena_clear(&scratch)) {
         if (m->last_poll != s->poll.number)

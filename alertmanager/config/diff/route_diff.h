@@ -84,6 +84,9 @@ struct first_edit {
 // matches it.
 bool route_diff_find_edit(struct route_diff *d, struct first_edit *ret);
 
+bool route_diff_has_same_inhibitions(const struct config *a,
+                                     const struct config *b); // in any order
+
 void route_diff_put(const struct route_diff *d, struct buf *out);
 // Writes members of a JSON object that the caller has opened.
 void route_diff_put_json(const struct route_diff *d, struct json_writer *w);

@@ -50,6 +50,19 @@ static uint64_t digest_of(const struct inhibit_rule *r)
     return hash;
 }
 
+static uint64_t digest_of_all(const struct config *c)
+{
+    uint64_t sum = 0;
+    for (size_t i = 0; i < c->rule_count; i++)
+        sum += digest_of(&c->rules[i]);
+    return sum;
+}
+
+bool route_diff_has_same_inhibitions(const struct config *a, const struct config *b)
+{
+    return digest_of_all(a) == digest_of_all(b);
+}
+
 static str describe(const char *effect, const struct config_rule *r, struct arena *mem)
 {
     struct buf text = {.mem = mem};
