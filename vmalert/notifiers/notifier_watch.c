@@ -7,6 +7,11 @@
 #include "base/text/web/shown_url.h"
 #include "vmalert/notifiers/notifier.h"
 
+struct source { // an item of a discovery section
+    enum sd_kind_id kind;
+    size_t index;
+};
+
 // One version of the file, with its discovery and its notifiers.
 struct generation {
     struct notifier_watch *watch;
@@ -15,6 +20,8 @@ struct generation {
     struct sd_yield *yields[SD_KIND_COUNT]; // one per item of the section; in config->mem
     struct notifier **items;                // one reference each
     size_t count;
+    VEC(struct source) added;      // by a reload
+    VEC(struct notifier *) former; // removed by that reload, and kept until `added` have responded
     struct timer timer; // makes this version take effect after NOTIFIER_WATCH_WAIT at the latest
 };
 
@@ -205,6 +212,83 @@ static void drop_items(struct generation *g)
     mem_free(g->items);
 }
 
+// ---- former notifiers --------------------------------------------------------------------------
+
+static str sought_by(const struct generation *g, struct source s)
+{
+    return sd_conf_at(s.kind, &g->config->sd[s.kind], s.index)->sought;
+}
+
+static bool has_source(const struct generation *g, enum sd_kind_id kind, str sought)
+{
+    for (struct source s = {.kind = kind}; s.index < g->config->sd[kind].count; s.index++) {
+        if (str_eq(sought_by(g, s), sought))
+            return true;
+    }
+    return false;
+}
+
+// Returns an added source that has neither responded nor any target. `sought` may be NULL, for any.
+static const struct source *find_awaited(const struct generation *g, const str *sought)
+{
+    for (size_t i = 0; i < g->added.count; i++) {
+        const struct source *s = &g->added.items[i];
+        const struct sd *sd = g->sd[s->kind];
+        if (g->yields[s->kind][s->index].count == 0 && sd->kind->is_pending(sd, s->index, NULL) &&
+            (!sought || str_eq(sought_by(g, *s), *sought)))
+            return s;
+    }
+    return NULL;
+}
+
+// Only a reload that adds a source can have meant it to replace the notifiers that it removes.
+static void inherit_former(struct generation *g, const struct generation *old)
+{
+    bool adds_source = false;
+    for (enum sd_kind_id kind = 0; kind < SD_KIND_COUNT; kind++) {
+        for (size_t i = 0; g->sd[kind] && i < g->config->sd[kind].count; i++) {
+            str sought = sought_by(g, (struct source){kind, i});
+            bool is_new = !has_source(old, kind, sought);
+            adds_source |= is_new;
+            if (is_new || find_awaited(old, &sought))
+                vec_push(&g->added, (struct source){kind, i});
+        }
+    }
+    for (size_t i = 0; i < old->former.count; i++)
+        vec_push(&g->former, notifier_ref(old->former.items[i]));
+    for (size_t i = 0; adds_source && i < old->count; i++)
+        vec_push(&g->former, notifier_ref(old->items[i]));
+}
+
+static bool has_url(const struct builder *b, size_t count, str url)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (str_eq(b->items[i]->url, url))
+            return true;
+    }
+    return false;
+}
+
+// Appends those that are still needed, without references, and drops the others.
+static void add_former(struct builder *b)
+{
+    struct generation *g = b->g;
+    bool is_waiting = find_awaited(g, NULL);
+    size_t own_count = b->count, kept = 0;
+    for (size_t i = 0; i < g->former.count; i++) {
+        struct notifier *n = g->former.items[i];
+        if (is_waiting && !has_url(b, own_count, n->url)) {
+            g->former.items[kept++] = n;
+            vec_push(b, n);
+        } else {
+            notifier_unref(n);
+        }
+    }
+    g->former.count = kept;
+}
+
+// ---- loaded versions of the file ----------------------------------------------------------------
+
 static void refresh(struct generation *g)
 {
     struct builder b = {.g = g};
@@ -213,15 +297,15 @@ static void refresh(struct generation *g)
         if (kind != SD_STATIC)
             add_kind(&b, (enum sd_kind_id)kind);
     }
+    size_t own_count = b.count;
+    add_former(&b);
     if (g == g->watch->current)
         notifiers_replace(g->watch->notifiers, b.items, b.count);
     drop_items(g);
     g->items = b.items;
-    g->count = b.count;
+    g->count = own_count;
     arena_done(&b.mem);
 }
-
-// ---- loaded versions of the file ----------------------------------------------------------------
 
 static void generation_free(struct generation *g)
 {
@@ -234,6 +318,10 @@ static void generation_free(struct generation *g)
         sd_stop(g->sd[kind]);
     }
     drop_items(g);
+    for (size_t i = 0; i < g->former.count; i++)
+        notifier_unref(g->former.items[i]);
+    vec_done(&g->former);
+    vec_done(&g->added);
     notifier_config_unref(g->config);
     mem_free(g);
 }
@@ -248,7 +336,15 @@ static void take_over(struct generation *g)
     for (int kind = 0; old && kind < SD_KIND_COUNT; kind++)
         sd_inherit(g->sd[kind], old->sd[kind]);
     notifiers_set_relabel(w->notifiers, g->config->alert_relabel);
+    if (old)
+        inherit_former(g, old);
     refresh(g);
+    const struct source *awaited = g->former.count ? find_awaited(g, NULL) : NULL;
+    if (awaited)
+        log_printf(&w->env->log, LOG_WARN, LOG_WHERE,
+                   "the discovery of %.*s has not responded yet; the former notifiers stay until "
+                   "it does: %zu",
+                   STR(sought_by(g, *awaited)), g->former.count);
     generation_free(old);
     void (*on_ready)(void *) = w->on_ready;
     w->on_ready = NULL;

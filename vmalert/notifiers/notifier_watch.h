@@ -4,7 +4,8 @@
 //
 // A changed file takes effect when its discovery has a first result, or after NOTIFIER_WATCH_WAIT.
 // Until then, or if the file is invalid, the previous configuration stays active. A discovery
-// source that has failed by then keeps the targets that it had in the previous configuration.
+// source that has failed by then keeps the targets that it had in the previous configuration. If it
+// is new, the notifiers that the same reload has removed stay until it responds.
 #pragma once
 #include "vmalert/notifiers/notifier_config.h"
 

@@ -64,6 +64,25 @@ static void a_removed_section_leaves_no_targets(void **state)
     scene_done(&s);
 }
 
+static void static_targets_stay_until_their_replacement_responds(UNUSED void **state)
+{
+    struct scene s;
+    struct sim_http_answer response = {.status = 503};
+    start_with_lister(&s, "static_configs: [{targets: ['a:1', 'b:1']}]", &response);
+    reload(&s, LISTER "static_configs: [{targets: ['b:1']}]");
+    check_set(&s, URL("a:1") " " URL("b:1"));
+    reload(&s, LISTER); // this one only removes an entry
+    check_set(&s, URL("a:1"));
+    response = (struct sim_http_answer){.body = S("[{\"targets\": [\"c:1\"]}]")};
+    sim_run(s.world, DUR_MINUTES(1));
+    check_set(&s, URL("c:1"));
+    reload(&s, "consul_sd_configs: [{server: '10.0.0.3:8500'}]");
+    check_set(&s, URL("c:1"));
+    reload(&s, "static_configs: [{targets: ['d:1']}]");
+    check_set(&s, URL("d:1"));
+    scene_done(&s);
+}
+
 static void set_srv(struct scene *s, const char *name, const char *target, enum sim_dns_fate fate)
 {
     const struct dns_record record = {.target = str_c(target), .port = 1};
@@ -136,6 +155,7 @@ int test_reload(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(targets_stay_until_their_url_responds),
         cmocka_unit_test(a_removed_section_leaves_no_targets),
+        cmocka_unit_test(static_targets_stay_until_their_replacement_responds),
         cmocka_unit_test(only_the_failing_name_keeps_its_records),
         cmocka_unit_test(a_broken_file_keeps_its_targets),
         cmocka_unit_test(pods_stay_while_a_new_token_is_rejected),
