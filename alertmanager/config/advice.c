@@ -47,6 +47,9 @@ static const struct {
     {"!!seq into", "remove the \"- \" or the [ ]: this key takes no list"},
     {"cannot unmarshal",
      "write keys with values here, as \"key: value\" with a space after the colon"},
+    {"not found in type overlay.Silence",
+     "check the key's indentation and spelling; a silence's dates are starts_at and ends_at"},
+    {"not found in type", "check the key's spelling and its indentation, or remove it"},
     {"yaml: ", QUOTE_IT},
 
     {"duration", DURATION},
@@ -67,8 +70,8 @@ static const struct {
     {"wildcard group_by", "keep either '...' or the label names"},
     {"a receiver of its own", "copy the receiver under another name for the escalation"},
     {"duplicate", "remove one of the two"},
-    {"start time cannot",
-     "split a range across midnight in two: one until 24:00 and one from 00:00"},
+    {"start time cannot", "split a range across midnight into two intervals: one until 24:00, and "
+                          "one from 00:00 whose days are one later"},
     {"parse timestamp", "write the time as HH:MM with two digits each, from 00:00 to 24:00"},
     {"start and end times", "give start_time and end_time in the same item"},
     {"valid weekday", "write a full English name, or a range such as monday:friday"},

@@ -2,7 +2,7 @@
 #include "notify/delivery/rate.h"
 
 // With this time between them, and a burst, no period has more than `requests`.
-static dur_ns rate_spacing(const struct notify_rate *r)
+dur_ns rate_spacing(const struct notify_rate *r)
 {
     return r->per / (dur_ns)(r->requests - r->burst + 1);
 }

@@ -12,6 +12,8 @@ struct rate_usage {
     bool is_complete;         // all notifications that this peer knows of are charged
 };
 
+dur_ns rate_spacing(const struct notify_rate *r); // between requests, once the burst is used up
+
 // Returns when another request may start beside `under_way` others, of which the last has started
 // at `started_at`.
 mono_ns rate_next_at(const struct notify_rate *r, const struct rate_usage *u, size_t under_way,

@@ -117,12 +117,12 @@ void warning_put_matcher(struct buf *out, const struct matcher *m)
     buf_put(out, n < all.n ? S("...") : S(""));
 }
 
-void warner_add_impossible(struct warner *w, const struct condition *c, const char *subject,
-                           const struct route *route)
+void warner_add_impossible(struct warner *w, enum warning_check check, const struct condition *c,
+                           const char *subject, const struct route *route)
 {
-    struct steps *steps = &w->steps[WARNING_IMPOSSIBLE_MATCHERS];
+    struct steps *steps = &w->steps[check];
     const struct term *last = c->term;
-    if (!warner_wants(w, WARNING_IMPOSSIBLE_MATCHERS))
+    if (!warner_wants(w, check))
         return;
     struct buf message = {.mem = &w->mem};
     bool is_inherited = false;
@@ -145,8 +145,7 @@ void warner_add_impossible(struct warner *w, const struct condition *c, const ch
                                   "out of that route, or change its matchers")
                               : S("all matchers must match; to accept one of several values, "
                                   "write one matcher such as name=~\"a|b\"");
-    warner_add(w, (struct warning){WARNING_IMPOSSIBLE_MATCHERS, last->owner, route,
-                                   buf_str(&message), advice});
+    warner_add(w, (struct warning){check, last->owner, route, buf_str(&message), advice});
 }
 
 // ---- all checks ---------------------------------------------------------------------------------
@@ -159,6 +158,7 @@ void config_warnings(const struct config *config, const struct warning_options *
         w.steps[check].left = WARNING_STEPS_MAX;
     warn_of_routes(&w);
     warn_of_inhibitions(&w);
+    warn_of_silences(&w);
     warn_of_written_intervals(&w);
     warn_of_variables(&w);
     for (size_t i = 0; i < config->sources.empty_patterns.count; i++)

@@ -7,7 +7,7 @@ static bool is_possible(struct warner *w, struct terms terms, const char *subjec
     const struct condition *c =
         condition_and(NULL, terms, &w->steps[WARNING_IMPOSSIBLE_MATCHERS], &w->mem);
     if (condition_is_impossible(c))
-        warner_add_impossible(w, c, subject, NULL);
+        warner_add_impossible(w, WARNING_IMPOSSIBLE_MATCHERS, c, subject, NULL);
     return !condition_is_impossible(c);
 }
 
@@ -194,8 +194,8 @@ void warn_of_inhibitions(struct warner *w)
             !is_possible(w, target, "the target of this rule") ||
             warn_if_ineffective(w, rule, source, target))
             continue;
-        warn_of_matchers(w, source, NULL);
-        warn_of_matchers(w, target, NULL);
+        warn_of_matchers(w, WARNING_MISTYPED_MATCHER, source, NULL);
+        warn_of_matchers(w, WARNING_MISTYPED_MATCHER, target, NULL);
         warn_of_label_names(w, yaml_get(rule->node, S("equal")), NULL);
         if (rule->equal.count == 0)
             warn_if_broad(w, rule, source, target);

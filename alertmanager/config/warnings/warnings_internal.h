@@ -28,16 +28,18 @@ bool warner_wants(const struct warner *w, enum warning_check check);
 bool warner_has_shape(struct warner *w, enum warning_check check, str text, const char *shape);
 void warner_add(struct warner *w, struct warning warning);
 // Reports matchers that contradict each other. `subject` names them, such as "this route".
-void warner_add_impossible(struct warner *w, const struct condition *c, const char *subject,
-                           const struct route *route);
+void warner_add_impossible(struct warner *w, enum warning_check check, const struct condition *c,
+                           const char *subject, const struct route *route);
 void warning_put_matcher(struct buf *out, const struct matcher *m); // shortens a long one
 
 void warn_of_routes(struct warner *w);
 void warn_of_layout(struct warner *w, const struct route *r, const struct route *next_sibling);
-// `r` is NULL for the matchers and the label names of an inhibition rule.
-void warn_of_matchers(struct warner *w, struct terms terms, const struct route *r);
+// `r` is NULL outside a route. A slip that is no guess is reported under the check `if_certain`.
+void warn_of_matchers(struct warner *w, enum warning_check if_certain, struct terms terms,
+                      const struct route *r);
 void warn_of_label_names(struct warner *w, const struct yaml_node *list, const struct route *r);
 void warn_of_inhibitions(struct warner *w);
+void warn_of_silences(struct warner *w);
 void warn_of_receiver(struct warner *w, const struct config_receiver *r);
 void warn_of_settings(struct warner *w);
 void warn_of_time_intervals(struct warner *w, const struct route *r);

@@ -56,12 +56,13 @@ static bool is_word(str text)
     return true;
 }
 
-static bool has_slip(struct warner *w, const struct term *t, const struct slip *s)
+static bool has_slip(struct warner *w, enum warning_check check, const struct term *t,
+                     const struct slip *s)
 {
     const struct matcher *m = t->matcher;
     return (s->operators & (m->regex ? REGEX : TEXT)) &&
            (!s->label || str_eq(m->name, str_c(s->label))) &&
-           warner_has_shape(w, s->check, m->regex ? t->pattern : m->value, s->shape);
+           warner_has_shape(w, check, m->regex ? t->pattern : m->value, s->shape);
 }
 
 // The rules may have the same spelling, so this is a guess.
@@ -79,7 +80,8 @@ static void warn_if_misspelled(struct warner *w, str name, const struct yaml_nod
     }
 }
 
-void warn_of_matchers(struct warner *w, struct terms terms, const struct route *r)
+void warn_of_matchers(struct warner *w, enum warning_check if_certain, struct terms terms,
+                      const struct route *r)
 {
     for (size_t i = 0; i < terms.count; i++) {
         const struct term *t = &terms.items[i];
@@ -87,13 +89,14 @@ void warn_of_matchers(struct warner *w, struct terms terms, const struct route *
         if (is_word(t->matcher->value))
             continue;
         for (const struct slip *s = SLIPS; s < SLIPS + ARRAY_LEN(SLIPS); s++) {
-            if (!has_slip(w, t, s))
+            enum warning_check check = s->check == CERTAIN ? if_certain : GUESS;
+            if (!has_slip(w, check, t, s))
                 continue;
             struct buf message = {.mem = &w->mem};
             warning_put_matcher(&message, t->matcher);
             buf_printf(&message, " %s", s->effect);
-            warner_add(
-                w, (struct warning){s->check, t->owner, r, buf_str(&message), str_c(s->advice)});
+            warner_add(w,
+                       (struct warning){check, t->owner, r, buf_str(&message), str_c(s->advice)});
             break;
         }
     }

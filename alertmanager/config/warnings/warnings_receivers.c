@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// Finds receivers that no route leads to, and those that are empty by mistake.
+// Finds receivers that no route leads to, those that are empty by mistake, and slow rate limits.
 #include "alertmanager/config/warnings/warnings_internal.h"
+#include "notify/delivery/rate.h"
+#include "notify/integrations/webhook.h"
 
 // The names of receivers that are meant to drop their alerts, and of those that are meant not to.
 #define DROPS                                                                                      \
@@ -53,8 +55,26 @@ static void warn_if_empty(struct warner *w, const struct config_receiver *r)
                                 S("add one, or give it a name such as \"blackhole\"")});
 }
 
+// A low rate is the service's choice, so only a burst that at least doubles the wait is reported.
+static void warn_of_burst(struct warner *w, const struct config_receiver *r,
+                          const struct notify_rate *rate)
+{
+    if (!rate || rate_spacing(rate) < DUR_MINUTES(1) || 2 * (rate->burst - 1) < rate->requests)
+        return;
+    str message = arena_printf(
+        &w->mem,
+        "after its burst, this receiver's rate_limit allows only one notification every %lld s",
+        (long long)(rate_spacing(rate) / DUR_SECONDS(1)));
+    warner_add(w, (struct warning){
+                      WARNING_DOUBTFUL_RECEIVER, r->node, NULL, message,
+                      S("lower burst; the requests that it leaves are spread over the period")});
+}
+
 void warn_of_receiver(struct warner *w, const struct config_receiver *r)
 {
     warn_if_unused(w, r);
     warn_if_empty(w, r);
+    const struct yaml_list *hooks = &r->lists[KIND_WEBHOOK];
+    for (size_t i = 0; i < hooks->count; i++)
+        warn_of_burst(w, r, YAML_PTR_LIST_AT(hooks, struct webhook_conf, i)->rate_limit);
 }

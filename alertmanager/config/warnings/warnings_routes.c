@@ -400,9 +400,9 @@ static void visit(struct tree *t, const struct route *r, const struct condition 
             condition_and(c, t->facts[child->index].terms,
                           &t->w->steps[WARNING_IMPOSSIBLE_MATCHERS], &t->scratch);
         if (condition_is_impossible(its)) {
-            warner_add_impossible(t->w, its, "this route", child);
+            warner_add_impossible(t->w, WARNING_IMPOSSIBLE_MATCHERS, its, "this route", child);
         } else if (!warn_if_shadowed(t, &index, child, its)) {
-            warn_of_matchers(t->w, t->facts[child->index].terms, child);
+            warn_of_matchers(t->w, WARNING_MISTYPED_MATCHER, t->facts[child->index].terms, child);
             warn_of_layout(t->w, child, i + 1 < r->written_count ? r->children[i + 1] : NULL);
             visit(t, child, its);
             if (!child->is_continue)
