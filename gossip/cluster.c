@@ -26,6 +26,7 @@ static void on_join(void *owner, struct member *m)
     if (m != c->swim->self)
         peer_new(c, m);
     discovery_on_join(c, m);
+    mistakes_on_state(c, m);
     cluster_members_changed(c);
     log_debug(&c->log, "peer joined", LOG_STR("peer", m->name));
 }
@@ -35,6 +36,7 @@ static void on_leave(void *owner, struct member *m)
     struct cluster *c = owner;
     c->stats.peers_left++;
     discovery_on_leave(c, m);
+    mistakes_on_state(c, m);
     peer_free(m->peer);
     cluster_members_changed(c);
     log_debug(&c->log, "peer left", LOG_STR("peer", m->name));
@@ -51,6 +53,7 @@ static void on_update(void *owner, struct member *m)
 static void on_suspect(void *owner, struct member *m)
 {
     peer_on_suspicion(m->peer);
+    mistakes_on_state(owner, m);
     cluster_members_changed(owner);
 }
 
@@ -59,6 +62,7 @@ static void on_conflict(void *owner, struct member *m, const struct addr *other)
     struct cluster *c = owner;
     defer(buf_done) struct buf known = {0}, new_ = {0};
     c->stats.name_conflicts++;
+    mistakes_on_conflict(c, m, other);
     if (!cluster_may_warn(c))
         return;
     buf_put_addr(&known, &m->addr);

@@ -151,11 +151,16 @@ struct cluster_member {
 const struct cluster_member *cluster_members(struct cluster *c, size_t *ret_count);
 size_t cluster_member_count(const struct cluster *c);
 
+enum cluster_absence { ABSENT_UNREACHABLE, ABSENT_BY_ADDRESS, ABSENT_BY_NAME };
+
+const char *cluster_absence_advice(enum cluster_absence cause); // whole sentences
+
 // An expected peer that is missing: an address that does not respond, or a name that does not
 // resolve.
 struct cluster_absent {
     str peer;      // an address such as "10.0.0.7:9094", or a name as it was configured
     mono_ns since; // for a name, this is when joining began
+    enum cluster_absence cause;
 };
 
 // Returns the missing peers, allocated in mem. An address is dropped after reconnect_timeout.

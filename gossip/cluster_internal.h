@@ -121,6 +121,24 @@ bool discovery_names(const struct cluster *c, const struct addr *a);
 bool discovery_alias(const struct cluster *c, size_t index, struct addr *ret);
 void discovery_refresh_soon(struct cluster *c); // resolves the names within PEERS_SEEK_INTERVAL
 
+// ---- membership/mistakes.c -----------------------------------------------------------------
+
+#define MISTAKES_MAX 16
+
+struct mistake { // a suspected one, in a peer's settings
+    enum cluster_absence cause;
+    uint64_t name_hash;
+    struct addr addr;
+    mono_ns since, seen_at;
+    mono_ns confirmed_at; // the last time; 0: never
+};
+
+void mistakes_on_state(struct cluster *c, const struct member *m);
+void mistakes_on_conflict(struct cluster *c, const struct member *m, const struct addr *other);
+bool mistake_is_current(const struct cluster *c, const struct mistake *x);
+// Returns whether a failed address has a current mistake, or was one that has been corrected.
+bool mistakes_explain(const struct cluster *c, const struct addr *failed);
+
 // ---- membership/reachability.c -------------------------------------------------------------
 
 void reachability_update(struct cluster *c);
@@ -151,6 +169,7 @@ struct cluster {
 
     struct replication replication;
     struct discovery discovery;
+    struct mistake mistakes[MISTAKES_MAX];
 
     struct list watches;
     struct timer notify_timer; // calls the watches from the event loop

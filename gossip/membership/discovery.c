@@ -631,29 +631,39 @@ static void discovery_reconnect(void *owner)
     }
 }
 
+static str addr_text(const struct addr *a, struct arena *mem)
+{
+    struct buf text = {.mem = mem};
+    buf_put_addr(&text, a);
+    return buf_str(&text);
+}
+
 const struct cluster_absent *cluster_absent_peers(const struct cluster *c, struct arena *mem,
                                                   size_t *ret_count)
 {
     const struct discovery *p = &c->discovery;
-    struct cluster_absent *absent = arena_array(
-        mem, struct cluster_absent, list_length(&p->failed) + p->hosts.count + p->search_count + 1);
+    struct cluster_absent *absent =
+        arena_array(mem, struct cluster_absent,
+                    list_length(&p->failed) + p->hosts.count + p->search_count + MISTAKES_MAX);
     size_t count = 0;
     list_each (node, &p->failed) {
         const struct failed_peer *f = list_item(node, struct failed_peer, link);
-        if (failed_after_losing_name(c, &f->addr))
-            continue;
-        defer(buf_done) struct buf addr = {0};
-        buf_put_addr(&addr, &f->addr);
-        absent[count++] = (struct cluster_absent){arena_str(mem, buf_str(&addr)), f->since};
+        if (!failed_after_losing_name(c, &f->addr) && !mistakes_explain(c, &f->addr))
+            absent[count++] = (struct cluster_absent){addr_text(&f->addr, mem), .since = f->since};
+    }
+    for (const struct mistake *x = c->mistakes; x < c->mistakes + MISTAKES_MAX; x++) {
+        if (mistake_is_current(c, x))
+            absent[count++] = (struct cluster_absent){addr_text(&x->addr, mem), x->since, x->cause};
     }
     for (size_t i = 0; i < p->hosts.count; i++) {
         const struct peer_host *h = p->hosts.items[i];
         if (h->is_looked_up && h->addr_count == 0)
-            absent[count++] = (struct cluster_absent){arena_str(mem, h->text), p->joined_at};
+            absent[count++] =
+                (struct cluster_absent){arena_str(mem, h->text), .since = p->joined_at};
     }
     for (size_t i = 0; i < p->search_count; i++) {
         if (p->searches[i].has_reported && p->searches[i].found_count == 0)
-            absent[count++] = (struct cluster_absent){p->searches[i].text, p->joined_at};
+            absent[count++] = (struct cluster_absent){p->searches[i].text, .since = p->joined_at};
     }
     *ret_count = count;
     return absent;

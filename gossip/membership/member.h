@@ -25,6 +25,9 @@ enum packet_path {
     PACKETS_FAIL, // no ack arrived in a packet
 };
 
+// How a member has last responded to a probe since it became alive.
+enum contact { CONTACT_NONE, CONTACT_TCP_ONLY, CONTACT_UDP };
+
 struct member {
     str name;         // owned, like `meta`
     struct addr addr; // as advertised; set by members_set_addr
@@ -45,6 +48,7 @@ struct member {
     bool wants_sync;
     mono_ns sync_not_before;
     enum packet_path packet_path;
+    enum contact contact;
     bool skips_compression; // push/pulls with it are not compressed; set by replication
     struct peer *peer;      // replication's state while it is live; NULL for this node
     struct cluster_peer_stats stats;

@@ -216,10 +216,13 @@ static void probe_failed(struct swim *s)
     struct member *target = p->target;
     target->packet_path = PACKETS_FAIL;
     if (p->is_reached_over_tcp) {
-        log_warn(&s->log,
-                 "Was able to connect to a member over TCP but UDP probes failed, so check that "
-                 "the cluster port is open for UDP",
-                 LOG_STR("peer", target->name));
+        if (target->contact != CONTACT_TCP_ONLY)
+            log_warn(
+                &s->log,
+                "Was able to connect to a member over TCP but UDP probes failed, so check that "
+                "the cluster port is open for UDP",
+                LOG_STR("peer", target->name));
+        target->contact = CONTACT_TCP_ONLY;
         s->awareness = awareness_add(s->awareness, -1);
         return;
     }
@@ -351,6 +354,7 @@ void probe_on_ack(struct swim *s, uint32_t seq_no)
     struct probe *p = &s->probe;
     if (p->target && p->seq_no == seq_no) {
         p->target->packet_path = p->is_indirect ? PACKETS_UNCERTAIN : PACKETS_PASS;
+        p->target->contact = CONTACT_UDP;
         if (!p->is_indirect)
             stats_add_ping(&p->target->stats, env_mono(s->env) - p->sent_at);
         s->awareness = awareness_add(s->awareness, -1);

@@ -95,6 +95,7 @@ static void member_became_alive(struct swim *s, struct member *m)
     m->gossip_order = (uint64_t)s->gossip_round << 32 | (uint32_t)env_random(s->env);
     m->is_synced = m == s->self;
     m->packet_path = PACKETS_UNCERTAIN;
+    m->contact = CONTACT_NONE;
     broadcast_forget(&s->queue, m->bit);
     broadcast_forget(&s->user_queue, m->bit);
     pushpull_wanted(s, m);
