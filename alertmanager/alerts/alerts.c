@@ -19,7 +19,7 @@ struct alerts *alerts_new(const struct alerts_options *opt)
     s->merge_states.seed = opt->labels->symbols.seed;
     alert_limit_init(&s->limit, opt->per_alertname_limit, env_random(opt->env));
     s->quota = (struct alert_quota){.budget = opt->env->budget, .seed = s->merge_states.seed};
-    s->shedding.env = opt->env;
+    s->shedding.env = s->slow_senders.env = opt->env;
     alerts_start_gc(s);
     return s;
 }
@@ -108,6 +108,11 @@ struct alerts_stats alerts_stats(const struct alerts *s)
     stats.tombstones = s->merge_states.tombstone_count;
     stats.tombstones_evicted = s->merge_states.evicted;
     return stats;
+}
+
+const struct slow_senders *alerts_slow_senders(const struct alerts *s)
+{
+    return &s->slow_senders;
 }
 
 const struct alert_shedding *alerts_shedding(const struct alerts *s)

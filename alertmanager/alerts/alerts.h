@@ -16,6 +16,7 @@
 #include "alertmanager/alerts/alert_reach.h"
 #include "alertmanager/alerts/alert_shedding.h"
 #include "alertmanager/alerts/alert_update.h"
+#include "alertmanager/alerts/slow_senders.h"
 #include "alertmanager/states/alert_log.h"
 #include "base/core/list.h"
 #include "base/core/map.h"
@@ -200,3 +201,4 @@ static inline bool alerts_walk_is_done(const struct alerts_walk *w)
 
 struct alerts_stats alerts_stats(const struct alerts *s);
 const struct alert_shedding *alerts_shedding(const struct alerts *s);
+const struct slow_senders *alerts_slow_senders(const struct alerts *s);

@@ -15,6 +15,7 @@ struct alerts {
     struct alert_limit limit;
     struct alert_quota quota;
     struct alert_shedding shedding;
+    struct slow_senders slow_senders;
     uint64_t reserved_bytes; // memory budget reserved for the merge states of alerts that resolve
     struct alerts_stats stats;
 

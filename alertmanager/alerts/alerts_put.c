@@ -278,6 +278,8 @@ static bool store_post(struct alerts *s, const struct alert_draft *d, time_ns no
             alert_reach_note_post(&s->reach, known, s->previous_put_at, now);
             u.may_be_delayed = alert_reach_may_have_delayed(&s->reach, known, d->ends_at.t);
         }
+        if (alert_is_resolution(known) && !d->marks.events_from)
+            slow_senders_note(&s->slow_senders, known, u.next);
         if (!has_same_texts(u.next, known))
             keep_texts_without_room(s, u.next, known);
     } else if (!find_room(s, u.next, ORIGIN_SENDER, err)) {

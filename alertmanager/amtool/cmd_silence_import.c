@@ -96,12 +96,22 @@ static void start(struct upload *u, bool with_id)
     client_start(&u->import->client, &u->call);
 }
 
+// A server that lacks the entry responds with 404 instead, and then gets an ordinary copy.
+static bool is_in_overlay(const struct upload *u)
+{
+    return json_get(u->silence, S("overlay")) && u->call.status == 400 && u->id.n > 0 &&
+           !u->is_retry;
+}
+
 static void finish(struct upload *u)
 {
     struct import *im = u->import;
     if (u->call.err.code == ERR_NONE) {
         buf_put(&im->t->out, json_str(json_get_nocase(u->call.value, S("silenceID"))));
         buf_put_c(&im->t->out, '\n');
+    } else if (is_in_overlay(u)) {
+        buf_printf(&im->t->notes, "Skipped silence id='%.*s': the server has it in its overlay\n",
+                   STR(u->id));
     } else {
         im->failed++;
         buf_printf(&im->t->notes, "Error adding silence id='%.*s': %.*s\n", STR(u->id),

@@ -98,7 +98,7 @@ static void explain(const struct facts *f, struct alert_answer *answer)
     bool ignores_muting = is_resolved && answer->integration->send_resolved_when_muted;
     if (is_resolved && !f->is_owed && !may_wait) {
         say(answer, ANSWER_UNNEEDED, "has nothing pending",
-            S("The alert has resolved; the history has its notifications"));
+            S("The alert has resolved; the history shows whether it was notified"));
         return;
     }
     if ((!ignores_muting && explain_suppression(f, answer)) ||

@@ -21,6 +21,7 @@ const PROBLEMS = {
     file: { title: (name) => `Cannot use ${name}`, summary: (n) => counted(n, "file") + " unusable" },
     memory: { title: (name) => `Too many alerts named ${name}`, summary: () => "Rejecting alerts" },
     internal: { title: (name) => `Internal error at ${name}`, summary: (n) => counted(n, "internal error") },
+    sender: { title: () => "Alerts arrive expired", summary: () => "Wrong clock" },
     safe_mode: { title: () => "This peer runs in safe mode", summary: () => "Safe mode" },
 };
 

@@ -27,6 +27,8 @@ str health_problem_kind_str(enum health_problem_kind kind)
         return S("internal");
     case PROBLEM_SAFE_MODE:
         return S("safe_mode");
+    case PROBLEM_SENDER:
+        return S("sender");
     case PROBLEM_CONFIGURATION:
     case PROBLEM_KIND_COUNT:
         break;
@@ -225,9 +227,11 @@ static void add_peers(const struct am *am, struct arena *mem, struct health_prob
             continue;
         t->name = absent[i].peer;
         t->since = env_now(am->env) - (env_mono(am->env) - absent[i].since);
-        t->meaning = S("This peer cannot be reached. If it is running, it may send the same "
-                       "notifications as this one, and does not receive new silences or "
-                       "acknowledgements.");
+        t->meaning = arena_printf(mem,
+                                  "%s If it is running, it may send the same "
+                                  "notifications as this one, and does not receive new silences or "
+                                  "acknowledgements.",
+                                  cluster_absence_advice(absent[i].cause));
     }
 }
 
@@ -309,6 +313,22 @@ static void add_shed_names(const struct am *am, struct arena *mem, struct health
     }
 }
 
+static void add_slow_sender(const struct am *am, struct arena *mem, struct health_problems *ret)
+{
+    const struct expired_alert *a =
+        am->alerts ? slow_senders_find(alerts_slow_senders(am->alerts)) : NULL;
+    struct health_problem *t = a ? add(ret, PROBLEM_SENDER) : NULL;
+    if (!t)
+        return;
+    t->name = S("clock");
+    t->since = a->first_at;
+    t->meaning = arena_printf(
+        mem,
+        "The alert \"%s\" keeps arriving %lld s after its endsAt, so it counts as resolved and is "
+        "not notified. Its sender's clock is behind, or this machine's is ahead: synchronize both.",
+        a->name, (long long)(sub_saturated(a->last_at, a->ends_at) / DUR_SECONDS(1)));
+}
+
 static void add_internal_errors(struct health_problems *ret)
 {
     for (const struct invariant *check = invariants_failed(); check; check = check->next) {
@@ -359,6 +379,7 @@ struct health_problems health_problems_now(struct am *am, struct arena *mem)
     add_overlays(am, mem, &ret);
     add_files(am, mem, &ret);
     add_shed_names(am, mem, &ret);
+    add_slow_sender(am, mem, &ret);
     add_internal_errors(&ret);
     add_safe_mode(am, &ret);
     return ret;

@@ -16,6 +16,7 @@ enum health_problem_kind {
     PROBLEM_MEMORY,        // new alerts of a name are rejected
     PROBLEM_INTERNAL,      // an invariant has failed
     PROBLEM_SAFE_MODE,     // the process has started after repeated crashes
+    PROBLEM_SENDER,        // its clock is behind
     PROBLEM_KIND_COUNT
 };
 
