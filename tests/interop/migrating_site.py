@@ -39,6 +39,7 @@ class Site(contextlib.ExitStack):
         self.world, self.sink, self.tick = world, world.sink(), max(tick, round(under_load(0.4)))
         self.source = self.enter_context(ListedSeries())
         self.began, self.ended = {}, {}  # times, by (alert name, incident)
+        self.lacks_start_delay_since = math.inf  # An old upstream may then flush before Cause and Sibling are resent.
         self.is_over = threading.Event()
         self.callback(self.is_over.set)
         self.outages = threading.Thread(target=self.cause_outages, daemon=True)
@@ -128,7 +129,9 @@ class Site(contextlib.ExitStack):
             firing = {key[0] for key in self.began if key[1] == incident and self.ended.get(key, math.inf) > message.at}
             resolved = {alert["labels"]["alertname"] for alert in message.body["alerts"] if alert["status"] == "resolved"}
             when = f"{message} at {message.at - self.steps_began:.0f} s"
-            if incident not in (*STANDING, *new):
+            if message.at > self.lacks_start_delay_since and set(message.names) <= {"Inhibited", "Ended"}:
+                print("as the guide warns:", when)
+            elif incident not in (*STANDING, *new):
                 faults.append(f"not muted: {when}")
             elif firing & resolved or (firing and message.status == "resolved"):
                 faults.append(f"false resolution: {when}")

@@ -1,25 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the commands of docs/guides/migration.md in their order, and judges by what the webhook gets.
 
-The test sets the guide's variables and addresses, and stands in for systemd. It stops each peer at the worst moment.
+The test sets the guide's times and addresses, and stands in for systemd. It stops each peer at the worst moment.
 UPSTREAM_ALERTMANAGER and UPSTREAM_VMALERT name other versions than Debian's.
 """
 
-import json
 import os
 import re
 import subprocess
+import time
 import unittest
-
-import yaml
 
 from guide_text import examples, replaced
 from harness import Process, World, alert, am_config, holds, need_program, request
 from migrating_site import FOR, GROUP_INTERVAL, INTERVAL, PAGE_DELAY_MAX, SLOW, UPSTREAM, Site
 
 PAGE = "migration.md"
-WITHOUT_DELAY = "Back to a version without a start delay"
-INHIBITION_SECONDS_MIN = 20
 
 
 class Migration(unittest.TestCase):
@@ -35,9 +31,8 @@ class Migration(unittest.TestCase):
         for name, program in UPSTREAM.items():
             os.symlink(program, os.path.join(self.upstream, name))
         self.flags = {process: " ".join(process.argv[1:]) for process in site.peers + site.vmalerts}
-        self.variables = {"NEW": "", "DELAY": delay * site.tick, "FLUSH": site.flush_seconds, "INTERVAL": SLOW * site.tick,
-                          "FOR": FOR * site.tick}
-        self.assertEqual(re.findall(r"(?m)^(\w+)=", examples(PAGE, "Ready is not enough", "sh")[0]), list(self.variables))
+        self.times = {"150s": f"{delay * site.tick}s", "sleep 450": f"sleep {delay * site.tick + site.flush_seconds}",
+                      "sleep 1020": f"sleep {(FOR + 2 * SLOW) * site.tick}"}
         site.start()
 
     def bash(self, script: str) -> list[str]:
@@ -56,7 +51,7 @@ class Migration(unittest.TestCase):
         """Replaces Tocsin by upstream, or the reverse. Returns what the last command has printed."""
         self.variables |= {"NEW": self.upstream if process.ours else self.world.programs, "FLAGS": self.flags[process]}
         printed, jobs = "", []
-        for step in (replaced(step, addresses).strip() for step in steps):
+        for step in (replaced(step, addresses | self.times).strip() for step in steps):
             if step.startswith("systemctl stop "):
                 process.stop()
             elif step.startswith("$NEW/"):
@@ -70,29 +65,24 @@ class Migration(unittest.TestCase):
             self.output(job)
         return printed
 
-    def prepare_for_no_start_delay(self) -> None:
-        """Does what the guide asks for before that section's steps."""
-        self.site.config["inhibit_rules"] += yaml.safe_load(examples(PAGE, WITHOUT_DELAY, "yaml")[0])["inhibit_rules"]
-        for peer in self.site.peers:
-            self.flags[peer] = re.sub(r" --cluster\.gossip-interval=\S+", "", self.flags[peer])
-        self.variables["DELAY"] = max(self.variables["DELAY"], INHIBITION_SECONDS_MIN)
-
     def replace_alertmanagers(self) -> None:
-        site, section = self.site, "From upstream"
+        site = self.site
+        steps = examples(PAGE, "Alertmanagers back" if site.peers[0].ours else "From upstream", "sh")[:3]
         usage = subprocess.run([UPSTREAM["alertmanager"], "--help"], capture_output=True, text=True)
         if site.peers[0].ours and "--dispatch.start-delay" not in usage.stdout + usage.stderr:
-            section = WITHOUT_DELAY
-            self.prepare_for_no_start_delay()
+            steps = [step.replace(" --dispatch.start-delay=150s", "") for step in steps]
+            site.lacks_start_delay_since = time.time()
         for peer in site.peers:
-            self.world.write(peer.config_path, json.dumps(site.config))
             site.wait_worst_moment()
-            printed = self.follow(examples(PAGE, section, "sh"), peer, {"127.0.0.1:9093": peer.address})
+            printed = self.follow(steps, peer, {"127.0.0.1:9093": peer.address})
             for expected in "ready", *(other.gossip for other in site.peers):
                 self.assertIn(expected, printed)
 
     def replace_vmalerts(self) -> None:
-        site, steps = self.site, examples(PAGE, "Replacing the vmalerts", "sh")
+        site, steps = self.site, examples(PAGE, "vmalerts back", "sh")
         first, last = site.vmalerts
+        if not first.ours:  # Tocsin needs only an evaluation interval.
+            steps = [step.replace("sleep 1020", f"sleep {2 * SLOW * site.tick}") for step in steps]
         addresses = {"old.example.org:8880": last.address, "new.example.org:8880": first.address}
         missing = self.follow(steps, first, addresses).splitlines()
         # The two evaluate at different times, so the newest alerts may always be missing.
@@ -100,6 +90,15 @@ class Migration(unittest.TestCase):
         self.follow(steps[:-1], last, addresses)
         holds("no resolution when the last old post expires", lambda: not site.sink.find("resolved", "Lasting"),
               (3 * INTERVAL + GROUP_INTERVAL) * site.tick)  # The verdict takes the rest of its lifetime.
+
+    def test_one_without_a_volume(self):
+        self.begin(peers=1)
+        site, (peer,) = self.site, self.site.peers
+        self.flags[peer] = re.sub(r"--storage\.path=\S+", f"--storage.path={self.world.folder}/empty", self.flags[peer])
+        self.follow(examples(PAGE, "One Alertmanager without a volume", "sh"), peer,
+                    {"127.0.0.1:9093": peer.address, "silences.json": f"{self.world.folder}/silences.json"})
+        site.wait("the firing alerts to be notified once more", lambda: len(site.messages("lasting")) == 2)
+        self.assertEqual([fault for fault in site.verdict() if not fault.startswith(("repeated", "a page took"))], [])
 
     def test_alertmanagers_to_tocsin(self):
         self.begin()
