@@ -7,7 +7,7 @@ import { joined } from "./pieces.js";
 import * as time from "./time.js";
 import { figure } from "./words.js";
 
-/** @import { Card, Entry, Suppression } from "./api.js" */
+/** @import { Card, Entry, Row, Suppression } from "./api.js" */
 /** @import { Labels } from "./pieces.js" */
 
 /** The line that says what is wrong. @param {Card} card */

@@ -22,7 +22,7 @@ enum tier { TIER_CLUSTER, TIER_SERVICE, TIER_WORKLOAD, TIER_ADDRESS, TIER_VOLUME
 static const char *const TIERS[TIER_OTHER] = {
     [TIER_CLUSTER] = "cluster environment env region datacenter site",
     [TIER_SERVICE] = "exported_namespace namespace service app",
-    [TIER_WORKLOAD] = WORKLOADS " host hostname node",
+    [TIER_WORKLOAD] = (WORKLOADS " host hostname node"),
     [TIER_ADDRESS] = "instance",
     [TIER_VOLUME] = "persistentvolumeclaim mountpoint",
 };

@@ -302,7 +302,7 @@ static bool ends_url(uint32_t rune, char before)
 static str leading_url(str text, char before)
 {
     size_t host = scheme_bytes(text), end = host, width;
-    char closing = before == '<' ? '|' : is_in(before, "\"'*") ? before : ' ';
+    int closing = before == '<' ? '|' : is_in(before, "\"'*") ? before : ' ';
     const char *delimiters = "<>`|'\"";
     for (int depth = 0; host > 0 && end < text.n; end += width) {
         char c = text.p[end];
@@ -350,7 +350,7 @@ static void put_text(struct buf *out, const struct markup *m, str text)
 {
     size_t done = 0;
     for (size_t i = 0; i < text.n; i = MAX(i + 1, done)) {
-        char before = i > done ? text.p[i - 1] : ' ';
+        char before = (char)(i > done ? text.p[i - 1] : ' ');
         str url = char_is_alnum(before) ? S("") : leading_url(str_skip(text, i), before);
         if (url.n == 0)
             continue;
