@@ -12,17 +12,21 @@ from harness import rfc3339
 
 FOLDER = pathlib.Path(__file__).parents[1] / "site"
 CONFIG = (FOLDER / "alertmanager.yml").read_text()
-RULES = [rule for group in yaml.safe_load((FOLDER / "rules.yml").read_text())["groups"] for rule in group["rules"] if "alert" in rule]
+RULES = [rule for group in yaml.safe_load((FOLDER / "rules.yml").read_text())["groups"]
+         for rule in group["rules"] if "alert" in rule]
 
 # By job. A series' own labels take precedence.
 TARGETS = {
-    "kube-state-metrics": {"instance": "10.42.0.9:8080", "endpoint": "http", "namespace": "monitoring", "container": "kube-state-metrics",
+    "kube-state-metrics": {"instance": "10.42.0.9:8080", "endpoint": "http", "namespace": "monitoring",
+                           "container": "kube-state-metrics",
                            "service": "stack-kube-state-metrics", "pod": "stack-kube-state-metrics-5c9d7b6f4-qx4vb"},
     "node-exporter": {"instance": "worker-1", "endpoint": "metrics", "namespace": "monitoring", "container": "node-exporter",
                       "service": "stack-node-exporter", "pod": "stack-node-exporter-z7w8f"},
-    "kubelet": {"instance": "10.0.0.11:10250", "endpoint": "https-metrics", "namespace": "kube-system", "service": "stack-kubelet",
+    "kubelet": {"instance": "10.0.0.11:10250", "endpoint": "https-metrics", "namespace": "kube-system",
+                "service": "stack-kubelet",
                 "metrics_path": "/metrics", "node": "worker-1"},
-    "broker": {"instance": "10.42.1.30:9419", "endpoint": "metrics", "container": "broker", "service": "broker", "pod": "broker-0"},
+    "broker": {"instance": "10.42.1.30:9419", "endpoint": "metrics", "container": "broker", "service": "broker",
+               "pod": "broker-0"},
 }
 
 

@@ -32,7 +32,8 @@ class BadNight(PageTest):
     def setUp(self):
         super().setUp()
         self.messages = []
-        address = json_server.serve(self, lambda url, headers, body: (200, self.messages.extend(json.loads(body).get("embeds", []))))
+        address = json_server.serve(self, lambda url, headers,
+                                    body: (200, self.messages.extend(json.loads(body).get("embeds", []))))
         config = example_site.CONFIG.replace("https://hooks.example.org", f"http://{address}")
         self.am = self.world.alertmanager("am", config.replace("route:", "route:\n  group_wait: 1s"), cluster=False,
                                           flags=["--enable-feature=readable-messages"]).start()
@@ -74,7 +75,8 @@ class BadNight(PageTest):
     def amtool(self, command, open_output):
         ours, theirs = open_output()
         with open(ours, "rb", buffering=0) as reader, open(theirs, "wb", buffering=0) as writer:
-            subprocess.run([self.world.program("amtool"), f"--alertmanager.url=http://{self.am.address}", *command.split(), "JobFailed"],
+            subprocess.run([self.world.program("amtool"), f"--alertmanager.url=http://{self.am.address}", *command.split(),
+                            "JobFailed"],
                            stdout=writer, check=True)
             writer.write(b"\0")
             return b"".join(iter(lambda: reader.read(1), b"\0")).decode()

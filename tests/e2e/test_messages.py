@@ -224,11 +224,13 @@ class Messages(unittest.TestCase):
         self.start(*example_site.outage_of_the_shop(), group_by=["namespace"])
         got = self.expect("[CRITICAL ×6] VolumeFilling, RequestsFailing, ", "×6", "data-orders-0 has 1.2% left",
                           lacks=["uid=", "endpoint=", "10.42.0.9", "prometheus="])
-        self.assertIn("PodRestarting · cart-7d9f8b6c5-x2k4p, cart (warning): A pod keeps restarting. – The container", got["discord"].text)
+        self.assertIn("PodRestarting · cart-7d9f8b6c5-x2k4p, cart (warning): A pod keeps restarting. – The container",
+                      got["discord"].text)
 
     def test_a_label_that_no_text_mentions_still_names_the_object(self):
         text = {"annotations": {"summary": "A unit has failed", "description": "Look at its journal. " * 90}}
-        self.start(*(alert("Unit", instance=host, unit=name, slice="batch") | text for host, name in (("db-1", "postgres"), ("web-1", "nginx"))))
+        self.start(*(alert("Unit", instance=host, unit=name, slice="batch") | text for host,
+                     name in (("db-1", "postgres"), ("web-1", "nginx"))))
         self.expect("[FIRING ×2] A unit has failed", "×2", "unit=postgres", "unit=nginx", "slice=batch", links=[])
 
     def test_new_warnings_do_not_displace_the_critical_alert(self):
@@ -244,7 +246,8 @@ class Messages(unittest.TestCase):
 
     def test_colours_follow_the_highest_severity(self):
         self.start()
-        for severity, colours in (("info", ("#439fe0", 0x439fe0, "439FE0", "Accent")), ("warning", ("warning", 0xdaa038, "DAA038", "Warning")),
+        for severity, colours in (("info", ("#439fe0", 0x439fe0, "439FE0", "Accent")),
+                                  ("warning", ("warning", 0xdaa038, "DAA038", "Warning")),
                                   ("page", ("danger", 0x992d22, "8C1A1A", "Attention"))):
             self.am.post_alerts([self.payments(severity=severity)])
             got = {form: m.body for form, m in self.expect("[" + severity.upper(), severity.upper()).items()}
@@ -261,7 +264,8 @@ class Messages(unittest.TestCase):
             self.assertEqual(self.body("email", tag)["subject"], tag + " shop")
 
     def test_an_sms_fits_its_alphabet(self):
-        self.start(*(self.payments(name, {"description": word * 300}) for name, word in (("Latin", "zu spät "), ("Greek", "αργά "))),
+        self.start(*(self.payments(name, {"description": word * 300}) for name,
+                     word in (("Latin", "zu spät "), ("Greek", "αργά "))),
                    group_by=["alertname"])
         latin, greek = (self.body("sns", name)["Message"] for name in ("Latin", "Greek"))
         self.assertTrue(latin.replace("ä", "a").isascii() and 630 < len(latin) <= 1530, latin)
