@@ -240,7 +240,8 @@ class Messages(unittest.TestCase):
         self.expect("[CRITICAL ×21]", "×21", "ledger-0", "(critical)", "(warning)", links=["Acknowledge"])
 
     def test_a_link_has_the_letters_of_any_alphabet_and_no_signs(self):
-        self.start(alert("A") | {"annotations": {"description": "«https://möbel.de/a» https://e/障害。 https://e/f|status=500 https://e/gを見る"}})
+        text = "«https://möbel.de/a» https://e/障害。 https://e/f|status=500 https://e/gを見る"
+        self.start(alert("A") | {"annotations": {"description": text}})
         shown = re.sub(r"<http[^|]*\|", "<", Message("slack", self.body("slack")).raw)
         self.assertIn("«<möbel.de/a>» <e/障害>。 <e/f>|status=500 <e/g>を見る", shown)
 
@@ -280,7 +281,8 @@ class Messages(unittest.TestCase):
         self.assertNotRegex(got.raw, r"&lt;|<b>|\\\\")
 
     def test_an_address_arrives_whole(self):
-        urls = "https://l/#/?_g=(a:(b:'c'))&d=!(e)", 'https://g/?l=["a",{"b":"c|d"}]', "https://w/_a", "https://q/b", "https://s/c"
+        urls = ("https://l/#/?_g=(a:(b:'c'))&d=!(e)", 'https://g/?l=["a",{"b":"c|d"}]',
+                "https://w/_a", "https://q/b", "https://s/c")
         self.start(alert("A") | {"annotations": {"description": 'See %s, %s. (%s) "%s" <%s|the runbook>' % urls}})
         for form, m in self.expect("[FIRING] A", "the runbook", links=[], but="email").items():
             found = re.findall(r"https://[\w%/#?=&:,]*[\w%]", m.text)
