@@ -40,17 +40,19 @@ static bool is_recent(const struct cluster *c, const struct mistake *x)
 static bool continues(const struct cluster *c, const struct mistake *x, enum cluster_absence cause,
                       const struct member *m)
 {
-    return x && x->cause == cause && x->name_hash == xxh64(m->name) && is_recent(c, x);
+    return x->cause == cause && x->name_hash == xxh64(m->name) && is_recent(c, x);
 }
 
 // A new entry replaces the one that was seen longest ago.
 static struct mistake *note(struct cluster *c, enum cluster_absence cause, const struct member *m,
                             struct addr addr)
 {
-    struct mistake *known = find(c, addr), *x = known ?: c->mistakes;
-    for (size_t i = 0; !known && i < MISTAKES_MAX; i++)
-        x = c->mistakes[i].seen_at < x->seen_at ? &c->mistakes[i] : x;
-    if (!continues(c, known, cause, m))
+    struct mistake *x = c->mistakes;
+    for (size_t i = 1; i < MISTAKES_MAX && !addr_eq(&x->addr, &addr); i++) {
+        if (addr_eq(&c->mistakes[i].addr, &addr) || c->mistakes[i].seen_at < x->seen_at)
+            x = &c->mistakes[i];
+    }
+    if (!addr_eq(&x->addr, &addr) || !continues(c, x, cause, m))
         *x = (struct mistake){cause, xxh64(m->name), addr, .since = env_mono(c->env)};
     x->seen_at = env_mono(c->env);
     return x;
@@ -73,7 +75,7 @@ void mistakes_on_state(struct cluster *c, const struct member *m)
     bool is_reachable = m->contact != CONTACT_NONE;
     if (x && (is_reachable || m->state == MEMBER_LEFT))
         *x = (struct mistake){0};
-    else if (m->state == MEMBER_ALIVE && continues(c, x, ABSENT_BY_ADDRESS, m))
+    else if (x && m->state == MEMBER_ALIVE && continues(c, x, ABSENT_BY_ADDRESS, m))
         confirm(c, x);
     else if (!is_reachable && m->state != MEMBER_LEFT && m->packet_path == PACKETS_FAIL)
         note(c, ABSENT_BY_ADDRESS, m, addr_normal(m->addr));
