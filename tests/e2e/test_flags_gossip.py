@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The effects of Alertmanager's cluster flags; see flag_case.py."""
 
+import re
 import shutil
 import socket
 import subprocess
@@ -10,6 +11,10 @@ import private_network
 from flag_case import SOON, FlagCase
 from harness import alert, am_config
 from private_network import NameServer, ip, with_files
+
+
+def dropped_packets():
+    return int(re.search(r"packets (\d+)", subprocess.check_output(["nft", "list table ip t"], text=True))[1])
 
 
 class Gossip(FlagCase):
@@ -38,10 +43,13 @@ class Gossip(FlagCase):
         """The default timeout would leave no time for TCP within this interval."""
         a = self.peer("a", "--cluster.probe-interval=1h").start()
         subprocess.run(["nft", "add table ip t; add chain ip t c { type filter hook input priority 0; };"
-                        f"add rule ip t c udp dport {a.gossip_port} drop"], check=True)
+                        f"add rule ip t c udp dport {a.gossip_port} counter drop"], check=True)
         b = self.peer("b", "--cluster.probe-interval=60ms", "--cluster.probe-timeout=1ms", "--cluster.reconnect-interval=100ms",
                       peers=[a]).start()
-        self.until("probes", lambda: b.log().count("over TCP but UDP probes failed") > SOON, seconds=SOON)
+        self.logged(b, "over TCP but UDP probes failed", seconds=SOON)
+        before = dropped_packets()
+        self.until("further probes", lambda: dropped_packets() > before + 4 * SOON, seconds=SOON)
+        self.assertEqual(b.log().count("over TCP but UDP probes failed"), 1)
 
     def test_a_silent_peer_and_a_silent_name_server_are_given_up(self):
         self.enterContext(NameServer(lambda question: None))

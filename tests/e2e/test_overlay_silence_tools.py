@@ -48,11 +48,17 @@ class Tools(OnCall):
         wait_for("the history", lambda: len(self.events(self.am, kind="muted")) == 2)
         self.assertRegex(self.amtool("history", "host=web"), r"by web in \S+overlay.yml. no end")
 
-    def test_amtool_goes_on_after_a_refusal(self):
+    def test_an_import_skips_the_entries(self):
         stored = self.silence(self.am, "mail")
         listed = [s | {"comment": "imported"} for s in self.am.get("/api/v2/silences").json()[::-1]]
-        for command, result in ((["import", self.world.write("all.json", json.dumps(listed))], "imported"),
-                                (["update", "--comment=changed", *self.ids, stored], "changed"),
+        output = self.amtool("silence", "import", self.world.write("all.json", json.dumps(listed)))
+        self.assertEqual(output.count("the server has it in its overlay"), 2)
+        wait_for("the import", lambda: "imported" in self.am.get(f"/api/v2/silence/{stored}").text)
+        self.assertEqual(len(self.am.get("/api/v2/silences").json()), 3)
+
+    def test_amtool_goes_on_after_a_refusal(self):
+        stored = self.silence(self.am, "mail")
+        for command, result in ((["update", "--comment=changed", *self.ids, stored], "changed"),
                                 (["expire", *self.ids, stored], "expired")):
             self.assertRegex(self.amtool("silence", *command, code=1), r"(?s)defined in \S+overlay.yml.*2 out of 3")
             wait_for(result, lambda: result in self.am.get(f"/api/v2/silence/{stored}").text)

@@ -71,8 +71,9 @@ static void no_two_alerts_look_the_same(UNUSED void **state)
 {
     check_places("pod=one uid=aaa; pod=two uid=bbb", "", "one; two");
     check_places("alertname=A z=one; alertname=B z=two", "", "; ");
-    check_places("uid=aaa z=one; uid=bbb z=two; uid=ccc z=two", "",
-                 "one; two uid=bbb; two uid=ccc");
+    check_places("namespace=shop uid=aaa z=one; namespace=shop uid=bbb z=two; "
+                 "namespace=shop uid=ccc z=two",
+                 "", "shop one; shop two uid=bbb; shop two uid=ccc");
     check_places("pod=one severity=info; pod=one", "", "one severity=info; one");
     check_places("host=one; node=one", "", "host=one; one");
     check_places("pod=one z=1; pod=one z=1", "", "one; one");
