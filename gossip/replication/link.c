@@ -2,6 +2,7 @@
 #include "gossip/replication/link.h"
 
 #include "base/core/alloc.h"
+#include "base/core/arena.h"
 #include "base/core/invariant.h"
 #include "base/text/codec/cursor.h"
 #include "gossip/membership/allowance.h"
@@ -9,6 +10,8 @@
 // Buffered input up to this size, which holds a usual batch, is accepted without checking the
 // memory budget.
 #define GRANTED_BYTES ((size_t)1 << 20)
+// A shorter body has too few repetitions to gain from compression.
+#define COMPRESSED_BYTES_MIN 256
 
 static const struct stream_events LINK_EVENTS;
 static void on_deadline(void *owner);
@@ -18,7 +21,7 @@ static void on_data(void *owner, str data);
 
 void links_init(struct links *all, const struct link_events *events, void *owner)
 {
-    *all = (struct links){.events = events, .owner = owner};
+    *all = (struct links){.events = events, .owner = owner, .offers_zstd = true};
     list_init(&all->anonymous);
 }
 
@@ -26,6 +29,7 @@ void links_done(struct links *all)
 {
     while (!list_is_empty(&all->anonymous))
         link_close(list_item(all->anonymous.next, struct link, node));
+    zstd_context_done(&all->zstd);
 }
 
 static void deadline_restart(struct link *l)
@@ -135,8 +139,10 @@ static void write_hello(struct link *l, struct buf *out)
     defer(buf_done) struct buf alive = {0};
     swim_put_alive(l->swim, &alive);
     struct link_frame hello = {.type = FRAME_HELLO, .key = l->peer_name};
+    if (l->links->offers_zstd)
+        hello.flags |= FRAME_OFFERS_ZSTD;
     if (l->tokens.own != 0) {
-        hello.flags = FRAME_HAS_TOKENS;
+        hello.flags |= FRAME_HAS_TOKENS;
         buf_put_be(&alive, l->tokens.own, 8);
         buf_put_be(&alive, l->tokens.returned, 8);
     }
@@ -168,11 +174,23 @@ void link_open(struct link *l, struct peer *peer, const struct member *member)
         write_hello(l, &out);
 }
 
+// The frame stays plain if compression gains nothing, or more than the receiver accepts.
+static void compress_body(struct links *all, struct link_frame *f, struct buf *home)
+{
+    zstd_pack(&all->zstd, f->body, home);
+    if (home->n >= f->body.n || home->n * LINK_EXPANSION_MAX < f->body.n)
+        return;
+    f->flags |= FRAME_IS_COMPRESSED;
+    f->body = buf_str(home);
+}
+
 void link_send(struct link *l, struct link_frame f)
 {
-    defer(buf_done) struct buf out = {0};
+    defer(buf_done) struct buf compressed = {0}, out = {0};
     if (!invariant(l->state == LINK_OPEN))
         return;
+    if (l->is_compressed && f.body.n >= COMPRESSED_BYTES_MIN)
+        compress_body(l->links, &f, &compressed);
     write_frame(l, &out, f);
     bool needs_reply = f.type == FRAME_BATCH || f.type == FRAME_QUERY;
     if (needs_reply && l->replies_owed++ == 0)
@@ -188,8 +206,25 @@ size_t link_pending_bytes(const struct link *l)
 
 // ---- reading -------------------------------------------------------------------------------
 
-static bool handle_frame(struct link *l, const struct link_frame *f, struct err *err)
+static bool decompress_body(struct link *l, struct link_frame *f, struct arena *mem,
+                            struct err *err)
 {
+    if (l->state != LINK_OPEN || !l->is_compressed) // only an accepted peer may cause this work
+        return err_set(err, ERR_SYNTAX, "compressed frame before compression was agreed");
+    size_t bytes = zstd_unpacked_bytes(f->body);
+    if (bytes > MIN(f->body.n * LINK_EXPANSION_MAX, LINK_FRAME_BYTES_MAX))
+        return err_set(err, ERR_LIMIT, "compressed frame without a size, or with too large a one");
+    if (!allowance_admits(l->swim->env->budget, 0, bytes, GRANTED_BYTES))
+        return err_set(err, ERR_LIMIT, "no room for a frame in the memory budget");
+    if (!zstd_unpack(&l->links->zstd, f->body, bytes, mem, &f->body))
+        return err_set(err, ERR_SYNTAX, "damaged compressed frame");
+    f->flags &= (uint8_t)~FRAME_IS_COMPRESSED;
+    return true;
+}
+
+static bool handle_frame(struct link *l, struct link_frame *f, struct err *err)
+{
+    defer(arena_done) struct arena mem = {0};
     bool is_reply =
         f->type == FRAME_ACK || (f->type == FRAME_RESPONSE && !(f->flags & FRAME_HAS_MORE));
     if ((f->type == FRAME_HELLO) != (l->state == LINK_GREETING) ||
@@ -197,6 +232,10 @@ static bool handle_frame(struct link *l, const struct link_frame *f, struct err 
         return err_set(err, ERR_SYNTAX, "frame of type %d out of turn", f->type);
     if (is_congested(l))
         return err_set(err, ERR_LIMIT, "the peer does not read");
+    if ((f->flags & FRAME_IS_COMPRESSED) && !decompress_body(l, f, &mem, err))
+        return false;
+    if (f->type == FRAME_HELLO)
+        l->is_compressed = l->links->offers_zstd && (f->flags & FRAME_OFFERS_ZSTD);
     l->replies_owed -= is_reply;
     l->last_sent_at = f->sent_at;
     return l->links->events->on_frame(l->links->owner, l, f, err);

@@ -2,20 +2,27 @@
 // link.h: a persistent connection between two Tocsin peers that carries frames in both directions.
 //
 // A link starts as a memberlist stream, so it has the cluster's port, label, TLS and encryption.
-// Each side's first frame is a hello. Frames are not compressed. The link fails when the other side
-// owes a reply and sends nothing for the TCP timeout; an idle link has no timer.
+// Each side's first frame is a hello. The link fails when the other side owes a reply and sends
+// nothing for the TCP timeout; an idle link has no timer.
 //
 //   dialled    LINK_DIALLING ─► LINK_GREETING ─► LINK_OPEN
 //   accepted                    LINK_GREETING ─► LINK_OPEN
 //
+// Later frames are compressed if both hellos offer that. Each is compressed by itself, so none
+// waits for another, and all links share one compressor. The link's user sees only plain frames.
+//
 // Memory: an incomplete frame counts toward STREAMS_HELD_BYTES_MAX, and a large one needs room in
-// the memory budget. The link is closed if the peer leaves LINK_PENDING_BYTES_MAX unread.
+// the memory budget, before and after decompression. The link is closed if the peer leaves
+// LINK_PENDING_BYTES_MAX unread.
 #pragma once
+#include "base/text/codec/compress.h"
 #include "gossip/membership/swim.h"
 #include "gossip/replication/link_frame.h"
 
 #define LINKS_ANONYMOUS_MAX    256 // accepted links that have not sent a valid hello yet
 #define LINK_PENDING_BYTES_MAX ((size_t)64 << 20)
+// How many times larger a body may become by decompression. It bounds the work for one read.
+#define LINK_EXPANSION_MAX 256
 
 struct link;
 struct peer;
@@ -33,6 +40,8 @@ struct links {
     const struct link_events *events;
     void *owner;
     struct list anonymous;
+    struct zstd_context zstd;
+    bool offers_zstd;         // only tests clear it, to act as a peer before 0.5.0
     uint64_t frames_rejected; // malformed, oversized or unexpected; each closes its link
 };
 
@@ -54,8 +63,9 @@ struct link {
     mono_ns last_sent_at; // sent_at of the last frame read, on the other side's clock
     size_t replies_owed;  // replies that the other side has yet to send
     struct timer deadline;
-    str peer_name; // the other side's name, to be sent in the hello; borrowed from the peer
-    bool is_named; // see guard.h
+    str peer_name;      // the other side's name, to be sent in the hello; borrowed from the peer
+    bool is_named;      // see guard.h
+    bool is_compressed; // both hellos have offered zstd
     struct link_tokens tokens; // to be sent in the hello
 };
 

@@ -20,9 +20,11 @@ enum link_frame_type {
 };
 
 enum link_frame_flag {
-    FRAME_WANTS_STATE = 1, // on a batch: requests the receiver's full state
-    FRAME_HAS_MORE = 2,    // on a response: another frame of the response follows
-    FRAME_HAS_TOKENS = 4,  // on a hello: the body ends in link_tokens
+    FRAME_WANTS_STATE = 1,    // on a batch: requests the receiver's full state
+    FRAME_HAS_MORE = 2,       // on a response: another frame of the response follows
+    FRAME_HAS_TOKENS = 4,     // on a hello: the body ends in link_tokens
+    FRAME_OFFERS_ZSTD = 8,    // on a hello: the sender reads compressed bodies
+    FRAME_IS_COMPRESSED = 16, // after the hellos: the body is one zstd frame
 };
 
 struct link_frame {

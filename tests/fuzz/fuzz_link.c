@@ -3,7 +3,8 @@
 // once the link is gone.
 //
 // The first byte gives the size of the pieces, and whether a valid hello comes first. The remainder
-// is sent twice: as it is, and cut into messages that get a valid frame head and a known key.
+// is sent three times: as it is, cut into messages that get a valid frame head and a known key, and
+// as such messages with compressed bodies, some of them damaged.
 #include "base/text/codec/cursor.h"
 #include "gossip/cluster_internal.h"
 #include "tests/unit/gossip/still.h"
@@ -86,12 +87,28 @@ static void put_hello(struct buf *out)
     message_put(&alive, MSG_ALIVE,
                 &(struct msg_alive){1, S("peer"), S("\x0a\0\0\2"), 9094, buf_str(&meta),
                                     str_from(SWIM_VSN, VSN_BYTES)});
-    link_frame_put(
-        out, &(struct link_frame){.type = FRAME_HELLO, .key = S("us"), .body = buf_str(&alive)},
-        (struct link_secret){0}, NULL);
+    struct link_frame hello = {
+        .type = FRAME_HELLO, .flags = FRAME_OFFERS_ZSTD, .key = S("us"), .body = buf_str(&alive)};
+    link_frame_put(out, &hello, (struct link_secret){0}, NULL);
 }
 
-static void put_frames(struct buf *out, str bytes)
+// The next bytes say how often the body is repeated, and which bits of the result are flipped.
+static void compress_frame(struct link_frame *f, struct cursor *c, struct zstd_context *zstd,
+                           struct buf *home)
+{
+    defer(buf_done) struct buf plain = {0};
+    for (size_t copies = 1 + (size_t)cursor_u8(c); copies > 0; copies--)
+        buf_put(&plain, f->body);
+    zstd_pack(zstd, buf_str(&plain), home);
+    uint8_t at = cursor_u8(c), bits = cursor_u8(c);
+    if (at < home->n)
+        home->p[at] = (char)((uint8_t)home->p[at] ^ bits);
+    f->flags |= FRAME_IS_COMPRESSED;
+    f->body = buf_str(home);
+}
+
+// zstd is NULL for plain bodies.
+static void put_frames(struct buf *out, str bytes, struct zstd_context *zstd)
 {
     for (struct cursor c = cursor_from(bytes); cursor_left(&c) > 0;) {
         uint8_t choice = cursor_u8(&c);
@@ -102,6 +119,9 @@ static void put_frames(struct buf *out, str bytes)
         f.sent_at = (mono_ns)((uint64_t)cursor_u8(&c) << 56);
         f.echo = (mono_ns)((uint64_t)cursor_u8(&c) << 56);
         f.body = cursor_bytes(&c, cursor_u8(&c));
+        defer(buf_done) struct buf compressed = {0};
+        if (zstd)
+            compress_frame(&f, &c, zstd, &compressed);
         link_frame_put(out, &f, (struct link_secret){0}, NULL);
     }
 }
@@ -153,15 +173,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
     }
     cluster_join(c);
 
-    defer(buf_done) struct buf raw = {0}, framed = {0};
+    defer(buf_done) struct buf raw = {0}, framed = {0}, compressed = {0};
     size_t piece = 1 + (size_t)(data[0] >> 1) * 4;
     if (data[0] & 1)
         put_hello(&raw);
     buf_put(&raw, str_from(data + 1, n - 1));
     put_hello(&framed);
-    put_frames(&framed, str_from(data + 1, n - 1));
+    put_frames(&framed, str_from(data + 1, n - 1), NULL);
+    put_hello(&compressed);
+    put_frames(&compressed, str_from(data + 1, n - 1), &c->replication.links.zstd);
     talk(w, c, channels[0], buf_str(&raw), piece);
     talk(w, c, channels[0], buf_str(&framed), piece);
+    talk(w, c, channels[0], buf_str(&compressed), piece);
     cluster_free(c);
     still_free(w);
     return 0;

@@ -85,16 +85,22 @@ void zstd_pack(struct zstd_context *z, str data, struct buf *out)
     out->n += n;
 }
 
-bool zstd_unpack(struct zstd_context *z, str frame, size_t bytes_max, struct arena *mem, str *ret)
+size_t zstd_unpacked_bytes(str frame)
 {
     unsigned long long bytes = ZSTD_getFrameContentSize(frame.p, frame.n);
-    if (bytes > bytes_max) // the library's error values are larger too
+    return bytes >= ZSTD_CONTENTSIZE_ERROR ? SIZE_MAX : (size_t)bytes;
+}
+
+bool zstd_unpack(struct zstd_context *z, str frame, size_t bytes_max, struct arena *mem, str *ret)
+{
+    size_t bytes = zstd_unpacked_bytes(frame);
+    if (bytes > bytes_max)
         return false;
     if (!z->decompressor && !(z->decompressor = ZSTD_createDCtx()))
         panic("zstd: out of memory");
-    char *to = arena_alloc_raw(mem, (size_t)bytes);
-    if (ZSTD_decompressDCtx(z->decompressor, to, (size_t)bytes, frame.p, frame.n) != bytes)
+    char *to = arena_alloc_raw(mem, bytes);
+    if (ZSTD_decompressDCtx(z->decompressor, to, bytes, frame.p, frame.n) != bytes)
         return false;
-    *ret = str_from(to, (size_t)bytes);
+    *ret = str_from(to, bytes);
     return true;
 }

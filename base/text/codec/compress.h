@@ -19,5 +19,7 @@ struct zstd_context {
 void zstd_context_done(struct zstd_context *z); // leaves it ready
 // Appends one frame with its size and a checksum, at the fastest level.
 void zstd_pack(struct zstd_context *z, str data, struct buf *out);
+// Returns the size that such a frame declares for its data, or SIZE_MAX if it has none.
+size_t zstd_unpacked_bytes(str frame);
 // Decompresses such a frame into mem. Returns false if it is damaged or has more than bytes_max.
 bool zstd_unpack(struct zstd_context *z, str frame, size_t bytes_max, struct arena *mem, str *ret);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Starts, reloads and stops the alertmanagers.
 #include "alertmanager/app.h"
+#include "gossip/cluster_internal.h"
 #include "tests/sim/alertmanager/run.h"
 
 #define CONFIG_PATH   "/etc/alertmanager/alertmanager.yml"
@@ -89,6 +90,9 @@ static void start(struct run_peer *p)
     if (!p->am)
         panic("%.*s does not start: %.*s", STR(p->name), STR(err_str(&err)));
     assert(p->has_read_alerts);
+    // A frame's size affects the simulated timing, and a seed must replay with every libzstd.
+    if (p->am->cluster)
+        p->am->cluster->replication.links.offers_zstd = false;
 }
 
 static void write_config(struct run_peer *p)

@@ -31,7 +31,7 @@ struct store {
 
 // What a test sets before a node starts, and the node's states.
 struct process {
-    bool lacks_alerts, is_guarded;
+    bool lacks_alerts, lacks_zstd, is_guarded;
     str named; // its only --cluster.peer, with name_one_peer
     struct store alerts, claims;
 };
@@ -826,6 +826,128 @@ static void bad_frames_end_the_link_and_are_counted(void **state)
     finish(lab);
 }
 
+// ---- compression ---------------------------------------------------------------------------
+
+// Counts what one node writes to its streams, and damages as many large writes as `damages` says.
+static struct tap {
+    struct env_ops ops;
+    const struct env_ops *machine_ops;
+    size_t bytes, damages;
+} tap;
+
+static void tapped_write(struct stream *s, str data)
+{
+    defer(buf_done) struct buf copy = {0};
+    buf_put(&copy, data);
+    if (tap.damages > 0 && data.n > 200) {
+        tap.damages--;
+        copy.p[data.n / 2] ^= 1;
+    }
+    tap.bytes += data.n;
+    tap.machine_ops->stream_write(s, buf_str(&copy));
+}
+
+static void tap_node(struct node *n, size_t damages)
+{
+    struct env *env = n->cluster->env;
+    tap = (struct tap){.ops = *env->ops, .machine_ops = env->ops, .damages = damages};
+    tap.ops.stream_write = tapped_write;
+    env->ops = &tap.ops;
+}
+
+static void untap_node(struct node *n)
+{
+    n->cluster->env->ops = tap.machine_ops;
+}
+
+static void add_channels_of_any_release(struct node *n)
+{
+    add_channels(n);
+    n->cluster->replication.links.offers_zstd = !process_of(n)->lacks_zstd;
+}
+
+static void links_are_compressed_if_both_peers_offer_it(UNUSED void **state)
+{
+    enum { COUNT = 2000, FILLING = 300, SENDER_LACKS = 1, RECEIVER_LACKS = 2, HAS_KEY = 4 };
+    for (unsigned kind = 0; kind < 2 * HAS_KEY; kind++) {
+        struct lab *lab = prepare(23 + kind, 2);
+        lab->on_channels = add_channels_of_any_release;
+        lab->on_options = kind & HAS_KEY ? encrypt_traffic : NULL;
+        processes[0].lacks_zstd = kind & SENDER_LACKS;
+        processes[1].lacks_zstd = kind & RECEIVER_LACKS;
+        tap_node(&start(lab)->nodes[0], 0);
+        broadcast(alerts(0), 0, COUNT, FILLING);
+        assert_true(reaches(alerts(1), COUNT, DUR_MS(100)));
+        if (kind & (SENDER_LACKS | RECEIVER_LACKS))
+            assert_in_range(tap.bytes, COUNT * FILLING, 2 * COUNT * FILLING);
+        else
+            assert_in_range(tap.bytes, COUNT, COUNT * FILLING / 10);
+        assert_int_equal(cluster_stats(lab->nodes[1].cluster)->frames_rejected, 0);
+        untap_node(&lab->nodes[0]);
+        finish(lab);
+    }
+}
+
+static void a_damaged_compressed_frame_loses_nothing(UNUSED void **state)
+{
+    struct lab *lab = start(prepare(24, 2));
+    tap_node(&lab->nodes[0], 2);
+    broadcast(alerts(0), 0, 2000, 300);
+    assert_true(reaches(alerts(1), 2000, DUR_SECONDS(1)));
+    assert_int_equal(alerts(1)->merged, 2000);
+    assert_int_equal(cluster_stats(lab->nodes[1].cluster)->frames_rejected, 2);
+    untap_node(&lab->nodes[0]);
+    finish(lab);
+}
+
+// Sends a compressed datagram of a channel that the receiver lacks, and so does not read. One of
+// `spacing` bytes is random.
+static bool accepts_compressed(struct lab *lab, size_t bytes, size_t spacing)
+{
+    defer(buf_done) struct buf plain = {0}, body = {0}, frame = {0};
+    struct cluster *c = lab->nodes[0].cluster;
+    buf_put_fill(&plain, 'x', bytes);
+    for (size_t i = 0; i < bytes; i += spacing)
+        plain.p[i] = (char)sim_random(lab->world);
+    zstd_pack(&c->replication.links.zstd, buf_str(&plain), &body);
+    link_frame_put(&frame,
+                   &(struct link_frame){.type = FRAME_DATAGRAM,
+                                        .flags = FRAME_IS_COMPRESSED,
+                                        .key = S("new"),
+                                        .body = buf_str(&body)},
+                   (struct link_secret){0}, NULL);
+    uint64_t rejected = cluster_stats(lab->nodes[1].cluster)->frames_rejected;
+    env_stream_write(c->env, members_find(&c->swim->members, S("1"))->peer->link->stream,
+                     buf_str(&frame));
+    sim_run(lab->world, DUR_SECONDS(10));
+    return cluster_stats(lab->nodes[1].cluster)->frames_rejected == rejected;
+}
+
+static void decompression_is_bounded(UNUSED void **state)
+{
+    struct test_budget budget;
+    struct lab *lab = start(prepare(25, 2));
+    lab->nodes[1].cluster->env->budget = test_budget_init(&budget, 64 << 20);
+    assert_true(accepts_compressed(lab, 2 << 20, 50));
+    assert_false(accepts_compressed(lab, LINK_FRAME_BYTES_MAX + 1, 50));
+    assert_false(accepts_compressed(lab, 100000, 100000));
+    test_budget_use(&budget, 100);
+    assert_false(accepts_compressed(lab, 2 << 20, 50));
+    assert_true(accepts_compressed(lab, 2 * BATCH_BYTES_MAX, 50));
+    finish(lab);
+}
+
+static void a_compressed_frame_needs_both_offers(UNUSED void **state)
+{
+    for (size_t lacking = 0; lacking < 2; lacking++) {
+        struct lab *lab = prepare(26, 2);
+        lab->on_channels = add_channels_of_any_release;
+        processes[lacking].lacks_zstd = true;
+        assert_false(accepts_compressed(start(lab), 1000, 50));
+        finish(lab);
+    }
+}
+
 // ---- guarded peers -------------------------------------------------------------------------
 
 static void ignore(UNUSED void *owner)
@@ -1025,6 +1147,10 @@ int test_links(void)
         cmocka_unit_test(claims_and_small_updates_pass_where_only_tcp_does),
         cmocka_unit_test(peers_converge_after_random_faults),
         cmocka_unit_test(bad_frames_end_the_link_and_are_counted),
+        cmocka_unit_test(links_are_compressed_if_both_peers_offer_it),
+        cmocka_unit_test(a_damaged_compressed_frame_loses_nothing),
+        cmocka_unit_test(decompression_is_bounded),
+        cmocka_unit_test(a_compressed_frame_needs_both_offers),
         cmocka_unit_test(named_peers_share_private_channels_at_once),
         cmocka_unit_test(an_unnamed_peer_shares_only_the_other_channels),
         cmocka_unit_test(the_name_and_address_of_a_named_peer_prove_nothing),
