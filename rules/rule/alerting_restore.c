@@ -7,6 +7,7 @@
 #include "rules/rule/hysteresis.h"
 
 #define OBSERVED_S_MAX (366 * 86400) // a larger value is not from a pending alert
+#define NAME_SETS_MAX  16 // different sets of label names; each costs a pass over the response
 
 // ---- restore -----------------------------------------------------------------------------------
 
@@ -210,37 +211,48 @@ static void check_alert(const struct alerting_rule *r, struct rule_alert *a, tim
         set_active_at(r, a, active_at, eval_at);
 }
 
-// Returns a map with an item for the hash of each name.
-static struct map label_names_of(const struct alerting_rule *r)
+// Reads each series with only the label names of `example`.
+static void keep_relabeled_like(const struct alerting_rule *r, const struct query_result *result,
+                                const struct labels *example)
 {
-    struct map names = {0};
-    map_each (struct rule_alert, a, &r->alerts) {
-        for (size_t i = 0; i < a->labels->count; i++) {
-            uint64_t name = xxh64(labels_name_at(a->labels, i));
-            if (!map_find(&names, name, map_eq_any, NULL))
-                map_insert(&names, name, a);
-        }
-    }
-    return names;
-}
-
-// A proxy may have added labels to what vmalert has written. Such a series may also be another
-// site's, so it only leaves the stored alert as it is.
-static void keep_relabeled(const struct alerting_rule *r, const struct query_result *result)
-{
-    defer(map_done) struct map names = label_names_of(r);
     defer(buf_done) struct buf own = {0};
     for (size_t i = 0; i < result->count; i++) {
         const struct series *s = &result->series[i];
         buf_clear(&own);
         for (size_t k = 0; k < s->label_count; k++) {
-            if (map_find(&names, xxh64(s->labels[k].name), map_eq_any, NULL))
+            if (labels_value(example, s->labels[k].name, NULL).n > 0)
                 buf_put(&own, str_from(&s->labels[k], sizeof(struct label)));
         }
         struct rule_alert *a =
             alerting_find(r, alert_id((const struct label *)own.p, own.n / sizeof(struct label)));
         if (a && a->check == ALERT_CHECK_DUE && active_at_of(r, s) <= r->observed_until)
             a->check = ALERT_CHECK_NONE;
+    }
+}
+
+static uint64_t hash_label_names(const struct labels *labels)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < labels->count; i++)
+        hash = hash_mix(hash, xxh64(labels_name_at(labels, i)));
+    return hash;
+}
+
+// A proxy may have added labels to what vmalert has written. Such a series may also be another
+// site's, so it only leaves the stored alert as it is. So does a check that would cost too much.
+static void keep_relabeled(const struct alerting_rule *r, const struct query_result *result)
+{
+    defer(map_done) struct map tried = {0}; // by hash_label_names
+    map_each (struct rule_alert, a, &r->alerts) {
+        uint64_t names = hash_label_names(a->labels);
+        if (a->check != ALERT_CHECK_DUE || map_find(&tried, names, map_eq_any, NULL))
+            continue;
+        if (tried.count == NAME_SETS_MAX) {
+            a->check = ALERT_CHECK_NONE;
+            continue;
+        }
+        map_insert(&tried, names, a);
+        keep_relabeled_like(r, result, a->labels);
     }
 }
 

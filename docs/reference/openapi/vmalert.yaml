@@ -419,7 +419,7 @@ components:
         source: {type: string, description: The link that is sent as generatorURL.}
         restored: {type: boolean, description: Whether its state was restored after a restart.}
         stabilizing: {type: boolean, description: Whether only keep_firing_for keeps it firing.}
-        heldSince: {type: string, format: date-time, description: Since when no response has returned it. Only while it is held.}
+        heldSince: {type: string, format: date-time, description: Since when it has been held for heldReason. Only while it is held.}
         heldReason:
           type: string
           description: Why it is held. Later releases may add reasons.

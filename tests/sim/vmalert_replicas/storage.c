@@ -26,7 +26,7 @@ static void store_series(struct storage *st, const struct encoded_series *s)
         labels[count].name = read_field(&pair);
         labels[count].value = read_field(&pair);
     }
-    if (st->adds_label)
+    if (st->adds_label && !label_find(labels, count, S("site")))
         labels[count++] = (struct label){S("site"), S("a")};
     struct sample sample = {.ts_ms = s->ts_ms};
     const char *first = s->labels.p + s->labels.n + 2; // after the sample's tag and length

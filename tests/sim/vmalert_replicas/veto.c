@@ -142,6 +142,20 @@ static void a_label_that_the_storage_adds_resets_nothing(struct storage *st)
     expect_resumed(be_away(st, ALONE, "1x90", 6, 15));
 }
 
+static void nor_does_one_that_another_alert_of_the_rule_has(struct storage *st)
+{
+    st->adds_label = true;
+    struct site *s = storage_open(st, "groups: [{name: g, rules: [{alert: Busy, for: 100s, expr: "
+                                      "'load > 0 or label_set(other > 0, \"site\", \"b\")'}]}]");
+    storage_scrape(st, "load", "1x90");
+    storage_scrape(st, "other", "0x4 1x12 0x20");
+    site_start(s, 0, READ);
+    site_run_to(s, 6);
+    site_stop(s, 0);
+    site_run_to(s, 15);
+    expect_resumed(s);
+}
+
 static void failed_writes_reset_nothing(struct storage *st)
 {
     struct site *s = be_away(st, ALONE, "0x2 1x90", 1, 1);
@@ -254,6 +268,7 @@ void run_veto_scene(uint64_t seed)
         nor_does_that_of_an_earlier_spike,
         downtime_does_not_count,
         a_label_that_the_storage_adds_resets_nothing,
+        nor_does_one_that_another_alert_of_the_rule_has,
         failed_writes_reset_nothing,
         a_read_that_hangs_resets_nothing,
         a_resolved_alert_starts_again,
