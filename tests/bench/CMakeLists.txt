@@ -17,6 +17,8 @@ endif()
 add_test(NAME bench_render_allocations COMMAND bench_render --check)
 set_tests_properties(bench_render_allocations PROPERTIES LABELS templates)
 
+tocsin_end_to_end_test(bench_limits bench ${CMAKE_CURRENT_SOURCE_DIR}/test_limits.py)
+
 # What instructions.py counts; the tests instructions_* do that.
 foreach(program alertmanager vmalert)
   add_executable(paths_${program} paths_${program}.c)

@@ -29,7 +29,8 @@ import loads_storm  # noqa: F401
 import loads_vmalert  # noqa: F401
 from measuring import LOADS, Load, Row, Side, Trial, TURN_ROWS
 
-REPETITIONS_IN_DOUBT = 5  # a load is repeated until it passes, at most so often, since one figure can be noise
+# One figure can be noise, so the median of a fixed number of runs counts. The limits have wide margins, and a baseline has not.
+REPETITIONS, BASELINE_REPETITIONS = 3, 9
 
 
 class CutOff(BaseException):
@@ -76,16 +77,15 @@ def run(load: Load, options: argparse.Namespace) -> list[str]:
     sides = ["ours"] if load.runs_all_sides else list(programs)
     began = time.monotonic()
     print(load.name, flush=True)
-    for count in range(1 if load.runs_all_sides else max(options.repetitions, REPETITIONS_IN_DOUBT)):
-        if count >= options.repetitions and not limits.regressions(load):
-            break
+    repetitions = options.repetitions or (BASELINE_REPETITIONS if "baseline" in sides else REPETITIONS)
+    for _ in range(1 if load.runs_all_sides else repetitions):
         try:
             run_tocsin(load, "ours", programs)
             if "baseline" in sides:
                 run_tocsin(load, "baseline", programs)
         except (harness.Failure, OSError) as failure:
             return [f"{load.name}: {failure}"]
-        if "peer" in sides and count < options.repetitions and not load.peer_failure:
+        if "peer" in sides and not load.peer_failure:
             run_peer(load, programs, options.peer_seconds)
     print(f"  ({time.monotonic() - began:.0f} s; the machine's slowness: {statistics.median(load.slowness):.2f})", flush=True)
     return limits.regressions(load) + limits.unlisted_rows(load)
@@ -137,7 +137,7 @@ def print_baseline(loads: list[Load]) -> None:
     for load, row in rows_of(loads):
         if row.baseline and statistics.median(row.baseline):
             ratio = f"{statistics.median(row.ours) / statistics.median(row.baseline):.2f}"
-            ratio += " **FAILED**" * limits.is_worse_than_baseline(load, row)
+            ratio += limits.compare_with_baseline(load, row).value
             print(f"| {load.name} | {row.name}, {row.unit} | {figure(row.ours)} | {figure(row.baseline)} | {ratio} |")
 
 
@@ -169,8 +169,8 @@ def read_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, epilog="loads: " + " ".join(load.name for load in LOADS))
     parser.add_argument("--bin", required=True, help="folder of the programs of a release build")
     parser.add_argument("--only", default="", metavar="REGEX", help="the loads in whose names it is found")
-    parser.add_argument("--quick", action="store_true", help="leave out the long loads: a run of ten minutes")
-    parser.add_argument("--repetitions", type=int, default=1)
+    parser.add_argument("--quick", action="store_true", help="leave out the long loads")
+    parser.add_argument("--repetitions", type=int, help=f"default: {REPETITIONS}, or {BASELINE_REPETITIONS} with a baseline")
     parser.add_argument("--peer-alertmanager", default=harness.ALERTMANAGER_PACKAGED, metavar="PROGRAM")
     parser.add_argument("--peer-vmalert", default=harness.VMALERT_PACKAGED, metavar="PROGRAM")
     parser.add_argument("--victoria-metrics", default=harness.VICTORIA_METRICS, metavar="PROGRAM")

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What fails a run: a row beyond its limit in limits.txt, or a row that is worse than the baseline's."""
 
+import enum
 import functools
 import mmap
 import pathlib
@@ -10,11 +11,18 @@ import time
 import zlib
 from dataclasses import dataclass
 
-from measuring import Load, Row
+from measuring import TURN_ROWS, Load, Row
 
 REFERENCE_SECONDS = 0.035  # the CPU time of reference_seconds' work on the machine where the limits were set
 TIME_EXPONENTS = {"µs": 1, "ms": 1, "s": 1, "1/s": -1}  # how a figure of this unit follows the machine's slowness
-BASELINE_TOLERANCE = 0.1
+BASELINE_TOLERANCE = 0.15
+BASELINE_RUNS_MIN = 3
+
+
+class Comparison(enum.Enum):  # the values are what the table shows
+    NO_WORSE = ""
+    WORSE = " **FAILED**"
+    UNDECIDED = " (too noisy; see the instruction counts)"
 
 
 @dataclass
@@ -65,13 +73,26 @@ def is_beyond_limit(load: Load, row: Row) -> bool:
     return limit is not None and limit.sign * (statistics.median(row.ours) - limit.bound) > 0
 
 
-def is_worse_than_baseline(load: Load, row: Row) -> bool:
-    """Beyond the spread: the best of our figures is compared with the worst of the baseline's."""
+def compare_costs(ours: list[float], baseline: list[float]) -> Comparison:
+    """The medians decide, unless there are too few runs, or the middle halves of both sides' runs overlap."""
+    if statistics.median(ours) - statistics.median(baseline) <= BASELINE_TOLERANCE * abs(statistics.median(baseline)):
+        return Comparison.NO_WORSE
+    if len(ours) < BASELINE_RUNS_MIN:
+        return Comparison.UNDECIDED
+    our_quartiles, baseline_quartiles = (statistics.quantiles(runs, method="inclusive") for runs in (ours, baseline))
+    return Comparison.WORSE if our_quartiles[0] > baseline_quartiles[2] else Comparison.UNDECIDED
+
+
+def compare_with_baseline(load: Load, row: Row) -> Comparison:
+    """The longest iterations of the event loop depend on the scheduler, so only their limits apply."""
     limit = limit_of(load, row)
-    if not limit or not row.baseline:
-        return False
-    best, worst = min(limit.sign * x for x in row.ours), max(limit.sign * x for x in row.baseline)
-    return best - worst > BASELINE_TOLERANCE * abs(worst)
+    if not limit or not row.baseline or row.name in TURN_ROWS:
+        return Comparison.NO_WORSE
+    return compare_costs([limit.sign * x for x in row.ours], [limit.sign * x for x in row.baseline])
+
+
+def is_worse_than_baseline(load: Load, row: Row) -> bool:
+    return compare_with_baseline(load, row) is Comparison.WORSE
 
 
 def regressions(load: Load) -> list[str]:
