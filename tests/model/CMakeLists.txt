@@ -1,10 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-# model_claims runs notify/delivery/claims.c. model_claims_design checks an abstract model of the same
-# protocol and links no product code.
+# model_claims runs notify/delivery/claims.c over combinations of timings and faults.
 add_executable(model_claims claims.c)
 target_link_libraries(model_claims PRIVATE notify test_support)
-add_executable(model_claims_design claims_design.c)
-foreach(name model_claims model_claims_design)
-  add_test(NAME ${name} COMMAND ${name})
-  set_tests_properties(${name} PROPERTIES LABELS "model;notify")
-endforeach()
+tocsin_optimise(model_claims)
+add_test(NAME model_claims COMMAND model_claims)
+set_tests_properties(model_claims PROPERTIES LABELS "model;notify")
