@@ -142,11 +142,13 @@ class Events(unittest.TestCase):
         self.assertIn("no such file or directory", am.log())
         path = pathlib.Path(self.world.folder, "later", "events")
         path.parent.mkdir()
-        for name in ("Before", "After"):
+        for name in ("Before", "Recreated", "After"):
             am.post_alerts([alert(name)])
             created = wait_for(name, lambda: of_kind(read_events(path), "alertCreated"), alive=[am])
             self.assertEqual([e["alert"]["name"] for e in created], [name])
             path.rename(path.with_name(name))
+            if name == "Before":  # as logrotate's `create` does
+                path.touch()
         self.assertNotIn("librdkafka", pathlib.Path(f"/proc/{am.pid}/maps").read_text())
         self.assertIn("two stdout outputs", self.reload(am, stdout_outputs=[{"name": "x"}] * 2).text)
         self.assertEqual(self.reload(am, stdout_outputs=[None]).status, 200)

@@ -217,6 +217,19 @@ static void queries_return_in_doubt_once_the_recordings_are_written(struct scene
     assert_int_equal(c->query_counts[1], before);
 }
 
+static void queries_do_not_return_to_a_stale_server(struct scene *c)
+{
+    const struct line lines[] = {{"up", 0, 5, ONE, FIRST},
+                                 {"up", 5, EVER, {0}, FIRST},
+                                 {"", 10, EVER, {.delay = DUR_MS(1)}, FIRST}, // only to count them
+                                 {"", 0, EVER, ONE, SECOND},
+                                 {0}};
+    struct site *s =
+        begin(c, CHAIN, lines, "-datasource.freshnessQuery=up -datasource.replicaURL=" SERVER_2);
+    site_expect_at(s, 30, "High", "F");
+    assert_int_equal(c->slow_count, 0);
+}
+
 // ---- log events --------------------------------------------------------------------------------
 
 static const char LOGS[] = "groups: [{name: g, type: vlogs, rules: [{alert: Event, expr: 'panic | "
@@ -289,6 +302,7 @@ void run_scene(uint64_t seed)
         a_brief_outage_makes_no_recorded_series_absent,
         a_first_server_that_hangs_stops_no_other_rule,
         queries_return_in_doubt_once_the_recordings_are_written,
+        queries_do_not_return_to_a_stale_server,
         an_event_that_both_replicas_have_missed_pages,
         a_lone_vmalert_pages_an_event_behind_a_remembered_one,
         each_brief_prompt_alert_pages,

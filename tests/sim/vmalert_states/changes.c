@@ -63,6 +63,24 @@ static void a_restart_restores_the_last_evaluation(UNUSED void **state)
     scene_done(&s);
 }
 
+static void changes_never_refer_to_a_snapshot_that_failed(UNUSED void **state)
+{
+    struct scene s;
+    start(&s);
+    sim_disk_set(s.node, &(struct sim_disk_options){.is_read_only = true});
+    for (int i = 0; i < 8; i++, s.wide_first++) // a snapshot is due once a minute
+        evaluate(&s);
+    sim_disk_set(s.node, NULL);
+    s.hot = "a";
+    evaluate(&s);
+    evaluate(&s);
+    uint64_t sum = sum_of_alerts(&s);
+    scene_kill(&s);
+    scene_start(&s, STORAGE);
+    assert_int_equal(sum_of_alerts(&s), sum);
+    scene_done(&s);
+}
+
 static void small_changes_replace_the_snapshot_once_a_minute(UNUSED void **state)
 {
     struct scene s;
@@ -97,6 +115,7 @@ int test_changes(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_restart_restores_the_last_evaluation),
+        cmocka_unit_test(changes_never_refer_to_a_snapshot_that_failed),
         cmocka_unit_test(small_changes_replace_the_snapshot_once_a_minute),
         cmocka_unit_test(unreadable_changes_are_reported_once),
     };
