@@ -4,7 +4,7 @@
 #
 # tocsin_end_to_end(<label> [APART <stem>…]): all test_*.py of the calling folder become tests with
 # this label. Of the files named by APART, without test_ and .py, each method is a test of its own:
-# long ones then run beside each other.
+# long ones then run beside each other. A file's methods margin_test_* are the test <its name>_margin.
 function(tocsin_end_to_end_test name label)
   add_test(NAME ${name} COMMAND ${PYTHON3} -B ${CMAKE_SOURCE_DIR}/tests/e2e/run_test.py ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS ${label}
@@ -17,11 +17,15 @@ function(tocsin_end_to_end label)
   foreach(file ${files})
     get_filename_component(stem ${file} NAME_WE)
     string(REPLACE "test_" "" stem ${stem})
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+    file(STRINGS ${file} margin_methods REGEX "^ +def margin_test_")
+    if(margin_methods)
+      tocsin_end_to_end_test(${label}_${stem}_margin ${label} --margin ${file})
+    endif()
     if(NOT stem IN_LIST ARG_APART)
       tocsin_end_to_end_test(${label}_${stem} ${label} ${file})
       continue()
     endif()
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
     file(STRINGS ${file} methods REGEX "^ +def test_")
     foreach(method ${methods})
       string(REGEX REPLACE "^ +def test_([a-z0-9_]+).*" "\\1" method ${method})

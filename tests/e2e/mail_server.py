@@ -54,6 +54,7 @@ class Session:
     def __init__(self, server, connection):
         self.server, self.connection = server, connection
         self.in_tls, self.user, self.sender, self.recipients = False, None, None, []
+        self.answers = server.answers
 
     def secure(self):
         self.connection = self.server.tls.wrap_socket(self.connection, server_side=True)
@@ -89,8 +90,10 @@ class Session:
             self.server.hung += 1
             self.server.closing.wait()
             return False
-        if verb in self.server.answers:
-            self.say(self.server.answers[verb])
+        if verb not in ("RCPT", "DATA"):  # one mail gets the replies that were set when it began
+            self.answers = self.server.answers
+        if verb in self.answers:
+            self.say(self.answers[verb])
         elif verb == "EHLO":
             lines = ["mail.test", *self.offers()]
             for i, text in enumerate(lines):
@@ -103,7 +106,7 @@ class Session:
         elif verb == "MAIL":
             self.sender, self.recipients = argument, []
             self.say("250 fine")
-        elif verb == "RCPT" and (reply := self.server.answers.get(line)):
+        elif verb == "RCPT" and (reply := self.answers.get(line)):
             self.server.refused.append(argument)
             self.say(reply)
         elif verb == "RCPT":

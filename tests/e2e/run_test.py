@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs a Python test file for ctest and reports unittest's skips as tests/tools/summary.py reads them.
 
-    run_test.py <test file> [its arguments]
+    run_test.py [--margin] <test file> [its arguments]
 
+--margin runs the methods margin_test_* instead of test_*. They fail if the machine stalls for seconds.
 The exit code is the file's own, 77 if unittest skipped every test, or 1 if the arguments select none.
 """
 
@@ -40,6 +41,9 @@ class SkipReportingResult(unittest.TextTestResult):
 
 if __name__ == "__main__":
     del sys.argv[0]
+    if sys.argv[0] == "--margin":
+        del sys.argv[0]
+        unittest.TestLoader.testMethodPrefix = "margin_test"
     sys.argv[0] = os.path.abspath(sys.argv[0])  # tests pass paths beside __file__ to programs that run elsewhere
     sys.path.insert(0, os.path.dirname(sys.argv[0]))
     unittest.TextTestRunner.resultclass = SkipReportingResult

@@ -208,9 +208,12 @@ class Users(OnCall):
         self.assertEqual(self.user_of_silence(am, LOGIN), "me")
         silence = am.get("/api/v2/silences", headers=LOGIN).json()[0]
         request("DELETE", am.address, "/api/v2/silence/" + silence["id"], headers=LOGIN)
-        events = am.get("/api/v2/history", headers=LOGIN).json()["events"]
-        self.assertEqual([(e["outcome"], e["createdBy"], e["user"]) for e in events],
-                         [("expired", "anybody", "me"), ("saved", "anybody", "me")])
+
+        def events():
+            return [(e["outcome"], e["createdBy"], e["user"]) for e in am.get("/api/v2/history", headers=LOGIN).json()["events"]]
+
+        wait_for("both events", lambda: len(events()) >= 2, alive=[am])
+        self.assertEqual(events(), [("expired", "anybody", "me"), ("saved", "anybody", "me")])
 
     def test_only_a_verified_certificate_names_the_user(self):
         server, client = certificates.leaf(), certificates.leaf(name="robot")

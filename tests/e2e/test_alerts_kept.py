@@ -109,10 +109,10 @@ class AlertsKept(unittest.TestCase):
             sink.wait(1, status="resolved", alive=[am])
             am.stop()
 
-    def test_killed_while_the_sender_repeats(self):
+    def margin_test_killed_while_the_sender_repeats(self):
         self.sender_repeats(down=0)
 
-    def test_killed_for_longer_than_the_sender_promises(self):
+    def margin_test_killed_for_longer_than_the_sender_promises(self):
         self.sender_repeats(down=6)
 
     def test_killed_between_the_receivers_answer_and_the_log(self):

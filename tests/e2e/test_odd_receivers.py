@@ -168,7 +168,10 @@ class OddReceivers(unittest.TestCase):
             query = urllib.parse.urlsplit(r.target).query + "&" + r.body.decode()
             return response(200, SERIES) if "query" in urllib.parse.parse_qs(query) else response(400)
 
-        datasource, login, moved = self.server(respond), self.server(redirect(303)), self.server(redirect(301))
+        def respond_as_notifier(r):  # vmalert also reads the alerts, and may follow that redirect
+            return redirect(303, "/login" if r.method == "POST" else "/read")(r)
+
+        datasource, login, moved = self.server(respond), self.server(respond_as_notifier), self.server(redirect(301))
         rules = {"groups": [{"name": "g", "interval": "1s", "rules": [
             {"alert": "Short", "expr": "up"}, {"alert": "Long", "expr": 'up{a="%s"}' % ("x" * 20_000)}]}]}
         v = self.world.vmalert("v", json.dumps(rules), datasource.address, [login.address], flags=[

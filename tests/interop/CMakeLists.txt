@@ -5,5 +5,5 @@ add_executable(gossip_peer peer.c)
 target_link_libraries(gossip_peer PRIVATE gossip base_io)
 tocsin_end_to_end(interop APART life migration)
 set_tests_properties(interop_template_diff interop_template_defaults PROPERTIES LABELS "interop;templates")
-set_tests_properties(interop_alert_state interop_blind_replica interop_bursts interop_notified_once interop_takeover
+set_tests_properties(interop_alert_state interop_blind_replica
   PROPERTIES COST 100) # they wait for a minute or more, so they start early

@@ -37,10 +37,10 @@ endforeach()
 
 # These run in ./check --extended, which keeps ./check under 15 minutes on two slow CPUs.
 string(APPEND script [[
-set_tests_properties(sim_gossip sim_rate_limits sim_vmalert sim_vmalert_senders model_claims_design
+set_tests_properties(
   reference_secret_mistakes e2e_chart e2e_production trial_seed_3283 trial_seed_7227 trial_quiet_day_short
   e2e_responsive e2e_shards e2e_tls_offer e2e_ui_large e2e_ui_live e2e_ui_walks
-  interop_above_limit interop_bursts interop_hovering interop_life_tls_one_packaged interop_life_tls_two_packaged
+  interop_above_limit interop_hovering interop_life_tls_one_packaged interop_life_tls_two_packaged
   interop_migration_alertmanagers_back interop_migration_there_and_back interop_migration_vmalerts_back
   interop_template_diff
   PROPERTIES LABELS slow)
@@ -49,8 +49,12 @@ set_tests_properties(sim_gossip sim_rate_limits sim_vmalert sim_vmalert_senders 
 # It needs most of a CPU, and skips its comparison on a saturated machine.
 string(APPEND script "set_tests_properties(trial_quiet_day_short PROPERTIES RUN_SERIAL ON)\n")
 
-# Its first peer must send all notifications within the peer timeout, or upstream's peer sends too.
-string(APPEND script "set_tests_properties(interop_bursts PROPERTIES RUN_SERIAL ON)\n")
+# These must act before a timer of the product runs out, so they run there too, and alone. In the
+# interop tests, the first peer must notify within the peer timeout, or upstream's peer notifies too.
+set(margin_tests ${tests})
+list(FILTER margin_tests INCLUDE REGEX "_margin$|^interop_(bursts|newcomer|notified_once|takeover)$")
+list(JOIN margin_tests " " margin_tests)
+string(APPEND script "set_tests_properties(${margin_tests} PROPERTIES LABELS slow RUN_SERIAL ON)\n")
 
 # Their nightly forms load every CPU, and fail if an evaluation or a gossip probe is late.
 string(APPEND script [[
