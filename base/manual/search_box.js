@@ -6,7 +6,7 @@ import { excerpt, match, search, sectionsOf, termsOf } from "./search.js";
 /** @import { Hit, Section } from "./search.js" */
 
 const RESULTS_MAX = 30;
-const PART_WEIGHTS = [1.5, 1, 0.5]; // in the sidebar's order: guides, reference, internals
+const PART_WEIGHTS = [1.5, 1]; // in the sidebar's order: guides, reference
 
 /** @param {string} selector */
 const one = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));

@@ -47,7 +47,8 @@ class Manual(unittest.TestCase):
             vmalert = world.vmalert("v", "groups: []", nowhere, [nowhere], prefix="/ops").start()
             for program, root in (am, "/am/manual/"), (vmalert, "/ops/vmalert/manual/"):
                 texts, anchors = self.crawl(program.address, root)
-                self.assertIn("<table>", texts[root + "reference/history.md"])
+                self.assertIn("<table>", texts[root + "reference/flags.md"])
+                self.assertIn(root + "internals/wire/gossip.md", texts)
                 self.assertEqual([(path, anchor) for path, anchor in anchors if f' id="{anchor}"' not in texts[path]], [])
                 self.assertEqual(request("GET", program.address, root + "absent.md").status, 404)
 
@@ -55,10 +56,11 @@ class Manual(unittest.TestCase):
         index = (DOCS / "README.md").read_text()
         listed = re.findall(r"\]\((.*?)\)", "".join(re.findall(r"^\|.*", index, re.MULTILINE)))
         pages = {str(page.relative_to(DOCS)) for page in DOCS.rglob("*.md")}
-        self.assertEqual(pages - set(listed), {"README.md"}, "the search reads only the pages that the sidebar lists")
+        unlisted = {page for page in pages if page.startswith("internals/")} | {"README.md", "architecture.md"}
+        self.assertEqual(set(listed), pages - unlisted, "the search reads only the pages that the sidebar lists")
         with World() as world:
             am = alertmanager(world).start()
-            for path in "upgrading.md", "guides/slack.md", "internals/wire/gossip.md":
+            for path in "upgrading.md", "guides/slack.md", "reference/flags.md":
                 root = "../" * path.count("/")
                 sidebar = re.search(r"<nav.*</nav>", am.get("/manual/" + path).text, re.DOTALL)[0]
                 self.assertEqual(re.findall(r"<h2>(.*)</h2>", sidebar), re.findall(r"^## (.*)", index, re.MULTILINE))
@@ -142,6 +144,7 @@ class InABrowser(unittest.TestCase):
             self.assertTrue(any(link.startswith(best) for link in found[:1 if "guides" in best else 5]), (query, found))
         self.assertEqual(self.search(page, "<img src=x> (["), [])
         self.assertTrue(self.search(page, "{{"))
+        self.assertEqual([link for link in self.search(page, "gossip") if link.startswith(("internals", "architecture"))], [])
         if os.path.exists(browser.AXE):
             self.assertEqual(page.barriers(), [])
         self.search(page, "slack")
