@@ -77,7 +77,7 @@ class Manual(unittest.TestCase):
             for former, present in moved.items():
                 page = request("GET", am.address, "/am/manual/" + former.partition("#")[0]).text
                 self.assertIn(f'{present}"', page)
-                path, _, anchor = present.partition("#")
+                path, _, anchor = moved.get(present, present).partition("#")
                 page = request("GET", am.address, "/am/manual/" + path).text
                 self.assertIn(f' id="{anchor}"' if anchor else "<main", page, present)
             root = f"http://{am.address}/am/manual/"

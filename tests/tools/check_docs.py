@@ -114,15 +114,31 @@ def check_comments() -> Iterator[str]:
                 yield from check_words(comments(source), COMMENT_VOCABULARY)
 
 
+def exists(link: str) -> bool:
+    """The link starts at docs/."""
+    path, _, anchor = link.partition("#")
+    return (DOCS / path).is_file() and (not anchor or anchor in anchors(DOCS / path))
+
+
 def check_messages() -> Iterator[str]:
     """The pages and sections that the programs' messages name exist."""
     for directory in PRODUCT:
         for source in sorted((ROOT / directory).rglob("*.[ch]")):
             text = BETWEEN_LITERALS.sub("", source.read_text(encoding="utf-8"))
             for link in re.findall(r"see (\S+) in the manual", text):
-                path, _, anchor = link.partition("#")
-                if not (DOCS / path).is_file() or (anchor and anchor not in anchors(DOCS / path)):
+                if not exists(link):
                     yield f"{source.relative_to(ROOT)}: the manual has no {link}"
+
+
+def check_moved() -> Iterator[str]:
+    """Each line of moved.txt leads to a page or section that exists, and hides none."""
+    text = (ROOT / "base/manual/moved.txt").read_text(encoding="utf-8")
+    moved = dict(line.split() for line in text.splitlines() if not line.startswith("#"))
+    for former, present in moved.items():
+        if exists(former):
+            yield f"base/manual/moved.txt: {former} has not moved"
+        if not exists(moved.get(present, present)):
+            yield f"base/manual/moved.txt: the manual has no {present}"
 
 
 def check_index(pages: list[pathlib.Path]) -> Iterator[str]:
@@ -161,7 +177,7 @@ def main() -> int:
     manual = sorted(DOCS.rglob("*.md"))
     pages = [ROOT / "README.md", ROOT / "CONTRIBUTING.md", *manual]
     problems = [problem for page in pages for check in (check_links, check_vocabulary) for problem in check(page)]
-    problems += [*check_index(manual), *check_guarantees(), *check_comments(), *check_messages()]
+    problems += [*check_index(manual), *check_moved(), *check_guarantees(), *check_comments(), *check_messages()]
     print(*problems, f"{len(pages)} pages, {len(problems)} problems", sep="\n")
     return 1 if problems else 0
 
