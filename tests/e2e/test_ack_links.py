@@ -12,12 +12,12 @@ from harness import alert, request, rfc3339, wait_for
 from mail_server import MailServer
 from on_call import OnCall, hosts
 
-MANUAL = pathlib.Path(__file__).parents[2] / "docs/reference/acknowledgements.md"
+MANUAL = pathlib.Path(__file__).parents[2] / "docs/guides/silences.md"
 
 
 def recipes(sink, mail_server):
     """The manual's receiver, with the addresses of the test's servers."""
-    example = re.search(r"## From a notification.*?```yaml\n(.*?)```", MANUAL.read_text(), re.DOTALL)[1]
+    example = re.search(r"## Acknowledge from a notification.*?```yaml\n(.*?)```", MANUAL.read_text(), re.DOTALL)[1]
     receiver, = yaml.safe_load(example)["receivers"]
     receiver["slack_configs"][0]["api_url"] = sink.url("slack")
     receiver["telegram_configs"][0]["api_url"] = sink.url("telegram")

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// When episodes were acknowledged, by the rules of docs/reference/acknowledgements.md.
+// When episodes were acknowledged, by the rules of docs/internals/acknowledgements.md.
 #include "tests/sim/alertmanager/truth.h"
 
 #define NOTICE_TIME  DUR_SECONDS(10) // by then a peer has seen that an acknowledgement ran out
