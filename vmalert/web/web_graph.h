@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // web_graph.h: GET /api/v1/graph, which returns the data to plot a rule or an alert
-// (docs/reference/web-ui.md).
+// (docs/guides/web-ui.md).
 //
 // A client only names a loaded rule and a range, so it cannot send queries of its own to the
 // datasource.
