@@ -19,7 +19,7 @@ bool datasource_request_check(const struct datasource_target *t, const struct qu
             err, ERR_UNSUPPORTED,
             "range query is not supported for LogsQL expression \"%.*s\" because it "
             "contains time filter. A replay needs a rule without its own time range; see "
-            "reference/logs.md#the-time-range in the manual",
+            "guides/datasources.md#the-time-range in the manual",
             STR(r->expr));
     return true;
 }

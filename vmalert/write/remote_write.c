@@ -50,7 +50,7 @@ static bool reject_full(struct remote_write *w, size_t count, const struct quota
         return quota_explain(quota, "the queue", err) || err_wrap(err, "failed to push timeseries");
     return err_set(err, ERR_LIMIT,
                    "failed to push timeseries - queue is full (%zu entries). Raise "
-                   "-remoteWrite.maxQueueSize; see reference/remote-write.md in the manual",
+                   "-remoteWrite.maxQueueSize; see guides/datasources.md in the manual",
                    w->opt.queue_max);
 }
 

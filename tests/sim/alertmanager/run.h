@@ -10,7 +10,7 @@
 #include "tests/sim/alertmanager/history.h"
 #include "tests/sim/sim_env.h"
 
-#define RUN_DOUBT_MAX DUR_MINUTES(5) // after an outage: docs/reference/alert-state.md
+#define RUN_DOUBT_MAX DUR_MINUTES(5) // after an outage: docs/internals/alert-state.md
 
 struct run_peer {
     struct run *run;
