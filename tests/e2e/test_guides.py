@@ -11,6 +11,7 @@ import unittest
 
 import yaml
 
+from guide_text import examples, replaced
 from harness import ALERTMANAGER_PACKAGED, Process, World, alert, am_config, free_port, holds, request, wait_for
 from mail_server import HAVE_OPENSSL, MailServer, make_certificate
 from on_call import FLAGS
@@ -171,6 +172,67 @@ class Guides(unittest.TestCase):
         am.stop()
         am.argv.pop()
         self.assertRegex(self.shell("amtool silence query", am.start()), "(?s)Weekly patching.*2040-04-01.*The new disk")
+
+    def test_operations_reloads_both_servers(self):
+        config = am_config(self.sink.url("team"))
+        rules = "groups: [{name: %s, interval: 1h, rules: [{alert: Watchdog, expr: vector(1)}]}]"
+        am = self.world.alertmanager("alertmanager", config, cluster=False).start()
+        os.mkdir(f"{self.world.folder}/rules")
+        vmalert = self.world.vmalert("v", "groups: []", f"127.0.0.1:{free_port()}", [am.address],
+                                     flags=["-rule=" + self.world.write("rules/a.yml", rules % "former")]).start()
+        self.world.write("alertmanager.yml", config.replace(": team", ": edited"))
+        self.world.write("rules/a.yml", rules % "edited")
+        reload, = examples("operations.md", "Reloading", "sh")
+        for command in replaced(reload, {"127.0.0.1:9093": am.address, "127.0.0.1:8880": vmalert.address}).splitlines():
+            self.shell(command)
+        self.assertIn("edited", am.get("/api/v2/receivers").text)
+        wait_for("the edited group", lambda: '"edited"' in vmalert.get("/api/v1/rules").text, alive=[vmalert])
+
+    def serve_with_an_overlay(self, name):
+        overlay = self.world.write("overlay.yml", "silences: [{name: a, matchers: [team=a], comment: in the overlay}]")
+        return self.world.alertmanager(name, am_config(self.sink.url(name), group_wait="1h"), cluster=False,
+                                       flags=["--config.overlay-file=" + overlay])
+
+    def comments(self, am):
+        return sorted(silence["comment"] for silence in am.get("/api/v2/silences").json())
+
+    def test_operations_exports_and_imports_silences(self):
+        export, restore, *_ = examples("operations.md", "Backup", "sh")
+        old, new = self.serve_with_an_overlay("old").start(), self.serve_with_an_overlay("new").start()
+        self.shell("amtool silence add DiskFull --comment=ordinary --author=ann", old)
+        self.shell(export, old)
+        self.shell(restore, new)
+        self.assertEqual(self.comments(new), ["in the overlay", "ordinary"])
+
+    def check_backup(self, am):
+        """Copies the running server's files, and restores them for a new one."""
+        *_, copy, restore = examples("operations.md", "Backup", "sh")
+        am.post_alerts([disk_full()])
+        self.shell("amtool silence add Other --comment=latest --author=ann && amtool ack add DiskFull --author=ann", am)
+        self.shell(copy.replace("data/", am.data + "/"))
+        new = self.serve_with_an_overlay("new")
+        os.mkdir(new.data)
+        self.shell(restore.replace("data/", new.data + "/"))
+        self.assertEqual(self.comments(new.start()), self.comments(am))
+        self.assertEqual([a["acknowledgement"]["createdBy"] for a in new.alerts()], ["ann"])
+        self.assertEqual(new.get("/api/v2/troubles").json(), [])
+
+    def test_operations_backs_up_a_server_without_snapshots(self):
+        self.check_backup(self.serve_with_an_overlay("old").start())
+
+    def test_operations_backs_up_snapshots_and_journals(self):
+        am = self.serve_with_an_overlay("old").start()
+        self.shell("amtool silence add Other --comment='in the snapshot' --author=ann", am)
+        am.stop()
+        self.check_backup(am.start())
+
+    def test_operations_routes_the_heartbeat(self):
+        rules, config = examples("operations.md", "A dead man's switch", "yaml")
+        config = config.replace("https://heartbeat.example.org/ping", self.sink.url("ping")).replace("1m", "1s")
+        am = self.world.alertmanager("am", config, cluster=False).start()
+        source = self.world.victoria_metrics().start()
+        self.world.vmalert("v", rules, source.address, [am.address], flags=["-evaluationInterval=1s", "-rule.evalDelay=0s"]).start()
+        self.sink.wait(2, name="Watchdog", peer="ping")
 
     def test_a_split_configuration(self):
         self.save_files("config-files.md")
