@@ -13,6 +13,7 @@ import unittest
 import yaml
 
 from deploying import ROOT, require, run
+from guide_text import GUIDES, examples, replaced
 from harness import Process, World, alert, free_port, request, wait_for
 from test_chart import args, render
 
@@ -81,16 +82,54 @@ class Production(unittest.TestCase):
 
         wait_for("healthy rules", lambda: health() == ["ok"] * (SHIPPED_RULES.count("- alert:") + 1))
 
+    def shell(self, commands, *settings):
+        """Runs the guide's commands in the test's directory, with these lines before them."""
+        return run("bash", "-ec", "\n".join([f"PATH={self.world.programs}:$PATH", *settings, commands]), cwd=self.world.folder)
+
+    def install_as_the_guide_does(self):
+        """The test's user stands for root and for `alertmanager`."""
+        self.install("/var/checkout/docker/production/systemd",
+                     {p.relative_to(FILES / "systemd"): p.read_text() for p in FILES.glob("systemd/*/*")})
+        self.install("/var/checkout/docker/monitoring", {"alerts.yml": SHIPPED_RULES})
+        self.install_secrets("/var/checkout/receivers", "/var/checkout/gossip.keys")
+        commands, = examples("production.md", "systemd", "sh")
+        commands = replaced(self.localized(commands), {"-g alertmanager": f"-g {os.getgid()}", "runuser -u alertmanager --": ""})
+        self.assertNotRegex(commands.replace(self.world.folder + "/", ""), r"\s/", "a path outside of the test's directory")
+        output = self.shell(commands, "mkdir etc", "cd var/checkout", 'systemctl() { echo systemctl "$@"; }')
+        self.assertIn("systemctl restart", output)
+
+    def try_the_receivers(self):
+        commands, = examples("production.md", "Try the receivers", "sh")
+        self.shell(commands.replace("amtool", f"amtool --alertmanager.url=http://{self.am}"))
+        self.sink.wait(1, name="PagerTest", peer="pager")
+        self.sink.wait(1, name="ChatTest", peer="chat")
+
+    def test_the_guide_names_files_that_exist(self):
+        paths = set(re.findall(r"docker/[\w./-]*\w", (GUIDES / "production.md").read_text()))
+        self.assertEqual([path for path in paths if not (ROOT / path).exists()], [])
+
+    def test_the_additions_for_kube_prometheus(self):
+        def firing(name, severity, namespace, **expected):
+            return {"labels": {"alertname": name, "severity": severity, "namespace": namespace}, **expected}
+
+        config = yaml.safe_load((FILES / "systemd/alertmanager/alertmanager.yml").read_text())
+        added = yaml.safe_load(examples("production.md", "With kube-prometheus' rules", "yaml")[0])
+        self.world.write("alertmanager.yml", yaml.safe_dump(config | added | {"route": config["route"] | added["route"]}))
+        self.world.write("test.yml", yaml.safe_dump({"config_file": "alertmanager.yml", "tests": [{"name": "all", "alerts": [
+            firing("Full", "critical", "a", notified=["pager"]), firing("Full", "warning", "a", inhibited=True),
+            firing("Full", "warning", "b", notified=["chat"]), firing("InfoInhibitor", "none", "c", notified=[]),
+            firing("Throttled", "info", "c", inhibited=True), firing("Watchdog", "none", "", notified=["heartbeat"])]}]}))
+        self.shell("amtool check-config --fail-on-warnings alertmanager.yml; amtool config test test.yml")
+
     def test_systemd(self):
         def arguments(program):
             unit = (ROOT / f"{program}/install/lib/systemd/system/{program}.service").read_text()
             line = re.findall(r"ExecStart=\S+ (.*)", unit)[0]
             return run("sh", "-c", f'. "$0"; echo "{line}"', FILES / "systemd/default" / program).split()
 
-        self.install("/etc", {p.relative_to(FILES / "systemd"): p.read_text() for p in FILES.glob("systemd/*/*.yml")})
-        self.install("/etc/vmalert", {"tocsin.yml": SHIPPED_RULES})
-        self.install_secrets("/etc/alertmanager/receivers", "/etc/alertmanager/gossip.keys")
+        self.install_as_the_guide_does()
         self.check_alertmanager(arguments("alertmanager"))
+        self.try_the_receivers()
         self.check_vmalert(arguments("vmalert"))
 
     def test_chart(self):
