@@ -7,6 +7,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+import time
 import unittest
 
 import yaml
@@ -18,6 +19,7 @@ from on_call import FLAGS
 from past_series import HOUR, MINUTE, victoria_metrics_with
 
 GUIDES = pathlib.Path(__file__).parents[2] / "docs/guides"
+EVERY_SECOND = ["-evaluationInterval=1s", "-rule.evalDelay=0s"]
 
 
 def blocks(page, language):
@@ -162,9 +164,12 @@ class Guides(unittest.TestCase):
         self.assertIn('silence "db-patching": the alert is newly muted', self.shell(check, am))
 
         add, _, expire = yaml.safe_load(playbook)[0]["tasks"]
+        am.post_alerts([alert("NodeDown", 3600, instance=instance) for instance in ("db-1:9100", "db-10:9100")])
         silence = self.shell(add["command"].replace("{{ inventory_hostname }}", "db-1"), am).strip()
-        self.assertEqual(am.alerts()[0]["status"]["silencedBy"], [silence])
+        self.assertEqual({a["labels"]["instance"]: a["status"]["silencedBy"] for a in am.alerts()},
+                         {"db-1": [silence], "db-1:9100": [silence], "db-10:9100": []})
         self.shell(expire["command"].replace("{{ silence.stdout }}", silence), am)
+        self.assertEqual([a["status"]["silencedBy"] for a in am.alerts()], [[]] * 3)
 
         am.stop()
         am.argv.append("--config.overlay-file=" + self.world.write("both.yml", weekly + known.partition("\n")[2]))
@@ -231,7 +236,7 @@ class Guides(unittest.TestCase):
         config = config.replace("https://heartbeat.example.org/ping", self.sink.url("ping")).replace("1m", "1s")
         am = self.world.alertmanager("am", config, cluster=False).start()
         source = self.world.victoria_metrics().start()
-        self.world.vmalert("v", rules, source.address, [am.address], flags=["-evaluationInterval=1s", "-rule.evalDelay=0s"]).start()
+        self.world.vmalert("v", rules, source.address, [am.address], flags=EVERY_SECOND).start()
         self.sink.wait(2, name="Watchdog", peer="ping")
 
     def test_a_split_configuration(self):
@@ -287,6 +292,28 @@ class Guides(unittest.TestCase):
         back.post_alerts(firing)
         holds("a single notification", lambda: [m.peer for m in self.sink.messages] == ["upstream"], 2,
               seen=lambda: self.sink.messages)
+
+    def test_a_job_that_stops_reporting(self):
+        def reported(job, hours_ago, pod="a"):
+            return f'heartbeat{{job="{job}",pod="{pod}"}} 1 {int(time.time() - hours_ago * HOUR) * 1000}'
+
+        def firing():
+            return {a["labels"]["job"]: a["annotations"]["summary"] for a in am.alerts()}
+
+        report, = examples("rules.md", "When a job stops reporting", "sh")
+        rules, = examples("rules.md", "When a job stops reporting", "yaml")
+        source = self.world.victoria_metrics()
+        source.argv.append("-retentionPeriod=30d")
+        source.start().write(reported("backup", 30), reported("on-time", 25), reported("retired", 8 * 24),
+                             reported("moved", 48), reported("moved", 1, pod="b"))
+        source.wait_series("lag(heartbeat[9d])", 5)
+        am = self.world.alertmanager("am", am_config(self.sink.url("team"), group_wait="1h"), cluster=False).start()
+        self.world.vmalert("v", rules, source.address, [am.address], flags=EVERY_SECOND).start()
+        alerts = wait_for("the alert", firing, alive=[am])
+        self.assertEqual(list(alerts), ["backup"])
+        self.assertRegex(alerts["backup"], "^backup has not reported for 1d 6h")
+        self.shell(report.replace("127.0.0.1:8428", source.address))
+        wait_for("its resolution", lambda: not firing(), alive=[am])
 
     def test_noisy_alerts(self):
         hour = [85] * 25 + [95] * 5 + [85] * 10 + [95] * 15 + [85] * 5
