@@ -4,7 +4,7 @@
 // The process gains no privileges, seccomp.h denies the system calls that a server never needs, and
 // landlock.h denies writes outside the given paths. Both apply to the calling thread and to the
 // threads that it starts later, and neither can be widened. A part that the kernel lacks is left
-// out, and the server runs without it. docs/reference/sandbox.md describes the effects.
+// out, and the server runs without it. docs/internals/sandbox.md describes the effects.
 #pragma once
 #include "base/core/arena.h"
 #include "base/core/vec.h"

@@ -8,7 +8,7 @@
 // Its files are checked before each handshake and reloaded if they have changed. If they are
 // invalid, for example half replaced, the previous ones stay active and one warning is logged per
 // change.
-// A server offers what Go's crypto/tls offers (docs/reference/security.md); a client has
+// A server offers what Go's crypto/tls offers (docs/internals/network.md); a client has
 // GnuTLS' defaults.
 // Cost: a handshake takes 1 to 3 ms on the core thread with 2048-bit RSA, and less with ECDSA.
 // Memory: about 40 KiB per session.
