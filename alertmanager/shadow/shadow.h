@@ -6,7 +6,7 @@
 //                   └──────── compared ──────┴──────────────────────┴─────► report
 //
 // The poll also reads the configuration, which the report compares with the shadow's own.
-// The stores stay in memory, and gate.h prevents any other contact. docs/reference/shadow.md has
+// The stores stay in memory, and gate.h prevents any other contact. docs/internals/shadow.md has
 // the rules of the comparison.
 //
 // Thread: core. A poll is applied in one event loop iteration, however long that takes, so that no
