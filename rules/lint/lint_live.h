@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// lint_live.h: the checks of rules that query a datasource. Manual: docs/reference/lint.md.
+// lint_live.h: the checks of rules that query a datasource. Manual: docs/internals/lint.md.
 //
 // A run has at most `concurrency` queries in flight, and sends no query twice. It uses the
 // parameters, headers and tenant of each group. A failing datasource yields one LINT_DATASOURCE

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Prints what `vmalert-tool lint` costs offline, for docs/reference/lint.md. Ends with 1 above the target.
+"""Prints what `vmalert-tool lint` costs offline, for tests/bench/README.md. Ends with 1 above the target.
 
     TOCSIN_BIN=$PWD/build/release/bin python3 -B tests/bench/lint.py
 """

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Prints the table of docs/reference/sharding.md: what a member costs. It takes about eleven minutes.
+"""Prints the table of tests/bench/README.md: what a member costs. It takes about eleven minutes.
 
     TOCSIN_BIN=$PWD/build/release/bin PYTHONPATH=tests/e2e python3 -B tests/bench/scaling.py
 """
