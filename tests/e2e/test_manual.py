@@ -83,8 +83,13 @@ class Manual(unittest.TestCase):
             root = f"http://{am.address}/am/manual/"
             for former, present in (("routing.md", "guides/routing.md"),
                                     ("memory.md#sizing", "guides/sizing.md#sizing"),
+                                    ("alert-state.md#restarts", "guides/rules.md#restarts"),
+                                    ("reference/fallback.md", "guides/on-call.md#fallback"),
                                     ("wire/gossip.md#updates", "internals/wire/gossip.md#updates")):
                 chromium.open(root + former).wait(f"location.href === '{root + present}'")
+            page = chromium.open(root + "guides/delivery.md#with-faults")
+            shown = "[...document.querySelectorAll('aside a')].filter((a) => a.checkVisibility()).map((a) => a.href).join()"
+            page.wait(f"{shown} === '{root}performance.md#with-faults'")
 
 
 @unittest.skipUnless(shutil.which("cmark-gfm") and browser.is_installed(), "cmark-gfm or chromium is not installed")
