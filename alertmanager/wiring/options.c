@@ -42,7 +42,7 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
         FLAGS_INFO_SWITCHES(&o->asked),
         F("config.file", FLAG_STR, config_file,
           is_debian ? "/etc/prometheus/alertmanager.yml" : "alertmanager.yml",
-          "Configuration file. Relative paths in it start at its directory."),
+          "Configuration file. Relative paths of include and templates start at its directory."),
         F("config.overlay-file", FLAG_STR, config_overlay_file, "",
           "File that adds silences, fallbacks, escalations, options and receivers to the "
           "configuration. It is reloaded when it changes."),
