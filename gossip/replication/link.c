@@ -10,7 +10,7 @@
 // Buffered input up to this size, which holds a usual batch, is accepted without checking the
 // memory budget.
 #define GRANTED_BYTES ((size_t)1 << 20)
-// A shorter body has too few repetitions to gain from compression.
+// A shorter body gains little from compression.
 #define COMPRESSED_BYTES_MIN 256
 
 static const struct stream_events LINK_EVENTS;
