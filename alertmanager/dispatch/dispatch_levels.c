@@ -31,19 +31,22 @@ static struct group_entry *next_paging(struct group_entry *from)
 
 // ---- pages -------------------------------------------------------------------------------------
 
-// Returns whether a flush of the group has found the alert's page due.
+// Returns whether a flush of the group has found the alert's page due. It is then owed to every
+// integration. One that keeps failing may owe it before that flush, since its retries plan anew.
 static bool was_page_due(const struct group *g, const struct alert *a, uint64_t hash)
 {
     const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
     const struct notify_alert shown = {.starts_at = a->starts_at,
                                        .former_started_by = ack_former_started_by(ack, a)};
+    bool is_owed_to_all = true;
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_record(g, i);
         const struct ledger_episode *e = ledger_episode(r, hash);
-        if (episode_is_sent(e, &shown) || (episode_owes_firing(e) && e->stage != STAGE_EARLY))
+        if (episode_is_sent(e, &shown))
             return true;
+        is_owed_to_all &= episode_owes_firing(e) && e->stage != STAGE_EARLY;
     }
-    return false;
+    return is_owed_to_all;
 }
 
 // Returns whether a silence or time interval has left the page or reminder to a later flush.
