@@ -32,7 +32,7 @@ static struct group_entry *next_paging(struct group_entry *from)
 // ---- pages -------------------------------------------------------------------------------------
 
 // Returns whether a flush of the group has found the alert's page due. It is then owed to every
-// integration. One that keeps failing may owe it before that flush, since its retries plan anew.
+// integration. One that keeps failing may owe it before that flush, since each retry plans again.
 static bool was_page_due(const struct group *g, const struct alert *a, uint64_t hash)
 {
     const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);

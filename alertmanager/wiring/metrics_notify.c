@@ -177,7 +177,7 @@ void am_metrics_register_notifications(struct am_metrics *m)
                        "Notifications that were to be sent, by integration.", labels, NULL, 0);
     m->notifications_failed =
         metrics_family(m->registry, METRIC_COUNTER, "alertmanager_notifications_failed_total",
-                       "Notifications that were given up, by integration and reason.",
+                       "Notifications that a flush could not deliver, by integration and reason.",
                        r ? "integration,receiver_name,reason" : "integration,reason", NULL, 0);
     m->notification_requests =
         metrics_family(m->registry, METRIC_COUNTER, "alertmanager_notification_requests_total",
