@@ -21,7 +21,7 @@ struct generation {
     struct notifier **items;                // one reference each
     size_t count;
     VEC(struct source) added;      // by a reload
-    VEC(struct notifier *) former; // removed by that reload, and kept until `added` have responded
+    VEC(struct notifier *) former; // removed by that reload, and kept while `added` are awaited
     struct timer timer; // makes this version take effect after NOTIFIER_WATCH_WAIT at the latest
 };
 
@@ -228,14 +228,21 @@ static bool has_source(const struct generation *g, enum sd_kind_id kind, str sou
     return false;
 }
 
-// Returns an added source that has neither responded nor any target. `sought` may be NULL, for any.
+// A mistyped name or path responds too, with nothing. That must not leave vmalert without
+// notifiers.
+static bool is_awaited(const struct generation *g, struct source s)
+{
+    const struct sd *sd = g->sd[s.kind];
+    return g->count == 0 ||
+           (g->yields[s.kind][s.index].count == 0 && sd->kind->is_pending(sd, s.index, NULL));
+}
+
+// Returns an added source that the former notifiers wait for. `sought` may be NULL, for any.
 static const struct source *find_awaited(const struct generation *g, const str *sought)
 {
     for (size_t i = 0; i < g->added.count; i++) {
         const struct source *s = &g->added.items[i];
-        const struct sd *sd = g->sd[s->kind];
-        if (g->yields[s->kind][s->index].count == 0 && sd->kind->is_pending(sd, s->index, NULL) &&
-            (!sought || str_eq(sought_by(g, *s), *sought)))
+        if (is_awaited(g, *s) && (!sought || str_eq(sought_by(g, *s), *sought)))
             return s;
     }
     return NULL;
@@ -274,10 +281,10 @@ static void add_former(struct builder *b)
 {
     struct generation *g = b->g;
     bool is_waiting = find_awaited(g, NULL);
-    size_t own_count = b->count, kept = 0;
+    size_t kept = 0;
     for (size_t i = 0; i < g->former.count; i++) {
         struct notifier *n = g->former.items[i];
-        if (is_waiting && !has_url(b, own_count, n->url)) {
+        if (is_waiting && !has_url(b, g->count, n->url)) {
             g->former.items[kept++] = n;
             vec_push(b, n);
         } else {
@@ -297,13 +304,12 @@ static void refresh(struct generation *g)
         if (kind != SD_STATIC)
             add_kind(&b, (enum sd_kind_id)kind);
     }
-    size_t own_count = b.count;
+    drop_items(g);
+    g->count = b.count;
     add_former(&b);
+    g->items = b.items;
     if (g == g->watch->current)
         notifiers_replace(g->watch->notifiers, b.items, b.count);
-    drop_items(g);
-    g->items = b.items;
-    g->count = own_count;
     arena_done(&b.mem);
 }
 
@@ -342,7 +348,7 @@ static void take_over(struct generation *g)
     const struct source *awaited = g->former.count ? find_awaited(g, NULL) : NULL;
     if (awaited)
         log_printf(&w->env->log, LOG_WARN, LOG_WHERE,
-                   "the discovery of %.*s has not responded yet; the former notifiers stay until "
+                   "the discovery of %.*s has found no notifier yet; the former ones stay until "
                    "it does: %zu",
                    STR(sought_by(g, *awaited)), g->former.count);
     generation_free(old);

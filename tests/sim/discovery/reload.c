@@ -83,6 +83,26 @@ static void static_targets_stay_until_their_replacement_responds(UNUSED void **s
     scene_done(&s);
 }
 
+static void a_mistyped_source_leaves_the_former_notifiers(UNUSED void **state)
+{
+    struct scene s;
+    struct sim_http_answer response = {.body = S("[]")};
+    start_with_lister(&s, "static_configs: [{targets: ['a:1']}]", &response);
+    reload(&s, "file_sd_configs: [{files: [/missing.yml]}]");
+    check_set(&s, URL("a:1"));
+    reload(&s, "dns_sd_configs: [{names: [missing.example], type: SRV}]");
+    check_set(&s, URL("a:1"));
+    reload(&s, LISTER);
+    check_set(&s, URL("a:1"));
+    response.body = S("[{\"targets\": [\"c:1\"]}]");
+    sim_run(s.world, DUR_MINUTES(1));
+    check_set(&s, URL("c:1"));
+    response.body = S("[]");
+    sim_run(s.world, DUR_MINUTES(1));
+    check_set(&s, "");
+    scene_done(&s);
+}
+
 static void set_srv(struct scene *s, const char *name, const char *target, enum sim_dns_fate fate)
 {
     const struct dns_record record = {.target = str_c(target), .port = 1};
@@ -156,6 +176,7 @@ int test_reload(void)
         cmocka_unit_test(targets_stay_until_their_url_responds),
         cmocka_unit_test(a_removed_section_leaves_no_targets),
         cmocka_unit_test(static_targets_stay_until_their_replacement_responds),
+        cmocka_unit_test(a_mistyped_source_leaves_the_former_notifiers),
         cmocka_unit_test(only_the_failing_name_keeps_its_records),
         cmocka_unit_test(a_broken_file_keeps_its_targets),
         cmocka_unit_test(pods_stay_while_a_new_token_is_rejected),
