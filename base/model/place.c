@@ -63,6 +63,14 @@ static bool is_about_node(const struct place *p)
                                   : str_ends(value_of(p, "job"), S("node-exporter"));
 }
 
+// `endpoint` may also be an application's own label, or kube-state-metrics' Endpoints object.
+static bool is_scraped_port(const struct place *p, str endpoint)
+{
+    bool is_target = value_of(p, "instance").n > 0 && !is_of_state_metrics(p);
+    return !str_contains(endpoint, S("/")) &&
+           (is_target || str_starts(endpoint, S("http")) || str_ends(endpoint, S("metrics")));
+}
+
 bool place_is_scrape_label(const struct place *p, const struct label *l)
 {
     bool is_in_kubernetes = value_of(p, "namespace").n > 0;
@@ -71,10 +79,10 @@ bool place_is_scrape_label(const struct place *p, const struct label *l)
         return true;
     if (str_eq(l->name, S("prometheus"))) // the operator's has the form namespace/name
         return str_contains(l->value, S("/"));
-    if (str_eq(l->name, S("endpoint")) && is_of_state_metrics(p)) // or it is the Endpoints object
-        return str_starts(l->value, S("http")) || str_ends(l->value, S("metrics"));
-    if (str_is_one_of(l->name, "endpoint uid")) // a port's name has no slash
-        return is_in_kubernetes && !str_contains(l->value, S("/"));
+    if (str_eq(l->name, S("endpoint")))
+        return is_in_kubernetes && is_scraped_port(p, l->value);
+    if (str_eq(l->name, S("uid")))
+        return is_in_kubernetes;
     if (str_is_one_of(l->name, "instance job"))
         return is_of_state_metrics(p);
     if (str_eq(l->name, S("service")))

@@ -11,7 +11,6 @@
 
 #define NAMES_MAX          16 // distinct alert names that a silence can cover
 #define NAMES_SHOWN_MAX    2
-#define PLACES_MAX         3
 #define GROUP_LABELS_MAX   4 // more, as with `group_by: [...]`, are no selection
 #define NOTES_MAX          5
 #define GROUP_RUNES_MAX    72  // leaves room for any tag in a title
@@ -345,11 +344,13 @@ static void put_place_label(const struct maker *m, const struct place *p, const 
     buf_put(out, truncate_to_line(truncate_middle(buf_str(&text), runes_max, m->mem), m->mem));
 }
 
-static str own_place_words(const struct maker *m, const struct place *p)
+// The row of a firing alert has its severity anyway.
+static str own_place_words(const struct maker *m, const struct place *p, bool is_firing)
 {
     struct buf out = {.mem = m->mem};
     for (size_t i = 0; i < p->count; i++) {
-        if (!is_shared(m, p->chosen[i]))
+        bool is_shown = is_firing && str_eq(p->chosen[i]->name, S("severity"));
+        if (!is_shown && !is_shared(m, p->chosen[i]))
             put_place_label(m, p, p->chosen[i], m->room.text_runes / 4, &out);
     }
     return buf_str(&out);
@@ -365,21 +366,20 @@ static bool may_fill(const struct place *p, const struct label *group_label)
            !place_is_scrape_label(p, group_label);
 }
 
-// Returns where the subject is, as far as the headline does not say it.
+// Returns where the subject is, as far as the headline does not say it. The group's labels follow,
+// so that the titles of two groups differ.
 static str place_words(const struct maker *m, str headline)
 {
     const struct place *p = &m->s->place;
     const struct tplkv *group = &m->s->data->group_labels;
     struct buf out = {.mem = m->mem};
     size_t group_count = group->count <= GROUP_LABELS_MAX ? group->count : 0;
-    for (size_t i = 0, shown = 0; i < p->count + group_count; i++) {
+    for (size_t i = 0; i < p->count + group_count; i++) {
         const struct label *l = i < p->count ? p->chosen[i] : &group->items[i - p->count];
-        bool fills = shown < PLACES_MAX && may_fill(p, l) && !str_eq(l->name, S("job"));
+        bool fills = may_fill(p, l) && !str_eq(l->name, S("job"));
         bool is_wanted = i < p->count ? is_shared(m, l) : fills;
-        if (is_wanted && !place_is_mentioned(headline, l->value)) {
+        if (is_wanted && !place_is_mentioned(headline, l->value))
             put_place_label(m, p, l, WORD_RUNES_MAX, &out);
-            shown++;
-        }
     }
     return buf_str(&out);
 }
@@ -507,8 +507,9 @@ static str without_label_dump(str text)
 {
     size_t dump = str_find_str(text, S("map["));
     str before, last_line;
-    bool is_last_line = dump != STR_NONE && str_find(str_skip(text, dump), '\n') == STR_NONE;
-    return is_last_line && str_cut_last(text, '\n', &before, &last_line) ? before : text;
+    bool ends_in_dump = dump != STR_NONE && str_find(str_skip(text, dump), '\n') == STR_NONE &&
+                        str_ends(text, S("]"));
+    return ends_in_dump && str_cut_last(text, '\n', &before, &last_line) ? before : text;
 }
 
 static bool is_described(const struct maker *m, const struct ranking *r, size_t row)
@@ -527,7 +528,7 @@ static struct brief_row make_row(const struct maker *m, const struct ranking *r,
         .name = line(m, own_value(&a->labels, &s->labels, "alertname")),
         .severity = line(m, own_value(&a->labels, &s->labels, "severity")),
         .other_labels = detail_words(m, &a->labels, &r->places[i], &s->labels),
-        .place = own_place_words(m, &r->places[i]),
+        .place = own_place_words(m, &r->places[i], !has_resolved(a)),
         .labels = label_words(m, &a->labels, &s->labels),
         .url = alert_url(m, a),
         .duration = time_between(m, &a->starts_at, has_resolved(a) ? &a->ends_at : &s->now),
@@ -569,7 +570,8 @@ static struct brief_list make_list(const struct maker *m, const struct ranking *
 static void describe_firing(const struct maker *m, struct brief *b)
 {
     const struct brief_survey *s = m->s;
-    b->description = cut(m, first_of(&s->annotations, DESCRIPTION), m->room.text_runes);
+    str description = without_label_dump(first_of(&s->annotations, DESCRIPTION));
+    b->description = cut(m, description, m->room.text_runes);
     b->notes = make_notes(m);
     b->is_over = s->over_count == b->count;
     b->duration = b->is_over ? S("") : time_between(m, &s->began, &s->now);

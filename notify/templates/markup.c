@@ -11,6 +11,8 @@
 
 #define ZERO_WIDTH_SPACE S("\u200b")
 #define URL_PUNCTUATION  "-._~/?#=&%+:,;"
+// A link's label ends at its first unusual character, unless so little follows that it can be read.
+#define URL_TAIL_BYTES_MAX 32
 
 struct markup {
     const char *name;
@@ -329,9 +331,10 @@ static void put_found_url(struct buf *out, const struct markup *m, str url)
     size_t plain = ipv6_origin_bytes(url);
     while (is_readable_url_char(str_at(url, plain)))
         plain++;
-    // Discord shows no link whose label has a scheme.
-    buf_put(&label, str_slice(url, scheme_bytes(url), plain));
-    buf_put(&label, plain < url.n ? S("…") : S(""));
+    size_t shown = url.n - plain <= URL_TAIL_BYTES_MAX ? url.n : plain;
+    put_encoded_url(&label, str_slice(url, 0, shown), is_readable_url_char);
+    buf_remove_front(&label, scheme_bytes(url)); // Discord shows no link whose label has one
+    buf_put(&label, shown < url.n ? S("…") : S(""));
     if (str_ends(buf_str(out), S("!"))) // the link would be an image
         buf_put(out, ZERO_WIDTH_SPACE);
     put_pattern(out, m, m->link, buf_str(&label), buf_str(&encoded));

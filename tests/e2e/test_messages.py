@@ -233,6 +233,21 @@ class Messages(unittest.TestCase):
                      name in (("db-1", "postgres"), ("web-1", "nginx"))))
         self.expect("[FIRING ×2] A unit has failed", "×2", "unit=postgres", "unit=nginx", "slice=batch", links=[])
 
+    def test_a_title_has_the_labels_of_its_group(self):
+        self.start(self.payments(namespace="kafka", pod="lag-1", consumer="search", endpoint="GetCart"),
+                   group_by=["consumer", "endpoint"])
+        self.expect("[CRITICAL] Payments fails 31 % of requests · prod-eu, kafka, lag-1, search, GetCart", "PaymentErrors")
+
+    def test_listed_alerts_differ_in_a_short_url_and_name_their_severity_once(self):
+        self.start(*(self.payments(instance=f"https://e/@{user}", severity=severity)
+                     for user, severity in (("ann", "critical"), ("bob", "critical"), ("bob", "warning"))))
+        shown = re.sub(r"<http[^|]*\|", "<", Message("slack", self.body("slack", "×3")).raw)
+        self.assertRegex(shown, r"(?s)<e/%40ann> \(critical\).*<e/%40bob> \(critical\).*<e/%40bob> \(warning\)")
+
+    def test_a_description_loses_its_dump_of_all_labels(self):
+        self.start(self.payments(annotations={"description": "It times out.\n  LABELS = map[uid:1 pod:a]"}))
+        self.expect("[CRITICAL] Payments", "It times out", lacks=["map"])
+
     def test_new_warnings_do_not_displace_the_critical_alert(self):
         self.start(self.payments(pod="ledger-0"))
         self.expect("[CRITICAL]", "ledger-0")

@@ -65,6 +65,7 @@ static void an_exporter_is_no_place(UNUSED void **state)
                  "web", "w-1");
     check_places("job=pg-exporter pod=pg-exporter-x namespace=shop instance=db-1", "", "shop db-1");
     check_places(STATE_METRICS "namespace=shop endpoint=checkout", "checkout", "shop checkout");
+    check_places("namespace=shop endpoint=GetCart", "GetCart fails", "shop GetCart");
 }
 
 static void no_two_alerts_look_the_same(UNUSED void **state)
