@@ -117,8 +117,10 @@ static int slice_steps(struct env *env)
 static void on_slicing(void *owner)
 {
     struct slicing *s = owner;
-    int first = slice_steps(s->env), second = slice_steps(s->env);
-    assert_true(first > 100); // a millisecond of them, in each turn
+    mono_ns began_at = env_mono(s->env);
+    slice_steps(s->env);
+    assert_true(env_mono(s->env) - began_at >= SLICE_TIME); // in each turn
+    int second = slice_steps(s->env);
     assert_true(second > 0 && second < SLICE_CLOCK_STEPS);
     if (++s->done < 3)
         env_timer_after(s->env, &s->timer, 0);
