@@ -80,7 +80,9 @@ bool delivery_has_slot(struct delivery *d)
     d->slot.destination = is_backlog ? backlog : d->destination;
     d->slot.is_untried = is_backlog ? d->opt.record->failure_count <= STRAY_FAILURES_MAX
                                     : d->slot.urgency == SLOT_PAGE && !d->opt.record->is_refused;
-    if (throttle_update(p, d->slot.destination, rate) && d->slot.state == SLOT_HELD)
+    bool is_paused =
+        throttle_update(p, d->slot.destination, is_backlog ? GATE_OUTAGE : GATE_RATE_LIMIT, rate);
+    if (is_paused && d->slot.state == SLOT_HELD) // it was granted before the pause
         slot_release(&p->slots, &d->slot);
     return slot_take(&p->slots, &d->slot, d->opt.integration);
 }
@@ -110,7 +112,7 @@ static void on_refused(struct delivery *d, dur_ns retry_after, mono_ns now)
         return;
     pace_refused(pace, d->attempt.started_at, now, retry_after);
     slot_note_response(&d->slot, true);
-    throttle_update(d->opt.pipeline, d->destination, NULL);
+    throttle_update(d->opt.pipeline, d->destination, GATE_RATE_LIMIT, NULL);
 }
 
 void delivery_queue_note_result(struct delivery *d, const struct notify_result *result)

@@ -427,7 +427,7 @@ static struct slot *next_at_gate(const struct slot_gate *gate, bool is_probe,
     bool is_further = could_use(q, priority, SLOT_FURTHER) &&
                       (!could_use(q, priority, SLOT_FIRST) || is_lesser_turn(~q->turns.count));
     *ret_kind = is_further ? SLOT_FURTHER : SLOT_FIRST;
-    bool takes_untried = !gate->is_rate_limit || (q->takes_untried && priority != ROUTINE);
+    bool takes_untried = gate->kind == GATE_OUTAGE || (q->takes_untried && priority != ROUTINE);
     if (takes_untried && !list_is_empty(&q->untried))
         return list_item(q->untried.prev, struct slot, in_untried);
     return next_slot(q, priority, *ret_kind);
@@ -478,7 +478,7 @@ void slot_note_response(const struct slot *slot, bool is_refusal)
 
 static bool has_rate_limit(const struct slot_queue *q)
 {
-    return q->gate && q->gate->is_rate_limit;
+    return q->gate && q->gate->kind == GATE_RATE_LIMIT;
 }
 
 bool slot_is_gated(const struct slot *slot)

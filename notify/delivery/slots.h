@@ -83,9 +83,14 @@ struct slot_turns {
     uint64_t since_late_page;
 };
 
+enum gate_kind {
+    GATE_RATE_LIMIT, // the destination has refused a request, or declares a rate
+    GATE_OUTAGE,     // its requests fail, and the gate is that of its backlog (throttle.h)
+};
+
 struct slot_gate { // embedded in its owner, which sets the first three members
     uint64_t destination;
-    bool is_rate_limit;                     // and not an outage
+    enum gate_kind kind;
     void (*on_changed)(struct slot_gate *); // a slot was requested or released; must not pass any
     struct list queues; // the integrations that hold or want a slot, in the order of their turns
     struct slot_turns turns;

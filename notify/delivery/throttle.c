@@ -3,6 +3,7 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "base/core/invariant.h"
 #include "notify/ledger/ledger.h"
 #include "notify/templates/notify_data.h"
 
@@ -98,7 +99,7 @@ static mono_ns share_rate(struct throttle *t, struct egress *e, mono_ns now)
         e->usage.unaccepted_since && now - e->usage.unaccepted_since > RATE_PATIENCE;
     claim_resume(&t->claim);
     if (t->claim.failures == 0 && claim_is_preceded(&t->claim))
-        return MONO_NEVER;
+        return MONO_NEVER; // the first peer with a queue uses the whole rate
     // A later peer needs a moment to yield, and to log its last request.
     return claims_peer_succeeds(t->claim.all, t->claim.key) ? t->claim.since + CLAIM_RENEWAL : 0;
 }
@@ -126,8 +127,9 @@ static void on_timer(void *owner)
     }
     if (t->rate)
         yields_until = share_rate(t, e, now);
-    else if (t->gate.is_rate_limit)
+    else if (t->gate.kind == GATE_RATE_LIMIT) // in an outage, each peer probes
         yields_until = share_pace(t, pace, now);
+    // The limit may not apply to a group that has not been refused yet.
     if (now >= pace->refused_at + UNTRIED_PAUSE_MAX && slot_gate_has_untried(&t->gate))
         pace->resumes_at = MIN(pace->resumes_at, now);
     while ((at = MAX(next_request_at(t, e), yields_until)) <= now &&
@@ -170,28 +172,30 @@ uint64_t throttle_destination(const struct integration *in, struct notify_group 
     return destination;
 }
 
-static struct throttle *throttle_new(struct pipeline *p, const struct egress *e)
+static struct throttle *throttle_new(struct pipeline *p, uint64_t destination, enum gate_kind kind)
 {
     struct throttle *t = mem_new(struct throttle);
-    *t = (struct throttle){.gate = {e->destination, .is_rate_limit = e->failed_count == 0,
-                                    .on_changed = on_gate_changed},
+    *t = (struct throttle){.gate = {destination, kind, on_gate_changed},
                            .pipeline = p,
-                           .claim = {.all = p->opt.claims, .key = e->destination}};
+                           .claim = {.all = p->opt.claims, .key = destination}};
     timer_init(&t->timer, on_timer, t);
     slots_gate_close(&p->slots, &t->gate);
     on_gate_changed(&t->gate);
     return t;
 }
 
-bool throttle_update(struct pipeline *p, uint64_t destination, const struct notify_rate *rate)
+bool throttle_update(struct pipeline *p, uint64_t destination, enum gate_kind kind,
+                     const struct notify_rate *rate)
 {
     mono_ns now = env_mono(p->opt.env);
+    // Most destinations have never been limited, and need no state.
     if (!rate && !egress_find(p->opt.egress, destination) &&
         !claims_peer_has(p->opt.claims, destination))
         return false;
     const struct egress *e = current_egress(p, destination, now);
     if (rate || pace_is_limited(&e->pace, now)) {
-        struct throttle *t = throttle_find(p, destination) ?: throttle_new(p, e);
+        struct throttle *t = throttle_find(p, destination) ?: throttle_new(p, destination, kind);
+        invariant(t->gate.kind == kind && !(rate && kind == GATE_OUTAGE));
         t->rate = t->rate ?: rate;
     }
     return now < e->pace.resumes_at;

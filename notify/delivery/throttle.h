@@ -18,6 +18,9 @@
 // each probe. Live pages are not part of it. Each peer probes, since the destination may return for
 // only some.
 //
+// Invariant: a throttle keeps its kind, since a backlog and its destination have different keys.
+// One with a declared rate is never that of an outage.
+//
 // Thread: core. The pace outlives a reload (egress.h); the throttles belong to their pipeline.
 #pragma once
 #include "notify/delivery/pipeline_internal.h"
@@ -29,8 +32,9 @@ uint64_t throttle_destination(const struct integration *in, struct notify_group 
                               const struct notify_alerts *alerts);
 
 // Starts the destination's throttle if it needs one. Call it before a slot is taken, and after a
-// refusal. Returns whether the destination is paused. `rate` may be NULL.
-bool throttle_update(struct pipeline *p, uint64_t destination, const struct notify_rate *rate);
+// refusal. Returns whether the destination is paused. `rate` is NULL unless one is declared.
+bool throttle_update(struct pipeline *p, uint64_t destination, enum gate_kind kind,
+                     const struct notify_rate *rate);
 void throttle_charge(struct pipeline *p, uint64_t destination); // a written request has ended
 // A peer has logged a notification. `group` is NULL if this peer does not have it.
 void throttle_charge_peer(struct pipeline *p, const struct integration *in,
