@@ -62,9 +62,9 @@ static struct bucket *bucket_of(struct alert_limit *l, str alertname)
     return b;
 }
 
-// The bucket must not be empty.
 static struct stay *first_to_leave(const struct bucket *b)
 {
+    assert(b->by_end.count > 0);
     return container_of(heap_first(&b->by_end), struct stay, node);
 }
 

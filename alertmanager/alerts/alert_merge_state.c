@@ -131,6 +131,8 @@ void alert_merge_states_forget_clock_lag(struct alert_merge_states *all)
 
 bool alert_merge_states_gc(struct alert_merge_states *all, size_t count, time_ns now)
 {
+    if (!invariant(all->tombstones_max > 0)) // or else every tombstone would be evicted
+        all->tombstones_max = TOMBSTONES_MAX;
     for (size_t i = 0; i < count; i++) {
         struct item *item = map_walk_next(&all->items, &all->gc_walk);
         if (!item)

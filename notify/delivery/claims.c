@@ -2,6 +2,7 @@
 #include "notify/delivery/claims.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "base/text/codec/pb_wire.h"
 
 // A peer's claim. If several peers claim one key, only the claim with the highest priority is kept.
@@ -238,6 +239,7 @@ static size_t listeners(const struct claims *all, size_t *ret_ahead)
 // tie-break: fewer failures, then the lower peer name.
 static bool blocks_local_claim(const struct claim *c, const struct peer_claim *o)
 {
+    invariant(o->state != CLAIM_RELEASED); // receive_one forgets such a claim
     if (o->until <= env_mono(c->all->env) || o->state < c->state)
         return false;
     return o->state > c->state || goes_before(o->failures, o->owner, c->failures, c->all->name);

@@ -2,6 +2,7 @@
 #include "notify/delivery/decisions.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 
 #define SUBJECT_BYTES  1024
 #define BUDGET_DIVISOR 16
@@ -167,7 +168,8 @@ void decisions_withdraw(struct decisions *all, const struct notify_log_key *key,
                         enum decision_kind kind)
 {
     struct decided *d = map_find(&all->subjects, notify_log_key_hash(all->seed, key), has_key, key);
-    if (!d || d->items[d->count - 1].kind != kind)
+    // A subject is forgotten with its last decision.
+    if (!d || !invariant(d->count > 0) || d->items[d->count - 1].kind != kind)
         return;
     drop(d, d->count - 1);
     if (d->count == 0)
