@@ -2,6 +2,7 @@
 #include "rules/group/veto.h"
 
 #include "base/core/alloc.h"
+#include "base/core/invariant.h"
 #include "rules/group/group_send.h"
 
 struct veto {
@@ -24,7 +25,9 @@ static bool is_rule_checked(const struct group *g, const struct alerting_rule *r
 {
     dur_ns interval = g->conf->interval, away = sub_saturated(g->eval_ts, r->rule.good_at);
     bool has_missed = away / 3 > interval / 2; // evaluations are about whole intervals apart
+    // Remote read cannot show what happened before its lookback.
     bool is_within_lookback = add_saturated(away, interval) < g->hooks->remote_read_lookback;
+    // An episode that never reached the storage is missing there although it has not ended.
     time_ns written_until = add_saturated(r->rule.written.stored_ts, interval);
     bool was_written = written_until >= group_ts_at(g, r->rule.good_at);
     return has_missed && is_within_lookback && was_written && alerting_depends_on_history(r);
@@ -41,6 +44,7 @@ static void mark_alerts(const struct group *g, struct alerting_rule *r)
 {
     r->observed_until = group_ts_at(g, r->rule.good_at);
     map_each (struct rule_alert, a, &r->alerts) {
+        // A firing alert is never deleted because of remote read alone.
         bool is_decidable = a->state == ALERT_PENDING ||
                             (g->hooks->ask_notifiers && !is_kept_firing(g, &r->rule, a));
         if (a->is_unconfirmed && is_decidable)
@@ -63,7 +67,8 @@ static void decide(const struct group *g, struct alerting_rule *r)
 {
     size_t before = r->alerts.count;
     map_each (struct rule_alert, a, &r->alerts) {
-        if (a->check == ALERT_CHECK_DISPUTED && g->veto->notifiers == NOTIFIERS_READ)
+        bool has_ended = a->check == ALERT_CHECK_DISPUTED && g->veto->notifiers == NOTIFIERS_READ;
+        if (has_ended && invariant(a->state == ALERT_FIRING))
             alerting_delete(r, a);
         else if (a->state == ALERT_FIRING)
             a->check = ALERT_CHECK_NONE;
@@ -117,7 +122,7 @@ void veto_begin(struct group *g, void (*on_done)(void *group))
 static bool awaits_response(const struct group *g)
 {
     if (g->veto->notifiers == NOTIFIERS_FAILED)
-        return false;
+        return false; // no alert can be deleted any more
     return (g->restore && has_firing(g, ALERT_CHECK_DUE)) ||
            (g->veto->notifiers == NOTIFIERS_AWAITED && has_firing(g, ALERT_CHECK_DISPUTED));
 }

@@ -15,6 +15,8 @@
 // Only a complete response counts: one that fails, is partial or is late leaves the alert as it is.
 // A pending alert then gets the part of the downtime in which another replica has observed it.
 //
+// Invariant: the veto deletes only a firing alert, and only when every notifier has been read.
+//
 // Firing alerts are decided before the group sends or evaluates anything, since the notifiers would
 // otherwise list this process's own post. That takes at most group_state_wait. Pending alerts are
 // not sent, so their check is retried with each restore pass (restore.h).

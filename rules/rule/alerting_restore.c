@@ -244,8 +244,10 @@ static void keep_relabeled(const struct alerting_rule *r, const struct query_res
 {
     defer(map_done) struct map tried = {0}; // by hash_label_names
     map_each (struct rule_alert, a, &r->alerts) {
+        if (a->check != ALERT_CHECK_DUE)
+            continue;
         uint64_t names = hash_label_names(a->labels);
-        if (a->check != ALERT_CHECK_DUE || map_find(&tried, names, map_eq_any, NULL))
+        if (map_find(&tried, names, map_eq_any, NULL))
             continue;
         if (tried.count == NAME_SETS_MAX) {
             a->check = ALERT_CHECK_NONE;

@@ -32,6 +32,7 @@ void write_position_begin(struct rule *r, time_ns assumed_ts)
 static void advance(struct write_position *p, time_ns ts, mono_ns now)
 {
     dur_ns length = sub_saturated(ts, p->stored_ts);
+    // A shorter gap does not replace one that a reader may still meet.
     if (length >= p->closed.length || now >= p->closed.counts_until)
         p->closed = (struct closed_gap){length, add_saturated(now + READER_LAG, p->interval)};
     p->stored_ts = ts;
@@ -66,7 +67,7 @@ void write_position_note(struct rule *r, time_ns ts, enum write_outcome outcome)
     p->evaluated_ts = ts;
     switch (outcome) {
     case WRITE_OUTCOME_QUEUED:
-        if (!p->queued.ts)
+        if (!p->queued.ts) // following the newest instead, slow writes would never count
             p->queued = (struct queued_evaluation){ts, now};
         return;
     case WRITE_OUTCOME_EMPTY:
