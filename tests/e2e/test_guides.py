@@ -3,7 +3,6 @@
 
 import json
 import os
-import pathlib
 import re
 import shutil
 import subprocess
@@ -12,13 +11,12 @@ import unittest
 
 import yaml
 
-from guide_text import examples, replaced
+from guide_text import GUIDES, examples, replaced
 from harness import ALERTMANAGER_PACKAGED, Process, World, alert, am_config, free_port, holds, request, wait_for
 from mail_server import HAVE_OPENSSL, MailServer, make_certificate
 from on_call import FLAGS
 from past_series import HOUR, MINUTE, victoria_metrics_with
 
-GUIDES = pathlib.Path(__file__).parents[2] / "docs/guides"
 EVERY_SECOND = ["-evaluationInterval=1s", "-rule.evalDelay=0s"]
 
 
