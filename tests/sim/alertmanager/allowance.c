@@ -97,6 +97,8 @@ static const struct {
         "One \"firing\" and one \"resolved\" stand for several owed episodes."},
     [ALLOW_NO_FLUSH_AFTER_INHIBITION] = {"no-flush-after-inhibition", POLICY,
         "The end of an inhibition causes no flush."},
+    [ALLOW_REMEMBERED_INHIBITOR] = {"remembered-inhibitor", POLICY,
+        "An alert that is only remembered stops inhibiting one that was observed for a lifetime."},
     [ALLOW_MINIMAL_MESSAGE] = {"minimal-message", POLICY,
         "After repeated rejections, a message omits firing alerts."},
     [ALLOW_MINIMAL_CLOSED] = {"minimal-closed", POLICY,

@@ -160,6 +160,50 @@ static mono_ns believed_until(const struct truth *t, size_t alert, size_t episod
 
 // ---- episodes ----------------------------------------------------------------------------------
 
+// A source that is only remembered stops inhibiting a target that has been observed for a lifetime
+// meanwhile. It inhibits again when it is observed itself.
+static struct periods find_releases(const struct truth *t, size_t source, size_t target)
+{
+    const struct plan *p = t->plan;
+    struct periods releases = {0};
+    struct period observed = {0}; // from the target's first report until its latest endsAt
+    mono_ns released_at = FOREVER;
+    bool is_remembered = false;
+    history_each_post (post, t->history) {
+        const struct report *s = &post->alerts[source], *r = &post->alerts[target];
+        if (s->status == SEEN_FIRING) {
+            periods_add(&releases, (struct period){released_at, post->at + t->spread.delay});
+            released_at = FOREVER;
+            observed.until = 0;
+        }
+        if (report_is_firing(s))
+            is_remembered = s->status == REMEMBERED_FIRING;
+        if (!is_remembered || r->status != SEEN_FIRING)
+            continue;
+        observed.from = post->at < observed.until ? observed.from : post->at;
+        observed.until = r->ends_at;
+        mono_ns served_at = observed.from + p->lifetime - TRANSIT_TIME;
+        if (post->at + p->resend_interval >= served_at) // a report stands until the next one
+            released_at = MIN(released_at, served_at);
+    }
+    periods_add(&releases, (struct period){released_at, FOREVER});
+    return releases;
+}
+
+static struct periods surely_inhibits(const struct truth *t, size_t source,
+                                      const struct truth_episode *e, size_t target)
+{
+    struct periods set = {0};
+    periods_add(&set, e->surely);
+    periods_add(&set, e->contested);
+    if (e->remembered_until == 0)
+        return set;
+    struct periods releases = find_releases(t, source, target);
+    if (releases.count > 0 && allows(t, ALLOW_REMEMBERED_INHIBITOR))
+        periods_remove_all(&set, &releases);
+    return set;
+}
+
 static void add_inhibition(struct truth *t, size_t source, const struct truth_episode *e,
                            mono_ns possibly_until)
 {
@@ -169,8 +213,8 @@ static void add_inhibition(struct truth *t, size_t source, const struct truth_ep
         if (!setup_inhibits(&p->versions[0].setup, &p->alerts[source].labels,
                             &p->alerts[target].labels))
             continue;
-        periods_add(&inhibited->surely, e->surely);
-        periods_add(&inhibited->surely, e->contested);
+        struct periods surely = surely_inhibits(t, source, e, target);
+        periods_add_all(&inhibited->surely, &surely);
         periods_add(&inhibited->possibly, (struct period){e->possibly.from, possibly_until});
     }
 }
