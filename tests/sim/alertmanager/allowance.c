@@ -142,6 +142,8 @@ static const struct {
         "The retries of a flush continue into a time interval."},
     [ALLOW_RETRY_LISTS_NEWER] = {"retry-lists-newer", POLICY,
         "Those retries list alerts that began after the flush."},
+    [ALLOW_TWIN_FLUSHES_LATER] = {"twin-flushes-later", POLICY,
+        "A resolution waits for a flush of the route that takes over at the end of a time interval."},
     [ALLOW_OMITTED_IN_GROUP_WAIT] = {"omitted-in-group-wait", POLICY,
         "An alert in its group_wait is left out while rerouted alerts are resolved."},
     [ALLOW_OMITTED_IN_EXCHANGE] = {"omitted-in-exchange", POLICY,

@@ -226,10 +226,19 @@ dur_ns due_resolution_hold(const struct inbox *in)
     return MIN(in->route->group_interval / 4, DUR_SECONDS(30));
 }
 
+// The night's route has flush times of its own. A resolution that the day's has not notified by the
+// change waits for the next of those.
+static mono_ns after_change_of_twins(const struct inbox *in, mono_ns flush)
+{
+    mono_ns change = DUR_MINUTES(in->route->twin_minute), next = due_regular_flush(in, change);
+    bool is_missed = change > 0 && change <= flush + SLACK && flush < next;
+    return is_missed && allows(in->truth, ALLOW_TWIN_FLUSHES_LATER) ? next : flush;
+}
+
 mono_ns due_resolution_flush(const struct inbox *in, const struct notification *n,
                              struct period resolved)
 {
-    mono_ns flush = due_regular_flush(in, resolved.until);
+    mono_ns flush = after_change_of_twins(in, due_regular_flush(in, resolved.until));
     if (n->answered_at + 2 * in->truth->plan->clock_error < resolved.from)
         return flush;
     return MAX(flush, n->answered_at + due_resolution_hold(in) + in->route->group_interval +
