@@ -144,6 +144,8 @@ static const struct {
         "Those retries list alerts that began after the flush."},
     [ALLOW_TWIN_FLUSHES_LATER] = {"twin-flushes-later", POLICY,
         "A resolution waits for a flush of the route that takes over at the end of a time interval."},
+    [ALLOW_LIMIT_OF_SHARED_URL] = {"limit-of-shared-url", POLICY,
+        "A notification waits 10 s after a 429 to another receiver with the same URL."},
     [ALLOW_OMITTED_IN_GROUP_WAIT] = {"omitted-in-group-wait", POLICY,
         "An alert in its group_wait is left out while rerouted alerts are resolved."},
     [ALLOW_OMITTED_IN_EXCHANGE] = {"omitted-in-exchange", POLICY,
