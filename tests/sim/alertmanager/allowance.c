@@ -126,6 +126,8 @@ static const struct {
         "doubt."},
     [ALLOW_BACKLOG_DOES_NOT_WAIT] = {"backlog-does-not-wait", POLICY,
         "An escalation or fallback that is owed does not wait again."},
+    [ALLOW_FALLBACK_AWAITS_FLUSH] = {"fallback-awaits-flush", POLICY,
+        "A fallback's wait counts from an old alert's flush, although a retry has listed it before."},
     [ALLOW_ANY_PEER_ESCALATES] = {"any-peer-escalates", POLICY,
         "Any peer may pay an escalation or a fallback that another one owes."},
     [ALLOW_UNMUTED_AGAIN] = {"unmuted-again", POLICY,

@@ -187,6 +187,31 @@ static bool may_have_been_answered(const struct waiter *w, const struct inbox *f
            periods_find(&e->may_be_acknowledged, e->possibly.until - 1);
 }
 
+static bool may_be_retry(const struct inbox *in, size_t index)
+{
+    const struct notification *n = in->requests[index];
+    while (index-- > 0) {
+        const struct notification *previous = in->requests[index];
+        if (previous->peer == n->peer)
+            return previous->response != GOT_200 && previous->response != GOT_400 &&
+                   n->at < previous->answered_at + BACKOFF_MAX;
+    }
+    return false;
+}
+
+// A retry may list an old alert before its flush. The wait counts from that flush all the same.
+static mono_ns wait_begins_by(const struct waiter *w, const struct inbox *first, size_t index)
+{
+    const struct truth *t = first->truth;
+    const struct notification *n = first->requests[index];
+    if (t->plan->backdating <= first->route->group_wait || inbox_has_wait(first))
+        return n->at;
+    mono_ns flush = t->alerts[w->alert].episodes[n->alerts[w->alert].episode].surely.from +
+                    inbox_old_alert_wait(first, w->alert);
+    bool is_early = n->at < flush && may_be_retry(first, index);
+    return is_early && allows(t, ALLOW_FALLBACK_AWAITS_FLUSH) ? flush : n->at;
+}
+
 static void add_surely(const struct waiter *w, const struct inbox *first)
 {
     for (size_t i = 0; i < first->request_count; i++) {
@@ -199,8 +224,9 @@ static void add_surely(const struct waiter *w, const struct inbox *first)
         if (!within)
             continue;
         mono_ns until = MIN(inbox_firing_arrived(first, w->alert, episode), has_debt_until(w, n));
+        mono_ns over = wait_begins_by(w, first, i) + w->length + TRANSIT_TIME;
         periods_add(&w->in->alerts[w->alert]->waited[episode][w->peer].surely,
-                    (struct period){n->at + w->length + TRANSIT_TIME, MIN(until, within->until)});
+                    (struct period){over, MIN(until, within->until)});
     }
 }
 
