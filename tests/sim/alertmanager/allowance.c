@@ -150,6 +150,8 @@ static const struct {
         "A notification waits 10 s after a 429 to another receiver with the same URL."},
     [ALLOW_OMITTED_IN_GROUP_WAIT] = {"omitted-in-group-wait", POLICY,
         "An alert in its group_wait is left out while rerouted alerts are resolved."},
+    [ALLOW_OMITTED_AFTER_INHIBITION] = {"omitted-after-inhibition", POLICY,
+        "So is one that awaits its first page after an inhibition, if no other key is open."},
     [ALLOW_OMITTED_IN_EXCHANGE] = {"omitted-in-exchange", POLICY,
         "Replicas are left out until the last batch of an exchange has arrived."},
     [ALLOW_RESOLUTION_ENDS_ACK] = {"resolution-ends-ack", POLICY,
