@@ -115,6 +115,8 @@ static const struct {
         "A held alert that returns is notified again, because it may be a new outage."},
     [ALLOW_MUTED_DURING_HOLD] = {"muted-during-hold", POLICY,
         "An alert that was not muted when it expired gets its \"resolved\" after the hold."},
+    [ALLOW_OWED_AFTER_RESOLVED] = {"owed-after-resolved", POLICY,
+        "A former group key gets the page that it is owed, after a \"resolved\" during the muting."},
     [ALLOW_RESOLVED_AFTER_LATE_PAGE] = {"resolved-after-late-page", POLICY,
         "After a \"firing\" for something that is over, the alert is listed as firing until the "
         "next flush."},

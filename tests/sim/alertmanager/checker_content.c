@@ -223,7 +223,21 @@ static bool was_routed_to_receiver(const struct request *r, size_t alert)
     return false;
 }
 
-// After an edit, an alert stays with its former destination until that has the resolution.
+// Whether the destination still lacks the "firing" of an episode that was routed to it.
+static bool lacks_routed_episode(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    for (size_t e = 0; e <= r->n->alerts[alert].episode; e++) {
+        struct period fired = in->truth->alerts[alert].episodes[e].possibly;
+        if (periods_overlap(&in->alerts[alert]->routed.possibly, fired) &&
+            inbox_firing_arrived(in, alert, e) >= r->n->at)
+            return true;
+    }
+    return false;
+}
+
+// After an edit, an alert stays with its former destination until that has the resolution, and the
+// "firing" that it is owed. A later episode stands for that one.
 static bool belongs_here(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
@@ -232,7 +246,10 @@ static bool belongs_here(const struct request *r, size_t alert)
     if (last && last->alerts[alert].status == AS_RESOLVED &&
         r->n->alerts[alert].status == AS_FIRING && !excuse_find(in, r->n))
         since.from = in->truth->alerts[alert].episodes[last->alerts[alert].episode].possibly.from;
-    return periods_overlap(&in->alerts[alert]->routed.possibly, since);
+    if (periods_overlap(&in->alerts[alert]->routed.possibly, since))
+        return true;
+    return last && inbox_leaves_firing_owed(in, last, alert) && lacks_routed_episode(r, alert) &&
+           allows(in->truth, ALLOW_OWED_AFTER_RESOLVED);
 }
 
 static bool is_open_under_other_key(const struct request *r, size_t alert)

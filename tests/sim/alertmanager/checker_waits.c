@@ -35,14 +35,6 @@ static bool may_have_backlog(const struct inbox *in)
            in->route->schedule != ALWAYS_ACTIVE;
 }
 
-// With send_resolved_when_muted, a muted alert is listed as resolved although "firing" stays owed.
-static bool leaves_firing_owed(const struct inbox *in, const struct notification *n, size_t alert)
-{
-    return in->webhook->send_resolved_when_muted && n->alerts[alert].status == AS_RESOLVED &&
-           periods_overlap(&in->alerts[alert]->muted.possibly, inbox_composed_within(in, n)) &&
-           !inbox_got_firing(in, n, alert, n->alerts[alert].episode);
-}
-
 // A notification that is owed does not wait again, and a later episode stands for it. Any peer may
 // pay what another one owes.
 static bool may_have_waited(const struct inbox *in, const struct notification *n, size_t alert)
@@ -55,7 +47,7 @@ static bool may_have_waited(const struct inbox *in, const struct notification *n
     flush.until++;
     if (may_have_backlog(in) && allows(in->truth, ALLOW_BACKLOG_DOES_NOT_WAIT)) {
         const struct notification *last = inbox_last_listing(in, n, alert);
-        while (last && leaves_firing_owed(in, last, alert))
+        while (last && inbox_leaves_firing_owed(in, last, alert))
             last = inbox_last_listing(in, last, alert);
         flush.from = last ? MIN(flush.from, inbox_composed_within(in, last).from) : 0;
     }

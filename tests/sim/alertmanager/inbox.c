@@ -265,6 +265,13 @@ bool inbox_got_firing(const struct inbox *in, const struct notification *n, size
     return false;
 }
 
+bool inbox_leaves_firing_owed(const struct inbox *in, const struct notification *n, size_t alert)
+{
+    return in->webhook->send_resolved_when_muted && n->alerts[alert].status == AS_RESOLVED &&
+           periods_overlap(&in->alerts[alert]->muted.possibly, inbox_composed_within(in, n)) &&
+           !inbox_got_firing(in, n, alert, n->alerts[alert].episode);
+}
+
 static bool may_be_late_firing(const struct inbox *in, size_t index, size_t alert)
 {
     const struct notification *n = in->accepted[index],

@@ -90,6 +90,8 @@ const struct notification *inbox_last_listing(const struct inbox *in, const stru
 // and since it last began to fire.
 bool inbox_got_firing(const struct inbox *in, const struct notification *n, size_t alert,
                       size_t episode);
+// With send_resolved_when_muted, a muted alert is listed as resolved although "firing" stays owed.
+bool inbox_leaves_firing_owed(const struct inbox *in, const struct notification *n, size_t alert);
 // The last notification accepted before `at` that may be a late "firing": the alert is new in it
 // and over, or has just ended. NULL if there is none, or if the alert was listed as resolved since.
 const struct notification *inbox_last_late_firing(const struct inbox *in, mono_ns at, size_t alert);
