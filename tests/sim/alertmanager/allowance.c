@@ -93,6 +93,8 @@ static const struct {
         "An outage between two flushes is listed as resolved, without \"firing\"."},
     [ALLOW_OUTAGE_REPORTED_ONCE] = {"outage-reported-once", POLICY,
         "As in upstream, it is not if the alert was resolved in the group's last notification."},
+    [ALLOW_RESOLVED_AGAIN_BY_RELOAD] = {"resolved-again-by-reload", POLICY,
+        "Nor if that was the first after a reload, in which upstream lists former resolutions."},
     [ALLOW_ONE_PAIR_FOR_BACKLOG] = {"one-pair-for-backlog", POLICY,
         "One \"firing\" and one \"resolved\" stand for several owed episodes."},
     [ALLOW_NO_FLUSH_AFTER_INHIBITION] = {"no-flush-after-inhibition", POLICY,

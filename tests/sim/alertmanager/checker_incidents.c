@@ -125,6 +125,23 @@ static bool has_former_start(const struct truth *t, size_t alert, size_t episode
     return episode > 0 && e[-1].expires && e->firing.from - p->backdating <= e[-1].firing.until;
 }
 
+// A reload builds the groups from all stored alerts, so upstream's first notification after it has
+// the resolved ones again.
+static bool is_first_after_reload(const struct inbox *in, const struct notification *previous,
+                                  const struct notification *n, mono_ns resolved_at)
+{
+    const struct truth *t = in->truth;
+    for (size_t v = 1; v < t->plan->version_count; v++) {
+        struct period rollout = t->rollouts[v];
+        struct period flush = {rollout.from,
+                               rollout.until + in->route->group_wait + plan_peer_wait(t->plan)};
+        if (resolved_at < rollout.until && period_has(flush, n->at) &&
+            (!previous || previous->at < rollout.until))
+            return allows(t, ALLOW_RESOLVED_AGAIN_BY_RELOAD);
+    }
+    return false;
+}
+
 // Whether upstream's last notification before the episode would have had the alert as resolved.
 // Its log entry includes what max_alerts cuts. Tocsin lists a resent resolution only in some cases.
 static bool was_resolved_in_last(const struct inbox *in, size_t alert, size_t episode)
@@ -145,7 +162,8 @@ static bool was_resolved_in_last(const struct inbox *in, size_t alert, size_t ep
         return true;
     dur_ns resent_for = plan_has(p, WITH_VMALERT) ? DUR_MINUTES(15) : p->resolved_resend_time;
     return mention_arrived(in, alert, 0) <= last->at &&
-           last->at < due_regular_flush(in, e[-1].possibly.until + resent_for);
+           (last->at < due_regular_flush(in, e[-1].possibly.until + resent_for) ||
+            is_first_after_reload(in, previous, last, e[-1].surely.until));
 }
 
 // Only the next flush tries to report it. With the former startsAt, its resolution looks like
