@@ -134,6 +134,8 @@ static const struct {
         "A fallback's wait counts from an old alert's flush, although a retry has listed it before."},
     [ALLOW_ANY_PEER_ESCALATES] = {"any-peer-escalates", POLICY,
         "Any peer may pay an escalation or a fallback that another one owes."},
+    [ALLOW_NEW_URL_SKIPS_ACKED] = {"new-url-skips-acked", POLICY,
+        "An escalation's new URL gets no acknowledged alert, although the former one has it."},
     [ALLOW_UNMUTED_AGAIN] = {"unmuted-again", POLICY,
         "An alert is notified again when it is no longer muted."},
     [ALLOW_REROUTED_AGAIN] = {"rerouted-again", POLICY,

@@ -417,11 +417,25 @@ static void check_status(const struct request *r)
 
 // ---- each request ------------------------------------------------------------------------------
 
+// G7: a new URL has other recipients, and an escalation pages nobody for an acknowledged alert.
+// That alert still keeps the incident open.
+static bool may_be_withheld_from_new_url(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    const struct notification *last = inbox_last_listing(in, r->n, alert);
+    if (!in->route->is_escalation || !last || last->room == r->n->room)
+        return false;
+    const struct truth_episode *e = &in->truth->alerts[alert].episodes[last->alerts[alert].episode];
+    return periods_overlap(&e->may_be_acknowledged, r->composed) &&
+           allows(in->truth, ALLOW_NEW_URL_SKIPS_ACKED);
+}
+
 static void check_alert(const struct request *r, size_t alert)
 {
     if (r->n->alerts[alert].status == NOT_LISTED) {
         if (is_missing(r, alert) && is_part_of_incident(r, alert) &&
-            !inbox_may_have_cut(r->inbox, r->n, alert) && !inbox_may_be_minimal(r->inbox, r->n))
+            !inbox_may_have_cut(r->inbox, r->n, alert) && !inbox_may_be_minimal(r->inbox, r->n) &&
+            !may_be_withheld_from_new_url(r, alert))
             report(r, "incomplete", alert, "fires unmuted and is not listed");
     } else if (!belongs_here(r, alert) || !was_routed_to_receiver(r, alert)) {
         report(r, "misrouted", alert, "does not belong to this group and destination");
