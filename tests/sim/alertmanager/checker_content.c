@@ -223,7 +223,21 @@ static bool was_routed_to_receiver(const struct request *r, size_t alert)
     return false;
 }
 
-// After an edit, an alert stays with its former destination until that has the resolution.
+// Whether the destination still lacks the "firing" of an episode that was routed to it.
+static bool lacks_routed_episode(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    for (size_t e = 0; e <= r->n->alerts[alert].episode; e++) {
+        struct period fired = in->truth->alerts[alert].episodes[e].possibly;
+        if (periods_overlap(&in->alerts[alert]->routed.possibly, fired) &&
+            inbox_firing_arrived(in, alert, e) >= r->n->at)
+            return true;
+    }
+    return false;
+}
+
+// After an edit, an alert stays with its former destination until that has the resolution, and the
+// "firing" that it is owed. A later episode stands for that one.
 static bool belongs_here(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
@@ -232,7 +246,10 @@ static bool belongs_here(const struct request *r, size_t alert)
     if (last && last->alerts[alert].status == AS_RESOLVED &&
         r->n->alerts[alert].status == AS_FIRING && !excuse_find(in, r->n))
         since.from = in->truth->alerts[alert].episodes[last->alerts[alert].episode].possibly.from;
-    return periods_overlap(&in->alerts[alert]->routed.possibly, since);
+    if (periods_overlap(&in->alerts[alert]->routed.possibly, since))
+        return true;
+    return last && inbox_leaves_firing_owed(in, last, alert) && lacks_routed_episode(r, alert) &&
+           allows(in->truth, ALLOW_OWED_AFTER_RESOLVED);
 }
 
 static bool is_open_under_other_key(const struct request *r, size_t alert)
@@ -258,7 +275,24 @@ static bool is_part_of_incident(const struct request *r, size_t alert)
            !allows(r->inbox->truth, ALLOW_FORMER_KEY_OMITS);
 }
 
-// G5: an alert may be in its group_wait while an edit's rerouted alerts are being resolved.
+// The end of an inhibition causes no flush. Until the next one, the group fires at the destination
+// only if that has an open incident for it.
+static bool may_await_page_after_inhibition(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    const struct notification *last = inbox_last_listing(in, r->n, alert);
+    struct period interval = {r->composed.from - in->route->group_interval, r->composed.until};
+    if (!periods_overlap(&in->truth->alerts[alert].inhibited.possibly, interval) ||
+        (last && last->alerts[alert].status == AS_FIRING))
+        return false;
+    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
+        if (is_open_under_other_key(r, a))
+            return false;
+    }
+    return inbox_is_former_incident(in, r->n) && allows(in->truth, ALLOW_OMITTED_AFTER_INHIBITION);
+}
+
+// G5: an alert may await its first flush while an edit's rerouted alerts are being resolved.
 static bool may_await_first_flush(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
@@ -269,7 +303,8 @@ static bool may_await_first_flush(const struct request *r, size_t alert)
     }
     struct request earlier = *r;
     earlier.composed.from -= in->route->group_wait;
-    return !surely_fires(&earlier, alert) && allows(in->truth, ALLOW_OMITTED_IN_GROUP_WAIT);
+    return (!surely_fires(&earlier, alert) && allows(in->truth, ALLOW_OMITTED_IN_GROUP_WAIT)) ||
+           may_await_page_after_inhibition(r, alert);
 }
 
 static bool has_surely_waited(const struct request *r, size_t alert)
@@ -382,11 +417,25 @@ static void check_status(const struct request *r)
 
 // ---- each request ------------------------------------------------------------------------------
 
+// G7: a new URL has other recipients, and an escalation pages nobody for an acknowledged alert.
+// That alert still keeps the incident open.
+static bool may_be_withheld_from_new_url(const struct request *r, size_t alert)
+{
+    const struct inbox *in = r->inbox;
+    const struct notification *last = inbox_last_listing(in, r->n, alert);
+    if (!in->route->is_escalation || !last || last->room == r->n->room)
+        return false;
+    const struct truth_episode *e = &in->truth->alerts[alert].episodes[last->alerts[alert].episode];
+    return periods_overlap(&e->may_be_acknowledged, r->composed) &&
+           allows(in->truth, ALLOW_NEW_URL_SKIPS_ACKED);
+}
+
 static void check_alert(const struct request *r, size_t alert)
 {
     if (r->n->alerts[alert].status == NOT_LISTED) {
         if (is_missing(r, alert) && is_part_of_incident(r, alert) &&
-            !inbox_may_have_cut(r->inbox, r->n, alert) && !inbox_may_be_minimal(r->inbox, r->n))
+            !inbox_may_have_cut(r->inbox, r->n, alert) && !inbox_may_be_minimal(r->inbox, r->n) &&
+            !may_be_withheld_from_new_url(r, alert))
             report(r, "incomplete", alert, "fires unmuted and is not listed");
     } else if (!belongs_here(r, alert) || !was_routed_to_receiver(r, alert)) {
         report(r, "misrouted", alert, "does not belong to this group and destination");
