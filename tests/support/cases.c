@@ -10,33 +10,15 @@
 
 #define FAILURES_PRINTED_MAX 20
 
-// The topics without cases in the project, because no upstream program shows their results. Each
-// comment has the reason, and then what tests that code, below tests/unit.
-static const char *const UNRECORDED[] = {
-    "am-matcher-lexer",    // tokens stay inside the parser; base/model/test_matcher.c
-    "am-route-ids",        // the ids are only keys of a map; alertmanager/test_route.c
-    "metricsql-rollup",    // calls Go functions with raw windows; rules/recorded/rollup.cases
-    "metricsql-transform", // calls the helpers of functions; rules/recorded/transform.cases
-    "ml-crypto",           // Alertmanager never enables encryption; gossip/test_keyring.c
-    "ml-queue",            // sets the queue's own counters; gossip/test_broadcast.c
-    "operator-args",       // is the output of Kubernetes operators; base/core/test_flags.c
-    "vm-labels",           // calls the methods of a Go type; base/model/test_label_list.c
-};
-
 static const char *outside_dir; // NULL while the project's cases run
 static bool has_used_cases;
-
-static const char *outside_dir_setting(void)
-{
-    const char *dir = getenv("CASES_DIR");
-    return dir && *dir ? dir : "../shared/cases";
-}
 
 bool cases_switch_to_outside(void)
 {
     if (outside_dir || !has_used_cases)
         return false;
-    outside_dir = outside_dir_setting();
+    const char *dir = getenv("CASES_DIR");
+    outside_dir = dir && *dir ? dir : "../shared/cases";
     if (access(outside_dir, F_OK) != 0)
         return false;
     print_message("Running the additional cases in %s\n", outside_dir);
@@ -81,29 +63,13 @@ str case_input(const cJSON *c, struct arena *mem)
     return case_read(case_path(mem, case_get_text(c, "file", mem).p), mem);
 }
 
-static bool is_unrecorded(const char *topic)
-{
-    for (size_t i = 0; i < ARRAY_LEN(UNRECORDED); i++) {
-        if (strcmp(topic, UNRECORDED[i]) == 0)
-            return true;
-    }
-    return false;
-}
-
-static bool has_outside_cases(const char *topic)
-{
-    defer(arena_done) struct arena mem = {0};
-    return access(arena_printf(&mem, "%s/%s.json", outside_dir_setting(), topic).p, F_OK) == 0;
-}
-
 struct case_file case_file_open(const char *topic)
 {
     struct case_file f = {0};
     has_used_cases = true;
     snprintf(f.path, sizeof(f.path), "%s/%s.json", cases_dir(), topic);
-    if ((outside_dir || is_unrecorded(topic)) && access(f.path, F_OK) != 0) {
-        bool is_skipped = !outside_dir && !has_outside_cases(topic);
-        print_message("%s%s: no cases in %s\n", is_skipped ? "SKIPPED: " : "", topic, cases_dir());
+    if (outside_dir && access(f.path, F_OK) != 0) {
+        print_message("%s: no cases in %s\n", topic, cases_dir());
         return f;
     }
     defer(arena_done) struct arena mem = {0};

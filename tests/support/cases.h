@@ -9,7 +9,7 @@
 #include "tests/support/check.h"
 
 struct case_file {
-    cJSON *root;  // the whole file, or NULL if the folder may lack the topic and does
+    cJSON *root;  // the whole file, or NULL if CASES_DIR lacks the topic
     cJSON *first; // first case; walk with ->next
     char path[1024];
 };

@@ -75,9 +75,11 @@ static const char *run_lexer(const cJSON *c, struct arena *mem)
     for (const cJSON *want = tokens->child; want; want = want->next) {
         if (!matcher_lexer_next(&l, &t, &err))
             return case_fail(mem, "error: %.*s", STR(err_str(&err)));
-        if (!str_eq(str_c(kind_name(t.kind)), case_get_text(want, "kind", mem)) ||
+        // Upstream's errors, which the recorded cases are from, show no kinds and no offsets.
+        str kind = case_get_text(want, "kind", mem);
+        if ((kind.n && !str_eq(str_c(kind_name(t.kind)), kind)) ||
             !str_eq(t.text, case_get_text(want, "value", mem)) ||
-            !span_is(want, "offset", t.from, t.to) ||
+            (case_get(want, "offset") && !span_is(want, "offset", t.from, t.to)) ||
             !span_is(want, "column", t.column_from, t.column_to))
             return case_fail(mem, "%s %.*s bytes %zu:%zu columns %zu:%zu", kind_name(t.kind),
                              STR(t.text), t.from, t.to, t.column_from, t.column_to);

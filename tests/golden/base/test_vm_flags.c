@@ -123,7 +123,8 @@ static const char *check_list(const struct flag *flag, const cJSON *want, struct
 
 static const char *run_command_line(const cJSON *c, struct arena *mem)
 {
-    const cJSON *args = case_get(c, "argv"), *parsed = case_get(c, "parsed");
+    bool is_refused = case_get(c, "flags") && case_get_bool(c, "error");
+    const cJSON *args = case_get(c, "argv"), *parsed = case_get(c, is_refused ? "flags" : "parsed");
     if (!cJSON_IsArray(args))
         return NULL; // the operator refuses this resource
     size_t count = (size_t)cJSON_GetArraySize(parsed), i = 0;
@@ -151,7 +152,9 @@ static const char *run_command_line(const cJSON *c, struct arena *mem)
                             .count = count};
     struct err err = ERR_INIT;
     if (!flags_parse(&f, argc, argv, mem, NULL, &err))
-        return case_fail(mem, "refused: %.*s", STR(err_str(&err)));
+        return is_refused ? NULL : case_fail(mem, "refused: %.*s", STR(err_str(&err)));
+    if (is_refused)
+        return "was accepted";
     i = 0;
     for (const cJSON *v = parsed->child; v; v = v->next, i++) {
         if (items[i].type == FLAG_STRS) {

@@ -64,6 +64,17 @@ static bool is_expected(str got, str want)
     return has_been_empty ? got.n == want.n : str_eq(got, want);
 }
 
+// A text, or a tag that dots fill up to a number of bytes.
+static str message_of(const cJSON *v, struct arena *mem)
+{
+    if (!case_get(v, "tag"))
+        return case_text(v, mem);
+    struct buf b = {.mem = mem};
+    buf_put(&b, case_get_text(v, "tag", mem));
+    buf_put_fill(&b, '.', (size_t)case_get_i64(v, "bytes") - b.n);
+    return buf_str(&b);
+}
+
 static struct broadcast_key key_of(const cJSON *v)
 {
     return (struct broadcast_key){(uint32_t)case_get_i64(v, "transmits"),
@@ -81,7 +92,7 @@ static const char *check_taken(const cJSON *want, const struct parts *parts, str
     cJSON_ArrayForEach(message, want)
     {
         str got = cursor_bytes(&c, parts->part_bytes[i++]);
-        if (!is_expected(got, case_text(message, mem)))
+        if (!is_expected(got, message_of(message, mem)))
             return case_fail(mem, "took %.*s", STR(got));
     }
     return NULL;
@@ -126,7 +137,7 @@ static const char *run_step(const cJSON *step, struct broadcast_queue *q, unsign
     bool was_empty; // for a moment at least
     f->count = 0;
     if (case_get(step, "queue")) {
-        str message = case_get_text(step, "queue", mem);
+        str message = message_of(case_get(step, "queue"), mem);
         number(message);
         broadcast_add(q, case_get_text(step, "name", mem), message, 0);
         was_empty = q->count == 1 && f->count == 1;
@@ -146,7 +157,7 @@ static const char *run_step(const cJSON *step, struct broadcast_queue *q, unsign
         last_number = 0;
         has_been_empty |= q->count > 0;
     }
-    if (q->count != (size_t)case_get_i64(step, "queued"))
+    if (case_get(step, "queued") && q->count != (size_t)case_get_i64(step, "queued"))
         return case_fail(mem, "%zu queued", q->count);
     const cJSON *order = case_get(step, "order"), *done = case_get(step, "finished");
     const char *failure = order ? check_order(order, q, mem) : NULL;

@@ -70,6 +70,27 @@ def parsing(rng):
                     yield {"mode": mode, "api": "matcher", "input": source, "error": error}
 
 
+def lexed(am, source):
+    """The error for text after "{}" quotes its first token with the columns. Blanking that token shows the next."""
+    tokens, at = [], 2
+    while error := as_printed(am, "{}" + " " * (at - 2) + source[at:])[1]:
+        error = error.removesuffix(": expected end of input")
+        start, end, value = re.fullmatch(r"(?s)(\d+):(\d+): (.*)", error).groups()
+        if value != source[int(start):int(end)]:
+            return {"tokens": tokens, "error": error}
+        at = int(end)
+        tokens.append({"value": value, "column": [int(start), at]})
+    return {"tokens": tokens}
+
+
+@topic("am-matcher-lexer")
+def tokens(rng):
+    odd = ["", "a!", "a!b", "a==~~", "!=!~=", "窯\u00a0🔥\u2003é\tb", '"a\\\\"b', '"a\\"', '"a\nb""c"', "a`b", "$%&/()[]<>;:"]
+    with Alertmanager(flags=MODES["utf8"]) as am:
+        for source in odd + [random_text(rng) for _ in range(40)]:
+            yield {"input": "  " + source, **lexed(am, "  " + source)}
+
+
 @topic("am-matcher-string")
 def printing(rng):
     with Alertmanager() as am:

@@ -2,6 +2,7 @@
 """Routes, groups, inhibition, time intervals, and when notifications are sent."""
 import calendar
 import json
+import re
 import time
 
 from rig import MINIMAL, Alertmanager, Mock, in_parallel, lines, only, replaced, rfc3339, seconds, text, topic, wait_for
@@ -197,3 +198,27 @@ def timeline(story, send_resolved):
 @topic("am-timeline")
 def timelines(_):
     return in_parallel(lambda given: timeline(*given), [(story, on) for story in lines(STORIES) for on in (True, False)], 6)
+
+
+@topic("am-route-ids")
+def route_ids(rng):
+    """A trace has the id of each route that gets an alert. Each level tests labels of its own, so every route gets one."""
+    def tree(depth):
+        a, b = f"a{depth}", f"b{depth}"
+        forms = [{"match": {b: "x", a: "x"}}, {"match_re": {a: "x|y"}}, {"matchers": [f'{a}=~"x|/"', f'{b}!="ü\\""']},
+                 {"matchers": [f"{a}=x"], "match": {b: "x"}}]
+        return [{**rng.choice(forms), "continue": True, "routes": tree(depth + 1)} for _ in range(rng.randint(1, 3))
+                ] if depth < 3 else []
+
+    def seen():
+        return {value[:size[0]].decode() for request in mock.requests
+                for size, value in re.findall(rb"(?s)\x11alerting\.route\.id\x12.\n(.)(?=(.{1,127}))", request.body)}
+
+    for _ in range(6):
+        config = {**MINIMAL, "route": {"receiver": "team", "routes": tree(0)}}
+        with Mock() as mock:
+            tracing = {"client_type": "http", "endpoint": mock.address, "insecure": True, "sampling_fraction": 1}
+            with Alertmanager({**config, "tracing": tracing}) as am:
+                am.fire({"n": "1", **{f"{name}{i}": "x" for name in "ab" for i in range(depth)}} for depth in range(4))
+                wait_for(lambda: len(seen()) == text(config).count('"routes"'))
+        yield {"config": text(config), "ids": sorted(seen())}

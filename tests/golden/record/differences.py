@@ -7,6 +7,7 @@ DIFFERENCES = [
     ("am-config", "/no-slash", "a global URL is printed as written, without the slash that a receiver adds"),
     ("am-config", "app_token_file: /t", "a Slack app token is not printed again as api_url and authorization"),
     ("am-receiver-requests", '"priority":"P9"', "an unknown Opsgenie priority is left out"),
+    ("ml-crypto", "padding of unequal bytes", "every byte of the padding is checked, and not only the last"),
     ("vm-instant-result", '"timestamp":0', "a timestamp with a fraction is read, and one in quotes is an error"),
     ("vm-rules", "missing ':' in header", "the error masks the header's value"),
 ]

@@ -165,6 +165,36 @@ def retransmissions(_):
             yield {"kind": "retransmit_limit", "mult": 4, "nodes": nodes, "limit": len(peer.drain())}
 
 
+def queue_case(story):
+    """Queues alive messages, whose sizes differ by their metadata. Each ack takes as many as fit into its packet."""
+    def take():
+        peer.sockets[0].sendto(message(PING, SeqNo=1), peer.target)
+        ack, *taken = (layer for layer in layers(peer.receive()) if layer[0] in (ACK, ALIVE))
+        return {"get": {"overhead": 2, "limit": 1400 - 2 - len(ack)},
+                "messages": [{"tag": fields_of(data)["Meta"].decode().rstrip("."), "bytes": len(data)} for data in taken]}
+
+    names, steps = "abcdefgh", []
+    with Peer() as peer:
+        peer.exchange([member(name=name, state="alive", meta="." * 32) for name in names])
+        frame = next(len(data) - 32 for packet in peer.drain() for data in layers(packet) if data[0] == ALIVE
+                     and fields_of(data)["Node"] == b"a")
+        for i, (name, size) in enumerate(story, 2):
+            if name:
+                peer.tell("alive", member(node=name, incarnation=i, meta=f"{name}{i}".ljust(size - frame, ".")))
+            steps.append({"queue": {"tag": f"{name}{i}", "bytes": size}, "name": name} if name else take())
+        while steps[-1].get("messages") != []:
+            steps.append(take())
+    return {"mult": 4, "nodes": len(names) + 1, "steps": steps}
+
+
+@topic("ml-queue")
+def queue(rng):
+    def story(sizes):
+        news = [(name, rng.choice(sizes)) for name in "abcdefgh" + "".join(rng.choices("abcdefgh", k=6))]
+        return news[:7] + rng.sample(news[7:] + [("", 0)] * 7, 14)
+    return in_parallel(queue_case, [story(sizes) for sizes in ([300], [460, 461, 462], [120, 340, 550], range(110, 560)) * 2], 3)
+
+
 @topic("ml-address")
 def versions(_):
     for layer, remote in [("protocol", v) for v in ([1, 5, 5], [2, 2, 2], [3, 5, 3], [1, 1, 1], [1, 6, 6])] + [

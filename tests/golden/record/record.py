@@ -49,10 +49,11 @@ def main():
     if unknown := set(args.topics) - set(rig.TOPICS) - {record.__module__ for _, record in rig.TOPICS.values()}:
         parser.error(f"unknown topics: {sorted(unknown)}")
     failed = []
-    for name, (program, record) in rig.TOPICS.items():
+    for name, (programs, record) in rig.TOPICS.items():
         if not args.topics or {name, record.__module__} & set(args.topics):
             try:
-                write(name, f"{program} {version_of(program, args.victoriametrics_version)}", record(random.Random(name)))
+                versions = [f"{program} {version_of(program, args.victoriametrics_version)}" for program in programs.split()]
+                write(name, ", ".join(versions), record(random.Random(name)))
             except Exception:
                 traceback.print_exc(-4)
                 failed.append(name)

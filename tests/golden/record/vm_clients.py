@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """vmalert as a client: requests to the datasource and to notifiers, and how it reads responses."""
 import html
+import json
 import re
 import shlex
 from urllib.parse import parse_qsl
@@ -206,6 +207,24 @@ def notifier_files(_):
                    "static_configs: [{targets: [am.example], oauth2: {client_id: a, token_url: 'http://am.example'}}]",
                    "alert_relabel_configs: [{action: melt}]", "alert_relabel_configs: [{target_label: a, replacement: b}]"]:
         yield {"text": source, "verdict": "bad" if notifiers(["-notifier.config=n.yml"], {"n.yml": source}) is None else "good"}
+
+
+@topic("vm-labels", "vmalert")
+def meta_labels(_):
+    """The labels of a notifier, after relabeling has added some."""
+    def metric(labels):
+        return "{%s}" % ",".join(f"{name}={json.dumps(value, ensure_ascii=False)}" for name, value in sorted(labels.items()))
+
+    def shown(labels):
+        rules = [{"target_label": name, "replacement": value} for name, value in labels.items()]
+        files = {"n.yml": {"static_configs": [{"targets": ["am.example:9093"]}], "relabel_configs": rules}}
+        with vmalert([{"name": "idle"}], ["-notifier.config=n.yml"], files=files) as (server, _):
+            return server.get("/api/v1/notifiers")["data"]["notifiers"][0]["targets"][0]["labels"]
+
+    own = shown({})
+    for names in "__meta_kiln", "__meta_ __meta __metal", "__META_a _meta_a a__meta_", "A __meta_a __meta_b __tmp z":
+        added = {name: f'é"{i}' for i, name in enumerate(names.split())}
+        yield {"test": "LabelsRemoveMetaLabels", "metric": metric({**own, **added}), "resultExpected": metric(shown(added))}
 
 
 @topic("vm-links", "vmalert")

@@ -34,8 +34,14 @@ FORMS = lines("""
     with (f(x) = x ^ 2) f(@)""")
 
 
-def server():
-    return Server("victoria-metrics", "-httpListenAddr", ["-retentionPeriod=100y", "-search.disableCache"], {})
+def server(*flags):
+    return Server("victoria-metrics", "-httpListenAddr", ["-retentionPeriod=100y", "-search.disableCache", *flags], {})
+
+
+def store(vm, series):
+    vm.ask("POST", "/api/v1/import", "\n".join(map(text, series)))
+    vm.get("/internal/force_flush")
+    wait_for(lambda: len(vm.get("/api/v1/series", start=1, **{"match[]": '{__name__!=""}'})["data"]) == len(series))
 
 
 def expression(rng, leaves, depth=2):
@@ -57,13 +63,7 @@ def over_series(rng):
                for name in ("heat", "fired") for kiln, hall in zip("abc", ["north", "north", "south"])]
     times, cases = [(DATA_START + 60 * i) * 1000 for i in range(25)], []
     with server() as vm:
-        vm.ask(
-            "POST",
-            "/api/v1/import",
-            "\n".join(text({"metric": s["labels"], "values": s["values"], "timestamps": times}) for s in dataset),
-        )
-        vm.get("/internal/force_flush")
-        wait_for(lambda: len(vm.get("/api/v1/query", query='{kiln!=""}', time=DATA_START + 60)["data"]["result"]) == len(dataset))
+        store(vm, [{"metric": s["labels"], "values": s["values"], "timestamps": times} for s in dataset])
         for _ in range(80):
             at = DATA_START + rng.randrange(0, 1500, 30)
             case = {

@@ -47,6 +47,7 @@ static struct rollup_window window_of(const cJSON *c, const struct samples *s)
         .values = s->values,
         .timestamps = s->timestamps,
         .count = s->count,
+        .at = case_get_i64(c, "at"),
         .width = (int64_t)number_or(
             c, "window", s->count ? (double)(s->timestamps[s->count - 1] - s->timestamps[0]) : 0),
     };
@@ -236,7 +237,7 @@ static const char *run(const cJSON *c, struct arena *mem)
     if (str_eq(test, S("RollupNewRollupFuncError")))
         return run_error(c, mem);
     if (str_eq(test, S("RollupNewRollupFuncSuccess")))
-        return run_func(c, case_get_text(c, "funcName", mem), NULL, NULL, mem);
+        return run_func(c, case_get_text(c, "funcName", mem), "a", "b", mem);
     for (size_t i = 0; i < ARRAY_LEN(ONE_FUNC); i++) {
         if (str_eq(test, str_c(ONE_FUNC[i].test)))
             return run_func(c, str_c(ONE_FUNC[i].func), ONE_FUNC[i].argument, ONE_FUNC[i].second,

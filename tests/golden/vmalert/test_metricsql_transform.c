@@ -51,12 +51,13 @@ static const char *run_repair(const cJSON *c, struct arena *mem)
     for (size_t i = 0; i < points; i++)
         histogram_repair(&h, i);
     size_t at = 0;
+    double total = case_get_bool(c, "is_share") ? h.items[h.count - 1].series->values[0] : 1;
     for (const cJSON *row = want->child; row; row = row->next, at++) {
         const double *got = h.items[at].series->values;
         const char *why = NULL;
         if (cJSON_IsArray(row))
             why = check_numbers(row, got, points, mem);
-        else if (!mql_case_is_near(mql_case_number(row), *got))
+        else if (!mql_case_is_near(mql_case_number(row), *got / total))
             why = case_fail(mem, "bucket %zu: %.17g", at, *got);
         if (why)
             return why;
