@@ -6,7 +6,8 @@
 #include "tests/support/check.h"
 
 // `client` is the prefix of its flags, such as "datasource".
-#define TOKEN_FLAG(client) "-" client ".bearerToken=" client "-token"
+#define TOKEN_HEADER(client) "Bearer " client "-token"
+#define TOKEN_FLAG(client)   "-" client ".bearerToken=" client "-token"
 #define check_token(request, client)                                                               \
     check_str(http_header_find((request)->headers, (request)->header_count, S("Authorization")),   \
-              S("Bearer " client "-token"))
+              S(TOKEN_HEADER(client)))

@@ -6,6 +6,7 @@
 // Spike never lasts for its `for`. Every log event is posted. The heartbeats go on beside a healthy
 // server, and stop without fresh data.
 #include "base/text/json/json.h"
+#include "tests/sim/fake_source.h"
 #include "tests/sim/seeds.h"
 #include "tests/sim/vmalert/scene.h"
 
@@ -29,14 +30,6 @@ static const char RULES[] =
 enum alert_name { DIRECT, DERIVED, WATCHDOG, LOG_WATCHDOG, NAME_COUNT };
 static const char *const NAMES[] = {"Direct", "Derived", "Watchdog", "LogWatchdog"};
 
-enum server_state { SERVER_UP, SERVER_FAILS, SERVER_HANGS, SERVER_PARTIAL };
-
-struct server {
-    struct lab *lab;
-    enum server_state state;
-    mono_ns data_until; // MONO_NEVER: its agent delivers
-};
-
 struct lab {
     struct sim_world *world;
     struct sim_node *node;
@@ -45,7 +38,7 @@ struct lab {
     enum { ONE_SERVER, SERVER_LIST, SERVER_NAME } layout;
     bool has_check;
 
-    struct server servers[2];
+    struct fake_source servers[2];
     bool is_problem_over, does_recording_fail, does_write_fail;
     mono_ns recorded_at[2]; // the last samples of `first` and `second`
     size_t spike_count;
@@ -56,67 +49,37 @@ struct lab {
 
 // ---- the servers -------------------------------------------------------------------------------
 
-static void put_series(struct buf *out, int64_t n)
+static bool has_series(struct lab *l, const struct fake_source *s, str query)
 {
-    buf_printf(out, "%s{\"metric\":{\"n\":\"%lld\"},\"value\":[1,\"1\"]}", out->n ? "," : "",
-               (long long)n);
-}
-
-static bool has_series(const struct server *s, str query)
-{
-    struct lab *l = s->lab;
     mono_ns now = sim_now(l->world);
     if (str_eq(query, S("up")))
-        return now - CHECK_WINDOW < s->data_until;
+        return fake_source_has(s, now - CHECK_WINDOW);
     if (str_eq(query, S("spike")))
         return l->spike_count++ % 5 == 0;
     if (str_eq(query, S("vector(1)")) || str_starts(query, S("*")))
         return true;
-    if (s->state == SERVER_PARTIAL)
+    if (s->is_partial)
         return false;
     if (str_eq(query, S("first")) || str_eq(query, S("second")))
         return now - RULE_WINDOW < l->recorded_at[str_eq(query, S("second"))];
-    return !l->is_problem_over && now - RULE_WINDOW < s->data_until;
+    return !l->is_problem_over && fake_source_has(s, now - RULE_WINDOW);
 }
 
-static int64_t event_at(const struct lab *l, const struct url_params *params, str name)
+static void on_query(void *owner, struct fake_source_query *q)
 {
-    struct zoned_time at;
-    assert_true(time_parse_rfc3339(url_param_first(params, name, NULL), &at));
-    return (at.t - l->epoch) / STEP;
-}
-
-static void on_query(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
-{
-    const struct server *s = owner;
-    struct lab *l = s->lab;
-    struct buf result = {.mem = &l->mem};
-    struct url_params params;
-    url_params_parse(x->query, &l->mem, &params);
-    str query = url_param_first(&params, S("query"), NULL);
-    answer->fate = s->state == SERVER_HANGS ? SIM_HTTP_NEVER : SIM_HTTP_REPLIES;
-    if (s->state == SERVER_FAILS || s->state == SERVER_HANGS ||
-        (l->does_recording_fail && str_eq(query, S("raw")))) {
-        answer->status = s->state == SERVER_FAILS ? 503 : 422;
-        return;
+    struct lab *l = owner;
+    const struct fake_source *s = q->source;
+    if (l->does_recording_fail && str_eq(q->expr, S("raw"))) {
+        q->answer->status = 422;
+    } else if (str_starts(q->expr, S("panic"))) {
+        for (int64_t n = MAX((fake_source_time(q, S("start")) - l->epoch) / STEP, 0);
+             n < (q->at - l->epoch) / STEP && !s->is_partial && fake_source_has(s, n * STEP); n++)
+            fake_source_add(q, 1, "\"n\":\"%lld\"", (long long)n);
+    } else if (has_series(l, s, q->expr)) {
+        fake_source_add(q, 1, "\"n\":\"0\"");
+        if (!l->does_write_fail && (str_eq(q->expr, S("raw")) || str_eq(q->expr, S("first"))))
+            l->recorded_at[str_eq(q->expr, S("first"))] = sim_now(l->world);
     }
-    if (str_starts(query, S("panic"))) {
-        for (int64_t n = MAX(event_at(l, &params, S("start")), 0);
-             n < event_at(l, &params, S("end")) && s->state == SERVER_UP &&
-             n * STEP < s->data_until;
-             n++)
-            put_series(&result, n);
-    } else if (has_series(s, query)) {
-        put_series(&result, 0);
-    }
-    if (result.n && !l->does_write_fail && (str_eq(query, S("raw")) || str_eq(query, S("first"))))
-        l->recorded_at[str_eq(query, S("first"))] = sim_now(l->world);
-    buf_put_c(&result, ']');
-    answer->body =
-        arena_printf(&l->mem,
-                     "{\"status\":\"success\",\"isPartial\":%s,\"data\":{\"resultType\":\"vector\","
-                     "\"result\":[%.*s}}",
-                     s->state == SERVER_PARTIAL ? "true" : "false", STR(buf_str(&result)));
 }
 
 static void on_write(void *owner, UNUSED const struct http_exchange *x,
@@ -150,8 +113,9 @@ static void on_alerts(void *owner, const struct http_exchange *x, struct sim_htt
 
 static void start(struct lab *l)
 {
-    char *argv[12] = {"vmalert",
+    char *argv[13] = {"vmalert",
                       "-rule=/rules.yml",
+                      TOKEN_FLAG("datasource"),
                       "-rule.evalDelay=0s",
                       "-storageDataPath=/data",
                       "-datasource.queryTimeout=30s",
@@ -160,7 +124,7 @@ static void start(struct lab *l)
                       "-remoteWrite.url=http://10.0.0.12:8428",
                       l->layout == SERVER_NAME ? "-datasource.url=http://dns+select.example:8428"
                                                : "-datasource.url=http://10.0.0.10:8428"};
-    int argc = 9;
+    int argc = 10;
     if (l->layout == SERVER_LIST)
         argv[argc++] = "-datasource.replicaURL=http://10.0.0.11:8428";
     if (l->has_check)
@@ -200,24 +164,26 @@ static void run_for(const struct lab *l, dur_ns time, enum alert_name last)
 
 // ---- faults ------------------------------------------------------------------------------------
 
-static void set_servers(struct lab *l, enum server_state state, mono_ns data_until)
+static void set_servers(struct lab *l, struct fake_source faults)
 {
-    for (size_t i = 0; i < ARRAY_LEN(l->servers); i++)
-        l->servers[i] = (struct server){l, state, data_until};
+    faults.respond = on_query;
+    faults.owner = l;
+    l->servers[0] = l->servers[1] = faults;
 }
 
-static enum server_state draw_failure(const struct lab *l)
+static struct fake_source draw_failure(struct lab *l)
 {
-    return sim_chance(l->world, 50) ? SERVER_FAILS : SERVER_HANGS;
+    return sim_chance(l->world, 50) ? (struct fake_source){on_query, l, .status = 503}
+                                    : (struct fake_source){on_query, l, .fate = SIM_HTTP_NEVER};
 }
 
 // The agent sends its backlog some time after the storage is back.
 static void stop_storage(struct lab *l, dur_ns length)
 {
     mono_ns since = sim_now(l->world);
-    set_servers(l, draw_failure(l), since);
+    set_servers(l, draw_failure(l));
     run_for(l, length, DERIVED);
-    set_servers(l, SERVER_UP, since);
+    set_servers(l, (struct fake_source){.stale_since = since});
     run_for(l, length / 3, DERIVED);
 }
 
@@ -225,7 +191,7 @@ static void stop_agent(struct lab *l, dur_ns length)
 {
     if (!l->has_check)
         return;
-    set_servers(l, SERVER_UP, sim_now(l->world));
+    set_servers(l, (struct fake_source){.stale_since = sim_now(l->world)});
     run_for(l, length + 4 * STEP, DERIVED);
     expect(l, WATCHDOG, false);
     expect(l, LOG_WATCHDOG, false);
@@ -233,17 +199,17 @@ static void stop_agent(struct lab *l, dur_ns length)
 
 static void respond_in_part(struct lab *l, dur_ns length)
 {
-    set_servers(l, SERVER_PARTIAL, MONO_NEVER);
+    set_servers(l, (struct fake_source){.is_partial = true});
     run_for(l, length, LOG_WATCHDOG);
 }
 
 static void fail_one_server(struct lab *l, dur_ns length)
 {
-    struct server *s = &l->servers[sim_random_below(l->world, 2)];
+    struct fake_source *s = &l->servers[sim_random_below(l->world, 2)];
     if (l->layout == SERVER_LIST && l->has_check && sim_chance(l->world, 40))
-        s->data_until = sim_now(l->world);
+        s->stale_since = sim_now(l->world);
     else if (l->layout != ONE_SERVER)
-        s->state = draw_failure(l);
+        *s = draw_failure(l);
     run_for(l, length, LOG_WATCHDOG);
 }
 
@@ -273,19 +239,19 @@ void run_missing_data(uint64_t seed)
                     .has_check = seed % 2};
     l.epoch = sim_true_time(l.world);
     l.node = sim_node_new(l.world, "vm", "10.0.0.1");
-    sim_http_service(l.world, "first", "10.0.0.10", 8428, on_query, &l.servers[0]);
-    sim_http_service(l.world, "second", "10.0.0.11", 8428, on_query, &l.servers[1]);
+    sim_http_service(l.world, "first", "10.0.0.10", 8428, fake_source_serve, &l.servers[0]);
+    sim_http_service(l.world, "second", "10.0.0.11", 8428, fake_source_serve, &l.servers[1]);
     sim_http_service(l.world, "insert", "10.0.0.12", 8428, on_write, &l);
     sim_http_service(l.world, "am", "10.0.0.20", 9093, on_alerts, &l);
     sim_dns_set_ips(l.world, "select.example", "10.0.0.10 10.0.0.11");
     sim_disk_put(l.node, "/rules.yml", str_c(RULES));
-    set_servers(&l, SERVER_UP, MONO_NEVER);
+    set_servers(&l, (struct fake_source){0});
     start(&l);
     sim_run(l.world, 6 * STEP);
     for (int i = 0; i < FAULT_COUNT; i++) {
         size_t fault = sim_random_below(l.world, ARRAY_LEN(FAULTS));
         FAULTS[fault](&l, 3 * STEP + (dur_ns)sim_random_below(l.world, 20 * STEP));
-        set_servers(&l, SERVER_UP, MONO_NEVER);
+        set_servers(&l, (struct fake_source){0});
         run_for(&l, 8 * STEP + (dur_ns)sim_random_below(l.world, 30 * STEP), DERIVED);
     }
     run_for(&l, DATASOURCE_RECOVERY_MAX + 6 * STEP, LOG_WATCHDOG);

@@ -3,9 +3,7 @@
 
 #include "alertmanager/app.h"
 #include "base/text/json/json.h"
-#include "base/text/web/url.h"
 #include "tests/sim/seeds.h"
-#include "tests/sim/tokens.h"
 
 static time_ns parse_time(str text)
 {
@@ -14,31 +12,20 @@ static time_ns parse_time(str text)
     return at.t;
 }
 
-static void on_request(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
+static void on_query(void *owner, struct fake_source_query *q)
 {
-    const struct site_server *server = owner;
-    struct site *s = server->site;
-    struct url_params params;
-    url_params_parse(x->query, &s->mem, &params);
-    struct site_query q = {url_param_first(&params, S("query"), NULL),
-                           .server = (size_t)(server - s->servers)};
-    if (q.expr.n == 0) {
-        check_token(x, "remoteWrite");
-        answer->status = s->is_write_failing ? 503 : 204;
-        return;
-    }
-    check_token(x, "datasource");
-    str end = url_param_first(&params, S("end"), NULL);
-    q.step =
-        (parse_time(end.n ? end : url_param_first(&params, S("time"), NULL)) - s->epoch) / STEP;
-    struct site_response r = s->respond(s, &q);
-    struct buf body = {.mem = &s->mem};
-    buf_put(&body, S("{\"status\":\"success\",\"data\":{\"resultType\":\"vector\",\"result\":["));
+    struct site *s = owner;
+    struct site_response r = s->respond(s, &(struct site_query){q->expr, (q->at - s->epoch) / STEP,
+                                                                (size_t)(q->source - s->servers)});
     for (size_t i = 0; i < r.count; i++)
-        buf_printf(&body, "%s{\"metric\":{\"n\":\"%zu\"},\"value\":[1,\"1\"]}", i ? "," : "", i);
-    buf_put(&body, S("]}}"));
-    *answer =
-        (struct sim_http_answer){.delay = r.delay, .status = r.status, .body = buf_str(&body)};
+        fake_source_add(q, 1, "\"n\":\"%zu\"", i);
+    *q->answer = (struct sim_http_answer){.delay = r.delay, .status = r.status};
+}
+
+static void on_write(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
+{
+    check_token(x, "remoteWrite");
+    answer->status = ((const struct site *)owner)->is_write_failing ? 503 : 204;
 }
 
 static void on_notification(void *owner, const struct http_exchange *x,
@@ -85,9 +72,10 @@ void site_open(struct site *s, uint64_t seed)
     s->world = sim_world_new(&(struct sim_options){.seed = seed, .log_level = seeds_log_level()});
     s->epoch = sim_true_time(s->world);
     for (size_t i = 0; i < ARRAY_LEN(s->replicas); i++) {
-        s->servers[i].site = s;
+        s->servers[i] =
+            s->respond ? (struct fake_source){on_query, s, .on_write = on_write} : s->own_server;
         sim_http_service(s->world, i ? "ds2" : "ds1", i ? "10.0.0.11" : "10.0.0.10", 8428,
-                         s->serve ?: on_request, &s->servers[i]);
+                         fake_source_serve, &s->servers[i]);
         s->replicas[i].node =
             sim_node_new(s->world, i ? "vm2" : "vm1", i ? "10.0.0.2" : "10.0.0.1");
         // The path decides when in its interval a group is evaluated.

@@ -4,8 +4,7 @@
 // A scene decides the responses, and judges by them and by what the webhook has received.
 #pragma once
 #include "base/core/vec.h"
-#include "tests/sim/sim_env.h"
-#include "tests/support/check.h"
+#include "tests/sim/fake_source.h"
 
 #define STEP DUR_SECONDS(10) // the default interval
 
@@ -33,8 +32,7 @@ struct site_message { // an alert in a notification; each has its own group
 
 struct site {
     struct site_response (*respond)(struct site *, const struct site_query *);
-    // If set, it handles all requests to a struct site_server in place of `respond`.
-    void (*serve)(void *server, const struct http_exchange *, struct sim_http_answer *);
+    struct fake_source own_server; // if `respond` is NULL, both servers are copies of it
     const char *rules;
     const char *group_wait; // NULL: 1s
     bool is_write_failing;
@@ -42,9 +40,7 @@ struct site {
     struct sim_world *world;
     struct arena mem;
     time_ns epoch;
-    struct site_server {
-        struct site *site;
-    } servers[2];
+    struct fake_source servers[2];
     struct sim_node *am_node;
     struct am *am;
     struct site_replica {

@@ -12,8 +12,9 @@ void site_start(struct site *s, size_t replica, const char *flags)
                             "-notifier.url=http://10.0.0.20:9093 -remoteWrite.url=" SERVER_1
                             " -datasource.url=%s %s",
                             replica ? SERVER_2 : SERVER_1, flags);
-    char *argv[20] = {"vmalert", TOKEN_FLAG("datasource"), TOKEN_FLAG("remoteWrite")};
-    int argc = 3;
+    char *argv[20] = {"vmalert", TOKEN_FLAG("datasource"), TOKEN_FLAG("remoteWrite"),
+                      "-remoteRead.bearerToken=datasource-token"}; // it reads from the same server
+    int argc = 4;
     for (str word; line.n > 0; argv[argc++] = arena_c(&s->mem, word))
         str_cut(line, ' ', &word, &line);
     struct err err = ERR_INIT;

@@ -4,7 +4,6 @@
 #include <math.h>
 
 #include "base/text/codec/compress.h"
-#include "base/text/web/url.h"
 #include "rules/metricsql/eval/eval.h"
 #include "vmalert/write/write_request.h"
 
@@ -35,12 +34,13 @@ static void store_series(struct storage *st, const struct encoded_series *s)
     assert_true(memstore_add(st->store, labels, count, &sample, 1, NULL));
 }
 
-static void on_write(struct storage *st, str body, struct sim_http_answer *answer)
+static void on_write(void *owner, const struct http_exchange *x, struct sim_http_answer *answer)
 {
+    struct storage *st = owner;
     defer(buf_done) struct buf plain = {0};
     answer->status = st->site.is_write_failing ? 503 : 204;
     answer->delay = st->write_delay;
-    assert_true(zstd_decompress(body, 1 << 20, &plain, NULL));
+    assert_true(zstd_decompress(x->body, 1 << 20, &plain, NULL));
     struct cursor c = cursor_from(buf_str(&plain));
     bool is_stored = answer->status == 204 && !st->loses_writes;
     for (struct encoded_series s; is_stored && write_request_next(&c, &s);)
@@ -55,51 +55,32 @@ static double rounded(double value, const struct url_params *params)
     return round(value * pow(10, (double)digits)) / pow(10, (double)digits);
 }
 
-static str evaluate(struct storage *st, str expr, const struct url_params *params)
+static void on_query(void *owner, struct fake_source_query *q)
 {
+    const struct storage *st = owner;
+    if (st->faulty && str_contains(q->expr, str_c(st->faulty)))
+        *q->answer = st->fault;
     defer(arena_done) struct arena mem = {0};
-    struct zoned_time at;
     dur_ns step;
-    assert_true(time_parse_rfc3339(url_param_first(params, S("time"), NULL), &at));
-    assert_true(dur_parse_vm(url_param_first(params, S("step"), NULL), &step, NULL));
-    const struct mql_query query = {st->store, at.t / DUR_MS(1), at.t / DUR_MS(1),
+    assert_true(dur_parse_vm(url_param_first(&q->params, S("step"), NULL), &step, NULL));
+    const struct mql_query query = {st->store, q->at / DUR_MS(1), q->at / DUR_MS(1),
                                     .step_ms = step / DUR_MS(1)};
     struct mql_result result;
-    assert_true(mql_eval(mql_parse(expr, &mem, NULL), &query, &mem, &result, NULL));
-    struct buf body = {.mem = &st->site.mem};
-    buf_put(&body, S("{\"status\":\"success\",\"data\":{\"resultType\":\"vector\",\"result\":["));
+    assert_true(mql_eval(mql_parse(q->expr, &mem, NULL), &query, &mem, &result, NULL));
     for (size_t i = 0; i < result.count; i++) {
         const struct mql_series *s = result.series[i];
-        buf_printf(&body, "%s{\"metric\":{", i ? "," : "");
+        struct buf labels = {.mem = &mem};
         for (size_t j = 0; j < s->label_count; j++)
-            buf_printf(&body, "%s\"%.*s\":\"%.*s\"", j ? "," : "", STR(s->labels[j].name),
+            buf_printf(&labels, "%s\"%.*s\":\"%.*s\"", j ? "," : "", STR(s->labels[j].name),
                        STR(s->labels[j].value));
-        buf_printf(&body, "},\"value\":[%lld,\"%.17g\"]}", (long long)(query.end_ms / 1000),
-                   rounded(s->values[0], params));
+        fake_source_add(q, rounded(s->values[0], &q->params), "%.*s", STR(buf_str(&labels)));
     }
-    buf_put(&body, S("]}}"));
-    return buf_str(&body);
-}
-
-static void serve(void *server, const struct http_exchange *x, struct sim_http_answer *answer)
-{
-    struct storage *st = container_of(((struct site_server *)server)->site, struct storage, site);
-    struct url_params params;
-    url_params_parse(x->query, &st->site.mem, &params);
-    str expr = url_param_first(&params, S("query"), NULL);
-    if (expr.n == 0) {
-        on_write(st, x->body, answer);
-        return;
-    }
-    if (st->faulty && str_contains(expr, str_c(st->faulty)))
-        *answer = (struct sim_http_answer){.status = st->fault.status, .delay = st->fault.delay};
-    answer->body = answer->status ? S("failed") : evaluate(st, expr, &params);
 }
 
 struct site *storage_open(struct storage *st, const char *rules)
 {
     st->store = memstore_new(NULL);
-    st->site = (struct site){.serve = serve, .rules = rules};
+    st->site = (struct site){.own_server = {on_query, st, on_write}, .rules = rules};
     site_open(&st->site, st->seed);
     return &st->site;
 }

@@ -15,7 +15,7 @@ struct storage {
     bool loses_writes; // after it has accepted them
     // Queries that contain this text get that status and delay. NULL: none.
     const char *faulty;
-    struct site_response fault;
+    struct sim_http_answer fault;
 };
 
 // Opens the site, which starts no vmalert.

@@ -111,11 +111,11 @@ static void an_alert_that_no_edited_rule_returns_resolves_at_once(void **state)
     (void)state;
     struct scene s;
     start(&s, (struct files){.a = GROUP("", HOT("temp"))}, NULL);
-    s.status = 422; // no outage, after which resolutions would wait
+    s.source.status = 422; // no outage, after which resolutions would wait
     change(&s, (struct files){.a = GROUP("", HOT("in_x") "," HOT("in_a"))});
     change(&s, (struct files){.a = GROUP("", HOT("in_y") "," HOT("in_a") "," HOT("in_z"))});
     scene_expect_firing(&s, "ab", DUR_MINUTES(2));
-    s.status = 200;
+    s.source.status = 200;
     sim_run(s.world, INTERVAL + DUR_SECONDS(1));
     assert_string_equal(scene_told(&s), "a");
     assert_int_equal(s.ends, 1);
@@ -187,10 +187,10 @@ static void a_split_rule_survives_a_restart_before_its_evaluation(void **state)
     (void)state;
     struct scene s;
     start(&s, (struct files){.a = GROUP("", HOT("temp"))}, "-storageDataPath=/data");
-    s.status = 503;
+    s.source.status = 503;
     change(&s, (struct files){.a = GROUP("", HOT("in_a") ", " HOT("in_b"))});
     scene_stop(&s);
-    s.status = 0;
+    s.source.status = 0;
     scene_start(&s, "-storageDataPath=/data");
     expect_no_resolution_until_the_data_says_so(&s);
     scene_done(&s);
@@ -233,14 +233,14 @@ static void a_split_rule_survives_a_hand_over_before_its_evaluation(void **state
     (void)state;
     struct scene s;
     start(&s, (struct files){.a = GROUP("", HOT("temp"))}, NULL);
-    s.status = 503;
+    s.source.status = 503;
     change(&s, (struct files){.a = GROUP("", HOT("in_a") ", " HOT("in_b"))});
     struct buf handed_over = {.mem = &s.mem};
     group_state_put(s.app->groups[0], SIZE_MAX, &handed_over);
     scene_stop(&s);
     scene_start(&s, NULL);
     assert_true(group_state_take(s.app->groups[0], buf_str(&handed_over)));
-    s.status = 0;
+    s.source.status = 0;
     expect_no_resolution_until_the_data_says_so(&s);
     scene_done(&s);
 }

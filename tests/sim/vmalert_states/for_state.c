@@ -26,11 +26,11 @@ static void it_is_restored_when_the_datasource_is_back(void **state)
     (void)state;
     struct scene s;
     start(&s);
-    s.fate = s.remote_fate = SIM_HTTP_RESETS;
+    s.source.fate = s.remote_fate = SIM_HTTP_RESETS;
     begin(&s);
     sim_run(s.world, DUR_SECONDS(30));
     check_str(scene_alerts(&s), S(""));
-    s.fate = SIM_HTTP_REPLIES;
+    s.source.fate = SIM_HTTP_REPLIES;
     sim_run(s.world, DUR_SECONDS(30));
     check_str(scene_alerts(&s), S("a?"));
     s.remote_fate = SIM_HTTP_REPLIES;
@@ -62,13 +62,13 @@ static void a_rule_that_is_edited_before_its_first_response_is_restored(void **s
     (void)state;
     struct scene s;
     start(&s);
-    s.status = 503;
+    s.source.status = 503;
     begin(&s);
     sim_run(s.world, INTERVAL);
     scene_put_rules(&s, "a",
                     "{name: g, interval: 10s, rules: [{alert: Hot, expr: in_a, for: 9m}]}");
     scene_reload(&s);
-    s.status = 200;
+    s.source.status = 200;
     sim_run(s.world, 3 * INTERVAL);
     check_str(scene_alerts(&s), S("a+"));
     scene_done(&s);
@@ -127,11 +127,11 @@ static void an_alert_missing_from_a_partial_answer_is_restored_later(void **stat
     struct scene s;
     start(&s);
     s.hot = "b";
-    s.is_partial = true;
+    s.source.is_partial = true;
     begin(&s);
     sim_run(s.world, 2 * INTERVAL);
     s.hot = "ab";
-    s.is_partial = false;
+    s.source.is_partial = false;
     sim_run(s.world, DUR_MINUTES(2));
     check_str(scene_alerts(&s), S("b? a+"));
     scene_done(&s);

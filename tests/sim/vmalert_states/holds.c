@@ -39,7 +39,7 @@ static void a_partial_response_holds_what_it_lacks(UNUSED void **state)
 {
     struct scene s;
     start(&s, "");
-    s.is_partial = true;
+    s.source.is_partial = true;
     s.hot = "b";
     expect_held_after(&s, 6 * INTERVAL, "a", "partial_response");
     s.hot = "ab";
@@ -51,9 +51,9 @@ static void an_outage_holds_all_and_then_the_missing(UNUSED void **state)
 {
     struct scene s;
     start(&s, "");
-    s.status = 503;
+    s.source.status = 503;
     expect_held_after(&s, 6 * INTERVAL, "ab", "evaluation_failed");
-    s.status = 0;
+    s.source.status = 0;
     s.hot = "a";
     expect_held_after(&s, 2 * INTERVAL, "b", "outage");
     expect_held_after(&s, 6 * INTERVAL, "", "outage");
@@ -65,7 +65,7 @@ static void a_restart_holds_until_the_limit(UNUSED void **state)
     struct scene s;
     start(&s, FLAGS);
     scene_stop(&s);
-    s.fate = SIM_HTTP_NEVER;
+    s.source.fate = SIM_HTTP_NEVER;
     scene_start(&s, FLAGS " -rule.keepFiringOnError=1m");
     expect_held_after(&s, 0, "ab", "not_evaluated");
     expect_held_after(&s, 4 * INTERVAL, "ab", "evaluation_failed");

@@ -18,7 +18,7 @@ static void a_group_that_is_not_evaluated_says_so(void **state)
     sim_run(s.world, 2 * INTERVAL);
     const struct group *g = s.app->groups[0];
     time_ns last = g->stats.last_evaluation;
-    s.fate = SIM_HTTP_NEVER;
+    s.source.fate = SIM_HTTP_NEVER;
     sim_run(s.world, 2 * INTERVAL);
     assert_int_equal(g->stats.missed, 0);
     assert_true(has(scene_get(&s, "/api/v1/rules"), "\"health\":\"ok\""));
@@ -33,7 +33,7 @@ static void a_group_that_is_not_evaluated_says_so(void **state)
     assert_int_equal(g->stats.missed, 2);
     assert_int_equal(scene_logged(&s, "no evaluation since"), 1);
 
-    s.fate = SIM_HTTP_REPLIES;
+    s.source.fate = SIM_HTTP_REPLIES;
     sim_run(s.world, DUR_MINUTES(1));
     assert_int_equal(g->stats.missed, 3);
     assert_true(g->stats.last_evaluation > last + DUR_MINUTES(1));

@@ -27,8 +27,8 @@ static void expect_truth_again(struct scene *s, dur_ns delay)
     s->hot = "c";
     scene_expect_firing(s, "ab", 2 * INTERVAL);
     assert_int_equal(s->ends, 0);
-    s->status = 200;
-    s->fate = SIM_HTTP_REPLIES;
+    s->source.status = 200;
+    s->source.fate = SIM_HTTP_REPLIES;
     sim_run(s->world, delay + 2 * INTERVAL);
     assert_string_equal(scene_told(s), "abc");
     s->hot = "bc";
@@ -44,7 +44,7 @@ static void errors_end_no_alert(void **state)
     (void)state;
     struct scene s;
     start(&s, NULL);
-    s.status = 503;
+    s.source.status = 503;
     scene_expect_firing(&s, "ab", DUR_MINUTES(10));
     assert_int_equal(scene_logged(&s, "its firing alerts are resent unchanged"), 1);
     assert_true(
@@ -57,7 +57,7 @@ static void silence_ends_no_alert(void **state)
     (void)state;
     struct scene s;
     start(&s, "-datasource.queryTimeout=2m");
-    s.fate = SIM_HTTP_NEVER;
+    s.source.fate = SIM_HTTP_NEVER;
     scene_expect_firing(&s, "ab", DUR_MINUTES(10));
     assert_int_equal(scene_logged(&s, "its firing alerts are resent unchanged"), 1);
     assert_true(
@@ -73,7 +73,7 @@ static void what_has_ended_is_not_told_for_ever(void **state)
     s.hot = "";
     sim_run(s.world, 2 * INTERVAL);
     assert_string_equal(scene_told(&s), "");
-    s.status = 503;
+    s.source.status = 503;
     sim_run(s.world, ALERT_RETENTION);
     size_t ends = s.ends;
     sim_run(s.world, DUR_MINUTES(1));
@@ -86,7 +86,7 @@ static void after_the_time_of_the_flag_they_end(void **state)
     (void)state;
     struct scene s;
     start(&s, "-rule.keepFiringOnError=5m");
-    s.status = 503;
+    s.source.status = 503;
     scene_expect_firing(&s, "ab", DUR_MINUTES(5));
     sim_run(s.world, 4 * INTERVAL);
     assert_string_equal(scene_told(&s), "");
@@ -101,7 +101,7 @@ static void without_the_flag_nothing_is_repeated(void **state)
     for (size_t i = 0; i < ARRAY_LEN(FATES); i++) {
         struct scene s;
         start(&s, "-rule.keepFiringOnError=0");
-        s.fate = FATES[i];
+        s.source.fate = FATES[i];
         sim_run(s.world, 4 * INTERVAL);
         assert_string_equal(scene_told(&s), "");
         scene_done(&s);
@@ -141,7 +141,7 @@ static void a_rule_that_reads_no_series_is_not_resent(void **state)
         scene_start(&s, flags);
         sim_run(s.world, 2 * INTERVAL);
         assert_string_equal(scene_told(&s), "a");
-        s.fate = outage == HANGS ? SIM_HTTP_NEVER : SIM_HTTP_RESETS;
+        s.source.fate = outage == HANGS ? SIM_HTTP_NEVER : SIM_HTTP_RESETS;
         if (outage == RESTARTS_WITH_INVALID_FILE)
             put_rule(&s, "(");
         if (outage >= RESTARTS) {
@@ -159,9 +159,9 @@ static void doubt_outlasts_a_restart_and_an_edit(UNUSED void **state)
     for (int i = 0; i < 4; i++) {
         struct scene s;
         start(&s, "-storageDataPath=/data");
-        s.status = 503;
+        s.source.status = 503;
         scene_expect_firing(&s, "ab", DUR_MINUTES(3));
-        s.status = 200;
+        s.source.status = 200;
         s.hot = "";
         scene_expect_firing(&s, "ab", i % 2 ? 2 * INTERVAL : 0);
         if (i < 2) {
@@ -186,7 +186,7 @@ static void a_flapping_datasource_still_resolves_alerts(UNUSED void **state)
     start(&s, NULL);
     s.hot = "";
     for (int i = 0; i < 4; i++) {
-        s.status = i % 2 ? 200 : 503;
+        s.source.status = i % 2 ? 200 : 503;
         sim_run(s.world, INTERVAL);
         assert_string_equal(scene_told(&s), i < 3 ? "ab" : "");
     }

@@ -25,7 +25,7 @@ static void a_partial_answer_starts_alerts_and_ends_none(void **state)
     struct scene s;
     start(&s, "");
     assert_false(has(scene_get(&s, "/api/v1/rules"), "partialSince"));
-    s.is_partial = true;
+    s.source.is_partial = true;
     s.hot = "bc";
     sim_run(s.world, DUR_MINUTES(9));
     check_str(scene_alerts(&s), S("a+ b+ c+"));
@@ -35,7 +35,7 @@ static void a_partial_answer_starts_alerts_and_ends_none(void **state)
                     "tocsin_group_partial_answers_total{group=\"g\", file=\"/rules/a.yml\"} 54"));
     assert_int_equal(scene_logged(&s, "1 of 1 rules got a partial response"), 1);
 
-    s.is_partial = false;
+    s.source.is_partial = false;
     s.hot = "ac";
     sim_run(s.world, 2 * INTERVAL);
     check_str(scene_alerts(&s), S("a+ c+"));
@@ -48,7 +48,7 @@ static void an_alert_missing_for_long_ends(void **state)
     (void)state;
     struct scene s;
     start(&s, "");
-    s.is_partial = true;
+    s.source.is_partial = true;
     s.hot = "b";
     sim_run(s.world, DUR_MINUTES(10) + 2 * INTERVAL);
     check_str(scene_alerts(&s), S("b+"));
@@ -60,7 +60,7 @@ static void without_the_flag_it_ends_at_once(void **state)
     (void)state;
     struct scene s;
     start(&s, "-rule.keepFiringOnPartialResponse=0");
-    s.is_partial = true;
+    s.source.is_partial = true;
     s.hot = "b";
     sim_run(s.world, 2 * INTERVAL);
     check_str(scene_alerts(&s), S("b+"));

@@ -82,13 +82,13 @@ static void restarts_without_a_datasource_add_no_pending_time(void **state)
     (void)state;
     struct scene s;
     start_pending(&s);
-    s.status = 503;
+    s.source.status = 503;
     for (int i = 0; i < 3; i++) {
         scene_stop(&s);
         scene_start(&s, STORAGE);
         sim_run(s.world, DUR_MINUTES(2));
     }
-    s.status = 200;
+    s.source.status = 200;
     expect_pending_for(&s, DUR_SECONDS(70));
 }
 
@@ -111,9 +111,9 @@ static void a_datasource_outage_counts_towards_for_as_upstream(void **state)
     (void)state;
     struct scene s;
     start_pending(&s);
-    s.status = 503;
+    s.source.status = 503;
     sim_run(s.world, DUR_SECONDS(40));
-    s.status = 200;
+    s.source.status = 200;
     expect_pending_for(&s, DUR_SECONDS(30));
 }
 
@@ -123,7 +123,7 @@ static void a_restored_alert_is_remembered_until_it_is_evaluated(void **state)
     struct scene s;
     start(&s, FAST, DUR_MINUTES(3));
     scene_kill(&s);
-    s.status = 503;
+    s.source.status = 503;
     s.observed = 0;
     scene_start(&s, STORAGE);
     scene_expect_firing(&s, "ab", DUR_MINUTES(3));
@@ -172,7 +172,7 @@ static void lookback_bounds_the_downtime(void **state)
     (void)state;
     struct scene s;
     start(&s, FAST, DUR_MINUTES(3));
-    s.status = 503; // the age of the last evaluation does not count
+    s.source.status = 503; // the age of the last evaluation does not count
     sim_run(s.world, DUR_MINUTES(10));
     scene_kill(&s);
     sim_run(s.world, DUR_MINUTES(3));

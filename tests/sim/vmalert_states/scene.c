@@ -5,7 +5,6 @@
 
 #include "base/core/alloc.h"
 #include "base/text/json/json.h"
-#include "tests/sim/tokens.h"
 
 // ---- the world around --------------------------------------------------------------------------
 
@@ -15,62 +14,33 @@ static bool selects(const struct url_params *params, const char *name, char room
     return !str_starts(value, S("in_")) || memchr(value.p + 3, room, value.n - 3) != NULL;
 }
 
-static void answer_query(void *owner, const struct http_exchange *request,
-                         struct sim_http_answer *answer)
+static void answer_query(void *owner, struct fake_source_query *q)
 {
-    check_token(request, "datasource");
-    struct scene *s = owner;
-    struct buf body = {0};
-    struct url_params params;
-    const char *comma = "";
-    url_params_parse(request->query, &s->mem, &params);
-    buf_printf(&body,
-               "{\"status\":\"success\",\"isPartial\":%s,\"data\":{\"resultType\":\"vector\",",
-               s->is_partial ? "true" : "false");
-    buf_put(&body, S("\"result\":["));
-    bool is_wide = str_eq(url_param_first(&params, S("query"), NULL), S("wide"));
+    const struct scene *s = owner;
+    bool is_wide = str_eq(q->expr, S("wide"));
     for (size_t i = 0; is_wide && i < s->wide_count; i++)
-        buf_printf(&body, "%s{\"metric\":{\"room\":\"z\",\"n\":\"%zu\"},\"value\":[1,\"1\"]}",
-                   i ? "," : "", s->wide_first + i);
+        fake_source_add(q, 1, "\"room\":\"z\",\"n\":\"%zu\"", s->wide_first + i);
     for (const char *room = s->hot; !is_wide && *room; room++) {
-        if (!selects(&params, "query", *room) || !selects(&params, "rooms", *room))
-            continue;
-        buf_printf(&body, "%s{\"metric\":{\"room\":\"%c\"},\"value\":[1767571200,\"77\"]}", comma,
-                   *room);
-        comma = ",";
+        if (selects(&q->params, "query", *room) && selects(&q->params, "rooms", *room))
+            fake_source_add(q, 77, "\"room\":\"%c\"", *room);
     }
-    buf_put(&body, S("]}}"));
-    answer->fate = s->fate;
-    answer->status = s->status;
-    answer->body = arena_str(&s->mem, buf_str(&body));
-    buf_done(&body);
 }
 
 // A life before this one wrote ALERTS_FOR_STATE; since the start it is this one's own.
-static void answer_state(void *owner, const struct http_exchange *request,
-                         struct sim_http_answer *answer)
+static void answer_state(void *owner, struct fake_source_query *q)
 {
-    check_token(request, "remoteRead");
     struct scene *s = owner;
-    struct url_params params;
-    struct zoned_time at;
     s->remote_queries++;
-    url_params_parse(request->query, &s->mem, &params);
-    str query = url_param_first(&params, S("query"), NULL);
-    if (s->is_prometheus && str_starts(query, S("default_rollup("))) {
-        answer->status = 400;
+    if (s->is_prometheus && str_starts(q->expr, S("default_rollup("))) {
+        q->answer->status = 400;
         return;
     }
-    assert_true(str_starts(query, s->is_prometheus ? S("last_over_time(ALERTS_FOR_STATE{alert")
-                                                   : S("default_rollup(ALERTS_FOR_STATE{alert")));
-    assert_true(time_parse_rfc3339(url_param_first(&params, S("time"), NULL), &at));
-    time_ns since = at.t <= s->started + INTERVAL ? s->started - s->was_pending : at.t;
-    answer->fate = s->remote_fate;
-    answer->body = arena_printf(
-        &s->mem,
-        "{\"status\":\"success\",\"data\":{\"resultType\":\"vector\",\"result\":[{\"metric\":{"
-        "\"alertgroup\":\"g\",\"alertname\":\"Hot\",\"room\":\"a\"},\"value\":[%lld,\"%lld\"]}]}}",
-        (long long)(at.t / DUR_SECONDS(1)), (long long)(since / DUR_SECONDS(1)));
+    assert_true(str_starts(q->expr, s->is_prometheus ? S("last_over_time(ALERTS_FOR_STATE{alert")
+                                                     : S("default_rollup(ALERTS_FOR_STATE{alert")));
+    time_ns since = q->at <= s->started + INTERVAL ? s->started - s->was_pending : q->at;
+    int64_t since_s = since / DUR_SECONDS(1);
+    q->answer->fate = s->remote_fate;
+    fake_source_add(q, since_s, "\"alertgroup\":\"g\",\"alertname\":\"Hot\",\"room\":\"a\"");
 }
 
 static str list_alerts(struct scene *s)
@@ -145,10 +115,12 @@ void scene_init(struct scene *s)
 {
     *s = (struct scene){
         .world = sim_world_new(&(struct sim_options){.seed = 1, .log_level = "info"}), .hot = ""};
+    s->source = (struct fake_source){answer_query, .owner = s};
+    s->remote = (struct fake_source){answer_state, s, .token = TOKEN_HEADER("remoteRead")};
     s->node = sim_node_new(s->world, "vm", "10.0.0.1");
     s->client = sim_node_new(s->world, "client", "10.0.0.2");
-    sim_http_service(s->world, "ds", "10.0.0.10", 8428, answer_query, s);
-    sim_http_service(s->world, "rr", "10.0.0.11", 8428, answer_state, s);
+    sim_http_service(s->world, "ds", "10.0.0.10", 8428, fake_source_serve, &s->source);
+    sim_http_service(s->world, "rr", "10.0.0.11", 8428, fake_source_serve, &s->remote);
     sim_http_service(s->world, "am", "10.0.0.20", 9093, take_alerts, s);
 }
 

@@ -3,8 +3,7 @@
 // that is too warm: a series of the answer to every query. The expression `in_ab`, or the parameter
 // rooms=in_ab, selects among them.
 #pragma once
-#include "tests/sim/sim_env.h"
-#include "tests/support/check.h"
+#include "tests/sim/fake_source.h"
 #include "vmalert/app.h"
 #include "vmalert/wiring/vmalert.h"
 
@@ -24,17 +23,15 @@ struct scene {
     struct vmalert *app;
     struct arena mem;
 
+    struct fake_source source, remote; // -datasource.url and -remoteRead.url
     const char *hot;
     size_t wide_first, wide_count; // the expression `wide` has these series, all of room z
     struct budget *budget;         // of each start
     bool is_storage_locked;        // at each start
-    bool is_partial;
-    enum sim_http_fate fate;     // of queries
-    int status;                  // of their answers; 0: 200
-    size_t ends;                 // of alerts, as the Alertmanager was told
-    time_ns ends_at[26];         // by room, as it was last told; 0: never
-    char tenants[26];            // by room: X-Tenant of its posts; '*': several
-    size_t observed, remembered; // firing alerts that it has received
+    size_t ends;                   // of alerts, as the Alertmanager was told
+    time_ns ends_at[26];           // by room, as it was last told; 0: never
+    char tenants[26];              // by room: X-Tenant of its posts; '*': several
+    size_t observed, remembered;   // firing alerts that it has received
     enum scene_notifier notifier;
     const char *list; // the response to a GET, in place of the alerts that it was told
     enum sim_http_fate list_fate;
