@@ -183,12 +183,12 @@ static void observe_resolved(struct ledger_episode *e, const struct notify_alert
 }
 
 // E7: makes "firing" owed for a resolved alert that no flush has seen unmuted, if a->due_at
-// requires it.
+// requires it. A notification since then suffices, unless it only had the alert as resolved.
 static void owe_late_firing(struct ledger_episode *e, const struct notify_alert *a, time_ns now)
 {
     if (episode_is_unsent(e))
         *e = (struct ledger_episode){.hash = e->hash, .starts_at = TIME_UNSET};
-    else if (episode_is_open(e) || e->at >= a->due_at)
+    else if (episode_is_open(e) || (e->at >= a->due_at && !e->is_unlisted))
         return;
     struct notify_alert firing = *a;
     firing.changed_at = a->due_at;

@@ -64,6 +64,8 @@ static const struct {
      "OWED_RESOLVED s40 t80 new LATE_FIRING"},
     {"E7: due, and closed since", "CLOSED s10 t95", "resolved s10 t90 d80",
      "CLOSED s10 t95 OMITTED"},
+    {"E7: due, and only mentioned since", "CLOSED s10 t95 unlisted", "resolved s10 t90 d80",
+     "OWED_RESOLVED s10 t96 relisted LATE_FIRING"},
     {"E8", "NONE", "resolved s10 t90 unconfirmed", "NONE OMITTED"},
     {"E8: sent", "SENT s10 t20", "resolved s10 t90 unconfirmed", "SENT s10 t20 OMITTED"},
     {"E8: a later episode", "SENT s40 t45", "resolved s10 e30 t30", "SENT s40 t45 OMITTED"},
