@@ -3,6 +3,7 @@
 
 import concurrent.futures
 import json
+import re
 import unittest
 
 from flag_case import SOON, FlagCase, Mock
@@ -91,7 +92,10 @@ class Flags(FlagCase):
         self.assertEqual({r.headers["Authorization"] for r in self.requests(source, 10, seconds=SOON)}, {"Bearer token"})
 
     def test_the_version(self):
-        self.assertRegex(self.output("alertmanager", "--version"), "^alertmanager, version ")
+        output = self.output("alertmanager", "--version")
+        self.assertRegex(output, "^alertmanager, version ")
+        own = re.search(r"tocsin version: +([^,]+),", output)[1]
+        self.assertRegex(self.alertmanager().start().log(), f"Starting Alertmanager.* tocsin_version={re.escape(own)}")
 
 
 if __name__ == "__main__":
