@@ -5,7 +5,6 @@
 // held.
 #include "tests/sim/gossip/lab.h"
 
-#define SEEDS       40
 #define NODES       5
 #define STEPS       60
 #define HEAL_TIME   DUR_SECONDS(65)
@@ -104,7 +103,7 @@ static void run_seed(uint64_t seed)
 static void all_heals(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++)
+    for (uint64_t seed = 1; seed <= short_or_nightly(12, 40); seed++)
         run_seed(seed);
 }
 

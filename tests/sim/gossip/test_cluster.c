@@ -331,7 +331,7 @@ static void a_partition_heals(void **state)
 static void small_updates_reach_every_member_by_gossip_alone(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 10; seed++) {
+    for (uint64_t seed = 1; seed <= short_or_nightly(2, 10); seed++) {
         struct lab *lab = lab_start(&(struct sim_options){.seed = seed}, 10);
         sim_run(lab->world, DUR_SECONDS(15));
         uint64_t first = 0, last = 0;

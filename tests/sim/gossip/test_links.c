@@ -775,7 +775,7 @@ static void random_fault(struct lab *lab, uint64_t *next_number)
 static void peers_converge_after_random_faults(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= short_or_nightly(18, 120); seed++) {
+    for (uint64_t seed = 1; seed <= short_or_nightly(6, 120); seed++) {
         struct lab *lab = lab_new(
             &(struct sim_options){.seed = seed, .loss_percent = (double)(seed % 3) * 5}, PEERS_MAX);
         uint64_t next_number = 0;
@@ -974,7 +974,7 @@ static struct lab *prepare_pair(uint64_t seed, unsigned guarded, str named_by_0,
 static void named_peers_share_private_channels_at_once(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 60; seed++) {
+    for (uint64_t seed = 1; seed <= short_or_nightly(12, 60); seed++) {
         struct lab *lab = prepare_pair(seed, seed % 3 + 1, S("10.0.0.2:9094"), S("10.0.0.1:9094"));
         start(lab);
         broadcast(alerts(0), 0, 1, 0);

@@ -286,7 +286,7 @@ static void storm(void (*on_options)(struct node *, struct cluster_options *), u
 static void storms_pass(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 10; seed++) {
+    for (uint64_t seed = 1; seed <= short_or_nightly(2, 10); seed++) {
         storm(use_tls, seed);
         storm(use_keys, seed);
         storm(use_both, seed);

@@ -73,7 +73,7 @@ static void run_seed(uint64_t seed, void *ctx)
     scene_stop(&s, app);
     scene_done(&s);
     run_missing_data(seed);
-    if (seed % SEEDS_PER_CLUSTER == 0)
+    if (seed % SEEDS_PER_CLUSTER == 1)
         run_members(seed);
 }
 
