@@ -79,6 +79,15 @@ def under_load(seconds: float) -> float:
     return seconds * min(max(overload, 1), LOAD_FACTOR_MAX)
 
 
+# Added to a product timer that must run out during a test, but only after a step of it. It is 0 up to six runnable
+# threads per CPU, and outlasts a stalled process beyond that. A timer that need not run out is an hour long instead.
+STALL_SECONDS = min(max(round(under_load(4)) - 12, 0), 8)
+# Patience for an alert with such a lifetime, which lasts four more if it is restored or held.
+EXPIRY_SECONDS = 60 + 5 * STALL_SECONDS
+# A silent peer is declared dead after five probe intervals.
+PROBE_FLAG = f"--cluster.probe-interval={1 + STALL_SECONDS / 4:g}s"
+
+
 def wait_for(what, condition, seconds=START_SECONDS, every=0.05, alive=()):
     """Returns the first true value of condition(); OSErrors count as "not yet".
 

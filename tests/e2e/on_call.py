@@ -6,9 +6,10 @@ import unittest
 import urllib.parse
 from datetime import datetime
 
-from harness import World, alert, request, rfc3339, wait_for
+from harness import STALL_SECONDS, World, alert, request, rfc3339, wait_for
 
 FLAGS = ["--cluster.peer-timeout=1s", "--cluster.settle-timeout=1s"]
+FIRST_PEER_SENDS = [f"--cluster.peer-timeout={1 + STALL_SECONDS}s", *FLAGS[1:]]
 
 
 def hosts(message):
@@ -41,6 +42,10 @@ class OnCall(unittest.TestCase):
             "receivers": [{"name": name, "webhook_configs": [{"url": self.sink.url(name)}]} for name in ("team", "boss")],
             **more})
 
+    def quiet_config(self, **more):
+        """Nothing repeats or escalates. A test that must act before either starts with this, and then reloads."""
+        return self.config(repeat="4h", escalate_after="1h", **more)
+
     def single(self, config=None, flags=()):
         return self.world.alertmanager("a", config or self.config(), cluster=False, flags=flags).start()
 
@@ -48,11 +53,16 @@ class OnCall(unittest.TestCase):
         wait_for("the cluster to settle", lambda: all(am.is_settled(len(peers)) for am in peers), alive=peers)
         return peers
 
-    def cluster(self, names, config=None):
+    def cluster(self, names, config=None, flags=FLAGS):
         peers = []
         for name in names:
-            peers.append(self.world.alertmanager(name, config or self.config(), peers, flags=FLAGS).start())
+            peers.append(self.world.alertmanager(name, config or self.config(), peers, flags=flags).start())
         return self.settle(peers)
+
+    def reload(self, config, *peers):
+        for am in peers:
+            self.world.write(am.name + ".yml", config)
+            self.assertEqual(request("POST", am.address, "/-/reload").status, 200)
 
     def fire(self, am, *names, name="Down"):
         for host in names:
