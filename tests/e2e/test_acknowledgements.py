@@ -10,7 +10,7 @@ import unittest
 
 import certificates
 from event_story import FEATURE, read_events
-from harness import Process, alert, holds, request, rfc3339, wait_for
+from harness import STALL_SECONDS, Process, alert, holds, request, rfc3339, wait_for
 from on_call import FLAGS, OnCall, hosts
 
 USERS = "basic_auth_users: {me: '$2b$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW'}\n"  # secret
@@ -21,17 +21,17 @@ SILENCE = {"matchers": [{"name": "host", "value": "x", "isRegex": False}], "crea
 
 class Acknowledgements(OnCall):
     def expect_quiet(self, seconds):
-        """A notification that was under way may still arrive during the first second."""
-        since = time.time() + 1
+        since = time.time()
         holds("no notification", lambda: all(m.at < since for m in self.sink.messages), seconds, seen=lambda: self.sink.messages)
 
     def test_it_outlives_its_peer_and_covers_only_what_was_seen(self):
-        a, b, c = peers = self.cluster("abc", self.config(escalate_after="6s"))
+        a, b, c = peers = self.cluster("abc", self.quiet_config())
         self.fire(a, "h1", "h2")
         self.assertEqual(self.acknowledge(a, "h1", "h2")["unsupportedPeers"], [])
         wait_for("all peers to have it", lambda: all(self.acknowledged(am) == ["h1", "h2"] for am in peers), alive=peers)
         self.assertEqual(hosts(self.sink.wait(1, peer="team")[0]), {"h1": "firing", "h2": "firing"})
         wait_for("all peers to know of the notification", lambda: all(am.knows_a_notification() for am in peers), alive=peers)
+        self.reload(self.config(escalate_after="6s"), *peers)
         a.kill()
         self.expect_quiet(9)
         self.assertEqual(self.sink.find(peer="boss"), [])
@@ -116,18 +116,19 @@ class Acknowledgements(OnCall):
     def test_an_expiry_ends_it(self):
         am = self.single(self.config(escalate_after="1h"))
         self.firing["h1"] = alert("Down", 3600, host="h1")
-        am.post_alerts([{**self.firing["h1"], "endsAt": rfc3339(3)}])
+        am.post_alerts([{**self.firing["h1"], "endsAt": rfc3339(3 + STALL_SECONDS)}])
         self.acknowledge(am, "h1")
         self.sink.wait(1, peer="team", status="resolved")
         am.post_alerts([self.firing["h1"]])
         self.assertEqual(self.acknowledged(am), [])
 
     def test_it_survives_a_kill_and_a_reload_until_it_is_undone(self):
-        am = self.single(self.config(escalate_after="2s"))
+        am = self.single(self.quiet_config())
         self.fire(am, "h1", "h2")
         made = self.acknowledge(am, "h1", "h2")
         wait_for("the notification to be logged", am.knows_a_notification, alive=[am])
         am.kill()
+        self.world.write("a.yml", self.config(escalate_after="2s"))
         am.start().post_alerts(list(self.firing.values()))
         self.assertEqual(request("POST", am.address, "/-/reload").status, 200)
         self.expect_quiet(4)
@@ -139,19 +140,21 @@ class Acknowledgements(OnCall):
             self.assertEqual(request("DELETE", am.address, f"/api/v2/acknowledgement/{made['id']}").status, status)
 
     def test_the_escalation_follows_when_the_time_is_up_not_at_its_next_interval(self):
-        config = json.loads(self.config(escalate_after="2s"))
+        config = json.loads(self.config(escalate_after=f"{2 + STALL_SECONDS}s"))
         config["route"]["routes"][1]["group_interval"] = "1h"
         am = self.single(json.dumps(config))
         self.fire(am, "h1")
         began = time.time()
-        self.acknowledge(am, "h1", duration="4s")
-        self.assertGreater(self.sink.wait(1, peer="boss")[0].at, began + 4)
+        self.acknowledge(am, "h1", duration=f"{4 + STALL_SECONDS}s")
+        self.assertGreater(self.sink.wait(1, peer="boss")[0].at, began + 4 + STALL_SECONDS)
 
     def test_an_escalation_that_was_notified_gets_the_resolution(self):
-        am = self.single(self.config(escalate_after="0s"))
+        am = self.single(self.config(repeat="1h", escalate_after="0s"))
         self.fire(am, "h1")
-        self.sink.wait(1, peer="boss")
+        for receiver in "team", "boss":
+            self.sink.wait(1, peer=receiver)
         self.acknowledge(am, "h1")
+        self.reload(self.config(escalate_after="0s"), am)
         self.expect_quiet(4)
         self.resolve(am, "h1")
         self.sink.wait(1, peer="boss", status="resolved")

@@ -6,15 +6,18 @@ import pathlib
 import time
 import unittest
 
-from harness import ALERTMANAGER_PACKAGED, World, alert, am_config, holds, wait_for
+from harness import ALERTMANAGER_PACKAGED, EXPIRY_SECONDS, STALL_SECONDS, World, alert, am_config, holds, wait_for
 from on_call import OnCall, hosts
 
 GROUP_INTERVAL = 1
 
 
+def config_of(sink, group_wait="200ms"):
+    return am_config(sink.url("am"), group_wait=group_wait, group_interval=f"{GROUP_INTERVAL}s")
+
+
 def start(world, sink, **config):
-    settings = {"group_wait": "200ms", "group_interval": f"{GROUP_INTERVAL}s", **config}
-    return world.alertmanager("am", am_config(sink.url("am"), **settings), cluster=False).start()
+    return world.alertmanager("am", config_of(sink, **config), cluster=False).start()
 
 
 def statuses(sink):
@@ -40,7 +43,7 @@ class AlertsKept(unittest.TestCase):
             end_process(am)
             time.sleep(down)  # the time that passes is what is tested
             am.start()
-            sink.wait(1, status="resolved", alive=[am])
+            sink.wait(1, EXPIRY_SECONDS, status="resolved", alive=[am])
             self.assertGreater(time.monotonic(), promised - 0.5)
             holds("one message of each kind", lambda: statuses(sink) == ["firing", "resolved"], GROUP_INTERVAL * 3)
             self.assertEqual(am.alerts(), [])
@@ -50,20 +53,21 @@ class AlertsKept(unittest.TestCase):
             am.stop()
 
     def test_killed_before_the_end_and_the_sender_is_gone(self):
-        self.end_is_told(lambda am: am.kill(), down=0, life=5)
+        self.end_is_told(lambda am: am.kill(), down=0, life=5 + STALL_SECONDS)
 
     def test_killed_until_after_the_end_and_the_sender_is_gone(self):
-        self.end_is_told(lambda am: am.kill(), down=4, life=3)
+        self.end_is_told(lambda am: am.kill(), down=4 + STALL_SECONDS, life=3 + STALL_SECONDS)
 
     def test_stopped_until_after_the_end_and_the_sender_is_gone(self):
-        self.end_is_told(lambda am: am.stop(), down=4, life=3)
+        self.end_is_told(lambda am: am.stop(), down=4 + STALL_SECONDS, life=3 + STALL_SECONDS)
 
     def test_killed_before_the_first_message_and_the_sender_is_gone(self):
         with World() as world:
             sink = world.sink()
-            am = start(world, sink, group_wait="2s")
-            am.post_alerts([alert(f"Kept{i}", ends_in=15) for i in range(20)])
+            am = start(world, sink, group_wait="1h")
+            am.post_alerts([alert(f"Kept{i}", ends_in=3600) for i in range(20)])
             am.kill()
+            world.write("am.yml", config_of(sink))
             am.start()
             self.assertEqual(len(am.alerts()), 20)
             sink.wait(20, status="firing", alive=[am])
@@ -74,12 +78,12 @@ class AlertsKept(unittest.TestCase):
         with World() as world:
             sink = world.sink()
             am = start(world, sink)
-            am.post_alerts([alert("Down", ends_in=6, host="a")])
+            am.post_alerts([alert("Down", ends_in=6 + STALL_SECONDS, host="a")])
             sink.wait(1, status="firing", alive=[am])
             wait_logged(am)
             am.kill()
             am.start()
-            holds("no notification until endsAt has passed", lambda: len(sink.find()) == 1, 6)
+            holds("no notification until endsAt has passed", lambda: len(sink.find()) == 1, 6 + STALL_SECONDS)
             for count, host in enumerate("ba", 2):
                 am.post_alerts([alert("Down", ends_in=600, host=host)])
                 sink.wait(count, status="firing", alive=[am])
@@ -137,11 +141,11 @@ class AlertsKept(unittest.TestCase):
             am = start(world, sink)
             am.post_alerts([alert("Ends", ends_in=60)])
             sink.wait(1, status="firing", alive=[am])
-            sink.answers["/am"] = 503
+            sink.answers["/hook/am"] = 503
             am.post_alerts([alert("Ends", ends_in=-0.1)])
             wait_for("an attempt", lambda: len(sink.attempts) > 1, alive=[am])
             am.kill()
-            sink.answers["/am"] = 200
+            sink.answers["/hook/am"] = 200
             world.write("am.yml", am_config(sink.url("am"), group_wait="200ms", group_interval="1s").replace(
                 "resolve_timeout: 5m", "resolve_timeout: 6s"))
             am.start()
@@ -201,11 +205,11 @@ class AlertsKept(unittest.TestCase):
 
 class OldAlert(OnCall):
     def test_a_short_one_that_is_the_first_of_its_group_after_a_restart_is_notified(self):
-        am = self.single(self.config("1h", "1h").replace('"1s"', '"1h"').replace('"0s"', '"2s"'))
+        am = self.single(self.config("1h", "1h").replace('"1s"', '"1h"').replace('"0s"', f'"{2 + STALL_SECONDS}s"'))
         self.fire(am, "a")
         self.sink.wait(1)
         am.stop()
-        am.start().post_alerts([alert("Down", 1, starts_in=-30, host="b")])
+        am.start().post_alerts([alert("Down", 1 + STALL_SECONDS, starts_in=-30, host="b")])
         self.assertEqual(hosts(self.sink.wait(2)[1]), {"a": "firing", "b": "firing"})
 
 

@@ -16,6 +16,7 @@ import json_server
 from harness import Process, World, free_port, request, rfc3339, wait_for
 
 VICTORIA_LOGS = os.environ.get("VICTORIA_LOGS_BIN", "")
+LONG_LIVED = "-rule.resendDelay=1h"  # Mock takes an alert that arrives after its endsAt for a resolution.
 
 
 def group(name, expr="up", rule=None, **keys):
@@ -128,8 +129,8 @@ class WithMocks(Case):
         self.assertEqual(self.main.expressions(), {"up", logs})
 
         self.eu.rejects = True
-        wait_for("the failure", lambda: v.metric("tocsin_datasource_groups_failing", datasource="eu") == 1)
-        self.assertEqual(v.metric("tocsin_datasource_groups_failing"), 1)
+        wait_for("only its group to fail", lambda: v.metric("tocsin_datasource_groups_failing", datasource="eu") == 1
+                 and v.metric("tocsin_datasource_groups_failing") == 1 and "wrong credentials" in v.log())
         shown = v.log() + "".join(v.get(path).text for path in (f"/api/v1/rule?{rule}", "/api/v1/rules", "/flags", "/metrics"))
         self.assertIn("wrong credentials: Basic <secret>", shown)
         for secret in ("eu-password", basic, "eu-header-value", "other-token"):
@@ -207,7 +208,7 @@ class WithMocks(Case):
     def test_alerts_continue_across_reloads_and_restarts(self):
         self.eu.name = "main"  # both have the same series
         v = self.vmalert(self.configure({"name": "eu", "url": self.eu.url}), self.write_groups(group("A")),
-                         "-storageDataPath=state").start()
+                         "-storageDataPath=state", LONG_LIVED).start()
         self.wait_firing({"A": "main"})
         began = self.notifier.alerts["A"]["startsAt"]
 

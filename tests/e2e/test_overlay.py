@@ -57,6 +57,7 @@ class Overlay(OnCall):
         self.assertIn(PAGER, self.sink.wait(1, peer="sms", alive=[am])[0].body["fallbackReason"])
 
     def test_an_unanswered_page_escalates_and_the_flag_repeats_nothing(self):
+        self.overlay["fallbacks"][0]["after"] = "1h"
         self.mount()
         am = self.single(self.main)
         self.fire(am, "answered")

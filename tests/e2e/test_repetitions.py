@@ -9,7 +9,7 @@ import unittest
 from harness import Process, World, alert, am_config, free_port, request, wait_for
 
 DOCS = os.path.join(os.path.dirname(__file__), "../../docs/guides/webhooks.md")
-SETTLED = ["--cluster.peer-timeout=2s"]
+SETTLED = ["--cluster.peer-timeout=1h"]  # the second peer sends only once the first is dead
 
 
 class Repetitions(unittest.TestCase):

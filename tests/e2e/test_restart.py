@@ -10,9 +10,13 @@ from harness import World, alert, am_config, holds, request, rfc3339, wait_for
 GROUP_INTERVAL = 2
 
 
-def start(world, sink, **config):
+def config_of(sink, **config):
     settings = {"group_wait": "200ms", "group_interval": f"{GROUP_INTERVAL}s", **config}
-    return world.alertmanager("am", am_config(sink.url("am"), only_url=True, **settings), cluster=False).start()
+    return am_config(sink.url("am"), only_url=True, **settings)
+
+
+def start(world, sink, **config):
+    return world.alertmanager("am", config_of(sink, **config), cluster=False).start()
 
 
 class Journal:
@@ -66,10 +70,11 @@ class Restart(unittest.TestCase):
     def test_killed_before_the_first_message(self):
         with World() as world:
             sink = world.sink()
-            am = start(world, sink, group_wait="3s")
+            am = start(world, sink, group_wait="1h")
             alerts = [alert(f"Kept{i}") for i in range(20)]
             am.post_alerts(alerts)
             am.kill()  # before the group's first message is due
+            world.write("am.yml", config_of(sink))
             am.start()
             am.post_alerts(alerts)  # senders repeat what fires
             sink.wait(20, alive=[am])
@@ -80,12 +85,13 @@ class Restart(unittest.TestCase):
     def test_killed_before_the_end_was_told(self):
         with World() as world:
             sink = world.sink()
-            am = start(world, sink)
+            am = start(world, sink, group_interval="1h")
             journal = Journal(am)
             am.post_alerts([alert("Ends")])
             journal.wait()
             am.post_alerts([alert("Ends", ends_in=-0.01)])
             am.kill()
+            world.write("am.yml", config_of(sink))
             am.start()
             am.post_alerts([alert("Ends", ends_in=-0.01)])  # senders repeat an end for minutes
             sink.wait(1, status="resolved", alive=[am])

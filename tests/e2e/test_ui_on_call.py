@@ -27,7 +27,7 @@ class UiOnCall(OnCall):
     def test_a_night_with_three_peers(self):
         hour = time.gmtime().tm_hour
         zone = "Etc/GMT%+d" % ((hour - 2 + 12) % 24 - 12)  # in which it is between 02:00 and 03:00 now
-        a, b, c = peers = self.cluster("abc", self.config(escalate_after="8s"))
+        a, b, c = peers = self.cluster("abc", self.quiet_config())
         on_c, on_a = self.open(c), self.open(a)  # only the tab in front updates at once
         on_a.wait_text("Nothing is firing")
         on_a.evaluate("localStorage.defaultCreator = 'ann'")
@@ -38,8 +38,10 @@ class UiOnCall(OnCall):
         on_c.wait_text("Acknowledged by ann")
         on_c.wait_text("boss (escalation), withheld by an acknowledgement")
         on_c.wait_text("team, notified")
+        wait_for("all peers to have both", lambda: all(self.acknowledged(am) and am.knows_a_notification() for am in peers))
+        self.reload(self.config(escalate_after="8s"), *peers)
         a.kill()
-        since = time.time() + 1  # for a notification that was under way
+        since = time.time()
         holds("no repeat and no escalation", lambda: all(m.at < since for m in self.sink.messages), 10,
               seen=lambda: self.sink.messages)
         self.assertEqual(self.sink.find(peer="boss"), [])

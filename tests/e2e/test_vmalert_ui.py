@@ -40,7 +40,8 @@ class Ui(PageTest):
         storage.wait_series("up", 2)
         cls.notifier = f"127.0.0.1:{free_port()}"  # nobody is there
         cls.vmalert = cls.world.vmalert("vmalert", RULES, storage.address, [cls.notifier], prefix="/ops",
-                                        flags=[f"-remoteWrite.url=http://{storage.address}", "-rule.evalDelay=0s"]).start()
+                                        flags=[f"-remoteWrite.url=http://{storage.address}", "-rule.evalDelay=0s",
+                                               "-datasource.queryStep=1h"]).start()  # how long the samples stay visible
         cls.alert = wait_for("an evaluation", lambda: cls.vmalert.get("/api/v1/alerts").json()["data"]["alerts"])[0]
         wait_for("a rule to fail", lambda: '"health":"err"' in cls.vmalert.get("/api/v1/rules").text)
         wait_for("the notifier to fail", lambda: '"lastError":""' not in cls.vmalert.get("/api/v1/notifiers").text)

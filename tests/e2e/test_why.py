@@ -3,6 +3,7 @@
 
 import json
 import subprocess
+import threading
 import unittest
 
 from harness import World, alert, request, wait_for
@@ -42,13 +43,19 @@ class Why(unittest.TestCase):
             d for d in self.decisions(am, *args) if d["decision"] == kind], alive=[am])[-1]
 
     def test_each_member_says_its_part(self):
+        may_respond = threading.Event()
+        self.addCleanup(may_respond.set)
+        self.sink = self.world.sink(on_message=lambda _: may_respond.wait())
         a = self.start("a", flags=FLAGS)
         b = self.start("b", flags=FLAGS, peers=[a])
         for am in (a, b):
             wait_for("the cluster to settle", lambda am=am: am.is_settled(2), alive=[a, b])
-        for am in (b, a):  # b must flush before the log entry of a arrives
-            am.post_alerts([alert("Disk", instance="1"), alert("Disk", instance="2")])
+        firing = [alert("Disk", instance="1"), alert("Disk", instance="2")]
+        a.post_alerts(firing)
         self.sink.wait(1, alive=[a, b])
+        b.post_alerts(firing)
+        wait_for("b to flush before a has a log entry", lambda: b.metric("tocsin_claims_waited_for_total"), alive=[a, b])
+        may_respond.set()
         told = self.wait_for_decision(a, "told", "Disk", "instance=1")
         self.assertEqual((told["reason"], told["member"], told["firing"], told["attempts"]),
                          ("first notification", "a", 2, 1))
@@ -59,12 +66,13 @@ class Why(unittest.TestCase):
 
     def test_a_repetition_is_suspected(self):
         """Two that do not know each other tell the same, and meet."""
-        a, b = (self.start(name, flags=FLAGS) for name in "ab")
+        flags = [FLAGS[0], "--cluster.peer-timeout=1h"]  # only a repetition within the peers' waits is suspected
+        a, b = (self.start(name, flags=flags) for name in "ab")
         a.post_alerts([alert("Disk")])
         self.sink.wait(1, peer="a", alive=[a, b])
         b.post_alerts([alert("Disk")])
         self.sink.wait(1, peer="b", alive=[a, b])
-        self.start("c", flags=FLAGS, peers=[a, b])
+        self.start("c", flags=flags, peers=[a, b])
         name = "tocsin_notifications_suspected_duplicates_total"
         wait_for("the first one to suspect it", lambda: a.metric(name) == 1, alive=[a, b])
         self.assertEqual(b.metric(name), 0)
