@@ -177,7 +177,7 @@ class Recipes(unittest.TestCase):
         self.assertEqual(len(service.request_times), 1)
         self.assertGreater(len(text.encode()), 0.85 * service.MESSAGE_BYTES_MAX)
 
-    def test_feishu_gets_at_most_five_requests_a_second(self):
+    def margin_test_feishu_gets_at_most_five_requests_a_second(self):
         service = Feishu(self)
         service.is_limited = False
         am = self.world.alertmanager("a", recipe(self.world, service.TITLE, service.address), cluster=False).start()

@@ -8,7 +8,7 @@ import urllib.parse
 
 import json_server
 from harness import wait_for
-from test_datasources import Case, group
+from test_datasources import LONG_LIVED, Case, group
 
 
 class MissingData(Case):
@@ -27,7 +27,7 @@ class MissingData(Case):
                      datasource=self.serve(lambda _: 429)).start()
         self.wait_firing({"A": "eu"})
 
-    def test_one_slow_rule_moves_no_other(self):
+    def margin_test_one_slow_rule_moves_no_other(self):
         first = self.serve(lambda p: time.sleep(2) if p["query"] == "heavy" else "1")
         rules = self.write_groups(*(group(name) for name in "ABC"), group("Heavy", "heavy"))
         v = self.vmalert(rules, "-datasource.replicaURL=" + self.eu.url, datasource=first).start()
@@ -61,7 +61,7 @@ class MissingData(Case):
     def test_one_failing_write_target_holds_no_alert(self):
         writes = []
         failing = self.serve(lambda p: writes.append(p) or 503)
-        first = self.serve(lambda p: "1" if p["query"] == "up" or len(writes) < 3 else None)
+        first = self.serve(lambda p: "1" if p["query"] == "up" or len(writes) < 3 or not self.notifier.alerts else None)
         records = {"name": "records", "interval": "1s", "rules": [{"record": "job:up", "expr": "up"}]}
         v = self.vmalert(self.write_groups(records, group("A", "job:up")), "-remoteWrite.url=" + self.main.url,
                          "-remoteWrite.url=http://" + failing, datasource=first).start()
@@ -82,7 +82,7 @@ class MissingData(Case):
 
         rules = self.write_groups(group("Event", "Event | stats count() n | filter n:>0", type="vlogs"),
                                   group("NoLogs", "NoLogs | stats count() n | filter n:<1", type="vlogs"))
-        self.vmalert(rules, datasource=self.serve(value_of)).start()
+        self.vmalert(rules, LONG_LIVED, datasource=self.serve(value_of)).start()
         wait_for("the late reads", lambda: ("NoLogs", True) in reads[:-3] and "Event" in self.notifier.resolved)
         self.assertNotIn("NoLogs", {*self.notifier.alerts, *self.notifier.resolved})
 

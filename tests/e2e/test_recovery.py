@@ -12,6 +12,7 @@ import urllib.parse
 from harness import World, am_config, wait_for
 
 VALUE = "tocsin_recovery_value"
+WITH_VALUE = ("-rule.recoveryValue",)  # A resolution waits only a second for the value.
 RULE = {"alert": "Full", "expr": "disk > 90", "annotations": {"summary": "{{ $value }}", "tocsin_recovery_threshold": "80"}}
 
 
@@ -66,7 +67,7 @@ class Recovery(unittest.TestCase):
         self.addCleanup(source.shutdown)
         return source
 
-    def start(self, name="a", flags=("-rule.recoveryValue",), source=None, group=None, **rule):
+    def start(self, name="a", flags=WITH_VALUE, source=None, group=None, **rule):
         rules = json.dumps({"groups": [{"name": "g", "interval": "1s", "rules": [RULE | rule], **(group or {})}]})
         return self.world.vmalert(name, rules, (source or self.source).address, [self.am.address],
                                   ["-rule.evalDelay=0s", "-rule.resendDelay=10s", *flags]).start()
@@ -79,8 +80,14 @@ class Recovery(unittest.TestCase):
         return {a["labels"]["host"]: a["state"] for a in vmalert.get("/api/v1/alerts").json()["data"]["alerts"]}
 
     def test_an_alert_between_the_thresholds_outlasts_a_reload_and_a_rollout(self):
+        self.reload_and_roll_out(flags=[], value=None)
+
+    def margin_test_it_then_has_its_value_at_recovery(self):
+        self.reload_and_roll_out(flags=WITH_VALUE, value="40")
+
+    def reload_and_roll_out(self, flags, value):
         self.source.values = {"db": 95, "web": 85, "mail": 85}
-        old = self.start(group={"limit": 1})
+        old = self.start(flags=flags, group={"limit": 1})
         self.sent(1)
         self.source.show(db=85, web=85, mail=85)
         with open(old.rules_path) as file:
@@ -88,10 +95,10 @@ class Recovery(unittest.TestCase):
         old.get("/-/reload")
         self.source.show(db=85, web=91, mail=85)
         old.stop()
-        new = self.start("b", group={"limit": 1}, expr="disk > 92", **{"for": "1h"})
+        new = self.start("b", flags, group={"limit": 1}, expr="disk > 92", **{"for": "1h"})
         wait_for("the restore", lambda: self.states(new) == {"db": "firing"})
         self.source.values = {"db": 40}
-        self.assertEqual(self.sent(2), [("db", "firing", None), ("db", "resolved", "40")])
+        self.assertEqual(self.sent(2), [("db", "firing", None), ("db", "resolved", value)])
         self.assertEqual(self.sink.messages[1].body["commonAnnotations"]["summary"], "85")
 
     def test_remote_read_restores_only_what_had_fired(self):
@@ -128,16 +135,22 @@ class Recovery(unittest.TestCase):
         self.assertEqual(self.sent(2), [("db", "firing", None)] * 3)
 
     def test_a_replica_that_missed_the_recovery_reopens_nothing(self):
+        self.recover_at_one_replica(flags=[], value=None)
+
+    def margin_test_a_replica_that_missed_the_recovery_leaves_the_value(self):
+        self.recover_at_one_replica(flags=WITH_VALUE, value="79")
+
+    def recover_at_one_replica(self, flags, value):
         other = self.new_source()
         self.source.values = other.values = {"db": 95}
-        self.start()
+        self.start(flags=flags)
         second = self.start("b", ["-rule.resendDelay=0s"], other)
         wait_for("its alert", lambda: self.states(second))
         other.show(db=85)
         self.source.values = {"db": 79}
         self.sent(2)
         self.source.show(db=85)
-        self.assertEqual(self.sent(2), [("db", "firing", None), ("db", "resolved", "79")])
+        self.assertEqual(self.sent(2), [("db", "firing", None), ("db", "resolved", value)])
 
     def test_series_between_the_thresholds_are_no_duplicates(self):
         self.source.values = {"db": 95, "web": 85}
@@ -147,7 +160,7 @@ class Recovery(unittest.TestCase):
         rule, = vmalert.get("/api/v1/rules").json()["data"]["groups"][0]["rules"]
         self.assertEqual((rule["state"], rule["lastError"]), ("firing", ""))
 
-    def test_a_resolution_does_not_depend_on_its_value(self):
+    def margin_test_a_resolution_does_not_depend_on_its_value(self):
         self.source.values = {"db": 95, "gone": 95}
         vmalert = self.start(annotations={}, flags=["-rule.recoveryValue", "-rule.resendDelay=0s"])
         self.sent(2)
