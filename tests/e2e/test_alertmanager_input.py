@@ -9,7 +9,7 @@ import socket
 import time
 import unittest
 
-from harness import Process, World, alert, am_config, request, rfc3339, seed_of_the_run, under_load, wait_for
+from harness import PROBE_FLAG, Process, World, alert, am_config, request, rfc3339, seed_of_the_run, under_load, wait_for
 
 BODY_BYTES = 100 << 20
 GARBAGE_PACKETS = 3000
@@ -270,7 +270,7 @@ class GossipPort(unittest.TestCase):
         with World() as world:
             sink = world.sink()
             settings = {"group_wait": "1s", "group_interval": "2s"}
-            flags = ["--cluster.peer-timeout=2s", "--cluster.settle-timeout=10s"]
+            flags = ["--cluster.peer-timeout=2s", "--cluster.settle-timeout=10s", PROBE_FLAG]
             first = world.alertmanager("am-0", am_config(sink.url("am-0"), **settings), flags=flags).start()
             second = world.alertmanager("am-1", am_config(sink.url("am-1"), **settings), peers=[first],
                                         flags=flags).start()

@@ -6,7 +6,7 @@ import pathlib
 import unittest
 
 import private_network
-from harness import World, alert, holds, request, wait_for
+from harness import STALL_SECONDS, World, alert, holds, request, wait_for
 from mail_server import MailServer, make_certificate
 from private_network import NXDOMAIN, REFUSED, SERVFAIL, NameServer, Nodes, Response, address, service, with_files
 
@@ -18,7 +18,7 @@ groups:
   - {alert: Fires, expr: up > 0}
 """
 QUICK = ["-remoteWrite.flushInterval=100ms", "-rule.evalDelay=0"]
-RESOLV_CONF = "nameserver 127.0.0.1\nsearch cluster.test\noptions timeout:1 attempts:1\n"
+RESOLV_CONF = f"nameserver 127.0.0.1\nsearch cluster.test\noptions timeout:{1 + STALL_SECONDS} attempts:1\n"
 HERE = Response([address("127.0.0.1")])
 STALE, RECOVERED = "using the last good addresses", "DNS lookup succeeded again"
 

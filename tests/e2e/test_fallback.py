@@ -8,7 +8,7 @@ import subprocess
 import time
 import unittest
 
-from harness import holds, request, rfc3339, wait_for
+from harness import STALL_SECONDS, holds, request, rfc3339, wait_for
 from on_call import OnCall, due_times, hosts
 
 
@@ -28,14 +28,15 @@ class Waits(OnCall):
         return [m.body["status"] for m in self.sink.find(peer=peer)]
 
     def test_the_cluster_falls_back_once_although_a_peer_dies_during_the_wait(self):
-        a, b, c = self.cluster("abc", self.with_fallback("5s"))
+        after = 5 + STALL_SECONDS
+        a, b, c = self.cluster("abc", self.with_fallback(f"{after}s"))
         began = time.time()
         self.fire(b, "h1")
         self.sink.wait(1, peer="chat")
         a.kill()
         message = self.sink.wait(1, peer="sms", alive=[b, c])[0]
-        self.assertGreaterEqual(message.at - began, 5)
-        self.assertRegex(message.body["fallbackReason"], r"receiver team .* within 5s; webhook\[0\]: .*400")
+        self.assertGreaterEqual(message.at - began, after)
+        self.assertRegex(message.body["fallbackReason"], rf"receiver team .* within {after}s; webhook\[0\]: .*400")
         self.assertNotIn("fallbackReason", self.sink.find(peer="chat")[0].body)
         self.assertEqual([group["receiver"]["name"] for group in b.get("/api/v2/alerts/groups").json()], ["team"])
         self.resolve(c, "h1")
@@ -95,7 +96,7 @@ class Waits(OnCall):
         self.assertEqual(self.statuses("chat"), ["firing", "resolved"])
 
     def test_an_alert_that_resolved_falls_back_after_a_kill(self):
-        am = self.single(self.with_fallback("4s"))
+        am = self.single(self.with_fallback(f"{4 + STALL_SECONDS}s"))
         self.fire(am, "h1")
         self.sink.wait(1, peer="chat")
         self.resolve(am, "h1")
@@ -129,14 +130,14 @@ class Waits(OnCall):
         wait_for("no wait", lambda: "Waiting to escalate" not in why())
 
     def test_the_person_on_call_is_reminded_once_before_the_wait_begins_again(self):
-        a, *_ = peers = self.cluster("abc", self.config(repeat="1h", escalate_after="5s"))
+        a, *_ = peers = self.cluster("abc", self.config(repeat="1h", escalate_after=f"{5 + STALL_SECONDS}s"))
         self.fire(a, "h1")
         self.sink.wait(1, peer="team")
         self.acknowledge(a, "h1", duration="2s")
         escalation = self.sink.wait(1, peer="boss", alive=peers)[0]
         first, reminder = self.sink.find(peer="team")
         self.assertGreaterEqual(reminder.at - first.at, 2)
-        self.assertGreaterEqual(escalation.at - first.at, 2 + 5)
+        self.assertGreaterEqual(escalation.at - first.at, 2 + 5 + STALL_SECONDS)
         self.assertEqual(reminder.body["notification_reason"], "repeat interval elapsed")
 
 

@@ -13,9 +13,9 @@ import unittest
 import yaml
 
 from guide_text import examples, replaced
-from harness import ALERTMANAGER_PACKAGED, Process, World, alert, am_config, free_port, holds, request, wait_for
+from harness import ALERTMANAGER_PACKAGED, STALL_SECONDS, Process, World, alert, am_config, free_port, holds, request, wait_for
 from mail_server import HAVE_OPENSSL, MailServer, make_certificate
-from on_call import FLAGS
+from on_call import FIRST_PEER_SENDS
 from past_series import HOUR, MINUTE, victoria_metrics_with
 
 GUIDES = pathlib.Path(__file__).parents[2] / "docs/guides"
@@ -108,20 +108,22 @@ class Guides(unittest.TestCase):
         self.press_acknowledge(am, re.search(r'href="(\S+)"[^>]*>Acknowledge', mail.message.get_body().get_content())[1])
         self.assertIn("delivered", self.shell(blocks("email.md", "sh")[0], am))
 
-    def serve_ladder(self):
+    def serve_ladder(self, fallback_after):
         self.world.write("telegram-token", "1:token")
         self.world.write("written.yml", blocks("on-call.md", "yaml")[0].replace("/etc/alertmanager", self.world.folder))
         self.shell("amtool check-config --fail-on-warnings written.yml")
         self.sink.body = b'{"ok": true, "result": {"message_id": 1, "chat": {"id": 1}}}'
-        return self.serve("on-call.md", ("https://sms.example.org/", self.sink.url("")), ("after: 5m", "after: 1s"),
-                          ("group_wait: 15m", "group_wait: 6s"), ("group_wait: 45m", "group_wait: 8s"),
+        return self.serve("on-call.md", ("https://sms.example.org/", self.sink.url("")),
+                          ("after: 5m", "after: " + fallback_after),
+                          ("group_wait: 15m", f"group_wait: {6 + STALL_SECONDS}s"),
+                          ("group_wait: 45m", f"group_wait: {8 + 2 * STALL_SECONDS}s"),
                           telegram_api_url=self.sink.url("telegram"))
 
     def chats_paged(self, name):
         return [int(m.body["chat_id"]) for m in list(self.sink.messages) if name in m.body.get("text", "")]
 
     def test_on_call_climbs_the_ladder_unless_acknowledged_and_reminds(self):
-        am = self.serve_ladder()
+        am = self.serve_ladder("1h")
         show_routes, rehearse = blocks("on-call.md", "sh")
         self.assertIn("on-call,team-lead,manager", self.shell(show_routes))
         am.post_alerts([disk_full(severity="page")])
@@ -135,7 +137,7 @@ class Guides(unittest.TestCase):
 
     def test_on_call_acknowledges_from_the_fallback(self):
         self.sink.answers["/hook/telegram/bot1:token/sendMessage"] = 400
-        am = self.serve_ladder()
+        am = self.serve_ladder("1s")
         self.sink.body = b'{"ok": false, "error_code": 400, "description": "Bad Request: chat not found"}'
         am.post_alerts([disk_full(severity="page")])
         self.press_acknowledge(am, self.sink.wait(1, peer="on-call")[0].body["ackURL"])
@@ -268,7 +270,7 @@ class Guides(unittest.TestCase):
     @unittest.skipUnless(os.path.exists(ALERTMANAGER_PACKAGED), "prometheus-alertmanager is not installed")
     def test_a_mixed_cluster_and_the_rollback(self):
         def peer(name, *flags, **options):
-            return self.world.alertmanager(name, am_config(self.sink.url(name)), flags=[*FLAGS, *flags], **options)
+            return self.world.alertmanager(name, am_config(self.sink.url(name)), flags=[*FIRST_PEER_SENDS, *flags], **options)
 
         def join(am):
             am.start()

@@ -11,8 +11,8 @@ import time
 import unittest
 
 from hanging_disk import HangingDisk
-from harness import alert, request, rfc3339, wait_for
-from on_call import FLAGS, OnCall
+from harness import STALL_SECONDS, alert, request, rfc3339, wait_for
+from on_call import FIRST_PEER_SENDS, FLAGS, OnCall
 
 SQL = "x'); DROP TABLE events; -- <b>\"é"
 
@@ -26,15 +26,12 @@ def incompressible(seed):
 
 
 class History(OnCall):
-    def quiet_config(self, **more):
-        return self.config(repeat="4h", escalate_after="1h", **more)
-
     def expect_kinds(self, peers, expected, **query):
         wait_for(f"the history to have {expected}",
                  lambda: all(kinds(self.events(am, **query)) == expected for am in peers), alive=peers)
 
     def test_every_peer_has_each_event_once_also_after_restarts_and_on_a_new_volume(self):
-        peers = a, b, c = self.cluster("abc", self.quiet_config())
+        peers = a, b, c = self.cluster("abc", self.quiet_config(), FIRST_PEER_SENDS)
         for am in peers:  # as vmalert does
             self.fire(am, "h1")
         self.expect_kinds(peers, ["firing", "delivered"])
@@ -174,7 +171,7 @@ class History(OnCall):
         self.fire(am, "h1", "h2", SQL)
         self.expect_kinds([am], ["firing"] * 3 + ["delivered"])
         between = time.time()
-        am.post_alerts([alert("Short", ends_in=1.5, host="h9")])
+        am.post_alerts([alert("Short", ends_in=1.5 + STALL_SECONDS, host="h9")])
         self.expect_kinds([am], ["firing", "delivered", "resolved", "delivered"], **{"from": between})
         self.assertEqual(self.events(am, kind="resolved")[0]["outcome"], "expired")
         one = self.events(am, filter=["host=~h[1]", "alertname=Down"])

@@ -6,7 +6,7 @@ import signal
 import threading
 import unittest
 
-from harness import World, alert, am_config, holds, wait_for
+from harness import STALL_SECONDS, World, alert, am_config, holds, wait_for
 from night import silence
 
 
@@ -20,7 +20,7 @@ class InterruptedRequests(unittest.TestCase):
     def start(self, name, peers=(), **options):
         config = am_config(self.sink.url("team"), group_by="", group_wait="0s", group_interval="1s",
                            more="    send_resolved_when_muted: true\n")
-        flags = ["--cluster.peer-timeout=3s", "--cluster.settle-timeout=1s"]
+        flags = [f"--cluster.peer-timeout={3 + STALL_SECONDS}s", "--cluster.settle-timeout=1s"]
         return self.world.alertmanager(name, config, peers, flags=flags, **options).start()
 
     def post_and_delay_its_request(self, am, posted):

@@ -11,7 +11,7 @@ import subprocess
 import time
 import unittest
 
-from harness import PACKAGED, Process, World, am_config, exit_on_sigterm, free_port, holds, request, wait_for
+from harness import PACKAGED, STALL_SECONDS, Process, World, am_config, exit_on_sigterm, free_port, holds, request, wait_for
 from kubernetes_api import Api, notifiers, pod
 from mail_server import make_certificate, openssl
 
@@ -224,14 +224,15 @@ scrape_configs:
                 ours=False).start()
         ams = [self.member(api, sink, f"am-{i}", ready=True) for i in range(3)]
         storage.wait_series("up == 1", 1)
-        rules = """
+        interval = 2 + STALL_SECONDS // 2
+        rules = f"""
 groups:
 - name: pods
-  interval: 2s
+  interval: {interval}s
   rules:
-  - {record: pods:seen, expr: 'count(last_over_time(up[1m]))'}
-  - {alert: Down, expr: 'max_over_time(up[8s]) == 0'}"""
-        flags = [SELECTOR, "-rule.evalDelay=4s", f"-remoteWrite.url=http://{storage.address}"]
+  - {{record: pods:seen, expr: 'count(last_over_time(up[1m]))'}}
+  - {{alert: Down, expr: 'max_over_time(up[{4 * interval}s]) == 0'}}"""
+        flags = [SELECTOR, f"-rule.evalDelay={2 * interval}s", f"-remoteWrite.url=http://{storage.address}"]
         vmalerts = [api.admit(world.vmalert(f"vmalert-{i}", rules, storage.address, [], flags=flags)).start() for i in range(2)]
         wait_for("the cluster", lambda: all(am.is_settled(3) for am in ams), alive=ams)
         watched.stop()
@@ -246,7 +247,7 @@ groups:
         (series,) = map(json.loads, exported.splitlines())
         times = series["timestamps"]
         self.assertGreater(len(times), 4)
-        self.assertEqual({b - a for a, b in zip(times, times[1:])}, {2000})
+        self.assertEqual({b - a for a, b in zip(times, times[1:])}, {1000 * interval})
         self.assertTrue(all(v.metric("vmalert_remotewrite_sent_rows_total") for v in vmalerts))
         for process in vmalerts + ams:
             process.stop()

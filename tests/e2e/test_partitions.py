@@ -13,7 +13,7 @@ import time
 from pathlib import Path
 
 import private_network
-from harness import alert, holds, rfc3339, wait_for
+from harness import EXPIRY_SECONDS, STALL_SECONDS, alert, holds, rfc3339, wait_for
 from night import silence
 from on_call import FLAGS, OnCall, hosts
 from private_network import ip
@@ -62,7 +62,7 @@ class Peers(OnCall):
 
     def returns_while_held(self, **changes):
         a, _ = peers = self.cluster("ab")
-        report = alert("Down", 6, starts_in=-30, host="x")
+        report = alert("Down", 6 + STALL_SECONDS, starts_in=-30, host="x")
         with partition(peers):
             a.post_alerts([report])
             self.sink.wait(1)
@@ -80,19 +80,19 @@ class Peers(OnCall):
 
     def test_a_group_of_held_alerts_delays_no_new_alert(self):
         config = json.loads(self.config())
-        config["route"]["group_interval"] = "12s"
+        config["route"]["group_interval"] = f"{12 + STALL_SECONDS}s"
         a, _ = peers = self.cluster("ab", json.dumps(config))
         with partition(peers):
-            a.post_alerts([alert("Down", 6, host="x")])
-            flushed_at = self.sink.wait(1)[0].at + 12
+            a.post_alerts([alert("Down", 6 + STALL_SECONDS, host="x")])
+            flushed_at = self.sink.wait(1)[0].at + 12 + STALL_SECONDS
             wait_for("the second flush", lambda: time.time() > flushed_at + 1)
-            a.post_alerts([alert("Down", 7, starts_in=0, host="y")])
+            a.post_alerts([alert("Down", 7 + STALL_SECONDS, starts_in=0, host="y")])
             self.assertEqual(hosts(self.sink.wait(2)[1]).get("y"), "firing")
 
     def test_a_silence_that_begins_during_the_hold_leaves_no_incident_open(self):
         a, _ = peers = self.cluster("ab")
         with partition(peers):
-            a.post_alerts([alert("Down", 6, starts_in=-30, host="x")])
+            a.post_alerts([alert("Down", 6 + STALL_SECONDS, starts_in=-30, host="x")])
             self.sink.wait(1)
             wait_for("the expiry", lambda: not a.alerts())
             holds("no resolved notification", lambda: self.statuses() == ["firing"], 5, seen=self.statuses)
@@ -102,13 +102,13 @@ class Peers(OnCall):
 
     def test_an_expiry_after_the_hold_is_corrected_when_the_partition_ends(self):
         a, b = peers = self.cluster("ab")
-        report = alert("Down", 5, host="x")
+        report = alert("Down", 5 + STALL_SECONDS, host="x")
         b.post_alerts([report])
         self.sink.wait(1)
         with partition(peers):
-            a.post_alerts([{**report, "endsAt": rfc3339(5)}])
+            a.post_alerts([{**report, "endsAt": rfc3339(5 + STALL_SECONDS)}])
             b.post_alerts([{**report, "endsAt": rfc3339(3600)}])
-            self.sink.wait(1, seconds=60, status="resolved")
+            self.sink.wait(1, seconds=EXPIRY_SECONDS, status="resolved")
         wait_for("the correction", lambda: self.statuses()[-1] == "firing" and a.alerts(), 60)
 
     def test_a_named_peer_that_has_not_responded_since_the_start_is_unreachable(self):
@@ -116,7 +116,7 @@ class Peers(OnCall):
         b = self.world.alertmanager("b", self.config(), flags=[*FLAGS, "--cluster.tcp-timeout=10m",
                                                                f"--cluster.peer=127.0.0.1:{silent.getsockname()[1]}"]).start()
         self.settle([b])
-        b.post_alerts([alert("Other", 4, host="y")])
+        b.post_alerts([alert("Other", 4 + STALL_SECONDS, host="y")])
         self.sink.wait(1, name="Other")
         wait_for("the expiry", lambda: not b.alerts())
         holds("no resolved notification", lambda: not self.sink.find(name="Other", status="resolved"), 3)
@@ -126,20 +126,20 @@ class Peers(OnCall):
         b = self.world.alertmanager("b", self.config(), flags=[*FLAGS, "--cluster.tcp-timeout=1s",
                                                                f"--cluster.peer=127.0.0.1:{silent.getsockname()[1]}"]).start()
         self.settle([b])
-        b.post_alerts([alert("Down", 5, host="x")])
+        b.post_alerts([alert("Down", 5 + STALL_SECONDS, host="x")])
         self.sink.wait(1)
         b.stop()
         b.start()
-        self.sink.wait(1, seconds=60, status="resolved")
+        self.sink.wait(1, seconds=EXPIRY_SECONDS, status="resolved")
 
     def test_a_peer_that_was_lost_before_the_post_holds_no_copy_for_long(self):
         a, b, c = self.cluster("abc")
         with partition([c]):
             wait_for("c to be declared dead", lambda: len(a.peer_names()) == 2, 90)
-            b.post_alerts([alert("Down", 5, host="x")])
+            b.post_alerts([alert("Down", 5 + STALL_SECONDS, host="x")])
             self.sink.wait(1)
             b.stop()
-            self.sink.wait(1, seconds=90, status="resolved")
+            self.sink.wait(1, seconds=30 + EXPIRY_SECONDS, status="resolved")
 
     def test_an_owed_page_outlives_every_disk(self):
         peers = self.cluster("ab")

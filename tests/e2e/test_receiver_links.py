@@ -4,10 +4,11 @@
 import json
 import unittest
 
-from harness import request, wait_for
+from harness import STALL_SECONDS, request, wait_for
 from on_call import OnCall
 
 ODD = "ops/sms (a+b) & 100% [é]#?"
+AFTER = f"{1 + STALL_SECONDS}s"  # a receiver that works must respond within it
 
 
 class ReceiverLinks(OnCall):
@@ -18,9 +19,9 @@ class ReceiverLinks(OnCall):
         return json.dumps({
             "route": {"receiver": pager, "group_by": [group_by], "group_wait": "0s", "group_interval": "1s", "routes": [
                 {"continue": True}, {"receiver": "lead", "escalation": True, "group_wait": "2s"}]},
-            "receivers": [slack(pager, pager, fallback={"receiver": "second", "after": "1s"}),
-                          slack("second", "second", fallback={"receiver": ODD, "after": "1s"}), slack(ODD, "third"),
-                          slack("lead", "lead", fallback={"receiver": "deputy", "after": "1s"}), slack("deputy", "deputy")]})
+            "receivers": [slack(pager, pager, fallback={"receiver": "second", "after": AFTER}),
+                          slack("second", "second", fallback={"receiver": ODD, "after": AFTER}), slack(ODD, "third"),
+                          slack("lead", "lead", fallback={"receiver": "deputy", "after": AFTER}), slack("deputy", "deputy")]})
 
     def expect(self, am, path, hosts):
         message = wait_for(f"a message to {path}", lambda: self.sink.tried("/hook/" + path), alive=[am])[0]

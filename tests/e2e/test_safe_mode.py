@@ -8,7 +8,7 @@ import time
 import unittest
 
 import test_vmalert_state
-from harness import World, alert, holds, rfc3339, wait_for
+from harness import EXPIRY_SECONDS, STALL_SECONDS, World, alert, holds, rfc3339, wait_for
 from on_call import FLAGS, OnCall, hosts
 
 
@@ -98,24 +98,24 @@ class Alertmanager(OnCall):
     def test_a_single_server_notifies_an_expiry(self):
         am = self.world.alertmanager("a", self.config(), flags=FLAGS).start()
         crash(am, 3)
-        self.settle([am])[0].post_alerts([alert("Down", 2, host="a")])
-        self.sink.wait(1, status="resolved")
+        self.settle([am])[0].post_alerts([alert("Down", 2 + STALL_SECONDS, host="a")])
+        self.sink.wait(1, seconds=EXPIRY_SECONDS, status="resolved")
 
     def test_an_alert_that_expired_between_two_crashes_closes_its_incident(self):
         am = self.single()
         for count, (age, mode) in enumerate(((0, 1), (200 * 86400, 0)), 1):
-            am.post_alerts([alert("Down", 3, host=str(age))])
-            expiry = time.time() + 3
+            am.post_alerts([alert("Down", 3 + STALL_SECONDS, host=str(age))])
+            expiry = time.time() + 3 + STALL_SECONDS
             self.sink.wait(count, status="firing")
             am.stop()
             wait_for("the expiry", lambda at=expiry: time.time() > at)
             pathlib.Path(am.data, "crashes").write_text(f"{int(time.time()) - age}\n" * 3)
             self.assertEqual(am.start().metric("tocsin_safe_mode"), mode)
-            self.sink.wait(count, status="resolved")
+            self.sink.wait(count, seconds=EXPIRY_SECONDS, status="resolved")
 
     def test_an_alert_whose_stored_end_has_passed_waits_for_its_sender(self):
         am = self.single()
-        report, expiry = alert("Down", 3, host="a"), time.time() + 3
+        report, expiry = alert("Down", 3 + STALL_SECONDS, host="a"), time.time() + 3 + STALL_SECONDS
         am.post_alerts([report])
         self.sink.wait(1)
         am.stop()
@@ -130,7 +130,7 @@ class Alertmanager(OnCall):
         a, b = self.cluster("ab", super().config(repeat="1h", escalate_after="1h", **{"global": {"resolve_timeout": "3s"}}))
         crash(a, 3)
         self.settle([a, b])
-        a.post_alerts([alert("Down", 2, host="a")])
+        a.post_alerts([alert("Down", 2 + STALL_SECONDS, host="a")])
         self.sink.wait(1)
         wait_for("the expiry", lambda: not a.alerts())
         holds("no resolved notification", lambda: not self.sink.find(status="resolved"), 2)
@@ -138,14 +138,14 @@ class Alertmanager(OnCall):
         self.assertEqual(a.start().metric("tocsin_safe_mode"), 1)
         a.stop()
         a.start()
-        self.sink.wait(1, status="resolved")
+        self.sink.wait(1, seconds=EXPIRY_SECONDS, status="resolved")
 
     def test_peers_in_safe_mode_notify_an_expiry_after_the_hold(self):
         peers = self.cluster("ab")
         for am in peers:
             crash(am, 3)
-        self.settle(peers)[0].post_alerts([alert("Down", 2, host="a")])
-        self.sink.wait(1, status="resolved")
+        self.settle(peers)[0].post_alerts([alert("Down", 2 + STALL_SECONDS, host="a")])
+        self.sink.wait(1, seconds=EXPIRY_SECONDS, status="resolved")
 
     def test_a_peer_takes_no_alerts_and_notifies_no_expiry(self):
         a, b = self.cluster("ab")
@@ -153,7 +153,7 @@ class Alertmanager(OnCall):
         self.settle([a, b])
         self.fire(b, "elsewhere", name="Other")
         self.sink.wait(1, name="Other")
-        a.post_alerts([alert("Down", 2, host="a")])
+        a.post_alerts([alert("Down", 2 + STALL_SECONDS, host="a")])
         self.sink.wait(1, name="Down")
         wait_for("the expiry", lambda: not a.alerts())
         holds("no resolved notification", lambda: not self.sink.find(status="resolved"), 3)

@@ -11,11 +11,11 @@ import socket
 import unittest
 from datetime import datetime, timedelta
 
-from harness import ALERTMANAGER_PACKAGED, Process, World, alert, am_config, free_port, request, rfc3339, wait_for
+from harness import ALERTMANAGER_PACKAGED, STALL_SECONDS, Process, World, alert, am_config, free_port, request, rfc3339, wait_for
 from json_server import serve
 from test_guides import blocks
 
-FAST = "--shadow.poll-interval=100ms"
+FAST = f"--shadow.poll-interval={100 + 250 * STALL_SECONDS}ms"  # A poll that is a few intervals late leaves a gap.
 INHIBITION = "inhibit_rules: [{source_matchers: [alertname=Down], target_matchers: [alertname=Slow]}]\n"
 BROKEN = '{{ template "missing" . }}'
 

@@ -6,10 +6,11 @@ import threading
 import unittest
 
 import mock_http
-from harness import World, wait_for
+from harness import STALL_SECONDS, World, wait_for
 from test_vmalert_input import Datasource
 
 CONNECTIONS = 4
+TIMEOUT = f"{1 + STALL_SECONDS}s"
 RULES = "groups:\n- name: g\n  interval: 1s\n  concurrency: 4\n  rules:\n" + "".join(
     f"  - {{record: r{i}, expr: fine}}\n" for i in range(CONNECTIONS))
 
@@ -54,8 +55,8 @@ class RemoteWrite(unittest.TestCase):
         datasource.answers["fine"] = [{"host": "a"}]
         v = world.vmalert("v", RULES, datasource.address, ["127.0.0.1:1"], flags=[
             f"-remoteWrite.url={storage.url}", f"-remoteWrite.concurrency={CONNECTIONS}",
-            "-remoteWrite.maxBatchSize=1", "-remoteWrite.flushInterval=100ms", "-remoteWrite.sendTimeout=1s",
-            "-remoteWrite.retryMaxTime=1s", "-remoteWrite.retryMinInterval=100ms"]).start()
+            "-remoteWrite.maxBatchSize=1", "-remoteWrite.flushInterval=100ms", f"-remoteWrite.sendTimeout={TIMEOUT}",
+            f"-remoteWrite.retryMaxTime={TIMEOUT}", "-remoteWrite.retryMinInterval=100ms"]).start()
 
         def sent():
             return v.metric("vmalert_remotewrite_sent_rows_sum")

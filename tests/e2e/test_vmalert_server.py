@@ -14,7 +14,7 @@ import threading
 import unittest
 
 import mock_http
-from harness import Process, World, free_port, request, wait_for
+from harness import STALL_SECONDS, Process, World, free_port, request, wait_for
 
 RULES = """\
 groups:
@@ -153,10 +153,10 @@ class Connections(Case):
                 v.stop()
 
     def test_delayed_shutdown(self):
-        v = self.vmalert(flags=["-http.shutdownDelay=3s"]).start()
+        v = self.vmalert(flags=[f"-http.shutdownDelay={3 + STALL_SECONDS}s"]).start()
         v.terminate()
         reply = wait_for("the delay", lambda: (lambda r: r if r.status == 503 else None)(v.get("/health")))
-        self.assertRegex(reply.text, r"^The server is in delayed shutdown mode, which will end in \d\.\d{3}s\n$")
+        self.assertRegex(reply.text, r"^The server is in delayed shutdown mode, which will end in 1?\d\.\d{3}s\n$")
         v.wait_stopped()
         self.assertIn('before shutdown of http server "' + v.address, v.log())
 

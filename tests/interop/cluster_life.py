@@ -9,20 +9,21 @@ import os
 import secrets
 import time
 
-from harness import ALERTMANAGER_PACKAGED, alert, am_config, holds, request, rfc3339, under_load, wait_for
+from harness import (ALERTMANAGER_PACKAGED, PROBE_FLAG, STALL_SECONDS, alert, am_config, holds, request, rfc3339, under_load,
+                     wait_for)
 
 # Longest times, seconds.
 NEWS_SECONDS = 5  # until a silence or a log entry is everywhere
-DEAD_SECONDS = 15  # until a killed peer is dead everywhere
+DEAD_SECONDS = 15 + 4 * STALL_SECONDS  # until a killed peer is dead everywhere
 LEFT_SECONDS = 2  # until one that says goodbye is gone everywhere
 BACK_SECONDS = 10  # until one that starts again is a member everywhere
-SUSPICION_SECONDS = 8  # after a restart: a suspicion that nobody refuted would have become a death
+SUSPICION_SECONDS = 8 + 2 * STALL_SECONDS  # after a restart: a suspicion that nobody refuted would have become a death
 TOGETHER_SECONDS = 60
 
 SMALL, LARGE = 10, 20000  # characters of a silence's comment: one that fits a packet, one that takes a stream
 FEW, MANY = 1, 150  # alerts of a group: an entry holds about ten bytes for each, above 700 it takes a stream
 
-FLAGS = ["--cluster.settle-timeout=10s", "--cluster.peer-timeout=1s",
+FLAGS = ["--cluster.settle-timeout=10s", "--cluster.peer-timeout=1s", PROBE_FLAG,
          "--data.maintenance-interval=1s"]  # a snapshot every second, to look into
 
 

@@ -9,7 +9,7 @@ import signal
 import unittest
 
 from cluster_life import Life
-from harness import Process, World, am_config, holds, wait_for
+from harness import PROBE_FLAG, Process, World, am_config, holds, wait_for
 from tls_files import HAVE_OPENSSL, make_ca, make_tls_config
 
 RELOADED = "Completed loading of configuration file"
@@ -17,7 +17,7 @@ RELOADED = "Completed loading of configuration file"
 
 def start(world, name, peers=(), packaged=False, flags=()):
     return world.alertmanager(name, am_config("http://127.0.0.1:9/"), peers=peers, packaged=packaged,
-                              flags=["--cluster.settle-timeout=10s", *flags]).start()
+                              flags=["--cluster.settle-timeout=10s", PROBE_FLAG, *flags]).start()
 
 
 def wait_members(peers, count, seconds):
