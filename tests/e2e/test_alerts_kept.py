@@ -205,7 +205,7 @@ class AlertsKept(unittest.TestCase):
 
 class OldAlert(OnCall):
     def test_a_short_one_that_is_the_first_of_its_group_after_a_restart_is_notified(self):
-        am = self.single(self.config("1h", "1h").replace('"1s"', '"1h"').replace('"0s"', f'"{2 + STALL_SECONDS}s"'))
+        am = self.single(self.config("1h", "1h").replace('"1s"', '"1h"').replace('"0s"', '"2s"'))
         self.fire(am, "a")
         self.sink.wait(1)
         am.stop()

@@ -4,7 +4,7 @@
 import threading
 import unittest
 
-from harness import STALL_SECONDS, World, alert, wait_for
+from harness import World, alert, wait_for
 from json_server import serve
 
 CONFIG = """\
@@ -50,7 +50,8 @@ class LostResponse(unittest.TestCase):
         self.expect_one_issue()
 
     def test_on_another_peer(self):
-        flags = [f"--cluster.peer-timeout={1 + STALL_SECONDS}s", "--cluster.gossip-interval=20ms"]
+        flags = ["--cluster.peer-timeout=1s", "--cluster.gossip-interval=20ms",
+                 "--no-cluster.replicate-alerts"]  # so that only a can create the issue
         a = self.world.alertmanager("a", self.config, flags=flags).start()
         b = self.world.alertmanager("b", self.config, flags=flags, peers=[a]).start()
         wait_for("a cluster", lambda: a.is_settled(2) and b.is_settled(2))

@@ -14,7 +14,7 @@ import urllib.parse
 import browser
 import example_site
 import mock_http
-from harness import World, alert, request, rfc3339, wait_for
+from harness import STALL_SECONDS, World, alert, request, rfc3339, wait_for
 from mail_server import MailServer, make_certificate
 from night import silence
 from test_integrations import ANSWERS, dig
@@ -128,13 +128,13 @@ class Messages(unittest.TestCase):
             "wechat": {"api_url": url, "api_secret": "s", "corp_id": "c", "message_type": variant or "text"},
         }.get(kind, {"webhook_url": url})
 
-    def start(self, *alerts, flags=(FLAG,), own=None, templates="", **route):
+    def start(self, *alerts, flags=(FLAG,), own=None, templates="", inhibit_rules=(), **route):
         everyone = {"name": "all"}
         for form in FORMS:
             everyone.setdefault(form.partition("-")[0] + "_configs", []).append(
                 {"send_resolved": True, **self.settings(form), **(own or {}).get(form, {})})
         self.config = json.dumps({
-            "templates": [self.world.write("own.tmpl", templates)],
+            "templates": [self.world.write("own.tmpl", templates)], "inhibit_rules": inhibit_rules,
             "route": {"receiver": "all", "group_wait": "200ms", "group_interval": "1s", **route},
             "receivers": [everyone, {"name": "first", "webhook_configs": [{"url": self.url + "/first"}]},
                           {"name": "pager", "webhook_configs": [{"url": self.url + "/broken"}],
@@ -304,7 +304,8 @@ class Messages(unittest.TestCase):
             self.assertEqual(tuple(map(urllib.parse.unquote, found)), urls, form)
 
     def test_an_alert_that_is_over_says_so(self):
-        self.start(self.payments(), group_wait="4s")
+        rule = {"source_matchers": ["alertname=None"], "target_matchers": ["alertname=PaymentErrors"]}
+        self.start(self.payments(), inhibit_rules=[rule], group_wait=f"{2 + STALL_SECONDS}s")  # without the rule it waits 1 s
         wait_for("the debt", lambda: self.am.alerts())
         self.am.post_alerts([self.payments(ends_in=-1)])
         self.assertNotIn("Firing since", str(self.body("slack", "ended before this message")))
