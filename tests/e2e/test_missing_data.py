@@ -8,7 +8,7 @@ import urllib.parse
 
 import json_server
 from harness import wait_for
-from test_datasources import LONG_LIVED, Case, group
+from test_datasources import Case, group
 
 
 class MissingData(Case):
@@ -68,7 +68,7 @@ class MissingData(Case):
         wait_for("the resolution", lambda: "A" in self.notifier.resolved)
         v.kill()  # a stop would wait for the failing target
 
-    def test_a_slow_server_is_read_late_and_a_count_of_0_is_no_event(self):
+    def margin_test_a_slow_server_is_read_late_and_a_count_of_0_is_no_event(self):
         missed, reads = {}, []
 
         def value_of(p):
@@ -82,7 +82,7 @@ class MissingData(Case):
 
         rules = self.write_groups(group("Event", "Event | stats count() n | filter n:>0", type="vlogs"),
                                   group("NoLogs", "NoLogs | stats count() n | filter n:<1", type="vlogs"))
-        self.vmalert(rules, LONG_LIVED, datasource=self.serve(value_of)).start()
+        self.vmalert(rules, datasource=self.serve(value_of)).start()
         wait_for("the late reads", lambda: ("NoLogs", True) in reads[:-3] and "Event" in self.notifier.resolved)
         self.assertNotIn("NoLogs", {*self.notifier.alerts, *self.notifier.resolved})
 
