@@ -159,7 +159,7 @@ static void log_start(struct am *am)
                      arena_printf(&am->mem,
                                   "(version=" AM_VERSION ", branch=" AM_BRANCH ", revision=%s)",
                                   TOCSIN_COMMIT)),
-             LOG_C("tocsin_version", TOCSIN_VERSION));
+             LOG_C("tocsin", TOCSIN_VERSION));
     log_info(&am->log, "Build context", LOG_C("build_context", AM_BUILD_CONTEXT));
 }
 

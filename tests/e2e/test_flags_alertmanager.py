@@ -95,7 +95,7 @@ class Flags(FlagCase):
         output = self.output("alertmanager", "--version")
         self.assertRegex(output, "^alertmanager, version ")
         own = re.search(r"tocsin version: +([^,]+),", output)[1]
-        self.assertRegex(self.alertmanager().start().log(), f"Starting Alertmanager.* tocsin_version={re.escape(own)}")
+        self.assertRegex(self.alertmanager().start().log(), f"Starting Alertmanager.* tocsin={re.escape(own)}")
 
 
 if __name__ == "__main__":
