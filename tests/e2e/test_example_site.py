@@ -45,7 +45,8 @@ class BadNight(PageTest):
         self.page.go(url if url.startswith("http") else f"http://{self.am.address}/{url}")
         for text in texts:
             self.page.wait_text(text)
-        self.assertEqual(self.page.barriers(), [])
+        if os.path.exists(browser.AXE):
+            self.assertEqual(self.page.barriers(), [])
         if "PICTURES" in os.environ:
             self.page.screenshot(os.path.join(os.environ["PICTURES"], picture + ".png"))
 

@@ -435,7 +435,8 @@ class Messages(unittest.TestCase):
                 page.look((360, 640), colours)
                 if "SCREENSHOTS" in os.environ:
                     page.screenshot(f"{os.environ['SCREENSHOTS']}/{name}-{colours}.png")
-                self.assertEqual(page.barriers(), [])
+                if os.path.exists(browser.AXE):
+                    self.assertEqual(page.barriers(), [])
             for url in page.evaluate("[...document.links].map((a) => a.href)"):
                 target = chromium.open(url)
                 target.wait_text("{}" if url.startswith(self.url + "/") else "Payment", "body")
