@@ -185,6 +185,36 @@ static void a_jump_of_the_clock_keeps_the_remaining_lifetime(void **state)
     check_all(w, false);
 }
 
+static void a_jump_of_the_clock_moves_no_resolution(void **state)
+{
+    struct peers *w = *state;
+    report(w, 0, 0, 240);
+    converge(w);
+    run_until(w, 60);
+    report(w, 0, 0, 60);
+    alerts_believe_expiries(w->at[0].alerts, time_at(w, 60));
+    w->at[0].fake.now += DUR_HOURS(1);
+    alerts_follow_clock(w->at[0].alerts);
+    assert_int_equal(alerts_stats(w->at[0].alerts).clock_jumps, 1);
+    size_t index = 0;
+    assert_int_equal(alerts_next(w->at[0].alerts, &index)->ends_at.t, time_at(w, 60));
+}
+
+static void only_a_start_before_the_resolution_contests_it(void **state)
+{
+    struct peers *w = *state;
+    for (size_t i = 0; i < 2; i++)
+        report(w, i, 0, 240);
+    run_until(w, 60);
+    for (size_t i = 0; i < 2; i++)
+        report(w, i, 0, 60);
+    run_until(w, 70);
+    report(w, 0, 59, 310);
+    report(w, 1, 60, 310);
+    assert_int_equal(alerts_stats(w->at[0].alerts).contested, 1);
+    assert_int_equal(alerts_stats(w->at[1].alerts).contested, 0);
+}
+
 static void neither_waiting_nor_relaying_extends_a_lifetime(void **state)
 {
     struct peers *w = *state;
@@ -329,6 +359,8 @@ int test_alert_replica(void)
         peers_test(a_clock_that_is_ahead_does_not_move_a_resolution),
         peers_test(a_resolution_survives_a_clock_that_is_set_back),
         peers_test(a_jump_of_the_clock_keeps_the_remaining_lifetime),
+        peers_test(a_jump_of_the_clock_moves_no_resolution),
+        peers_test(only_a_start_before_the_resolution_contests_it),
         peers_test(neither_waiting_nor_relaying_extends_a_lifetime),
         cmocka_unit_test(order_and_repetition_do_not_matter_and_peers_converge),
         peers_test(a_cut_or_later_record_is_rejected),

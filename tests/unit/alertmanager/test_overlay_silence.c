@@ -76,6 +76,8 @@ static void an_entry_has_its_current_or_next_occurrence(UNUSED void **state)
          "2032-02-29T00:00", "2032-03-01T00:00"},
         {"time_intervals: [{" BERLIN "weekdays: [saturday]}, {weekdays: [sunday]}]",
          "2027-01-01T00:00", "2027-01-01T23:00", "2027-01-03T23:00"},
+        {"time_intervals: [{weekdays: [saturday]}, {" BERLIN "weekdays: [sunday]}]",
+         "2027-01-01T00:00", "2027-01-01T23:00", "2027-01-03T23:00"},
         // The clocks go forward on 28 March, and back on 31 October.
         {SUNDAY("01:00", "04:00"), "2027-03-27T00:00", "2027-03-28T00:00", "2027-03-28T02:00"},
         {SUNDAY("02:30", "04:00"), "2027-03-28T01:30", "2027-03-28T01:00", "2027-03-28T02:00"},

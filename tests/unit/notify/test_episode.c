@@ -473,6 +473,16 @@ static void a_debt_is_shared_again_only_with_a_new_date(UNUSED void **state)
     assert_true(e.is_shared);
 }
 
+static void the_debt_of_a_later_episode_is_shared_again(UNUSED void **state)
+{
+    struct ledger_episode e = episode_of("OWED_RESOLVED s10 t20");
+    const struct notify_alert a = alert_of("fires s40 t45");
+    episode_mark_shared(&e);
+    episode_observe(&e, &a, &(struct episode_policy){0}, DUR_SECONDS(NOW));
+    assert_int_equal(e.state, EPISODE_OWED);
+    assert_false(e.is_shared);
+}
+
 static void a_crash_in_a_request_may_have_opened_only_what_is_owed(UNUSED void **state)
 {
     struct ledger_episode owed = episode_of("OWED s10 t20"), closed = episode_of("CLOSED s10 t30");
@@ -526,6 +536,7 @@ int test_episode(void)
         cmocka_unit_test(only_a_new_debt_waits_for_its_first_flush),
         cmocka_unit_test(a_debt_remembers_its_fallback_until_it_is_paid),
         cmocka_unit_test(a_debt_is_shared_again_only_with_a_new_date),
+        cmocka_unit_test(the_debt_of_a_later_episode_is_shared_again),
         cmocka_unit_test(a_crash_in_a_request_may_have_opened_only_what_is_owed),
         cmocka_unit_test(a_logged_resolution_does_not_cover_the_next_outage),
         cmocka_unit_test(a_resolution_counts_as_seen_when_a_peer_lists_it_again),

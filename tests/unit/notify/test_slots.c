@@ -3,7 +3,7 @@
 #include "notify/delivery/slots.h"
 
 #include "base/core/alloc.h"
-#include "notify/notify.h"
+#include "notify/delivery/delivery_internal.h"
 #include "tests/support/check.h"
 #include "tests/support/test_budget.h"
 
@@ -106,6 +106,37 @@ static void a_storm_of_many_names_delays_no_later_alert(UNUSED void **state)
     rig_free(r);
 }
 
+static void a_further_slot_takes_no_turn_of_the_newest_flow(UNUSED void **state)
+{
+    struct rig *r = rig_new(NULL);
+    assert_int_equal(ask(r, 0, 0, 2), 2); // so an odd number of first slots is granted
+    for (uint64_t flow = 1; flow <= 500; flow++)
+        ask(r, 0, flow, 1);
+    assert_int_equal(flow_after_release(r, 2), 500);
+    rig_free(r);
+}
+
+static void a_delivery_is_in_the_flow_of_its_most_important_alert(UNUSED void **state)
+{
+    struct label_store store;
+    label_store_init(&store, 1);
+    struct ledger ledger = {0};
+    struct ledger_record record = {.ledger = &ledger};
+    struct notify_group group = {.route_id = S("{}")};
+    const struct delivery_options opt = {.group = &group, .record = &record};
+    struct label names[] = {{S("alertname"), S("Old")}, {S("alertname"), S("New")}};
+    struct notify_alert both[] = {
+        {.labels = labels_get(&store, &names[0], 1), .role = ROLE_FIRING},
+        {.labels = labels_get(&store, &names[1], 1), .role = ROLE_NEW_FIRING}};
+    uint64_t key = delivery_flow_key(&opt, &(struct notify_alerts){.items = both, .total = 2});
+    for (size_t i = 0; i < ARRAY_LEN(both); i++) {
+        const struct notify_alerts one = {.items = &both[i], .total = 1};
+        assert_int_equal(delivery_flow_key(&opt, &one) == key, both[i].role == ROLE_NEW_FIRING);
+        labels_unref((struct labels *)both[i].labels);
+    }
+    label_store_done(&store);
+}
+
 static void the_total_leaves_room_for_first_slots(UNUSED void **state)
 {
     struct rig *r = rig_new(NULL);
@@ -137,6 +168,8 @@ int test_slots(void)
         cmocka_unit_test(a_storm_delays_neither_another_flow_nor_another_integration),
         cmocka_unit_test(busy_flows_take_turns),
         cmocka_unit_test(a_storm_of_many_names_delays_no_later_alert),
+        cmocka_unit_test(a_further_slot_takes_no_turn_of_the_newest_flow),
+        cmocka_unit_test(a_delivery_is_in_the_flow_of_its_most_important_alert),
         cmocka_unit_test(the_total_leaves_room_for_first_slots),
         cmocka_unit_test(without_memory_few_are_granted_but_always_some),
     };

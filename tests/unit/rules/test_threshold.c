@@ -28,6 +28,7 @@ static void only_the_outermost_constant_is_replaced(UNUSED void **state)
         {"x > (4 * 1024)", "3Ki", "x > (3072)", "x"},
         {"with (t = 90) x / t > t", "80", "(x / 90) > 80", "x / 90"},
         {"x < 5 and y < 0 and z == 5", "9", "x < 9 and y < 0 and z == 5", "x"},
+        {"x > 90 and y * 2", "80", "x > 80 and y * 2", "x"},
         {"(5 > x unless y > 5) and on (a) z", "9", "(9 > x unless y > 5) and on (a) z", "x"},
         {"with (c = x > 9) c unless c", "8", "(x > 8) unless (x > 9)", "x"},
         {"up == 0", NULL, "", "up"},
