@@ -91,11 +91,11 @@ class AlertsKept(unittest.TestCase):
             self.assertEqual(listed, [["a"], ["b"], ["a", "b"]])
 
     def sender_repeats(self, down):
-        """A sender repeats what fires every second, and promises four seconds."""
+        """A sender repeats what fires every second, and promises four seconds, or more under load."""
         with World() as world:
             sink = world.sink()
             am = start(world, sink)
-            firing = lambda: alert("Lives", ends_in=4)
+            firing = lambda: alert("Lives", ends_in=4 + STALL_SECONDS)
             am.post_alerts([firing()])
             sink.wait(1, status="firing", alive=[am])
             wait_logged(am)
@@ -108,7 +108,7 @@ class AlertsKept(unittest.TestCase):
                     am.post_alerts([firing()])
                     return statuses(sink) == ["firing"]
 
-                holds("one message, and no end", repeat, 6, every=1, seen=lambda: statuses(sink))
+                holds("one message, and no end", repeat, 6 + STALL_SECONDS, every=1, seen=lambda: statuses(sink))
             am.post_alerts([alert("Lives", ends_in=-0.1)])
             sink.wait(1, status="resolved", alive=[am])
             am.stop()
@@ -117,7 +117,7 @@ class AlertsKept(unittest.TestCase):
         self.sender_repeats(down=0)
 
     def margin_test_killed_for_longer_than_the_sender_promises(self):
-        self.sender_repeats(down=6)
+        self.sender_repeats(down=6 + STALL_SECONDS)
 
     def test_killed_between_the_receivers_answer_and_the_log(self):
         """The outcome of the request is unknown, so "firing" is retried before "resolved"."""

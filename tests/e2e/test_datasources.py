@@ -13,7 +13,7 @@ import unittest
 import urllib.parse
 
 import json_server
-from harness import Process, World, free_port, request, rfc3339, wait_for
+from harness import STALL_SECONDS, Process, World, free_port, request, rfc3339, wait_for
 
 VICTORIA_LOGS = os.environ.get("VICTORIA_LOGS_BIN", "")
 LONG_LIVED = "-rule.resendDelay=1h"  # Mock takes an alert that arrives after its endsAt for a resolution.
@@ -262,7 +262,7 @@ class WithMocks(Case):
         rules = self.write_groups(*(group(f"A{i}") for i in range(9)), *(group(f"B{i}", datasource="eu") for i in range(9)))
         members = [self.vmalert(self.configure({"name": "eu", "url": eu.url}, name=f"datasources-{i}.yml"), rules,
                                 f"-cluster.memberNum={i}", "-cluster.membersCount=3", "-cluster.replicationFactor=1",
-                                "-cluster.peerTimeout=1s", name=f"vmalert-{i}")
+                                "-cluster.peerTimeout=1s", f"-rule.resendDelay={STALL_SECONDS}s", name=f"vmalert-{i}")
                    for i, eu in enumerate((eu_of_first, self.eu, self.eu))]
         for v in members:
             v.argv.append("-cluster.peer=" + ",".join(peer.address for peer in members))

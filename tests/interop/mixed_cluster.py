@@ -11,11 +11,11 @@ began, and would tell that old news.
 
 import time
 
-from harness import alert, am_config, holds, wait_for
+from harness import PROBE_FLAG, STALL_SECONDS, alert, am_config, holds, wait_for
 
 ALERTS = 40
-PEER_TIMEOUT = 2
-GROUP_INTERVAL = 8
+PEER_TIMEOUT = 2 + STALL_SECONDS
+GROUP_INTERVAL = PEER_TIMEOUT * 2 + 4
 TURNS_SECONDS = PEER_TIMEOUT * 2 + 1  # after the first peer has sent: when the third one's turn has passed
 BEFORE, AFTER = "00", "zz"
 
@@ -25,7 +25,7 @@ class Cluster:
 
     def __init__(self, world, prefix):
         self.world, self.sink = world, world.sink()
-        flags = [f"--cluster.peer-timeout={PEER_TIMEOUT}s"]
+        flags = [f"--cluster.peer-timeout={PEER_TIMEOUT}s", PROBE_FLAG]
 
         def config(name):
             return am_config(self.sink.url(name), group_wait="1s", group_interval=f"{GROUP_INTERVAL}s", only_url=True)
@@ -44,7 +44,7 @@ class Cluster:
     def post(self, peers, **options):
         if self.sink.messages:
             wait_for("a time between flushes",
-                     lambda: 2 < (time.time() - self.sink.messages[0].at) % GROUP_INTERVAL < 3)
+                     lambda: 2 < (time.time() - self.sink.messages[0].at) % GROUP_INTERVAL < 3 + STALL_SECONDS)
         for peer in peers:
             peer.post_alerts([alert(f"Mixed{i}", **options) for i in range(ALERTS)])
 

@@ -174,7 +174,7 @@ FAULTS = [
     Fault("fallback-for-failed-repeats", "notify/ledger/plan.c",
           "is_repeated(a) && a->due_at > in->record->last.sent_at", "is_repeated(a) && plan_is_repeat_due(in)"),
     Fault("fallback-repeats-resolved-alerts", "notify/ledger/episode.c",
-          "episode_is_open(e) || e->at >= a->due_at", "episode_is_open(e)",
+          "episode_is_open(e) || (e->at >= a->due_at && !e->is_unlisted)", "episode_is_open(e)",
           more=[Edit("alertmanager/dispatch/dispatch_fallback.c", "episode_fall_back(&e);", "")]),
     Fault("fallback-repeats-after-recovery", "notify/ledger/plan.c",
           "!a->is_acknowledged && !a->is_waiting;", "!a->is_acknowledged;"),
