@@ -55,7 +55,9 @@ class Format1(OnCall):
     def test_a_large_history_is_kept_with_its_events_of_the_same_instant(self):
         am = self.peer("a", "stopped")
         count = self.enlarge(am, 2_000)
-        self.assertEqual(self.count_deliveries(am.start()), count)
+        am.start()
+        wait_for("the migration", lambda: am.metric("tocsin_history_size_bytes"), seconds=120, alive=[am])
+        self.assertEqual(self.count_deliveries(am), count)
 
     def test_the_migration_needs_no_room_on_the_volume(self):
         if subprocess.run(["unshare", "-rm", "true"], check=False, capture_output=True).returncode:

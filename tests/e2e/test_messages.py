@@ -16,7 +16,6 @@ import example_site
 import mock_http
 from harness import STALL_SECONDS, World, alert, request, rfc3339, wait_for
 from mail_server import MailServer, make_certificate
-from night import silence
 from test_integrations import ANSWERS, dig
 
 FLAG = "--enable-feature=readable-messages"
@@ -197,10 +196,10 @@ class Messages(unittest.TestCase):
             self.assertLess(m.text.index("zz"), m.text.index("p00"))
 
     def test_ten_thousand_alerts(self):
-        self.start()
-        muting = silence(self.am, "Flushes during the post would render every form.", alertname="PaymentErrors")
-        self.am.post_alerts([self.payments(pod=f"p{i}") for i in range(10000)])
-        request("DELETE", self.am.address, "/api/v2/silence/" + muting)
+        """One flush follows the post, and has all of its group_interval to render every form."""
+        self.start(*(self.payments(ends_in=3600, pod=f"p{i}") for i in range(10000)), group_wait="2h", group_interval="1h")
+        self.world.write("am.yml", self.config.replace('"2h"', '"0s"'))
+        self.assertEqual(request("POST", self.am.address, "/-/reload").status, 200)
         self.expect("[CRITICAL ×10000]", "×10000", "more firing")
         self.assertEqual(len(self.body("pagerduty", "×10000")["links"]), 4)
 
