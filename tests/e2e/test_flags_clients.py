@@ -8,9 +8,11 @@ import urllib.parse
 
 from certificates import GOOD, HOST, ROOT, context, key_file, leaf, pem_file
 from flag_case import ALERT, FlagCase, Mock, rule_file
+from harness import STALL_SECONDS
 
 URL_FLAGS = {"datasource": "url", "notifier": "url", "remoteRead": "url", "remoteWrite": "url", "cluster": "peer"}
-RULES = rule_file(ALERT, {**ALERT, "alert": "Restored", "for": "1h"}, interval="100ms")
+# A member that is late by an interval cancels its requests.
+RULES = rule_file(ALERT, {**ALERT, "alert": "Restored", "for": "1h"}, interval=f"{100 + 500 * STALL_SECONDS}ms")
 
 
 def basic(user, password):

@@ -71,7 +71,7 @@ class File(Case):
         wait_for("the old set to go on", lambda: len(self.two.alerts) > count, alive=[v])
         self.world.write("notifiers.yml", f"static_configs: [{{targets: ['{self.one.address}']}}]")
         wait_for("the new set", lambda: len(self.kinds(v)["static"]) == 1, alive=[v])
-        self.assertEqual(v.metric("vmalert_config_last_reload_successful"), 1)
+        wait_for("the reload to end", lambda: v.metric("vmalert_config_last_reload_successful") == 1, alive=[v])
         url = f"http://{self.two.address}/other/path"
         self.assertEqual(v.metric("vmalert_alerts_sent_total", addr=url), 0)
         count = len(self.one.alerts)
