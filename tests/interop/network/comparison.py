@@ -52,11 +52,12 @@ class Side:
                                   program=UPSTREAM_VMALERT if self.is_upstream else None)
 
     def notify_each(self, receivers: Mapping[str, Mapping[str, Any]], prefix: Sequence[str] = (),
-                    labels: Mapping[str, str] | None = None) -> dict[str, str]:
+                    labels: Mapping[str, str] | None = None, at_once: int | None = None) -> dict[str, str]:
         """One Alertmanager notifies each receiver of one alert. Returns the outcome of each first attempt.
 
         `receivers` maps a name to {"webhook_configs": […]} and the like. `prefix` is a command that
-        runs the program, such as ["env", "NO_PROXY=a"]. The alert's name is the receiver's.
+        runs the program, such as ["env", "NO_PROXY=a"]. The alert's name is the receiver's. `at_once` limits
+        the attempts under way, for servers whose work would add up to a timeout.
         """
         config = {
             "route": {"receiver": "nobody", "group_by": ["alertname"], "group_wait": "0s", "group_interval": "1h",
@@ -66,16 +67,17 @@ class Side:
         name = f"alertmanager-{harness.free_port()}"
         program = self.alertmanager(json.dumps(config), ["--log.level=debug", "--log.format=json"], name=name)
         program.argv[:0] = prefix
-        program.start().post_alerts([harness.alert(name, **(labels or {})) for name in receivers])
-
-        def all_outcomes() -> dict[str, str] | None:
-            outcomes = first_attempts(program.log())
-            return outcomes if outcomes.keys() >= receivers.keys() else None
-
-        try:
-            outcomes: dict[str, str] = harness.wait_for("an attempt at every receiver", all_outcomes, alive=[program])
-        except harness.Failure as failure:
-            raise harness.Failure(f"{failure}: {receivers.keys() - first_attempts(program.log()).keys()}") from None
+        program.start()
+        names, step = list(receivers), at_once or len(receivers)
+        for first in range(0, len(names), step):
+            batch = set(names[first:first + step])
+            program.post_alerts([harness.alert(name, 3600, **(labels or {})) for name in names if name in batch])
+            try:
+                harness.wait_for("an attempt at every receiver", lambda: batch <= first_attempts(program.log()).keys(),
+                                 alive=[program])
+            except harness.Failure as failure:
+                raise harness.Failure(f"{failure}: {batch - first_attempts(program.log()).keys()}") from None
+        outcomes = first_attempts(program.log())
         program.stop()
         return outcomes
 

@@ -11,6 +11,7 @@ from comparison import DELIVERED, FAILED, Comparison, Setup
 from mail_server import MailServer
 
 V = ssl.TLSVersion
+AT_ONCE = 16  # handshakes, which one Python process serves
 EITHER = (DELIVERED, FAILED)
 RSA = leaf(key="rsa")
 LEGACY = "Earlier releases accepted it over HTTPS, and it is no vulnerability."
@@ -104,14 +105,14 @@ def observe_https(side, rows):
     with contextlib.ExitStack() as servers:
         return side.notify_each({row.name: {"webhook_configs": [{
             "url": "https://" + servers.enter_context(certificates.TlsServer(row.given[0](), certificates.answer_http)).address,
-            "http_config": {"tls_config": row.given[1]}}]} for row in rows})
+            "http_config": {"tls_config": row.given[1]}}]} for row in rows}, at_once=AT_ONCE)
 
 
 def observe_smtp(side, rows):
     with contextlib.ExitStack() as servers:
         return side.notify_each({row.name: {"email_configs": [{
             "to": "a@example.test", "from": "b@example.test", "html": "", "text": "text", "tls_config": row.given[1],
-            "smarthost": servers.enter_context(MailServer(row.given[0]())).address}]} for row in rows})
+            "smarthost": servers.enter_context(MailServer(row.given[0]())).address}]} for row in rows}, at_once=AT_ONCE)
 
 
 class Certificates(Comparison):
