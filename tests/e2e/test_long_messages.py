@@ -4,7 +4,7 @@
 import unittest
 
 import mock_http
-from harness import World, alert, am_config, wait_for
+from harness import World, alert, am_config, request, wait_for
 
 COUNT = 700
 
@@ -25,10 +25,12 @@ class LongMessages(unittest.TestCase):
         detour.location = sink.url("detour")
         more = (f"  - {{url: '{sink.url('{{ len .Alerts }}')}', max_alerts: 128}}\n"
                 f"  - url: http://127.0.0.1:{detour.server_port}/\n")
-        am = world.alertmanager("am", am_config(sink.url("all"), group_wait="2s", more=more), cluster=False).start()
+        am = world.alertmanager("am", am_config(sink.url("all"), group_wait="1h", more=more), cluster=False).start()
         sent = [{**alert("Disk", instance=f"h{i:04}", zone="b" if i == 600 else "a"),
                  "annotations": {"runbook": "<a>\n", "text": "ä" * i}} for i in range(COUNT)]
         am.post_alerts(sent)
+        world.write("am.yml", am_config(sink.url("all"), group_wait="0s", group_interval="1h", more=more))  # one flush has all
+        self.assertEqual(request("POST", am.address, "/-/reload").status, 200)
 
         def whole(peer):
             return wait_for(f"all alerts at {peer}", lambda: [
