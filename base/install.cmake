@@ -45,6 +45,9 @@ function(tocsin_install component)
   endforeach()
   install(FILES LICENSE DESTINATION share/doc/${package} RENAME copyright COMPONENT ${component})
   install(FILES NOTICE DESTINATION share/doc/${package} COMPONENT ${component})
+  set(production share/tocsin/production/systemd)
+  install(DIRECTORY docker/production/systemd/${component} DESTINATION ${production} COMPONENT ${component})
+  install(FILES docker/production/systemd/default/${component} DESTINATION ${production}/default COMPONENT ${component})
 
   # Texts name the prefix, which `cmake --install --prefix` may change. What is in etc stays as its
   # admin left it.
@@ -73,6 +76,8 @@ endfunction()
 
 tocsin_install(alertmanager alertmanager amtool)
 tocsin_install(vmalert vmalert vmalert-tool)
+install(FILES docker/monitoring/alerts.yml docker/monitoring/dashboard.json DESTINATION share/tocsin/monitoring
+  COMPONENT vmalert)
 install(PROGRAMS alertmanager/install/debian/alertmanager-takeover DESTINATION sbin
   COMPONENT alertmanager EXCLUDE_FROM_ALL) # in Debian's package only
 
