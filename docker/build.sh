@@ -5,22 +5,27 @@
 #   docker/build.sh                                        as localhost/tocsin/<program>
 #   docker/build.sh --push registry.example.org/tocsin     and pushes them
 #   docker/build.sh --no-cache                             with Debian's latest updates
+#   docker/build.sh --save <directory>                     for PLATFORMS, as OCI archives and IMAGE-TAGS; needs buildah
 #
 # BUILDER is docker, podman or buildah; the default is the first that is installed. DEBIAN names the base image.
+# PLATFORMS is by default linux/amd64,linux/arm64. SOURCE_URL, the address of the repository, becomes a label.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 
-pushes=false cache_flags=()
+pushes=false cache_flags=() archives=
 while true; do
     case ${1:-} in
     --push) pushes=true ;;
     --no-cache) cache_flags=(--no-cache) ;;
+    --save) archives=$(cd "$OLDPWD" && realpath -e "${2:?needs a directory}"); shift ;;
     *) break ;;
     esac
     shift
 done
 registry=${1:-localhost/tocsin}
-[[ $# -le 1 && $registry != -* ]] || { echo "usage: docker/build.sh [--push] [--no-cache] [registry]" >&2; exit 2; }
+[[ $# -le 1 && $registry != -* && ($pushes = false || -z $archives) ]] ||
+    { echo "usage: docker/build.sh [--push | --save directory] [--no-cache] [registry]" >&2; exit 2; }
+[ -z "$archives" ] || { BUILDER=buildah; : >"$archives/IMAGE-TAGS"; }
 builder=${BUILDER:-$(command -v docker || command -v podman || command -v buildah)} ||
     { echo "error: needs docker, podman or buildah" >&2; exit 1; }
 
@@ -38,9 +43,15 @@ build() {
     # The chart has one tag for all programs.
     local tags=("$registry/$1:"{"$2-tocsin.$version.$built","$version-$built","$2-tocsin.$version","$version","$2",latest}) tag
     own_tags+=("${tags[@]:0:2}")
-    "$builder" build "${cache_flags[@]}" --file "docker/$1.Dockerfile" "${tags[@]/#/--tag=}" --build-arg "TOCSIN_COMMIT=$commit" \
+    local names=("${tags[@]/#/--tag=}")
+    [ -z "$archives" ] || names=(--manifest "${tags[0]}" --platform "${PLATFORMS:-linux/amd64,linux/arm64}" --format oci)
+    "$builder" build "${cache_flags[@]}" --file "docker/$1.Dockerfile" "${names[@]}" --build-arg "TOCSIN_COMMIT=$commit" \
         ${DEBIAN:+--build-arg "DEBIAN=$DEBIAN"} --label "org.opencontainers.image.version=$version" \
-        --label "org.opencontainers.image.revision=$commit" .
+        --label "org.opencontainers.image.revision=$commit" ${SOURCE_URL:+--label "org.opencontainers.image.source=$SOURCE_URL"} .
+    if [ -n "$archives" ]; then
+        buildah manifest push --all --rm "${tags[0]}" "oci-archive:$archives/tocsin-$version-image-$1.tar"
+        printf '%s\n' "${tags[@]/#*:/$1 }" >>"$archives/IMAGE-TAGS"
+    fi
     for tag in "${tags[@]}"; do
         ! $pushes || "$builder" push "$tag"
     done

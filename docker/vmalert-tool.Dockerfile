@@ -3,15 +3,17 @@
 #
 # docker/build.sh builds it, with the commit and the tags.
 
-# The programs, one layer that all images share.
+# The programs, one layer that all images and Debian 12's packages share.
 ARG DEBIAN=debian:12-slim
-FROM $DEBIAN AS build
+FROM --platform=$BUILDPLATFORM $DEBIAN AS build
+ARG TARGETARCH
 WORKDIR /src
 COPY tests/tools/setup.sh tests/tools/
-RUN ["bash", "-ec", ". tests/tools/setup.sh; install_packages ${BUILD_PACKAGES[*]} busybox ca-certificates tzdata"]
+COPY docker/stage.sh docker/
+RUN docker/stage.sh tools
 COPY . .
 ARG TOCSIN_COMMIT
-RUN ["bash", "-ec", ". tests/tools/setup.sh; build_preset release alertmanager amtool vmalert vmalert-tool"]
+RUN docker/stage.sh programs
 RUN docker/layout.sh /out build/release/bin/vmalert-tool=/vmalert-tool-prod
 
 FROM scratch

@@ -5,12 +5,13 @@
 # make: gcc runs the parts of a link with it, and warns where it is missing.
 TOOL_PACKAGES=(cmake ninja-build make gcc g++ pkg-config protobuf-c-compiler protobuf-compiler cmark-gfm)
 STATIC_PACKAGES=("${TOOL_PACKAGES[@]}" dpkg-dev)
-BUILD_PACKAGES=(
-    "${TOOL_PACKAGES[@]}"
+LIBRARY_PACKAGES=(
     libuv1-dev libmicrohttpd-dev libcurl4-openssl-dev libc-ares-dev libcjson-dev libyaml-dev
     libsodium-dev libssl-dev libgnutls28-dev libre2-dev libprotobuf-c-dev libsnappy-dev libzstd-dev
     libcrypt-dev libunistring-dev libidn2-dev zlib1g-dev libsqlite3-dev librdkafka-dev
 )
+BUILD_PACKAGES=("${TOOL_PACKAGES[@]}" "${LIBRARY_PACKAGES[@]}")
+RELEASE_PACKAGES=(buildah skopeo jq)
 TEST_PACKAGES=(libcmocka-dev python3)
 FUZZ_PACKAGES=(clang libclang-rt-dev)
 LINT_PACKAGES=(clang clang-tidy clang-format clang-tools libclang-rt-dev shellcheck flake8)
@@ -20,7 +21,7 @@ UPSTREAM_PACKAGES=(prometheus prometheus-alertmanager victoria-metrics)
 HELPER_PACKAGES=(chromium dnsmasq-base git jq kcat nftables)
 # Other packages bring the same file, and dpkg would refuse a second one.
 command -v kubectl >/dev/null || HELPER_PACKAGES+=(kubernetes-client)
-NIGHTLY_PACKAGES=(buildah busybox debootstrap dpkg-dev file iptables llvm qemu-user systemd-container
+NIGHTLY_PACKAGES=("${RELEASE_PACKAGES[@]}" busybox debootstrap docker-registry dpkg-dev file iptables llvm qemu-user systemd-container
     libgnutls-dane0 libidn12 libnss-wrapper) # these three for Exim
 NIGHTLY_CONDA_PACKAGES=(kubernetes-server=1.34 kubernetes-client=1.34 etcd coredns)
 DEMO_PACKAGES=(python3 curl procps victoria-metrics)

@@ -1,0 +1,22 @@
+# SPDX-License-Identifier: Apache-2.0
+# Not an image: the Debian packages of a release, and the list and sources of what the images contain.
+#
+# base/static/release.sh --all builds it for each release of Debian, and takes the files.
+
+# The programs, one layer that all images and Debian 12's packages share.
+ARG DEBIAN=debian:12-slim
+FROM --platform=$BUILDPLATFORM $DEBIAN AS build
+ARG TARGETARCH
+WORKDIR /src
+COPY tests/tools/setup.sh tests/tools/
+COPY docker/stage.sh docker/
+RUN docker/stage.sh tools
+COPY . .
+ARG TOCSIN_COMMIT
+RUN docker/stage.sh programs
+# Steps of docker/stage.sh.
+ARG STEPS=packages
+RUN for step in $STEPS; do docker/stage.sh "$step" /out || exit; done
+
+FROM scratch
+COPY --from=build /out/ /
