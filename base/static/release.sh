@@ -2,11 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 # Makes the files of a release in build/dist, on Debian 12: see docs/guides/install.md.
 #
+#   release.sh --all                 a whole release: also Debian packages, images, the chart and an SBOM; needs helm
 #   release.sh                       the static programs for amd64 and arm64, the sources, and checksums
 #   release.sh --no-sources arm64    only that tarball, for your own use: the LGPL lets you pass it on only with the sources
 #   release.sh --resume              after a failure: keeps what has been downloaded and built
 #
 # TOCSIN_VERSIONS=<LIBRARIES.txt of a release> repeats that release with the same libraries, which gives the same bytes.
+# DEBIAN and DEBIAN_13 name the base images in which packages and images are built.
 set -euo pipefail
 umask 022
 export LC_ALL=C
@@ -17,21 +19,25 @@ cd "$(dirname "$(readlink -f "$0")")/../.."
 PROGRAMS=(alertmanager amtool vmalert vmalert-tool)
 declare -A CPU=([amd64]=x86_64 [arm64]=aarch64)
 
-with_sources=true resumes=false architectures=()
+is_whole=false with_sources=true resumes=false architectures=()
 for word in "$@"; do
     case $word in
+    --all) is_whole=true ;;
     --no-sources) with_sources=false ;;
     --resume) resumes=true ;;
     amd64 | arm64) architectures+=("$word") ;;
-    *) fail "usage: base/static/release.sh [--no-sources] [--resume] [amd64] [arm64]" ;;
+    *) fail "usage: base/static/release.sh [--all] [--no-sources] [--resume] [amd64] [arm64]" ;;
     esac
 done
 [ ${#architectures[@]} -gt 0 ] || architectures=(amd64 arm64)
 if $with_sources && [ -n "$(git status --porcelain)" ]; then
     fail "the published sources must be those of the programs: commit your changes, or pass --no-sources"
 fi
+! $is_whole || command -v helm >/dev/null || fail "--all needs helm, which Debian does not have"
 
-name=tocsin-$(sed -n 's/^#define TOCSIN_VERSION "\(.*\)".*/\1/p' base/core/version.h)
+version=$(sed -n 's/^#define TOCSIN_VERSION "\(.*\)".*/\1/p' base/core/version.h)
+commit=$(git rev-parse --short=12 HEAD)
+name=tocsin-$version
 dist=build/dist
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH CMAKE_BUILD_PARALLEL_LEVEL=${CMAKE_BUILD_PARALLEL_LEVEL:-$(nproc)}
@@ -60,6 +66,14 @@ download() {
     cp "$libraries"/sources/* "$dist/$name-sources/libraries/"
 }
 
+# add_units <directory>: what `cmake --install` adds for systemd, for programs in /usr/local/bin and configuration in /etc.
+add_units() {
+    mkdir -p "$1/usr/local"
+    cp -r {alertmanager,vmalert}/install/etc "$1/"
+    cp -r {alertmanager,vmalert}/install/lib "$1/usr/local/"
+    find "$1" -type f -exec sed -i 's|@PREFIX@|/usr/local|g; s|@ETC@|/etc|g' {} +
+}
+
 make_tarball() {
     local arch=$1 build=build/static-$1 directory=$name-linux-$1 program
     step "$arch: the libraries"
@@ -70,14 +84,48 @@ make_tarball() {
     for program in "${PROGRAMS[@]}"; do
         "${CPU[$arch]}-linux-gnu-strip" -o "$dist/$directory/$program" "$build/bin/$program"
     done
-    cp -r LICENSE "$build/libraries/licenses" "$dist/$directory/"
+    add_units "$dist/$directory/system"
+    cp -r LICENSE "$build/libraries/licenses" docker/production docker/monitoring "$dist/$directory/"
     cat NOTICE base/static/NOTICE >"$dist/$directory/NOTICE"
     cp "$build/libraries/contents.txt" "$dist/$directory/LIBRARIES.txt"
     pack "$directory"
 }
 
+# make_packages <arch> <release of Debian> <base image> <step of docker/stage.sh>…
+make_packages() {
+    local files=build/debian$2-$1 cache_flags=(--no-cache)
+    step "$1: the packages for Debian $2"
+    ! $resumes || cache_flags=()
+    rm -rf "$files"
+    logged "build the packages" buildah build --layers "${cache_flags[@]}" --format oci --platform "linux/$1" --output "$files" \
+        --file docker/packages.Dockerfile --build-arg "DEBIAN=$3" --build-arg "TOCSIN_COMMIT=$commit" --build-arg "STEPS=${*:4}" .
+    cp "$files"/*.deb $dist/
+}
+
+# The images take their programs from the layers that Debian 12's packages have left.
+make_images() {
+    local arch steps=(packages contents) platforms=("${architectures[@]/#/linux/}")
+    ! $with_sources || steps+=(sources)
+    for arch in "${architectures[@]}"; do
+        make_packages "$arch" 12 "${DEBIAN:-debian:12-slim}" "${steps[@]}"
+        ! $with_sources || cp -rT "build/debian12-$arch/sources" "$dist/$name-sources/images"
+    done
+    step "the images"
+    logged "build the images" env PLATFORMS="$(IFS=,; echo "${platforms[*]}")" docker/build.sh --save $dist
+}
+
+make_sbom() {
+    local arch
+    for arch in "${architectures[@]}"; do
+        sed "s/^/$name-linux-$arch.tar.gz /" "build/static-$arch/libraries/contents.txt"
+        sed "s/^/$name-images-$arch /" "build/debian12-$arch/contents.txt"
+    done | jq --null-input --raw-input --arg version "$version" --arg commit "$commit" --from-file base/static/sbom.jq \
+        >"$dist/$name-sbom.cdx.json"
+}
+
 step "packages"
 install_packages "${STATIC_PACKAGES[@]}"
+! $is_whole || install_packages "${RELEASE_PACKAGES[@]}"
 rm -rf $dist
 mkdir -p $dist
 if $with_sources; then
@@ -91,7 +139,15 @@ done
 for arch in "${architectures[@]}"; do
     make_tarball "$arch"
 done
+if $is_whole; then
+    make_images
+    for arch in "${architectures[@]}"; do
+        make_packages "$arch" 13 "${DEBIAN_13:-debian:13-slim}" packages
+    done
+    helm package docker/chart --destination $dist
+    make_sbom
+fi
 ! $with_sources || pack "$name-sources"
 
 step "$dist"
-(cd $dist && sha256sum -- *.tar.gz | tee SHA256SUMS)
+(cd $dist && sums=$(sha256sum -- *) && tee SHA256SUMS <<<"$sums")
