@@ -12,6 +12,7 @@ from harness import Failure
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / "build"
+PROGRAMS = ["alertmanager", "amtool", "vmalert", "vmalert-tool"]
 LAST_RELEASE = re.findall(r"(?m)^## .* commit (\w+)", (ROOT / "CHANGELOG.md").read_text())[0]
 
 # Where ./check installs them.
@@ -64,16 +65,38 @@ def debian_tree(name: str, release: str, packages: list[str]) -> pathlib.Path:
     return tree
 
 
-def build_images(registry: str = "localhost/tocsin") -> None:
-    """Runs docker/build.sh with buildah, in a store below build/ that all later buildah commands use. Nothing is pulled."""
+def base_image(release: str) -> str:
+    """A bare Debian as an image, in a store below build/ that all later buildah commands use. Nothing is pulled."""
     require("buildah", "debootstrap", root=True)
     store = BUILD / "images"
-    store.mkdir(exist_ok=True)
+    store.mkdir(exist_ok=True, parents=True)
     (store / "storage.conf").write_text(f'[storage]\ndriver = "overlay"\ngraphroot = "{store}/root"\nrunroot = "{store}/run"\n')
     os.environ.update(CONTAINERS_STORAGE_CONF=str(store / "storage.conf"), BUILDAH_ISOLATION="chroot", BUILDAH_FORMAT="docker")
-    base = "localhost/debian:12"
+    base = f"localhost/debian:{release}"
     if base not in run("buildah", "images", "--format={{.Name}}:{{.Tag}}").split():
         container = run("buildah", "from", "scratch").strip()
-        run("buildah", "add", container, debian_tree("bookworm", "bookworm", ["apt"]), "/")
+        run("buildah", "add", container, debian_tree(f"bare-{release}", release, ["apt"]), "/")
         run("buildah", "commit", "--rm", container, base)
-    run("env", "BUILDER=buildah", f"DEBIAN={base}", "docker/build.sh", registry)
+    return base
+
+
+def build_images(registry: str = "localhost/tocsin") -> None:
+    run("env", "BUILDER=buildah", f"DEBIAN={base_image('bookworm')}", "docker/build.sh", registry)
+
+
+def wrap_programs(directory: pathlib.Path, command: str) -> pathlib.Path:
+    """Fills the directory with programs that each run the shell command, in which $0 ends in the program's name."""
+    for program in PROGRAMS:
+        (directory / program).write_text(f"#!/bin/sh\n{command}\n")
+        (directory / program).chmod(0o755)
+    return directory
+
+
+def command_in(root: pathlib.Path, folder: str = "") -> str:
+    """For wrap_programs: the programs in that folder of `root` see only `root` and their working directory."""
+    return f'''exec unshare --mount sh -c 'mount --mkdir --bind . "{root}$PWD" &&
+        exec unshare --root={root} --wd="$PWD" "{folder}/${{0##*/}}" "$@"' "$0" "$@"'''
+
+
+def run_demo(programs: pathlib.Path) -> None:
+    run("python3", "-B", "tests/e2e/demo.py", "--once", "--peer-timeout=3", "--bin", programs)

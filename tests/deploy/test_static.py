@@ -13,10 +13,9 @@ import signal
 import tempfile
 import unittest
 
-from deploying import ROOT, debian_tree, require, run
+from deploying import PROGRAMS, ROOT, command_in, debian_tree, require, run, run_demo, wrap_programs
 from harness import World, alert, am_config, exit_on_sigterm, wait_for
 
-PROGRAMS = ["alertmanager", "amtool", "vmalert", "vmalert-tool"]
 RULE = "groups: [{name: g, interval: 1s, rules: [{alert: A, expr: vector(1)}]}]"
 
 
@@ -37,23 +36,11 @@ class Static(unittest.TestCase):
     def directory(self):
         return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def wrapped(self, command):
-        """A directory of programs that each run the shell command, in which $0 ends in the program's name."""
-        directory = self.directory()
-        for program in PROGRAMS:
-            (directory / program).write_text(f"#!/bin/sh\n{command}\n")
-            (directory / program).chmod(0o755)
-        return directory
-
     def programs_in(self, root):
         """The programs see only `root` and their working directory."""
         for program in PROGRAMS:
             shutil.copy(self.native / program, root)
-        return self.wrapped(f'''exec unshare --mount sh -c 'mount --mkdir --bind . "{root}$PWD" &&
-            exec unshare --root={root} --wd="$PWD" "/${{0##*/}}" "$@"' "$0" "$@"''')
-
-    def run_demo(self, programs):
-        run("python3", "-B", "tests/e2e/demo.py", "--once", "--peer-timeout=3", "--bin", programs)
+        return wrap_programs(self.directory(), command_in(root))
 
     def test_every_library_has_its_licence(self):
         run("sha256sum", "--check", "SHA256SUMS", cwd=self.dist)
@@ -84,7 +71,7 @@ class Static(unittest.TestCase):
             self.assertTrue(re.search(stack_probe, code), arch)
 
     def test_the_demo_runs_in_an_empty_root(self):
-        self.run_demo(self.programs_in(self.directory()))
+        run_demo(self.programs_in(self.directory()))
 
     def test_time_zones_are_built_in(self):
         world = self.enterContext(World(self.programs_in(self.directory())))
@@ -107,7 +94,7 @@ class Static(unittest.TestCase):
         (root / "etc/ssl/openssl.cnf").write_text(
             f"openssl_conf = a\n[a]\nproviders = b\n[b]\nlegacy = c\n[c]\nmodule = /{provider}\nactivate = 1\n")
         programs = self.programs_in(root)
-        self.run_demo(programs)
+        run_demo(programs)
         world = self.enterContext(World(programs))
         am = world.alertmanager("am", am_config("https://nowhere.invalid/", group_wait="0s"), cluster=False).start()
         am.post_alerts([alert("A")])
@@ -127,7 +114,8 @@ class Static(unittest.TestCase):
         self.assertLess(max(offsets), (self.native / "alertmanager").stat().st_size)
 
     def test_arm64_delivers_an_alert(self):
-        world = self.enterContext(World(self.wrapped(f'exec qemu-aarch64 "{self.unpacked["arm64"]}/${{0##*/}}" "$@"')))
+        command = f'exec qemu-aarch64 "{self.unpacked["arm64"]}/${{0##*/}}" "$@"'
+        world = self.enterContext(World(wrap_programs(self.directory(), command)))
         sink, datasource = world.sink(), world.victoria_metrics().start()
         am = world.alertmanager("am", am_config(sink.url("am"), group_wait="0s"), cluster=False).start()
         vmalert = world.vmalert("vmalert", RULE, datasource.address, [am.address]).start()
