@@ -4,7 +4,6 @@ name: CI
 on:
   push:
     branches: [main]
-    tags: ["v*"]
   pull_request:
   schedule:
     - cron: "17 1 * * *"
@@ -29,10 +28,3 @@ jobs:
         run: .ci/run
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         run: ./check --nightly
-      - if: github.ref_type == 'tag'
-        run: base/static/release.sh
-      - if: github.ref_type == 'tag'
-        uses: actions/upload-artifact@v4
-        with:
-          name: release
-          path: build/dist
