@@ -44,7 +44,8 @@ build() {
     local tags=("$registry/$1:"{"$2-tocsin.$version.$built","$version-$built","$2-tocsin.$version","$version","$2",latest}) tag
     own_tags+=("${tags[@]:0:2}")
     local names=("${tags[@]/#/--tag=}")
-    [ -z "$archives" ] || names=(--manifest "${tags[0]}" --platform "${PLATFORMS:-linux/amd64,linux/arm64}" --format oci)
+    [ -z "$archives" ] || names=(--manifest "${tags[0]}" --platform "${PLATFORMS:-linux/amd64,linux/arm64}" --format oci
+        --build-arg "BUILDPLATFORM=$(buildah info --format '{{.host.os}}/{{.host.arch}}')") # buildah 1.28 does not set it
     "$builder" build "${cache_flags[@]}" --file "docker/$1.Dockerfile" "${names[@]}" --build-arg "TOCSIN_COMMIT=$commit" \
         ${DEBIAN:+--build-arg "DEBIAN=$DEBIAN"} --label "org.opencontainers.image.version=$version" \
         --label "org.opencontainers.image.revision=$commit" ${SOURCE_URL:+--label "org.opencontainers.image.source=$SOURCE_URL"} .

@@ -98,7 +98,8 @@ make_packages() {
     ! $resumes || cache_flags=()
     rm -rf "$files"
     logged "build the packages" buildah build --layers "${cache_flags[@]}" --format oci --platform "linux/$1" --output "$files" \
-        --file docker/packages.Dockerfile --build-arg "DEBIAN=$3" --build-arg "TOCSIN_COMMIT=$commit" --build-arg "STEPS=${*:4}" .
+        --file docker/packages.Dockerfile --build-arg "BUILDPLATFORM=linux/$(dpkg --print-architecture)" \
+        --build-arg "DEBIAN=$3" --build-arg "TOCSIN_COMMIT=$commit" --build-arg "STEPS=${*:4}" .
     cp "$files"/*.deb $dist/
 }
 
