@@ -51,17 +51,20 @@ class Files(unittest.TestCase):
     def directory(self):
         return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def container(self, *words):
-        name = run("buildah", "from", "--quiet", *words).strip()
-        self.addCleanup(run, "buildah", "rm", name)
-        return name, pathlib.Path(run("buildah", "mount", name).strip())
+    def image_root(self, archive, arch):
+        blobs, root = self.directory(), self.directory()
+        run("skopeo", "copy", f"--override-arch={arch}", f"oci-archive:{archive}", f"dir:{blobs}")
+        for layer in json.loads((blobs / "manifest.json").read_text())["layers"]:
+            run("tar", "--extract", "--file", blobs / layer["digest"].removeprefix("sha256:"), cwd=root)
+        return root
 
     def install(self, debian, script):
         """Returns the root of a bare Debian, in which the script has run beside the release's files."""
-        name, root = self.container(base_image(DEBIANS[debian]))
+        name = run("buildah", "from", base_image(DEBIANS[debian])).strip()
+        self.addCleanup(run, "buildah", "rm", name)
         run("buildah", "copy", name, *self.dist.glob("*.deb"), *self.dist.glob("*-linux-*"), "/download/")
         run("buildah", "run", "--env=DEBIAN_FRONTEND=noninteractive", name, "--", "bash", "-ec", "cd /download\n" + script)
-        return root
+        return pathlib.Path(run("buildah", "mount", name).strip())
 
     def test_the_tarball_runs_the_demo_in_each_debian(self):
         for debian in DEBIANS:
@@ -95,7 +98,7 @@ class Files(unittest.TestCase):
     def test_the_images_for_arm64_deliver_an_alert(self):
         programs = self.directory()
         for program, path in ("alertmanager", "bin/alertmanager"), ("vmalert", "vmalert-prod"):
-            _, root = self.container("--arch=arm64", f"oci-archive:{self.file(f'*-image-{program}.tar')}")
+            root = self.image_root(self.file(f"*-image-{program}.tar"), "arm64")
             self.assertEqual(run("qemu-aarch64", "-L", root, root / "bin/uname", "-m"), "aarch64\n")
             (programs / program).write_text(f'#!/bin/sh\nexec qemu-aarch64 -L {root} {root / path} "$@"\n')
             (programs / program).chmod(0o755)
@@ -113,7 +116,7 @@ class Files(unittest.TestCase):
         components = {(c["name"], c["version"]) for c in json.loads(self.file("*-sbom.cdx.json").read_text())["components"]}
         for archive in self.dist.glob("*-image-*.tar"):
             for arch in "amd64", "arm64":
-                _, root = self.container(f"--arch={arch}", f"oci-archive:{archive}")
+                root = self.image_root(archive, arch)
                 self.assertEqual((root / "licenses/SOURCES").read_text(), (ROOT / "docker/SOURCES").read_text())
                 packages = dict(line.split() for line in (root / "licenses/source-packages.txt").read_text().splitlines())
                 self.assertLessEqual({"busybox", "glibc", "gnutls28"}, set(packages))
