@@ -175,7 +175,7 @@ uint64_t throttle_destination(const struct integration *in, struct notify_group 
 static struct throttle *throttle_new(struct pipeline *p, uint64_t destination, enum gate_kind kind)
 {
     struct throttle *t = mem_new(struct throttle);
-    *t = (struct throttle){.gate = {destination, kind, on_gate_changed},
+    *t = (struct throttle){.gate = {.destination = destination, .kind = kind, .on_changed = on_gate_changed},
                            .pipeline = p,
                            .claim = {.all = p->opt.claims, .key = destination}};
     timer_init(&t->timer, on_timer, t);
