@@ -5,6 +5,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call: # by release.yml, for a tag
   schedule:
     - cron: "17 1 * * *"
   workflow_dispatch:

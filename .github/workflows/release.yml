@@ -8,6 +8,11 @@ on:
 permissions: {}
 
 jobs:
+  check:
+    uses: ./.github/workflows/ci.yml
+    permissions:
+      contents: read
+
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 360
@@ -35,7 +40,7 @@ jobs:
 
   # Only this job may write, and it compiles nothing.
   publish:
-    needs: build
+    needs: [check, build]
     runs-on: ubuntu-24.04 # has skopeo, buildah, helm and gh
     timeout-minutes: 60
     permissions:
