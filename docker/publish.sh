@@ -14,12 +14,10 @@ if [ "${1:-}" = --plain-http ]; then
 fi
 [[ $# = 1 && $1 != -* ]] || { echo "usage: docker/publish.sh [--plain-http] registry" >&2; exit 2; }
 registry=${1%/}
-cd "${TOCSIN_DIST:-$(dirname "$(readlink -f "$0")")/../build/dist}"
-
-fail() {
-    echo "error: $*" >&2
-    exit 1
-}
+top=$(dirname "$(readlink -f "$0")")/..
+# shellcheck source=tests/tools/setup.sh
+. "$top/tests/tools/setup.sh"
+cd "${TOCSIN_DIST:-$top/build/dist}"
 
 # push <OCI archive> <name:tag>
 push() {

@@ -12,7 +12,6 @@ set -euo pipefail
 
 native=$(dpkg --print-architecture)
 arch=${TARGETARCH:-$native}
-declare -A CPU=([amd64]=x86_64 [arm64]=aarch64)
 triplet=${CPU[$arch]:-}-linux-gnu
 
 tools() {

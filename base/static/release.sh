@@ -17,7 +17,6 @@ cd "$(dirname "$(readlink -f "$0")")/../.."
 . tests/tools/setup.sh
 
 PROGRAMS=(alertmanager amtool vmalert vmalert-tool)
-declare -A CPU=([amd64]=x86_64 [arm64]=aarch64)
 
 is_whole=false with_sources=true resumes=false architectures=()
 for word in "$@"; do

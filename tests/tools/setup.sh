@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Shared by ./check, ./demo and base/static/release.sh: which packages are needed, and how a preset is built.
+# Shared by ./check, ./demo and the scripts of a release: which packages are needed, and how a preset is built.
 # shellcheck shell=bash disable=SC2015,SC2034,SC2064 # lists are for who sources this; traps name what is now
 
 # make: gcc runs the parts of a link with it, and warns where it is missing.
@@ -25,6 +25,7 @@ NIGHTLY_PACKAGES=("${RELEASE_PACKAGES[@]}" busybox debootstrap docker-registry d
     libgnutls-dane0 libidn12 libnss-wrapper) # these three for Exim
 NIGHTLY_CONDA_PACKAGES=(kubernetes-server=1.34 kubernetes-client=1.34 etcd coredns)
 DEMO_PACKAGES=(python3 curl procps victoria-metrics)
+declare -gA CPU=([amd64]=x86_64 [arm64]=aarch64) # by Debian's name of the architecture
 
 step() {
     printf '\n== %s\n' "$*"
