@@ -193,8 +193,9 @@ struct notify_group {
     // record under the current group key. After an edit of the route it may be the record of an
     // incident that is still open under the former key.
     struct ledger_record *(*choose_record)(struct notify_group *, struct ledger_record *own);
-    // Returns whether the record's destination has a firing alert from another group with the same
-    // group labels. Only called for a fallback, and for alerts with only_for.
+    // Returns whether another group with the same group labels has notified the record's
+    // destination of an alert that still fires, or is about to. Only called for a fallback, and for
+    // alerts with only_for.
     bool (*fires_elsewhere)(const struct notify_group *, const struct ledger_record *);
     // Returns how many alerts that the record shows as sent are firing in other groups after an
     // edit. Only called for alerts with is_replica.

@@ -180,14 +180,26 @@ bool group_owes_live_page(const struct notify_group *n, const struct ledger_reco
     return count > 0;
 }
 
-static bool has_firing_in(const struct group *g, const struct ledger_record *r)
+// Returns whether g's next flush notifies a firing alert. One with a wait may never do so.
+static bool is_due_at_next_flush(struct group *g, const struct alert *a, time_ns now)
+{
+    const struct notify_muters *m = pipeline_muters(g->dispatcher->opt.pipeline);
+    return !g->notify.has_wait && !muting_is_on(g->route, group_env(g), now) &&
+           !m->is_inhibited(m->owner, &g->notify, a->labels) &&
+           !m->is_silenced(m->owner, &g->notify, a->labels);
+}
+
+// `r` is NULL if the group has not opened an incident of its own at the destination.
+static bool has_firing_in(struct group *g, const struct ledger_record *r)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     time_ns now = env_now(opt->env);
     for (size_t i = 0; i < g->entry_count; i++) {
         const struct alert *a = g->entries[i]->alert;
-        if (!alerts_is_over(opt->alerts, a, now) &&
-            (r->is_firing || episode_is_open(ledger_episode(r, labels_xxh64(a->labels)))))
+        if (alerts_is_over(opt->alerts, a, now))
+            continue;
+        if ((r && r->is_firing) || episode_is_open(ledger_episode(r, labels_xxh64(a->labels))) ||
+            is_due_at_next_flush(g, a, now))
             return true;
     }
     return false;
@@ -202,13 +214,15 @@ struct firing_search {
 static void search_route(void *owner, const struct route *route)
 {
     struct firing_search *s = owner;
-    const struct group *g =
-        dispatcher_find(s->group->dispatcher, route, s->group->notify.group_labels);
-    const struct ledger_record *r;
-    for (size_t i = 0; (r = group_next_record(g, &i)) != NULL;) {
-        s->is_found |= r != s->record &&
-                       ledger_identity(r->destination) == ledger_identity(s->record->destination) &&
-                       has_firing_in(g, r);
+    struct group *g = dispatcher_find(s->group->dispatcher, route, s->group->notify.group_labels);
+    if (!g || g == s->group)
+        return;
+    uint64_t destination = ledger_identity(s->record->destination);
+    for (size_t i = 0; i < g->notify.integration_count && !s->is_found; i++) {
+        if (ledger_identity(g->notify.integrations[i]->destination) != destination)
+            continue;
+        const struct ledger_record *r = group_record(g, i);
+        s->is_found = has_firing_in(g, r != s->record ? r : NULL);
     }
 }
 

@@ -275,38 +275,6 @@ static bool is_part_of_incident(const struct request *r, size_t alert)
            !allows(r->inbox->truth, ALLOW_FORMER_KEY_OMITS);
 }
 
-// The end of an inhibition causes no flush. Until the next one, the group fires at the destination
-// only if that has an open incident for it.
-static bool may_await_page_after_inhibition(const struct request *r, size_t alert)
-{
-    const struct inbox *in = r->inbox;
-    const struct notification *last = inbox_last_listing(in, r->n, alert);
-    struct period interval = {r->composed.from - in->route->group_interval, r->composed.until};
-    if (!periods_overlap(&in->truth->alerts[alert].inhibited.possibly, interval) ||
-        (last && last->alerts[alert].status == AS_FIRING))
-        return false;
-    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
-        if (is_open_under_other_key(r, a))
-            return false;
-    }
-    return inbox_is_former_incident(in, r->n) && allows(in->truth, ALLOW_OMITTED_AFTER_INHIBITION);
-}
-
-// G5: an alert may await its first flush while an edit's rerouted alerts are being resolved.
-static bool may_await_first_flush(const struct request *r, size_t alert)
-{
-    const struct inbox *in = r->inbox;
-    for (size_t a = 0; a < in->truth->plan->alert_count; a++) {
-        if (r->n->alerts[a].status != NOT_LISTED &&
-            periods_cover(&in->alerts[a]->routed.surely, r->composed))
-            return false;
-    }
-    struct request earlier = *r;
-    earlier.composed.from -= in->route->group_wait;
-    return (!surely_fires(&earlier, alert) && allows(in->truth, ALLOW_OMITTED_IN_GROUP_WAIT)) ||
-           may_await_page_after_inhibition(r, alert);
-}
-
 static bool has_surely_waited(const struct request *r, size_t alert)
 {
     const struct inbox *in = r->inbox;
@@ -360,8 +328,8 @@ static bool may_await_last_batch(const struct request *r, size_t alert)
 static bool is_missing(const struct request *r, size_t alert)
 {
     return r->n->alerts[alert].status == NOT_LISTED && inbox_may_have(r->inbox, alert) &&
-           surely_fires(r, alert) && !may_await_first_flush(r, alert) &&
-           !may_await_last_batch(r, alert) && is_surely_notifiable(r, alert);
+           surely_fires(r, alert) && !may_await_last_batch(r, alert) &&
+           is_surely_notifiable(r, alert);
 }
 
 // ---- the status --------------------------------------------------------------------------------

@@ -270,6 +270,22 @@ static void a_former_key_resolves_only_when_the_same_labels_no_longer_fire(UNUSE
     world_done(&w);
 }
 
+// The flush of the rerouted alert, at 10 s, falls into the other's group_wait.
+static void a_former_key_stays_open_for_a_new_alert_under_it(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, FIRST, 0);
+    put(&w, "n=1 a=1", 0, 9);
+    run_until(&w, 3);
+    edit(&w, ROUTES("{receiver: q, matchers: [n=1]}, {receiver: r, matchers: [a=1]}") RECEIVERS);
+    run_until(&w, 9);
+    clear_told(&w);
+    put(&w, "n=2 a=1", 9, 17);
+    run_until(&w, 30);
+    check_told(&w, "11.0: -1; 11.0: 2 -1; 19.0: -2; ");
+    world_done(&w);
+}
+
 static void note_receiver(void *owner, const struct notify_group *g, UNUSED size_t count,
                           UNUSED const struct err *err)
 {
@@ -423,6 +439,7 @@ int test_dispatch_edits(void)
         cmocka_unit_test(a_receiver_with_another_name_is_notified_again),
         cmocka_unit_test(each_change_of_the_name_pages_and_passes_resolutions_on),
         cmocka_unit_test(a_former_key_resolves_only_when_the_same_labels_no_longer_fire),
+        cmocka_unit_test(a_former_key_stays_open_for_a_new_alert_under_it),
         cmocka_unit_test(both_twin_routes_continue_the_incident),
         cmocka_unit_test(a_failure_of_a_removed_route_names_its_receiver),
         cmocka_unit_test(a_removed_route_keeps_its_group_interval),
