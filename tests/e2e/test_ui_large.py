@@ -2,7 +2,8 @@
 """The pages with 20,000 alerts (or UI_ALERTS), vmalert's with 10,000: time to the first view and to expand all, and memory.
 
 The limits are twice what is promised. Times are the best of up to five visits, and count only what the
-page and the server computed, if that is less than what passed: a busy machine makes nothing fail.
+page and the server computed, if that is less than what passed. Other tests slow the CPUs, so the times
+are only limited in ./check --nightly, which runs this test alone.
 """
 
 import json
@@ -16,7 +17,8 @@ import mock_http
 from harness import World, alert, wait_for
 
 ALERTS = int(os.environ.get("UI_ALERTS", 20000))
-SECONDS_MAX, MIB_MAX, VISITS_MAX = 2, 200, 5
+SECONDS_MAX = 2 if os.environ.get("TOCSIN_NIGHTLY") == "1" else math.inf
+MIB_MAX, VISITS_MAX = 200, 5
 CONFIG = "route: {receiver: team, group_by: [alertname], group_wait: 1h}\nreceivers: [{name: team}]"
 DRAWN = "new Promise((go) => requestAnimationFrame(() => setTimeout(go)))"
 IN_SIGHT = """[...document.querySelectorAll('.card')]

@@ -56,10 +56,10 @@ list(FILTER margin_tests INCLUDE REGEX "_margin$|^interop_(bursts|newcomer|notif
 list(JOIN margin_tests " " margin_tests)
 string(APPEND script "set_tests_properties(${margin_tests} PROPERTIES LABELS slow RUN_SERIAL ON)\n")
 
-# Their nightly forms load every CPU, and fail if an evaluation or a gossip probe is late.
+# Their nightly forms load every CPU, and fail if an evaluation, a gossip probe or a view is late.
 string(APPEND script [[
 if("$ENV{TOCSIN_NIGHTLY}" STREQUAL 1)
-  set_tests_properties(e2e_shards e2e_responsive PROPERTIES RUN_SERIAL ON)
+  set_tests_properties(e2e_shards e2e_responsive e2e_ui_large PROPERTIES RUN_SERIAL ON)
 endif()
 ]])
 
