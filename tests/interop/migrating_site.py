@@ -27,6 +27,7 @@ STANDING = ("lasting", "shared", "cause")
 FAST, INTERVAL, SLOW = 1, 2, 3
 FOR = 12
 GROUP_INTERVAL, PEER_TIMEOUT = 2, 0.5
+RESEND_WAIT = 2 * SLOW  # stands for the 30 s that a new peer waits for resends, since group_wait limits those
 PAGE_DELAY_MAX = 10
 
 
@@ -46,7 +47,8 @@ class Site(contextlib.ExitStack):
         self.flush_seconds = math.ceil((GROUP_INTERVAL + peers * PEER_TIMEOUT) * self.tick)
         self.config = {
             "route": {"receiver": "team", "group_by": ["incident"], "group_wait": f"{500 * self.tick}ms",
-                      "group_interval": f"{GROUP_INTERVAL * self.tick}s"},
+                      "group_interval": f"{GROUP_INTERVAL * self.tick}s",
+                      "routes": [{"matchers": ['incident=~"muted|shared"'], "group_wait": f"{RESEND_WAIT * self.tick}s"}]},
             "receivers": [{"name": "team", "webhook_configs": [{"url": self.sink.url("team")}]}],
             "inhibit_rules": [{"source_matchers": ["alertname=Cause"], "target_matchers": ["alertname=Inhibited"]}]}
         flags = [f"--cluster.peer-timeout={PEER_TIMEOUT * self.tick}s", f"--cluster.gossip-interval={min(60 * self.tick, 200)}ms"]
