@@ -24,7 +24,9 @@ static bool has_accepted(const struct group *g, const struct ledger_episode *deb
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_record(g, i);
         const struct ledger_episode *e = ledger_episode(r, debt->hash);
-        if (e->at < debt->at || !episode_is_delivered(e))
+        // A later outage's resolution also moves `at`, but only a page moves the start.
+        bool is_former = e->state == EPISODE_RESOLVING && e->starts_at < debt->starts_at;
+        if (e->at < debt->at || !episode_is_delivered(e) || is_former)
             return false;
     }
     return true;
