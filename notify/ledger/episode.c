@@ -138,7 +138,10 @@ static enum episode_state state_after_resolution(const struct ledger_episode *e,
         return EPISODE_OPEN;
     if (a->mute == MUTE_NONE || policy->send_resolved_when_muted) // E12
         return EPISODE_RESOLVING;
-    bool is_postponed = e->state == EPISODE_RESOLVING && a->mute != MUTE_SILENCED;
+    // These may wait for other alerts (plan.c), and would otherwise have left before the silence.
+    bool may_have_waited = a->only_for || policy->has_wait;
+    bool is_postponed =
+        e->state == EPISODE_RESOLVING && (a->mute != MUTE_SILENCED || may_have_waited);
     return is_postponed ? EPISODE_RESOLVING : EPISODE_SUPPRESSED; // E12, E11
 }
 

@@ -31,7 +31,7 @@
 // E10  shown        resolved, and send_resolved is off                CLOSED
 // E11  shown        resolved while muted, or too long ago             SUPPRESSED
 //                   stored, and expired in safe mode beside peers     OPEN
-// E12  shown        resolved; only a silence cancels RESOLVING        RESOLVING
+// E12  shown        resolved; only a silence may cancel RESOLVING     RESOLVING
 //
 //      state        a request lists the alert                         result
 // E13  any          as newly firing, and is accepted                  SENT; RESOLVING if it is over
@@ -136,6 +136,7 @@ static inline uint32_t ledger_seconds(time_ns t)
 
 struct episode_policy {
     bool send_resolved, send_resolved_when_muted;
+    bool has_wait; // the group is an escalation's or a fallback's
     // A resent resolution is listed again, as upstream does. A receiver that names an incident by
     // the listed alerts would otherwise open a new one, and never close the first. Alerts that
     // resolved before this time belong to an earlier incident. TIME_MAX: none is listed.

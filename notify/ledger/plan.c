@@ -251,6 +251,7 @@ static struct episode_policy policy_of(const struct plan_input *in)
     return (struct episode_policy){
         .send_resolved = in->integration->send_resolved,
         .send_resolved_when_muted = in->integration->send_resolved_when_muted,
+        .has_wait = in->group->has_wait,
         .lists_resent_since =
             integration_shape(in->integration).takes_parts ? open_since(in->record) : TIME_MAX,
         .backlog_sent_at = plan_backlog_sent_at(in->record, in->integration),
