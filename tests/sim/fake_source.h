@@ -24,7 +24,6 @@ struct fake_source {
 
     enum sim_http_fate fate; // down: it hangs or resets
     int status;              // down: it fails with this status, if 400 or more
-    dur_ns delay;            // slow
     bool is_partial;         // it says so; the scene chooses the series that are missing
     mono_ns stale_since;     // it has no samples from this time on; 0: it has all
 };
@@ -61,7 +60,7 @@ static inline void fake_source_serve(void *source, const struct http_exchange *x
     }
     check_str(http_header_find(x->headers, x->header_count, S("Authorization")),
               str_c(d->token ?: TOKEN_HEADER("datasource")));
-    *answer = (struct sim_http_answer){.fate = d->fate, .delay = d->delay, .status = d->status};
+    *answer = (struct sim_http_answer){.fate = d->fate, .status = d->status};
     if (q.expr.n && d->fate == SIM_HTTP_REPLIES && d->status < 400) {
         q.at = fake_source_time(&q, str_contains(x->query, S("end=")) ? S("end") : S("time"));
         d->respond(d->owner, &q);

@@ -17,10 +17,11 @@ linted() {
 
 # changed_since <commit>: the changed files, and for each header its source and one file that includes it.
 changed_since() {
-    local file
+    local file sources
+    sources=$(linted '*.c')
     { git diff --name-only "$1"; git ls-files --others --exclude-standard; } | while read -r file; do
         echo "${file/%.h/.c}"
-        [[ $file != *.h ]] || linted '*.c' | xargs grep -lF "#include \"$file\"" | sed 1q || true
+        [[ $file != *.h ]] || xargs grep -lF "#include \"$file\"" <<<"$sources" | sed 1q || true
     done
 }
 
