@@ -175,9 +175,10 @@ uint64_t throttle_destination(const struct integration *in, struct notify_group 
 static struct throttle *throttle_new(struct pipeline *p, uint64_t destination, enum gate_kind kind)
 {
     struct throttle *t = mem_new(struct throttle);
-    *t = (struct throttle){.gate = {.destination = destination, .kind = kind, .on_changed = on_gate_changed},
-                           .pipeline = p,
-                           .claim = {.all = p->opt.claims, .key = destination}};
+    *t = (struct throttle){
+        .gate = {.destination = destination, .kind = kind, .on_changed = on_gate_changed},
+        .pipeline = p,
+        .claim = {.all = p->opt.claims, .key = destination}};
     timer_init(&t->timer, on_timer, t);
     slots_gate_close(&p->slots, &t->gate);
     on_gate_changed(&t->gate);
