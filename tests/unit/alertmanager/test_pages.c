@@ -172,6 +172,30 @@ static void a_card_is_acknowledged_as_it_was_displayed(void **state)
     api_world_stop(&w);
 }
 
+static void an_alert_that_is_dropped_between_two_batches_is_skipped(UNUSED void **state)
+{
+    struct api_world w;
+    api_world_init(&w, "global: {resolve_timeout: 100ms}\n"
+                       "route: {receiver: r, group_wait: 100ms, group_interval: 100ms}\n"
+                       "receivers: [name: r]\n");
+    w.opt.alerts_gc_interval = DUR_MS(100);
+    api_world_run(&w);
+    post(&w, ACK_ALERTS_MAX + 1, 1);
+    const char *target = acknowledge_target(&w);
+    w.fake.is_disk_hanging = true;
+    api_world_begin(&w, "POST", target, "{\"createdBy\":\"ann\"}", NULL, 0);
+    fake_env_settle(&w.fake);
+    for (int i = 0; i < 10; i++)
+        fake_env_advance(&w.fake, DUR_MS(100));
+    assert_false(w.is_answered);
+    w.fake.is_disk_hanging = false;
+    fake_env_settle(&w.fake);
+    assert_int_equal(w.status, 200);
+    const json *response = json_parse(buf_str(&w.body), false, &w.mem, NULL);
+    assert_int_equal(number(response, "acknowledged"), ACK_ALERTS_MAX);
+    api_world_stop(&w);
+}
+
 static void an_alert_that_was_hidden_is_not_acknowledged(void **state)
 {
     (void)state;
@@ -251,6 +275,7 @@ int test_pages(void)
         cmocka_unit_test(an_alert_on_several_routes_counts_once),
         cmocka_unit_test(an_end_by_time_is_a_change_and_is_remembered),
         cmocka_unit_test(a_card_is_acknowledged_as_it_was_displayed),
+        cmocka_unit_test(an_alert_that_is_dropped_between_two_batches_is_skipped),
         cmocka_unit_test(an_alert_that_was_hidden_is_not_acknowledged),
         cmocka_unit_test(a_preview_has_defaults_and_no_secrets),
         cmocka_unit_test(own_templates_need_the_flag),
