@@ -41,6 +41,8 @@ include_directories(${CMAKE_SOURCE_DIR} ${CMAKE_BINARY_DIR}/generated)
 if(TOCSIN_SANITIZE)
   add_compile_options(-fsanitize=${TOCSIN_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer)
   add_link_options(-fsanitize=${TOCSIN_SANITIZE})
+  # Relocating the sanitizers' tables would take a fifth of a short command's time.
+  string(APPEND CMAKE_EXE_LINKER_FLAGS " -no-pie")
   include(CheckLinkerFlag)
   check_linker_flag(C -fuse-ld=mold HAVE_MOLD) # links a test program in a third of the time
   if(HAVE_MOLD)
