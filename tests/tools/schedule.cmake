@@ -46,6 +46,13 @@ set_tests_properties(
   PROPERTIES LABELS slow)
 ]])
 
+# So do these, since a browser costs much CPU time. e2e_ui and e2e_vmalert_ui stay in ./check.
+string(APPEND script [[
+set_tests_properties(
+  e2e_example_site e2e_graphs e2e_manual e2e_messages e2e_ui_ack_link e2e_ui_on_call
+  PROPERTIES LABELS slow)
+]])
+
 # It needs most of a CPU, and skips its comparison on a saturated machine.
 string(APPEND script "set_tests_properties(trial_quiet_day_short PROPERTIES RUN_SERIAL ON)\n")
 
