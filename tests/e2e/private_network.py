@@ -31,15 +31,17 @@ def main() -> None:
     """unittest.main() as root of new namespaces, or a visible skip where they cannot be made."""
     if INSIDE in os.environ:
         ip("link", "set", "lo", "up")
-        unittest.TestLoader.testMethodPrefix = os.environ[INSIDE]
         unittest.main()
+    runner = [sys.executable, "-B", os.path.join(os.path.dirname(__file__), "run_test.py")]
+    if unittest.TestLoader.testMethodPrefix == "margin_test":
+        runner.append("--margin")
     for namespaces in (["unshare", "--net", "--mount"], ["unshare", "--map-root-user", "--net", "--mount"]):
         with contextlib.suppress(FileNotFoundError):
             probe = subprocess.run([*namespaces, "ip", "link", "add", "hole", "type", "veth"],
                                    capture_output=True, check=False)
             if probe.returncode == 0:
-                os.environ[INSIDE] = unittest.TestLoader.testMethodPrefix  # run_test.py --margin sets another
-                os.execvp(namespaces[0], [*namespaces, sys.executable, "-B", *sys.argv])
+                os.environ[INSIDE] = "1"
+                os.execvp(namespaces[0], [*namespaces, *runner, *sys.argv])
     print("SKIPPED: needs iproute2, and root or user namespaces")
     sys.exit(77)
 

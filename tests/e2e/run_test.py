@@ -36,7 +36,7 @@ class SkipReportingResult(unittest.TextTestResult):
         if is_all_skipped:
             sys.exit(EXIT_SKIPPED)
         if self.testsRun == 0 and self.wasSuccessful():
-            sys.exit("\nthe arguments select no test")
+            sys.exit("\nthe arguments select no test; the methods margin_test_* need --margin before the file")
 
 
 if __name__ == "__main__":
