@@ -311,6 +311,7 @@ void sim_dump_log(const struct sim_world *w, FILE *to)
     fprintf(to, "---- world of seed %llu after %.6f s, %llu events, trace %016llx\n",
             (unsigned long long)w->opt.seed, dur_to_seconds(w->now),
             (unsigned long long)w->event_count, (unsigned long long)w->trace);
-    fwrite(w->log.p, 1, w->log.n, to);
+    if (w->log.n > 0)
+        fwrite(w->log.p, 1, w->log.n, to);
     fflush(to);
 }
