@@ -58,8 +58,9 @@ string(APPEND script "set_tests_properties(trial_quiet_day_short PROPERTIES RUN_
 
 # These must act before a timer of the product runs out, so they run there too, and alone. In the
 # interop tests, the first peer must notify within the peer timeout, or upstream's peer notifies too.
+# The migrations also limit the time to a page.
 set(margin_tests ${tests})
-list(FILTER margin_tests INCLUDE REGEX "_margin$|^interop_(bursts|newcomer|notified_once|takeover)$")
+list(FILTER margin_tests INCLUDE REGEX "_margin$|^interop_(bursts|migration_.*_to_tocsin|newcomer|notified_once|takeover)$")
 list(JOIN margin_tests " " margin_tests)
 string(APPEND script "set_tests_properties(${margin_tests} PROPERTIES LABELS slow RUN_SERIAL ON)\n")
 
