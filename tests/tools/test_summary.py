@@ -67,6 +67,10 @@ class Summary(unittest.TestCase):
         self.assertEqual(self.summarise(tests, ci=""), (0, f"Partly skipped:\n  {line}\n1 passed, 0 failed, 0 skipped\n"))
         self.assertEqual(self.summarise(tests, ci="1"), (1, f"Failed:\n  {line}\n0 passed, 1 failed, 0 skipped\n"))
 
+    def test_an_empty_selection_does_not_pass_inside_namespaces(self):
+        tests = f"add_test(a {RUN_SAMPLE.replace('sample.py', f'{TOOLS.parent}/e2e/test_dns.py')} -k no_such_name)"
+        self.assertIn("0 passed", self.summarise(tests, ci="")[1])
+
 
 if __name__ == "__main__":
     unittest.main()
