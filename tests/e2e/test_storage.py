@@ -174,7 +174,8 @@ class Permissions(OnCall):
         os.chmod(am.data, 0o555)
         self.addCleanup(os.chmod, am.data, 0o755)
         self.fire(am.start(), "h3")
-        wait_for("the problems", lambda: [kind for kind, _ in problems(am)] == ["state"] * 6, alive=[am])
+        stores = "acks", "alerts", "history", "ledger", "nflog", "silences", "waits"
+        wait_for("the problems", lambda: problems(am) == [("state", name) for name in stores], alive=[am])
         self.assertTrue(am.metric("tocsin_trouble_since_timestamp_seconds", kind="state"))
         os.chmod(am.data, 0o755)
         wait_for("their end", lambda: problems(am) == [], alive=[am])
