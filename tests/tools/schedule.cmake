@@ -35,21 +35,16 @@ foreach(test ${tests})
   string(APPEND script "set_tests_properties(${test} PROPERTIES SKIP_RETURN_CODE 77 ${needs})\n")
 endforeach()
 
-# These run in ./check --extended, which keeps ./check under 15 minutes on two slow CPUs.
+# These run in ./check --extended, which keeps ./check under 15 minutes on two slow CPUs. A browser
+# costs much CPU time, so of its tests only e2e_ui and e2e_vmalert_ui stay in ./check.
 string(APPEND script [[
 set_tests_properties(
   reference_secret_mistakes e2e_chart e2e_production trial_seed_3283 trial_seed_7227 trial_quiet_day_short
-  e2e_responsive e2e_shards e2e_tls_offer e2e_ui_large e2e_ui_live e2e_ui_walks
+  e2e_responsive e2e_shards e2e_tls_offer
+  e2e_example_site e2e_graphs e2e_manual e2e_messages e2e_ui_ack_link e2e_ui_large e2e_ui_live e2e_ui_on_call e2e_ui_walks
   interop_above_limit interop_hovering interop_life_tls_one_packaged interop_life_tls_two_packaged
   interop_migration_alertmanagers_back interop_migration_there_and_back interop_migration_vmalerts_back
   interop_template_diff
-  PROPERTIES LABELS slow)
-]])
-
-# So do these, since a browser costs much CPU time. e2e_ui and e2e_vmalert_ui stay in ./check.
-string(APPEND script [[
-set_tests_properties(
-  e2e_example_site e2e_graphs e2e_manual e2e_messages e2e_ui_ack_link e2e_ui_on_call
   PROPERTIES LABELS slow)
 ]])
 

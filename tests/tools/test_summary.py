@@ -68,8 +68,11 @@ class Summary(unittest.TestCase):
         self.assertEqual(self.summarise(tests, ci="1"), (1, f"Failed:\n  {line}\n0 passed, 1 failed, 0 skipped\n"))
 
     def test_an_empty_selection_does_not_pass_inside_namespaces(self):
-        tests = f"add_test(a {RUN_SAMPLE.replace('sample.py', f'{TOOLS.parent}/e2e/test_dns.py')} -k no_such_name)"
-        self.assertIn("0 passed", self.summarise(tests, ci="")[1])
+        e2e = TOOLS.parent / "e2e"
+        done = subprocess.run([sys.executable, "-B", e2e / "run_test.py", e2e / "test_dns.py", "-k", "no_such_name"],
+                              capture_output=True, text=True, check=False)
+        self.assertNotEqual(done.returncode, 0)
+        self.assertRegex(done.stdout + done.stderr, "the arguments select no test|SKIPPED: ")
 
 
 if __name__ == "__main__":
