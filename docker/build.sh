@@ -9,6 +9,7 @@
 #
 # BUILDER is docker, podman or buildah; the default is the first that is installed. DEBIAN names the base image.
 # PLATFORMS is by default linux/amd64,linux/arm64. SOURCE_URL, the address of the repository, becomes a label.
+# Builds with the same UPDATED_AT share their Debian packages, and one with a new value takes the latest.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 
@@ -47,8 +48,9 @@ build() {
     [ -z "$archives" ] || names=(--manifest "${tags[0]}" --platform "${PLATFORMS:-linux/amd64,linux/arm64}" --format oci
         --build-arg "BUILDPLATFORM=$(buildah info --format '{{.host.os}}/{{.host.arch}}')") # buildah 1.28 does not set it
     "$builder" build "${cache_flags[@]}" --file "docker/$1.Dockerfile" "${names[@]}" --build-arg "TOCSIN_COMMIT=$commit" \
-        ${DEBIAN:+--build-arg "DEBIAN=$DEBIAN"} --label "org.opencontainers.image.version=$version" \
-        --label "org.opencontainers.image.revision=$commit" ${SOURCE_URL:+--label "org.opencontainers.image.source=$SOURCE_URL"} .
+        ${DEBIAN:+--build-arg "DEBIAN=$DEBIAN"} ${UPDATED_AT:+--build-arg "UPDATED_AT=$UPDATED_AT"} \
+        --label "org.opencontainers.image.version=$version" --label "org.opencontainers.image.revision=$commit" \
+        ${SOURCE_URL:+--label "org.opencontainers.image.source=$SOURCE_URL"} .
     if [ -n "$archives" ]; then
         buildah manifest push --all --rm "${tags[0]}" "oci-archive:$archives/tocsin-$version-image-$1.tar"
         printf '%s\n' "${tags[@]/#*:/$1 }" >>"$archives/IMAGE-TAGS"

@@ -10,6 +10,8 @@ ARG TARGETARCH
 WORKDIR /src
 COPY tests/tools/setup.sh tests/tools/
 COPY docker/stage.sh docker/
+# A new value keeps the builder from reusing a layer with older Debian packages.
+ARG UPDATED_AT
 RUN docker/stage.sh tools
 COPY . .
 ARG TOCSIN_COMMIT

@@ -92,17 +92,18 @@ make_tarball() {
 
 # make_packages <arch> <release of Debian> <base image> <step of docker/stage.sh>…
 make_packages() {
-    local files=build/debian$2-$1 cache_flags=(--no-cache)
+    local files=build/debian$2-$1
     step "$1: the packages for Debian $2"
-    ! $resumes || cache_flags=()
     rm -rf "$files"
-    logged "build the packages" buildah build --layers "${cache_flags[@]}" --format oci --platform "linux/$1" --output "$files" \
+    logged "build the packages" buildah build --layers --format oci --platform "linux/$1" --output "$files" \
         --file docker/packages.Dockerfile --build-arg "BUILDPLATFORM=linux/$(dpkg --print-architecture)" \
-        --build-arg "DEBIAN=$3" --build-arg "TOCSIN_COMMIT=$commit" --build-arg "STEPS=${*:4}" .
+        --build-arg "DEBIAN=$3" --build-arg "UPDATED_AT=$UPDATED_AT" --build-arg "TOCSIN_COMMIT=$commit" \
+        --build-arg "STEPS=${*:4}" .
     cp "$files"/*.deb $dist/
 }
 
-# The images take their programs from the layers that Debian 12's packages have left.
+# The images take their programs from the layers that Debian 12's packages have left, so the SBOM and the sources are theirs.
+# UPDATED_AT selects those layers. After a build with --no-cache, buildah would prefer the layers of an earlier release.
 make_images() {
     local arch steps=(packages contents) platforms=("${architectures[@]/#/linux/}")
     ! $with_sources || steps+=(sources)
@@ -128,6 +129,10 @@ install_packages "${STATIC_PACKAGES[@]}"
 ! $is_whole || install_packages "${RELEASE_PACKAGES[@]}"
 rm -rf $dist
 mkdir -p $dist
+$resumes || rm -f build/release-began
+[ -e build/release-began ] || date +%s >build/release-began
+UPDATED_AT=$(<build/release-began)
+export UPDATED_AT
 if $with_sources; then
     mkdir -p "$dist/$name-sources/libraries"
     git archive --prefix=tocsin/ HEAD | tar --extract --directory "$dist/$name-sources"
