@@ -101,6 +101,13 @@ class Messages:
         self.told = collections.Counter()  # that it fires, by name
         self.allowed = {}  # how often, at the end: what the log has is not told again
         self.delivered = {}  # in this life: name to progress()
+        self.external_url = ""  # of this life; the sink may respond to a request only after its sender was killed
+
+    def start(self, am, life):
+        self.external_url = f"http://life-{life}.test"
+        am.argv = [word for word in am.argv if "--web.external-url" not in word] + [f"--web.external-url={self.external_url}"]
+        self.delivered.clear()
+        am.start()
 
     def progress(self):
         """When, and how much the program had answered by then."""
@@ -111,7 +118,7 @@ class Messages:
             self.told[message.names[0]] += 1
 
     def answered(self, message):
-        if message.status == "firing":
+        if message.status == "firing" and message.body["externalURL"] == self.external_url:
             self.delivered[message.names[0]] = self.progress()
 
     def after_kill(self, case, folder):
@@ -128,7 +135,6 @@ class Messages:
                 at, answers_then = self.delivered[name]
                 case.assertFalse(killed_at - at > enough and answers - answers_then > 50,
                                  f"{name} was told, and the log does not have it")
-        self.delivered.clear()
 
     def repeated(self):
         return {name: self.told[name] for name, allowed in self.allowed.items() if self.told[name] > allowed}
@@ -145,8 +151,8 @@ class Kills(unittest.TestCase):
                                     cluster=False)
             for sender in senders:
                 sender.am = am
-            for _ in range(KILLS):
-                am.start()
+            for life in range(KILLS):
+                messages.start(am, life)
                 for sender in senders:
                     sender.check(self, sender.found())
                 am.post_alerts([alert(name, ends_in=3600) for name in senders[0].on])  # senders repeat
