@@ -186,7 +186,7 @@ static bool parse_options(int argc, char **argv, struct options *opt)
         } else if (str_eq(name, S("--seed"))) {
             is_fine = opt->is_single = parse_number(value, &opt->first);
         } else if (str_eq(name, S("--seeds"))) {
-            is_fine = parse_number(value, &opt->count);
+            is_fine = parse_number(value, &opt->count) && opt->count > 0;
         } else if (str_eq(name, S("--first"))) {
             is_fine = parse_number(value, &opt->first);
         } else if (str_eq(name, S("--jobs"))) {
