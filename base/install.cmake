@@ -129,5 +129,5 @@ endfunction()
 
 tocsin_package(alertmanager /usr/bin/amtool /usr/share/man/man1/amtool.1.gz
   /usr/share/bash-completion/completions/amtool)
-tocsin_package(vmalert /usr/bin/vmalert)
+tocsin_package(vmalert /usr/bin/vmalert /usr/bin/vmalert-tool)
 include(CPack)
