@@ -8,7 +8,7 @@
 #   release.sh --resume              after a failure: keeps what has been downloaded and built
 #
 # TOCSIN_VERSIONS=<LIBRARIES.txt of a release> repeats that release with the same libraries, which gives the same bytes.
-# DEBIAN and DEBIAN_13 name the base images in which packages and images are built.
+# DEBIAN and DEBIAN_13 name the base images in which packages and images are built. Their apt must have the security updates.
 set -euo pipefail
 umask 022
 export LC_ALL=C
@@ -92,14 +92,16 @@ make_tarball() {
 
 # make_packages <arch> <release of Debian> <base image> <step of docker/stage.sh>…
 make_packages() {
-    local files=build/debian$2-$1
+    local files=build/debian$2-$1 package
     step "$1: the packages for Debian $2"
     rm -rf "$files"
     logged "build the packages" buildah build --layers --format oci --platform "linux/$1" --output "$files" \
         --file docker/packages.Dockerfile --build-arg "BUILDPLATFORM=linux/$(dpkg --print-architecture)" \
         --build-arg "DEBIAN=$3" --build-arg "UPDATED_AT=$UPDATED_AT" --build-arg "TOCSIN_COMMIT=$commit" \
         --build-arg "STEPS=${*:4}" .
-    cp "$files"/*.deb $dist/
+    for package in "$files"/*.deb; do # A release page renames a file with a tilde, which SHA256SUMS would then miss.
+        cp "$package" "$dist/$(basename "$package" | tr '~' -)"
+    done
 }
 
 # The images take their programs from the layers that Debian 12's packages have left, so the SBOM and the sources are theirs.
@@ -118,7 +120,7 @@ make_images() {
 make_sbom() {
     local arch
     for arch in "${architectures[@]}"; do
-        sed "s/^/$name-linux-$arch.tar.gz /" "build/static-$arch/libraries/contents.txt"
+        sed "s/^gcc /gcc-12 /; s/^/$name-linux-$arch.tar.gz /" "build/static-$arch/libraries/contents.txt"
         sed "s/^/$name-images-$arch /" "build/debian12-$arch/contents.txt"
     done | jq --null-input --raw-input --arg version "$version" --arg commit "$commit" --from-file base/static/sbom.jq \
         >"$dist/$name-sbom.cdx.json"
