@@ -66,7 +66,10 @@ def debian_tree(name: str, release: str, packages: list[str]) -> pathlib.Path:
 
 
 def base_image(release: str) -> str:
-    """A bare Debian as an image, in a store below build/ that all later buildah commands use. Nothing is pulled."""
+    """A bare Debian as an image, in a store below build/ that all later buildah commands use. Nothing is pulled.
+
+    Like Debian's own image, and unlike debootstrap's tree, it has the security updates among its sources.
+    """
     require("buildah", "debootstrap", root=True)
     store = BUILD / "images"
     store.mkdir(exist_ok=True, parents=True)
@@ -76,6 +79,8 @@ def base_image(release: str) -> str:
     if base not in run("buildah", "images", "--format={{.Name}}:{{.Tag}}").split():
         container = run("buildah", "from", "scratch").strip()
         run("buildah", "add", container, debian_tree(f"bare-{release}", release, ["apt"]), "/")
+        run("buildah", "run", container, "--", "sed", "-i", "-E", r"p; s/(\S+) (\S+) main/\1-security \2-security main/",
+            "/etc/apt/sources.list")
         run("buildah", "commit", "--rm", container, base)
     return base
 

@@ -87,6 +87,26 @@ class Files(unittest.TestCase):
                                      root / "usr/share/tocsin/production/systemd"), "")
                 self.assertTrue((root / "usr/share/tocsin/monitoring/alerts.yml").exists())
 
+    def test_the_packages_are_installed_and_removed_beside_debians(self):
+        for debian in DEBIANS:
+            with self.subTest(debian=debian):
+                self.install(debian, f"""
+                    apt-get update
+                    apt-get install --yes --no-install-recommends prometheus-alertmanager victoria-metrics
+                    sha256sum /usr/bin/amtool /usr/bin/vmalert* >theirs
+                    apt-get install --yes ./tocsin-*-deb{debian}_amd64.deb
+                    vmalert-tool --version 2>&1 | grep -i tocsin
+                    apt-get purge --yes tocsin-alertmanager tocsin-vmalert
+                    sha256sum --check theirs""")
+
+    def test_a_takeover_needs_debians_package(self):
+        self.install(12, """
+            apt-get update
+            apt-get install --yes --no-install-recommends prometheus-alertmanager ./tocsin-alertmanager_*-deb12_amd64.deb
+            alertmanager-takeover | grep 'Keep the package'
+            apt-get purge --yes prometheus-alertmanager
+            alertmanager-takeover 2>&1 | grep 'is not installed'""")
+
     def test_the_packages_for_arm64_depend_on_the_same_libraries(self):
         def libraries(package):
             return set(re.findall(r"\blib[\w.+-]+", run("dpkg-deb", "--field", package, "Depends"))) - {"libgcc-s1"}
@@ -123,6 +143,14 @@ class Files(unittest.TestCase):
                 self.assertLessEqual(set(packages.items()), components)
                 for name, version in packages.items():
                     self.assertIn(f"/images/{name}_{version.split(':')[-1]}.dsc\n", sources)
+
+    def test_images_and_tarballs_have_the_same_security_updates(self):
+        names = [component["name"] for component in json.loads(self.file("*-sbom.cdx.json").read_text())["components"]]
+        self.assertEqual([names.count(name) for name in ("glibc", "gnutls28", "openssl")], [1, 1, 1])
+        self.assertNotIn("gcc", names, "scanners know the source package as gcc-12")
+
+    def test_a_release_page_renames_no_file(self):
+        self.assertEqual([name for name in os.listdir(self.dist) if not re.fullmatch(r"[\w.-]+", name)], [])
 
     def test_the_checksums_cover_every_file(self):
         checked = re.findall(r"(?m)^(.*): OK$", run("sha256sum", "--check", "SHA256SUMS", cwd=self.dist))
