@@ -65,11 +65,13 @@ static time_ns backlog_sent_at(const struct group *g)
     return at;
 }
 
+// While an earlier flush is under way, its notification may still have to list the resolved alerts.
 static void drop_resolved(struct group *g, const struct group_flush *f)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     dur_ns kept_for = time_to_keep(g);
     time_ns backlog_at = backlog_sent_at(g);
+    bool is_earliest = g->flushes.next == &f->node;
     struct group_entry **leaving = mem_array(struct group_entry *, g->entry_count + 1);
     size_t resolved_count = 0, finished_count = 0, leaving_count = 0;
     time_ns seen_at = MIN(f->began_at, env_now(opt->env)); // the wall clock may have been set back
@@ -85,8 +87,8 @@ static void drop_resolved(struct group *g, const struct group_flush *f)
             continue;
         finished_count++;
         time_ns resolved_at = alert_changed_at(a, seen_at);
-        if (sub_saturated(seen_at, resolved_at) >= kept_for && resolved_at > backlog_at &&
-            !is_missed_by_recipient(g, a))
+        if (is_earliest && sub_saturated(seen_at, resolved_at) >= kept_for &&
+            resolved_at > backlog_at && !is_missed_by_recipient(g, a))
             leaving[leaving_count++] = g->entries[i];
     }
     if (finished_count == g->entry_count)

@@ -285,6 +285,37 @@ static void a_former_key_is_not_logged_as_closed_while_it_owes_a_page(UNUSED voi
     world_done(&w);
 }
 
+// ---- overlapping flushes -----------------------------------------------------------------------
+
+static uint32_t third_position(UNUSED void *owner)
+{
+    return 2;
+}
+
+// The flush at 60 s waits for two peers. The one at 70 s, in their phase, leaves everything to it.
+static void a_flush_during_the_position_wait_drops_no_brief_outage(UNUSED void **state)
+{
+    for (int has_page = 0; has_page < 2; has_page++) {
+        struct world w;
+        world_init_with(&w, PLAIN, 0);
+        w.has_peers = true;
+        w.pipeline_options.cluster.position = third_position;
+        w.pipeline_options.cluster.peer_timeout = DUR_SECONDS(15);
+        reload(&w);
+        put(&w, "n=1", 0, 1000);
+        run_until(&w, 10);
+        peer_notifies(&w, "1");
+        run_until(&w, 40);
+        put(&w, "n=2", 40, 45);
+        if (has_page)
+            put(&w, "n=3", 40, 1000);
+        run_until(&w, 200);
+        check_told(&w, has_page ? "90.0: 1 -2 3; " : "90.0: 1 -2; ");
+        assert_int_equal(group_alert_count(only_group(&w)), 1 + has_page);
+        world_done(&w);
+    }
+}
+
 int test_dispatch_peers(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -299,6 +330,7 @@ int test_dispatch_peers(void)
         cmocka_unit_test(a_firing_that_crosses_a_later_episodes_resolution_is_resolved_again),
         cmocka_unit_test(a_new_outage_after_a_crossed_resolution_is_paged),
         cmocka_unit_test(a_former_key_is_not_logged_as_closed_while_it_owes_a_page),
+        cmocka_unit_test(a_flush_during_the_position_wait_drops_no_brief_outage),
     };
     return run_group("dispatch_peers", tests);
 }
