@@ -141,6 +141,20 @@ static void a_resolution_that_the_last_notification_listed_causes_no_other(UNUSE
     check_until(&w, 7100, "3.0: 1; 13.0: 1 -2; ");
 }
 
+static void a_resent_resolution_from_an_earlier_incident_hides_no_outage(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTE(""), 0);
+    put_event(&w, "n=2", 0);
+    run_until(&w, 40);
+    check_told(&w, "3.0: 2; 10.0: -2; ");
+    put(&w, "n=1", 40, 1000);
+    put(&w, "n=2", -30, 1);
+    put_event(&w, "n=2", 55);
+    put_event(&w, "n=2", 95);
+    check_until(&w, 150, "43.0: 1; 63.0: 1 -2; ");
+}
+
 // Upstream's notification at second 23 lists the resolution if that was resent.
 static void an_outage_is_mentioned_again_after_a_notification_without_it(UNUSED void **state)
 {
@@ -329,6 +343,7 @@ int test_dispatch_old_alerts(void)
         cmocka_unit_test(resolved_skips_a_flush_that_directly_follows_the_page),
         cmocka_unit_test(an_outage_between_two_flushes_is_mentioned_once),
         cmocka_unit_test(a_resolution_that_the_last_notification_listed_causes_no_other),
+        cmocka_unit_test(a_resent_resolution_from_an_earlier_incident_hides_no_outage),
         cmocka_unit_test(an_outage_is_mentioned_again_after_a_notification_without_it),
         cmocka_unit_test(a_long_group_wait_gathers_for_30_seconds),
         cmocka_unit_test(a_new_route_notifies_an_alert_that_has_become_old),
