@@ -9,6 +9,9 @@
               "- {source_matchers: [both=yes], target_matchers: [both=yes]}\n"
 #define ROUTE(more) "route: {receiver: r, group_wait: 3s, group_interval: 10s" more "}\n" REST
 #define INHIBITING  ROUTE("") "- {source_matchers: [n=2], target_matchers: [n=1]}"
+#define FROM_SECOND_60                                                                             \
+    "time_intervals:\n"                                                                            \
+    "- {name: t, time_intervals: [times: [{start_time: '00:01', end_time: '00:09'}]]}\n"
 
 // An old alert that fires for one second.
 static void put_event(struct world *w, const char *pairs, double at)
@@ -115,6 +118,15 @@ static void resolved_skips_a_flush_that_directly_follows_the_page(UNUSED void **
     world_init_with(&w, "route: {receiver: r, group_wait: 9s, group_interval: 10s}\n" REST, 0);
     put_event(&w, "n=1", 0);
     check_until(&w, 30, "9.0: 1; 20.0: -1; ");
+}
+
+static void a_time_interval_that_begins_during_the_wait_delays_nothing(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTE(", routes: [{mute_time_intervals: [t]}]") FROM_SECOND_60, 0);
+    run_until(&w, 58);
+    put(&w, "n=1", 28, 1000);
+    check_until(&w, 120, "61.0: 1; ");
 }
 
 static void an_outage_between_two_flushes_is_mentioned_once(UNUSED void **state)
@@ -341,6 +353,7 @@ int test_dispatch_old_alerts(void)
         cmocka_unit_test(a_flag_skips_the_wait),
         cmocka_unit_test(a_group_that_only_owes_resolved_is_opened_again),
         cmocka_unit_test(resolved_skips_a_flush_that_directly_follows_the_page),
+        cmocka_unit_test(a_time_interval_that_begins_during_the_wait_delays_nothing),
         cmocka_unit_test(an_outage_between_two_flushes_is_mentioned_once),
         cmocka_unit_test(a_resolution_that_the_last_notification_listed_causes_no_other),
         cmocka_unit_test(a_resent_resolution_from_an_earlier_incident_hides_no_outage),
