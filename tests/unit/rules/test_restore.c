@@ -51,8 +51,10 @@ static size_t count_queries(enum err_code code)
     struct err err = ERR_INIT;
     err_set(&err, code, "failed");
     assert_non_null(restore_start(g, on_done, &is_done));
-    for (; !is_done; count++)
+    while (!is_done) {
         query.on_done(query.owner, &(struct query_outcome){0}, &err);
+        count++;
+    }
     group_free(g);
     fake_env_done(&fake);
     return count;
