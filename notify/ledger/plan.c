@@ -424,23 +424,15 @@ str plan_idempotency_key(const struct ledger_record *r, const struct notify_aler
 
 typedef void outcome_fn(struct ledger_episode *, const struct notify_alert *, time_ns planned_at);
 
-// An omitted resolution counts, since upstream would list it. One from an earlier incident does
-// not: this incident would otherwise never list the alert's brief outages.
-static bool counts_as_listed(const struct notify_alert *a, time_ns opened_at)
-{
-    return a->role == ROLE_OMITTED ? a->ends_at.t > opened_at : a->role != ROLE_MUTED;
-}
-
 static void record_outcome(struct ledger_record *r, const struct plan *plan,
                            const struct notify_alerts *alerts, outcome_fn *outcome)
 {
-    time_ns opened_at = open_since(r);
     struct ledger_edit edit = {.record = r};
     for (size_t i = 0; i < alerts->total; i++) {
         struct ledger_episode *e = ledger_edit(&edit, alerts->items[i].hash);
         outcome(e, &alerts->items[i], plan->made_at);
         if (e->state != EPISODE_CLOSED ||
-            (outcome == episode_delivered && counts_as_listed(&alerts->items[i], opened_at)))
+            (outcome == episode_delivered && alerts->items[i].role != ROLE_MUTED))
             episode_see(e, MAX(DUR_SECONDS(e->seen_s), plan->sent_at));
     }
     ledger_edit_end(&edit);

@@ -230,8 +230,6 @@ FAULTS = [
           "parts ? PLAN_DEFER_RESOLVED :", "parts ? PLAN_SETTLE :"),
     Fault("later-flush-drops-resolved", "alertmanager/dispatch/dispatch_flush.c",
           "if (is_earliest && ", "if (", rare_seed="7162"),
-    Fault("earlier-incident-hides-outage", "notify/ledger/plan.c",
-          "a->ends_at.t > opened_at", "true", rare_seed="6802"),
 ]
 
 

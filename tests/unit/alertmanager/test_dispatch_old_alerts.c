@@ -153,7 +153,8 @@ static void a_resolution_that_the_last_notification_listed_causes_no_other(UNUSE
     check_until(&w, 7100, "3.0: 1; 13.0: 1 -2; ");
 }
 
-static void a_resent_resolution_from_an_earlier_incident_hides_no_outage(UNUSED void **state)
+// Upstream's notification at second 43 lists the resent resolution, so it sends no other.
+static void a_resent_resolution_of_an_earlier_incident_counts_as_listed(UNUSED void **state)
 {
     struct world w;
     world_init_with(&w, ROUTE(""), 0);
@@ -164,7 +165,7 @@ static void a_resent_resolution_from_an_earlier_incident_hides_no_outage(UNUSED 
     put(&w, "n=2", -30, 1);
     put_event(&w, "n=2", 55);
     put_event(&w, "n=2", 95);
-    check_until(&w, 150, "43.0: 1; 63.0: 1 -2; ");
+    check_until(&w, 150, "43.0: 1; ");
 }
 
 // Upstream's notification at second 23 lists the resolution if that was resent.
@@ -356,7 +357,7 @@ int test_dispatch_old_alerts(void)
         cmocka_unit_test(a_time_interval_that_begins_during_the_wait_delays_nothing),
         cmocka_unit_test(an_outage_between_two_flushes_is_mentioned_once),
         cmocka_unit_test(a_resolution_that_the_last_notification_listed_causes_no_other),
-        cmocka_unit_test(a_resent_resolution_from_an_earlier_incident_hides_no_outage),
+        cmocka_unit_test(a_resent_resolution_of_an_earlier_incident_counts_as_listed),
         cmocka_unit_test(an_outage_is_mentioned_again_after_a_notification_without_it),
         cmocka_unit_test(a_long_group_wait_gathers_for_30_seconds),
         cmocka_unit_test(a_new_route_notifies_an_alert_that_has_become_old),
