@@ -194,6 +194,7 @@ up)
     echo 'int pause(void); int main(void) { for (;;) pause(); }' | cc -static -x c -o "$state/pause/pause" -
     make_cgroups
     setsid "$self" "$state" _enter </dev/null >"$state/log/init" 2>&1 &
+    await 10 grep -qx unshare "/proc/$!/comm" # until then, its children are the shell's
     await 10 pgrep --parent $!
     pgrep --parent $! >"$state/pid"
     await 500 bash -c "[ -e '$state/ready' ] || ! kill -0 $!"
