@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # docs/guides/production.md gives the reasons, and creates the Secrets `gossip` and `receivers`.
+# This file alone is for a new installation. Applied to running pods, it can stop all paging and lose the silences.
+# For those, follow "A running installation" in the same guide, which applies the patches in steps/ first.
 apiVersion: v1
 kind: Secret
 metadata: {name: tocsin-config}
@@ -64,9 +66,15 @@ spec:
   datasource: {url: "http://victoria-metrics:8428"}
   remoteWrite: {url: "http://victoria-metrics:8428"}
   remoteRead: {url: "http://victoria-metrics:8428"}
-  notifiers: [{selector: {labelSelector: {matchLabels: {alerting: main}}}}]
+  # One URL for each replica. They are relative to the namespace, so a copy of this file notifies only its own Alertmanagers.
+  notifiers:
+  - url: http://vmalertmanager-main-0.vmalertmanager-main:9093
+  - url: http://vmalertmanager-main-1.vmalertmanager-main:9093
+  - url: http://vmalertmanager-main-2.vmalertmanager-main:9093
   ruleSelector: {matchLabels: {alerting: main}}
-  configMaps: [tocsin-alerts] # from docker/monitoring
+  # The shipped rules, from docker/monitoring. The operator's sidecar exits if `configMaps` is set beside `ruleSelector`.
+  volumes: [{name: tocsin-alerts, configMap: {name: tocsin-alerts}}]
+  volumeMounts: [{name: tocsin-alerts, mountPath: /etc/vm/configs/tocsin-alerts, readOnly: true}]
   rulePath: [/etc/vm/configs/tocsin-alerts/*.yml]
   extraArgs:
     strictFiles: "true"

@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The manifests of docs/guides/operators.md under both real operators, in a real Kubernetes. It takes about 20 minutes.
+"""docs/guides/operators.md and the production files under both real operators, in a real Kubernetes.
 
-OPERATORS_DIR names a directory with:
+The tests `Guide` and `Sites` take about 20 minutes each. Each enters its cluster's network namespace for good, so each needs
+a process of its own. OPERATORS_DIR names a directory with:
 
     victoriametrics/, prometheus/    each with the static programs `operator` and `config-reloader`, and the directory `crds`
+    upstream/                        the static programs `alertmanager` (0.30 or later) and `vmalert`
     kube-prometheus-stack/           the chart
 """
 
 import collections
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -18,13 +21,11 @@ import unittest
 
 import yaml
 
-from deploying import ROOT, manual_files, release_build, require, run
-from harness import ALERTMANAGER_PACKAGED, Process, exit_on_sigterm, request, wait_for
-from test_statefulset import PATIENCE, SLOTS, Cluster, join
-
-FILES = manual_files(ROOT / "docs/guides/operators.md")
-BUILD_TAG = "-tocsin.0.3.0-dev.20270105093000"
-UPSTREAM = "quay.io/prometheus/alertmanager:v0.25.0"  # Debian's
+import operator_sites
+from deploying import release_build, require, run
+from harness import VICTORIA_METRICS, Process, exit_on_sigterm, request, wait_for
+from operator_sites import BUILD_TAG, FILES, TAGS, UPSTREAM_IMAGES
+from test_statefulset import IMAGES, PATIENCE, SLOTS, Cluster, join
 
 # The VMAlert "main" notifies the VMAlertmanager. "shards" is a sharded copy, which notifies the Prometheus operator's pods.
 SENDERS = ("main", "shards")
@@ -32,8 +33,8 @@ ALERTMANAGERS = ("vmalertmanager/main", "alertmanager/main")
 RESOURCES = (*ALERTMANAGERS, *(f"vmalert/{sender}" for sender in SENDERS))
 
 # Besides the receivers' address, this is all that differs from the guide.
-CHANGES = {r"registry\.example\.org": "localhost", r"-tocsin\.[\d.]+": BUILD_TAG, r"v0\.34\.0": UPSTREAM.split(":")[1],
-           "victoria-metrics:": "node:", r"after: \w+": "after: 30s", r"(Seconds): \d+": r"\1: 15",
+CHANGES = {r"registry\.example\.org": "localhost", r"-tocsin\.[\d.]+": BUILD_TAG, "victoria-metrics:": "node:",
+           r"after: \w+": "after: 30s", r"(Seconds): \d+": r"\1: 15",
            r"([wW]ait): \w+": r"\1: 2s", r"([iI]nterval): \w+": r"\1: 10s"}
 
 
@@ -54,7 +55,20 @@ class Stack(unittest.TestCase):
 
 
 class Operators(Cluster):
-    # ---- the operators and their resources ----
+    """A cluster with both operators, and with the images of Tocsin and of upstream."""
+
+    def start_cluster_with_operators(self):
+        operators, upstream = (provided("victoriametrics"), provided("prometheus")), provided("upstream")
+        self.require_cluster()
+        build = release_build()
+        os.environ["VOLUMES"] = "40"
+        self.start_cluster(is_ipv6=False)
+        self.add_images(dict.fromkeys(TAGS.values(), build))
+        for program, image in UPSTREAM_IMAGES.items():
+            root, path = f"{self.world.folder}/upstream-{program}", IMAGES[program][program]
+            run("docker/layout.sh", root, f"{upstream / program}={path}")
+            self.cluster("image", image, root, json.dumps({"Entrypoint": [path], "User": "65534:65534"}))
+        self.start_operators(*operators)
 
     def add_reloader(self, directory, path):
         root = pathlib.Path(self.world.folder, directory.name)
@@ -70,12 +84,39 @@ class Operators(Cluster):
         self.kubectl("wait", "crd", "--all", "--for=condition=Established", f"--timeout={PATIENCE}s")
         Process(self.world, "vm-operator", [
             "env", f"VM_CONFIG_RELOADER_IMAGE={self.add_reloader(victoriametrics, '/app')}",
+            "VM_VMALERTDEFAULT_USEDEFAULTRESOURCES=false", "VM_VMALERTMANAGER_USEDEFAULTRESOURCES=false",  # The node is small.
             "VM_ENABLEDPROMETHEUSCONVERTER_ALERTMANAGERCONFIG=false", f"{victoriametrics}/operator",
             "-metrics-bind-address=127.0.0.1:0", "-health-probe-bind-address=127.0.0.1:0", "-pprof-addr="], ours=False).start()
         Process(self.world, "prometheus-operator", [
             f"{prometheus}/operator", "-web.listen-address=127.0.0.1:0",
             f"-prometheus-config-reloader={self.add_reloader(prometheus, '/bin/prometheus-config-reloader')}"],
             ours=False).start()
+
+
+class Sites(Operators):
+    """The installations of operator_sites.py run side by side, each in a namespace of its own."""
+
+    def start_datasource(self):
+        """It scrapes itself, because the production files' freshness query needs a series `up`."""
+        address = join(self.node, 8428)
+        scrape = self.world.write("scrape.yml", json.dumps({"scrape_configs": [
+            {"job_name": "datasource", "scrape_interval": "5s", "static_configs": [{"targets": [address]}]}]}))
+        Process(self.world, "datasource", [VICTORIA_METRICS, f"-httpListenAddr={address}", f"-promscrape.config={scrape}",
+                                           "-loggerLevel=ERROR"], ours=False).start()
+
+    def test_sites(self):
+        self.start_cluster_with_operators()
+        self.start_datasource()
+        self.sink = self.world.sink(host=self.node)
+        with concurrent.futures.ThreadPoolExecutor(len(operator_sites.STORIES)) as threads:
+            outcomes = {story.__name__: threads.submit(operator_sites.tell, story, self) for story in operator_sites.STORIES}
+        for name, outcome in outcomes.items():
+            with self.subTest(name):
+                outcome.result()
+
+
+class Guide(Operators):
+    """The guide's overlay and sharding, with shorter timers."""
 
     def file(self, name):
         text = FILES[name].replace("https://hooks.example.org", f"http://node:{self.sink_port}/hook")
@@ -184,37 +225,24 @@ class Operators(Cluster):
             for response in self.get(resource, "/metrics"):
                 self.assertRegex(response.text, 'tocsin_package_info{package="libssl3", ?version="3')
 
-    def storage(self):
-        self.roll_out("storage", dict.fromkeys(ALERTMANAGERS, yaml.safe_load(self.file("storage.yaml"))["spec"]))
-        self.assertEqual(self.kubectl("get", "pvc", "--output=jsonpath={..phase}").split(), ["Bound"] * 4)
-
     def going_back(self):
-        root = f"{self.world.folder}/upstream"
-        run("docker/layout.sh", root, f"{ALERTMANAGER_PACKAGED}=/bin/alertmanager")
-        run("cp", "--recursive", "--parents", "/usr/share/prometheus/alertmanager", root)
-        self.cluster("image", UPSTREAM, root, json.dumps({"Entrypoint": ["/bin/alertmanager"], "User": "65534:65534"}))
-        self.roll_out("back", {r: yaml.safe_load(self.file(f"back-{r.split('/')[0]}.yaml"))["spec"] for r in ALERTMANAGERS})
+        patches = {r: yaml.safe_load(self.file(f"back-{r.split('/')[0]}.yaml"))["spec"] for r in RESOURCES}
+        self.roll_out("back", patches)
         self.wait_slot(self.last_slot() + 2, "firing")
 
     def test_guide(self):
-        operators = provided("victoriametrics"), provided("prometheus")
-        self.require_cluster()
-        require(ALERTMANAGER_PACKAGED)
-        build = release_build()
-        self.start_cluster(is_ipv6=False)
-        self.add_images({"v0.35.0" + BUILD_TAG: build, "v1.150.0" + BUILD_TAG: build})
+        self.start_cluster_with_operators()
         self.kubectl("create", "namespace", "monitoring")
         self.kubectl("config", "set-context", "--current", "--namespace=monitoring")
         self.start_surroundings()
         self.sink.answers["/hook/pager"] = lambda message: 500 if "DeadPager" in message.names else 200
-        self.start_operators(*operators)
         self.apply_guide()
         self.wait_pods(RESOURCES)
         wait_for("two clusters of two", lambda: [len(status.json()["cluster"]["peers"]) for resource in ALERTMANAGERS
                                                  for status in self.get(resource, "/api/v2/status")] == [2] * 4,
                  PATIENCE, every=2)
         self.apply_rules("0s")
-        for section in (self.check_pages, self.rollouts, self.packages, self.storage, self.going_back):
+        for section in (self.check_pages, self.rollouts, self.packages, self.going_back):
             with self.subTest(section.__name__):
                 section()
 

@@ -14,7 +14,7 @@ import yaml
 
 from deploying import ROOT, require, run
 from guide_text import GUIDES, examples, replaced
-from harness import Process, World, alert, free_port, request, wait_for
+from harness import Failure, Process, World, alert, free_port, request, wait_for
 from test_chart import args, render
 
 FILES = ROOT / "docker/production"
@@ -86,7 +86,7 @@ class Production(unittest.TestCase):
         """Runs the guide's commands in the test's directory, with these lines before them."""
         return run("bash", "-ec", "\n".join([f"PATH={self.world.programs}:$PATH", *settings, commands]), cwd=self.world.folder)
 
-    def install_as_the_guide_does(self):
+    def install_as_the_guide_does(self, *settings):
         """The test's user stands for root and for `alertmanager`."""
         self.install("/var/checkout/docker/production/systemd",
                      {p.relative_to(FILES / "systemd"): p.read_text() for p in FILES.glob("systemd/*/*")})
@@ -95,8 +95,7 @@ class Production(unittest.TestCase):
         commands, = examples("production.md", "systemd", "sh")
         commands = replaced(self.localized(commands), {"-g alertmanager": f"-g {os.getgid()}", "runuser -u alertmanager --": ""})
         self.assertNotRegex(commands.replace(self.world.folder + "/", ""), r"\s/", "a path outside of the test's directory")
-        output = self.shell(commands, "mkdir etc", "cd var/checkout", 'systemctl() { echo systemctl "$@"; }')
-        self.assertIn("systemctl restart", output)
+        return self.shell(commands, "mkdir -p etc", "cd var/checkout", 'systemctl() { echo systemctl "$@"; }', *settings)
 
     def try_the_receivers(self):
         commands, = examples("production.md", "Try the receivers", "sh")
@@ -127,10 +126,25 @@ class Production(unittest.TestCase):
             line = re.findall(r"ExecStart=\S+ (.*)", unit)[0]
             return run("sh", "-c", f'. "$0"; echo "{line}"', FILES / "systemd/default" / program).split()
 
-        self.install_as_the_guide_does()
+        self.assertIn("systemctl restart", self.install_as_the_guide_does())
         self.check_alertmanager(arguments("alertmanager"))
         self.try_the_receivers()
         self.check_vmalert(arguments("vmalert"))
+
+    def test_systemd_keeps_the_running_configuration_if_the_check_fails(self):
+        self.install("/etc/alertmanager", {"alertmanager.yml": "former"})
+        with self.assertRaisesRegex(Failure, "receivers/pager"):
+            self.install_as_the_guide_does("rm receivers/pager")
+        self.assertEqual(pathlib.Path(self.localized("/etc/alertmanager/alertmanager.yml")).read_text(), "former")
+
+    def test_the_steps_lead_to_the_production_file(self):
+        """A field that differed in the last step could replace all pods at once, or add a pod that has no silences."""
+        for operator in ("victoriametrics", "prometheus"):
+            wanted = list(yaml.safe_load_all((FILES / f"{operator}-operator.yaml").read_text()))[2]["spec"]
+            pods, storage = (yaml.safe_load(path.read_text())["spec"] for path in sorted(FILES.glob(f"steps/{operator}-*")))
+            self.assertEqual(pods.pop("secrets") + ["tocsin-overlay"], wanted["secrets"])
+            storage.pop("paused", None)
+            self.assertEqual(pods | storage, {key: wanted[key] for key in pods | storage})
 
     def test_chart(self):
         require("helm")
@@ -159,7 +173,9 @@ class Production(unittest.TestCase):
         base, am, vmalert, rules = self.install_resources("victoriametrics", "/etc/vm/secrets")
         self.check_alertmanager([*base, f"--web.external-url={am['externalURL']}",
                                  *(f"--{name}={value}" for name, value in am["extraArgs"].items())])
-        self.install(f"/etc/vm/configs/{vmalert['configMaps'][0]}", {"tocsin.yml": SHIPPED_RULES})
+        self.assertNotIn("configMaps", vmalert)  # beside ruleSelector, it makes the operator's sidecar exit
+        self.assertEqual(len(vmalert["notifiers"]), am["replicaCount"])
+        self.install(vmalert["volumeMounts"][0]["mountPath"], {"tocsin.yml": SHIPPED_RULES})
         self.install("/rules", {"a.yml": yaml.safe_dump(rules)})
         self.check_vmalert([*(f"-rule={path}" for path in ["/rules/a.yml", *vmalert["rulePath"]]),
                             *(f"-{name}.url={vmalert[name]['url']}" for name in ("datasource", "remoteWrite", "remoteRead")),

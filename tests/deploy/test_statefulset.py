@@ -106,11 +106,14 @@ class Cluster(unittest.TestCase):
                                            f"-promscrape.config={scrape}", "-promscrape.kubernetesSDCheckInterval=5s",
                                            "-loggerLevel=ERROR"], ours=False).start()
         self.kubectl("create", "secret", "generic", "gossip", "--from-literal=keys=" + base64.b64encode(os.urandom(32)).decode())
-        self.kubectl("create", "--filename=-", text=json.dumps({"kind": "List", "apiVersion": "v1", "items": [
-            {"apiVersion": "v1", "kind": "Service", "metadata": {"name": "node"}, "spec": {"clusterIP": "None"}},
+        self.kubectl("create", "--filename=-", text=self.service_of_the_node("node"))
+
+    def service_of_the_node(self, name):
+        return json.dumps({"kind": "List", "apiVersion": "v1", "items": [
+            {"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": {"clusterIP": "None"}},
             {"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "endpoints": [{"addresses": [self.node]}],
              "addressType": "IPv6" if ":" in self.node else "IPv4", "ports": [{"port": 8428}],
-             "metadata": {"name": "node", "labels": {"kubernetes.io/service-name": "node"}}}]}))
+             "metadata": {"name": name, "labels": {"kubernetes.io/service-name": name}}}]})
 
     def pods(self, app):
         return json.loads(self.kubectl("get", "pods", f"--selector=app={app}", "--output=json"))["items"]
