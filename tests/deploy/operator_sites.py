@@ -121,7 +121,7 @@ class Site:
     def pods(self, program):
         listed = json.loads(self.kubectl("get", "pods", "--output=json"))["items"]
         return [pod for pod in listed if program in [c["name"] for c in pod["spec"]["containers"]]
-                and pod["metadata"]["ownerReferences"][0]["kind"] != "Job"]
+                and "job-name" not in pod["metadata"]["labels"]]
 
     def addresses(self):
         return [join(pod["status"]["podIP"], 9093) for pod in self.pods("alertmanager")]
