@@ -143,6 +143,7 @@ class InABrowser(unittest.TestCase):
     def test_ranking(self):
         page = self.open(self.roots[0])
         for query, best in (("PagerDuty", "guides/pagerduty.md#"), ("high avail", "guides/high-availability.md#"),
+                            ("not paged", "guides/troubleshooting.md#why-was-i-not-notified"),
                             ("alertmanager_notifications_failed_total", "reference/metrics.md#"),
                             ("group_wait:", "reference/alertmanager-config.md#")):
             found = self.search(page, query)
