@@ -20,7 +20,7 @@ import yaml
 
 from deploying import ROOT, manual_files, run
 from guide_text import examples
-from harness import alert, request, wait_for
+from harness import Failure, alert, request, wait_for
 from test_statefulset import join
 
 FILES = manual_files(ROOT / "docs/guides/operators.md")
@@ -73,8 +73,10 @@ class Site:
             (self.folder / "receivers" / receiver).write_text(self.sink.url(f"{self.name}-{receiver}"))
 
     def follow(self, page, heading, index=0):
-        """Runs one block of a guide's commands in this site's namespace."""
-        commands = examples(page, heading, "sh")[index]
+        self.shell(examples(page, heading, "sh")[index])
+
+    def shell(self, commands):
+        """Runs a guide's commands in this site's namespace."""
         run("bash", "-ec", commands.replace("-n monitoring", f"-n {self.name}"), cwd=self.folder)
 
     def kubectl(self, *words, text=None):
@@ -258,6 +260,24 @@ def prometheus_running(site):
         site.follow("operators.md", "Back under the Prometheus operator")
 
 
+def prometheus_pending(site):
+    """The first try of step 2 asks for more storage than any volume has, and the guide's way out keeps the silence."""
+    heading, patch = "Steps with the Prometheus operator", site.folder / "docker/production/steps/prometheus-2-storage.yaml"
+    commands, correct = examples("production.md", heading, "sh")[1], patch.read_text()
+    site.install_upstream("alertmanager", 2)
+    site.begin_alerts()
+    with site.step("pods", alertmanager=3):
+        site.follow("production.md", heading, 0)
+    patch.write_text(correct.replace("1Gi", "100Gi"))
+    with site.test.assertRaisesRegex(Failure, "timed out"):
+        site.shell(commands.replace("5m", "20s"))
+    patch.write_text(correct)
+    with site.step("storage", alertmanager=3):
+        site.shell("&&".join(commands.split("&&")[:2]))
+        site.kubectl("delete", "pvc", "--all")
+        site.shell(commands)
+
+
 def prometheus_swap(site):
     site.install_upstream("alertmanager", 2)
     site.begin_alerts()
@@ -318,4 +338,4 @@ def chart_running(site):
 
 
 STORIES = [victoriametrics_new, victoriametrics_copy, victoriametrics_running, victoriametrics_swap, victoriametrics_single,
-           prometheus_new, prometheus_running, prometheus_swap, prometheus_single, chart_running]
+           prometheus_new, prometheus_running, prometheus_pending, prometheus_swap, prometheus_single, chart_running]
