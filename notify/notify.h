@@ -66,6 +66,12 @@ static inline bool role_is_change(enum notify_role role)
     return role <= ROLE_NEW_RESOLVED;
 }
 
+// The destination takes the alert for resolved once it has accepted the notification.
+static inline bool role_is_resolution(enum notify_role role)
+{
+    return role == ROLE_NEW_RESOLVED || (role >= ROLE_RESOLVED && role <= ROLE_UNWANTED);
+}
+
 // The destination shows the alert as firing before or after the notification.
 static inline bool role_concerns_incident(enum notify_role role)
 {
@@ -117,6 +123,7 @@ struct notify_alert {
     enum notify_evidence evidence : 8;
     enum notify_mute mute : 8; // set by the group or by mute_alerts
     enum notify_role role : 8; // set by plan_make
+    uint32_t ref_index;        // private to the group: the alert's index in notify_alerts.refs
 };
 
 enum notify_suppression {
@@ -180,11 +187,13 @@ struct notify_group {
     uint64_t flush_id;   // 1 for the group's first flush
     const char *uuid;
 
-    // Returns the group's current alerts.
+    // Returns the group's current alerts. Each attempt calls it, so that no stale copy is ever
+    // sent.
     void (*list)(struct notify_group *, time_ns now, struct notify_alerts *ret);
-    // The same for a flush, which ends the acknowledgements of resolved alerts. Called at its start
-    // and again before every attempt, so that no stale copy is ever sent.
+    // The same for the start of a flush, which also ends the acknowledgements of resolved alerts.
     void (*collect)(struct notify_group *, time_ns now, struct notify_alerts *ret);
+    // Ends the acknowledgements of the resolved alerts in a request that has, or may have, arrived.
+    void (*end_reported_acks)(struct notify_group *, const struct notify_alerts *);
     void (*release)(struct notify_group *, struct notify_alerts *); // releases `refs`, frees mem
     // Renders the route's labels for these alerts. Returns a reference that the caller releases, or
     // NULL.

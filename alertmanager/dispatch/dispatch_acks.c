@@ -34,18 +34,6 @@ static bool is_latest_page(const struct ledger_episode *e, struct page_times pag
     return e->starts_at < add_saturated(page.starts_at, DUR_MS(1));
 }
 
-static void read_episode(struct page_search *s, const struct route *route,
-                         const struct integration *in, const struct ledger_episode *e)
-{
-    bool is_of_other_outage = episode_is_unsent(e) || e->starts_at < s->page.starts_at;
-    if (route_has_wait(route) && is_of_other_outage) // the level has not notified this one
-        return;
-    s->is_latest |= is_latest_page(e, s->page);
-    s->has_seen_resolution |= episode_has_resolved(e);
-    s->owes_resolved |= in->send_resolved && episode_is_open(e);
-    s->has_sent_resolved |= in->send_resolved && e->state == EPISODE_CLOSED;
-}
-
 // The alert may have left the route's group, and that group may be gone. Its records stay.
 static void read_route(struct page_search *s, const struct route *route)
 {
@@ -60,13 +48,26 @@ static void read_route(struct page_search *s, const struct route *route)
     defer(buf_done) struct buf group_key = {0};
     buf_put_group_key(&group_key, route, labels);
     const struct notify_group former = {.group_key = buf_str(&group_key)};
+    size_t destination_count = 0, resolved_count = 0;
     for (size_t i = 0; i < route->receiver->integration_count; i++) {
         const struct integration *in = route->receiver->integrations[i];
         const struct notify_log_key key = notify_log_key_of(&former, in);
         const struct ledger_record *r =
             g ? group_record(g, i) : ledger_find(opt->ledger, &key, in->destination);
-        read_episode(s, route, in, ledger_episode(r, labels_xxh64(s->alert->labels)));
+        const struct ledger_episode *e = ledger_episode(r, labels_xxh64(s->alert->labels));
+        bool is_of_other_outage = episode_is_unsent(e) || e->starts_at < s->page.starts_at;
+        if (route_has_wait(route) && is_of_other_outage) // the level has not notified this one
+            continue;
+        s->is_latest |= is_latest_page(e, s->page);
+        s->has_seen_resolution |= episode_has_resolved(e) && !episode_is_open(e);
+        s->owes_resolved |= in->send_resolved && episode_is_open(e);
+        s->has_sent_resolved |= in->send_resolved && e->state == EPISODE_CLOSED;
+        destination_count++;
+        resolved_count += episode_has_resolved(e);
     }
+    // A flush shows the resolution to all destinations of the route. If only some destinations have
+    // seen it and none has accepted it, the retries to a failing integration have seen it.
+    s->has_seen_resolution |= resolved_count > 0 && resolved_count == destination_count;
 }
 
 static struct page_search search_page(const struct dispatcher *d, const struct alert *a,
@@ -96,7 +97,8 @@ enum ack_effect dispatcher_late_ack_effect(const struct dispatcher *d, const str
     const struct ack *ack = acks_find(d->opt.acks, a->labels);
     if (ack && ack_covers(ack, a, now)) // it has ended the wait, and may still be prolonged
         return alert_is_resolved(a, now) ? ACK_HAS_NO_EFFECT : ACK_COVERS;
-    if (!s.has_wait)
+    if (!s.has_wait &&
+        alert_is_resolved(a, now)) // neither a repeat nor an escalation is left to stop
         return ACK_HAS_NO_EFFECT;
     // The page was answered before, and the next outage is owed one of its own.
     if (ack && ack_precedes(ack, a) && page.starts_at <= ack->started_by &&
@@ -155,6 +157,21 @@ void group_end_ack(const struct group *g, const struct alert *resolved)
         return;
     // A level is flushed while it waits, too. It then leaves the end to the person on call's flush.
     if (g->notify.has_wait && !has_notified(g, resolved) && has_ordinary_route(d, resolved))
+        return;
+    end_ack(d, resolved);
+}
+
+void dispatcher_end_reported_ack(const struct dispatcher *d, const struct alert *resolved)
+{
+    const struct ack *ack = acks_find(d->opt.acks, resolved->labels);
+    if (!ack)
+        return;
+    // "Resolved" leaves at 10:00:00, and a slow receiver accepts it at 10:00:30. If the alert fires
+    // again at 10:00:05 and is acknowledged at 10:00:10, that acknowledgement is for the new
+    // outage.
+    const struct alert *newest = alerts_find(d->opt.alerts, resolved->labels);
+    time_ns now = env_now(d->opt.env);
+    if (newest && !alert_is_resolved(newest, now) && ack->version >= alert_changed_at(newest, now))
         return;
     end_ack(d, resolved);
 }

@@ -69,6 +69,7 @@ static void describe(struct group *g, struct labels *group_labels, str group_key
         .uuid = env_uuid(g->dispatcher->opt.env, g->uuid).p,
         .list = group_list,
         .collect = group_collect,
+        .end_reported_acks = group_end_reported_acks,
         .release = group_release,
         .route_labels = group_render,
         .choose_record = group_choose_record,

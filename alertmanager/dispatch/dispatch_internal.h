@@ -290,6 +290,8 @@ void schedule_follow_peer(struct group *g, const struct ledger_record *r);
 // Returns the time by which a flush that begins now judges the route's time intervals.
 time_ns schedule_muting_time(const struct group *g);
 void schedule_start(struct dispatcher *d); // sets up the dispatcher's timers
+// Records the pages of the old alerts that have opened a group while the dispatcher was loading.
+void schedule_begin_start_delay(struct dispatcher *d);
 void schedule_stop(struct dispatcher *d);
 
 // ---- dispatch_unmute.c -------------------------------------------------------------------------
@@ -323,6 +325,9 @@ void flushes_init(struct dispatcher *d);
 
 // ---- dispatch_acks.c ---------------------------------------------------------------------------
 
+// Ends the acknowledgement of an alert that a request has listed as resolved. The alert may have
+// returned during the request.
+void dispatcher_end_reported_ack(const struct dispatcher *d, const struct alert *resolved);
 void group_end_ack(const struct group *g, const struct alert *resolved); // a flush has seen it
 void group_settle_doubts(const struct group *g, time_ns flush_began_at); // at that flush's end
 
@@ -400,6 +405,7 @@ void group_put_fallback_reason(struct notify_group *n, struct buf *out);
 
 void group_list(struct notify_group *n, time_ns now, struct notify_alerts *ret);
 void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *ret);
+void group_end_reported_acks(struct notify_group *n, const struct notify_alerts *alerts);
 void group_release(struct notify_group *n, struct notify_alerts *alerts);
 bool group_fires_elsewhere(const struct notify_group *n, const struct ledger_record *r);
 struct group *group_active_twin(const struct group *g); // or NULL

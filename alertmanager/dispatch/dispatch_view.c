@@ -133,10 +133,12 @@ void group_list(struct notify_group *n, time_ns now, struct notify_alerts *ret)
         __builtin_prefetch(refs->alerts[MIN(i + 8, g->entry_count - 1)]);
         __builtin_prefetch(refs->alerts[MIN(i + 4, g->entry_count - 1)]->generator_url);
         ret->items[i] = show(g, alert_ref(refs->alerts[i]), g->hashes[i], now, &ret->mem);
+        ret->items[i].ref_index = (uint32_t)i;
     }
     for (size_t i = g->entry_count; i < count; i++, rerouted++) {
         refs->alerts[i] = alert_ref(rerouted->alert);
         ret->items[i] = show(g, rerouted->alert, rerouted->hash, now, &ret->mem);
+        ret->items[i].ref_index = (uint32_t)i;
         ret->items[i].only_for = rerouted->record;
         rerouted_apply(g, &ret->items[i], now);
     }
@@ -152,6 +154,17 @@ void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *re
     for (size_t i = 0; i < ret->total; i++) {
         if (ret->items[i].is_resolved && ret->items[i].evidence != EVIDENCE_UNCONFIRMED)
             group_end_ack(g, refs->alerts[i]);
+    }
+}
+
+void group_end_reported_acks(struct notify_group *n, const struct notify_alerts *alerts)
+{
+    const struct dispatcher *d = group_from_notify(n)->dispatcher;
+    const struct alert_refs *refs = alerts->refs;
+    for (size_t i = 0; i < alerts->total; i++) {
+        const struct notify_alert *listed = &alerts->items[i];
+        if (role_is_resolution(listed->role))
+            dispatcher_end_reported_ack(d, refs->alerts[listed->ref_index]);
     }
 }
 

@@ -35,6 +35,14 @@ static void try_again(struct delivery *d, mono_ns at)
         delivery_enter(d, AWAIT_RETRY, at);
 }
 
+// An attempt is no flush, so what it sees ends no acknowledgement until a person may have seen it
+// too. Suppose that the chat is down from 10:00, and an acknowledged alert recovers from 10:01 to
+// 10:02. The failed retries to the chat must not make the pager ring again at 10:05.
+static void end_reported_acks(struct delivery *d)
+{
+    d->opt.group->end_reported_acks(d->opt.group, &d->attempt.alerts);
+}
+
 // ---- success -----------------------------------------------------------------------------------
 
 static void catch_up(struct delivery *d)
@@ -88,6 +96,7 @@ static void on_delivered(struct delivery *d, const struct notify_result *result)
         return;
     }
     plan_delivered(&in, &d->attempt.plan, &d->attempt.alerts, result);
+    end_reported_acks(d);
     ledger_intent_end(in.record);
     delivery_set_scope(d, &d->attempt.alerts, 0,
                        delivery_form_accepted(d) ? ROLE_BIT(ROLE_DEFERRED) : 0);
@@ -113,8 +122,10 @@ static void on_failed(struct delivery *d, const struct notify_result *result)
     retries->error = mem_dup(err_str(&result->err));
     retries->failure = result->failure;
     d->opt.record->unanswered_at = result->unanswered_at ?: d->opt.record->unanswered_at;
-    if (result->has_no_response)
+    if (result->has_no_response) {
         record_no_response(d);
+        end_reported_acks(d);
+    }
     delivery_queue_note_result(d, result);
     dur_ns pause =
         retry_pause(env, retries->count - retries->reductions - 1, now - d->attempt.started_at);

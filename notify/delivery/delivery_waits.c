@@ -226,7 +226,7 @@ static void mute_and_plan(struct delivery *d, mono_ns now)
     struct delivery_attempt *a = &d->attempt;
     struct notify_group *group = d->opt.group;
     if (!a->alerts.items) {
-        group->collect(group, env_now(delivery_env(d)), &a->alerts);
+        group->list(group, env_now(delivery_env(d)), &a->alerts);
         d->memory.alert_count = a->alerts.total;
         a->route_labels = group->route_labels(group, &a->alerts);
     }

@@ -223,7 +223,7 @@ static void an_alert_that_fires_again_during_the_flush_stays(void **state)
     run_until(&w, 7); // the end is being told
     put(&w, "n=1", 7, 1000);
     run_until(&w, 11);
-    check_told(&w, "2.0: 1; 6.0: -1; 10.0: 1; ");
+    check_told(&w, "2.0: 1; 6.0: -1; 9.0: 1; "); // after group_wait, as in a new group
     assert_int_equal(group_alert_count(only_group(&w)), 1);
     world_done(&w);
 }

@@ -114,6 +114,11 @@ static inline void collect(struct notify_group *g, time_ns now, struct notify_al
     r->lists_open++;
 }
 
+static inline void has_no_acks(UNUSED struct notify_group *g,
+                               UNUSED const struct notify_alerts *sent)
+{
+}
+
 static inline void release(struct notify_group *g, struct notify_alerts *alerts)
 {
     rig_of(g)->lists_open--;
@@ -392,7 +397,9 @@ static inline struct rig *rig_new(void)
         .group_key = S("{}:{}"),
         .group_interval = DUR_MINUTES(1),
         .repeat_interval = DUR_HOURS(1),
+        .list = collect,
         .collect = collect,
+        .end_reported_acks = has_no_acks,
         .release = release,
         .route_labels = route_labels,
         .choose_record = choose_own,
