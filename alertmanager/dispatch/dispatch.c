@@ -128,10 +128,12 @@ void dispatcher_matched(struct dispatcher *d)
     if (d->state != DISPATCHER_MATCHING)
         return;
     d->state = DISPATCHER_DELAYED;
-    if (d->opt.start_at <= env_mono(d->opt.env))
+    if (d->opt.start_at <= env_mono(d->opt.env)) {
         on_start(d);
-    else
-        env_timer_set(d->opt.env, &d->start_timer, d->opt.start_at);
+        return;
+    }
+    env_timer_set(d->opt.env, &d->start_timer, d->opt.start_at);
+    schedule_begin_start_delay(d);
 }
 
 // ---- loading -----------------------------------------------------------------------------------

@@ -37,6 +37,20 @@ void schedule_tick(struct group *g, enum group_tick tick, dur_ns wait)
     arm(g);
 }
 
+// Nothing is sent during --dispatch.start-delay, but an old alert's page is still recorded as owed.
+// If the delay lasts until 10:02:30, an alert that ends at 10:01 is then notified at 10:02:30.
+static void record_during_start_delay(struct group *g)
+{
+    if (g->schedule.due[TICK_RECORD] <= env_mono(group_env(g)))
+        group_flush(g, FLUSH_RECORD, env_now(group_env(g)));
+}
+
+void schedule_begin_start_delay(struct dispatcher *d)
+{
+    list_each (node, &d->ready)
+        record_during_start_delay(list_item(node, struct group, schedule.ready_node));
+}
+
 static void on_timer(void *owner)
 {
     struct group *g = owner;
@@ -44,6 +58,8 @@ static void on_timer(void *owner)
     list_append(&d->ready, &g->schedule.ready_node);
     if (d->state == DISPATCHER_RUNNING)
         dispatcher_ensure_timer(d, &d->flush_timer, 0);
+    else if (d->state == DISPATCHER_DELAYED)
+        record_during_start_delay(g);
 }
 
 static void clear_ticks(struct group_schedule *s)
@@ -121,7 +137,7 @@ static dur_ns gathering_left(const struct group *g, time_ns arrived_at)
 
 static bool can_be_inhibited(const struct group *g, const struct alert *a)
 {
-    return inhibitor_is_target(g->dispatcher->opt.inhibitor, a->labels);
+    return inhibitor_may_mute(g->dispatcher->opt.inhibitor, a->labels);
 }
 
 // Upstream hands over its notification log, but no alerts. Just after a swap, an early notification

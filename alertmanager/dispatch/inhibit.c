@@ -49,7 +49,8 @@ struct inhibitor {
     struct map targets;                          // struct target, by labels
     time_ns remembered_until;                    // the latest endsAt of a remembered source
     uint32_t *matching;                          // scratch: rules that an alert is a source of
-    struct label *equal; // scratch: as long as the longest list of equal labels
+    struct label *equal;     // scratch: as long as the longest list of equal labels
+    bool *lists_pure_source; // for each rule; see rule_lists_pure_source
 };
 
 static void load(void *owner, struct alert *a);
@@ -58,6 +59,54 @@ static void on_dropped(void *owner, struct alert *a);
 static const struct known *find_inhibiting(struct inhibitor *in, const struct labels *labels,
                                            time_ns now, uint32_t *ret_rule);
 
+// Returns whether no matcher for the label `name` rejects the value.
+static bool accepts_value(const struct matchers *matchers, str name, str value)
+{
+    for (size_t i = 0; i < matchers->count; i++) {
+        const struct matcher *m = &matchers->items[i];
+        if (str_eq(m->name, name) && !matcher_matches_value(m, value))
+            return false;
+    }
+    return true;
+}
+
+static bool is_pure_source_value(const struct inhibit_rule *rule, str name, str value)
+{
+    return accepts_value(&rule->source, name, value) && !accepts_value(&rule->target, name, value);
+}
+
+// An expression lists the plain words between its operators, as "^(critical|warning)$" does. A part
+// with a wildcard, such as ".+", lists no value.
+static bool expression_lists_pure_source(const struct inhibit_rule *rule, const struct matcher *m)
+{
+    bool is_plain = true;
+    for (size_t from = 0, at = 0; at <= m->value.n; at++) {
+        if (at < m->value.n && !char_is_one_of(m->value.p[at], "|()^$?:")) {
+            is_plain &= !char_is_one_of(m->value.p[at], "*+[]{}\\");
+            continue;
+        }
+        if (is_plain && at > from &&
+            is_pure_source_value(rule, m->name, str_slice(m->value, from, at)))
+            return true;
+        from = at + 1;
+        is_plain = true;
+    }
+    return false;
+}
+
+// Returns whether the source matchers list a value that the target matchers reject. An alert with
+// that value is a "pure" source, which inhibits even the alerts that match both sides. An equality
+// lists no such value, because an alert on both sides has that very value.
+static bool rule_lists_pure_source(const struct inhibit_rule *rule)
+{
+    for (size_t i = 0; i < rule->source.count; i++) {
+        const struct matcher *m = &rule->source.items[i];
+        if (m->op == MATCH_RE && expression_lists_pure_source(rule, m))
+            return true;
+    }
+    return false;
+}
+
 struct inhibitor *inhibitor_new(const struct inhibitor_options *opt)
 {
     struct inhibitor *in = mem_new(struct inhibitor);
@@ -65,7 +114,9 @@ struct inhibitor *inhibitor_new(const struct inhibitor_options *opt)
     size_t equal_max = 1;
     in->by_source = matcher_table_new(opt->rule_count);
     in->by_target = matcher_table_new(opt->rule_count);
+    in->lists_pure_source = mem_array(bool, opt->rule_count + 1);
     for (size_t r = 0; r < opt->rule_count; r++) {
+        in->lists_pure_source[r] = rule_lists_pure_source(&opt->rules[r]);
         equal_max = MAX(equal_max, opt->rules[r].equal.count);
         matcher_table_add(in->by_source, &opt->rules[r].source);
         matcher_table_add(in->by_target, &opt->rules[r].target);
@@ -318,6 +369,7 @@ void inhibitor_free(struct inhibitor *in)
     matcher_table_free(in->by_target);
     mem_free(in->matching);
     mem_free(in->equal);
+    mem_free(in->lists_pure_source);
     mem_free(in);
 }
 
@@ -380,12 +432,14 @@ bool inhibitor_mutes(struct inhibitor *in, const struct labels *labels, time_ns 
     return source != NULL;
 }
 
-bool inhibitor_is_target(struct inhibitor *in, const struct labels *labels)
+bool inhibitor_may_mute(struct inhibitor *in, const struct labels *labels)
 {
     struct matcher_rows rules = matcher_table_candidates(in->by_target, labels);
     for (size_t i = 0; i < rules.count; i++) {
         const struct inhibit_rule *rule = &in->opt.rules[rules.items[i]];
-        if (matchers_match(&rule->target, labels) && !matchers_match(&rule->source, labels))
+        if (!matchers_match(&rule->target, labels))
+            continue;
+        if (!matchers_match(&rule->source, labels) || in->lists_pure_source[rules.items[i]])
             return true;
     }
     return false;

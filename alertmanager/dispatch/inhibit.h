@@ -48,8 +48,16 @@ struct inhibit_hit {
 bool inhibitor_mutes(struct inhibitor *i, const struct labels *labels, time_ns now,
                      struct inhibit_hit *ret);
 
-// Returns whether the labels match a rule's target side, and not that rule's source side.
-bool inhibitor_is_target(struct inhibitor *i, const struct labels *labels);
+// Returns whether a source that would inhibit an alert with these labels is to be expected.
+//
+// That is so if the alert matches only the target side of a rule. An alert that matches both sides
+// is inhibited only by a source that is no target. Such a source is expected only if the source
+// matchers list a value that the target matchers reject:
+//
+//   source                        target                        an alert on both sides
+//   severity=~"critical|warning"  severity=~"warning|info"      a warning expects a critical alert
+//   alertname="NodeDown"          severity=~"critical|warning"  a critical NodeDown expects nothing
+bool inhibitor_may_mute(struct inhibitor *i, const struct labels *labels);
 
 struct inhibitor_stats {
     size_t rules;

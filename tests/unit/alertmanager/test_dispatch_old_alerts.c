@@ -37,6 +37,14 @@ static void it_is_notified_although_it_ends_within_group_wait(UNUSED void **stat
     check_until(&w, 30, "3.0: 1; 10.0: -1; ");
 }
 
+static void it_is_notified_although_it_ends_during_the_start_delay(UNUSED void **state)
+{
+    struct world w;
+    world_init_with(&w, ROUTE(""), DUR_SECONDS(20));
+    put_event(&w, "n=1", 5);
+    check_until(&w, 50, "20.0: 1; 25.0: -1; ");
+}
+
 static void a_reload_keeps_the_debt_and_the_wait(UNUSED void **state)
 {
     struct world w;
@@ -251,6 +259,32 @@ static void an_alert_on_both_sides_of_a_rule_is_not_gathered(UNUSED void **state
     check_until(&w, 400, "1.0: 1; ");
 }
 
+#define RULE(source, target)                                                                       \
+    "route: {receiver: r}\n" RECEIVERS "inhibit_rules: [{source_matchers: [" source                \
+    "], target_matchers: [" target "]}]"
+
+static void an_alert_on_both_sides_waits_if_the_rule_lists_a_higher_source(UNUSED void **state)
+{
+    static const struct {
+        const char *config, *notified;
+    } CASES[] = {
+        {RULE("'s=~critical|warning'", "'s=~warning|info'"), "30.0: 1; "},
+        {RULE("'s=~^(?:critical|warning)$'", "s!=critical"), "30.0: 1; "},
+        {RULE("n=1, 's=~critical|warning'", "s=warning"), "30.0: 1; "},
+        {RULE("n=1", "'s=~critical|warning'"), "1.0: 1; "},
+        {RULE("s=warning", "'s=~warning|info'"), "1.0: 1; "},
+        {RULE("'s=~.+'", "s=warning"), "1.0: 1; "},
+        {RULE("s!=info", "s!=critical"), "1.0: 1; "},
+        {RULE("'s=~critical|warning', s!=critical", "s=warning"), "1.0: 1; "},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        struct world w;
+        world_init_with(&w, CASES[i].config, 0);
+        fire(&w, "n=1 s=warning", 0, 1e6);
+        check_until(&w, 400, CASES[i].notified);
+    }
+}
+
 static void a_critical_alert_ends_the_wait_of_any_group(UNUSED void **state)
 {
     for (int has_resent_resolution = 0; has_resent_resolution < 2; has_resent_resolution++) {
@@ -345,6 +379,7 @@ int test_dispatch_old_alerts(void)
 {
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test(it_is_notified_although_it_ends_within_group_wait),
+        cmocka_unit_test(it_is_notified_although_it_ends_during_the_start_delay),
         cmocka_unit_test(a_reload_keeps_the_debt_and_the_wait),
         cmocka_unit_test(a_recent_alert_that_ends_within_group_wait_is_not_notified),
         cmocka_unit_test(later_flushes_count_from_its_arrival),
@@ -364,6 +399,7 @@ int test_dispatch_old_alerts(void)
         cmocka_unit_test(an_escalation_counts_its_whole_wait_from_that_page),
         cmocka_unit_test(a_critical_alert_leaves_after_a_second_with_its_group),
         cmocka_unit_test(an_alert_on_both_sides_of_a_rule_is_not_gathered),
+        cmocka_unit_test(an_alert_on_both_sides_waits_if_the_rule_lists_a_higher_source),
         cmocka_unit_test(a_critical_alert_ends_the_wait_of_any_group),
         cmocka_unit_test(a_critical_newcomer_gets_a_second_flush),
         cmocka_unit_test(nothing_else_causes_a_second_flush),
