@@ -114,21 +114,22 @@ const struct yaml_struct WEBCONF_YAML = {
 
 // ---- the file ------------------------------------------------------------------------------
 
-static bool check_file(const struct web_file *file, struct err *err)
+static bool check_headers(const struct yaml_str_map *headers, struct err *err)
 {
-    for (size_t i = 0; i < file->http.headers.count; i++) {
-        if (!check_header(&file->http.headers.items[i], err))
+    for (size_t i = 0; i < headers->count; i++) {
+        if (!check_header(&headers->items[i], err))
             return false;
     }
-    for (size_t i = 0; i < file->users.count; i++) {
-        const struct yaml_str_pair *user = &file->users.items[i];
-        str name, rest; // {name:password} is read as a name
-        bool has_colon = str_cut(user->key, ':', &name, &rest);
-        if (!webconf_is_bcrypt(user->value))
-            return err_set(err, ERR_INVALID, "the password of user \"%.*s%s\" is not a bcrypt hash",
-                           STR(name), has_colon ? ":<secret>" : "");
-    }
     return true;
+}
+
+static bool has_blank_users(const struct yaml_node *doc)
+{
+    for (size_t i = 0; doc->kind == YAML_MAPPING && i < doc->count; i++) {
+        if (str_eq(doc->members[i].key->text, S("basic_auth_users")))
+            return doc->members[i].value->kind == YAML_NULL;
+    }
+    return false;
 }
 
 static bool wants_tls(const struct tlsconf *t)
@@ -137,25 +138,94 @@ static bool wants_tls(const struct tlsconf *t)
            t->client_auth_type.n;
 }
 
-bool webconf_parse(str text, str dir, struct arena *mem, struct webconf *ret, struct err *err)
+bool webconf_parse_with_any_hashes(str text, str dir, struct arena *mem, struct webconf *ret,
+                                   struct err *err)
 {
     struct yaml_options options = {0};
     struct yaml_binder binder = {.mem = mem};
     struct web_file file = {.http.http2 = true};
     struct yaml_node *doc;
     if (!yaml_parse(text, &options, mem, &doc, err) ||
-        !yaml_bind(&binder, doc, &WEBCONF_YAML, &file, err) || !check_file(&file, err))
+        !yaml_bind(&binder, doc, &WEBCONF_YAML, &file, err) ||
+        !check_headers(&file.http.headers, err))
         return false;
     file.tls.is_server = true;
     tlsconf_join_dir(&file.tls, dir, mem);
     bool has_tls = wants_tls(&file.tls);
     if (has_tls && !tlsconf_check_server(&file.tls, err))
         return false;
-    *ret = (struct webconf){.has_tls = has_tls,
+    *ret = (struct webconf){.is_empty = doc->kind == YAML_NULL,
+                            .has_tls = has_tls,
                             .tls = file.tls,
                             .http2 = file.http.http2,
                             .headers = file.http.headers,
                             .users = file.users,
+                            .needs_password = file.users.count > 0,
+                            .has_blank_users = has_blank_users(doc),
                             .rate_limit = file.rate_limit};
     return true;
+}
+
+bool webconf_parse(str text, str dir, struct arena *mem, struct webconf *ret, struct err *err)
+{
+    struct webconf conf;
+    if (!webconf_parse_with_any_hashes(text, dir, mem, &conf, err) ||
+        !webconf_check_users(&conf, err))
+        return false;
+    *ret = conf;
+    return true;
+}
+
+// ---- mistakes ------------------------------------------------------------------------------
+
+str webconf_shown_user(const struct yaml_str_pair *user, struct arena *mem)
+{
+    // YAML reads {name:password}, {name password} and {name=password} as a name without a value.
+    // A hash in place of a name begins with a dollar sign.
+    str separators = user->value.n ? S(":$") : S(":$ \t=");
+    str name = user->key;
+    for (size_t i = 0; i < name.n; i++) {
+        if (str_find(separators, name.p[i]) != STR_NONE)
+            return arena_printf(mem, "%.*s<secret>", STR(str_slice(name, 0, i + 1)));
+    }
+    return arena_str(mem, name);
+}
+
+bool webconf_check_user(const struct yaml_str_pair *user, struct err *err)
+{
+    if (webconf_is_bcrypt(user->value))
+        return true;
+    defer(arena_done) struct arena mem = {0};
+    str name = webconf_shown_user(user, &mem);
+    return err_set(err, ERR_INVALID, "the password of user \"%.*s\" is not a bcrypt hash",
+                   STR(name));
+}
+
+bool webconf_check_users(const struct webconf *conf, struct err *err)
+{
+    for (size_t i = 0; i < conf->users.count; i++) {
+        if (!webconf_check_user(&conf->users.items[i], err))
+            return false;
+    }
+    return true;
+}
+
+#define HASH_ADVICE " A restart would fail. Make the hash with htpasswd -B."
+
+str web_mistake_effect(enum web_mistake_kind kind)
+{
+    switch (kind) {
+    case WEB_MISTAKE_HASH_KEPT:
+        return S(
+            "This user keeps the previous password, and other users are not affected." HASH_ADVICE);
+    case WEB_MISTAKE_USER_REFUSED:
+        return S("This user cannot log in, and other users are not affected." HASH_ADVICE);
+    case WEB_MISTAKE_INCOMPLETE:
+        return S("The last good web settings stay active. A restart would fail to restore them: "
+                 "the server would start without the TLS or the passwords that the file lacks.");
+    case WEB_MISTAKE_INVALID:
+        break;
+    }
+    return S("The last good web settings stay active until this file, and each file that it names, "
+             "is usable. A restart would fail.");
 }

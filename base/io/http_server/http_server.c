@@ -133,6 +133,7 @@ void http_server_stop(struct http_server *s, dur_ns grace, void (*on_stopped)(vo
     s->grace_end = add_saturated(env_mono(&s->env->env), grace);
     s->on_stopped = on_stopped;
     s->stop_owner = owner;
+    web_access_stop(s->access);
     http_accept_stop(s);
     for (size_t i = 0; i < HTTP_LOOPS_MAX; i++)
         http_daemon_stop(s->daemons[i]);

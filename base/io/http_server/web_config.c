@@ -5,17 +5,11 @@
 #include <sodium.h>
 
 #include "base/core/alloc.h"
-#include "base/env/files.h"
 #include "base/io/http_server/http_exchange.h"
-#include "base/io/tls/tls.h"
+#include "base/io/http_server/web_settings.h"
 #include "base/text/encode.h"
 
 #define VERDICT_BYTES 32
-
-// Reading the file on another thread costs as much as a small request. So it is read for each
-// request only up to this rate.
-#define READ_INTERVAL DUR_MS(10)
-#define READ_BURST    100
 
 // A bcrypt hash with the usual cost. The password of an unknown user is checked against it, so that
 // the response time does not reveal which users exist.
@@ -29,13 +23,7 @@ struct verdict {
 struct web_access {
     struct env *env;
     uint32_t refs; // one for the server, and one for a running password check
-    str path;
-    uint64_t stamp;
-    mono_ns next_read_at;
-    struct arena mem; // holds `conf`
-    struct webconf conf;
-    bool is_good; // the file was valid when it was last read
-    struct tls *tls;
+    struct web_settings *settings;
 
     double tokens;
     mono_ns tokens_at;
@@ -61,74 +49,20 @@ struct login {
     bool is_good;
 };
 
-// ---- the file ------------------------------------------------------------------------------
-
-// Uses TLS settings that were given directly, without a file.
-static bool access_set_tls(struct web_access *a, const struct tlsconf *tls, struct err *err)
-{
-    a->tls = tls_new(a->env, tls, err);
-    return a->tls != NULL;
-}
-
-static bool access_read(struct web_access *a, struct err *err)
-{
-    struct arena mem = {0};
-    struct webconf conf;
-    str dir, name;
-    defer(buf_done) struct buf text = {0};
-    if (!str_cut_last(a->path, '/', &dir, &name))
-        dir = S("");
-    if (!env_file_read(a->env, a->path, WEBCONF_BYTES_MAX, &text, err) ||
-        !webconf_parse(arena_str(&mem, buf_str(&text)), dir, &mem, &conf, err)) {
-        arena_done(&mem);
-        return false;
-    }
-    struct tls *tls = NULL;
-    if (conf.has_tls && (tls = tls_new(a->env, &conf.tls, err)) == NULL) {
-        arena_done(&mem);
-        return false;
-    }
-    if (tls) {
-        tls_free(a->tls);
-        a->tls = tls;
-    }
-    arena_done(&a->mem);
-    a->mem = mem;
-    a->conf = conf;
-    return true;
-}
-
-static void access_reload_if_changed(struct web_access *a)
-{
-    mono_ns now = (mono_ns)uv_hrtime();
-    if (now < a->next_read_at && a->is_good)
-        return;
-    a->next_read_at = CLAMP(a->next_read_at, now - READ_BURST * READ_INTERVAL, now) + READ_INTERVAL;
-    struct err err = ERR_INIT;
-    if (!tls_stamp_update(a->env, a->path, WEBCONF_BYTES_MAX, &a->stamp))
-        return;
-    a->is_good = access_read(a, &err);
-    if (err.code == ERR_TIMEOUT)
-        a->stamp = 0; // the next request tries again
-    if (!a->is_good)
-        log_error(&a->env->log, "Unable to parse configuration", LOG_ERR(&err));
-}
+// ---- starting ------------------------------------------------------------------------------
 
 struct web_access *web_access_new(struct env *env, const struct web_config *config, struct err *err)
 {
+    struct web_settings *settings = web_settings_new(env, config, err);
+    if (!settings)
+        return NULL;
     struct web_access *a = mem_new(struct web_access);
     a->env = env;
     a->refs = 1;
-    a->path = config->path;
-    tls_stamp_update(env, a->path, WEBCONF_BYTES_MAX, &a->stamp);
+    a->settings = settings;
     list_init(&a->logins);
     randombytes_buf(a->verdict_secret, sizeof(a->verdict_secret));
-    a->is_good = config->tls ? access_set_tls(a, config->tls, err) : access_read(a, err);
-    if (!a->is_good) {
-        web_access_free(a);
-        return NULL;
-    }
-    a->rate_limit = a->conf.rate_limit;
+    a->rate_limit = web_settings_conf(settings)->rate_limit;
     a->tokens = (double)a->rate_limit.burst;
     a->tokens_at = (mono_ns)uv_hrtime();
     return a;
@@ -136,7 +70,7 @@ struct web_access *web_access_new(struct env *env, const struct web_config *conf
 
 bool web_access_has_tls(const struct web_access *a)
 {
-    return a->tls != NULL;
+    return web_settings_tls(a->settings) != NULL;
 }
 
 // ---- responses ----------------------------------------------------------------------------------
@@ -166,7 +100,7 @@ static void respond_unauthorized(struct exchange *x)
 // Copies the configured headers, because the file may be reloaded before the reply is sent.
 static void take_headers(const struct web_access *a, struct exchange *x)
 {
-    const struct yaml_str_map *map = &a->conf.headers;
+    const struct yaml_str_map *map = &web_settings_conf(a->settings)->headers;
     x->access_headers = arena_array(&x->mem, struct http_header, MAX(map->count, 1));
     for (size_t i = 0; i < map->count; i++) {
         str value = map->items[i].value;
@@ -326,7 +260,7 @@ static void authenticate(struct web_access *a, struct exchange *x,
         return;
     }
     struct login *l = mem_new(struct login);
-    const str *found = yaml_str_map_find(&a->conf.users, name);
+    const str *found = yaml_str_map_find(&web_settings_conf(a->settings)->users, name);
     str hash = found ? *found : S("");
     *l = (struct login){
         .access = a, .exchange = x, .on_allowed = on_allowed, .is_known = hash.n > 0};
@@ -349,17 +283,13 @@ static void authenticate(struct web_access *a, struct exchange *x,
 void web_access_check(struct web_access *a, struct exchange *x,
                       void (*on_allowed)(struct exchange *x))
 {
-    access_reload_if_changed(a);
-    if (!a->is_good) {
-        respond(x, 500, "Internal Server Error\n", NULL);
-        return;
-    }
+    web_settings_refresh(a->settings);
     if (!has_token(a)) {
         respond(x, 429, "Too Many Requests\n", NULL);
         return;
     }
     take_headers(a, x);
-    if (a->conf.users.count)
+    if (web_settings_conf(a->settings)->needs_password)
         authenticate(a, x, on_allowed);
     else
         on_allowed(x);
@@ -378,9 +308,9 @@ str web_tls_client_name(const struct web_tls *t)
 
 struct web_tls *web_tls_new(struct web_access *a)
 {
-    access_reload_if_changed(a);
+    web_settings_refresh(a->settings);
     struct web_tls *t = mem_new(struct web_tls);
-    tls_handshake_init(&t->handshake, a->tls);
+    tls_handshake_init(&t->handshake, web_settings_tls(a->settings));
     return t;
 }
 
@@ -403,10 +333,14 @@ static void access_unref(struct web_access *a)
 {
     if (--a->refs)
         return;
-    tls_free(a->tls);
-    arena_done(&a->mem);
     sodium_memzero(a, sizeof(*a));
     mem_free(a);
+}
+
+void web_access_stop(struct web_access *a)
+{
+    if (a)
+        web_settings_stop(a->settings);
 }
 
 void web_access_free(struct web_access *a)
@@ -425,5 +359,6 @@ void web_access_free(struct web_access *a)
         a->login_count--;
         login_free(l);
     }
+    web_settings_free(take(&a->settings));
     access_unref(a);
 }

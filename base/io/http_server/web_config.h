@@ -2,8 +2,7 @@
 // web_config.h: applies a web configuration (base/model/webconf.h) to an HTTP server: TLS, basic
 // authentication, response headers and the rate limit.
 //
-// The file is checked before each request and each TLS connection, and reloaded if it has changed.
-// While it is invalid, every request gets a 500, and the previous TLS settings stay active.
+// web_settings.h reloads the file, and decides which settings apply after a mistake in it.
 // Passwords are verified on a worker, one at a time. The results are cached under a keyed hash, so
 // no password stays in memory. An unknown user takes as long to reject as a known one.
 #pragma once
@@ -22,6 +21,8 @@ struct web_access;
 // Returns NULL if the configuration is invalid.
 struct web_access *web_access_new(struct env *env, const struct web_config *config,
                                   struct err *err);
+// Stops reloading the file, and stops updating web_config.mistakes. NULL is fine.
+void web_access_stop(struct web_access *a);
 // Responds with 401 to requests that still await a password check. Their server must be gone.
 void web_access_free(struct web_access *a);
 bool web_access_has_tls(const struct web_access *a);

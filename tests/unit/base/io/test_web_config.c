@@ -280,7 +280,7 @@ static void headers_are_on_every_reply_of_a_good_file(void **state)
     expect(&lab, "a:x", 200, "X-Frame-Options: deny");
     expect(&lab, "a:y", 401, "X-Frame-Options: deny");
     put_file(lab.path, "nonsense: true\n");
-    expect(&lab, "a:x", 500, NULL);
+    expect(&lab, "a:x", 200, "X-Frame-Options: deny"); // the last good settings stay
     put_file(lab.path, "{}\n");
     expect(&lab, NULL, 200, NULL);
     put_file(lab.path, "http_server_config: {http2: true}\n"); // accepted, and without effect
