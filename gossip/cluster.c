@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "gossip/cluster_internal.h"
+#include "gossip/membership/tls_config.h"
 
 const double cluster_ping_bounds_s[CLUSTER_PING_BUCKETS] = {.005, .01, .025, .05, .1, .25, .5};
 
@@ -184,6 +185,7 @@ static bool cluster_start(struct cluster *c, const struct cluster_options *optio
     struct transport *transport = open_transport(c, options, bind_host, &bind, err);
     if (!transport)
         return false;
+    c->has_mutual_tls = options->tls && cluster_tls_authenticates_peers(options->tls);
     if (!advertise.ip_bytes)
         advertise = transport->bound;
     advertise.port = port ? port : transport->bound.port;
@@ -210,11 +212,25 @@ struct cluster *cluster_new(struct env *env, const struct cluster_options *optio
     return NULL;
 }
 
+bool cluster_authenticates_peers(const struct cluster *c)
+{
+    return c->keyring || c->has_mutual_tls;
+}
+
 void cluster_guard(struct cluster *c)
 {
     struct addr bound = addr_normal(c->swim->transport->bound);
-    bool is_tls = c->swim->transport->stats != NULL;
-    c->is_guarded = !c->keyring && !is_tls && !addr_is_loopback(&bound);
+    c->is_guarded = !cluster_authenticates_peers(c) && !addr_is_loopback(&bound);
+}
+
+bool cluster_has_lasting_unnamed_peer(const struct cluster *c)
+{
+    list_each (node, &c->replication.peers) {
+        const struct peer *p = list_item(node, struct peer, node);
+        if (p->guard.has_warned && !p->guard.is_named)
+            return true;
+    }
+    return false;
 }
 
 void cluster_free(struct cluster *c)

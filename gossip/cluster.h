@@ -97,10 +97,15 @@ void cluster_free(struct cluster *c); // closes everything at once, without a le
 // advertised.
 struct channel *cluster_channel(struct cluster *c, const struct channel_options *options);
 
+// Returns whether a host needs a credential to join: a key, or a verified client certificate.
+bool cluster_authenticates_peers(const struct cluster *c);
+
 // Restricts the private channels to the peers that options.peers or a search names
-// (replication/guard.h); call it before cluster_join. It has no effect if gossip is encrypted or
-// listens only on loopback.
+// (replication/guard.h); call it before cluster_join. It has no effect if the cluster authenticates
+// its peers, or if gossip listens only on loopback.
 void cluster_guard(struct cluster *c);
+// Returns whether cluster_guard has kept a peer out for long enough that the log has warned of it.
+bool cluster_has_lasting_unnamed_peer(const struct cluster *c);
 
 // Resolves the peer names and exchanges states with all their addresses in parallel. From then on,
 // the cluster keeps looking for new peers and retrying failed ones.

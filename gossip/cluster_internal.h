@@ -165,6 +165,7 @@ struct cluster {
     struct cluster_options options;
     struct swim *swim;
     struct keyring *keyring; // NULL: nothing is encrypted
+    bool has_mutual_tls;     // see cluster_tls_authenticates_peers
     bool is_guarded;         // see cluster_guard
 
     struct replication replication;

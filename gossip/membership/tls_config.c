@@ -41,6 +41,15 @@ bool cluster_tls_parse(str text, str dir, struct arena *mem, struct cluster_tls 
     return true;
 }
 
+bool cluster_tls_authenticates_peers(const struct cluster_tls *conf)
+{
+    struct tlsconf server = conf->server; // a copy, because the check sets client_auth
+    if (!tlsconf_check_server(&server, NULL) || server.client_auth != TLS_REQUIRE_AND_VERIFY)
+        return false;
+    // Without a CA of its own, the server trusts the system's CAs, which certify anybody's domain.
+    return httpconf_is_given(&server.ca) || server.client_sans.count > 0;
+}
+
 bool cluster_tls_read(struct env *env, str path, struct arena *mem, struct cluster_tls *ret,
                       struct err *err)
 {

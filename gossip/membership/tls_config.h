@@ -20,4 +20,8 @@ bool cluster_tls_parse(str text, str dir, struct arena *mem, struct cluster_tls 
 bool cluster_tls_read(struct env *env, str path, struct arena *mem, struct cluster_tls *ret,
                       struct err *err);
 
+// Returns whether these settings keep strangers out. TLS alone only encrypts: the server must also
+// require a client certificate, and verify it against its own CA or its list of allowed names.
+bool cluster_tls_authenticates_peers(const struct cluster_tls *conf);
+
 extern const struct yaml_struct CLUSTER_TLS_YAML; // the file's keys

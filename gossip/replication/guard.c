@@ -72,9 +72,9 @@ static void warn_of_peer(struct peer *p)
     buf_put_addr(&addr, &p->member->addr);
     p->guard.has_warned = true;
     log_warn(&p->cluster->log,
-             "Alerts and history are not shared with a peer, because the API is protected, gossip "
-             "is in clear text, and the peer was not reached at an address from --cluster.peer; if "
-             "it belongs to the cluster, name it there, or encrypt gossip",
+             "Alerts and history are not shared with a peer, because the API is protected, any "
+             "host can join the cluster, and the peer was not reached at an address from "
+             "--cluster.peer; if it belongs to the cluster, name it there, or give gossip a key",
              LOG_STR("peer", p->member->name), LOG_STR("addr", buf_str(&addr)));
 }
 

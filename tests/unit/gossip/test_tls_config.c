@@ -145,6 +145,34 @@ static void names_match_as_in_go(void **state)
                          CASES[i].matches);
 }
 
+static void only_required_and_verified_certificates_authenticate(UNUSED void **state)
+{
+    static const struct {
+        const char *settings;
+        bool authenticates;
+    } CASES[] = {
+        {"", false},
+        {"client_auth_type: NoClientCert", false},
+        {"client_auth_type: RequestClientCert, client_ca_file: ca", false},
+        {"client_auth_type: RequireClientCert, client_ca_file: ca", false},
+        {"client_auth_type: RequireAnyClientCert, client_ca_file: ca", false},
+        {"client_auth_type: RequireAnyClientCert, client_allowed_sans: [a]", false},
+        {"client_auth_type: VerifyClientCertIfGiven, client_ca_file: ca", false},
+        {"client_auth_type: RequireAndVerifyClientCert", false}, // any public certificate passes
+        {"client_auth_type: RequireAndVerifyClientCert, client_allowed_sans: [a]", true},
+        {"client_auth_type: RequireAndVerifyClientCert, client_ca_file: ca", true},
+        {"client_auth_type: RequireAndVerifyClientCert, client_ca: pem", true},
+    };
+    defer(arena_done) struct arena mem = {0};
+    for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
+        struct cluster_tls t;
+        str text =
+            arena_printf(&mem, "tls_server_config: {cert: c, key: k, %s}", CASES[i].settings);
+        assert_true(cluster_tls_parse(text, S(""), &mem, &t, NULL));
+        assert_int_equal(cluster_tls_authenticates_peers(&t), CASES[i].authenticates);
+    }
+}
+
 int test_tls_config(void);
 int test_tls_config(void)
 {
@@ -153,6 +181,7 @@ int test_tls_config(void)
         cmocka_unit_test(bad_files_are_refused_in_upstreams_words),
         cmocka_unit_test(servers_need_a_pair_and_a_policy_for_their_authorities),
         cmocka_unit_test(names_match_as_in_go),
+        cmocka_unit_test(only_required_and_verified_certificates_authenticate),
     };
     return run_group("tls_config", tests);
 }
