@@ -98,7 +98,8 @@ static bool start_servers(struct am *am, struct err *err)
         return err_wrap(err, "alertmanager: HTTP listener failed");
     warn_of_empty_headers(am, &web);
     config->path = am->opt.web_config_file;
-    am->web.is_protected = web.has_tls || web.users.count > 0;
+    config->mistakes = &am->web.mistakes;
+    am->web.is_protected = web.has_tls || web.needs_password;
     bool is_activated = am->opt.web_systemd_socket;
     size_t count = is_activated ? am->opt.socket_count : am->opt.web_listen.count;
     if (count == 0)
@@ -495,6 +496,7 @@ void am_free(struct am *am)
     label_store_done(&am->labels);
     mem_free(am->web.servers);
     mem_free(am->web.addrs);
+    arena_done(&am->web.mistakes.mem);
     templates_done(&am->reload.builtin_templates);
     arena_done(&am->mem);
     mem_free(am);

@@ -22,6 +22,8 @@ const PROBLEMS = {
     memory: { title: (name) => `Too many alerts named ${name}`, summary: () => "Rejecting alerts" },
     internal: { title: (name) => `Internal error at ${name}`, summary: (n) => counted(n, "internal error") },
     sender: { title: () => "Alerts arrive expired", summary: () => "Wrong clock" },
+    web_config: { title: (name) => `Mistake in ${name}`, summary: () => "Mistake in the web configuration" },
+    sharing: { title: () => "Alerts are not shared with peers", summary: () => "Alerts not shared" },
     safe_mode: { title: () => "This peer runs in safe mode", summary: () => "Safe mode" },
 };
 

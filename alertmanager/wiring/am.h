@@ -21,6 +21,7 @@
 #include "alertmanager/wiring/options.h"
 #include "base/env/http_server.h"
 #include "base/metrics/metrics.h"
+#include "base/model/webconf.h"
 #include "base/service/file_checks.h"
 #include "base/service/zones.h"
 #include "notify/delivery/pipeline.h"
@@ -80,6 +81,7 @@ struct am_web {
     struct addr *addrs;
     size_t server_count;                   // 0 once the servers are stopping
     struct http_server_counts connections; // summed over all servers
+    struct web_mistakes mistakes;          // in --web.config.file
     struct am_api_counts counts;
     str external_url;  // without a trailing slash
     str route_prefix;  // "" or "/am"
@@ -229,6 +231,10 @@ void am_watch_stop(struct am *am); // also if it has not started
 bool am_cluster_start(struct am *am, struct err *err);
 void am_cluster_join(struct am *am);
 void am_cluster_free(struct am *am);
+// Returns whether alerts and their history may be gossiped. If any host can join the cluster,
+// gossip would bypass a protected API, so that combination needs an explicit
+// --cluster.replicate-alerts. Call it only if there is a cluster.
+bool am_may_gossip_alerts(const struct am *am);
 struct notify_cluster am_notify_cluster(struct am *am);
 // Returns the names of the live peers that do not take part in `channel`, which may be NULL.
 struct str_list am_peers_without(struct am *am, const struct channel *channel, struct arena *mem);

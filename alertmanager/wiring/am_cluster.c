@@ -135,13 +135,24 @@ static bool merge_debts(void *owner, struct alert *a, str debts, time_ns epoch)
     return !am->runtime || dispatcher_merge_debts(am->runtime->dispatcher, a, debts, epoch);
 }
 
+bool am_may_gossip_alerts(const struct am *am)
+{
+    if (!am->web.is_protected) // gossip reveals nothing that the API hides
+        return true;
+    if (cluster_authenticates_peers(am->cluster))
+        return true;
+    return am->opt.is_replicate_alerts_given && am->opt.cluster_replicate_alerts;
+}
+
 static void join_replication(struct am *am)
 {
     if (!am->opt.cluster_replicate_alerts || am->opt.safe_mode)
         return;
-    if (!am_may_gossip_alerts(&am->opt, am->web.is_protected)) {
-        log_warn(&am->log, "Alerts are not replicated, because the API is protected and gossip is "
-                           "in clear text; encrypt gossip, or pass --cluster.replicate-alerts");
+    if (!am_may_gossip_alerts(am)) {
+        log_warn(&am->log,
+                 "Alerts are not replicated, because the API is protected and any host can join "
+                 "the cluster; give gossip a key, require and verify client certificates with a "
+                 "client_ca_file, or pass --cluster.replicate-alerts");
         return;
     }
     am->replication = alert_replication_new(&(struct alert_replication_options){
@@ -305,8 +316,7 @@ static bool is_api_restricted(const struct am *am)
         struct addr a = addr_normal(am->web.addrs[i]);
         is_local &= a.ip_bytes == 0 || addr_is_loopback(&a); // 0: a Unix socket
     }
-    return is_local || am->opt.web_user_header.n > 0 ||
-           !am_may_gossip_alerts(&am->opt, am->web.is_protected);
+    return is_local || am->opt.web_user_header.n > 0 || !am_may_gossip_alerts(am);
 }
 
 void am_cluster_join(struct am *am)

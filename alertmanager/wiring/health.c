@@ -29,6 +29,10 @@ str health_problem_kind_str(enum health_problem_kind kind)
         return S("safe_mode");
     case PROBLEM_SENDER:
         return S("sender");
+    case PROBLEM_WEB_CONFIG:
+        return S("web_config");
+    case PROBLEM_SHARING:
+        return S("sharing");
     case PROBLEM_CONFIGURATION:
     case PROBLEM_KIND_COUNT:
         break;
@@ -366,6 +370,59 @@ static void add_safe_mode(const struct am *am, struct health_problems *ret)
     t->meaning = safe_mode_meaning(am->opt.safe_mode);
 }
 
+static void add_web_mistakes(const struct am *am, struct arena *mem, struct health_problems *ret)
+{
+    str path = am->opt.web_config_file;
+    for (size_t i = 0; i < am->web.mistakes.count; i++) {
+        const struct web_mistake *m = &am->web.mistakes.items[i];
+        struct health_problem *t = add(ret, PROBLEM_WEB_CONFIG);
+        if (!t)
+            continue;
+        t->name = m->user.n ? arena_printf(mem, "%.*s: user %.*s", STR(path), STR(m->user)) : path;
+        t->since = m->since;
+        t->error = arena_str(mem, m->error); // the next request may replace the list
+        t->meaning = web_mistake_effect(m->kind);
+    }
+}
+
+#define UNSHARED_EFFECT                                                                            \
+    "Senders must post to every peer, because a load balancer would cause false resolutions. "
+#define UNSHARED_CURE                                                                              \
+    "Set --cluster.encryption-key-file, or in --cluster.tls-config set client_auth_type: "         \
+    "RequireAndVerifyClientCert and client_ca_file. "
+
+// Returns why this server keeps its alerts from some or all peers, or "" if it does not.
+static str meaning_of_unshared_alerts(const struct am *am)
+{
+    if (!am->opt.cluster_replicate_alerts) // the operator does not want shared alerts
+        return S("");
+    // Only Tocsin's peers take part in claims. A server that is alone, or has only upstream's
+    // peers, loses nothing.
+    if (!am->gossip.claim_channel || channel_peer_count(am->gossip.claim_channel) == 0)
+        return S("");
+    if (!am_may_gossip_alerts(am))
+        return S("Alerts and history are not shared with any peer, because the API is protected "
+                 "and any host can join the cluster. " UNSHARED_EFFECT UNSHARED_CURE
+                 "If the senders post to every peer, --no-cluster.replicate-alerts also ends this "
+                 "problem.");
+    if (cluster_has_lasting_unnamed_peer(am->cluster))
+        return S("Alerts and history are not shared with a peer that --cluster.peer does not name, "
+                 "because the API is protected and any host can join the cluster. " UNSHARED_EFFECT
+                     UNSHARED_CURE "Naming every peer in --cluster.peer also ends this problem.");
+    return S("");
+}
+
+static void add_unshared_alerts(const struct am *am, struct health_problems *ret)
+{
+    str meaning = meaning_of_unshared_alerts(am);
+    struct health_problem *t = meaning.n ? add(ret, PROBLEM_SHARING) : NULL;
+    if (!t)
+        return;
+    t->name = S("alerts");
+    t->since = am_may_gossip_alerts(am) ? TIME_UNSET : am->started_at;
+    t->meaning = meaning;
+}
+
 struct health_problems health_problems_now(struct am *am, struct arena *mem)
 {
     struct health_problems ret = {.items =
@@ -382,5 +439,7 @@ struct health_problems health_problems_now(struct am *am, struct arena *mem)
     add_slow_sender(am, mem, &ret);
     add_internal_errors(&ret);
     add_safe_mode(am, &ret);
+    add_web_mistakes(am, mem, &ret);
+    add_unshared_alerts(am, &ret);
     return ret;
 }

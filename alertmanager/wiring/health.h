@@ -17,6 +17,8 @@ enum health_problem_kind {
     PROBLEM_INTERNAL,      // an invariant has failed
     PROBLEM_SAFE_MODE,     // the process has started after repeated crashes
     PROBLEM_SENDER,        // its clock is behind
+    PROBLEM_WEB_CONFIG,    // --web.config.file has a mistake
+    PROBLEM_SHARING,       // alerts are kept from peers, because any host could be a peer
     PROBLEM_KIND_COUNT
 };
 

@@ -170,7 +170,8 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
           "Advertise a public address where there is no private one."),
         F("cluster.replicate-alerts", FLAG_BOOL, cluster_replicate_alerts, "true",
           "Share alerts with Tocsin peers that have the same routes. Off unless given if the web "
-          "configuration has TLS or users and gossip is not encrypted.",
+          "configuration has TLS or users and gossip has neither a key nor verified client "
+          "certificates.",
           .is_set = &o->is_replicate_alerts_given),
         F("cluster.label", FLAG_STR, cluster_label, "",
           "Label of all gossip messages; peers with another one are ignored."),
@@ -372,11 +373,4 @@ enum matcher_mode am_matcher_mode(const struct am_options *o)
     if (o->features.classic_mode)
         return MATCHER_CLASSIC;
     return o->features.utf8_strict_mode ? MATCHER_UTF8 : MATCHER_FALLBACK;
-}
-
-bool am_may_gossip_alerts(const struct am_options *o, bool is_web_protected)
-{
-    bool is_encrypted = o->cluster_tls_config.n > 0 || o->cluster_key_file.n > 0;
-    return !is_web_protected || is_encrypted ||
-           (o->is_replicate_alerts_given && o->cluster_replicate_alerts);
 }

@@ -101,7 +101,3 @@ struct am_options am_options_default(struct arena *mem);
 bool am_options_check(struct am_options *opt, struct err *err);
 
 enum matcher_mode am_matcher_mode(const struct am_options *opt);
-
-// Returns whether alerts and their history may be gossiped. Gossip in clear text would bypass a
-// protected API, so that combination needs an explicit --cluster.replicate-alerts.
-bool am_may_gossip_alerts(const struct am_options *opt, bool is_web_protected);

@@ -175,6 +175,15 @@ def leaf(issuer=ROOT, *extensions, sans=(HOST,), name="leaf", key="leaf", **opti
 
 GOOD = leaf()
 
+
+def gossip_config(client_auth_type):
+    """The content of a --cluster.tls-config in which all peers have the certificate GOOD."""
+    own = {"cert_file": pem_file(GOOD), "key_file": key_file(GOOD.key)}
+    client_ca = {} if client_auth_type == "NoClientCert" else {"client_ca_file": pem_file(ROOT)}
+    return {"tls_server_config": {**own, **client_ca, "client_auth_type": client_auth_type},
+            "tls_client_config": {**own, "ca_file": pem_file(ROOT), "server_name": HOST}}
+
+
 # ---- the cases -------------------------------------------------------------------------------------------------------
 
 

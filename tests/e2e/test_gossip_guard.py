@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Where the API is restricted and gossip is in clear text, only named peers get alerts and history."""
+"""Where the API is restricted and any host can join the cluster, only named peers get alerts and history."""
 
 import json
 import unittest
 
+import certificates
 import private_network
 from harness import World, alert, am_config, holds, request, rfc3339, wait_for
 
@@ -45,14 +46,16 @@ class GossipGuard(unittest.TestCase):
         for am in peers:
             wait_for("responses of all peers", lambda: self.responding(am) == len(peers), alive=peers)
             self.assertNotIn(WARNING, am.log())
+            self.assertEqual(am.metric("tocsin_troubles", kind="sharing"), 0)
 
-    def check_withheld(self, a):
-        b = self.peer("b", api="0.0.0.0")
+    def check_withheld(self, a, *flags):
+        b = self.peer("b", *flags, api="0.0.0.0")
         b.introduce([a])
         self.post(a.start(), "Early")
         b.start()
         wait_for("the warning", lambda: WARNING in a.log(), alive=[a, b])
         self.assertEqual([am.metric("tocsin_cluster_unnamed_peers") for am in (a, b)], [1, 0])
+        self.assertEqual([am.metric("tocsin_troubles", kind="sharing") for am in (a, b)], [1, 0])
         self.post(a, "Late")
         self.post(b, "Other")  # b comes second, and a does not know this alert
         both = [alert("Both", ends_in=3600)]
@@ -70,6 +73,25 @@ class GossipGuard(unittest.TestCase):
         holds("no alert passes", lambda: not any(self.shows(a, "Other") + self.shows(b, "Early") + self.shows(b, "Late")), 1)
         self.assertEqual(a.log().count(WARNING), 1)
         self.assertEqual(len(self.sink.find(name="Both")), 1)
+
+    def tls_flag(self, client_auth_type):
+        flag = "--cluster.tls-config="
+        return flag + self.world.write("tls.yml", json.dumps(certificates.gossip_config(client_auth_type)))
+
+    def test_tls_without_verified_client_certificates_does_not_lift_the_limit(self):
+        flag = self.tls_flag("RequireAnyClientCert")
+        self.check_withheld(self.peer("a", flag), flag)
+
+    def test_named_peers_share_over_tls_without_client_certificates(self):
+        a, b = (self.peer(name, self.tls_flag("NoClientCert")) for name in "ab")
+        a.introduce([b])
+        b.introduce([a])
+        self.check_shared([a, b])
+
+    def test_verified_client_certificates_lift_the_limit(self):
+        a, b = (self.peer(name, self.tls_flag("RequireAndVerifyClientCert")) for name in "ab")
+        b.introduce([a])
+        self.check_shared([a, b])
 
     def test_an_api_on_loopback(self):
         self.check_withheld(self.peer("a"))

@@ -13,6 +13,7 @@ import ssl
 import subprocess
 import unittest
 
+import certificates
 from harness import Process, Reply, World, alert, holds, rfc3339, under_load, wait_for
 
 FLAGS = ["--cluster.peer-timeout=2s", "--cluster.settle-timeout=1s"]
@@ -268,17 +269,52 @@ class Replication(unittest.TestCase):
         self.post(peers[1], "Later", ends_in=0)
         self.expect_notified(["firing", "firing", "resolved", "resolved"], peers)
 
+    def problem_kinds(self, am):
+        return [problem["kind"] for problem in self.call(am, "/api/v2/troubles")]
+
+    def protected_flags(self, client_auth_type):
+        return ["--web.config.file=" + self.world.write("web.yml", USERS),
+                "--cluster.tls-config=" + self.world.write("tls.yml", json.dumps(certificates.gossip_config(client_auth_type)))]
+
+    def test_gossip_over_tls_that_admits_strangers_does_not_bypass_basic_authentication(self):
+        for kind in "NoClientCert", "RequestClientCert", "RequireAnyClientCert", "VerifyClientCertIfGiven":
+            with self.subTest(kind):
+                peers = self.cluster([kind + "-a", kind + "-b"], flags=self.protected_flags(kind))
+                self.expect_only_silences_shared(peers)
+                history = self.call(peers[1], "/api/v2/history")
+                self.assertEqual(history["status"]["unsharedPeers"], [peers[0].name])
+                self.assertNotIn(peers[0].name, [event["labels"].get("alertname") for event in history["events"]])
+                self.assertRegex(peers[0].log(), WARNING)
+                self.assertEqual(self.problem_kinds(peers[0]), ["sharing"])
+                self.world.stop_all()
+
+    def test_verified_client_certificates_or_a_key_let_protected_peers_share(self):
+        key = "--cluster.encryption-key-file=" + self.world.write("key", base64.b64encode(secrets.token_bytes(32)).decode())
+        for kind, more in ("RequireAndVerifyClientCert", []), ("NoClientCert", [key]):
+            peers = self.cluster([kind + "-a", kind + "-b"], flags=self.protected_flags(kind) + more)
+            self.post(peers[0], "Down")
+            self.expect_listed(peers, ["Down"])
+            self.assertEqual(self.problem_kinds(peers[0]), [])
+
+    def test_unshared_alerts_are_no_problem_without_peers_or_on_request(self):
+        flags = self.protected_flags("NoClientCert")
+        alone = self.cluster(["alone"], flags=flags)
+        for am in alone + self.cluster("ab", flags=[*flags, "--no-cluster.replicate-alerts"]):
+            self.assertEqual(self.problem_kinds(am), [])
+
     def check_protected_api(self, web_config):
         web = "--web.config.file=" + self.world.write("web.yml", web_config)
         key = "--cluster.encryption-key-file=" + self.world.write("key", base64.b64encode(secrets.token_bytes(32)).decode())
         clear = self.cluster(["clear-a", "clear-b"], flags=[web])
         self.expect_only_silences_shared(clear)
         self.assertRegex(clear[0].log(), WARNING)
+        self.assertEqual(self.problem_kinds(clear[0]), ["sharing"])
         for name, flag in ("asked", "--cluster.replicate-alerts"), ("encrypted", key):
             peers = self.cluster([name + "-a", name + "-b"], flags=[web, flag])
             self.post(peers[0], "Down")
             self.expect_listed(peers, ["Down"])
             self.assertNotRegex(peers[0].log(), WARNING)
+            self.assertEqual(self.problem_kinds(peers[0]), [])
 
     def test_clear_gossip_does_not_bypass_basic_authentication(self):
         self.check_protected_api(USERS)

@@ -839,7 +839,7 @@ components:
       description: A health problem of this peer.
       required: [kind, name, meaning]
       properties:
-        kind: {type: string, enum: [receiver, state, loss, peer, memory, configuration, file, internal, safe_mode, sender]}
+        kind: {type: string, enum: [receiver, state, loss, peer, memory, configuration, file, internal, safe_mode, sender, web_config, sharing]}
         name: {type: string, description: 'The failing integration, state file, peer, alert name, configuration file, source line or data directory.'}
         since: {type: string, format: date-time}
         meaning: {type: string, description: 'Effect on notifications, for people; its wording may change.'}
