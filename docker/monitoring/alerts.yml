@@ -53,7 +53,14 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: "{{ $labels.instance }} shares no alerts with {{ $value }} of its peers"
-      description: "Its API is protected and gossip is not encrypted. Name each peer in --cluster.peer, or encrypt gossip."
+      description: "Its API is protected, and any host can join its cluster. Name each peer in --cluster.peer, or give gossip a key."
+  - alert: AlertmanagerAlertsNotShared # AlertmanagerPeerUnnamed reports the problems of this kind that have no start time
+    expr: tocsin_trouble_since_timestamp_seconds{kind="sharing"}
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} shares no alerts with its peers"
+      description: "Its API is protected, and any host can join its cluster. Give gossip a key, or require and verify client certificates. Until then, senders must post to every peer."
   - alert: AlertmanagerClusterIncomplete
     expr: >-
       alertmanager_cluster_members < on (job, namespace, app) group_left ()
@@ -70,6 +77,13 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} failed to reload its configuration"
       description: "The previous one stays active. `amtool check-config` shows the error."
+  - alert: AlertmanagerWebConfigurationRefused
+    expr: tocsin_troubles{kind="web_config"} > 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} has a mistake in its --web.config.file"
+      description: "Correct the file before any restart, which would fail or drop the protection. The status page and the log name the cause."
   - alert: AlertmanagerConfigurationsDiffer
     expr: min by (job, namespace, app) (alertmanager_config_hash) != max by (job, namespace, app) (alertmanager_config_hash)
     for: 20m
@@ -97,7 +111,7 @@ groups:
   # Every health problem that no other rule reads, such as a mistake in the overlay, and any kind of a later release.
   - alert: AlertmanagerHealthProblem
     expr: >-
-      tocsin_troubles{kind!~"memory|file|internal|safe_mode"} > 0
+      tocsin_troubles{kind!~"memory|file|internal|safe_mode|web_config|sharing"} > 0
       unless on (job, instance, kind) tocsin_trouble_since_timestamp_seconds{kind=~"receiver|state|loss|peer"}
       unless (tocsin_troubles{kind="configuration"} == 1 and on (job, instance) alertmanager_config_last_reload_successful == 0)
     for: 15m

@@ -226,3 +226,19 @@ tests:
     exp_samples:
     - {labels: '{instance="overlay"}', value: 1}
     - {labels: '{instance="later"}', value: 1}
+- name: a mistake in the web configuration, and alerts that are not shared
+  interval: 1m
+  input_series:
+  - {series: 'tocsin_troubles{instance="web", kind="web_config"}', values: 2x60}
+  - {series: 'tocsin_troubles{instance="late-certificate", kind="web_config"}', values: 1x2 0x58}
+  - {series: 'tocsin_troubles{instance="protected", kind="sharing"}', values: 1x60}
+  - {series: 'tocsin_trouble_since_timestamp_seconds{instance="protected", kind="sharing", name="alerts"}', values: 946684800x60}
+  - {series: 'tocsin_troubles{instance="unnamed", kind="sharing"}', values: 1x60}
+  - {series: 'tocsin_cluster_unnamed_peers{instance="unnamed"}', values: 1x60}
+  metricsql_expr_test:
+  - expr: count by (alertname, instance) (count_over_time(ALERTS{alertstate="firing"}[1h]))
+    eval_time: 55m
+    exp_samples:
+    - {labels: '{alertname="AlertmanagerWebConfigurationRefused", instance="web"}', value: 1}
+    - {labels: '{alertname="AlertmanagerAlertsNotShared", instance="protected"}', value: 1}
+    - {labels: '{alertname="AlertmanagerPeerUnnamed", instance="unnamed"}', value: 1}
