@@ -195,21 +195,11 @@ static void on_rejection(struct notify_attempt *a, str error)
             is_limit ? FAILURE_RATE_LIMITED : FAILURE_CLIENT);
 }
 
-static void on_json(struct notify_attempt *a, str body)
+static void on_accepted(struct notify_attempt *a, const json *v)
 {
     const struct slack_conf *conf = a->integration->conf;
     const struct slack_message *m = a->state;
-    bool is_taken;
-    str error, timestamp, channel;
-    const json *v = chat_response(a, body, S("ok"), &is_taken, &error);
-    if (!v) {
-        fail_at(a, FAIL_AND_RETRY, FAILURE_CLIENT);
-        return;
-    }
-    if (!is_taken) {
-        on_rejection(a, error);
-        return;
-    }
+    str timestamp, channel;
     if (is_followed_up(conf) && m->way != SLACK_REPLY && response_text(v, S("ts"), &timestamp) &&
         response_text(v, S("channel"), &channel) && timestamp.n && channel.n)
         remember(a, timestamp, channel);
@@ -219,13 +209,46 @@ static void on_json(struct notify_attempt *a, str body)
         attempt_succeed(a);
 }
 
+static void on_json(struct notify_attempt *a, str body)
+{
+    bool is_taken;
+    str error;
+    const json *v = chat_response(a, body, S("ok"), &is_taken, &error);
+    if (!v) {
+        fail_at(a, FAIL_AND_RETRY, FAILURE_CLIENT);
+        return;
+    }
+    if (!is_taken) {
+        on_rejection(a, error.n ? error : body);
+        return;
+    }
+    on_accepted(a, v);
+}
+
+// Some chats accept Slack's format, but respond in their own. Rocket.Chat, for example, posts the
+// message and responds {"success":true}. Every retry would post another copy.
+static bool is_accepted_by_other_chat(const json *v)
+{
+    if (!json_is_object(v))
+        return false;
+    if (!json_is_null(json_get_nocase(v, S("ok")))) // the response has Slack's own format
+        return false;
+    if (!json_is_null(json_get_nocase(v, S("error"))))
+        return false;
+    const json *success = json_get_nocase(v, S("success"));
+    return !json_is_bool(success) || json_bool(success);
+}
+
 static void on_response(struct notify_attempt *a, const struct http_response *response)
 {
     static const struct retrier RETRIER = {0};
     const struct slack_message *m = a->state;
     str type = http_header_find(response->headers, response->header_count, S("Content-Type"));
+    const json *parsed = json_parse(response->body, false, a->mem, NULL);
     if (response->status / 100 != 2) {
         attempt_judge(a, &RETRIER, response, chat_where(a, m->channel));
+    } else if (is_accepted_by_other_chat(parsed)) {
+        on_accepted(a, parsed);
     } else if (str_starts(type, S("application/json"))) {
         on_json(a, response->body);
     } else if (str_eq(response->body, S("ok"))) { // the response of incoming webhooks

@@ -243,6 +243,48 @@ static void a_limit_in_the_body_is_recognised(UNUSED void **state)
     attempt_rig_done(&r);
 }
 
+static void a_json_object_that_reports_no_failure_counts_as_delivered(UNUSED void **state)
+{
+    static const char *const BODIES[] = {"{\"success\":true}", "{}", "{\"id\":7,\"error\":null}"};
+    struct attempt_rig r;
+    struct slack_conf conf = slack();
+    attempt_rig_init(&r, &SLACK_OPS, &conf);
+    for (size_t i = 0; i < ARRAY_LEN(BODIES); i++) {
+        attempt_rig_start(&r);
+        answer_json(&r, BODIES[i]);
+        check_delivered(&r);
+        attempt_rig_start(&r);
+        attempt_rig_answer(&r, 200, BODIES[i]); // without a Content-Type
+        check_delivered(&r);
+    }
+    attempt_rig_done(&r);
+}
+
+static void any_other_200_is_a_failure_whose_error_shows_the_reason(UNUSED void **state)
+{
+    static const char *const CASES[][2] = {
+        {"{\"ok\":false}", "{\"ok\":false}"},
+        {"{\"success\":false,\"message\":\"no room\"}", "no room"},
+        {"{\"success\":true,\"error\":\"no room\"}", "no room"},
+        {"{\"error\":{\"code\":7}}", "code"},
+        {"<html>Log in</html>", "Log in"},
+        {"{} Log in", "Log in"},
+        {"[]", "[]"},
+        {"null", "null"},
+    };
+    for (size_t i = 0; i < 2 * ARRAY_LEN(CASES); i++) {
+        struct attempt_rig r;
+        struct slack_conf conf = slack();
+        attempt_rig_init(&r, &SLACK_OPS, &conf);
+        attempt_rig_start(&r);
+        attempt_rig_answer_with(&r, 200, "Content-Type", i % 2 ? "application/json" : "text/html",
+                                CASES[i / 2][0]);
+        assert_true(r.is_done && !r.result.is_delivered);
+        assert_true(str_contains(err_str(&r.result.err), str_c(CASES[i / 2][1])));
+        attempt_rig_done(&r);
+    }
+}
+
 int test_slack(void)
 {
     const struct CMUnitTest tests[] = {
@@ -254,6 +296,8 @@ int test_slack(void)
         cmocka_unit_test(a_slack_message_that_is_gone_is_posted_anew),
         cmocka_unit_test(without_update_message_nothing_is_remembered),
         cmocka_unit_test(a_limit_in_the_body_is_recognised),
+        cmocka_unit_test(a_json_object_that_reports_no_failure_counts_as_delivered),
+        cmocka_unit_test(any_other_200_is_a_failure_whose_error_shows_the_reason),
     };
     return run_group("slack", tests);
 }
