@@ -1,26 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "notify/integrations/rocketchat.h"
 
+#include "base/text/unicode.h"
 #include "notify/integrations/common/chat.h"
 #include "notify/integrations/common/endpoint.h"
 
 #define TITLE_RUNES_MAX 1024
 
+// Rocket.Chat 8 rejects the whole message if a field lacks its title or its value. A common label,
+// for example, renders empty as soon as two alerts of the group differ in that label.
 static void put_fields(struct notify_attempt *a, struct json_writer *w)
 {
     const struct rocketchat_conf *conf = a->integration->conf;
-    if (conf->fields.count == 0)
-        return;
-    json_member_array(w, "fields");
+    bool has_field = false;
     for (size_t i = 0; i < conf->fields.count; i++) {
         const struct chat_field *f = YAML_LIST_AT(&conf->fields, struct chat_field, i);
+        str title = text_detail(&a->texts, "title", f->title);
+        str value = text_detail(&a->texts, "value", f->value);
+        if (str_trim_unicode(title).n == 0 || str_trim_unicode(value).n == 0)
+            continue;
+        if (!has_field)
+            json_member_array(w, "fields");
+        has_field = true;
         json_object_begin(w);
         json_member_bool(w, "short", f->is_short.is_set ? f->is_short.value : conf->short_fields);
-        chat_put_text(a, w, "title", f->title);
-        chat_put_text(a, w, "value", f->value);
+        json_member_str(w, "title", title);
+        json_member_str(w, "value", value);
         json_object_end(w);
     }
-    json_array_end(w);
+    if (has_field)
+        json_array_end(w);
 }
 
 // Every action is sent as a button, whatever its configured type.

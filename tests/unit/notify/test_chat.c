@@ -331,7 +331,7 @@ static void a_rocketchat_message_has_its_members_in_order(void **state)
 {
     (void)state;
     struct attempt_rig r;
-    struct chat_field fields[] = {{S("f"), S("v"), {0}}, {S(""), S("w"), {false, true}}};
+    struct chat_field fields[] = {{S("f"), S("v"), {0}}, {S("g"), S("w"), {false, true}}};
     struct rocketchat_action actions[] = {
         {.type = S("other"), .text = S("{{ .Status }}"), .url = S("http://u"), .is_webview = true}};
     struct rocketchat_conf conf = rocketchat();
@@ -348,8 +348,33 @@ static void a_rocketchat_message_has_its_members_in_order(void **state)
               S("{\"channel\":\"c\",\"text\":\"mt\",\"emoji\":\":x:\",\"attachments\":[{\"title\":"
                 "\"t\",\"color\":"
                 "\"red\",\"fields\":[{\"short\":true,\"title\":\"f\",\"value\":\"v\"},{\"short\":"
-                "false,\"value\":\"w\"}],\"actions\":[{\"type\":\"button\",\"text\":\"firing\","
+                "false,\"title\":\"g\",\"value\":\"w\"}],\"actions\":[{\"type\":\"button\","
+                "\"text\":\"firing\","
                 "\"url\":\"http://u\",\"is_webview\":false,\"msg_in_chat_window\":false}]}]}\n"));
+    attempt_rig_cancel(&r);
+    attempt_rig_done(&r);
+}
+
+static void a_rocketchat_field_that_renders_empty_is_left_out(UNUSED void **state)
+{
+    struct attempt_rig r;
+    struct chat_field fields[] = {{S("Host"), S("{{ .CommonLabels.instance }}"), {0}},
+                                  {S("{{ .CommonLabels.instance }}"), S("v"), {0}},
+                                  {S("Blank"), S(" \n"), {0}},
+                                  {S("Broken"), BROKEN, {0}},
+                                  {S("f"), S("v"), {0}}};
+    struct rocketchat_conf conf = rocketchat();
+    conf.fields = (struct yaml_list){fields, ARRAY_LEN(fields)};
+    attempt_rig_init(&r, &ROCKETCHAT_OPS, &conf);
+    attempt_rig_start(&r);
+    check_str(attempt_rig_call(&r)->body,
+              S("{\"channel\":\"c\",\"attachments\":[{\"title\":\"t\",\"fields\":[{\"short\":false,"
+                "\"title\":\"f\",\"value\":\"v\"}]}]}\n"));
+    attempt_rig_cancel(&r);
+    conf.fields.count--;
+    attempt_rig_start(&r);
+    check_str(attempt_rig_call(&r)->body,
+              S("{\"channel\":\"c\",\"attachments\":[{\"title\":\"t\"}]}\n"));
     attempt_rig_cancel(&r);
     attempt_rig_done(&r);
 }
@@ -457,6 +482,7 @@ int test_chat(void)
         cmocka_unit_test(flags_of_mattermost_depend_on_the_priority),
         cmocka_unit_test(a_mattermost_url_is_read_at_each_attempt),
         cmocka_unit_test(a_rocketchat_message_has_its_members_in_order),
+        cmocka_unit_test(a_rocketchat_field_that_renders_empty_is_left_out),
         cmocka_unit_test(rocketchat_tokens_are_read_at_each_attempt),
         cmocka_unit_test(a_discord_picture_without_a_good_url_is_left_out),
         cmocka_unit_test(a_discord_url_is_read_at_each_attempt),
