@@ -8,7 +8,7 @@
 #include "notify/templates/fit.h"
 #include "notify/truncate.h"
 
-#define SUMMARY_RUNES_MAX     255
+#define SUMMARY_RUNES_MAX     255 // Jira counts some runes as two; see `measure`
 #define DESCRIPTION_RUNES_MAX 32767
 #define SEARCH_RESULTS_MAX    2 // only the first result is used; a second one causes a warning
 
@@ -82,6 +82,64 @@ void jira_put_search(struct notify_attempt *a, str known_id)
         json_array_end(&w);
     }
     json_object_end(&w);
+}
+
+// ---- lengths -----------------------------------------------------------------------------------
+
+enum layout { AS_TEXT, AS_PARAGRAPHS };
+
+struct extent {
+    size_t length, rune_count;
+};
+
+// Measures the longest beginning of `text` that has at most length_max. Jira counts UTF-16 units,
+// so most emoji count as two. In a document, any run of line breaks becomes one break between two
+// paragraphs, which also counts as two.
+static struct extent measure(str text, enum layout layout, size_t length_max)
+{
+    struct extent fitting = {0};
+    size_t width;
+    for (uint32_t previous = 0; text.n; text = str_skip(text, width)) {
+        uint32_t rune = utf8_decode(text, &width);
+        size_t length = rune > 0xFFFF ? 2 : 1;
+        if (layout == AS_PARAGRAPHS && rune == '\n')
+            length = previous == '\n' ? 0 : 2;
+        if (fitting.length + length > length_max)
+            break;
+        fitting.length += length;
+        fitting.rune_count++;
+        previous = rune;
+    }
+    return fitting;
+}
+
+static size_t length_of_text(str text)
+{
+    return measure(text, AS_TEXT, SIZE_MAX).length;
+}
+
+static str cut_text(str text, size_t max, bool *ret_is_cut, struct arena *mem)
+{
+    return truncate_runes(text, measure(text, AS_TEXT, max).rune_count, ret_is_cut, mem);
+}
+
+// Returns whether the template has written a document itself, though perhaps an invalid one.
+static bool is_own_document(str text)
+{
+    return str_starts(str_trim_unicode(text), S("{"));
+}
+
+static size_t length_after_conversion(str text)
+{
+    if (is_own_document(text)) // it is not converted, and render_document checks its length
+        return 0;
+    return measure(text, AS_PARAGRAPHS, SIZE_MAX).length;
+}
+
+// The mark "…" may replace a line break that counts as nothing, so one unit is kept free.
+static str cut_paragraphs(str text, size_t max, bool *ret_is_cut, struct arena *mem)
+{
+    return truncate_runes(text, measure(text, AS_PARAGRAPHS, max - 1).rune_count, ret_is_cut, mem);
 }
 
 // ---- the issue ---------------------------------------------------------------------------------
@@ -172,23 +230,31 @@ static str document_of_text(struct notify_attempt *a, str text)
 // Document Format"). Plain text is converted to it.
 static str render_document(struct notify_attempt *a)
 {
-    struct err err = ERR_INIT;
-    str text = text_main(&a->texts, "description", conf_of(a)->description.text);
-    text = attempt_truncate(a, text, DESCRIPTION_RUNES_MAX, "description");
-    str document = str_trim_unicode(text);
-    if (document.n == 0 || json_is_object(json_parse(document, false, a->mem, &err)))
-        return document;
-    if (document.p[0] != '{')
+    struct fit fit = {.max = DESCRIPTION_RUNES_MAX,
+                      .size_of = length_after_conversion,
+                      .cut = cut_paragraphs,
+                      .may_be_empty = true};
+    str written = conf_of(a)->description.text;
+    str text = text_main_fit(&a->texts, "description", written, &fit);
+    if (str_trim_unicode(text).n == 0)
+        return S("");
+    if (!is_own_document(text))
         return document_of_text(a, text);
-    text_failed(&a->texts, "description", conf_of(a)->description.text, &err);
-    return document_of_text(a, text_plain(&a->texts));
+
+    struct err err = ERR_INIT;
+    str document = str_trim_unicode(attempt_truncate(a, text, fit.max, "description"));
+    if (json_parse(document, false, a->mem, &err))
+        return document;
+    text_failed(&a->texts, "description", written, &err);
+    fit.may_be_empty = false; // so that the empty template below yields the fallback text
+    return document_of_text(a, text_main_fit(&a->texts, "description", S(""), &fit));
 }
 
 static str render_description(struct notify_attempt *a) // returns JSON, or "" for none
 {
     static const struct fit FIT = {.max = DESCRIPTION_RUNES_MAX,
-                                   .size_of = utf8_count,
-                                   .cut = truncate_runes,
+                                   .size_of = length_of_text,
+                                   .cut = cut_text,
                                    .may_be_empty = true};
     if (endpoint_ends_in(conf_of(a)->api_url.text, S("3")))
         return render_document(a);
@@ -203,7 +269,8 @@ static str render_summary(struct notify_attempt *a)
         truncate_to_line(text_heading(&a->texts, "summary", conf_of(a)->summary.text), a->mem);
     if (str_trim_unicode(line).n == 0)
         line = truncate_to_line(text_plain_heading(&a->texts), a->mem);
-    return attempt_truncate(a, line, SUMMARY_RUNES_MAX, "summary");
+    size_t runes_max = measure(line, AS_TEXT, SUMMARY_RUNES_MAX).rune_count;
+    return attempt_truncate(a, line, runes_max, "summary");
 }
 
 static bool is_sent(struct opt_bool enable_update, bool is_update)

@@ -2,6 +2,7 @@
 // The conversation with Jira where it goes wrong, and where it is cut off.
 #include "notify/integrations/jira.h"
 
+#include "base/text/json/json.h"
 #include "tests/unit/notify/attempt_rig.h"
 
 #define NONE_FOUND "{\"issues\":[]}"
@@ -649,6 +650,80 @@ static void a_create_may_have_worked_despite_a_5xx(UNUSED void **state)
     }
 }
 
+// ---- Jira's limits -----------------------------------------------------------------------------
+
+static size_t count_utf16(str text)
+{
+    size_t units = 0;
+    for (size_t i = 0; i < text.n; i++)
+        units += ((uint8_t)text.p[i] >> 6 != 2) + ((uint8_t)text.p[i] >= 0xF0);
+    return units;
+}
+
+// Counts a string or a document as Jira does.
+static size_t length_at_jira(const json *field)
+{
+    size_t length = count_utf16(json_str(field));
+    json_each (paragraph, json_get(field, S("content"))) {
+        const json *node = json_first(json_get(paragraph, S("content")));
+        length += (length ? 2 : 0) + count_utf16(json_str(json_get(node, S("text"))));
+    }
+    return length;
+}
+
+#define REPEATED(count, text) "{{ reReplaceAll ` ` \"" text "\" (printf `%" #count "s` ``) }}"
+
+static void a_cut_text_fits_as_jira_counts(UNUSED void **state)
+{
+    static const struct {
+        const char *description;
+        size_t alert_count;
+        const char *end;
+    } CASES[] = {
+        {REPEATED(20000, "a\\n"), 1, "…"},
+        {REPEATED(20000, "a\\n"), 2, "and 1 more alert"},
+        {REPEATED(20000, "🔥"), 1, "…"},
+        {"{{ range .Alerts }}" REPEATED(100, "🔥\\n") "{{ end }}", 150, " more alerts"},
+    };
+    for (size_t i = 0; i < 2 * ARRAY_LEN(CASES); i++) {
+        struct attempt_rig r;
+        struct jira_conf conf = plain();
+        conf.api_url.text = i % 2 ? S("http://j/rest/api/3") : S("http://j/rest/api/2");
+        conf.summary.text = S(REPEATED(200, "🔥"));
+        conf.description.text = str_c(CASES[i / 2].description);
+        attempt_rig_init(&r, &JIRA_OPS, &conf);
+        attempt_rig_crowd(&r, CASES[i / 2].alert_count);
+        attempt_rig_start(&r);
+        attempt_rig_answer(&r, 200, NONE_FOUND);
+        const json *fields =
+            json_get(json_parse(attempt_rig_call(&r)->body, false, &r.mem, NULL), S("fields"));
+        assert_in_range(length_at_jira(json_get(fields, S("summary"))), 250, 255);
+        assert_in_range(length_at_jira(json_get(fields, S("description"))), 32000, 32767);
+        assert_true(has(&r, CASES[i / 2].end));
+        attempt_rig_cancel(&r);
+        attempt_rig_done(&r);
+    }
+}
+
+static void the_fallback_for_a_broken_document_fits_too(UNUSED void **state)
+{
+    struct attempt_rig r;
+    struct jira_conf conf = plain();
+    conf.api_url.text = S("http://j/rest/api/3");
+    conf.description.text = S("{\"type\":");
+    attempt_rig_init(&r, &JIRA_OPS, &conf);
+    struct labels *long_name = rig_labels(&r, arena_printf(&r.mem, "%040000d", 1).p);
+    r.alerts[0].labels = long_name;
+    attempt_rig_start(&r);
+    attempt_rig_answer(&r, 200, NONE_FOUND);
+    const json *fields =
+        json_get(json_parse(attempt_rig_call(&r)->body, false, &r.mem, NULL), S("fields"));
+    assert_in_range(length_at_jira(json_get(fields, S("description"))), 32000, 32767);
+    attempt_rig_cancel(&r);
+    labels_unref(long_name);
+    attempt_rig_done(&r);
+}
+
 int test_jira(void)
 {
     const struct CMUnitTest tests[] = {
@@ -675,6 +750,8 @@ int test_jira(void)
         cmocka_unit_test(other_refusals_end_the_attempt),
         cmocka_unit_test(a_reload_or_shutdown_waits_for_no_pause),
         cmocka_unit_test(a_create_may_have_worked_despite_a_5xx),
+        cmocka_unit_test(a_cut_text_fits_as_jira_counts),
+        cmocka_unit_test(the_fallback_for_a_broken_document_fits_too),
     };
     return run_group("notify/integrations/jira", tests);
 }
