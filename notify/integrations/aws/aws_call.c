@@ -81,7 +81,10 @@ static void on_no_response(struct notify_attempt *a)
     err_set(&a->err, why.code, "operation error %s, %srequest send failed, %.*s", c->call.operation,
             c->try_count >= TRIES_MAX ? "exceeded maximum number of attempts, 3, " : "",
             STR(err_str(&why)));
-    attempt_fail(a, FAIL_AND_RETRY, FAILURE_OTHER);
+    if (c->call.on_no_response)
+        c->call.on_no_response(a);
+    else
+        attempt_fail(a, FAIL_AND_RETRY, FAILURE_OTHER);
 }
 
 // Returns the Host header as it is sent: without the scheme's default port.

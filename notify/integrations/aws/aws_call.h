@@ -21,6 +21,8 @@ struct aws_call {
     bool is_notification;        // it carries the alerts, and the status alone decides the outcome
     bool is_tried_once;          // no retries
     attempt_response_fn *on_response; // gets the last try's response, whatever its status
+    attempt_fn
+        *on_no_response; // called with a->err set; NULL: the attempt fails and may be retried
 };
 
 struct aws_caller { // must be the first member of notify_attempt.state
@@ -32,8 +34,7 @@ struct aws_caller { // must be the first member of notify_attempt.state
     unsigned try_count;
 };
 
-// Copies the call and its array of headers; their texts must live as long as the attempt. If no try
-// gets a response, the attempt fails and may be retried.
+// Copies the call and its array of headers; their texts must live as long as the attempt.
 void aws_call(struct notify_attempt *a, const struct aws_call *call);
 
 // Fails the attempt with the error from a response whose status is not 2xx: "unexpected status code

@@ -25,6 +25,7 @@ enum aws_variable { // their names are in aws_environment.c
     AWS_VAR_CONTAINER_TOKEN,
     AWS_VAR_CONTAINER_TOKEN_FILE,
     AWS_VAR_EC2_DISABLED,
+    AWS_VAR_EC2_V1_DISABLED,
     AWS_VAR_EC2_ENDPOINT,
     AWS_VAR_EC2_ENDPOINT_MODE,
     AWS_VAR_CA_BUNDLE,

@@ -133,6 +133,7 @@ static bool use_ec2(struct planning *p)
     if (endpoint.n == 0)
         endpoint = is_v6 ? EC2_HOST_V6 : EC2_HOST;
     p->plan->source = AWS_SOURCE_EC2;
+    p->plan->needs_ec2_token = is_on(p->vars, AWS_VAR_EC2_V1_DISABLED);
     p->plan->url = str_trim_right(endpoint, '/');
     return true;
 }

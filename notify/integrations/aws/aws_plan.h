@@ -38,10 +38,11 @@ struct aws_settings {
 struct aws_plan {
     str region; // empty if it is unknown
     enum aws_source source;
-    struct sigv4_credentials keys;         // AWS_SOURCE_KEYS
-    str identity_file;                     // AWS_SOURCE_WEB_IDENTITY
-    struct aws_role identity_role;         // AWS_SOURCE_WEB_IDENTITY
-    str url;                               // AWS_SOURCE_CONTAINER, AWS_SOURCE_EC2
+    struct sigv4_credentials keys; // AWS_SOURCE_KEYS
+    str identity_file;             // AWS_SOURCE_WEB_IDENTITY
+    struct aws_role identity_role; // AWS_SOURCE_WEB_IDENTITY
+    str url;                       // AWS_SOURCE_CONTAINER, AWS_SOURCE_EC2
+    bool needs_ec2_token;          // AWS_SOURCE_EC2: version 1 of the metadata service is forbidden
     str authorization, authorization_file; // AWS_SOURCE_CONTAINER; the file wins
     struct aws_role roles[AWS_ROLES_MAX];  // in the order in which they are assumed
     size_t role_count;

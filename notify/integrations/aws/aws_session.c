@@ -211,6 +211,7 @@ static void query_ec2(struct notify_attempt *a, str path, attempt_response_fn *o
                               .header_count = s->ec2_token.n > 0,
                               .http = &NEAR,
                               .timeout = NEAR_TIMEOUT,
+                              .is_tried_once = s->is_ec2_silent, // there may be no such service
                               .on_response = on_reply});
 }
 
@@ -222,7 +223,16 @@ static void on_ec2_keys(struct notify_attempt *a, const struct http_response *re
 
 static void on_ec2_roles(struct notify_attempt *a, const struct http_response *response)
 {
+    struct aws_session *s = session_of(a);
     str role, rest;
+    if (s->is_ec2_silent && response->status == 401) {
+        err_set(&a->err, ERR_INVALID,
+                "the EC2 metadata service requires a token, but did not respond to the token "
+                "request; in a container, raise the instance's metadata hop limit to 2");
+        fail(a);
+        return;
+    }
+    s->is_ec2_silent = false;
     if (!check_near(a, response))
         return;
     str_cut(response->body, '\n', &role, &rest);
@@ -238,15 +248,25 @@ static void on_ec2_roles(struct notify_attempt *a, const struct http_response *r
     query_ec2(a, buf_str(&path), on_ec2_keys);
 }
 
-// Takes the session token of the EC2 metadata service. A 403, 404 or 405 means that the service is
-// version 1, which needs no token.
+// As in AWS' SDKs, a failed token request is followed by version 1, which needs no token. An old
+// service responds 403, 404 or 405 to the token request, and a proxy may respond 5xx.
 static void on_ec2_token(struct notify_attempt *a, const struct http_response *response)
 {
-    bool is_without = response->status == 403 || response->status == 404 || response->status == 405;
-    if (!is_without && !check_near(a, response))
+    struct aws_session *s = session_of(a);
+    bool may_go_without = !s->plan.needs_ec2_token && response->status != 400;
+    if (!may_go_without && !check_near(a, response))
         return;
-    str token = is_without ? S("") : str_trim(response->body);
-    session_of(a)->ec2_token = arena_str(a->mem, token);
+    if (response->status == 200)
+        s->ec2_token = arena_str(a->mem, str_trim(response->body));
+    query_ec2(a, S(EC2_ROLES_PATH), on_ec2_roles);
+}
+
+// On a machine with a hop limit of 1, the response to the token request never reaches a container.
+// The responses of version 1 have no such limit.
+static void on_no_ec2_token(struct notify_attempt *a)
+{
+    err_clear(&a->err);
+    session_of(a)->is_ec2_silent = true;
     query_ec2(a, S(EC2_ROLES_PATH), on_ec2_roles);
 }
 
@@ -264,7 +284,8 @@ static void request_ec2_token(struct notify_attempt *a)
                     .http = &NEAR,
                     .timeout = NEAR_TIMEOUT,
                     .is_tried_once = true, // if it fails, this is usually not an EC2 machine
-                    .on_response = on_ec2_token});
+                    .on_response = on_ec2_token,
+                    .on_no_response = s->plan.needs_ec2_token ? NULL : on_no_ec2_token});
 }
 
 void aws_session_start(struct notify_attempt *a, struct aws_session *s)

@@ -21,8 +21,9 @@ struct aws_session {
     void *owner; // for the caller's use in on_credentials
 
     // Private to aws_session.c.
-    size_t role_count; // roles assumed so far
-    str ec2_token;
+    size_t role_count;  // roles assumed so far
+    str ec2_token;      // empty: version 1 of the metadata service is used
+    bool is_ec2_silent; // the metadata service has not responded to any request of this attempt
 };
 
 // Makes `s` the attempt's state. It ends by calling on_credentials, or by failing the attempt.

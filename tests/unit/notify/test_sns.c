@@ -479,10 +479,70 @@ static void an_old_machine_and_none(void **state)
                  true, FAILURE_OTHER);
     attempt_rig_start(&r);
     attempt_rig_break(&r, ERR_TIMEOUT, "context deadline exceeded");
-    check_failed(&r,
-                 "operation error ec2imds: GetToken, request send failed, Put "
-                 "\"http://169.254.169.254/latest/api/token\": context deadline exceeded",
-                 true, FAILURE_OTHER);
+    attempt_rig_break(&r, ERR_TIMEOUT, "context deadline exceeded");
+    assert_true(r.is_done && r.result.may_retry); // neither request is tried again
+    assert_true(str_starts(err_str(&r.result.err),
+                           S("operation error ec2imds: GetMetadata, request send failed")));
+    attempt_rig_done(&r);
+}
+
+static void start_at_metadata_mock(struct attempt_rig *r, const struct sns_conf *conf)
+{
+    vars.values[AWS_VAR_EC2_ENDPOINT] = S("http://127.0.0.1:1");
+    rig_init(r, conf);
+    attempt_rig_start(r);
+}
+
+// The status 0 stands for no response.
+static void fail_token_request(struct attempt_rig *r, int status)
+{
+    check_str(attempt_rig_call(r)->method, S("PUT"));
+    if (status)
+        attempt_rig_answer(r, status, "no token");
+    else
+        attempt_rig_break(r, ERR_TIMEOUT, "context deadline exceeded");
+}
+
+static const int TOKEN_FAILURES[] = {0, 403, 504};
+
+static void the_metadata_is_read_without_a_token_if_none_arrives(UNUSED void **state)
+{
+    for (size_t i = 0; i < ARRAY_LEN(TOKEN_FAILURES); i++) {
+        struct attempt_rig r;
+        struct sns_conf conf = without_keys();
+        start_at_metadata_mock(&r, &conf);
+        fail_token_request(&r, TOKEN_FAILURES[i]);
+        check_str(rig_header(attempt_rig_call(&r), "X-aws-ec2-metadata-token"), S(""));
+        attempt_rig_answer(&r, 200, "role");
+        attempt_rig_answer(&r, 200, KEYS);
+        check_publishes(&r, "NEAR", "nt");
+        attempt_rig_done(&r);
+    }
+}
+
+static void the_environment_can_forbid_requests_without_a_token(UNUSED void **state)
+{
+    for (size_t i = 0; i < ARRAY_LEN(TOKEN_FAILURES); i++) {
+        struct attempt_rig r;
+        struct sns_conf conf = without_keys();
+        vars.values[AWS_VAR_EC2_V1_DISABLED] = S("true");
+        start_at_metadata_mock(&r, &conf);
+        fail_token_request(&r, TOKEN_FAILURES[i]);
+        assert_true(r.is_done && r.result.may_retry);
+        assert_true(str_contains(err_str(&r.result.err), S("ec2imds: GetToken")));
+        attempt_rig_done(&r);
+    }
+}
+
+static void the_error_names_the_hop_limit_if_a_token_is_required(UNUSED void **state)
+{
+    struct attempt_rig r;
+    struct sns_conf conf = without_keys();
+    start_at_metadata_mock(&r, &conf);
+    fail_token_request(&r, 0);
+    attempt_rig_answer(&r, 401, "");
+    assert_true(r.is_done && r.result.may_retry);
+    assert_true(str_contains(err_str(&r.result.err), S("hop limit")));
     attempt_rig_done(&r);
 }
 
@@ -522,6 +582,9 @@ int test_sns(void)
         cmocka_unit_test(the_containers_own),
         cmocka_unit_test(the_machines_own),
         cmocka_unit_test(an_old_machine_and_none),
+        cmocka_unit_test(the_metadata_is_read_without_a_token_if_none_arrives),
+        cmocka_unit_test(the_environment_can_forbid_requests_without_a_token),
+        cmocka_unit_test(the_error_names_the_hop_limit_if_a_token_is_required),
         cmocka_unit_test(throttling_is_a_rate_limit),
     };
     return run_group("sns", tests);
