@@ -76,8 +76,10 @@ static void discord_begin(struct notify_attempt *a)
     json_member_array(&w, "embeds");
     put_embed(a, &w, content);
     json_array_end(&w);
-    json_member_nonempty(&w, "username", conf->username);
-    json_member_nonempty(&w, "avatar_url", avatar_url(a));
+    if (!a->message.is_plain) {
+        json_member_nonempty(&w, "username", conf->username);
+        json_member_nonempty(&w, "avatar_url", avatar_url(a));
+    }
     json_object_end(&w);
 
     str url =

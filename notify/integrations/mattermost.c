@@ -19,19 +19,19 @@ static void put_attachment(struct notify_attempt *a, struct json_writer *w,
     str text = text_main(&a->texts, "text", m->text);
     json_object_begin(w);
     json_member_nonempty(w, "fallback", text_heading(&a->texts, "fallback", m->fallback));
-    chat_put_text(a, w, "color", m->color);
-    chat_put_text(a, w, "pretext", m->pretext);
+    chat_put_decoration(a, w, "color", m->color);
+    json_member_nonempty(w, "pretext", chat_pretext(a, m->pretext));
     json_member_nonempty(w, "text", text_or_plain(&a->texts, text, may_be_empty || title.n));
-    chat_put_text(a, w, "author_name", m->author_name);
-    chat_put_text(a, w, "author_link", m->author_link);
-    chat_put_text(a, w, "author_icon", m->author_icon);
+    chat_put_decoration(a, w, "author_name", m->author_name);
+    chat_put_decoration(a, w, "author_link", m->author_link);
+    chat_put_decoration(a, w, "author_icon", m->author_icon);
     json_member_nonempty(w, "title", title);
-    chat_put_text(a, w, "title_link", m->title_link);
+    json_member_nonempty(w, "title_link", text_link(&a->texts, "title_link", m->title_link));
     chat_put_fields(a, w, &m->fields, NULL);
-    chat_put_text(a, w, "thumb_url", m->thumb_url);
-    chat_put_text(a, w, "footer", m->footer);
-    chat_put_text(a, w, "footer_icon", m->footer_icon);
-    chat_put_text(a, w, "image_url", m->image_url);
+    chat_put_decoration(a, w, "thumb_url", m->thumb_url);
+    chat_put_decoration(a, w, "footer", m->footer);
+    chat_put_decoration(a, w, "footer_icon", m->footer_icon);
+    chat_put_decoration(a, w, "image_url", m->image_url);
     json_object_end(w);
 }
 
@@ -106,10 +106,10 @@ static void put_priority(struct notify_attempt *a, struct json_writer *w)
 static void put_props(struct notify_attempt *a, struct json_writer *w)
 {
     const struct mattermost_conf *conf = a->integration->conf;
-    if (!conf->props || conf->props->card.n == 0)
+    if (!conf->props || conf->props->card.n == 0 || a->message.is_plain)
         return;
     json_member_object(w, "props");
-    chat_put_text(a, w, "card", conf->props->card);
+    chat_put_decoration(a, w, "card", conf->props->card);
     json_object_end(w);
 }
 
@@ -123,11 +123,11 @@ static void put_message(struct notify_attempt *a, str channel)
     if (conf->attachments.count)
         json_member_nonempty(&w, "text", text_main_fit(&a->texts, "text", conf->own.text, &FIT));
     json_member_nonempty(&w, "channel", channel);
-    chat_put_text(a, &w, "username", conf->username);
-    chat_put_text(a, &w, "icon_url", conf->icon_url);
-    chat_put_text(a, &w, "icon_emoji", conf->icon_emoji);
+    chat_put_decoration(a, &w, "username", conf->username);
+    chat_put_decoration(a, &w, "icon_url", conf->icon_url);
+    chat_put_decoration(a, &w, "icon_emoji", conf->icon_emoji);
     put_attachments(a, &w);
-    chat_put_text(a, &w, "type", conf->type);
+    chat_put_decoration(a, &w, "type", conf->type);
     put_props(a, &w);
     put_priority(a, &w);
     json_object_end(&w);

@@ -181,10 +181,11 @@ static void plan_create(struct notify_attempt *a, struct plan *p, str message, s
     json_member_str(&w, "source", text_detail(&a->texts, "source", conf->source));
     put_responders_given(a, &w);
     put_list_given(a, &w, "tags", conf->tags);
-    json_member_nonempty(&w, "note", text_detail(&a->texts, "note", conf->note));
+    json_member_nonempty(&w, "note", text_decoration(&a->texts, "note", conf->note));
     json_member_nonempty(&w, "priority", render_priority(a));
     json_member_nonempty(&w, "entity", text_detail(&a->texts, "entity", conf->entity));
-    put_list_given(a, &w, "actions", conf->actions);
+    if (!a->message.is_plain) // the actions are buttons
+        put_list_given(a, &w, "actions", conf->actions);
     json_object_end(&w);
     add_request(a, p, "POST", endpoint_append(conf->api_url.text, S("v2/alerts"), a->mem));
 }

@@ -68,9 +68,9 @@ static str render_images(struct notify_attempt *a)
     for (size_t i = 0; i < conf->images.count; i++) {
         const struct pagerduty_image *image =
             YAML_LIST_AT(&conf->images, struct pagerduty_image, i);
-        str src = text_detail(&a->texts, "images", image->src);
-        str alt = text_detail(&a->texts, "images", image->alt);
-        str href = text_detail(&a->texts, "images", image->href);
+        str src = text_decoration(&a->texts, "images", image->src);
+        str alt = text_decoration(&a->texts, "images", image->alt);
+        str href = text_decoration(&a->texts, "images", image->href);
         if (src.n == 0)
             continue;
         kept++;
@@ -93,7 +93,7 @@ static str render_links(struct notify_attempt *a)
     json_array_begin(&w);
     for (size_t i = 0; i < conf->links.count; i++) {
         const struct pagerduty_link *link = YAML_LIST_AT(&conf->links, struct pagerduty_link, i);
-        str href = text_detail(&a->texts, "links", link->href);
+        str href = text_link(&a->texts, "links", link->href);
         str text = text_detail(&a->texts, "links", link->text);
         if (href.n == 0)
             continue;
@@ -105,6 +105,15 @@ static str render_links(struct notify_attempt *a)
     }
     json_array_end(&w);
     return kept ? buf_str(&out) : S("");
+}
+
+// PagerDuty displays the client as the label of a link to client_url.
+static void render_client(struct notify_attempt *a, struct event *e)
+{
+    const struct pagerduty_conf *conf = a->integration->conf;
+    e->client_url = text_link(&a->texts, "client_url", conf->client_url);
+    if (e->client_url.n || !a->message.is_plain)
+        e->client = text_detail(&a->texts, "client", conf->client);
 }
 
 // ---- encoding ----------------------------------------------------------------------------------
@@ -312,10 +321,8 @@ static bool make_v1(struct notify_attempt *a, struct event *e)
         return give_up(a, FAILURE_FILE_READ);
     e->description = render_description(a, "description");
     e->key = attempt_render(a, key);
-    if (!attempt_is_resolved(a)) {
-        e->client = text_detail(&a->texts, "client", conf->client);
-        e->client_url = text_detail(&a->texts, "client_url", conf->client_url);
-    }
+    if (!attempt_is_resolved(a))
+        render_client(a, e);
     return is_complete(a, e->key, "failed to template PagerDuty v1 message", "service key");
 }
 
@@ -333,8 +340,7 @@ static bool make_v2(struct notify_attempt *a, struct event *e)
         return give_up(a, FAILURE_FILE_READ);
     e->description = render_description(a, "summary");
     e->key = attempt_render(a, key);
-    e->client = text_detail(&a->texts, "client", conf->client);
-    e->client_url = text_detail(&a->texts, "client_url", conf->client_url);
+    render_client(a, e);
     e->source = render_source(a);
     e->severity = render_severity(a);
     e->class = text_detail(&a->texts, "class", conf->class);

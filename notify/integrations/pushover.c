@@ -55,12 +55,22 @@ static str render_priority(struct notify_attempt *a)
     return attempt_is_resolved(a) ? S("0") : S("2");
 }
 
+static void add_link(struct notify_attempt *a, struct url_params *params)
+{
+    const struct pushover_conf *conf = a->integration->conf;
+    str url = text_link(&a->texts, "url", conf->url);
+    bool is_usable = url.n > 0 && utf8_count(url) <= URL_RUNES_MAX; // a cut link leads nowhere
+    if (a->message.is_plain && !is_usable)
+        return;
+    add(params, "url", attempt_truncate(a, url, URL_RUNES_MAX, "URL"));
+    add(params, "url_title", text_detail(&a->texts, "url_title", conf->url_title));
+}
+
 static str make_query(struct notify_attempt *a, str token, str user_key)
 {
     const struct pushover_conf *conf = a->integration->conf;
     struct url_params params = {arena_array(a->mem, struct url_param, PARAMS_MAX), 0};
     str title = text_heading(&a->texts, "title", conf->title);
-    str url = text_detail(&a->texts, "url", conf->url);
     add(&params, "token", attempt_render(a, token));
     add(&params, "user", attempt_render(a, user_key));
     add(&params, "title", attempt_truncate(a, title, TITLE_RUNES_MAX, "title"));
@@ -69,8 +79,7 @@ static str make_query(struct notify_attempt *a, str token, str user_key)
     if (conf->monospace)
         add(&params, "monospace", S("1"));
     add(&params, "message", render_message(a));
-    add(&params, "url", attempt_truncate(a, url, URL_RUNES_MAX, "URL"));
-    add(&params, "url_title", text_detail(&a->texts, "url_title", conf->url_title));
+    add_link(a, &params);
     add(&params, "priority", render_priority(a));
     add(&params, "retry", seconds(a, MAX(conf->retry, RETRY_MIN)));
     add(&params, "expire", seconds(a, MIN(conf->expire, EXPIRE_MAX)));

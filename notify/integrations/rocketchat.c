@@ -15,8 +15,8 @@ static void put_fields(struct notify_attempt *a, struct json_writer *w)
     bool has_field = false;
     for (size_t i = 0; i < conf->fields.count; i++) {
         const struct chat_field *f = YAML_LIST_AT(&conf->fields, struct chat_field, i);
-        str title = text_detail(&a->texts, "title", f->title);
-        str value = text_detail(&a->texts, "value", f->value);
+        str title = text_decoration(&a->texts, "title", f->title);
+        str value = text_decoration(&a->texts, "value", f->value);
         if (str_trim_unicode(title).n == 0 || str_trim_unicode(value).n == 0)
             continue;
         if (!has_field)
@@ -36,7 +36,7 @@ static void put_fields(struct notify_attempt *a, struct json_writer *w)
 static void put_actions(struct notify_attempt *a, struct json_writer *w)
 {
     const struct rocketchat_conf *conf = a->integration->conf;
-    if (conf->actions.count == 0)
+    if (conf->actions.count == 0 || a->message.is_plain)
         return;
     json_member_array(w, "actions");
     for (size_t i = 0; i < conf->actions.count; i++) {
@@ -44,10 +44,10 @@ static void put_actions(struct notify_attempt *a, struct json_writer *w)
             YAML_LIST_AT(&conf->actions, struct rocketchat_action, i);
         json_object_begin(w);
         json_member_str(w, "type", S("button"));
-        chat_put_text(a, w, "text", action->text);
-        chat_put_text(a, w, "url", action->url);
+        chat_put_decoration(a, w, "text", action->text);
+        chat_put_decoration(a, w, "url", action->url);
         json_member_bool(w, "is_webview", false);
-        chat_put_text(a, w, "msg", action->msg);
+        chat_put_decoration(a, w, "msg", action->msg);
         json_member_bool(w, "msg_in_chat_window", false);
         json_object_end(w);
     }
@@ -61,11 +61,11 @@ static void put_attachment(struct notify_attempt *a, struct json_writer *w, bool
     str text = text_main(&a->texts, "text", conf->text);
     json_object_begin(w);
     json_member_nonempty(w, "title", attempt_truncate(a, title, TITLE_RUNES_MAX, "title"));
-    chat_put_text(a, w, "title_link", conf->title_link);
+    json_member_nonempty(w, "title_link", text_link(&a->texts, "title_link", conf->title_link));
     json_member_nonempty(w, "text", text_or_plain(&a->texts, text, has_content || title.n));
-    chat_put_text(a, w, "image_url", conf->image_url);
-    chat_put_text(a, w, "thumb_url", conf->thumb_url);
-    chat_put_text(a, w, "color", conf->color);
+    chat_put_decoration(a, w, "image_url", conf->image_url);
+    chat_put_decoration(a, w, "thumb_url", conf->thumb_url);
+    chat_put_decoration(a, w, "color", conf->color);
     put_fields(a, w);
     put_actions(a, w);
     json_object_end(w);
@@ -79,8 +79,8 @@ static void put_message(struct notify_attempt *a, str channel)
     json_object_begin(&w);
     json_member_nonempty(&w, "channel", channel);
     json_member_nonempty(&w, "text", text);
-    chat_put_text(a, &w, "emoji", conf->emoji);
-    chat_put_text(a, &w, "avatar", conf->icon_url);
+    chat_put_decoration(a, &w, "emoji", conf->emoji);
+    chat_put_decoration(a, &w, "avatar", conf->icon_url);
     json_member_array(&w, "attachments");
     put_attachment(a, &w, text.n > 0);
     json_array_end(&w);

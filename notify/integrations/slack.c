@@ -29,10 +29,10 @@ static void put_confirmation(struct notify_attempt *a, struct json_writer *w,
     if (!c)
         return;
     json_member_object(w, "confirm");
-    chat_put_text(a, w, "text", c->text);
-    chat_put_text(a, w, "title", c->title);
-    chat_put_text(a, w, "ok_text", c->ok_text);
-    chat_put_text(a, w, "dismiss_text", c->dismiss_text);
+    chat_put_decoration(a, w, "text", c->text);
+    chat_put_decoration(a, w, "title", c->title);
+    chat_put_decoration(a, w, "ok_text", c->ok_text);
+    chat_put_decoration(a, w, "dismiss_text", c->dismiss_text);
     json_object_end(w);
 }
 
@@ -40,12 +40,12 @@ static void put_action(struct notify_attempt *a, struct json_writer *w,
                        const struct slack_action *action)
 {
     json_object_begin(w);
-    chat_put_text(a, w, "type", action->type);
-    chat_put_text(a, w, "text", action->text);
-    chat_put_text(a, w, "url", action->url);
-    chat_put_text(a, w, "style", action->style);
-    chat_put_text(a, w, "name", action->name);
-    chat_put_text(a, w, "value", action->value);
+    chat_put_decoration(a, w, "type", action->type);
+    chat_put_decoration(a, w, "text", action->text);
+    chat_put_decoration(a, w, "url", action->url);
+    chat_put_decoration(a, w, "style", action->style);
+    chat_put_decoration(a, w, "name", action->name);
+    chat_put_decoration(a, w, "value", action->value);
     put_confirmation(a, w, action->confirm);
     json_object_end(w);
 }
@@ -53,7 +53,7 @@ static void put_action(struct notify_attempt *a, struct json_writer *w,
 static void put_actions(struct notify_attempt *a, struct json_writer *w,
                         const struct yaml_list *actions)
 {
-    if (actions->count == 0)
+    if (actions->count == 0 || a->message.is_plain)
         return;
     json_member_array(w, "actions");
     for (size_t i = 0; i < actions->count; i++)
@@ -77,22 +77,22 @@ static void put_attachment(struct notify_attempt *a, struct json_writer *w, bool
 {
     const struct slack_conf *conf = a->integration->conf;
     str title = text_heading(&a->texts, "title", conf->title);
-    str pretext = text_detail(&a->texts, "pretext", conf->pretext);
+    str pretext = chat_pretext(a, conf->pretext);
     str text = text_main(&a->texts, "text", conf->text);
     has_content = has_content || title.n || pretext.n || conf->fields.count;
     json_object_begin(w);
     json_member_nonempty(w, "title", attempt_truncate(a, title, TITLE_RUNES_MAX, "title"));
-    chat_put_text(a, w, "title_link", conf->title_link);
+    json_member_nonempty(w, "title_link", text_link(&a->texts, "title_link", conf->title_link));
     json_member_nonempty(w, "pretext", pretext);
     json_member_str(w, "text", text_or_plain(&a->texts, text, has_content));
     json_member_str(w, "fallback", text_heading(&a->texts, "fallback", conf->fallback));
-    json_member_str(w, "callback_id", text_detail(&a->texts, "callback_id", conf->callback_id));
+    json_member_str(w, "callback_id", text_decoration(&a->texts, "callback_id", conf->callback_id));
     chat_put_fields(a, w, &conf->fields, &conf->short_fields);
     put_actions(a, w, &conf->actions);
-    chat_put_text(a, w, "image_url", conf->image_url);
-    chat_put_text(a, w, "thumb_url", conf->thumb_url);
-    json_member_str(w, "footer", text_detail(&a->texts, "footer", conf->footer));
-    chat_put_text(a, w, "color", conf->color);
+    chat_put_decoration(a, w, "image_url", conf->image_url);
+    chat_put_decoration(a, w, "thumb_url", conf->thumb_url);
+    json_member_str(w, "footer", text_decoration(&a->texts, "footer", conf->footer));
+    chat_put_decoration(a, w, "color", conf->color);
     put_markup(w, &conf->mrkdwn_in);
     json_object_end(w);
 }
@@ -124,9 +124,9 @@ static void put_message(struct notify_attempt *a, const struct slack_message *m)
     json_object_begin(&w);
     json_member_nonempty(&w, "channel", m->channel);
     json_member_nonempty(&w, m->way == SLACK_REPLY ? "thread_ts" : "ts", m->timestamp);
-    chat_put_text(a, &w, "username", conf->username);
-    chat_put_text(a, &w, "icon_emoji", conf->icon_emoji);
-    chat_put_text(a, &w, "icon_url", conf->icon_url);
+    chat_put_decoration(a, &w, "username", conf->username);
+    chat_put_decoration(a, &w, "icon_emoji", conf->icon_emoji);
+    chat_put_decoration(a, &w, "icon_url", conf->icon_url);
     if (conf->link_names) {
         json_member_bool(&w, "link_names", true);
     }

@@ -20,6 +20,17 @@ static str message_type(const struct notify_attempt *a, str configured)
     return is_known ? configured : S("CRITICAL");
 }
 
+// VictorOps displays a field named "vo_annotate.<kind>.<title>" as a link (u), an image (i) or a
+// note (s). Its rules may route by any other field.
+static str render_custom_field(struct notify_attempt *a, const struct yaml_str_pair *field)
+{
+    if (str_starts(field->key, S("vo_annotate.u.")))
+        return text_link(&a->texts, "custom_fields", field->value);
+    if (str_starts(field->key, S("vo_annotate.")))
+        return text_decoration(&a->texts, "custom_fields", field->value);
+    return text_detail(&a->texts, "custom_fields", field->value);
+}
+
 // The body is one flat object, sorted by key.
 static void put_body(struct notify_attempt *a)
 {
@@ -40,9 +51,11 @@ static void put_body(struct notify_attempt *a)
     fields.items[fields.count++] = (struct yaml_str_pair){S("entity_display_name"), name};
     fields.items[fields.count++] = (struct yaml_str_pair){S("state_message"), message};
     fields.items[fields.count++] = (struct yaml_str_pair){S("monitoring_tool"), tool};
-    for (size_t i = 0; i < custom->count; i++)
-        fields.items[fields.count++] = (struct yaml_str_pair){
-            custom->items[i].key, text_detail(&a->texts, "custom_fields", custom->items[i].value)};
+    for (size_t i = 0; i < custom->count; i++) {
+        str value = render_custom_field(a, &custom->items[i]);
+        if (value.n || !a->message.is_plain)
+            fields.items[fields.count++] = (struct yaml_str_pair){custom->items[i].key, value};
+    }
     yaml_str_map_sort(&fields);
 
     struct json_writer w = attempt_json(a);

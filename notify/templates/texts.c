@@ -3,6 +3,7 @@
 
 #include "base/metrics/metrics.h"
 #include "base/text/encode.h"
+#include "base/text/web/url.h"
 #include "notify/truncate.h"
 
 #define SHOWN_TEMPLATE_RUNES_MAX 100 // how much of a template the log and the metric show
@@ -163,6 +164,30 @@ str text_detail(const struct texts *t, const char *field, str text)
     if (!text_render(t, field, text, false, &ret))
         return S("");
     return t->message->is_plain && ret.n > TEXT_PLAIN_DETAIL_BYTES_MAX ? S("") : ret;
+}
+
+str text_decoration(const struct texts *t, const char *field, str text)
+{
+    return t->message->is_plain ? S("") : text_detail(t, field, text);
+}
+
+static bool is_valid_link(str link, struct arena *mem)
+{
+    struct url url;
+    struct err err = ERR_INIT;
+    if (str_find(link, ' ') != STR_NONE) // url_parse accepts a space in the path or the query
+        return false;
+    return url_parse(link, mem, &url, &err) && str_is_one_of(url.scheme, "http https") &&
+           url_hostname(&url).n > 0;
+}
+
+str text_link(const struct texts *t, const char *field, str text)
+{
+    str link = text_detail(t, field, text);
+    if (!t->message->is_plain)
+        return link;
+    link = str_trim(link);
+    return is_valid_link(link, t->message->mem) ? link : S("");
 }
 
 str text_heading(const struct texts *t, const char *field, str text)

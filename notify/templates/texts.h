@@ -2,7 +2,7 @@
 // texts.h: renders the templated fields of a notification, so that a template error loses only that
 // field and never the notification. The functions differ in their fallback:
 //
-//   text_detail    a secondary field (a footer, a colour, a link): left out
+//   text_detail    a secondary field (a tag, a priority): left out
 //   text_heading   a title or subject: "[FIRING:2] HighLatency"
 //   text_main      the body: status, labels and summary of each alert
 //
@@ -11,7 +11,14 @@
 // rendered with notify_render, and an error fails the attempt. For size limits, see fit.h.
 //
 // With notify_message.is_plain, the main text and the templated headings are their fallbacks
-// although nothing has failed, and annotations and long details are left out.
+// although nothing has failed, and annotations and long details are left out. That is the minimal
+// notification, which follows a rejection. It also omits the optional fields that a service
+// could reject, so two variants of text_detail exist:
+//
+//   text_decoration  a field that is only displayed (a footer, a colour, an image): left out
+//   text_link        a link: left out unless it is an absolute HTTP or HTTPS URL
+//
+// Use text_detail itself for a field that may route or prioritise the notification.
 #pragma once
 #include "notify/templates/notify_data.h"
 
@@ -22,6 +29,8 @@ struct texts { // borrowed; results live in message->mem
 };
 
 str text_detail(const struct texts *t, const char *field, str text);
+str text_decoration(const struct texts *t, const char *field, str text);
+str text_link(const struct texts *t, const char *field, str text);
 str text_heading(const struct texts *t, const char *field, str text);
 str text_main(const struct texts *t, const char *field, str text);
 

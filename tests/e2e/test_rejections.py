@@ -96,6 +96,13 @@ class Rejections(unittest.TestCase):
         self.assertRegex(last["text"], MINIMAL)
         self.am.stop()
 
+    def test_a_rejected_image_or_link_does_not_lose_the_notification(self):
+        extras = {"channel": "#ops", "image_url": "BAD", "title_link": "/BAD", "fields": [{"title": "BAD", "value": "v"}]}
+        settings = {kind: {**SERVICES[kind][0], **extras} for kind in ("slack", "mattermost")}
+        for body in self.only_message_of_each(lambda _, body: (400, "no") if "BAD" in body else None, settings).values():
+            self.assertRegex(body, MINIMAL)
+            self.assertEqual(json.loads(body)["channel"], "#ops")
+
     def accepted_mail(self, rejected_text, rejection, subject):
         server = self.enterContext(MailServer())
         server.rejected_text, server.rejection = rejected_text, rejection

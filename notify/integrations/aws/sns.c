@@ -78,14 +78,22 @@ static size_t attributes_bytes(const struct sns_message *m)
     return bytes;
 }
 
+// Unlike text_detail, this keeps a long text in a minimal notification, because subscriptions
+// filter by the attributes. fit_message keeps them within AWS' limit.
+static str render_attribute(struct notify_attempt *a, str text)
+{
+    str rendered;
+    return text_render(&a->texts, "attributes", text, false, &rendered) ? rendered : S("");
+}
+
 // Attributes that render empty are left out, since AWS would reject the whole message.
 static void render_attributes(struct notify_attempt *a, struct sns_message *m)
 {
     const struct sns_conf *conf = a->integration->conf;
     m->attributes.items = arena_array(a->mem, struct yaml_str_pair, conf->attributes.count + 1);
     for (size_t i = 0; i < conf->attributes.count; i++) {
-        str name = text_detail(&a->texts, "attributes", conf->attributes.items[i].key);
-        str value = text_detail(&a->texts, "attributes", conf->attributes.items[i].value);
+        str name = render_attribute(a, conf->attributes.items[i].key);
+        str value = render_attribute(a, conf->attributes.items[i].value);
         if (name.n && value.n)
             set_attribute(m, name, value);
     }

@@ -4,17 +4,25 @@
 #include "base/text/unicode.h"
 #include "notify/integrations/common/response.h"
 
-void chat_put_text(struct notify_attempt *a, struct json_writer *w, const char *name, str text)
+void chat_put_decoration(struct notify_attempt *a, struct json_writer *w, const char *name,
+                         str text)
 {
-    json_member_nonempty(w, name, text_detail(&a->texts, name, text));
+    json_member_nonempty(w, name, text_decoration(&a->texts, name, text));
+}
+
+str chat_pretext(struct notify_attempt *a, str text)
+{
+    str pretext = text_detail(&a->texts, "pretext", text);
+    bool may_mention = str_contains(pretext, S("@")) || str_contains(pretext, S("<!"));
+    return !a->message.is_plain || may_mention ? pretext : S("");
 }
 
 static void put_field(struct notify_attempt *a, struct json_writer *w,
                       const struct chat_field *field, const bool *are_short)
 {
     json_object_begin(w);
-    chat_put_text(a, w, "title", field->title);
-    chat_put_text(a, w, "value", field->value);
+    chat_put_decoration(a, w, "title", field->title);
+    chat_put_decoration(a, w, "value", field->value);
     if (field->is_short.is_set || are_short) {
         json_member_bool(w, "short", field->is_short.is_set ? field->is_short.value : *are_short);
     }
@@ -24,7 +32,7 @@ static void put_field(struct notify_attempt *a, struct json_writer *w,
 void chat_put_fields(struct notify_attempt *a, struct json_writer *w,
                      const struct yaml_list *fields, const bool *are_short)
 {
-    if (fields->count == 0)
+    if (fields->count == 0 || a->message.is_plain)
         return;
     json_member_array(w, "fields");
     for (size_t i = 0; i < fields->count; i++)

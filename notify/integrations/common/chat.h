@@ -11,10 +11,14 @@ struct chat_field {   // a field of an attachment
     struct opt_bool is_short;
 };
 
-// Renders `text` with text_detail (texts.h), and writes it as a member unless it is empty.
-void chat_put_text(struct notify_attempt *a, struct json_writer *w, const char *name, str text);
-// Writes the member "fields" from a list of struct chat_field, unless that is empty. are_short is
-// the default for fields without `short`; if it is NULL, "short" is omitted for them.
+// Renders `text` with text_decoration (texts.h), and writes it as a member unless it is empty.
+void chat_put_decoration(struct notify_attempt *a, struct json_writer *w, const char *name,
+                         str text);
+// Renders an attachment's pretext. A minimal notification keeps it only if it may have a mention.
+str chat_pretext(struct notify_attempt *a, str text);
+// Writes the member "fields" from a list of struct chat_field, unless that is empty or the
+// notification is minimal. are_short is the default for fields without `short`; if it is NULL,
+// "short" is omitted for them.
 void chat_put_fields(struct notify_attempt *a, struct json_writer *w,
                      const struct yaml_list *fields, const bool *are_short);
 
