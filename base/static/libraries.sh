@@ -4,13 +4,14 @@
 #
 #   libraries.sh download <amd64|arm64> <directory>    downloads what a build needs, unless the directory has it
 #   libraries.sh sources <amd64|arm64> <directory>     also the source packages of the LGPL libraries
-#   libraries.sh build <amd64|arm64> <directory>       downloads likewise, and builds
+#   libraries.sh build <amd64|arm64> <directory>       downloads likewise, and builds what is missing or has new options
 #
 # Each library has Debian's newest version, unless TOCSIN_VERSIONS names a file with lines "<source package> <version>",
 # such as an earlier contents.txt. The directory gets:
 #   root/          headers and archives, as the compiler's sysroot
 #   licenses/      each library's copyright file, and the licence texts that these refer to
 #   sources/       Debian's source packages
+#   options/       the options with which each library was built from its source
 #   contents.txt   source package, version and licence of each library; it is written last
 set -euo pipefail
 umask 022
@@ -77,6 +78,7 @@ record() {
 # add_archive <binary package> <licence>
 add_archive() {
     local source version doc=$root/usr/share/doc/$1
+    echo "$arch: downloading $1"
     unpack "$1"
     [ ! -L "$doc" ] || unpack "$(readlink "$doc")" # the copyright file is in the shared library's package
     # shellcheck disable=SC2016 # dpkg-deb expands the variables
@@ -85,20 +87,42 @@ add_archive() {
     record "$source" "$version" "$2"
 }
 
+# extract_source <source package>: replaces what an earlier build has left, since that build may have cached its options.
+extract_source() {
+    rm -rf "build/$1"
+    mkdir -p build
+    dpkg-source --no-copy --extract "sources/$1"_*.dsc "build/$1" >/dev/null 2>&1 ||
+        fail "cannot extract the source of $1. Remove $top to download it again"
+}
+
 # add_source <source package> <licence>
 add_source() {
     local wanted
+    echo "$arch: downloading $1"
     wanted=$(wanted_version "$1")
     download_source "$1${wanted:+=$wanted}"
-    dpkg-source --no-copy --extract "sources/$1"_*.dsc "build/$1" >/dev/null 2>&1
+    extract_source "$1"
     cp "build/$1/debian/copyright" "licenses/$1"
     record "$1" "$(dpkg-parsechangelog --file "build/$1/debian/changelog" --show-field Version)" "$2"
 }
 
-# build_source <source package>
+# options_of <source package>: prints the commands and flags that build the library. It leaves out the directory's own path, which
+# has no effect on an archive.
+options_of() {
+    local options
+    options=$(declare -f "build_$1" cmake_install && declare -p CC CXX AR CPPFLAGS CFLAGS LDFLAGS)
+    echo "${options//"$top"/}"
+}
+
+# build_source <source package>: does nothing if the library has been built with the present options.
 build_source() {
+    ! cmp --silent "options/$1" <(options_of "$1") || return 0
+    echo "$arch: building $1"
+    rm -f contents.txt "options/$1" # after a failure, the next run must build again, even if the options are changed back
+    extract_source "$1"
     (cd "build/$1" && "build_$1") >"build/$1.log" 2>&1 &
     wait $! || { tail -n 30 "build/$1.log" >&2; fail "cannot build $1: see $top/build/$1.log"; }
+    options_of "$1" >"options/$1"
 }
 
 # The compiler's own archives, libgcc and libstdc++, go into the programs too.
@@ -141,10 +165,14 @@ build_cjson() {
 }
 
 # The programs supply the CAs, and convert international host names themselves.
+# In CMake's cross mode, curl skips its test for poll. Without HAVE_POLL_FINE it would use select, and every connection with a
+# descriptor from 1,024 on would fail.
 build_curl() {
     cmake_install -DHTTP_ONLY=ON -DCURL_USE_OPENSSL=ON -DUSE_NGHTTP2=ON -DCURL_ZLIB=ON -DCURL_CA_{BUNDLE,PATH}=none \
         -D{BUILD_CURL_EXE,BUILD_TESTING,USE_LIBIDN2,CURL_USE_LIBPSL,CURL_USE_LIBSSH2}=OFF \
-        -DCURL_DISABLE_{ALTSVC,COOKIES,DOH,HSTS,NETRC,NTLM}=ON
+        -DCURL_DISABLE_{ALTSVC,COOKIES,DOH,HSTS,NETRC,NTLM}=ON -DHAVE_POLL_FINE=1
+    "$triplet-nm" --undefined-only --just-symbols "$root/usr/lib/$triplet/libcurl.a" >imports.txt
+    ! grep -qx select imports.txt || fail "libcurl uses select, which cannot wait for descriptors from 1,024 on"
 }
 
 build_gnutls28() {
@@ -169,13 +197,13 @@ build_librdkafka() {
 each() {
     local package from licence
     while read -r -u 3 package from licence; do
-        [ "$from" != "$1" ] || { echo "$arch: $package"; "$2" "$package" "$licence"; }
+        [ "$from" != "$1" ] || "$2" "$package" "$licence"
     done 3< <(grep -v '^#' "$here/libraries.txt")
 }
 
 download() {
     [ ! -e downloaded.txt ] || return 0
-    rm -rf apt debs build root licenses sources contents.{new,txt}
+    rm -rf apt debs build root licenses sources options contents.{new,txt}
     mkdir debs build root licenses sources
     update_package_lists
     unpack linux-libc-dev
@@ -191,10 +219,10 @@ download() {
 }
 
 build() {
-    [ ! -e contents.txt ] || return 0
+    mkdir -p options
     each source build_source
     rm -rf debs build
-    cp downloaded.txt contents.txt
+    [ -e contents.txt ] || cp downloaded.txt contents.txt
 }
 
 sources() {

@@ -5,7 +5,7 @@
 #   release.sh --all                 a whole release: also Debian packages, images, the chart and an SBOM; needs helm
 #   release.sh                       the static programs for amd64 and arm64, the sources, and checksums
 #   release.sh --no-sources arm64    only that tarball, for your own use: the LGPL lets you pass it on only with the sources
-#   release.sh --resume              after a failure: keeps what has been downloaded and built
+#   release.sh --resume              after a failure: keeps the downloads, and the libraries whose options are unchanged
 #
 # TOCSIN_VERSIONS=<LIBRARIES.txt of a release> repeats that release with the same libraries, which gives the same bytes.
 # DEBIAN and DEBIAN_13 name the base images in which packages and images are built. Their apt must have the security updates.

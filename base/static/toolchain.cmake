@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# The toolchain of the preset `static`. It prepares the libraries at the first configuration, in
+# The toolchain of the preset `static`. It prepares the libraries at each configuration, in
 # <build directory>/libraries. TOCSIN_ARCH is amd64 or arm64; the default is the machine's own.
 if(NOT TOCSIN_ARCH)
   execute_process(COMMAND dpkg --print-architecture OUTPUT_VARIABLE TOCSIN_ARCH
@@ -16,7 +16,11 @@ endif()
 set(TOCSIN_STATIC ON)
 set(TOCSIN_LIBRARIES ${CMAKE_BINARY_DIR}/libraries CACHE PATH "The libraries of the static programs")
 set(CMAKE_TRY_COMPILE_PLATFORM_VARIABLES TOCSIN_ARCH TOCSIN_LIBRARIES)
-if(NOT EXISTS ${TOCSIN_LIBRARIES}/contents.txt)
+# The script builds only the libraries that are missing or have new options. CMake also reads this file for each
+# of its test programs, which need no second look.
+get_property(is_test_program GLOBAL PROPERTY IN_TRY_COMPILE)
+if(NOT is_test_program)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_CURRENT_LIST_DIR}/libraries.sh)
   execute_process(COMMAND ${CMAKE_CURRENT_LIST_DIR}/libraries.sh build ${TOCSIN_ARCH} ${TOCSIN_LIBRARIES}
                   COMMAND_ERROR_IS_FATAL ANY)
 endif()

@@ -8,15 +8,19 @@ import json
 import os
 import pathlib
 import re
+import resource
 import shutil
 import signal
 import tempfile
+import threading
 import unittest
 
+import mock_http
 from deploying import PROGRAMS, ROOT, command_in, debian_tree, require, run, run_demo, wrap_programs
 from harness import World, alert, am_config, exit_on_sigterm, wait_for
 
 RULE = "groups: [{name: g, interval: 1s, rules: [{alert: A, expr: vector(1)}]}]"
+CONNECTIONS = 1200  # select cannot wait for a descriptor from 1,024 on
 
 
 class Static(unittest.TestCase):
@@ -104,6 +108,48 @@ class Static(unittest.TestCase):
 
     def test_events_go_to_kafka(self):
         run("env", f"TOCSIN_BIN={self.native}", "python3", "-B", "tests/e2e/test_events.py", "-k", "every_output", "-k", "broker")
+
+    def silent_server(self):
+        """Returns the address of a server that never responds, and the list of its requests. Each keeps a connection open."""
+        limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (limits[1], limits[1]))
+        self.addCleanup(resource.setrlimit, resource.RLIMIT_NOFILE, limits)
+        requests, ended = [], threading.Event()
+
+        class Handler(mock_http.Handler):
+            def do_POST(self):
+                requests.append(self.path)
+                ended.wait()
+
+        server = mock_http.Server(Handler, backlog=CONNECTIONS, ignores_errors=True)
+        self.addCleanup(server.close)
+        self.addCleanup(ended.set)
+        return server.address, requests
+
+    def expect_connections(self, server, requests):
+        wait_for("all requests", lambda: len(requests) >= CONNECTIONS or "connection refused" in server.log(), alive=[server])
+        self.assertFalse("connection refused" in server.log(), server.log_tail())
+        self.assertGreater(len(os.listdir(f"/proc/{server.pid}/fd")), CONNECTIONS)
+
+    def test_alertmanager_opens_more_than_1024_connections(self):
+        address, requests = self.silent_server()
+        teams = [f"t{i}" for i in range(CONNECTIONS)]
+        am = self.enterContext(World(self.native)).alertmanager("am", json.dumps({
+            "route": {"receiver": teams[0], "group_wait": "0s",
+                      "routes": [{"receiver": t, "matchers": [f"team={t}"]} for t in teams]},
+            "receivers": [{"name": t, "webhook_configs": [{"url": f"http://{address}/{t}"}]} for t in teams]
+        }), cluster=False).start()
+        am.post_alerts([alert("A", team=t) for t in teams])
+        self.expect_connections(am, requests)
+
+    def test_vmalert_opens_more_than_1024_connections(self):
+        address, requests = self.silent_server()
+        groups = [{"name": f"g{i}", "interval": "1h", "rules": [{"alert": "A", "expr": f"up > {i}"}]}
+                  for i in range(CONNECTIONS)]
+        vmalert = self.enterContext(World(self.native)).vmalert(
+            "vmalert", json.dumps({"groups": groups}), address, [],
+            flags=["-notifier.blackhole", "-group.maxStartDelay=1s"]).start()
+        self.expect_connections(vmalert, requests)
 
     def test_a_crash_report_has_offsets(self):
         world = self.enterContext(World(self.native))
