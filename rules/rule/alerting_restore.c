@@ -5,6 +5,7 @@
 #include "rules/file/tenant.h"
 #include "rules/rule/alerting_internal.h"
 #include "rules/rule/hysteresis.h"
+#include "rules/rule/rule_identity.h"
 
 #define OBSERVED_S_MAX (366 * 86400) // a larger value is not from a pending alert
 #define NAME_SETS_MAX  16 // different sets of label names; each costs a pass over the response
@@ -56,8 +57,27 @@ static void put_matcher(struct buf *out, bool *is_first, str name, str value)
     *is_first = false;
 }
 
-// Writes the selector for the rule's series, of which `opening` is the name and "{". Its matchers
-// only narrow the result, so labels whose names are invalid in PromQL can be omitted.
+// Returns whether a label of the rule, the group or -external.label can narrow the selector. A
+// matcher that misses a series makes the stored alert look resolved, whereas a missing matcher
+// only makes the result larger.
+static bool can_select_by(const struct rule *r, const struct yaml_str_pair *label)
+{
+    if (!label_name_is_valid(NAME_CLASSIC, label->key)) // PromQL would reject the query
+        return false;
+    if (rule_text_is_template(label->value)) // each alert has its own value
+        return false;
+    if (r->group->tenant.n && tenant_is_label(label->key)) // the storage strips tenant labels
+        return false;
+    // alerting_labels replaces the value by the name of the rule or of the group.
+    if (rule_identity_is_own_label(r->shared, label->key))
+        return false;
+    // alert_put_sample replaces these two.
+    if (str_eq(label->key, S("__name__")) || str_eq(label->key, S("alertstate")))
+        return false;
+    return !rule_identity_may_export(r->shared, r->group, r->conf, label->key);
+}
+
+// Writes the selector for the rule's series, of which `opening` is the name and "{".
 static void put_selector(const struct alerting_rule *r, str opening, struct buf *out)
 {
     bool is_first = true;
@@ -67,9 +87,7 @@ static void put_selector(const struct alerting_rule *r, str opening, struct buf 
     put_matcher(out, &is_first, S("alertname"), r->rule.conf->name);
     for (size_t i = 0; i < r->rule.labels.count; i++) {
         const struct yaml_str_pair *p = &r->rule.labels.items[i];
-        if (r->rule.group->tenant.n && tenant_is_label(p->key))
-            continue; // the storage strips tenant labels
-        if (!rule_text_is_template(p->value) && label_name_is_valid(NAME_CLASSIC, p->key))
+        if (can_select_by(&r->rule, p))
             put_matcher(out, &is_first, p->key, p->value);
     }
     buf_put_c(out, '}');

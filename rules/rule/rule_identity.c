@@ -44,6 +44,27 @@ uint64_t rule_identity_tenant(const struct group_conf *group)
 
 // ---- labels ------------------------------------------------------------------------------------
 
+bool rule_identity_is_own_label(const struct rules_shared *shared, str name)
+{
+    return str_eq(name, S("alertname")) ||
+           (str_eq(name, S("alertgroup")) && !shared->no_alertgroup_label);
+}
+
+bool rule_identity_may_export(const struct rules_shared *shared, const struct group_conf *group,
+                              const struct rule_conf *conf, str name)
+{
+    if (!str_starts(name, S("exported_")))
+        return false;
+    str displaced = str_skip(name, S("exported_").n);
+    for (size_t i = 0; i < shared->templates.external_label_count; i++) {
+        if (str_eq(shared->templates.external_labels[i].name, displaced))
+            return true;
+    }
+    return rule_identity_is_own_label(shared, displaced) ||
+           yaml_str_map_find(&conf->labels, displaced) ||
+           yaml_str_map_find(&group->labels, displaced);
+}
+
 struct fit {
     const struct rules_shared *shared;
     const struct group_conf *group;
@@ -55,6 +76,8 @@ struct fit {
 // `value`, unless the group or rule overrides it, with the precedence of alerting_labels.
 static bool label_fits(const struct fit *f, str name, str value)
 {
+    if (rule_identity_may_export(f->shared, f->group, f->conf, name))
+        return true;
     const str *written = yaml_str_map_find(&f->conf->labels, name);
     if (!written)
         written = yaml_str_map_find(&f->group->labels, name);

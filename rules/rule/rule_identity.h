@@ -26,6 +26,15 @@ struct rule_identity rule_identity_of(const struct group_conf *group, const stru
 uint64_t rule_identity_file(str name);
 uint64_t rule_identity_tenant(const struct group_conf *group);
 
+// Returns whether an alert's label `name` may hold a value that another label of the rule has
+// displaced, instead of the value that is written for `name`. With the rule labels job="a" and
+// exported_job="b", a series with job="c" gives an alert with exported_job="c".
+bool rule_identity_may_export(const struct rules_shared *shared, const struct group_conf *group,
+                              const struct rule_conf *conf, str name);
+
+// Returns whether vmalert sets the label `name` itself, whatever value is written for it.
+bool rule_identity_is_own_label(const struct rules_shared *shared, str name);
+
 // Returns whether the rule could produce an alert with these labels. A template matches any value.
 bool rule_identity_fits(const struct rules_shared *shared, const struct group_conf *group,
                         const struct rule_conf *conf, const struct labels *alert);

@@ -6,9 +6,11 @@ host a for every rule and then nothing for Kept. Its rule file was named rules.y
 """
 
 import itertools
+import json
 import os
 import pathlib
 import shutil
+import time
 import unittest
 
 import json_server
@@ -53,6 +55,36 @@ def alerts(vmalert):
 class State(unittest.TestCase):
     def setUp(self):
         self.world = self.enterContext(World())
+
+    def test_remote_read_finds_alerts_whose_labels_were_replaced(self):
+        storage = self.world.victoria_metrics().start()
+        cases = [{"alertgroup": "own"}, {"alertname": "Own"}, {"alertname": "{{ $labels.job }}"}, {"alertgroup": ""},
+                 {"alertgroup": "own", "exported_alertgroup": "written"}, {"job": "own", "exported_job": "written"},
+                 {"alertstate": "own"}, {}]
+        rules = [{"alert": f"A{i}", "expr": 'label_set(vector(1), "job", "series")', "for": "1h", "labels": labels}
+                 for i, labels in enumerate(cases)]
+        groups = [{"name": "g", "interval": "1s", "rules": rules},
+                  {"name": "h", "interval": "1s", "labels": {"alertgroup": "group"}, "rules": rules[-1:]}]
+        external = ["-external.label=alertname=x", "-external.label=alertgroup=y"]
+        for i, flags in enumerate(([], ["-disableAlertgroupLabel"], external)):
+            vmalert = self.world.vmalert(f"v{i}", json.dumps({"groups": groups}), storage.address, [], flags=[
+                "-notifier.blackhole", f"-remoteRead.url=http://{storage.address}", f"-external.label=run={i}", *flags])
+
+            def active():
+                return vmalert.get("/api/v1/alerts").json()["data"]["alerts"]
+
+            vmalert.start()
+            wait_for("the alerts", lambda: len(active()) == len(cases) + 1, alive=[vmalert])
+            since = int(time.time()) - 7200
+            storage.write(*("ALERTS_FOR_STATE{%s} %d %d" % (
+                ",".join(f'{k}="{v}"' for k, v in a["labels"].items() if k != "__name__"), since, (time.time() - 90) * 1000)
+                for a in active()))
+            storage.wait_series(f'last_over_time(ALERTS_FOR_STATE{{run="{i}"}}[1h])', len(cases) + 1)
+            vmalert.stop()
+            vmalert.start()
+            wait_for("the restored alerts", lambda: [a["state"] for a in active()] == ["firing"] * (len(cases) + 1),
+                     alive=[vmalert])
+            vmalert.stop()
 
     def test_format_1(self):
         for rule_file in ("rules.yml", "moved.yml"):
