@@ -11,13 +11,6 @@ static bool is_file(str source)
     return str_starts(source, S("file://"));
 }
 
-static void take_value(struct password *p, str text)
-{
-    buf_wipe(&p->value);
-    buf_put(&p->value, str_trim_right_unicode(text));
-    p->is_known = true;
-}
-
 static void complain(const struct password *p, const struct err *why)
 {
     defer(buf_done) struct buf quoted = {0};
@@ -28,12 +21,48 @@ static void complain(const struct password *p, const struct err *why)
                p->flag, STR(buf_str(&quoted)), STR(err_str(why)));
 }
 
+static void take_value(struct password *p, str text)
+{
+    str value = str_trim_right_unicode(text);
+    // A file is empty for a moment while it is rewritten. Anybody could log in during that moment.
+    if (value.n == 0 && !p->may_be_empty) {
+        struct err err = ERR_INIT;
+        err_set(&err, ERR_INVALID, "it is empty; restart vmalert to allow an empty password");
+        complain(p, &err);
+        return;
+    }
+    buf_wipe(&p->value);
+    buf_put(&p->value, value);
+    p->is_known = true;
+    p->may_be_empty = value.n == 0;
+}
+
+static str path_of(const struct password *p)
+{
+    return str_skip(p->source, S("file://").n);
+}
+
+// The first request may come much later, and must not decide whether the password may be empty.
+// That request reads the file again, and logs a failure.
+static void read_file_at_start(struct password *p)
+{
+    struct err err = ERR_INIT;
+    defer(buf_wipe) struct buf text = {0};
+    bool is_read = p->env->ops->file_try // an environment without it has no files that hang
+                       ? env_file_try(p->env, path_of(p), PASSWORD_START_WAIT, &text, &err)
+                       : env_file_read_bytes(p->env, path_of(p), PASSWORD_BYTES_MAX, &text, &err);
+    buf_make_utf8(&text);
+    if (is_read && text.n <= PASSWORD_BYTES_MAX)
+        take_value(p, buf_str(&text));
+    else
+        p->may_be_empty = false;
+}
+
 static void read_file(struct password *p)
 {
     struct err err = ERR_INIT;
     defer(buf_wipe) struct buf text = {0};
-    str path = str_skip(p->source, S("file://").n);
-    if (env_file_read(p->env, path, PASSWORD_BYTES_MAX, &text, &err))
+    if (env_file_read(p->env, path_of(p), PASSWORD_BYTES_MAX, &text, &err))
         take_value(p, buf_str(&text));
     else
         complain(p, &err);
@@ -73,10 +102,12 @@ static void refresh(struct password *p)
 
 void password_init(struct password *p, struct env *env, const char *flag, str source)
 {
-    *p = (struct password){.env = env, .flag = flag, .source = source};
+    *p = (struct password){.env = env, .flag = flag, .source = source, .may_be_empty = true};
     for (size_t i = 0; i < PASSWORD_UNKNOWN_WORDS; i++)
         p->unknown[i] = env_random(env);
-    if (path_is_url(source))
+    if (is_file(source))
+        read_file_at_start(p);
+    else if (path_is_url(source))
         refresh(p);
 }
 

@@ -5,12 +5,15 @@
 // A reference is read again when it is used and two seconds have passed. Until the first successful
 // read, the password is a random one. A failed read is logged and keeps the previous password. URLs
 // are fetched in the background, and requests meanwhile are checked against the last known value.
+//
+// An empty value counts as a failed read, unless the password has been empty since the start.
 // Thread: core.
 #pragma once
 #include "base/env/env.h"
 
 #define PASSWORD_BYTES_MAX     ((size_t)64 << 10)
 #define PASSWORD_REREAD_AFTER  DUR_SECONDS(2)
+#define PASSWORD_START_WAIT    DUR_SECONDS(2) // for a file on a volume that hangs
 #define PASSWORD_FETCH_TIMEOUT DUR_SECONDS(10)
 #define PASSWORD_UNKNOWN_WORDS 8 // the length of the random password, in 64-bit words
 
@@ -22,10 +25,11 @@ struct password {
     uint64_t unknown[PASSWORD_UNKNOWN_WORDS];
     mono_ns tried_at;
     bool was_tried, is_known;
+    bool may_be_empty; // false once a value was not empty, or if the file was missing at the start
     struct http_call *call; // the running fetch, or NULL
 };
 
-// Borrows `source` until password_done. If it is a URL, starts to fetch it.
+// Borrows `source` until password_done. Reads a file, or starts to fetch a URL.
 void password_init(struct password *p, struct env *env, const char *flag, str source);
 void password_done(struct password *p); // accepts a zeroed struct
 
