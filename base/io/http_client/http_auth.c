@@ -173,6 +173,22 @@ static enum auth_status fetch_secret(struct http_call *call, str url, const char
     return auth_fetch_wait(f, call);
 }
 
+static void note_if_empty(struct http_call *call, str path, str secret)
+{
+    if (secret.n == 0)
+        call->credentials.empty_file = arena_str(&call->mem, path);
+}
+
+void http_auth_conclude(struct http_call *call)
+{
+    int status = call->response.status;
+    if (call->err.code != ERR_NONE || call->credentials.empty_file.n == 0)
+        return;
+    if (status == 401 || status == 403)
+        err_set(&call->err, ERR_IO, "unexpected status code %d: the file %.*s is empty", status,
+                STR(call->credentials.empty_file));
+}
+
 enum auth_status auth_secret(struct http_call *call, const struct httpconf_secret *secret,
                              const char *what, str *ret)
 {
@@ -190,6 +206,7 @@ enum auth_status auth_secret(struct http_call *call, const struct httpconf_secre
     if (ok) {
         str text = arena_str(&call->mem, buf_str(&file->content));
         *ret = is_vm ? str_trim_right_unicode(text) : str_trim_unicode(text);
+        note_if_empty(call, secret->file, *ret);
     } else {
         call->err = file->err;
         if (!is_vm)
@@ -291,6 +308,7 @@ static bool header_value(struct http_call *call, const struct httpconf_header *h
     bool ok = file->err.code == ERR_NONE;
     if (ok) {
         *ret = arena_str(&call->mem, str_trim_unicode(buf_str(&file->content)));
+        note_if_empty(call, h->value.file, *ret);
     } else {
         call->err = file->err;
         err_wrap(&call->err, "unable to read headers file %.*s", STR(h->value.file));

@@ -31,6 +31,7 @@ struct call_credentials {
     struct auth_fetch *fetch; // the token or secret request that the call waits for, or NULL
     // A token or secret that was fetched after this time is used even if it has already expired.
     mono_ns wanted_since;
+    str empty_file;                  // the path of a credential that was empty, if any
     str token;                       // the Authorization header, if it holds an OAuth2 token
     uint8_t token_key[SHA256_BYTES]; // that token's key in the cache (auth_fetch.key)
     str rejected;                    // the token that a server has rejected; empty: none
@@ -90,6 +91,9 @@ enum auth_status http_auth_begin(struct http_call *call);
 // authorized and sent again. This happens at most once per call.
 bool oauth2_take_rejection(struct http_call *call);
 void http_auth_leave(struct http_call *call); // stops waiting for a token or a secret
+// Turns the status 401 or 403 into an error if a credential came from an empty file. Callers take
+// those statuses as final, but retry after an error, and the file may be filled a moment later.
+void http_auth_conclude(struct http_call *call);
 
 // ---- shared by http_auth.c, http_oauth2.c and http_jwt.c ---------------------------------------
 

@@ -143,6 +143,7 @@ static void call_end(struct http_call *call)
     timer_queue_cancel(&c->env->timers, &call->deadline);
     client_pump(c);
     http_redirect_conclude(call);
+    http_auth_conclude(call);
     http_secrets_mask(call);
     struct call_response *r = &call->response;
     const struct http_response response = {r->status, r->headers, r->header_count,

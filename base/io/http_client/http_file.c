@@ -4,6 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/env/files.h"
+#include "base/text/unicode.h"
 
 static bool file_has_path(const void *item, const void *key)
 {
@@ -42,15 +43,53 @@ static struct http_file *file_read(struct http_files *f, uint64_t hash, str path
     return file;
 }
 
+// Returns whether the text ends inside a certificate or a key.
+static bool is_cut_pem(str text)
+{
+    bool is_open = false;
+    for (str line; text.n;) {
+        str_cut(text, '\n', &line, &text);
+        line = str_trim(line);
+        if (str_starts(line, S("-----BEGIN")))
+            is_open = true;
+        else if (str_starts(line, S("-----END ")) && str_ends(line, S("-----")))
+            is_open = false;
+    }
+    return is_open;
+}
+
+// Returns whether the file looks as if its writer has not finished, or has failed.
+static bool is_unfinished(const struct http_file *file)
+{
+    str text = str_trim_unicode(buf_str(&file->content));
+    return file->err.code == ERR_NONE && (text.n == 0 || is_cut_pem(text));
+}
+
+// Reads the file again, and returns the entry that is in the cache afterwards.
+static struct http_file *file_refresh(struct http_files *f, struct http_file *old)
+{
+    struct http_file *fresh = file_read(f, old->hash, str_c(old->path));
+    if (is_unfinished(fresh) && old->err.code == ERR_NONE && !is_unfinished(old)) {
+        if (!old->is_outdated)
+            log_warn(&f->env->env.log, "A file is empty or incomplete, keeping its last content",
+                     LOG_STR("file", str_c(old->path)));
+        old->is_outdated = true;
+        old->read_at = fresh->read_at;
+        http_file_unref(fresh);
+        return old;
+    }
+    map_remove_item(&f->map, old->hash, old);
+    http_file_unref(old);
+    map_insert(&f->map, fresh->hash, fresh);
+    return fresh;
+}
+
 struct http_file *http_file_get(struct http_files *f, str path)
 {
     uint64_t hash = hash_seeded(f->seed, path);
     struct http_file *file = map_find(&f->map, hash, file_has_path, &path);
-    if (file && sub_saturated((mono_ns)uv_hrtime(), file->read_at) >= HTTP_FILE_AGE_MAX) {
-        map_remove_item(&f->map, hash, file);
-        http_file_unref(file);
-        file = NULL;
-    }
+    if (file && sub_saturated((mono_ns)uv_hrtime(), file->read_at) >= HTTP_FILE_AGE_MAX)
+        file = file_refresh(f, file);
     if (!file) {
         if (f->map.count >= HTTP_FILES_KEPT)
             drop_all(f);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // http_file.h: a one-second cache of credential and certificate files.
 //
-// Requests must see rotated files, without reading them for every request.
+// Requests must see rotated files, without reading them for every request. A file that
+// becomes empty, or ends in the middle of a certificate or key, keeps its last content. A file that
+// has never had other content is used as it is, because a password may be empty.
 #pragma once
 #include "base/core/map.h"
 #include "base/io/loop/io.h"
@@ -17,6 +19,7 @@ struct http_file {
     struct buf content;
     struct err err; // set if the file could not be read
     mono_ns read_at;
+    bool is_outdated; // the file has become empty or incomplete, which has been logged
 };
 
 struct http_files {
@@ -27,7 +30,7 @@ struct http_files {
 
 void http_files_done(struct http_files *f);
 
-// Returns a new reference to the file's content, at most one second old and immutable. The result
+// Returns a new reference to the file's content, which is immutable. The result
 // is never NULL; check ->err.
 struct http_file *http_file_get(struct http_files *f, str path);
 void http_file_unref(struct http_file *file); // NULL is fine
