@@ -70,6 +70,35 @@ static void note_unknown(struct yaml_binder *b, const struct yaml_struct *type,
     buf_put(names, yaml_shown_key(key, b->mem));
 }
 
+// Returns whether `section` is a list of discovery items, or has a list of targets. `[]` counts.
+static bool names_sources(str key, const struct yaml_node *section)
+{
+    if (!str_ends(key, S("_sd_configs")) && !str_eq(key, S("static_configs")))
+        return false;
+    if (section->kind != YAML_SEQUENCE)
+        return false;
+    if (section->count == 0 || !str_eq(key, S("static_configs")))
+        return true;
+    yaml_each (i, section) {
+        const struct yaml_node *targets = yaml_get(section->items[i], S("targets"));
+        if (targets && targets->kind == YAML_SEQUENCE)
+            return true;
+    }
+    return false;
+}
+
+static bool is_unfinished(const struct yaml_node *root)
+{
+    if (root->kind == YAML_MAPPING && root->count == 0) // the file is `{}`
+        return false;
+    for (const struct yaml_field *f = NOTIFIER_CONFIG_YAML.fields; f->name; f++) {
+        const struct yaml_node *section = yaml_get(root, str_c(f->name));
+        if (section && names_sources(str_c(f->name), section))
+            return false;
+    }
+    return true;
+}
+
 static bool bind(struct notifier_config *c, str text, struct buf *unknown, struct err *err)
 {
     const struct yaml_options options = {.duplicates_are_fine = true};
@@ -78,6 +107,7 @@ static bool bind(struct notifier_config *c, str text, struct buf *unknown, struc
     if (!yaml_parse(text, &options, &c->mem, &root, err))
         return false;
     c->is_empty = root->kind == YAML_NULL;
+    c->is_unfinished = is_unfinished(root);
     return yaml_bind(&binder, root, &NOTIFIER_CONFIG_YAML, c, err);
 }
 

@@ -21,6 +21,9 @@ struct notifier_config {
     struct arena mem;
     uint64_t sum;  // a hash of the file's text
     bool is_empty; // the file has no content
+    // The file has no targets and no discovery, and does not say so with `[]` or `{}`. A file that
+    // is cut before its first target looks like that.
+    bool is_unfinished;
     str scheme, path_prefix, checksum;
     dur_ns timeout;
     struct yaml_list sd[SD_KIND_COUNT]; // one section for each kind of discovery

@@ -470,6 +470,12 @@ bool notifier_watch_reload(struct notifier_watch *w, struct err *err)
         notifier_config_unref(config);
         return true;
     }
+    // Without notifiers nothing would page, and every firing alert would expire as "resolved".
+    if (config->is_unfinished && !newest->config->is_unfinished) {
+        notifier_config_unref(config);
+        return err_set(err, ERR_INVALID,
+                       "the file names no notifier; write `static_configs: []` to remove them all");
+    }
     return admit(w, config, err);
 }
 

@@ -2,6 +2,8 @@
 // Discovery by files that another program writes (sd_groups.h), read again at every interval.
 //
 // A file that cannot be read or parsed keeps its previous targets. A deleted file loses them.
+// A blank file, such as "- targets:", is valid but has neither a target nor `[]`. Its writer may
+// not have finished, so it loses its targets only if another file of the same item has some.
 #include "base/core/alloc.h"
 #include "base/env/files.h"
 #include "base/service/discovery/sd_client.h"
@@ -41,6 +43,7 @@ struct target_file {
     char *path;     // heap
     uint64_t round; // the number of the last scan that found the file
     bool is_read;   // the file has been parsed successfully at least once
+    bool is_blank;  // at the last scan
     struct sd_targets targets;
 };
 
@@ -86,6 +89,53 @@ static void complain(struct sd_file *sd, str path, const struct err *err)
                STR(err_str(err)));
 }
 
+static bool parse_file(struct target_file *f, str text, struct err *err)
+{
+    const struct label origin = {S("__meta_filepath"), str_c(f->path)};
+    struct sd_targets found = {0};
+    if (!sd_groups_parse(text, origin, &found, err))
+        return false;
+    f->is_blank = found.count == 0 && str_find(text, '[') == STR_NONE;
+    if (f->is_blank) {
+        sd_targets_done(&found);
+        return true;
+    }
+    sd_targets_done(&f->targets);
+    f->targets = found;
+    f->is_read = true;
+    return true;
+}
+
+static bool has_file_with_targets(const struct sd_file *sd, size_t conf_index)
+{
+    list_each (node, &sd->files) {
+        const struct target_file *f = list_item(node, struct target_file, link);
+        if (f->conf_index == conf_index && !f->is_blank && f->targets.count)
+            return true;
+    }
+    return false;
+}
+
+static void review_blank_files(struct sd_file *sd, size_t conf_index)
+{
+    bool has_others = has_file_with_targets(sd, conf_index);
+    struct err err = ERR_INIT;
+    err_set(&err, ERR_INVALID,
+            "the file names none, so its last ones stay; write [] to remove them");
+    list_each (node, &sd->files) {
+        struct target_file *f = list_item(node, struct target_file, link);
+        if (f->conf_index != conf_index || !f->is_blank)
+            continue;
+        if (has_others) {
+            sd_targets_done(&f->targets);
+            f->targets = (struct sd_targets){0};
+            f->is_read = true;
+        } else if (f->targets.count) {
+            complain(sd, str_c(f->path), &err);
+        }
+    }
+}
+
 static void read_pattern(struct sd_file *sd, size_t conf_index, str pattern)
 {
     defer(arena_done) struct arena mem = {0};
@@ -99,13 +149,11 @@ static void read_pattern(struct sd_file *sd, size_t conf_index, str pattern)
     for (size_t i = 0; i < MIN(count, FILES_MAX); i++) {
         defer(buf_done) struct buf text = {0};
         struct target_file *f = file_get(sd, conf_index, paths[i]);
-        const struct label origin = {S("__meta_filepath"), str_c(f->path)};
         f->round = sd->round;
+        f->is_blank = false;
         if (!env_file_read(sd->base.env, paths[i], SD_RESPONSE_BYTES_MAX, &text, &err) ||
-            !sd_groups_parse(buf_str(&text), origin, &f->targets, &err))
+            !parse_file(f, buf_str(&text), &err))
             complain(sd, paths[i], &err);
-        else
-            f->is_read = true;
     }
 }
 
@@ -119,6 +167,8 @@ static void on_timer(void *owner)
             read_pattern(sd, i, c->files.items[j]);
     }
     drop_files_before(sd, sd->round);
+    for (size_t i = 0; i < sd->base.confs->count; i++)
+        review_blank_files(sd, i);
     env_timer_after(sd->base.env, &sd->timer, sd->interval);
     sd->base.on_round(sd->base.owner);
 }
