@@ -22,6 +22,14 @@ bool rule_template_check(const struct tpl_set *base, str text, struct err *err)
     return !rule_text_is_template(text) || tpl_check(base, text, err);
 }
 
+bool rule_template_check_calls(const struct tpl_set *base, str text, struct err *err)
+{
+    if (!rule_text_is_template(text))
+        return true;
+    defer(tpl_set_free_p) struct tpl_set *compiled = tpl_compile(base, text, err);
+    return compiled && tpl_check_calls(compiled, S(""), err);
+}
+
 struct rule_texts rule_texts_new(const struct yaml_str_map *texts)
 {
     struct rule_texts t = {.count = texts->count};

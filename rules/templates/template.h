@@ -66,6 +66,10 @@ struct tpl_set *rule_template_set_new(void);
 // Only parses the text. Errors: "template: :1: function "x" not defined".
 bool rule_template_check(const struct tpl_set *base, str text, struct err *err);
 
+// Checks that every template that the text calls is defined. Errors: those of tpl_compile and
+// tpl_check_calls.
+bool rule_template_check_calls(const struct tpl_set *base, str text, struct err *err);
+
 // Executes the text for an alert without labels; `query` always fails. Caches nothing, so any
 // thread may call it.
 bool rule_template_try(const struct rule_template_env *te, str text, struct arena *mem,

@@ -117,6 +117,12 @@ struct vmalert_reload {
     struct timer check_timer;
     struct timer directory_timer;    // reloads again after a directory has lost all its rules
     mono_ns directory_missing_since; // 0: no directory has lost its rules
+    // After a reload that has removed rules, rechecks read the files again for a while. A recheck
+    // has an effect only if it brings rules back.
+    struct timer recheck_timer;
+    mono_ns recheck_until;
+    size_t rules_before_loss; // the rechecks end when this many rules run again
+    bool is_recheck;          // the running reload is a recheck
 
     char *error; // heap; NULL: the last reload succeeded
     time_ns succeeded_at;

@@ -17,6 +17,11 @@
 // The delay before an unreadable file that -rule.skipInvalidFiles skipped is read again.
 #define UNREADABLE_RETRY DUR_SECONDS(5)
 
+// An empty rule file is valid, and so is one that is cut between two rules. Its writer may finish
+// after the only reload signal. The last recheck comes before the removed rules' alerts resolve.
+#define RECHECK_INTERVAL DUR_SECONDS(5)
+#define RECHECK_FOR      (DETACHED_GRACE - RECHECK_INTERVAL)
+
 #define GROUPS_PER_SLICE 256
 
 // ---- groups ------------------------------------------------------------------------------------
@@ -348,14 +353,93 @@ static void keep_last_good(const struct vmalert *v, struct rule_files *files)
     mem_free(kept);
 }
 
+// Fails if a label calls a template that the active set defines and `fresh` does not. The label
+// would get the error as its value, so the rule's alerts would resolve and return as new ones.
+static bool check_label_templates(const struct vmalert *v, const struct tpl_set *fresh,
+                                  const struct yaml_str_map *labels, struct err *err)
+{
+    for (size_t i = 0; i < labels->count; i++) {
+        const struct yaml_str_pair *label = &labels->items[i];
+        struct err earlier = ERR_INIT;
+        // A label that is broken with the active templates too must not block every reload.
+        if (!rule_template_check_calls(v->config.templates, label->value, &earlier))
+            continue;
+        if (!rule_template_check_calls(fresh, label->value, err))
+            return err_wrap(err, "label \"%.*s\"", STR(label->key));
+    }
+    return true;
+}
+
+static bool check_lost_templates(const struct vmalert *v, const struct reread_result *new,
+                                 struct err *err)
+{
+    for (size_t i = 0; i < new->files->group_count; i++) {
+        const struct group_conf *g = &new->files->groups[i];
+        bool ok = check_label_templates(v, new->templates, &g->labels, err);
+        for (size_t j = 0; ok && j < g->rule_count; j++)
+            ok = check_label_templates(v, new->templates, &g->rules[j].labels, err);
+        if (!ok)
+            return err_wrap(err, "-rule.templates has lost a template that group \"%.*s\" needs",
+                            STR(g->name));
+    }
+    return true;
+}
+
+static size_t count_running_rules(const struct vmalert *v)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < v->group_count; i++)
+        count += v->groups[i]->conf->rule_count;
+    return count;
+}
+
+static size_t count_rules(const struct rule_files *files)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < files->group_count; i++)
+        count += files->groups[i].rule_count;
+    return count;
+}
+
+static void start_reload(struct vmalert *v);
+
+static void on_recheck_timer(void *owner)
+{
+    struct vmalert *v = owner;
+    struct vmalert_reload *r = &v->reload;
+    if (v->stop.phase != STOP_NONE || env_mono(v->env) > r->recheck_until)
+        return;
+    env_timer_after(v->env, &r->recheck_timer, RECHECK_INTERVAL);
+    if (r->phase != RELOAD_IDLE) // the running reload reads the files anyway
+        return;
+    if (count_running_rules(v) >= r->rules_before_loss)
+        return;
+    r->is_recheck = true;
+    start_reload(v);
+}
+
+static void recheck_if_rules_are_lost(struct vmalert *v, const struct rule_files *files)
+{
+    struct vmalert_reload *r = &v->reload;
+    size_t running = count_running_rules(v);
+    if (count_rules(files) >= running)
+        return;
+    mono_ns now = env_mono(v->env);
+    r->rules_before_loss = now > r->recheck_until ? running : MAX(running, r->rules_before_loss);
+    r->recheck_until = now + RECHECK_FOR;
+    env_timer_cancel(v->env, &r->recheck_timer);
+    timer_init(&r->recheck_timer, on_recheck_timer, v);
+    env_timer_after(v->env, &r->recheck_timer, RECHECK_INTERVAL);
+}
+
 // Applies the reread files. Compiled texts depend on their template set, so if the templates have
 // changed, all groups are updated at once.
 static bool use(struct vmalert *v, const struct reread_result *new, struct err *err)
 {
     bool templates_changed = new->sums.templates != v->config.sums.templates;
     struct tpl_set *unused = new->templates;
-    keep_last_good(v, new->files);
-    if (!check_groups(v, new->files, err)) {
+    if (!check_groups(v, new->files, err) ||
+        (templates_changed && !check_lost_templates(v, new, err))) {
         rule_files_unref(new->files);
         tpl_set_free(unused);
         return err_wrap(err, "error while reloading rules");
@@ -365,6 +449,7 @@ static bool use(struct vmalert *v, const struct reread_result *new, struct err *
         tpl_set_free(unused);
         return true;
     }
+    recheck_if_rules_are_lost(v, new->files);
     v->config.sums = new->sums;
     if (templates_changed) {
         unused = v->config.templates;
@@ -397,8 +482,6 @@ static void schedule_check(struct vmalert *v)
         env_timer_set(v->env, &v->reload.check_timer, at);
 }
 
-static void start_reload(struct vmalert *v);
-
 static void report_reload(const struct vmalert *v, const struct err *err)
 {
     defer(buf_done) struct buf error = {0};
@@ -428,12 +511,36 @@ static void end_reload(struct vmalert *v, const struct err *err)
     }
 }
 
+// Ends a recheck without a trace. No user asked for it, so it must neither load a draft nor
+// report one as an error.
+static void discard_recheck(struct vmalert *v, const struct reread_result *result)
+{
+    if (result) {
+        rule_files_unref(result->files);
+        tpl_set_free(result->templates);
+    }
+    v->reload.phase = RELOAD_IDLE;
+    rule_urls_free(take(&v->reload.urls));
+    if (v->reload.is_queued) {
+        v->reload.is_queued = false;
+        start_reload(v);
+    }
+}
+
 static void on_reread(void *owner, const struct reread_result *result, const struct err *why)
 {
     struct vmalert *v = owner;
     struct err err = *why;
+    bool has_files = result && result->files, is_recheck = v->reload.is_recheck;
     v->reload.reread = NULL;
-    if (result && result->files)
+    v->reload.is_recheck = false;
+    if (has_files)
+        keep_last_good(v, result->files);
+    if (is_recheck && !(has_files && count_rules(result->files) > count_running_rules(v))) {
+        discard_recheck(v, result);
+        return;
+    }
+    if (has_files)
         use(v, result, &err);
     else if (result) // nothing has changed
         forget_directory(v);
@@ -453,13 +560,17 @@ static bool read_other_files(void *owner, struct err *err)
 static void on_reload_urls(void *owner)
 {
     struct vmalert *v = owner;
-    bool is_requested = v->reload.is_requested;
-    v->reload.is_requested = false;
+    // A request that arrives during a recheck belongs to the reload that is queued.
+    bool is_requested = v->reload.is_requested && !v->reload.is_recheck;
+    if (is_requested)
+        v->reload.is_requested = false;
     vmalert_start_groups(v); // in case the groups still wait for notifier discovery
     defer(arena_done) struct arena mem = {0};
     str *files = arena_array(&mem, str, v->group_count);
     for (size_t i = 0; i < v->group_count; i++)
         files[i] = v->groups[i]->conf->file;
+    // A recheck leaves -notifier.config alone, unless its success would hide an error in that file.
+    bool reads_others = !v->reload.is_recheck || v->reload.error;
     v->reload.phase = RELOAD_READING;
     v->reload.reread = reread_start(&(struct reread_options){
         .env = v->env,
@@ -469,7 +580,7 @@ static void on_reload_urls(void *owner)
         .outputs = outputs_of(v),
         .known = v->config.sums,
         .running_files = {files, v->group_count},
-        .read_others = read_other_files,
+        .read_others = reads_others ? read_other_files : NULL,
         .on_done = on_reread,
         .owner = v,
     });
@@ -516,7 +627,7 @@ void vmalert_check_regularly(struct vmalert *v)
 
 void vmalert_reload_cancel_read(struct vmalert_reload *r)
 {
-    r->is_queued = false;
+    r->is_queued = r->is_recheck = false;
     reread_cancel(take(&r->reread));
     rule_urls_free(take(&r->urls));
     if (r->phase != RELOAD_APPLYING)
@@ -528,5 +639,6 @@ void vmalert_reload_done(struct vmalert_reload *r, struct env *env)
     vmalert_reload_cancel_read(r);
     env_timer_cancel(env, &r->check_timer);
     env_timer_cancel(env, &r->directory_timer);
+    env_timer_cancel(env, &r->recheck_timer);
     mem_free(r->error);
 }
