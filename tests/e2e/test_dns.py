@@ -64,6 +64,20 @@ class Outage(Case):
         wait_for("every request", lambda: len(nodes.requests) == 3, alive=[a])
         mail.wait("s", alive=[a])
 
+    def test_a_page_outlasts_an_empty_resolv_conf(self):
+        nodes = self.enterContext(Nodes())
+        self.respond = lambda question: Response(code=NXDOMAIN)
+        a = self.start(self.world.alertmanager("a", json.dumps({
+            "route": {"receiver": "r", "group_wait": "0s", "group_interval": "1h"},
+            "receivers": [{"name": "r", "webhook_configs": [{"url": f"http://hook:{nodes.port}/"}]}]}), cluster=False))
+        resolv_conf = next(pathlib.Path(self.world.folder).glob("*-resolv.conf"))
+        resolv_conf.write_text("")
+        self.respond = lambda question: HERE if "cluster.test" in question.name else Response(code=NXDOMAIN)
+        a.post_alerts([alert("A")])
+        wait_for("an attempt", lambda: a.metric("alertmanager_notification_requests_total"), alive=[a])
+        resolv_conf.write_text(RESOLV_CONF)
+        wait_for("the page", lambda: nodes.requests, alive=[a])
+
     def test_new_connections_go_to_the_last_good_addresses(self):
         nodes, mail = self.enterContext(Nodes(keeps_alive=False)), self.enterContext(MailServer())
         url = {name: f"http://{name}:{nodes.port}" for name in ("source", "storage", "am", "hook", "proxy", "login")}
