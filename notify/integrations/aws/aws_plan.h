@@ -42,7 +42,7 @@ struct aws_plan {
     str identity_file;             // AWS_SOURCE_WEB_IDENTITY
     struct aws_role identity_role; // AWS_SOURCE_WEB_IDENTITY
     str url;                       // AWS_SOURCE_CONTAINER, AWS_SOURCE_EC2
-    bool needs_ec2_token;          // AWS_SOURCE_EC2: version 1 of the metadata service is forbidden
+    bool needs_ec2_token;          // AWS_SOURCE_EC2: only a service without tokens may go without
     str authorization, authorization_file; // AWS_SOURCE_CONTAINER; the file wins
     struct aws_role roles[AWS_ROLES_MAX];  // in the order in which they are assumed
     size_t role_count;

@@ -253,7 +253,8 @@ static void on_ec2_roles(struct notify_attempt *a, const struct http_response *r
 static void on_ec2_token(struct notify_attempt *a, const struct http_response *response)
 {
     struct aws_session *s = session_of(a);
-    bool may_go_without = !s->plan.needs_ec2_token && response->status != 400;
+    bool is_old = response->status == 403 || response->status == 404 || response->status == 405;
+    bool may_go_without = is_old || (!s->plan.needs_ec2_token && response->status != 400);
     if (!may_go_without && !check_near(a, response))
         return;
     if (response->status == 200)

@@ -523,6 +523,8 @@ static void the_metadata_is_read_without_a_token_if_none_arrives(UNUSED void **s
 static void the_environment_can_forbid_requests_without_a_token(UNUSED void **state)
 {
     for (size_t i = 0; i < ARRAY_LEN(TOKEN_FAILURES); i++) {
+        if (TOKEN_FAILURES[i] == 403) // the service has no tokens
+            continue;
         struct attempt_rig r;
         struct sns_conf conf = without_keys();
         vars.values[AWS_VAR_EC2_V1_DISABLED] = S("true");
