@@ -123,9 +123,9 @@ class Alertmanager(Case):
         self.world.write("token", "one")
         wait_for("the page", lambda: party.accepted, alive=[self.am])
 
-    def test_a_page_stays_owed_while_its_url_file_is_empty(self):
+    def test_a_page_is_retried_while_its_url_file_is_empty(self):
         party = Party(self)
-        self.start(url_file=self.world.write("url", ""), group_interval="1s")
+        self.start(url_file=self.world.write("url", ""), group_interval="1h")
         self.am.post_alerts([alert("A")])
         wait_for("the failure", lambda: self.am.metric("alertmanager_notification_requests_failed_total"), alive=[self.am])
         self.world.write("url", f"http://{party.address}")

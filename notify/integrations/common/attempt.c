@@ -98,10 +98,12 @@ str attempt_read(struct notify_attempt *a, str value, str file, const char *usag
     struct buf content = {.mem = a->mem};
     if (env_file_read(attempt_env(a), file, ATTEMPT_FILE_BYTES_MAX, &content, &a->err)) {
         str text = str_trim_unicode(buf_str(&content));
+        a->lacks_file |= text.n == 0;
         if (str_find(text, '\0') == STR_NONE)
             return text;
         err_set(&a->err, ERR_INVALID, "%.*s is not a text file: it has a NUL in it", STR(file));
     }
+    a->lacks_file |= a->err.code == ERR_NOT_FOUND;
     if (usage)
         err_wrap(&a->err, "%s", usage);
     return S("");
@@ -350,6 +352,9 @@ static void fail_as(struct notify_attempt *a, int status, enum attempt_verdict v
         verdict = FAIL_AND_RETRY;
         why = FAILURE_RATE_LIMITED;
     }
+    // The file may be complete a moment later, and the page should not wait for the next flush.
+    if (a->lacks_file)
+        verdict = FAIL_AND_RETRY;
     secrets_mask_err(all_secrets(a), &a->err);
     bool had_content = status != 0 && !a->is_auxiliary;
     bool is_rejected = had_content && status != 401 && a->retry_after == 0 &&

@@ -68,6 +68,7 @@ struct notify_attempt {
     str method, prefix;
     bool is_url_shown, is_auxiliary;
     dur_ns retry_after;      // the wait that the last response asked for
+    bool lacks_file;         // a file of attempt_read was missing or empty
     bool is_begun;           // begin() has returned
     bool is_request_started; // the first request has begun to be written
     bool has_no_response;    // the last request got no response, or a gateway's 502 or 504

@@ -313,10 +313,10 @@ static void a_mattermost_url_is_read_at_each_attempt(void **state)
     conf.webhook_url_file = S("/url");
     attempt_rig_init(&r, &MATTERMOST_OPS, &conf);
     attempt_rig_start(&r);
-    check_failed(&r, "open /url: no such file or directory", false, FAILURE_OTHER);
+    check_failed(&r, "open /url: no such file or directory", true, FAILURE_OTHER);
     fake_file_set(&r.fake, "/url", S(" \n"));
     attempt_rig_start(&r);
-    check_failed(&r, "webhook url missing", false, FAILURE_OTHER);
+    check_failed(&r, "webhook url missing", true, FAILURE_OTHER);
     fake_file_set(&r.fake, "/url", S(" http://m/1\n"));
     attempt_rig_start(&r);
     check_str(attempt_rig_call(&r)->url, S("http://m/1"));
@@ -388,7 +388,7 @@ static void rocketchat_tokens_are_read_at_each_attempt(void **state)
     conf.token_file = S("/token");
     attempt_rig_init(&r, &ROCKETCHAT_OPS, &conf);
     attempt_rig_start(&r);
-    check_failed(&r, "could not read /token: open /token: no such file or directory", false,
+    check_failed(&r, "could not read /token: open /token: no such file or directory", true,
                  FAILURE_OTHER);
     static const char *const tokens[] = {"one", "two"};
     for (size_t i = 0; i < ARRAY_LEN(tokens); i++) {
@@ -433,7 +433,7 @@ static void a_discord_url_is_read_at_each_attempt(void **state)
     conf.webhook_url_file = S("/url");
     attempt_rig_init(&r, &DISCORD_OPS, &conf);
     attempt_rig_start(&r);
-    check_failed(&r, "read webhook_url_file: open /url: no such file or directory", false,
+    check_failed(&r, "read webhook_url_file: open /url: no such file or directory", true,
                  FAILURE_OTHER);
     fake_file_set(&r.fake, "/url", S("http://d/1\n"));
     attempt_rig_start(&r);

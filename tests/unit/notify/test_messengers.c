@@ -370,7 +370,7 @@ static void wechat_without_a_token(void **state)
     check_failed(&r, "Get \"<redacted>\": EOF", true, FAILURE_OTHER);
     conf.api_secret_file = S("/none");
     attempt_rig_start(&r);
-    check_failed(&r, "open /none: no such file or directory", false, FAILURE_OTHER);
+    check_failed(&r, "open /none: no such file or directory", true, FAILURE_OTHER);
     conf.api_secret_file = S("");
     conf.corp_id = S("{{");
     attempt_rig_start(&r);

@@ -180,7 +180,7 @@ static void without_a_key_nothing_is_sent(void **state)
     conf.message = S("{{"); // the file comes first
     attempt_rig_init(&r, &OPSGENIE_OPS, &conf);
     attempt_rig_start(&r);
-    check_failed(&r, "read key_file error: open /none: no such file or directory", false,
+    check_failed(&r, "read key_file error: open /none: no such file or directory", true,
                  FAILURE_OTHER);
     assert_int_equal(r.call_count, 0);
     attempt_rig_done(&r);

@@ -106,7 +106,8 @@ static void check_keyless(struct pagerduty_conf conf, const char *error, enum no
     struct attempt_rig r;
     attempt_rig_init(&r, &PAGERDUTY_OPS, &conf);
     attempt_rig_start(&r);
-    check_failed(&r, error, false, why);
+    bool may_file_arrive = conf.service_key_file.n > 0 || conf.routing_key_file.n > 0;
+    check_failed(&r, error, may_file_arrive, why);
     assert_int_equal(r.call_count, 0);
     attempt_rig_done(&r);
 }
@@ -233,7 +234,7 @@ static void victorops_keeps_its_key_to_itself(void **state)
     conf.api_key_file = S("/none");
     attempt_rig_start(&r);
     check_failed(&r, "failed to read API key from file: open /none: no such file or directory",
-                 false, FAILURE_OTHER);
+                 true, FAILURE_OTHER);
     attempt_rig_done(&r);
 }
 
@@ -279,7 +280,7 @@ static void pushover_sends_parameters(void **state)
                                  .ttl = DUR_MS(900)};
     attempt_rig_init(&r, &PUSHOVER_OPS, &conf);
     attempt_rig_start(&r);
-    check_failed(&r, "read token_file: open /t: no such file or directory", false, FAILURE_OTHER);
+    check_failed(&r, "read token_file: open /t: no such file or directory", true, FAILURE_OTHER);
     fake_file_set(&r.fake, "/t", S("tok\n"));
     attempt_rig_start(&r);
     check_str(attempt_rig_call(&r)->url,

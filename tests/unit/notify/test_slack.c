@@ -74,7 +74,7 @@ static void a_slack_token_goes_to_the_api(void **state)
     conf.app_token_file = S("/token");
     attempt_rig_init(&r, &SLACK_OPS, &conf);
     attempt_rig_start(&r);
-    check_failed(&r, "open /token: no such file or directory", false, FAILURE_OTHER);
+    check_failed(&r, "open /token: no such file or directory", true, FAILURE_OTHER);
     fake_file_set(&r.fake, "/token", S("xoxb-1\n"));
     attempt_rig_start(&r);
     check_str(attempt_rig_call(&r)->url, S("http://app"));
