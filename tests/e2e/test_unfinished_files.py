@@ -249,7 +249,8 @@ class Vmalert(Case):
         self.world.write("v.rules.yml", self.RULES)
         self.reload(True)
         wait_for("the removal", lambda: self.rule_names() == ["A"], alive=[self.vmalert])
-        for text in (self.RULES.replace("alert: A", "alert: Draft"), "groups: ["):
+        without_a = self.RULES.replace("alert: A", "alert: Draft") + "  - {alert: B, expr: up}\n"
+        for text in (without_a, self.RULES + "  - {alert: Draft, expr: up}\n", "groups: ["):
             self.world.write("v.rules.yml", text)
             holds("the loaded rules", lambda: self.rule_names() == ["A"]
                   and self.vmalert.metric("vmalert_config_last_reload_successful") == 1, 6)

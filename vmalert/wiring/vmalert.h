@@ -18,6 +18,7 @@
 #include "vmalert/notifiers/notifier_names.h"
 #include "vmalert/notifiers/notifier_restore.h"
 #include "vmalert/notifiers/notifier_watch.h"
+#include "vmalert/wiring/removed_rules.h"
 #include "vmalert/write/remote_write.h"
 
 // The credentials that a route requires: none, those of -httpAuth.*, or the key of a -*AuthKey
@@ -121,8 +122,8 @@ struct vmalert_reload {
     // has an effect only if it brings rules back.
     struct timer recheck_timer;
     mono_ns recheck_until;
-    size_t rules_before_loss; // the rechecks end when this many rules run again
-    bool is_recheck;          // the running reload is a recheck
+    struct removed_rules removed;
+    bool is_recheck; // the running reload is a recheck
 
     char *error; // heap; NULL: the last reload succeeded
     time_ns succeeded_at;

@@ -17,8 +17,8 @@
 // The delay before an unreadable file that -rule.skipInvalidFiles skipped is read again.
 #define UNREADABLE_RETRY DUR_SECONDS(5)
 
-// An empty rule file is valid, and so is one that is cut between two rules. Its writer may finish
-// after the only reload signal. The last recheck comes before the removed rules' alerts resolve.
+// removed_rules.h explains the rechecks. The last recheck comes before the removed rules' alerts
+// resolve.
 #define RECHECK_INTERVAL DUR_SECONDS(5)
 #define RECHECK_FOR      (DETACHED_GRACE - RECHECK_INTERVAL)
 
@@ -385,20 +385,9 @@ static bool check_lost_templates(const struct vmalert *v, const struct reread_re
     return true;
 }
 
-static size_t count_running_rules(const struct vmalert *v)
+static struct running_groups running_groups_of(const struct vmalert *v)
 {
-    size_t count = 0;
-    for (size_t i = 0; i < v->group_count; i++)
-        count += v->groups[i]->conf->rule_count;
-    return count;
-}
-
-static size_t count_rules(const struct rule_files *files)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < files->group_count; i++)
-        count += files->groups[i].rule_count;
-    return count;
+    return (struct running_groups){v->groups, v->group_count};
 }
 
 static void start_reload(struct vmalert *v);
@@ -412,8 +401,6 @@ static void on_recheck_timer(void *owner)
     env_timer_after(v->env, &r->recheck_timer, RECHECK_INTERVAL);
     if (r->phase != RELOAD_IDLE) // the running reload reads the files anyway
         return;
-    if (count_running_rules(v) >= r->rules_before_loss)
-        return;
     r->is_recheck = true;
     start_reload(v);
 }
@@ -421,11 +408,11 @@ static void on_recheck_timer(void *owner)
 static void recheck_if_rules_are_lost(struct vmalert *v, const struct rule_files *files)
 {
     struct vmalert_reload *r = &v->reload;
-    size_t running = count_running_rules(v);
-    if (count_rules(files) >= running)
-        return;
     mono_ns now = env_mono(v->env);
-    r->rules_before_loss = now > r->recheck_until ? running : MAX(running, r->rules_before_loss);
+    if (now > r->recheck_until)
+        removed_rules_forget(&r->removed);
+    if (!removed_rules_add(&r->removed, running_groups_of(v), files))
+        return;
     r->recheck_until = now + RECHECK_FOR;
     env_timer_cancel(v->env, &r->recheck_timer);
     timer_init(&r->recheck_timer, on_recheck_timer, v);
@@ -536,7 +523,9 @@ static void on_reread(void *owner, const struct reread_result *result, const str
     v->reload.is_recheck = false;
     if (has_files)
         keep_last_good(v, result->files);
-    if (is_recheck && !(has_files && count_rules(result->files) > count_running_rules(v))) {
+    if (is_recheck &&
+        !(has_files &&
+          removed_rules_return_in(&v->reload.removed, running_groups_of(v), result->files))) {
         discard_recheck(v, result);
         return;
     }
@@ -640,5 +629,6 @@ void vmalert_reload_done(struct vmalert_reload *r, struct env *env)
     env_timer_cancel(env, &r->check_timer);
     env_timer_cancel(env, &r->directory_timer);
     env_timer_cancel(env, &r->recheck_timer);
+    removed_rules_forget(&r->removed);
     mem_free(r->error);
 }
