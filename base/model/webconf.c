@@ -123,13 +123,13 @@ static bool check_headers(const struct yaml_str_map *headers, struct err *err)
     return true;
 }
 
-static bool has_blank_users(const struct yaml_node *doc)
+static str find_blank_key(const struct yaml_node *doc)
 {
     for (size_t i = 0; doc->kind == YAML_MAPPING && i < doc->count; i++) {
-        if (str_eq(doc->members[i].key->text, S("basic_auth_users")))
-            return doc->members[i].value->kind == YAML_NULL;
+        if (doc->members[i].value->kind == YAML_NULL)
+            return doc->members[i].key->text;
     }
-    return false;
+    return S("");
 }
 
 static bool wants_tls(const struct tlsconf *t)
@@ -161,7 +161,7 @@ bool webconf_parse_with_any_hashes(str text, str dir, struct arena *mem, struct 
                             .headers = file.http.headers,
                             .users = file.users,
                             .needs_password = file.users.count > 0,
-                            .has_blank_users = has_blank_users(doc),
+                            .blank_key = find_blank_key(doc),
                             .rate_limit = file.rate_limit};
     return true;
 }

@@ -55,7 +55,7 @@ struct webconf {
     struct yaml_str_map headers; // added to every reply
     struct yaml_str_map users;   // name → bcrypt hash
     bool needs_password;         // the text lists a user, whether or not that user's hash is usable
-    bool has_blank_users;        // the key basic_auth_users has no value, not even "{}"
+    str blank_key;               // a top-level key without a value, not even "{}"; may be empty
     struct web_rate_limit rate_limit;
 };
 

@@ -126,7 +126,8 @@ class WebConfig(unittest.TestCase):
     def test_the_last_good_settings_stay(self):
         self.start(SENDER)
         for text, cause in (("", "empty"), ("# rendered\n\n", "empty"), ("---\n", "empty"), (None, "no such file"),
-                            ("basic_auth_users:\n", "nothing follows"), ("basic_auth_users:\n  sen", "cannot unmarshal"),
+                            ("basic_auth_users:\n", "nothing follows"), ("http_server_config:\n", "nothing follows"),
+                            ("basic_auth_users:\n  sen", "cannot unmarshal"),
                             ("basic_auth", "cannot unmarshal"), (f"basic_auth_users: {{sender: '{HASH[:30]}", "yaml"),
                             (users(other=HASH) + "nonsense: 1\n", "nonsense")):
             with self.subTest(text):

@@ -85,8 +85,10 @@ static bool version_is_complete(const struct web_settings *s, struct version *v)
         return err_set(&v->error, ERR_INVALID,
                        "the file has no TLS certificate in tls_server_config, but the server has "
                        "started with TLS");
-    if (s->conf.needs_password && v->conf.has_blank_users)
-        return err_set(&v->error, ERR_INVALID, "nothing follows the key basic_auth_users");
+    bool drops_passwords = s->conf.needs_password && !v->conf.needs_password;
+    if (drops_passwords && v->conf.blank_key.n > 0)
+        return err_set(&v->error, ERR_INVALID, "nothing follows the key %.*s",
+                       STR(v->conf.blank_key));
     return true;
 }
 

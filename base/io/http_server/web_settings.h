@@ -10,8 +10,8 @@
 //                               WEB_SETTINGS_POLL, since a certificate that it names may come late.
 //
 // Some files would start a server, but are mistakes in a running one, because they are what a
-// failed write leaves: an empty file, a file that ends at "basic_auth_users:", and a file without
-// TLS if the server has started with TLS.
+// failed write leaves: an empty file, a file without users that ends at a key, and a file
+// without TLS if the server has started with TLS.
 //
 // Each mistake is logged once, and is listed in web_config.mistakes while it lasts.
 // Thread: core.
