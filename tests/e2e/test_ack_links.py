@@ -57,6 +57,7 @@ class AckLinks(OnCall):
         request("DELETE", b.address, "/api/v2/silence/" + silence)
         b.post_alerts([alert("Down", 3600, starts_in=-3600, host="late")])
         self.resolve(b, "0", "1")
+        self.notified(lambda m: any(a["status"] == "resolved" for a in m.body["alerts"]))  # so its return is a new outage
         self.fire(b, "1")
         self.acknowledge(b, "2", createdBy="bob")
         a.kill()
