@@ -112,7 +112,8 @@ void xxh64_update(struct xxh64 *x, str s)
     x->tail_bytes = s.n;
 }
 
-uint64_t xxh64_digest(const struct xxh64 *x)
+// `tail` is the input behind the last whole stripe.
+static uint64_t xxh64_finish(const struct xxh64 *x, str tail)
 {
     uint64_t h = XXH_PRIME5;
     if (x->total_bytes >= sizeof(x->tail)) {
@@ -123,8 +124,8 @@ uint64_t xxh64_digest(const struct xxh64 *x)
     }
     h += x->total_bytes;
 
-    const uint8_t *p = x->tail;
-    size_t left = x->tail_bytes;
+    const uint8_t *p = (const uint8_t *)tail.p;
+    size_t left = tail.n;
     for (; left >= 8; left -= 8, p += 8)
         h = rotate_left(h ^ xxh64_round(0, load64(p)), 27) * XXH_PRIME1 + XXH_PRIME4;
     for (; left >= 4; left -= 4, p += 4)
@@ -137,12 +138,19 @@ uint64_t xxh64_digest(const struct xxh64 *x)
     return h ^ h >> 32;
 }
 
+uint64_t xxh64_digest(const struct xxh64 *x)
+{
+    return xxh64_finish(x, str_from((const char *)x->tail, x->tail_bytes));
+}
+
 uint64_t xxh64(str s)
 {
     struct xxh64 x;
     xxh64_init(&x);
-    xxh64_update(&x, s);
-    return xxh64_digest(&x);
+    x.total_bytes = s.n;
+    for (; s.n >= sizeof(x.tail); s.p += sizeof(x.tail), s.n -= sizeof(x.tail))
+        xxh64_stripe(&x, s.p);
+    return xxh64_finish(&x, s);
 }
 
 // Processes eight bytes at a time. ROWS[k][n] is the CRC contribution of byte n followed by k zero

@@ -388,6 +388,8 @@ uint64_t labels_xxh64(const struct labels *l)
         }
         joined[n++] = '\xff';
     }
+    if (x.total_bytes == 0) // as for most label sets, everything has fitted into `joined`
+        return xxh64(str_from(joined, n));
     xxh64_update(&x, str_from(joined, n));
     return xxh64_digest(&x);
 }
