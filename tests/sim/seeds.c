@@ -16,8 +16,9 @@
 // One per child, in shared memory: what the parent must know about a dead one.
 struct slot {
     pid_t pid;
-    uint64_t seed; // being run
-    uint64_t done; // seeds that passed
+    uint64_t seed;   // being run
+    uint64_t done;   // seeds that passed
+    uint64_t digest; // of those seeds
 };
 
 struct options {
@@ -26,6 +27,7 @@ struct options {
 };
 
 static const char *log_level;
+static bool prints_digests;
 
 const char *seeds_log_level(void)
 {
@@ -60,13 +62,22 @@ static void limit_cpu_time(unsigned seconds)
     setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = seconds}, NULL);
 }
 
-static void run_seed(const struct seeds *s, uint64_t seed)
+// Returns the seed's digest.
+static uint64_t run_seed(const struct seeds *s, uint64_t seed)
 {
+    uint64_t digest_before = sim_digest();
     is_inside = true;
     limit_cpu_time(s->seconds_max ? s->seconds_max : SECONDS_MAX);
     s->run(seed, s->ctx);
     limit_cpu_time(0);
     is_inside = false;
+    uint64_t digest = sim_digest() - digest_before;
+    if (prints_digests) {
+        printf("digest of seed %llu: %016llx\n", (unsigned long long)seed,
+               (unsigned long long)digest);
+        fflush(stdout);
+    }
+    return digest;
 }
 
 static void watch_for_death(void)
@@ -83,7 +94,7 @@ NORETURN static void child(const struct seeds *s, struct slot *slot, uint64_t fr
     watch_for_death();
     for (uint64_t seed = from; seed < end; seed += step) {
         slot->seed = seed;
-        run_seed(s, seed);
+        slot->digest += run_seed(s, seed);
         slot->done++;
     }
     exit(0);
@@ -144,7 +155,7 @@ static int run_all(const char *program, const struct seeds *s, const struct opti
         return 1;
     }
     double start = seconds_now();
-    uint64_t failures = 0, passed = 0;
+    uint64_t failures = 0, passed = 0, digest = 0;
     for (uint64_t i = 0; i < opt->jobs && i < opt->count; i++)
         start_child(s, opt, &slots[i], opt->first + i);
     int status;
@@ -160,11 +171,13 @@ static int run_all(const char *program, const struct seeds *s, const struct opti
         if (++failures < FAILURES_MAX && next < opt->first + opt->count)
             start_child(s, opt, slot, next);
     }
-    for (uint64_t i = 0; i < opt->jobs; i++)
+    for (uint64_t i = 0; i < opt->jobs; i++) {
         passed += slots[i].done;
-    printf("%s: %llu of %llu seeds ran to the end, %llu aborted, %.1f s\n", program,
+        digest += slots[i].digest;
+    }
+    printf("%s: %llu of %llu seeds ran to the end, %llu aborted, %.1f s; digest %016llx\n", program,
            (unsigned long long)passed, (unsigned long long)opt->count, (unsigned long long)failures,
-           seconds_now() - start);
+           seconds_now() - start, (unsigned long long)digest);
     munmap(slots, bytes);
     return failures || passed != opt->count;
 }
@@ -176,9 +189,17 @@ static bool parse_number(const char *text, uint64_t *ret)
 
 static bool parse_options(int argc, char **argv, struct options *opt)
 {
-    for (int i = 1; i < argc; i += 2) {
+    for (int i = 1; i < argc; i++) {
         str name = str_c(argv[i]);
-        const char *value = argv[i + 1]; // NULL behind the last
+        if (str_eq(name, S("--digests"))) {
+            prints_digests = true;
+            continue;
+        }
+        if (str_eq(name, S("--advancing-clock"))) {
+            sim_let_clocks_advance();
+            continue;
+        }
+        const char *value = argv[++i]; // NULL behind the last
         bool is_fine = false;
         if (str_eq(name, S("--log"))) {
             log_level = value;
@@ -193,7 +214,7 @@ static bool parse_options(int argc, char **argv, struct options *opt)
             is_fine = parse_number(value, &opt->jobs) && opt->jobs > 0 && opt->jobs <= JOBS_MAX;
         }
         if (!is_fine) {
-            fprintf(stderr, "%s: bad option %s\n", argv[0], argv[i]);
+            fprintf(stderr, "%s: bad option %s\n", argv[0], name.p);
             return false;
         }
     }

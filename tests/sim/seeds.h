@@ -10,6 +10,8 @@
 //   --seeds N    how many (default: count)
 //   --first N    from this one on (default: 1)
 //   --jobs N     children at a time (default: 2)
+//   --digests    prints each seed's digest (sim_digest), to find where two builds differ
+//   --advancing-clock  the clocks advance at each reading (sim_let_clocks_advance)
 //   --log LEVEL  what the programs' logs keep (also the environment variable SIM_LOG)
 //
 // A scenario fails by any death of its process (assert, cmocka's assert_*, sanitizers, a signal) or

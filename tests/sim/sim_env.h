@@ -67,7 +67,15 @@ uint64_t sim_random_below(struct sim_world *w, uint64_t n);
 bool sim_chance(struct sim_world *w, double percent);
 
 uint64_t sim_event_count(const struct sim_world *w);
-uint64_t sim_trace_hash(const struct sim_world *w); // of every event so far: time, kind, place
+uint64_t sim_trace_hash(const struct sim_world *w); // of every event and every HTTP request so far
+// The sum of the trace hashes of all worlds that this process has freed. A change of the product
+// that only moves or renames code must keep it.
+uint64_t sim_digest(void);
+// Prints sim_digest, and returns `status`. A main function without seeds_main ends with it.
+int sim_print_digest(int status);
+// Makes the clocks of all worlds advance a little at each reading, as a real clock does. By default
+// a clock stands still while its program handles an event.
+void sim_let_clocks_advance(void);
 // What the programs logged (the newest 4 MiB), each line with virtual time and node name.
 void sim_dump_log(const struct sim_world *w, FILE *to);
 void sim_note(struct sim_world *w, const char *fmt, ...) PRINTF(2, 3); // a line of the test itself

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The HTTP client: name, connection, request, response; one connection per call.
 #include "base/core/alloc.h"
+#include "base/core/hash.h"
 #include "base/model/httpconf.h"
 #include "tests/sim/sim_internal.h"
 #include "tests/support/request_body.h"
@@ -296,6 +297,14 @@ static struct sim_message *make_request(const struct http_call *call,
     return m;
 }
 
+static void trace_request(struct sim_world *w, const struct sim_message *m)
+{
+    sim_trace(w, hash_seeded(xxh64(m->method), m->target));
+    for (size_t i = 0; i < m->header_count; i++)
+        sim_trace(w, hash_seeded(xxh64(m->headers[i].name), m->headers[i].value));
+    sim_trace(w, xxh64(m->body));
+}
+
 struct http_call *sim_http(struct env *e, const struct http_request *request, http_done_fn *on_done,
                            void *owner)
 {
@@ -319,6 +328,7 @@ struct http_call *sim_http(struct env *e, const struct http_request *request, ht
     if (!parse_url(call, arena_str(&call->mem, request->url), &target, &err))
         call->refusal = arena_c(&call->mem, err_str(&err));
     call->request = make_request(call, request, target);
+    trace_request(p->node->world, call->request);
     sim_event_after(&call->start, 0);
     if (request->timeout > 0)
         sim_event_after(&call->deadline, request->timeout);

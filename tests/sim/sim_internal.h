@@ -100,8 +100,9 @@ struct sim_node {
     struct list inbox;
     struct sim_event turn; // takes the next event out of the inbox
 
-    mono_ns clock_base;  // what its monotonic clock showed
-    mono_ns clock_since; // at this moment of virtual time
+    mono_ns clock_base;   // what its monotonic clock showed
+    mono_ns clock_since;  // at this moment of virtual time
+    mono_ns last_reading; // by its program; see sim_let_clocks_advance
     int64_t drift_ppm;
     dur_ns wall_offset;
     int32_t utc_offset_s;

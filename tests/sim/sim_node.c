@@ -8,6 +8,7 @@
 #define CLOCK_FAR     DUR_DAYS(36500) // deadlines behind this never come
 #define WORK_TIME_MIN DUR_US(20)
 #define WORK_TIME_MAX DUR_MS(3)
+#define READING_TIME  30    // ns
 #define PORT_FIRST    32768 // of those the kernel picks
 
 // ---- clocks --------------------------------------------------------------------------------
@@ -23,6 +24,22 @@ mono_ns sim_node_mono(const struct sim_node *n)
 time_ns sim_node_wall(const struct sim_node *n)
 {
     return n->world->opt.start + sim_node_mono(n) + n->wall_offset;
+}
+
+static bool do_clocks_advance;
+
+void sim_let_clocks_advance(void)
+{
+    do_clocks_advance = true;
+}
+
+// The readings of one event run ahead of the machine's clock, which catches up before the next.
+static mono_ns read_clock(struct sim_node *n)
+{
+    if (!do_clocks_advance)
+        return sim_node_mono(n);
+    n->last_reading = MAX(n->last_reading + READING_TIME, sim_node_mono(n));
+    return n->last_reading;
 }
 
 // The first moment of virtual time at which this node's clock shows `at` or more.
@@ -439,12 +456,13 @@ struct addr sim_node_addr(const struct sim_node *n, uint16_t port)
 
 static time_ns op_now(struct env *e)
 {
-    return sim_node_wall(sim_proc(e)->node);
+    struct sim_node *n = sim_proc(e)->node;
+    return n->world->opt.start + read_clock(n) + n->wall_offset;
 }
 
 static mono_ns op_mono(struct env *e)
 {
-    return sim_node_mono(sim_proc(e)->node);
+    return read_clock(sim_proc(e)->node);
 }
 
 static uint64_t op_random(struct env *e)

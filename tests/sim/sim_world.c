@@ -13,6 +13,7 @@
 #define LATENCY_MAX   DUR_MS(2)
 
 static struct sim_world *last_world;
+static uint64_t digest;
 
 void sim_breach(const char *fmt, ...)
 {
@@ -232,6 +233,7 @@ void sim_world_free(struct sim_world *w)
     if (!w)
         return;
     forget_world(w);
+    digest += w->trace;
     for (size_t i = 0; i < w->node_count; i++)
         sim_node_free(w->nodes[i]);
     sim_tcp_free(w);
@@ -274,6 +276,17 @@ uint64_t sim_event_count(const struct sim_world *w)
 uint64_t sim_trace_hash(const struct sim_world *w)
 {
     return w->trace;
+}
+
+uint64_t sim_digest(void)
+{
+    return digest;
+}
+
+int sim_print_digest(int status)
+{
+    printf("digest %016llx\n", (unsigned long long)digest);
+    return status;
 }
 
 // ---- log -----------------------------------------------------------------------------------

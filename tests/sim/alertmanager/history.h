@@ -102,7 +102,6 @@ struct history {
     size_t fault_count;
     struct post *first_post, *last_post;
     struct notification *first, *last; // in order of arrival
-    uint64_t requests_hash;            // of their bodies
     size_t notification_count;
     struct storm_post *storm_posts;                // the newest first
     struct notification *storm_first, *storm_last; // not among the others

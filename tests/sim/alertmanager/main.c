@@ -46,7 +46,6 @@ struct batch { // in memory that the processes of all jobs share
     bool fails_only_serious;
     atomic_ullong seeds_using[ALLOWANCES];
     atomic_ullong seeds, violating_seeds, failed_seeds, requests, excused_duplicates;
-    atomic_ullong digest; // of all events and requests; a change of structure alone keeps it
 };
 
 static void print_verdict(const struct plan *plan, const struct violation *first)
@@ -170,7 +169,6 @@ static void check_seed(uint64_t seed, void *owner)
     if (batch->prints_timeline || first)
         print_verdict(&run->plan, first);
     batch->seeds++;
-    batch->digest += sim_trace_hash(run->world) + run->history.requests_hash;
     batch->violating_seeds += first != NULL;
     batch->failed_seeds += failing != NULL;
     batch->requests += run->history.notification_count;
@@ -242,9 +240,8 @@ int main(int argc, char **argv)
     if (batch->counts_allowances)
         print_allowances(batch);
     printf("sim_alertmanager: %llu seeds checked, %llu with violations; "
-           "%llu requests, %llu excused duplicates; digest %016llx\n",
-           batch->seeds, batch->violating_seeds, batch->requests, batch->excused_duplicates,
-           batch->digest);
+           "%llu requests, %llu excused duplicates\n",
+           batch->seeds, batch->violating_seeds, batch->requests, batch->excused_duplicates);
     if (status != 0)
         return status;
     if (batch->seeds == 0)

@@ -29,11 +29,12 @@ class Edit(NamedTuple):
 
 
 class Fault:
-    def __init__(self, name, *edit, more=(), fails_check=None, rare_seed=None):
+    def __init__(self, name, *edit, more=(), fails_check=None, rare_seed=None, options=()):
         self.name = name
         self.edits = [Edit(*edit), *more]
         self.fails_check = fails_check  # a part of the message with which the product aborts
         self.rare_seed = rare_seed  # a line of rare_seeds.txt, for a fault that the first seeds do not reach
+        self.options = options  # of the simulation
 
 
 FAULTS = [
@@ -230,6 +231,9 @@ FAULTS = [
           "parts ? PLAN_DEFER_RESOLVED :", "parts ? PLAN_SETTLE :"),
     Fault("later-flush-drops-resolved", "alertmanager/dispatch/dispatch_flush.c",
           "if (is_earliest && ", "if (", rare_seed="7162"),
+    Fault("clock-stands-still", "alertmanager/dispatch/dispatch_levels.c",
+          "(struct wait_start){at, .is_now = has_come(g, at)}", "(struct wait_start){at, .is_now = at <= now}",
+          options=["--advancing-clock"]),
 ]
 
 
@@ -271,12 +275,12 @@ def search(fault, faulty, original, jobs):
         if statuses == [EXIT_VIOLATION, 0]:
             return True, f"seed {fault.rare_seed}"
     for first in range(1, SEEDS + 1, BATCH):
-        result = run(faulty, "--first", first, "--seeds", BATCH, "--jobs", jobs)
+        result = run(faulty, "--first", first, "--seeds", BATCH, "--jobs", jobs, *fault.options)
         has_failed_check = fault.fails_check and fault.fails_check in result.stdout
         if result.returncode not in (0, EXIT_VIOLATION) and not has_failed_check:
             return False, f"the simulation exits with {result.returncode}\n{result.stdout}"
         for line in re.finditer(r"^seed (\d+) .*", result.stdout, re.MULTILINE):
-            if run(original, "--seed", line[1]).returncode == 0:
+            if run(original, "--seed", line[1], *fault.options).returncode == 0:
                 return True, line[0]
     return False, f"no violation in {SEEDS} seeds"
 

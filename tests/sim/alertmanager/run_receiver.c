@@ -148,7 +148,6 @@ static void on_request(void *owner, const struct http_exchange *x, struct sim_ht
 {
     struct run *run = owner;
     struct history *h = &run->history;
-    h->requests_hash = hash_seeded(h->requests_hash, x->body);
     if (str_eq(x->path, S(CHAT_PATH))) {
         answer->body = S("ok");
         return;

@@ -365,6 +365,6 @@ int main(void)
         cmocka_unit_test(consul_may_come_later),
         cmocka_unit_test(an_index_that_went_back_starts_anew),
     };
-    return run_group("discovery", tests) + test_dialogues() + test_keys() + test_kubernetes() +
-           test_lists() + test_reload();
+    return sim_print_digest(run_group("discovery", tests) + test_dialogues() + test_keys() +
+                            test_kubernetes() + test_lists() + test_reload());
 }

@@ -525,5 +525,5 @@ int main(int argc, char **argv)
         cmocka_unit_test(peers_share_one_burst),
         cmocka_unit_test(a_failing_peer_uses_up_no_rate_of_the_next),
     };
-    return run_group("rate_limits", tests);
+    return sim_print_digest(run_group("rate_limits", tests));
 }
