@@ -250,8 +250,8 @@ static struct am *am_new_empty(struct env *env, const struct am_options *opt, st
     list_init(&am->reload.retired);
     list_init(&am->reload.queued);
     claims_init(&am->delivery.claims, env);
-    outages_init(&am->delivery.outages, env);
-    decisions_init(&am->delivery.decisions, env, am->delivery.outages.seed);
+    receiver_failures_init(&am->delivery.failures, env);
+    decisions_init(&am->delivery.decisions, env, am->delivery.failures.seed);
     templates_init_builtin(&am->reload.builtin_templates);
     am->reload.builtin_templates.are_readable = am->opt.features.readable_messages;
     return am;
@@ -350,7 +350,7 @@ static void close_stores(struct am *am)
 {
     api_abandon_all(am->api); // requests that the servers have stopped waiting for
     if (am->runtime)
-        dispatcher_share_debts(am->runtime->dispatcher);
+        dispatcher_share_owed_pages(am->runtime->dispatcher);
     if (am->alerts)
         alerts_stop_gc(am->alerts);
     am_runtime_free(am->runtime);
@@ -474,7 +474,7 @@ void am_free(struct am *am)
     am_traces_free(am->traces);
     egress_done(&am->delivery.egress);
     claims_done(&am->delivery.claims);
-    outages_done(&am->delivery.outages);
+    receiver_failures_done(&am->delivery.failures);
     decisions_done(&am->delivery.decisions);
     am_metrics_unwatch_alerts(am);
     alert_replication_free(am->replication);

@@ -49,7 +49,7 @@ enum channel_capability {
     CHANNEL_ALERTS = 2,
     CHANNEL_ACKS = 8,
     CHANNEL_HISTORY = 16,
-    CHANNEL_DEBTS = 32,
+    CHANNEL_OWED_PAGES = 32,
     CHANNEL_WAITS = 64,
 };
 

@@ -99,7 +99,7 @@ struct notify_alert {
     time_ns due_at;
     // The alert fires, and a person had acknowledged an earlier outage, whose startsAt was at most
     // this; 0: none.
-    time_ns former_started_by;
+    time_ns former_last_starts_at;
     const char *acknowledged_by; // a name if is_acknowledged is set, or else NULL
     // If not NULL, a configuration change has routed the alert to another group. The former group
     // lists the alert only for one destination, which still needs a notification about it. This is
@@ -179,7 +179,7 @@ struct notify_group {
     dur_ns group_interval, repeat_interval;
     dur_ns escalation_wait; // the route's wait if the group is an escalation, or else 0
     bool is_escalation;     // the group is an escalation, which does not notify acknowledged alerts
-    bool has_wait;          // it is an escalation or a fallback
+    bool is_escalation_or_fallback; // it is an escalation or a fallback
     bool has_fallback;
     const struct integration *const *integrations;
     size_t integration_count;
@@ -213,7 +213,7 @@ struct notify_group {
     bool (*owes_live_page)(const struct notify_group *, const struct ledger_record *);
     // Returns whether another route with the same group key and receiver is not muted by a time
     // interval. Such twins, as for day and night, share their ledger records.
-    bool (*has_active_twin)(const struct notify_group *);
+    bool (*has_active_same_key_route)(const struct notify_group *);
     // Writes why a fallback receiver is notified. NULL for other groups.
     void (*put_fallback_reason)(struct notify_group *, struct buf *out);
 };
@@ -382,7 +382,7 @@ struct notify_message {
     size_t memo_count;
     struct notify_recipients only_to; // empty: all recipients
     // When the outcome of a request was lost, here or on a peer; 0: not since the last delivery.
-    mono_ns unanswered_at;
+    mono_ns no_response_at;
     struct notify_witness *witness; // NULL except in receiver tests
     const struct span *span;        // the attempt's tracing span
     // Called just before the first byte is sent. If it returns false, the notification is obsolete,
@@ -412,7 +412,7 @@ struct notify_result {
     const struct notify_memo *memos; // to save in the log entry; valid until the callback returns
     size_t memo_count;
     struct notify_recipients deferred; // delivered, but not to these; valid like `memos`
-    mono_ns unanswered_at;             // for the next notify_message; 0: unchanged
+    mono_ns no_response_at;            // for the next notify_message; 0: unchanged
 };
 
 typedef void notify_done_fn(void *owner, const struct notify_result *result);

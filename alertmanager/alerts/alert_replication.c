@@ -165,42 +165,43 @@ static bool next_record(void *owner, struct map_walk *walk, struct channel_recor
 
 // Encodes the debts and their alert into r->debts. Returns an empty text if the alert is too
 // large.
-static str encode_debts(struct alert_replication *r, const struct alert *a, str debts)
+static str encode_owed_pages(struct alert_replication *r, const struct alert *a, str owed_pages)
 {
     str replica = encode(r, a, WHOLE);
     if (replica.n == 0)
         return replica;
-    buf_clear(&r->debts);
-    pb_put_record(&r->debts, debts);
-    buf_put(&r->debts, replica);
-    return buf_str(&r->debts);
+    buf_clear(&r->owed_pages);
+    pb_put_record(&r->owed_pages, owed_pages);
+    buf_put(&r->owed_pages, replica);
+    return buf_str(&r->owed_pages);
 }
 
-void alert_replication_send_debts(struct alert_replication *r, const struct alert *a, str debts)
+void alert_replication_send_owed_pages(struct alert_replication *r, const struct alert *a,
+                                       str owed_pages)
 {
     routing_prepare(r, a, HASH_NOW);
     buf_clear(&r->framed);
-    if (put_record(encode_debts(r, a, debts), &r->framed))
-        channel_broadcast(r->debts_channel, buf_str(&r->framed));
+    if (put_record(encode_owed_pages(r, a, owed_pages), &r->framed))
+        channel_broadcast(r->owed_pages_channel, buf_str(&r->framed));
 }
 
-void replication_send_with_debts(struct alert_replication *r, const struct alert *a)
+void replication_send_with_owed_pages(struct alert_replication *r, const struct alert *a)
 {
-    defer(buf_done) struct buf debts = {0};
-    if (r->opt.put_debts(r->opt.owner, a, &debts))
-        alert_replication_send_debts(r, a, buf_str(&debts));
+    defer(buf_done) struct buf owed_pages = {0};
+    if (r->opt.put_owed_pages(r->opt.owner, a, &owed_pages))
+        alert_replication_send_owed_pages(r, a, buf_str(&owed_pages));
     send_alert(r, a, WHOLE, NULL);
 }
 
-static bool next_debts(void *owner, struct map_walk *walk, struct channel_record *ret)
+static bool next_owed_pages(void *owner, struct map_walk *walk, struct channel_record *ret)
 {
     struct alert_replication *r = owner;
     const struct alert *a = alerts_next(r->opt.alerts, &walk->at);
     if (!a)
         return false;
     buf_clear(&r->framed);
-    bool is_owed = r->opt.put_debts(r->opt.owner, a, &r->framed);
-    *ret = (struct channel_record){is_owed ? encode_debts(r, a, buf_str(&r->framed)) : S(""),
+    bool is_owed = r->opt.put_owed_pages(r->opt.owner, a, &r->framed);
+    *ret = (struct channel_record){is_owed ? encode_owed_pages(r, a, buf_str(&r->framed)) : S(""),
                                    a->updated_at};
     return true;
 }
@@ -256,7 +257,7 @@ static bool is_same_episode(const struct alert_replication *r, const struct aler
 }
 
 static void merge_replica(struct alert_replication *r, struct incoming *in,
-                          const struct alert_replica *replica, str debts, bool is_alike)
+                          const struct alert_replica *replica, str owed_pages, bool is_alike)
 {
     defer(alert_unref_p) struct alert *copy = alert_ref(replica->alert);
     const struct alert *known = alerts_find(r->opt.alerts, copy->labels);
@@ -268,14 +269,15 @@ static void merge_replica(struct alert_replication *r, struct incoming *in,
     }
     bool is_taken = replica_is_taken(effect);
     ++*(is_taken ? &r->stats.taken : is_alike ? &r->stats.known : &r->stats.other_routes);
-    if (is_alike && in->has_debts && replica->is_only_compared) // the peer has restored it
+    if (is_alike && in->has_owed_pages && replica->is_only_compared) // the peer has restored it
         alerts_adopt_restored(r->opt.alerts, copy);
     struct alert *a = alerts_find(r->opt.alerts, copy->labels);
     if (!a)
         return;
     if (is_alike && is_same_episode(r, replica, a))
         r->opt.on_peer_episode(r->opt.owner, copy, replica->changed_at);
-    if (is_alike && debts.n > 0 && !r->opt.merge_debts(r->opt.owner, a, debts, epoch_of(r, in)))
+    if (is_alike && owed_pages.n > 0 &&
+        !r->opt.merge_owed_pages(r->opt.owner, a, owed_pages, epoch_of(r, in)))
         r->stats.malformed++;
     if (is_taken) {
         in->changed++;
@@ -301,7 +303,7 @@ bool replication_merge_record(struct alert_replication *r, struct incoming *in, 
     struct alert_replica replica;
     arena_clear(&r->scratch);
     struct cursor c = cursor_from(record);
-    str debts = in->has_debts ? pb_read_bytes(&c) : S("");
+    str owed_pages = in->has_owed_pages ? pb_read_bytes(&c) : S("");
     if (!alert_replica_decode(&reader, cursor_rest(&c), &replica, err)) {
         r->stats.malformed++;
         return true;
@@ -313,7 +315,7 @@ bool replication_merge_record(struct alert_replication *r, struct incoming *in, 
                  "Alerts are not replicated from a peer with other routes or destinations",
                  LOG_STR("peer", in->from->peer));
     if (match != ROUTING_UNKNOWN || in->response)
-        merge_replica(r, in, &replica, debts, match == ROUTING_ALIKE);
+        merge_replica(r, in, &replica, owed_pages, match == ROUTING_ALIKE);
     else
         alert_unref(replica.alert);
     return match != ROUTING_UNKNOWN;
@@ -347,11 +349,11 @@ static bool on_records(void *owner, const struct channel_source *from, str recor
     return is_valid;
 }
 
-static bool on_debts(void *owner, const struct channel_source *from, str records,
-                     size_t *ret_changed, struct err *err)
+static bool on_owed_pages(void *owner, const struct channel_source *from, str records,
+                          size_t *ret_changed, struct err *err)
 {
     *ret_changed = 0;
-    return merge_records(owner, &(struct incoming){.from = from, .has_debts = true}, records,
+    return merge_records(owner, &(struct incoming){.from = from, .has_owed_pages = true}, records,
                          NULL) ||
            err_set(err, ERR_SYNTAX, "malformed debts");
 }
@@ -377,7 +379,8 @@ static void on_members(void *owner)
 struct alert_replication *alert_replication_new(const struct alert_replication_options *opt)
 {
     static const struct channel_ops OPS = {next_record, on_records, on_query};
-    static const struct channel_ops DEBTS_OPS = {.next = next_debts, .merge = on_debts};
+    static const struct channel_ops OWED_PAGES_OPS = {.next = next_owed_pages,
+                                                      .merge = on_owed_pages};
     struct alert_replication *r = mem_new(struct alert_replication);
     r->opt = *opt;
     routing_init(r);
@@ -391,14 +394,14 @@ struct alert_replication *alert_replication_new(const struct alert_replication_o
                                                    .owner = r,
                                                    .is_private = true,
                                                });
-    r->debts_channel = cluster_channel(opt->cluster, &(struct channel_options){
-                                                         .key = S("dbt"),
-                                                         .priority = CHANNEL_LOW,
-                                                         .capability = CHANNEL_DEBTS,
-                                                         .ops = &DEBTS_OPS,
-                                                         .owner = r,
-                                                         .is_private = true,
-                                                     });
+    r->owed_pages_channel = cluster_channel(opt->cluster, &(struct channel_options){
+                                                              .key = S("dbt"),
+                                                              .priority = CHANNEL_LOW,
+                                                              .capability = CHANNEL_OWED_PAGES,
+                                                              .ops = &OWED_PAGES_OPS,
+                                                              .owner = r,
+                                                              .is_private = true,
+                                                          });
     timer_init(&r->reach_timer, expiry_watch_reach, r);
     env_timer_after(opt->env, &r->reach_timer, 0);
     r->watch = (struct cluster_watch){.on_members = on_members, .owner = r};
@@ -417,7 +420,7 @@ void alert_replication_free(struct alert_replication *r)
     env_timer_cancel(r->opt.env, &r->reach_timer);
     deferred_done(r);
     routing_done(r);
-    buf_done(&r->debts);
+    buf_done(&r->owed_pages);
     buf_done(&r->record);
     buf_done(&r->framed);
     arena_done(&r->scratch);

@@ -25,10 +25,10 @@ struct alert_replication_options {
     struct label_store *labels;
     struct alerts *alerts; // must outlive the alert_replication
     struct cluster *cluster;
-    // Encode and merge what is owed for a stored alert. put_debts returns whether a new peer needs
-    // the alert for that, and merge_debts false for bad input.
-    bool (*put_debts)(void *owner, const struct alert *a, struct buf *out);
-    bool (*merge_debts)(void *owner, struct alert *a, str debts, time_ns epoch);
+    // Encode and merge what is owed for a stored alert. put_owed_pages returns whether a new peer
+    // needs the alert for that, and merge_owed_pages false for bad input.
+    bool (*put_owed_pages)(void *owner, const struct alert *a, struct buf *out);
+    bool (*merge_owed_pages)(void *owner, struct alert *a, str owed_pages, time_ns epoch);
     // Called for a peer's copy of the stored alert's current episode, with its start by that peer's
     // clock.
     void (*on_peer_episode)(void *owner, struct alert *copy, time_ns began_at);
@@ -55,10 +55,11 @@ void alert_replication_free(struct alert_replication *r); // before the cluster;
 void alert_replication_set_config(struct alert_replication *r, struct config *config);
 
 // Sends the debts with their alert, which a peer may lack or have dropped.
-void alert_replication_send_debts(struct alert_replication *r, const struct alert *a, str debts);
+void alert_replication_send_owed_pages(struct alert_replication *r, const struct alert *a,
+                                       str owed_pages);
 
 // Sends and merges the replicas that wait for a hash, and lets no others wait. It may block for
-// seconds. Call it when a shutdown begins, while merge_debts still has an effect.
+// seconds. Call it when a shutdown begins, while merge_owed_pages still has an effect.
 void alert_replication_finish(struct alert_replication *r);
 
 const struct alert_replication_stats *alert_replication_stats(const struct alert_replication *r);

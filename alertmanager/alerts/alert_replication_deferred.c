@@ -14,7 +14,7 @@
 struct item {
     struct list node;
     struct channel_source from;
-    bool has_debts;
+    bool has_owed_pages;
     str record;
     char text[]; // for `record` and from.peer
 };
@@ -42,7 +42,7 @@ void deferred_add_record(struct deferred *d, const struct incoming *in, str reco
 {
     str peer = in->from->peer;
     struct item *item = mem_alloc(item_bytes(record, peer));
-    *item = (struct item){.from = *in->from, .has_debts = in->has_debts};
+    *item = (struct item){.from = *in->from, .has_owed_pages = in->has_owed_pages};
     item->record = str_from(memcpy(item->text, record.p, record.n), record.n);
     item->from.peer = str_from(memcpy(item->text + record.n, peer.p, peer.n), peer.n);
     list_append(&d->queue, &item->node);
@@ -63,7 +63,7 @@ static bool merge_next(struct alert_replication *r)
     if (list_is_empty(&r->deferred.queue))
         return false;
     struct item *item = list_item(r->deferred.queue.next, struct item, node);
-    struct incoming in = {.from = &item->from, .has_debts = item->has_debts};
+    struct incoming in = {.from = &item->from, .has_owed_pages = item->has_owed_pages};
     alerts_follow_clock(r->opt.alerts);
     if (!replication_merge_record(r, &in, item->record, NULL)) {
         alerts_extend_backlog(r->opt.alerts); // the queue may have the rest of a group
@@ -84,7 +84,7 @@ static bool send_next(struct alert_replication *r)
         if (!routing_prepare(r, a, d->hashing))
             return false;
         d->is_unsent.items[d->unsent_from] = false;
-        replication_send_with_debts(r, a);
+        replication_send_with_owed_pages(r, a);
         return true;
     }
     return false;

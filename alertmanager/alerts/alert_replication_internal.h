@@ -68,7 +68,7 @@ struct deferred {
 
 struct alert_replication {
     struct alert_replication_options opt;
-    struct channel *channel, *debts_channel;
+    struct channel *channel, *owed_pages_channel;
     struct cluster_watch watch;
     struct timer reach_timer;
     struct routing routing;
@@ -78,7 +78,7 @@ struct alert_replication {
     // The monotonic second for which texts_sent counts forwarded annotation changes.
     mono_ns texts_second;
     uint32_t texts_sent;
-    struct buf record, framed, debts;
+    struct buf record, framed, owed_pages;
     struct arena scratch;
     struct alert_replication_stats stats;
 };
@@ -86,7 +86,7 @@ struct alert_replication {
 struct incoming {
     const struct channel_source *from;
     struct buf *response; // the response to a peer's query; NULL if the records are not a query
-    bool has_debts;       // each record begins with them
+    bool has_owed_pages;  // each record begins with them
     size_t changed;
 };
 
@@ -104,7 +104,7 @@ enum routing_match {
 // Appends the stored alert's length-prefixed record for a query. Returns false if it is too large.
 bool replication_put_query_record(struct alert_replication *r, const struct alert *a,
                                   struct buf *out);
-void replication_send_with_debts(struct alert_replication *r, const struct alert *a);
+void replication_send_with_owed_pages(struct alert_replication *r, const struct alert *a);
 // Returns false if a hash is missing. The replica is then not taken, but a query gets its response.
 bool replication_merge_record(struct alert_replication *r, struct incoming *in, str record,
                               struct err *err);

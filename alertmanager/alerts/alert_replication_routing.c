@@ -154,7 +154,9 @@ static uint64_t hash_alert(struct alert_replication *r, const struct alert *a, e
                                                  : recipient_hashes_get(&x->receivers, index);
         if (recipient == 0)
             return 0;
-        recipients += route_has_wait(route) ? 0 : recipient; // those mention no resolved alert
+        recipients += route_is_escalation_or_fallback(route)
+                          ? 0
+                          : recipient; // those mention no resolved alert
         struct xxh64 hash;
         xxh64_init(&hash);
         hash_destinations(&hash, route);
@@ -211,7 +213,7 @@ enum routing_match routing_compare(struct alert_replication *r, const struct ale
 static void exchange_alerts(struct alert_replication *r)
 {
     channel_resync(r->channel);
-    channel_resync(r->debts_channel);
+    channel_resync(r->owed_pages_channel);
 }
 
 static bool next_announcement(void *owner, struct map_walk *walk, struct channel_record *ret)
@@ -293,7 +295,7 @@ void routing_init(struct alert_replication *r)
     r->routing.channel = cluster_channel(r->opt.cluster, &(struct channel_options){
                                                              .key = S("rts"),
                                                              .priority = CHANNEL_LOW,
-                                                             .capability = CHANNEL_DEBTS,
+                                                             .capability = CHANNEL_OWED_PAGES,
                                                              .ops = &OPS,
                                                              .owner = r,
                                                              .is_private = true,

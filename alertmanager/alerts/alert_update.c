@@ -305,8 +305,8 @@ static enum post_effect on_resolution(struct alert_update *u)
 // get the same post at slightly different times.
 static bool is_overtaken(const struct alert_update *u)
 {
-    dur_ns doubt = alert_continues(u->known, u->next) ? 0 : SAME_POST_WITHIN;
-    return arrival(u) + doubt < alert_arrived_at(u->known, &u->merge_state);
+    dur_ns margin = alert_continues(u->known, u->next) ? 0 : SAME_POST_WITHIN;
+    return arrival(u) + margin < alert_arrived_at(u->known, &u->merge_state);
 }
 
 // Returns whether another replica has read the post's log events in time.

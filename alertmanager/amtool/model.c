@@ -207,19 +207,20 @@ static const char *json_kind(const json *v)
                                : "null";
 }
 
-struct place {
+struct field_in_model {
     const struct model *model;
     const struct model_field *field;
 };
 
-static bool mismatch(const struct place *p, const json *v, const char *type, struct err *err)
+static bool mismatch(const struct field_in_model *p, const json *v, const char *type,
+                     struct err *err)
 {
     return err_set(err, ERR_INVALID,
                    "json: cannot unmarshal %s into Go struct field %s.%s of type %s", json_kind(v),
                    p->model->name, p->field->name, type);
 }
 
-static bool check_strs(const struct place *p, const json *v, bool is_map, struct err *err)
+static bool check_strs(const struct field_in_model *p, const json *v, bool is_map, struct err *err)
 {
     const char *type = is_map ? "map[string]string" : "[]string";
     if (is_map ? !json_is_object(v) : !json_is_array(v))
@@ -231,7 +232,7 @@ static bool check_strs(const struct place *p, const json *v, bool is_map, struct
     return true;
 }
 
-static bool check_field(const struct place *p, const json *v, struct err *err)
+static bool check_field(const struct field_in_model *p, const json *v, struct err *err)
 {
     struct gotime t;
     switch (p->field->kind) {
@@ -270,7 +271,7 @@ bool model_check(const struct model *m, const json *v, struct err *err)
                        m->name);
     for (const struct model_field *f = m->fields; f->name; f++) {
         const json *value = member(v, f->name);
-        if (!json_is_null(value) && !check_field(&(struct place){m, f}, value, err))
+        if (!json_is_null(value) && !check_field(&(struct field_in_model){m, f}, value, err))
             return false;
     }
     return true;

@@ -94,7 +94,8 @@ static void explain(const struct facts *f, struct alert_answer *answer)
     bool is_paged_again = f->due_at > f->now && !f->status.ack;
     // A fallback also gets an alert that resolves before its first receiver has accepted it.
     bool may_wait = is_resolved ? answer->route->primary && f->due_at > f->now
-                                : route_has_wait(answer->route) && (f->is_owed || is_paged_again);
+                                : route_is_escalation_or_fallback(answer->route) &&
+                                      (f->is_owed || is_paged_again);
     bool ignores_muting = is_resolved && answer->integration->send_resolved_when_muted;
     if (is_resolved && !f->is_owed && !may_wait) {
         say(answer, ANSWER_UNNEEDED, "has nothing pending",
@@ -140,7 +141,8 @@ static void read_delivery(struct facts *f, size_t i, struct pages_notification l
         e = (struct ledger_episode){.state = EPISODE_SENT, .starts_at = TIME_UNSET};
     const struct ack *ack = acks_find(f->am->acks, f->alert->labels);
     const struct notify_alert current = {.starts_at = f->alert->starts_at,
-                                         .former_started_by = ack_former_started_by(ack, f->alert)};
+                                         .former_last_starts_at =
+                                             ack_former_last_starts_at(ack, f->alert)};
     bool is_sent = episode_is_sent(&e, &current);
     f->is_owed = !is_sent;
     if (alert_is_resolved(f->alert, f->now))
@@ -165,7 +167,7 @@ void alert_answers_add(struct alert_answers *all, struct am *am, const struct al
                       .live = dispatcher_find(am->runtime->dispatcher, route, group)};
     struct buf key = {.mem = mem};
     buf_put_group_key(&key, route, group);
-    if (f.live && route_has_wait(route))
+    if (f.live && route_is_escalation_or_fallback(route))
         f.due_at = group_due_at(f.live, a->labels);
     api_alert_status(am, a, f.now, &f.status);
     if (route->receiver->integration_count == 0)

@@ -52,13 +52,14 @@ static unsigned rank_of(const struct alert_answer *answer)
 
 // Returns whether the route is muted while another one serves its receiver, as a night route is by
 // day. It would be wrong to say that this receiver is not notified.
-static bool has_unmuted_twin(const struct route *route, const struct route_list *all,
-                             struct env *env)
+static bool has_unmuted_same_key_route(const struct route *route, const struct route_list *all,
+                                       struct env *env)
 {
     bool is_muted = muting_is_on(route, env, env_now(env));
     for (size_t i = 0; is_muted && i < all->count; i++) {
         const struct route *other = all->items[i];
-        if (other->receiver == route->receiver && route_has_wait(other) == route_has_wait(route) &&
+        if (other->receiver == route->receiver &&
+            route_is_escalation_or_fallback(other) == route_is_escalation_or_fallback(route) &&
             !muting_is_on(other, env, env_now(env)))
             return true;
     }
@@ -82,7 +83,7 @@ static struct alert_answers answers_of(struct why_call *c, const struct alert *a
     for (size_t i = 0; is_selected && i < routes.count; i++) {
         const struct route *route = routes.items[i];
         if (api_query_has_receiver(&c->query, route->receiver) &&
-            !has_unmuted_twin(route, &routes, am->env))
+            !has_unmuted_same_key_route(route, &routes, am->env))
             alert_answers_add(&all, am, a, route, &c->failures, &c->scratch);
     }
     for (unsigned rank = 0; sorted.count < all.count; rank++) {

@@ -411,7 +411,8 @@ static void add_earlier_versions(struct applier *a, const struct overlay *earlie
 static void note_paged(void *owner, const struct route *r)
 {
     struct applier *a = owner;
-    if (!route_has_wait(r)) // others may have a receiver of the overlay, which is gone again
+    if (!route_is_escalation_or_fallback(
+            r)) // others may have a receiver of the overlay, which is gone again
         a->is_paged[index_of(a, config_find_receiver(a->config, r->receiver->name))] = true;
 }
 

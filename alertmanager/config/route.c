@@ -88,18 +88,18 @@ static bool has_same_log_key(const void *route, const void *other)
 static const struct route *claim_log_key(struct compiler *c, struct route *r)
 {
     uint64_t hash = hash_mix(xxh64(r->key), xxh64(r->receiver->name));
-    const struct route *twin = map_find(&c->by_log_key, hash, has_same_log_key, r);
-    if (!twin)
+    const struct route *other = map_find(&c->by_log_key, hash, has_same_log_key, r);
+    if (!other)
         map_insert(&c->by_log_key, hash, r);
-    return twin;
+    return other;
 }
 
 // Rejects an escalation route that has the same key and receiver as another route. The two would
 // share their entries in the notification log, so the escalation would be dropped as a duplicate.
 static bool check_escalation(struct compiler *c, struct route *r)
 {
-    const struct route *twin = claim_log_key(c, r);
-    if (twin && (twin->is_escalation || r->is_escalation))
+    const struct route *other = claim_log_key(c, r);
+    if (other && (other->is_escalation || r->is_escalation))
         return err_set(c->err, ERR_INVALID,
                        "two routes with the matchers %.*s have the receiver \"%.*s\", so the "
                        "escalation would be dropped as a duplicate: give it a receiver of its own",
@@ -141,7 +141,7 @@ static bool add_fallback(struct compiler *c, struct route *primary)
     return add_fallback(c, r);
 }
 
-// An escalation may have no twin, so those of twin routes are numbered.
+// An escalation must not share its group key, so the escalations of same-key routes are numbered.
 static void name_escalation(struct compiler *c, struct route *r, size_t place)
 {
     defer(buf_done) struct buf key = {0};
@@ -150,9 +150,9 @@ static void name_escalation(struct compiler *c, struct route *r, size_t place)
     buf_put(&key, S("}/"));
     buf_put_matchers(&key, &r->matchers);
     r->key = buf_str(&key);
-    for (size_t twin = 1, n = key.n; claim_log_key(c, r); twin++) {
+    for (size_t number = 1, n = key.n; claim_log_key(c, r); number++) {
         key.n = n;
-        buf_printf(&key, "/{twin=\"%zu\"}", twin);
+        buf_printf(&key, "/{twin=\"%zu\"}", number);
         r->key = buf_str(&key);
     }
     r->key = arena_str(c->mem, r->key);

@@ -58,13 +58,13 @@ struct route {                    // the configuration owns its matchers
     struct matcher_table *by_value; // an index of the children; NULL if there are few
 };
 
-static inline bool route_has_wait(const struct route *r)
+static inline bool route_is_escalation_or_fallback(const struct route *r)
 {
     return r->is_escalation || r->primary;
 }
 
 // Twins, as for day and night, have the same group keys and share what they have notified.
-static inline bool route_is_twin(const struct route *a, const struct route *b)
+static inline bool route_has_same_key(const struct route *a, const struct route *b)
 {
     return a == b || (a->receiver == b->receiver && str_eq(a->key, b->key));
 }

@@ -15,12 +15,12 @@
 
 // ---- placements --------------------------------------------------------------------------------
 
-struct group_entry *placement_find(const struct dispatcher *d, const struct labels *labels)
+struct group_entry *alert_entries_find(const struct dispatcher *d, const struct labels *labels)
 {
-    return labels_map_find(&d->placements, labels);
+    return labels_map_find(&d->alert_entries, labels);
 }
 
-static struct group_entry *placement_new(struct dispatcher *d, struct labels *labels)
+static struct group_entry *alert_entries_new(struct dispatcher *d, struct labels *labels)
 {
     d->scratch.count = 0;
     route_match_with_fallbacks(d->opt.config->route, labels, &d->scratch);
@@ -29,19 +29,19 @@ static struct group_entry *placement_new(struct dispatcher *d, struct labels *la
         slab_alloc(&d->opt.labels->symbols.slab, count * sizeof(*entries));
     for (size_t i = 0; i < count; i++)
         entries[i] = (struct group_entry){.route = d->scratch.items[i], .is_last = i + 1 == count};
-    labels_map_set(&d->placements, labels, entries);
+    labels_map_set(&d->alert_entries, labels, entries);
     return entries;
 }
 
-void placement_free_if_unused(struct dispatcher *d, struct labels *labels)
+void alert_entries_free_if_unused(struct dispatcher *d, struct labels *labels)
 {
-    struct group_entry *entries = placement_find(d, labels);
+    struct group_entry *entries = alert_entries_find(d, labels);
     size_t count = 0;
     for (struct group_entry *m = entries; m; m = entry_next(m), count++) {
         if (m->alert)
             return;
     }
-    labels_map_set(&d->placements, labels, NULL);
+    labels_map_set(&d->alert_entries, labels, NULL);
     slab_free(&d->opt.labels->symbols.slab, entries, count * sizeof(*entries));
 }
 
@@ -71,8 +71,9 @@ static void on_alert(void *owner, struct alert *a, UNUSED bool is_created)
     unsigned stands_for = ++stats->alerts <= TIMED_ONE_IN ? 1 : TIMED_ONE_IN;
     bool is_timed = stands_for == 1 || stats->alerts % TIMED_ONE_IN == 0;
     mono_ns begin = is_timed ? env_mono(d->opt.env) : 0;
-    struct group_entry *known = placement_find(d, a->labels);
-    for (struct group_entry *m = known ? known : placement_new(d, a->labels); m; m = entry_next(m))
+    struct group_entry *known = alert_entries_find(d, a->labels);
+    for (struct group_entry *m = known ? known : alert_entries_new(d, a->labels); m;
+         m = entry_next(m))
         entry_update(d, m, a);
     if (!known)
         rerouted_match(d, a);
@@ -80,25 +81,25 @@ static void on_alert(void *owner, struct alert *a, UNUSED bool is_created)
         stats->alert_seconds += stands_for * dur_to_seconds(env_mono(d->opt.env) - begin);
 }
 
-static bool is_in_all_groups(struct group_entry *placement)
+static bool is_in_all_groups(struct group_entry *alert_entries)
 {
-    for (struct group_entry *m = placement; m; m = entry_next(m)) {
+    for (struct group_entry *m = alert_entries; m; m = entry_next(m)) {
         if (!m->alert)
             return false;
     }
-    return placement != NULL;
+    return alert_entries != NULL;
 }
 
-void dispatcher_place(struct dispatcher *d, struct alert *a)
+void dispatcher_put_into_groups(struct dispatcher *d, struct alert *a)
 {
-    if (!is_in_all_groups(placement_find(d, a->labels)))
+    if (!is_in_all_groups(alert_entries_find(d, a->labels)))
         on_alert(d, a, false);
 }
 
 static bool needs_alert(void *owner, const struct alert *a)
 {
     const struct dispatcher *d = owner;
-    return d->state < DISPATCHER_DELAYED || placement_find(d, a->labels) ||
+    return d->state < DISPATCHER_DELAYED || alert_entries_find(d, a->labels) ||
            rerouted_need(d, a->labels);
 }
 
@@ -140,7 +141,7 @@ void dispatcher_matched(struct dispatcher *d)
 
 static void load(void *owner, struct alert *a)
 {
-    if (!placement_find(owner, a->labels)) // otherwise a post has added it during loading
+    if (!alert_entries_find(owner, a->labels)) // otherwise a post has added it during loading
         on_alert(owner, a, false);
 }
 
@@ -217,7 +218,7 @@ static void report_if_drained(struct dispatcher *d)
 void dispatcher_flush_ended(struct dispatcher *d)
 {
     if (list_is_empty(&d->flushes))
-        env_timer_cancel(d->opt.env, &d->debts_timer);
+        env_timer_cancel(d->opt.env, &d->owed_pages_timer);
     report_if_drained(d);
 }
 
@@ -298,8 +299,8 @@ void dispatcher_free(struct dispatcher *d)
     env_timer_cancel(d->opt.env, &d->drained_timer);
     map_done(&d->groups);
     map_done(&d->keys);
-    invariant(d->placements.count == 0);
-    labels_map_done(&d->placements);
+    invariant(d->alert_entries.count == 0);
+    labels_map_done(&d->alert_entries);
     route_list_done(&d->scratch);
     config_unref(d->opt.config);
     mem_free(d);
@@ -322,11 +323,12 @@ size_t dispatcher_group_count(const struct dispatcher *d)
     return d->groups.count;
 }
 
-static void count_alert(struct group_entry *placement, time_ns now, size_t ret[ALERT_STATE_COUNT])
+static void count_alert(struct group_entry *alert_entries, time_ns now,
+                        size_t ret[ALERT_STATE_COUNT])
 {
     enum alert_state highest = ALERT_UNPROCESSED;
     bool is_firing = false;
-    each_group_entry (m, placement) {
+    each_group_entry (m, alert_entries) {
         if (alert_is_resolved(m->alert, now))
             continue;
         is_firing = true;
@@ -347,7 +349,7 @@ bool dispatcher_count_alerts(const struct dispatcher *d, struct slice *slice, st
     while (!slice || slice_has_time(slice)) {
         size_t count = 0;
         while (count < ARRAY_LEN(row) &&
-               (row[count] = labels_map_next(&d->placements, &c->next)) != NULL)
+               (row[count] = labels_map_next(&d->alert_entries, &c->next)) != NULL)
             __builtin_prefetch(row[count++]);
         for (size_t i = 0; i < count; i++)
             __builtin_prefetch(row[i]->alert);

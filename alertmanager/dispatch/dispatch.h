@@ -73,8 +73,8 @@ struct dispatcher_options {
     // releases, or NULL. Only called for routes that have labels.
     struct labels *(*render_labels)(void *owner, const struct route *route,
                                     struct notify_group *group, const struct notify_alerts *alerts);
-    // Sends debts of the alert to the peers, for their dispatcher_merge_debts. May be NULL.
-    void (*share_debts)(void *owner, const struct alert *a, str debts);
+    // Sends debts of the alert to the peers, for their dispatcher_merge_owed_pages. May be NULL.
+    void (*share_owed_pages)(void *owner, const struct alert *a, str owed_pages);
     // For the event recorder: called when an alert is added to a group or updated in it, and when
     // it leaves the group as resolved. Both may be NULL.
     void (*on_grouped)(void *owner, const struct notify_group *group, const struct alert *a);
@@ -141,12 +141,13 @@ void dispatcher_end_ack_if_flushed(const struct dispatcher *d, const struct aler
 
 // Returns whether the peers need the alert: it has debts, or it is restored and may yet owe
 // "resolved" or inhibit an alert that is passed on.
-bool dispatcher_put_debts(const struct dispatcher *d, const struct alert *a, struct buf *out);
+bool dispatcher_put_owed_pages(const struct dispatcher *d, const struct alert *a, struct buf *out);
 // `a` is the stored alert, and `epoch` the local time at which the peer's monotonic clock was 0.
 // Returns false if `debts` is malformed.
-bool dispatcher_merge_debts(struct dispatcher *d, struct alert *a, str debts, time_ns epoch);
+bool dispatcher_merge_owed_pages(struct dispatcher *d, struct alert *a, str owed_pages,
+                                 time_ns epoch);
 // Debts are shared when a flush fails or takes seconds. This shares the rest, before a shutdown.
-void dispatcher_share_debts(struct dispatcher *d);
+void dispatcher_share_owed_pages(struct dispatcher *d);
 
 // ---- reading groups -----------------------------------------------------------------------------
 

@@ -17,7 +17,7 @@ struct page_search {
     bool is_latest;                        // some destination has got no page for a later outage
     bool has_seen_resolution;              // by a flush that ends acknowledgements
     bool owes_resolved, has_sent_resolved; // to some destination
-    bool has_wait;                         // in its group at some level
+    bool is_escalation_or_fallback;        // in its group at some level
     bool is_in_wait;                       // it has not left that wait to other alerts
 };
 
@@ -42,7 +42,7 @@ static void read_route(struct page_search *s, const struct route *route)
         route_group_labels(route, opt->labels, s->alert->labels);
     const struct group *g = dispatcher_find(s->dispatcher, route, labels);
     if (g && g->escalation && g->escalation->since != MONO_NEVER) {
-        s->has_wait = true;
+        s->is_escalation_or_fallback = true;
         s->is_in_wait |= escalation_needs(g, s->alert->labels);
     }
     defer(buf_done) struct buf group_key = {0};
@@ -56,7 +56,8 @@ static void read_route(struct page_search *s, const struct route *route)
             g ? group_record(g, i) : ledger_find(opt->ledger, &key, in->destination);
         const struct ledger_episode *e = ledger_episode(r, labels_xxh64(s->alert->labels));
         bool is_of_other_outage = episode_is_unsent(e) || e->starts_at < s->page.starts_at;
-        if (route_has_wait(route) && is_of_other_outage) // the level has not notified this one
+        if (route_is_escalation_or_fallback(route) &&
+            is_of_other_outage) // the level has not notified this one
             continue;
         s->is_latest |= is_latest_page(e, s->page);
         s->has_seen_resolution |= episode_has_resolved(e) && !episode_is_open(e);
@@ -73,9 +74,9 @@ static void read_route(struct page_search *s, const struct route *route)
 static struct page_search search_page(const struct dispatcher *d, const struct alert *a,
                                       struct page_times page)
 {
-    struct group_entry *placement = placement_find(d, a->labels);
-    struct page_search s = {d, a, page, .has_seen_resolution = !placement};
-    for (struct group_entry *m = placement; m; m = entry_next(m))
+    struct group_entry *alert_entries = alert_entries_find(d, a->labels);
+    struct page_search s = {d, a, page, .has_seen_resolution = !alert_entries};
+    for (struct group_entry *m = alert_entries; m; m = entry_next(m))
         read_route(&s, entry_route(m));
     return s;
 }
@@ -97,12 +98,12 @@ enum ack_effect dispatcher_late_ack_effect(const struct dispatcher *d, const str
     const struct ack *ack = acks_find(d->opt.acks, a->labels);
     if (ack && ack_covers(ack, a, now)) // it has ended the wait, and may still be prolonged
         return alert_is_resolved(a, now) ? ACK_HAS_NO_EFFECT : ACK_COVERS;
-    if (!s.has_wait &&
+    if (!s.is_escalation_or_fallback &&
         alert_is_resolved(a, now)) // neither a repeat nor an escalation is left to stop
         return ACK_HAS_NO_EFFECT;
     // The page was answered before, and the next outage is owed one of its own.
-    if (ack && ack_precedes(ack, a) && page.starts_at <= ack->started_by &&
-        a->starts_at.t > ack->started_by)
+    if (ack && ack_precedes(ack, a) && page.starts_at <= ack->last_starts_at &&
+        a->starts_at.t > ack->last_starts_at)
         return ACK_HAS_NO_EFFECT;
     if (!s.has_seen_resolution) // its return would join the wait without a page
         return ACK_COVERS;
@@ -123,8 +124,8 @@ static bool has_notified(const struct group *g, const struct alert *a)
 
 static bool has_ordinary_route(const struct dispatcher *d, const struct alert *a)
 {
-    for (struct group_entry *m = placement_find(d, a->labels); m; m = entry_next(m)) {
-        if (!route_has_wait(entry_route(m)))
+    for (struct group_entry *m = alert_entries_find(d, a->labels); m; m = entry_next(m)) {
+        if (!route_is_escalation_or_fallback(entry_route(m)))
             return true;
     }
     return false;
@@ -145,7 +146,7 @@ static bool may_peers_disagree(const struct dispatcher *d, const struct alert *r
 static void end_ack(const struct dispatcher *d, const struct alert *resolved)
 {
     if (may_peers_disagree(d, resolved))
-        acks_doubt_end(d->opt.acks, resolved);
+        acks_note_provisional_end(d->opt.acks, resolved);
     else
         acks_resolve(d->opt.acks, resolved);
 }
@@ -156,7 +157,8 @@ void group_end_ack(const struct group *g, const struct alert *resolved)
     if (!acks_find(d->opt.acks, resolved->labels))
         return;
     // A level is flushed while it waits, too. It then leaves the end to the person on call's flush.
-    if (g->notify.has_wait && !has_notified(g, resolved) && has_ordinary_route(d, resolved))
+    if (g->notify.is_escalation_or_fallback && !has_notified(g, resolved) &&
+        has_ordinary_route(d, resolved))
         return;
     end_ack(d, resolved);
 }
@@ -196,7 +198,7 @@ static bool has_listed_since(const struct group *g, const struct alert *firing, 
 }
 
 // An isolated peer that a receiver has accepted a notification from has not lost its network.
-void group_settle_doubts(const struct group *g, time_ns flush_began_at)
+void group_end_confirmed_acks(const struct group *g, time_ns flush_began_at)
 {
     const struct dispatcher *d = g->dispatcher;
     if (!pipeline_was_isolated_within(d->opt.pipeline, ACK_DURATION_MAX)) // so it has no doubts
@@ -204,7 +206,7 @@ void group_settle_doubts(const struct group *g, time_ns flush_began_at)
     for (size_t i = 0; i < g->entry_count; i++) {
         const struct alert *a = g->entries[i]->alert;
         const struct ack *ack = acks_find(d->opt.acks, a->labels);
-        if (!ack || !ack->doubted.resolved_at)
+        if (!ack || !ack->provisional_end.resolved_at)
             continue;
         if (alert_is_resolution(a))
             dispatcher_end_ack_if_flushed(d, a);
@@ -218,7 +220,7 @@ void group_settle_doubts(const struct group *g, time_ns flush_began_at)
 
 void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels)
 {
-    each_group_entry (m, placement_find(d, labels)) {
+    each_group_entry (m, alert_entries_find(d, labels)) {
         if (m->group->escalation)
             m->group->escalation->ack_changed_at = env_mono(d->opt.env);
         waits_check_soon(m->group);
@@ -230,9 +232,10 @@ void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels)
 static void cover_return(struct dispatcher *d, const struct ack *made)
 {
     const struct alert *a = alerts_find(d->opt.alerts, made->labels);
-    if (!a || a->starts_at.t <= made->started_by)
+    if (!a || a->starts_at.t <= made->last_starts_at)
         return;
-    const struct page_search s = search_page(d, a, (struct page_times){made->started_by, TIME_MAX});
+    const struct page_search s =
+        search_page(d, a, (struct page_times){made->last_starts_at, TIME_MAX});
     if (s.is_latest && !s.has_seen_resolution)
         acks_extend(d->opt.acks, a);
 }
@@ -240,7 +243,7 @@ static void cover_return(struct dispatcher *d, const struct ack *made)
 void dispatcher_ack_made(struct dispatcher *d, const struct ack *made)
 {
     cover_return(d, made);
-    each_group_entry (m, placement_find(d, made->labels)) {
+    each_group_entry (m, alert_entries_find(d, made->labels)) {
         if (m->group->escalation)
             escalation_end_wait(m->group, made->labels);
     }

@@ -42,7 +42,7 @@ void escalation_init(struct group *g)
 }
 
 struct wait_search {
-    struct group_entry *placement;
+    struct group_entry *alert_entries;
     struct wait own;
     struct wait same_length, any; // of the levels that the alert does not have
 };
@@ -52,7 +52,7 @@ static void consider_level(void *owner, const struct wait *w)
     struct wait_search *s = owner;
     if (w->level == s->own.level)
         s->own = *w;
-    for (struct group_entry *m = s->placement; m; m = entry_next(m)) {
+    for (struct group_entry *m = s->alert_entries; m; m = entry_next(m)) {
         if (m->alert ? m->group->escalation && m->group->escalation->level == w->level
                      : m->route->is_escalation && m->route->wait == w->length)
             return;
@@ -72,7 +72,7 @@ static bool is_known(const struct wait *w)
 static struct wait find_wait(const struct group *g, const struct labels *labels, uint64_t hash)
 {
     struct wait none = wait_none(hash, g->escalation->level, g->route->wait);
-    struct wait_search s = {placement_find(g->dispatcher, labels), none, none, none};
+    struct wait_search s = {alert_entries_find(g->dispatcher, labels), none, none, none};
     waits_visit(g->dispatcher->opt.waits, none.alert, consider_level, &s);
     if (!is_known(&s.own))
         return is_known(&s.same_length) ? s.same_length : s.any;
@@ -147,9 +147,9 @@ void escalation_import(struct group *g, const struct alert *a, mono_ns since)
 static bool is_outage_answered(const struct group *g, const struct wait *w, const struct alert *a)
 {
     const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
-    if (w->end == WAIT_ACKNOWLEDGED && ack && a->starts_at.t <= ack->started_by)
+    if (w->end == WAIT_ACKNOWLEDGED && ack && a->starts_at.t <= ack->last_starts_at)
         return true;
-    return wait_end_is_answer(w->end) && w->ended_at >= to_mono(g, alert_changed_at(a, TIME_MIN));
+    return wait_end_is_handled(w->end) && w->ended_at >= to_mono(g, alert_changed_at(a, TIME_MIN));
 }
 
 // The same, unless an undo has restored the former wait.
@@ -162,10 +162,10 @@ time_ns escalation_reminder_at(const struct dispatcher *d, const struct ack *ack
                                const struct notify_alert *a, time_ns now)
 {
     // A later startsAt needs no reminder, since it is paged as a new episode.
-    bool has_ended =
-        ack && ack->state != ACK_UNDONE && ack->ends_at <= now && a->starts_at.t <= ack->started_by;
+    bool has_ended = ack && ack->state != ACK_UNDONE && ack->ends_at <= now &&
+                     a->starts_at.t <= ack->last_starts_at;
     time_ns at = has_ended && ack->state == ACK_RESOLVED ? ack->ends_at : 0;
-    each_group_entry (m, placement_find(d, a->labels)) {
+    each_group_entry (m, alert_entries_find(d, a->labels)) {
         if (!m->group->escalation)
             continue;
         if (has_ended)
@@ -184,7 +184,7 @@ time_ns escalation_reminder_at(const struct dispatcher *d, const struct ack *ack
 static bool is_resolution_under_way(const struct group *g, const struct ack *ack,
                                     const struct alert *a)
 {
-    return ack && ack->state == ACK_RESOLVED && a->starts_at.t <= ack->started_by &&
+    return ack && ack->state == ACK_RESOLVED && a->starts_at.t <= ack->last_starts_at &&
            now_of(g) - g->escalation->ack_changed_at < RESOLUTION_LAG_MAX;
 }
 
@@ -223,7 +223,7 @@ static void end_answer(const struct group *g, const struct alert *a, const struc
     if (!wait_is_running(w))
         w->since = MONO_NEVER;
     if (is_outage_answered(g, w, a))
-        levels_remind(g, a, w);
+        levels_flush_reminders(g, a, w);
 }
 
 // Only the beginning of an answer ends a wait. Peers that disagree about an answer would otherwise
@@ -233,17 +233,17 @@ static void observe_firing(struct group *g, struct group_entry *m, struct wait *
     const struct alert *a = m->alert;
     const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
     enum wait_end answer = answer_of(g, a, now);
-    if (wait_end_is_answer(m->mark.answer) && is_resolution_under_way(g, ack, a))
+    if (wait_end_is_handled(m->mark.answer) && is_resolution_under_way(g, ack, a))
         answer = m->mark.answer;
     time_ns changed_at = alert_changed_at(a, TIME_MIN);
     if (MIN(to_mono(g, changed_at), now_of(g)) > w->expires_at)
         w->since = MONO_NEVER;
     w->expires_at = add_saturated(now_of(g), levels_shortest_wait(g, a));
-    if (wait_end_is_answer(answer)) {
+    if (wait_end_is_handled(answer)) {
         bool was_unanswered = wait_is_running(w) || m->mark.awaits_page;
         if (answer != m->mark.answer && (was_unanswered || answer != w->end))
             leave(w, answer, now_of(g));
-    } else if (wait_end_is_answer(m->mark.answer) ||
+    } else if (wait_end_is_handled(m->mark.answer) ||
                (!wait_is_running(w) && !m->mark.awaits_page)) {
         end_answer(g, a, ack, w);
     }
@@ -297,7 +297,7 @@ static void observe(struct group *g, struct group_entry *m, time_ns now)
     m->mark.awaits_page = false;
     if (!is_firing) {
         c->resolved_since = MIN(c->resolved_since, is_running ? w.since : MONO_NEVER);
-    } else if (wait_end_is_answer(m->mark.answer)) {
+    } else if (wait_end_is_handled(m->mark.answer)) {
         c->answered_at = MAX(c->answered_at, w.ended_at);
     } else {
         observe_unanswered(g, m, &w);
@@ -326,7 +326,7 @@ static void share(struct group *g, struct group_entry *m, time_ns now)
     if (alerts_is_over(g->dispatcher->opt.alerts, m->alert, now)) {
         if (goes_on(g, &w) && (c->unanswered_count > 0 || since == MONO_NEVER))
             leave_resolved(g, m->alert, &w);
-    } else if (!alert_is_resolved(m->alert, now) && !wait_end_is_answer(m->mark.answer) &&
+    } else if (!alert_is_resolved(m->alert, now) && !wait_end_is_handled(m->mark.answer) &&
                since != MONO_NEVER) {
         join(&w, since, now_of(g));
         waits_put(g->dispatcher->opt.waits, &w);
@@ -401,7 +401,7 @@ static bool is_closing(const struct group *g)
     time_ns now = env_now(opt->env);
     for (size_t i = 0; i < g->entry_count; i++) {
         const struct group_entry *m = g->entries[i];
-        if (!wait_end_is_answer(m->mark.answer) && !alerts_is_over(opt->alerts, m->alert, now))
+        if (!wait_end_is_handled(m->mark.answer) && !alerts_is_over(opt->alerts, m->alert, now))
             return false;
     }
     return group_has_open_episode(g);

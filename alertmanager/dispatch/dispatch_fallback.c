@@ -5,7 +5,7 @@
 // alert, and that debt is stored, replicated, and kept over edits.
 #include "alertmanager/dispatch/dispatch_rerouted.h"
 
-struct debt { // what the destinations of the primary receiver are owed about one alert
+struct undelivered_page { // what the destinations of the primary receiver are owed about one alert
     const struct group *fallback;
     uint64_t hash;
     bool exists;        // perhaps only after group_wait or an inhibition
@@ -19,14 +19,14 @@ static struct group *primary_of(const struct group *g)
 }
 
 // Returns whether every destination of the fallback has got the episode that `debt` owes.
-static bool has_accepted(const struct group *g, const struct ledger_episode *debt)
+static bool has_accepted(const struct group *g, const struct ledger_episode *page)
 {
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_record(g, i);
-        const struct ledger_episode *e = ledger_episode(r, debt->hash);
+        const struct ledger_episode *e = ledger_episode(r, page->hash);
         // A later outage's resolution also moves `at`, but only a page moves the start.
-        bool is_former = e->state == EPISODE_RESOLVING && e->starts_at < debt->starts_at;
-        if (e->at < debt->at || !episode_is_delivered(e) || is_former)
+        bool is_former = e->state == EPISODE_RESOLVING && e->starts_at < page->starts_at;
+        if (e->at < page->at || !episode_is_delivered(e) || is_former)
             return false;
     }
     return true;
@@ -34,47 +34,49 @@ static bool has_accepted(const struct group *g, const struct ledger_episode *deb
 
 // The debt remembers that the fallback has got it, since an edit may give the fallback's group
 // another key.
-static void add_record(struct debt *debt, struct ledger_record *r)
+static void add_record(struct undelivered_page *page, struct ledger_record *r)
 {
-    struct ledger_episode e = *ledger_episode(r, debt->hash);
+    struct ledger_episode e = *ledger_episode(r, page->hash);
     if (!episode_owes_firing(&e) && !episode_owed_since(&e))
         return;
-    debt->exists = true;
-    debt->since = MIN(debt->since, episode_owed_since(&e) ?: MONO_NEVER);
+    page->exists = true;
+    page->since = MIN(page->since, episode_owed_since(&e) ?: MONO_NEVER);
     if (!episode_owes_firing(&e) || e.stage == STAGE_FALLEN_BACK)
         return;
-    if (has_accepted(debt->fallback, &e)) {
+    if (has_accepted(page->fallback, &e)) {
         episode_fall_back(&e);
         ledger_set_episode(r, &e);
         ledger_changed(r);
     } else {
-        debt->changed_at = MAX(debt->changed_at, e.at);
+        page->changed_at = MAX(page->changed_at, e.at);
     }
 }
 
-static bool add_rerouted(const void *incident, const void *debt)
+static bool add_rerouted(const void *incident, const void *page)
 {
     const struct rerouted_incident *o = incident;
-    const struct route *primary = ((const struct debt *)debt)->fallback->route->primary;
+    const struct route *primary = ((const struct undelivered_page *)page)->fallback->route->primary;
     if (o->integration && integration_in(primary->receiver, o->record))
-        add_record((struct debt *)debt, o->record);
+        add_record((struct undelivered_page *)page, o->record);
     return false;
 }
 
-static struct debt debt_of(const struct group *g, const struct labels *labels, uint64_t hash)
+static struct undelivered_page undelivered_page_of(const struct group *g,
+                                                   const struct labels *labels, uint64_t hash)
 {
     const struct group *primary = primary_of(g);
-    struct debt debt = {.fallback = g, .hash = hash, .since = MONO_NEVER};
+    struct undelivered_page page = {.fallback = g, .hash = hash, .since = MONO_NEVER};
     struct ledger_record *r;
     for (size_t i = 0; (r = group_next_record(primary, &i)) != NULL;)
-        add_record(&debt, r);
-    map_find(&g->dispatcher->rerouted.by_alert, labels_hash(labels), add_rerouted, &debt);
-    return debt;
+        add_record(&page, r);
+    map_find(&g->dispatcher->rerouted.by_alert, labels_hash(labels), add_rerouted, &page);
+    return page;
 }
 
 mono_ns fallback_due_at(const struct group *g, const struct labels *labels)
 {
-    return add_saturated(debt_of(g, labels, labels_xxh64(labels)).since, g->route->wait);
+    return add_saturated(undelivered_page_of(g, labels, labels_xxh64(labels)).since,
+                         g->route->wait);
 }
 
 // A primary group that waits for its next retry may not see the resolution. It would then take the
@@ -95,16 +97,16 @@ static void end_primary_episode(const struct group *g, uint64_t hash)
 
 void fallback_apply(const struct group *g, struct notify_alert *a)
 {
-    struct debt debt = debt_of(g, a->labels, a->hash);
-    bool is_due = add_saturated(debt.since, g->route->wait) <= env_mono(g->dispatcher->opt.env);
+    struct undelivered_page page = undelivered_page_of(g, a->labels, a->hash);
+    bool is_due = add_saturated(page.since, g->route->wait) <= env_mono(g->dispatcher->opt.env);
     a->is_waiting = !is_due && !a->is_resolved;
-    a->is_withdrawn = !debt.exists;
+    a->is_withdrawn = !page.exists;
     if (!is_due)
         return;
     if (a->is_resolved) {
-        a->due_at = debt.changed_at;
+        a->due_at = page.changed_at;
         end_primary_episode(g, a->hash);
-    } else if (debt.changed_at && a->evidence == EVIDENCE_UNCONFIRMED) {
+    } else if (page.changed_at && a->evidence == EVIDENCE_UNCONFIRMED) {
         a->evidence = EVIDENCE_RESTORED; // what is owed does not wait for a sender
         a->is_overdue = false;
     }
@@ -114,7 +116,7 @@ void fallback_apply(const struct group *g, struct notify_alert *a)
 bool fallback_needs(const struct group *g, const struct labels *labels)
 {
     const struct group *primary = primary_of(g);
-    return debt_of(g, labels, labels_xxh64(labels)).exists ||
+    return undelivered_page_of(g, labels, labels_xxh64(labels)).exists ||
            (primary && primary->route->primary && fallback_needs(primary, labels));
 }
 
@@ -123,7 +125,7 @@ static bool owes_page(const struct ledger_episode *e)
     return episode_owed_since(e) != 0;
 }
 
-static bool may_have_debts(const struct group *g, const struct group *primary)
+static bool may_have_owed_pages(const struct group *g, const struct group *primary)
 {
     const struct ledger_record *r;
     for (size_t i = 0; (r = group_next_record(primary, &i)) != NULL;) {
@@ -137,7 +139,7 @@ void fallback_check(struct group *g)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     const struct group *primary = primary_of(g);
-    bool may_owe = may_have_debts(g, primary), is_any_newly_due = false;
+    bool may_owe = may_have_owed_pages(g, primary), is_any_newly_due = false;
     mono_ns now = env_mono(opt->env), next = MONO_NEVER;
     uint32_t waiting_count = 0;
     for (size_t i = 0; i < g->entry_count; i++) {

@@ -61,20 +61,20 @@ static void describe(struct group *g, struct labels *group_labels, str group_key
         .group_interval = r->group_interval,
         .escalation_wait = r->primary ? 0 : r->wait,
         .is_escalation = r->is_escalation,
-        .has_wait = route_has_wait(r),
+        .is_escalation_or_fallback = route_is_escalation_or_fallback(r),
         .has_fallback = r->fallback != NULL,
         .repeat_interval = r->repeat_interval,
         .integrations = r->receiver->integrations,
         .integration_count = r->receiver->integration_count,
         .uuid = env_uuid(g->dispatcher->opt.env, g->uuid).p,
         .list = group_list,
-        .collect = group_collect,
+        .collect = group_collect_and_end_acks,
         .end_reported_acks = group_end_reported_acks,
         .release = group_release,
         .route_labels = group_render,
         .choose_record = group_choose_record,
         .owes_live_page = group_owes_live_page,
-        .has_active_twin = group_has_active_twin,
+        .has_active_same_key_route = group_has_active_same_key_route,
         .count_sent_elsewhere = group_count_sent_elsewhere,
         .fires_elsewhere = group_fires_elsewhere,
         .put_fallback_reason = r->primary ? group_put_fallback_reason : NULL,
@@ -186,7 +186,7 @@ void group_join(struct group *g, struct group_entry *m, struct alert *a)
     const struct alert_restored *restored = alert_restored(a);
     if (restored && (restored->may_have_sent_firing || restored->may_have_sent_resolved))
         group_import_marks(g, restored);
-    if (restored && g->notify.has_wait)
+    if (restored && g->notify.is_escalation_or_fallback)
         waits_import(g, a);
     if (g->schedule.state == GROUP_CLOSING)
         schedule_reopen(g, a);
@@ -194,7 +194,8 @@ void group_join(struct group *g, struct group_entry *m, struct alert *a)
         schedule_alert(g, a);
     else
         schedule_if_old(g, a);
-    if (g->schedule.state == GROUP_ACTIVE && !g->notify.has_wait && is_first_since_start(g))
+    if (g->schedule.state == GROUP_ACTIVE && !g->notify.is_escalation_or_fallback &&
+        is_first_since_start(g))
         schedule_reopen(g, a);
     waits_check_soon(g);
 }
@@ -258,7 +259,7 @@ void group_leave(struct group *g, struct group_entry *m)
     group_reserve(g);
     defer(alert_unref_p) struct alert *a = take(&m->alert);
     m->route = g->route;
-    placement_free_if_unused(g->dispatcher, a->labels);
+    alert_entries_free_if_unused(g->dispatcher, a->labels);
 }
 
 struct ranked_entry {
@@ -296,7 +297,7 @@ void group_sort(struct group *g)
 
 struct group_entry *group_find_entry(const struct group *g, const struct labels *labels)
 {
-    each_group_entry (m, placement_find(g->dispatcher, labels)) {
+    each_group_entry (m, alert_entries_find(g->dispatcher, labels)) {
         if (m->group == g)
             return m;
     }

@@ -15,7 +15,7 @@
 //   dispatch_waits.c     delays escalations and fallbacks, whose rules have files of their own
 //   dispatch_levels.c    puts an alert's ordinary routes and escalations in order
 //   dispatch_acks.c      ends acknowledgements, and decides which pages can still get one
-//   dispatch_debts.c     shares with the peers what is owed
+//   dispatch_owed_pages.c     shares with the peers what is owed
 //   dispatch_view.c      lets other modules read a group
 //   dispatch_peers.c     merges the peers' notification log entries
 //   dispatch_memory.h    reserves memory
@@ -51,8 +51,8 @@ static inline struct group_entry *entry_first_grouped(struct group_entry *m)
 }
 
 // Iterates over the entries of a placement, which may be NULL, whose alert is in its group.
-#define each_group_entry(m, placement)                                                             \
-    for (struct group_entry *m = entry_first_grouped(placement); (m);                              \
+#define each_group_entry(m, alert_entries)                                                         \
+    for (struct group_entry *m = entry_first_grouped(alert_entries); (m);                          \
          (m) = entry_first_grouped(entry_next(m)))
 
 enum group_state {
@@ -74,11 +74,11 @@ enum group_tick {
     // An alert that was held back may now be notified: its sender has resent it after a restart,
     // the wait for senders and peers or the gathering is over, or its acknowledgement has run out.
     TICK_CONFIRM,
-    TICK_UNMUTE_CHECK, // a silence, time interval, acknowledgement or hold may have ended
-    TICK_UNMUTE_LIMIT, // a silence or time interval ended unmute_delay_max ago
-    TICK_WAITS,        // checks the waits of an escalation or fallback; flushes nothing itself
-    TICK_RECORD,       // records what is owed while an old alert waits for its flush
-    TICK_GATHERED,     // the gathering ends for a group that an old alert has flushed early
+    TICK_UNMUTE_CHECK,   // a silence, time interval, acknowledgement or hold may have ended
+    TICK_UNMUTE_LIMIT,   // a silence or time interval ended unmute_delay_max ago
+    TICK_WAITS,          // checks the waits of an escalation or fallback; flushes nothing itself
+    TICK_RECORD,         // records what is owed while an old alert waits for its flush
+    TICK_OLD_ALERT_WAIT, // the gathering ends for a group that an old alert has flushed early
     TICK_COUNT
 };
 
@@ -185,7 +185,7 @@ struct dispatcher {
     struct dispatcher_options opt;
     enum dispatcher_state state;
     struct alerts_subscriber subscriber;
-    struct labels_map placements;
+    struct labels_map alert_entries;
     struct map groups; // by route and group labels
     struct map keys;   // the same groups by notify.group_key
     uint64_t seed;     // the hash seed for group keys
@@ -199,10 +199,10 @@ struct dispatcher {
     struct map_walk silences_walk;
     bool has_muting_changed; // muting has changed again since silences_walk began
 
-    struct list flushes;        // of all groups, in the order in which their debts are shared
-    struct timer debts_timer;   // set while there are any
-    struct timer drained_timer; // calls on_drained once no flush is left
-    bool has_late_outcome;      // a request was under way when draining began
+    struct list flushes;           // of all groups, in the order in which their debts are shared
+    struct timer owed_pages_timer; // set while there are any
+    struct timer drained_timer;    // calls on_drained once no flush is left
+    bool has_late_outcome;         // a request was under way when draining began
     size_t forgotten; // while draining: the groups before this cursor have released their alerts
     struct timer forget_timer;
 
@@ -232,10 +232,11 @@ static inline bool group_may_have_peers(const struct group *g)
 
 // ---- dispatch.c, dispatch_peers.c --------------------------------------------------------------
 
-struct group_entry *placement_find(const struct dispatcher *d, const struct labels *labels);
+struct group_entry *alert_entries_find(const struct dispatcher *d, const struct labels *labels);
 // Frees the array of group entries for these labels if the alert is in no group any more.
-void placement_free_if_unused(struct dispatcher *d, struct labels *labels);
-void dispatcher_place(struct dispatcher *d, struct alert *a); // also into groups that it has left
+void alert_entries_free_if_unused(struct dispatcher *d, struct labels *labels);
+void dispatcher_put_into_groups(struct dispatcher *d,
+                                struct alert *a); // also into groups that it has left
 struct group *dispatcher_find_by_key(const struct dispatcher *d, const struct notify_log_key *key);
 void dispatcher_matched(struct dispatcher *d); // a search for rerouted incidents has ended
 void dispatcher_flush_ended(struct dispatcher *d);
@@ -328,12 +329,13 @@ void flushes_init(struct dispatcher *d);
 // Ends the acknowledgement of an alert that a request has listed as resolved. The alert may have
 // returned during the request.
 void dispatcher_end_reported_ack(const struct dispatcher *d, const struct alert *resolved);
-void group_end_ack(const struct group *g, const struct alert *resolved); // a flush has seen it
-void group_settle_doubts(const struct group *g, time_ns flush_began_at); // at that flush's end
+void group_end_ack(const struct group *g, const struct alert *resolved);      // a flush has seen it
+void group_end_confirmed_acks(const struct group *g, time_ns flush_began_at); // at that flush's end
 
-// ---- dispatch_debts.c --------------------------------------------------------------------------
+// ---- dispatch_owed_pages.c
+// --------------------------------------------------------------------------
 
-void group_share_debts(struct group *g, struct slice *slice); // NULL: without a time limit
+void group_share_owed_pages(struct group *g, struct slice *slice); // NULL: without a time limit
 
 // ---- dispatch_waits.c --------------------------------------------------------------------------
 
@@ -347,7 +349,8 @@ struct wait_ops { // an escalation's or a fallback's functions, which are descri
     void (*import)(struct group *, const struct alert *, mono_ns since);
 };
 
-const struct wait_ops *wait_ops_of(const struct group *g); // requires notify.has_wait
+const struct wait_ops *
+wait_ops_of(const struct group *g); // requires notify.is_escalation_or_fallback
 dur_ns waits_check_interval(dur_ns wait);
 void waits_check_soon(struct group *g);              // after an alert has changed; for any group
 void waits_check_fallback_of(const struct group *g); // after its debts may have changed
@@ -371,8 +374,9 @@ dur_ns levels_shortest_wait(const struct group *g, const struct alert *a); // ig
 // These make the ordinary routes follow a silence, send a delayed page now, and repeat a page.
 void levels_watch_silence(const struct group *g, const struct alert *a);
 void levels_flush_delayed_pages(const struct group *g, const struct alert *a, const struct wait *w);
-void levels_remind(const struct group *g, const struct alert *a, const struct wait *w);
-void levels_flush_began(const struct group *g); // of any group; checks the levels that await it
+void levels_flush_reminders(const struct group *g, const struct alert *a, const struct wait *w);
+void levels_schedule_checks_above(
+    const struct group *g); // of any group; checks the levels that await it
 
 // ---- dispatch_escalation.c, dispatch_fallback.c ------------------------------------------------
 //
@@ -404,13 +408,13 @@ void group_put_fallback_reason(struct notify_group *n, struct buf *out);
 // ---- dispatch_view.c: the functions of notify_group --------------------------------------------
 
 void group_list(struct notify_group *n, time_ns now, struct notify_alerts *ret);
-void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *ret);
+void group_collect_and_end_acks(struct notify_group *n, time_ns now, struct notify_alerts *ret);
 void group_end_reported_acks(struct notify_group *n, const struct notify_alerts *alerts);
 void group_release(struct notify_group *n, struct notify_alerts *alerts);
 bool group_fires_elsewhere(const struct notify_group *n, const struct ledger_record *r);
-struct group *group_active_twin(const struct group *g); // or NULL
+struct group *group_active_under_same_key(const struct group *g); // or NULL
 bool group_owes_live_page(const struct notify_group *n, const struct ledger_record *r);
-bool group_has_active_twin(const struct notify_group *n);
+bool group_has_active_same_key_route(const struct notify_group *n);
 struct labels *group_render(struct notify_group *n, const struct notify_alerts *alerts);
 
 // ---- dispatch_rerouted.c, dispatch_rerouted_search.c -------------------------------------------

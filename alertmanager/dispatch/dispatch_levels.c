@@ -4,9 +4,9 @@
 #include "alertmanager/dispatch/dispatch_internal.h"
 #include "alertmanager/dispatch/muting.h"
 
-static struct group_entry *placement_of(const struct group *g, const struct alert *a)
+static struct group_entry *entries_of(const struct group *g, const struct alert *a)
 {
-    return placement_find(g->dispatcher, a->labels);
+    return alert_entries_find(g->dispatcher, a->labels);
 }
 
 static bool is_unmuted(const struct group *g)
@@ -18,7 +18,7 @@ static bool is_unmuted(const struct group *g)
 static struct group_entry *next_paging(struct group_entry *from)
 {
     each_group_entry (m, from) {
-        if (!m->group->notify.has_wait && is_unmuted(m->group))
+        if (!m->group->notify.is_escalation_or_fallback && is_unmuted(m->group))
             return m;
     }
     return NULL;
@@ -26,7 +26,7 @@ static struct group_entry *next_paging(struct group_entry *from)
 
 // Iterates over the alert's entries in the groups that page the person on call.
 #define each_paging_entry(m, g, a)                                                                 \
-    for (struct group_entry *m = next_paging(placement_of(g, a)); (m);                             \
+    for (struct group_entry *m = next_paging(entries_of(g, a)); (m);                               \
          (m) = next_paging(entry_next(m)))
 
 // ---- pages -------------------------------------------------------------------------------------
@@ -37,7 +37,7 @@ static bool was_page_due(const struct group *g, const struct alert *a, uint64_t 
 {
     const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
     const struct notify_alert shown = {.starts_at = a->starts_at,
-                                       .former_started_by = ack_former_started_by(ack, a)};
+                                       .former_last_starts_at = ack_former_last_starts_at(ack, a)};
     bool is_owed_to_all = true;
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_record(g, i);
@@ -52,7 +52,7 @@ static bool was_page_due(const struct group *g, const struct alert *a, uint64_t 
 // Returns whether a silence or time interval has left the page or reminder to a later flush.
 static bool is_page_delayed(const struct group_entry *m, const struct wait *w)
 {
-    bool needs_reminder = wait_end_is_answer(w->end) && !wait_is_running(w);
+    bool needs_reminder = wait_end_is_handled(w->end) && !wait_is_running(w);
     return m->mark.was_silenced ||
            (m->group->schedule.time_muting != TIME_UNMUTED &&
             (needs_reminder || !was_page_due(m->group, m->alert, w->alert)));
@@ -120,7 +120,7 @@ static bool is_lower(const struct group *other, const struct group *g)
 static const struct group_entry *escalation_below(const struct group *g, const struct alert *a)
 {
     const struct group_entry *below = NULL;
-    each_group_entry (m, placement_of(g, a)) {
+    each_group_entry (m, entries_of(g, a)) {
         const struct group *other = m->group;
         if (!is_lower(other, g) || !is_unmuted(other))
             continue;
@@ -137,7 +137,7 @@ static const struct group_entry *escalation_below(const struct group *g, const s
 static mono_ns skipped_since(const struct group *g, const struct alert *a, const struct wait *w,
                              dur_ns below)
 {
-    each_group_entry (m, placement_of(g, a)) {
+    each_group_entry (m, entries_of(g, a)) {
         const struct escalation *e = m->group->escalation;
         if (is_lower(m->group, g) && m->group->route->wait > below && !e->is_due &&
             e->due_at != MONO_NEVER && e->since != MONO_NEVER && e->since > w->ended_at)
@@ -176,7 +176,7 @@ struct wait_start levels_wait_start(const struct group *g, const struct alert *a
 dur_ns levels_shortest_wait(const struct group *g, const struct alert *a)
 {
     dur_ns shortest = g->route->wait;
-    for (struct group_entry *m = placement_of(g, a); m; m = entry_next(m)) {
+    for (struct group_entry *m = entries_of(g, a); m; m = entry_next(m)) {
         const struct route *route = entry_route(m);
         if (route->is_escalation && route->wait > 0)
             shortest = MIN(shortest, route->wait);
@@ -185,7 +185,7 @@ dur_ns levels_shortest_wait(const struct group *g, const struct alert *a)
 }
 
 // The reminder after a silence or time interval waits, as any notification after one does.
-void levels_remind(const struct group *g, const struct alert *a, const struct wait *w)
+void levels_flush_reminders(const struct group *g, const struct alert *a, const struct wait *w)
 {
     each_paging_entry (m, g, a) {
         bool waits = w->end == WAIT_MUTED && is_page_delayed(m, w);
@@ -194,10 +194,10 @@ void levels_remind(const struct group *g, const struct alert *a, const struct wa
     }
 }
 
-void levels_flush_began(const struct group *g)
+void levels_schedule_checks_above(const struct group *g)
 {
     for (size_t i = 0; i < g->entry_count && !waits_is_empty(g->dispatcher->opt.waits); i++) {
-        each_group_entry (m, placement_of(g, g->entries[i]->alert)) {
+        each_group_entry (m, entries_of(g, g->entries[i]->alert)) {
             if (m->mark.awaits_page && m->group != g)
                 waits_check_soon(m->group);
         }

@@ -17,7 +17,7 @@ static bool has_log_key(const void *item, const void *log_key)
 struct group *dispatcher_find_by_key(const struct dispatcher *d, const struct notify_log_key *key)
 {
     struct group *g = map_find(&d->keys, hash_seeded(d->seed, key->group_key), has_log_key, key);
-    return g && g->schedule.time_muting != TIME_UNMUTED ? group_active_twin(g) ?: g : g;
+    return g && g->schedule.time_muting != TIME_UNMUTED ? group_active_under_same_key(g) ?: g : g;
 }
 
 static const struct integration *integration_for(const struct config_receiver *receiver,

@@ -37,7 +37,7 @@ static bool consider(const void *item, const void *inheritance)
 {
     struct rerouted_incident *o = (struct rerouted_incident *)item;
     const struct inheritance *in = inheritance;
-    if (o->heir && route_is_twin(o->heir, in->heir->route) && ledger_is_open(o->record) &&
+    if (o->heir && route_has_same_key(o->heir, in->heir->route) && ledger_is_open(o->record) &&
         (!*in->best || is_preferred(o->record, (*in->best)->record)))
         *in->best = o;
     return false;
@@ -130,7 +130,7 @@ static bool has_sent(const void *item, const void *search)
     const struct ledger_episode *e = ledger_episode(o->record, s->episode->hash);
     return o->record != s->record && !o->home &&
            str_eq(o->record->key.receiver, s->record->key.receiver) &&
-           episode_has_paid(e, s->episode) && e->at > s->episode->at;
+           episode_has_delivered(e, s->episode) && e->at > s->episode->at;
 }
 
 bool rerouted_has_sent(const struct group *g, const struct ledger_record *r,
@@ -153,7 +153,7 @@ static bool is_unopened(const struct ledger_record *r)
     return !ledger_any_episode(r, is_logged_as_shown) && !r->is_firing && !delivery_has_request(r);
 }
 
-static bool has_all_debts(const struct group *g, const struct rerouted_incident *o)
+static bool has_all_owed_pages(const struct group *g, const struct rerouted_incident *o)
 {
     map_each (struct labels, labels, &o->alerts) {
         if (episode_owes_firing(ledger_episode(o->record, labels_xxh64(labels))) &&
@@ -183,7 +183,7 @@ struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_
     // A peer that is unreachable may have delivered what this one keeps retrying.
     bool is_in_doubt = !list_is_empty(&o->record->deliveries) &&
                        alerts_reach(g->dispatcher->opt.alerts) == REACH_SOME;
-    if (!is_in_doubt && is_unopened(o->record) && !own->sender && has_all_debts(g, o)) {
+    if (!is_in_doubt && is_unopened(o->record) && !own->sender && has_all_owed_pages(g, o)) {
         delivery_move_record(own, o->record);
         rerouted_search_soon(g->dispatcher);
         return own;

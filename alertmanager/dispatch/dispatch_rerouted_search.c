@@ -78,9 +78,9 @@ static const struct route *find_home(struct dispatcher *d, const struct ledger_r
     return find_route(d, r, is_home);
 }
 
-static bool is_other_twin(const void *item, const void *route)
+static bool is_other_same_key_route(const void *item, const void *route)
 {
-    return item != route && route_is_twin(item, route);
+    return item != route && route_has_same_key(item, route);
 }
 
 // Returns the route for a rerouted incident's own group. The time intervals of `home` do not hold
@@ -93,9 +93,10 @@ static const struct route *timing_route(const struct dispatcher *d, const struct
     if (!home)
         route = present && present->route->primary ? present->route : root;
     bool has_intervals = route->active_names.count + route->mute_names.count > 0;
-    bool has_twin =
-        map_find(&d->rerouted.routes, hash_seeded(d->seed, route->key), is_other_twin, route);
-    return has_twin || (has_intervals && present && present->route != route) ? root : route;
+    bool has_same_key_route = map_find(&d->rerouted.routes, hash_seeded(d->seed, route->key),
+                                       is_other_same_key_route, route);
+    return has_same_key_route || (has_intervals && present && present->route != route) ? root
+                                                                                       : route;
 }
 
 // ---- matching ----------------------------------------------------------------------------------
@@ -129,7 +130,7 @@ static struct ledger_record *open_beside(const struct ledger_record *r,
 static const struct group *find_group_with(const struct dispatcher *d, const struct alert *a,
                                            const struct integration *in)
 {
-    each_group_entry (m, in ? placement_find(d, a->labels) : NULL) {
+    each_group_entry (m, in ? alert_entries_find(d, a->labels) : NULL) {
         if (str_eq(m->group->notify.receiver, in->receiver))
             return m->group;
     }
@@ -179,7 +180,7 @@ static struct rerouted_incident *rerouted_get(struct dispatcher *d, struct ledge
     const struct route *route = timing_route(d, o->home, find_group_with(d, a, o->integration));
     o->group = group_create(d, route, labels, r->key.group_key);
     o->group->notify.is_escalation |= r->is_escalation;
-    o->group->notify.has_wait |= r->is_escalation;
+    o->group->notify.is_escalation_or_fallback |= r->is_escalation;
     o->group->rerouted = o;
     o->group->notify.receiver = r->key.receiver;
     o->group->notify.integrations = &o->integration;
@@ -232,8 +233,9 @@ static enum likeness likeness_of(const struct route *route, const struct integra
     if (route->is_escalation && !r->is_escalation)
         return UNLIKE;
     if (ledger_identity(in->destination) == ledger_identity(r->destination))
-        return route_has_wait(route) == r->is_escalation ? ALIKE : LIKE_BUT_FOR_WAIT;
-    bool may_be_rotated = has_key_of(route, r) || episode_is_debt(e);
+        return route_is_escalation_or_fallback(route) == r->is_escalation ? ALIKE
+                                                                          : LIKE_BUT_FOR_WAIT;
+    bool may_be_rotated = has_key_of(route, r) || episode_is_owed_page(e);
     return may_be_rotated && ledger_differ_only_in_secrets(in->destination, r->destination)
                ? LIKE_BUT_FOR_SECRETS
                : UNLIKE;
@@ -284,14 +286,14 @@ static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r
 {
     if (!find_integration(d->opt.config, r))
         r = pass_on(d, r, a, hash);
-    struct group_entry *placement = placement_find(d, a->labels);
-    each_group_entry (m, placement) {
+    struct group_entry *alert_entries = alert_entries_find(d, a->labels);
+    each_group_entry (m, alert_entries) {
         if (str_eq(m->group->notify.group_key, r->key.group_key) && is_home(m->group->route, r))
             return;
     }
     struct rerouted_incident *o = rerouted_get(d, r, a);
     rerouted_add_alert(o, a->labels);
-    each_group_entry (m, placement) {
+    each_group_entry (m, alert_entries) {
         if (!may_inherit(m->group, o))
             continue;
         const struct ledger_episode *e = ledger_episode(r, hash);
@@ -303,7 +305,7 @@ static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r
             continue;
         if (!o->heir || m->group->route->index < o->heir->index)
             o->heir = m->group->route;
-        if (route_is_twin(o->heir, m->group->route))
+        if (route_has_same_key(o->heir, m->group->route))
             schedule_resume(m->group, m->alert, r, e);
     }
 }

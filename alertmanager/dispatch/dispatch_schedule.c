@@ -5,7 +5,7 @@
 
 #define PHASE_TOLERANCE DUR_SECONDS(1)
 // How long an old alert waits at most for the rest of its group, and for alerts that inhibit it.
-#define GATHERING_MAX DUR_SECONDS(30)
+#define OLD_ALERT_WAIT_MAX DUR_SECONDS(30)
 // How long it waits if nothing can inhibit it. One evaluation may arrive in several requests.
 #define EVALUATION_WAIT DUR_SECONDS(1)
 #define RESEND_TIME     DUR_MINUTES(2) // by then, senders with usual intervals have resent all alerts
@@ -130,9 +130,9 @@ static void begin_group_wait(struct group *g, time_ns arrived_at)
     schedule_tick(g, TICK_REGULAR, group_wait_left(g, arrived_at));
 }
 
-static dur_ns gathering_left(const struct group *g, time_ns arrived_at)
+static dur_ns old_alert_wait_left(const struct group *g, time_ns arrived_at)
 {
-    return group_wait_left(g, arrived_at) - MAX(g->route->group_wait - GATHERING_MAX, 0);
+    return group_wait_left(g, arrived_at) - MAX(g->route->group_wait - OLD_ALERT_WAIT_MAX, 0);
 }
 
 static bool can_be_inhibited(const struct group *g, const struct alert *a)
@@ -152,14 +152,14 @@ static bool awaits_resends(const struct group *g)
 
 static void begin_old_alert_wait(struct group *g, const struct alert *a, time_ns arrived_at)
 {
-    dur_ns left = gathering_left(g, arrived_at);
+    dur_ns left = old_alert_wait_left(g, arrived_at);
     bool is_gathered = can_be_inhibited(g, a) || awaits_resends(g);
     schedule_tick(g, TICK_REGULAR, is_gathered ? left : MIN(left, EVALUATION_WAIT));
 }
 
 static bool is_old_at(const struct group *g, const struct alert *a, time_ns at)
 {
-    return !g->notify.has_wait &&
+    return !g->notify.is_escalation_or_fallback &&
            sub_saturated(at + DUR_SECONDS(a->early_s), a->starts_at.t) > g->route->group_wait;
 }
 
@@ -171,7 +171,7 @@ static void flush_if_old(struct group *g, const struct alert *firing)
     if (is_old_at(g, firing, now))
         begin_old_alert_wait(g, firing, arrived_at);
     if (!is_old_at(g, firing, arrived_at) || g->schedule.old_alert_at ||
-        gathering_left(g, arrived_at) <= 0)
+        old_alert_wait_left(g, arrived_at) <= 0)
         return;
     g->schedule.old_alert_at = arrived_at;
     schedule_tick(g, g->dispatcher->opt.old_alerts_skip_wait ? TICK_REGULAR : TICK_RECORD, 0);
@@ -238,9 +238,9 @@ void schedule_reopen(struct group *g, const struct alert *a)
 
 static void await_newcomers(struct group *g)
 {
-    dur_ns left = gathering_left(g, g->schedule.old_alert_at);
+    dur_ns left = old_alert_wait_left(g, g->schedule.old_alert_at);
     if (left > 0 && !g->dispatcher->opt.old_alerts_skip_wait)
-        schedule_tick(g, TICK_GATHERED, left);
+        schedule_tick(g, TICK_OLD_ALERT_WAIT, left);
 }
 
 static bool is_new_to_a_destination(const struct group *g, const struct alert *a)
@@ -269,9 +269,9 @@ static bool is_newcomer(struct group *g, const struct alert *a)
            !m->is_silenced(m->owner, &g->notify, a->labels);
 }
 
-static void end_gathering(struct group *g)
+static void end_old_alert_wait(struct group *g)
 {
-    g->schedule.due[TICK_GATHERED] = MONO_NEVER;
+    g->schedule.due[TICK_OLD_ALERT_WAIT] = MONO_NEVER;
     for (size_t i = 0; i < g->entry_count; i++) {
         if (is_newcomer(g, g->entries[i]->alert)) {
             schedule_extra_flush(g, 0);
@@ -351,7 +351,7 @@ static enum group_flush_kind advance_regular_tick(struct group *g)
     time_ns now = env_now(group_env(g)), phase = now;
     dur_ns wait = g->notify.group_interval;
     bool is_between = false;
-    s->due[TICK_GATHERED] = MONO_NEVER;
+    s->due[TICK_OLD_ALERT_WAIT] = MONO_NEVER;
     if (s->old_alert_at) {
         await_newcomers(g);
         phase = s->old_alert_at;
@@ -369,10 +369,11 @@ static void run_ticks(struct group *g)
 {
     struct group_schedule *s = &g->schedule;
     s->due[TICK_WAITS] = MONO_NEVER;
-    if (g->notify.has_wait && !g->rerouted) // first, so that a flush sees the result
+    if (g->notify.is_escalation_or_fallback &&
+        !g->rerouted) // first, so that a flush sees the result
         wait_ops_of(g)->check(g);
-    if (s->due[TICK_GATHERED] <= env_mono(group_env(g)))
-        end_gathering(g);
+    if (s->due[TICK_OLD_ALERT_WAIT] <= env_mono(group_env(g)))
+        end_old_alert_wait(g);
     mono_ns now = env_mono(group_env(g));
     if (s->due[TICK_CONFIRM] <= now && !pipeline_is_settled(g->dispatcher->opt.pipeline))
         s->due[TICK_CONFIRM] = now + CONFIRM_DELAY;

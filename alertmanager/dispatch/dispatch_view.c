@@ -86,7 +86,7 @@ static struct notify_alert show(struct group *g, struct alert *a, uint64_t hash,
         .has_unreachable_peer = alerts_reach(alerts) == REACH_SOME,
         .is_overdue = !is_resolved && r && now >= MAX(r->confirm_by, r->promised_end),
         .is_acknowledged = is_covered,
-        .former_started_by = ack_former_started_by(ack, a),
+        .former_last_starts_at = ack_former_last_starts_at(ack, a),
         .evidence = wait || is_held ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
     };
     if (!is_resolved && !g->escalation && (ack || !waits_is_empty(g->dispatcher->opt.waits)))
@@ -142,11 +142,11 @@ void group_list(struct notify_group *n, time_ns now, struct notify_alerts *ret)
         ret->items[i].only_for = rerouted->record;
         rerouted_apply(g, &ret->items[i], now);
     }
-    for (size_t i = 0; g->notify.has_wait && i < g->entry_count; i++)
+    for (size_t i = 0; g->notify.is_escalation_or_fallback && i < g->entry_count; i++)
         wait_ops_of(g)->apply(g, &ret->items[i]);
 }
 
-void group_collect(struct notify_group *n, time_ns now, struct notify_alerts *ret)
+void group_collect_and_end_acks(struct notify_group *n, time_ns now, struct notify_alerts *ret)
 {
     struct group *g = group_from_notify(n);
     group_list(n, now, ret);
@@ -197,7 +197,7 @@ bool group_owes_live_page(const struct notify_group *n, const struct ledger_reco
 static bool is_due_at_next_flush(struct group *g, const struct alert *a, time_ns now)
 {
     const struct notify_muters *m = pipeline_muters(g->dispatcher->opt.pipeline);
-    return !g->notify.has_wait && !muting_is_on(g->route, group_env(g), now) &&
+    return !g->notify.is_escalation_or_fallback && !muting_is_on(g->route, group_env(g), now) &&
            !m->is_inhibited(m->owner, &g->notify, a->labels) &&
            !m->is_silenced(m->owner, &g->notify, a->labels);
 }
@@ -246,7 +246,7 @@ bool group_fires_elsewhere(const struct notify_group *n, const struct ledger_rec
     return s.is_found;
 }
 
-static bool is_active_twin(const void *item, const void *group)
+static bool is_active_under_same_key(const void *item, const void *group)
 {
     const struct group *other = item, *g = group;
     struct env *env = g->dispatcher->opt.env;
@@ -255,14 +255,14 @@ static bool is_active_twin(const void *item, const void *group)
            !muting_is_on(other->route, env, env_now(env));
 }
 
-struct group *group_active_twin(const struct group *g)
+struct group *group_active_under_same_key(const struct group *g)
 {
-    return map_find(&g->dispatcher->keys, g->key_hash, is_active_twin, g);
+    return map_find(&g->dispatcher->keys, g->key_hash, is_active_under_same_key, g);
 }
 
-bool group_has_active_twin(const struct notify_group *n)
+bool group_has_active_same_key_route(const struct notify_group *n)
 {
-    return group_active_twin(container_of(n, const struct group, notify)) != NULL;
+    return group_active_under_same_key(container_of(n, const struct group, notify)) != NULL;
 }
 
 struct labels *group_render(struct notify_group *n, const struct notify_alerts *alerts)

@@ -37,7 +37,7 @@ dur_ns waits_check_interval(dur_ns wait)
 // One check serves all changes within its delay, which grows with the cost of a check.
 void waits_check_soon(struct group *g)
 {
-    if (g->notify.has_wait)
+    if (g->notify.is_escalation_or_fallback)
         schedule_waits_check(g,
                              MIN(DUR_MS(g->entry_count / ALERTS_PER_MS), WAITS_CHECK_INTERVAL_MIN));
 }

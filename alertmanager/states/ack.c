@@ -275,14 +275,15 @@ static struct ack ack_of(const struct ack_request *request, const struct ack_sub
         .ends_at = request->ends_at,
         .expires_at = add_saturated(request->ends_at, ACK_EXPIRED_KEPT),
         .starts_at = s->alert->starts_at.t,
-        .started_by = latest_start(s->alert),
+        .last_starts_at = latest_start(s->alert),
         .author = request->author,
         .comment = request->comment,
     };
     if (s->effect == ACK_ENDS_WAITS) {
         ack.state = ACK_RESOLVED;
         ack.ends_at = MIN(ack.ends_at, alert_changed_at(s->alert, now));
-        ack.starts_at = ack.started_by = MIN(ack.starts_at, add_saturated(s->starts_at, DUR_MS(1)));
+        ack.starts_at = ack.last_starts_at =
+            MIN(ack.starts_at, add_saturated(s->starts_at, DUR_MS(1)));
     }
     return ack;
 }
@@ -378,30 +379,31 @@ static struct ack *find_active(const struct acks *acks, const struct alert *reso
 void acks_resolve(struct acks *acks, const struct alert *resolved)
 {
     const struct ack *ack = find_active(acks, resolved);
-    if (ack && (alert_is_resolution(resolved) || resolved->ends_at.t != ack->doubted.ends_at))
+    if (ack &&
+        (alert_is_resolution(resolved) || resolved->ends_at.t != ack->provisional_end.ends_at))
         end_by_resolution(acks, *ack, alert_changed_at(resolved, env_now(acks->opt.env)));
 }
 
-void acks_doubt_end(struct acks *acks, const struct alert *resolved)
+void acks_note_provisional_end(struct acks *acks, const struct alert *resolved)
 {
     struct ack *ack = find_active(acks, resolved);
     time_ns resolved_at = alert_is_resolution(resolved) ? alert_changed_at(resolved, TIME_MIN) : 0;
     if (ack)
-        ack->doubted = (struct doubted_end){resolved->ends_at.t, resolved_at};
+        ack->provisional_end = (struct provisional_end){resolved->ends_at.t, resolved_at};
 }
 
 void acks_confirm_resolution(struct acks *acks, const struct ack *ack)
 {
-    end_by_resolution(acks, *ack, ack->doubted.resolved_at);
+    end_by_resolution(acks, *ack, ack->provisional_end.resolved_at);
 }
 
 void acks_extend(struct acks *acks, const struct alert *a)
 {
     const struct ack *ack = find(acks, a->labels);
-    if (!ack || ack->state != ACK_ACTIVE || a->starts_at.t <= ack->started_by)
+    if (!ack || ack->state != ACK_ACTIVE || a->starts_at.t <= ack->last_starts_at)
         return;
     struct ack extended = *ack;
-    extended.started_by = a->starts_at.t;
+    extended.last_starts_at = a->starts_at.t;
     update(acks, extended, RETURN_STEP);
 }
 
@@ -422,7 +424,7 @@ void acks_follow_return(struct acks *acks, const struct alert *known, const stru
     const struct ack *ack = find(acks, a->labels);
     if (!ack || !ack_covers(ack, known, TIME_MIN))
         return;
-    if (known->ends_at.t == ack->doubted.ends_at) {
+    if (known->ends_at.t == ack->provisional_end.ends_at) {
         bool has_fired_throughout =
             a->is_replica && alert_changed_at(a, TIME_MIN) < known->ends_at.t;
         if (has_fired_throughout)
@@ -448,23 +450,24 @@ const struct ack *acks_find(const struct acks *acks, const struct labels *labels
 
 bool ack_covers(const struct ack *ack, const struct alert *firing, time_ns now)
 {
-    return ack->state == ACK_ACTIVE && now < ack->ends_at && firing->starts_at.t <= ack->started_by;
+    return ack->state == ACK_ACTIVE && now < ack->ends_at &&
+           firing->starts_at.t <= ack->last_starts_at;
 }
 
 bool ack_precedes(const struct ack *ack, const struct alert *firing)
 {
     return ack->state == ACK_RESOLVED ||
-           (ack->state == ACK_ACTIVE && firing->starts_at.t > ack->started_by);
+           (ack->state == ACK_ACTIVE && firing->starts_at.t > ack->last_starts_at);
 }
 
 bool ack_is_followed_by(const struct ack *ack, const struct alert *a)
 {
-    return alert_is_resolution(a) && a->ends_at.t > ack->started_by;
+    return alert_is_resolution(a) && a->ends_at.t > ack->last_starts_at;
 }
 
-time_ns ack_former_started_by(const struct ack *ack, const struct alert *firing)
+time_ns ack_former_last_starts_at(const struct ack *ack, const struct alert *firing)
 {
-    return ack && ack_precedes(ack, firing) ? ack->started_by : 0;
+    return ack && ack_precedes(ack, firing) ? ack->last_starts_at : 0;
 }
 
 const struct ack *acks_covering(const struct acks *acks, const struct alert *firing, time_ns now)

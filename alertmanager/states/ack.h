@@ -40,16 +40,16 @@ struct ack {
     time_ns ends_at; // when it expires; in ACK_RESOLVED, when the alert resolved
     time_ns expires_at; // when the record is dropped
     // starts_at is the startsAt of the acknowledged alert. A firing alert whose startsAt is at most
-    // started_by counts as the same outage, since redundant senders (an HA pair) give it
+    // last_starts_at counts as the same outage, since redundant senders (an HA pair) give it
     // different start times, and so does each short recovery. Both are by the sender's clock.
-    time_ns starts_at, started_by;
+    time_ns starts_at, last_starts_at;
     struct ack_author author; // who made this version; for ACK_UNDONE, who undid it
     str comment;
     str record;
-    struct doubted_end {     // see acks_doubt_end; neither stored nor gossiped
+    struct provisional_end { // see acks_note_provisional_end; neither stored nor gossiped
         time_ns ends_at;     // the alert's
         time_ns resolved_at; // when its resolution arrived; 0 for an expiry
-    } doubted;
+    } provisional_end;
 };
 
 struct acks;
@@ -121,7 +121,7 @@ void acks_resolve(struct acks *acks, const struct alert *resolved);
 // Replaces acks_resolve for an end that a peer might contradict. Such an expiry never ends the
 // acknowledgement. A later startsAt is a new outage, unless the alert has fired throughout at a
 // peer.
-void acks_doubt_end(struct acks *acks, const struct alert *resolved);
+void acks_note_provisional_end(struct acks *acks, const struct alert *resolved);
 void acks_confirm_resolution(struct acks *acks, const struct ack *ack); // the one in ack->doubted
 // Makes an active acknowledgement cover the alert's later startsAt.
 void acks_extend(struct acks *acks, const struct alert *a);
@@ -144,8 +144,8 @@ bool ack_covers(const struct ack *ack, const struct alert *firing, time_ns now);
 bool ack_precedes(const struct ack *ack, const struct alert *firing);
 // Returns whether `a` is a posted resolution of the acknowledged outage, and not of an earlier one.
 bool ack_is_followed_by(const struct ack *ack, const struct alert *a);
-// Returns notify_alert.former_started_by. `ack` may be NULL.
-time_ns ack_former_started_by(const struct ack *ack, const struct alert *firing);
+// Returns notify_alert.former_last_starts_at. `ack` may be NULL.
+time_ns ack_former_last_starts_at(const struct ack *ack, const struct alert *firing);
 // Returns the next record in any state, or NULL after the last.
 const struct ack *acks_walk(struct acks *acks, struct map_walk *walk);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The encoding of an acknowledgement. Any bytes after the last field are kept and ignored.
 //
-//   01  state  version[8]  ends_at[8]  expires_at[8]  starts_at[8]  started_by[8]
+//   01  state  version[8]  ends_at[8]  expires_at[8]  starts_at[8]  last_starts_at[8]
 //   labels  id  name  user  comment
 #include "alertmanager/states/ack.h"
 #include "alertmanager/states/alert_wire.h"
@@ -13,7 +13,7 @@
 void ack_encode(const struct ack *ack, struct buf *out)
 {
     const time_ns times[] = {ack->version, ack->ends_at, ack->expires_at, ack->starts_at,
-                             ack->started_by};
+                             ack->last_starts_at};
     const str texts[] = {ack->id, ack->author.name, ack->author.user, ack->comment};
     buf_put_c(out, FORMAT);
     buf_put_c(out, (char)ack->state);
@@ -29,7 +29,7 @@ void ack_encode(const struct ack *ack, struct buf *out)
 static bool read_fields(struct ack *ack, struct label_store *store, struct err *err)
 {
     time_ns *times[] = {&ack->version, &ack->ends_at, &ack->expires_at, &ack->starts_at,
-                        &ack->started_by};
+                        &ack->last_starts_at};
     str *texts[] = {&ack->id, &ack->author.name, &ack->author.user, &ack->comment};
     defer(arena_done) struct arena scratch = {0};
     struct cursor c = cursor_from(ack->record);

@@ -20,7 +20,7 @@ enum wait_end {
     WAIT_RESOLVED, // and its incident has closed, or other alerts continue the wait
 };
 
-static inline bool wait_end_is_answer(enum wait_end end)
+static inline bool wait_end_is_handled(enum wait_end end)
 {
     return end == WAIT_ACKNOWLEDGED || end == WAIT_MUTED;
 }

@@ -62,7 +62,7 @@ struct am_gossip {
 struct am_delivery {
     struct map egress; // whether requests get through, for each destination (egress.h)
     struct claims claims;
-    struct outages outages;
+    struct receiver_failures failures;
     struct decisions decisions;
     struct dispatch_stats dispatch_stats;
     uint64_t suppressed[NOTIFY_SUPPRESSION_COUNT]; // alerts that flushes left out, by reason

@@ -70,7 +70,7 @@ static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
     const struct group *g = dispatcher_merge_entry(am->runtime->dispatcher, &key, &entry);
     if (merged->notified_at < am->started_at || is_amendment(merged))
         return;
-    outages_delivered_by_peer(&am->delivery.outages, &key, merged->notified_at);
+    receiver_failures_delivered_by_peer(&am->delivery.failures, &key, merged->notified_at);
     if (!g)
         return;
     const struct decision what = {.kind = DECISION_NOTIFIED_BY_PEER,
@@ -123,16 +123,17 @@ static void on_silence_changed(void *owner, const struct silence *silence)
 
 // ---- alerts and their debts --------------------------------------------------------------------
 
-static bool put_debts(void *owner, const struct alert *a, struct buf *out)
+static bool put_owed_pages(void *owner, const struct alert *a, struct buf *out)
 {
     struct am *am = owner;
-    return am->runtime && dispatcher_put_debts(am->runtime->dispatcher, a, out);
+    return am->runtime && dispatcher_put_owed_pages(am->runtime->dispatcher, a, out);
 }
 
-static bool merge_debts(void *owner, struct alert *a, str debts, time_ns epoch)
+static bool merge_owed_pages(void *owner, struct alert *a, str owed_pages, time_ns epoch)
 {
     struct am *am = owner;
-    return !am->runtime || dispatcher_merge_debts(am->runtime->dispatcher, a, debts, epoch);
+    return !am->runtime ||
+           dispatcher_merge_owed_pages(am->runtime->dispatcher, a, owed_pages, epoch);
 }
 
 bool am_may_gossip_alerts(const struct am *am)
@@ -160,8 +161,8 @@ static void join_replication(struct am *am)
         .labels = &am->labels,
         .alerts = am->alerts,
         .cluster = am->cluster,
-        .put_debts = put_debts,
-        .merge_debts = merge_debts,
+        .put_owed_pages = put_owed_pages,
+        .merge_owed_pages = merge_owed_pages,
         .on_peer_episode = am_history_peer_episode,
         .owner = am,
     });

@@ -148,12 +148,12 @@ static void warn_of_intervals(void *owner, const struct route *r)
                  LOG_DUR("group_interval", r->group_interval), LOG_STR("route", r->key));
 }
 
-static bool has_integration(void *owner, const struct outage *x)
+static bool has_integration(void *owner, const struct receiver_failure *x)
 {
     const struct config *config = owner;
     const struct config_receiver *r = config_find_receiver(config, str_c(x->receiver));
     for (size_t i = 0; r && r->is_routed && i < r->integration_count; i++) {
-        if (outage_is_of(x, r->integrations[i]))
+        if (receiver_failure_is_of(x, r->integrations[i]))
             return true;
     }
     return false;
@@ -183,7 +183,7 @@ void am_runtime_apply(struct am *am, struct am_runtime *fresh)
         dispatcher_move_waiters(old->dispatcher, fresh->dispatcher);
         am_runtime_retire(old);
     }
-    outages_reloaded(&am->delivery.outages, has_integration, fresh->config);
+    receiver_failures_reloaded(&am->delivery.failures, has_integration, fresh->config);
     am->reload.state = AM_RELOAD_OK;
     am->reload.succeeded_at = env_now(am->env);
     am_metrics_reloaded(am);

@@ -59,7 +59,7 @@ static void on_flush_failed(void *owner, const struct notify_group *group, size_
 {
     struct am *am = owner;
     struct log log = log_with(&am->log, LOG_STR("component", S("dispatcher")));
-    outages_log_flush(&am->delivery.outages, &log, group, alert_count, err);
+    receiver_failures_log_flush(&am->delivery.failures, &log, group, alert_count, err);
 }
 
 static struct labels *render_labels(void *owner, const struct route *route,
@@ -136,9 +136,9 @@ struct am_runtime *am_runtime_new(struct am *am, struct config *config, struct e
     return r;
 }
 
-static void share_debts(void *owner, const struct alert *a, str debts)
+static void share_owed_pages(void *owner, const struct alert *a, str owed_pages)
 {
-    alert_replication_send_debts(((struct am *)owner)->replication, a, debts);
+    alert_replication_send_owed_pages(((struct am *)owner)->replication, a, owed_pages);
 }
 
 void am_runtime_start(struct am *am, struct am_runtime *r)
@@ -170,7 +170,7 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .counters = am_counters,
         .counters_owner = am,
         .suppressed = am->delivery.suppressed,
-        .outages = &am->delivery.outages,
+        .failures = &am->delivery.failures,
         .decisions = &am->delivery.decisions,
         .egress = &am->delivery.egress,
         .claims = &am->delivery.claims,
@@ -199,7 +199,7 @@ void am_runtime_start(struct am *am, struct am_runtime *r)
         .stats = &am->delivery.dispatch_stats,
         .on_flush_failed = on_flush_failed,
         .render_labels = render_labels,
-        .share_debts = am->replication ? share_debts : NULL,
+        .share_owed_pages = am->replication ? share_owed_pages : NULL,
         .on_grouped = am->events || is_traced ? on_grouped : NULL,
         .on_resolved = am->events ? on_resolved : NULL,
         .owner = am,

@@ -51,7 +51,7 @@ static struct health_problem *add(struct health_problems *t, enum health_problem
     return new;
 }
 
-static str meaning_of_outage(const struct outage *x, struct arena *mem)
+static str meaning_of_failure(const struct receiver_failure *x, struct arena *mem)
 {
     size_t waiting = x->waiting.count;
     if (waiting == 0)
@@ -65,14 +65,14 @@ static str meaning_of_outage(const struct outage *x, struct arena *mem)
 
 static void add_receivers(const struct am *am, struct arena *mem, struct health_problems *ret)
 {
-    map_each (struct outage, x, &am->delivery.outages.items) {
+    map_each (struct receiver_failure, x, &am->delivery.failures.items) {
         struct health_problem *t = add(ret, PROBLEM_RECEIVER);
         if (!t)
             continue;
         t->name = arena_printf(mem, "%s/%s", x->receiver, x->integration);
         t->since = x->since;
         t->error = str_c(x->error);
-        t->meaning = meaning_of_outage(x, mem);
+        t->meaning = meaning_of_failure(x, mem);
     }
 }
 
@@ -90,7 +90,7 @@ static void add_rate_limits(const struct am *am, struct arena *mem, struct healt
         struct health_problem *t = NULL;
         for (size_t k = 0; k < ret->count && !t; k++)
             t = str_eq(ret->items[k].name, name) ? &ret->items[k] : NULL;
-        if (!t && !outages_find(&am->delivery.outages, in))
+        if (!t && !receiver_failures_find(&am->delivery.failures, in))
             t = add(ret, PROBLEM_RECEIVER);
         if (!t)
             continue;

@@ -38,7 +38,7 @@ struct member *members_find(const struct members *m, str name)
     return map_find(&m->by_name, hash_seeded(m->seed, name), member_has_name, &name);
 }
 
-struct place {
+struct addr_and_state {
     const struct addr *addr;
     enum member_state state;
 };
@@ -46,20 +46,20 @@ struct place {
 static bool member_is_at(const void *item, const void *key)
 {
     const struct member *member = item;
-    const struct place *place = key;
+    const struct addr_and_state *place = key;
     struct addr have = addr_normal(member->addr);
     return member->state == place->state && addr_eq(&have, place->addr);
 }
 
-static struct member *members_find_place(const struct members *m, struct place place)
+static struct member *members_find_place(const struct members *m, struct addr_and_state place)
 {
     return map_find(&m->by_addr, addr_hash(m->seed, place.addr), member_is_at, &place);
 }
 
 struct member *members_find_addr(const struct members *m, const struct addr *addr)
 {
-    struct member *alive = members_find_place(m, (struct place){addr, MEMBER_ALIVE});
-    return alive ? alive : members_find_place(m, (struct place){addr, MEMBER_SUSPECT});
+    struct member *alive = members_find_place(m, (struct addr_and_state){addr, MEMBER_ALIVE});
+    return alive ? alive : members_find_place(m, (struct addr_and_state){addr, MEMBER_SUSPECT});
 }
 
 static void members_forget_addr(struct members *m, struct member *member)

@@ -121,7 +121,7 @@ static void on_failed(struct delivery *d, const struct notify_result *result)
     mem_free(retries->error);
     retries->error = mem_dup(err_str(&result->err));
     retries->failure = result->failure;
-    d->opt.record->unanswered_at = result->unanswered_at ?: d->opt.record->unanswered_at;
+    d->opt.record->no_response_at = result->no_response_at ?: d->opt.record->no_response_at;
     if (result->has_no_response) {
         record_no_response(d);
         end_reported_acks(d);
@@ -334,9 +334,9 @@ void delivery_attempt_start(struct delivery *d)
         message.memo_count = ledger_memos(d->opt.record, &a->mem, &message.memos);
     if (d->scope.is_catch_up)
         message.only_to = deferrals_recipients(d->opt.record, &a->plan, &a->mem);
-    if (d->opt.record->unanswered_at == MONO_NEVER)
-        d->opt.record->unanswered_at = a->started_at;
-    message.unanswered_at = d->opt.record->unanswered_at;
+    if (d->opt.record->no_response_at == MONO_NEVER)
+        d->opt.record->no_response_at = a->started_at;
+    message.no_response_at = d->opt.record->no_response_at;
     delivery_form_apply(d, &message);
     a->key = message.key;
     a->alert_count = message.alert_count;

@@ -14,7 +14,7 @@
 #include "notify/delivery/delivery_internal.h"
 
 // A rejection that may pass by itself, such as a 500, is taken for an outage until this attempt.
-#define OUTAGE_ATTEMPTS 5
+#define FAILURE_ATTEMPTS 5
 
 static struct integration_shape shape_of(const struct delivery *d)
 {
@@ -52,7 +52,7 @@ static enum plan_rest rest_of(const struct delivery *d)
 {
     bool is_first = d->retries.form == FORM_MINIMAL && !d->opt.record->rejections.is_whole_owed;
     if (!shape_of(d).takes_parts)
-        return is_first ? PLAN_DEFER_RESOLVED : PLAN_SETTLE;
+        return is_first ? PLAN_DEFER_RESOLVED : PLAN_COUNT_AS_NOTIFIED;
     // Some receivers close an incident only if the same alerts are listed that opened it.
     return is_first && !d->attempt.plan.is_firing ? PLAN_DEFER_ALL : PLAN_DEFER;
 }
@@ -65,7 +65,7 @@ void delivery_form_apply(struct delivery *d, struct notify_message *m)
         delivery_minimal_resolve(m))
         plan_leave_out(alerts, m, PLAN_DEFER_ALL);
     notify_message_shorten(m, shape.alerts_max);
-    plan_leave_out(alerts, m, shape.takes_parts ? PLAN_DEFER_RESOLVED : PLAN_SETTLE);
+    plan_leave_out(alerts, m, shape.takes_parts ? PLAN_DEFER_RESOLVED : PLAN_COUNT_AS_NOTIFIED);
 
     size_t count = m->alert_count, affordable = affordable_count(d, m);
     bool has_room_for_all = affordable == count + m->truncated_count;
@@ -189,7 +189,7 @@ static mono_ns on_rejected(struct delivery *d, const struct notify_result *resul
                                                                     : MONO_NEVER;
     if (!is_time_to_reduce(d) || !(may_omit_backlog(d) || may_be_minimal(d)))
         return MONO_NEVER;
-    if (result->may_retry && d->retries.count < OUTAGE_ATTEMPTS && retry_at < d->opt.deadline)
+    if (result->may_retry && d->retries.count < FAILURE_ATTEMPTS && retry_at < d->opt.deadline)
         return MONO_NEVER;
     if (is_first && !result->may_retry)
         return retry_at; // a single rejection may be a passing error

@@ -192,7 +192,7 @@ enum slot_urgency delivery_urgency(const struct plan *plan, const struct ledger_
 // An earlier delivery of the record will include the plan's page, and so takes its place.
 void delivery_lend_urgency(const struct delivery_options *opt, const struct plan *plan,
                            const struct notify_alerts *alerts);
-bool delivery_has_slot(struct delivery *d); // if not, it waits for one
+bool delivery_take_slot(struct delivery *d); // if not, it waits for one
 void delivery_queue_note_start(struct delivery *d);
 void delivery_queue_note_result(struct delivery *d, const struct notify_result *result);
 

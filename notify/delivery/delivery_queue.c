@@ -70,18 +70,18 @@ static uint64_t backlog_of(const struct delivery *d)
     return hash_mix(d->destination + 1, d->opt.integration->destination);
 }
 
-bool delivery_has_slot(struct delivery *d)
+bool delivery_take_slot(struct delivery *d)
 {
     struct pipeline *p = d->opt.pipeline;
     // A declared rate limits an outage's requests too.
     const struct notify_rate *rate = integration_shape(d->opt.integration).rate;
     uint64_t backlog = backlog_of(d);
-    bool is_backlog = !rate && throttle_has_outage(p, backlog) && !is_live_page(d);
+    bool is_backlog = !rate && throttle_is_failing(p, backlog) && !is_live_page(d);
     d->slot.destination = is_backlog ? backlog : d->destination;
     d->slot.is_untried = is_backlog ? d->opt.record->failure_count <= STRAY_FAILURES_MAX
                                     : d->slot.urgency == SLOT_PAGE && !d->opt.record->is_refused;
     bool is_paused =
-        throttle_update(p, d->slot.destination, is_backlog ? GATE_OUTAGE : GATE_RATE_LIMIT, rate);
+        throttle_update(p, d->slot.destination, is_backlog ? GATE_FAILURE : GATE_RATE_LIMIT, rate);
     if (is_paused && d->slot.state == SLOT_HELD) // it was granted before the pause
         slot_release(&p->slots, &d->slot);
     return slot_take(&p->slots, &d->slot, d->opt.integration);
@@ -96,7 +96,7 @@ void delivery_queue_note_start(struct delivery *d)
 static void on_accepted(struct delivery *d)
 {
     throttle_accepted(d->opt.pipeline, d->destination, d->attempt.started_at);
-    throttle_end_outage(d->opt.pipeline, backlog_of(d));
+    throttle_end_failure(d->opt.pipeline, backlog_of(d));
     slot_note_response(&d->slot, false);
     d->opt.record->pauses_caused = 0;
     d->opt.record->is_refused = false;
@@ -107,7 +107,7 @@ static void on_refused(struct delivery *d, dur_ns retry_after, mono_ns now)
 {
     struct pace *pace = &egress_of(d->opt.pipeline->opt.egress, d->destination)->pace;
     d->opt.record->is_refused = true;
-    throttle_end_outage(d->opt.pipeline, backlog_of(d));
+    throttle_end_failure(d->opt.pipeline, backlog_of(d));
     if (!pace_is_probing(pace, now) && ++d->opt.record->pauses_caused > PAUSES_CAUSED_MAX)
         return;
     pace_refused(pace, d->attempt.started_at, now, retry_after);

@@ -31,7 +31,8 @@ void delivery_report_plan(const struct delivery_options *opt, const struct plan 
     if (plan->reason != NOTIFY_NONE)
         return;
     delivery_report_nothing_due(opt, plan, alerts);
-    outages_settled(opt->pipeline->opt.outages, opt->integration, opt->group->group_key);
+    receiver_failures_no_longer_owed(opt->pipeline->opt.failures, opt->integration,
+                                     opt->group->group_key);
 }
 
 void delivery_report_nothing_due(const struct delivery_options *opt, const struct plan *plan,
@@ -124,7 +125,8 @@ static void log_result(const struct delivery *d, const struct notify_result *res
                   LOG_ATTRS(LOG_INT("attempts", attempts), LOG_DUR("duration", took),
                             LOG_INT("numAlerts", d->attempt.alert_count)));
     else
-        log_write(&log, outages_find(d->opt.pipeline->opt.outages, in) ? LOG_DEBUG : LOG_WARN,
+        log_write(&log,
+                  receiver_failures_find(d->opt.pipeline->opt.failures, in) ? LOG_DEBUG : LOG_WARN,
                   LOG_WHERE,
                   result->may_retry ? S("Notify attempt failed, will retry later")
                                     : S("Notify attempt failed"),
@@ -148,7 +150,8 @@ static void report_delivered(struct delivery *d)
     const struct delivery_options *opt = &d->opt;
     const struct notify_alerts *alerts = &d->attempt.alerts;
     struct decision what = decision_of(d, DECISION_NOTIFIED);
-    outages_delivered(opt->pipeline->opt.outages, opt->integration, opt->group->group_key);
+    receiver_failures_delivered(opt->pipeline->opt.failures, opt->integration,
+                                opt->group->group_key);
     record_decision(opt, what, NULL);
     span_end(d->report.retries);
     struct span *s = pipeline_span(opt->span, "notify.SetNotifiesStage.Exec", alerts->count);
@@ -195,8 +198,9 @@ void delivery_report_result(struct delivery *d, const struct notify_result *resu
     if (result->is_delivered) {
         report_delivered(d);
     } else if (!d->is_draining) { // after a reload, the new configuration reports its own attempt
-        outages_failed(d->opt.pipeline->opt.outages, d->opt.integration, d->opt.group->group_key,
-                       d->attempt.plan.made_at, &result->err);
+        receiver_failures_attempt_failed(d->opt.pipeline->opt.failures, d->opt.integration,
+                                         d->opt.group->group_key, d->attempt.plan.made_at,
+                                         &result->err);
         record_decision(&d->opt, decision_of(d, DECISION_FAILED), &result->err);
     }
 }

@@ -44,7 +44,7 @@ static mono_ns peer_claim_end(struct delivery *d)
     // first such request counts, so that peers cannot keep each other in doubt.
     if (d->claim.has_lapsed ||
         (!until && claim_is_beaten(&d->claim, (struct claim_wait){MONO_NEVER, MONO_NEVER})))
-        d->opt.record->unanswered_at = d->opt.record->unanswered_at ?: env_mono(delivery_env(d));
+        d->opt.record->no_response_at = d->opt.record->no_response_at ?: env_mono(delivery_env(d));
     // The peer's claim expired without a result. That peer may have sent the notification, and its
     // log entry may have reached only other peers, so their logs are requested again.
     if (d->claim.has_lapsed) {
@@ -121,7 +121,7 @@ static struct step step_before_plan(struct delivery *d, mono_ns now)
         return (struct step){AWAIT_PEER_CLAIM, until};
     // After these two waits the delivery only needs a slot (slots.h), so it gets one before it
     // collects the alerts. A plan that was made without a slot would be discarded.
-    if ((d->state == AWAIT_INTENT || d->state == AWAIT_SLOT) && !delivery_has_slot(d))
+    if ((d->state == AWAIT_INTENT || d->state == AWAIT_SLOT) && !delivery_take_slot(d))
         return step_into_queue(d, (struct step){AWAIT_SLOT, MONO_NEVER}, now);
     until = delivery_memory_wait(d, now);
     return until ? step_into_queue(d, (struct step){AWAIT_MEMORY, until}, now)
@@ -165,7 +165,7 @@ static struct step step_after_plan(struct delivery *d, mono_ns now)
     }
     if (!has_durable_intent(d))
         return (struct step){AWAIT_INTENT, now + INTENT_WAIT_MAX};
-    if (!delivery_has_slot(d))
+    if (!delivery_take_slot(d))
         return step_into_queue(d, (struct step){AWAIT_SLOT, MONO_NEVER}, now);
     dur_ns wait = claim_take(&d->claim);
     return (struct step){wait ? AWAIT_OWN_CLAIM : CONNECTING, now + wait};
@@ -208,7 +208,8 @@ void delivery_begin_waits(struct delivery *d)
 
 static void succeed(struct delivery *d)
 {
-    outages_settled(d->opt.pipeline->opt.outages, d->opt.integration, d->opt.group->group_key);
+    receiver_failures_no_longer_owed(d->opt.pipeline->opt.failures, d->opt.integration,
+                                     d->opt.group->group_key);
     delivery_end(d, NULL);
 }
 

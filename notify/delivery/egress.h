@@ -11,7 +11,7 @@
 #include "notify/delivery/pace.h"
 #include "notify/delivery/rate.h"
 
-#define OUTAGE_GROUPS 4 // fewer may fail for reasons of their own
+#define FAILURE_GROUPS 4 // fewer may fail for reasons of their own
 
 struct egress {
     uint64_t destination;
@@ -20,7 +20,7 @@ struct egress {
     struct pace pace;
     struct rate_usage usage;
     // Of a backlog (throttle.h): the groups that have failed since the last success.
-    uint64_t failed[OUTAGE_GROUPS];
+    uint64_t failed[FAILURE_GROUPS];
     size_t failed_count;
 };
 

@@ -78,7 +78,7 @@ const struct notify_muters *pipeline_muters(const struct pipeline *p)
 
 const char *pipeline_last_error(const struct pipeline *p, const struct integration *in)
 {
-    const struct outage *x = outages_find(p->opt.outages, in);
+    const struct receiver_failure *x = receiver_failures_find(p->opt.failures, in);
     if (x)
         return x->error;
     return pipeline_limited_count(p, in) > 0 ? "the destination has a rate limit" : NULL;
@@ -237,7 +237,7 @@ static void start_deliveries(struct flush *f)
     }
 }
 
-static void record_debts(struct flush *f)
+static void record_owed_pages(struct flush *f)
 {
     open_records(f);
     for (size_t i = 0; i < f->part_count; i++)
@@ -258,7 +258,7 @@ static void on_slice(void *owner)
         return;
     }
     if (f->only_records)
-        record_debts(f);
+        record_owed_pages(f);
     else
         start_deliveries(f);
     f->group->release(f->group, &f->alerts);

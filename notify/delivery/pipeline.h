@@ -12,7 +12,7 @@
 #include "notify/delivery/claims.h"
 #include "notify/delivery/decisions.h"
 #include "notify/delivery/egress.h"
-#include "notify/delivery/outages.h"
+#include "notify/delivery/receiver_failures.h"
 #include "notify/ledger/ledger.h"
 
 // Counters per kind of integration (upstream: alertmanager_notifications_total and friends).
@@ -57,10 +57,10 @@ struct pipeline_options {
     // Returns the counters for this integration; never NULL.
     struct notify_counters *(*counters)(void *owner, const struct integration *);
     void *counters_owner;
-    uint64_t *suppressed;        // [NOTIFY_SUPPRESSION_COUNT]
-    struct outages *outages;     // gets the result of each attempt
-    struct decisions *decisions; // gets each decision
-    struct claims *claims;       // shared by the whole process
+    uint64_t *suppressed;               // [NOTIFY_SUPPRESSION_COUNT]
+    struct receiver_failures *failures; // gets the result of each attempt
+    struct decisions *decisions;        // gets each decision
+    struct claims *claims;              // shared by the whole process
     struct delivery_observer observer;
 };
 

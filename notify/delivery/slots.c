@@ -194,7 +194,7 @@ static bool has_room(struct slots *all, enum slot_kind kind)
 
 // Returns whether this turn goes to the lesser of two choices, so that it does not starve. These
 // turns are irregular, or else they could always be the ones that a rate limit refuses.
-static bool is_lesser_turn(uint64_t turn)
+static bool favours_low_priority(uint64_t turn)
 {
     return turn % 2 == 1 && hash_mix(1, turn) % 4 == 0;
 }
@@ -207,9 +207,10 @@ static const enum priority *order_of_turn(const struct slot_turns *turns)
         {LATE_PAGE, LIVE_PAGE, ROUTINE},
         {ROUTINE, LIVE_PAGE, LATE_PAGE},
     };
-    if (is_lesser_turn(turns->count))
+    if (favours_low_priority(turns->count))
         return BEGINNING_WITH[ROUTINE];
-    bool is_late_due = turns->since_late_page >= LIVE_RUN_MIN && is_lesser_turn(turns->count + 1);
+    bool is_late_due =
+        turns->since_late_page >= LIVE_RUN_MIN && favours_low_priority(turns->count + 1);
     return BEGINNING_WITH[is_late_due ? LATE_PAGE : LIVE_PAGE];
 }
 
@@ -424,10 +425,11 @@ static struct slot *next_at_gate(const struct slot_gate *gate, bool is_probe,
     if (!q)
         return NULL;
     enum priority priority = order[first_wanted(q, order)];
-    bool is_further = could_use(q, priority, SLOT_FURTHER) &&
-                      (!could_use(q, priority, SLOT_FIRST) || is_lesser_turn(~q->turns.count));
+    bool is_further =
+        could_use(q, priority, SLOT_FURTHER) &&
+        (!could_use(q, priority, SLOT_FIRST) || favours_low_priority(~q->turns.count));
     *ret_kind = is_further ? SLOT_FURTHER : SLOT_FIRST;
-    bool takes_untried = gate->kind == GATE_OUTAGE || (q->takes_untried && priority != ROUTINE);
+    bool takes_untried = gate->kind == GATE_FAILURE || (q->takes_untried && priority != ROUTINE);
     if (takes_untried && !list_is_empty(&q->untried))
         return list_item(q->untried.prev, struct slot, in_untried);
     return next_slot(q, priority, *ret_kind);
@@ -473,7 +475,7 @@ void slot_note_response(const struct slot *slot, bool is_refusal)
     struct slot_queue *q = slot->flow->queue;
     q->refusals = is_refusal ? q->refusals + 1 : 0;
     if (is_refusal)
-        q->takes_untried = q->refusals >= REFUSALS_MAX && !is_lesser_turn(q->turns.count);
+        q->takes_untried = q->refusals >= REFUSALS_MAX && !favours_low_priority(q->turns.count);
 }
 
 static bool has_rate_limit(const struct slot_queue *q)

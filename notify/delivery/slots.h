@@ -85,7 +85,7 @@ struct slot_turns {
 
 enum gate_kind {
     GATE_RATE_LIMIT, // the destination has refused a request, or declares a rate
-    GATE_OUTAGE,     // its requests fail, and the gate is that of its backlog (throttle.h)
+    GATE_FAILURE,    // its requests fail, and the gate is that of its backlog (throttle.h)
 };
 
 struct slot_gate { // embedded in its owner, which sets the first three members

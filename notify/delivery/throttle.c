@@ -8,7 +8,7 @@
 #include "notify/templates/notify_data.h"
 
 #define UNTRIED_PAUSE_MAX DUR_SECONDS(10)
-#define OUTAGE_PAUSE      DUR_SECONDS(5)
+#define FAILURE_PAUSE     DUR_SECONDS(5)
 #define RATE_PATIENCE     DUR_SECONDS(10) // for an accepted request, before a peer may take over
 #define LOG_DELAY_MAX     DUR_SECONDS(5)  // a peer's log entry that is older may come out of order
 
@@ -196,7 +196,7 @@ bool throttle_update(struct pipeline *p, uint64_t destination, enum gate_kind ki
     const struct egress *e = current_egress(p, destination, now);
     if (rate || pace_is_limited(&e->pace, now)) {
         struct throttle *t = throttle_find(p, destination) ?: throttle_new(p, destination, kind);
-        invariant(t->gate.kind == kind && !(rate && kind == GATE_OUTAGE));
+        invariant(t->gate.kind == kind && !(rate && kind == GATE_FAILURE));
         t->rate = t->rate ?: rate;
     }
     return now < e->pace.resumes_at;
@@ -251,13 +251,13 @@ void throttle_accepted(struct pipeline *p, uint64_t destination, mono_ns started
 void throttle_failed(struct pipeline *p, uint64_t backlog, uint64_t group)
 {
     struct egress *e = egress_of(p->opt.egress, backlog);
-    for (size_t i = 0; e->failed_count < OUTAGE_GROUPS; i++) {
+    for (size_t i = 0; e->failed_count < FAILURE_GROUPS; i++) {
         if (i == e->failed_count)
             e->failed[e->failed_count++] = group;
         if (e->failed[i] == group)
             return;
     }
-    if (!throttle_has_outage(p, backlog))
+    if (!throttle_is_failing(p, backlog))
         throttle_pause_backlog(p, backlog);
 }
 
@@ -265,10 +265,10 @@ void throttle_pause_backlog(struct pipeline *p, uint64_t backlog)
 {
     mono_ns now = env_mono(p->opt.env);
     egress_of(p->opt.egress, backlog)->pace =
-        (struct pace){.resumes_at = now + OUTAGE_PAUSE, .refused_at = now};
+        (struct pace){.resumes_at = now + FAILURE_PAUSE, .refused_at = now};
 }
 
-void throttle_end_outage(struct pipeline *p, uint64_t backlog)
+void throttle_end_failure(struct pipeline *p, uint64_t backlog)
 {
     struct egress *e = egress_find(p->opt.egress, backlog);
     if (!e)
@@ -279,7 +279,7 @@ void throttle_end_outage(struct pipeline *p, uint64_t backlog)
         throttle_free(t);
 }
 
-bool throttle_has_outage(const struct pipeline *p, uint64_t backlog)
+bool throttle_is_failing(const struct pipeline *p, uint64_t backlog)
 {
     const struct egress *e = egress_find(p->opt.egress, backlog);
     return e && pace_is_limited(&e->pace, env_mono(p->opt.env));

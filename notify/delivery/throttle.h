@@ -41,11 +41,11 @@ void throttle_charge_peer(struct pipeline *p, const struct integration *in,
                           struct notify_group *group, time_ns sent_at);
 void throttle_accepted(struct pipeline *p, uint64_t destination, mono_ns started_at);
 
-// An outage begins when a request fails after OUTAGE_GROUPS groups have, without a success in
+// An outage begins when a request fails after FAILURE_GROUPS groups have, without a success in
 // between.
 void throttle_failed(struct pipeline *p, uint64_t backlog, uint64_t group);
 void throttle_pause_backlog(struct pipeline *p, uint64_t backlog); // a probe has started
-void throttle_end_outage(struct pipeline *p, uint64_t backlog);
-bool throttle_has_outage(const struct pipeline *p, uint64_t backlog);
+void throttle_end_failure(struct pipeline *p, uint64_t backlog);
+bool throttle_is_failing(const struct pipeline *p, uint64_t backlog);
 
 void throttles_done(struct pipeline *p);

@@ -101,7 +101,7 @@ static mono_ns now_of(const struct notify_attempt *a)
 
 static bool may_index_lag(const struct notify_attempt *a)
 {
-    return a->message.unanswered_at && now_of(a) - a->message.unanswered_at < INDEX_LAG_MAX;
+    return a->message.no_response_at && now_of(a) - a->message.no_response_at < INDEX_LAG_MAX;
 }
 
 static void search_again(struct notify_attempt *a)
@@ -128,7 +128,7 @@ static void on_create_lost(struct notify_attempt *a)
 {
     struct conversation *c = a->state;
     c->lost_create = arena_str(a->mem, err_str(&a->err));
-    a->message.unanswered_at = now_of(a) ?: -1;
+    a->message.no_response_at = now_of(a) ?: -1;
     await_index(a);
 }
 

@@ -39,7 +39,7 @@ static const struct rule RULES[] = {
 static const char *const NEEDED[] = {"type", "text", "url", "image_url", "alt_text", "elements"};
 
 // What a value's position says about it.
-struct place {
+struct value_context {
     const struct rule *rule; // NULL: none, and a number or a boolean keeps its type
     bool has_markup;
 };
@@ -110,11 +110,11 @@ static str render_string(const struct texts *t, str text, const struct rule *rul
 
 // These functions return false if the value is empty. The caller then removes what they wrote.
 static bool put_value(const struct texts *t, struct json_writer *w, const struct yaml_node *v,
-                      struct place at);
+                      struct value_context at);
 
 // Writes an item, or with `key` a member, unless it is empty.
 static bool put_unless_empty(const struct texts *t, struct json_writer *w, const str *key,
-                             const struct yaml_node *v, struct place at)
+                             const struct yaml_node *v, struct value_context at)
 {
     const struct json_writer before = *w;
     size_t bytes = w->out->n;
@@ -128,7 +128,7 @@ static bool put_unless_empty(const struct texts *t, struct json_writer *w, const
 }
 
 static bool put_scalar(const struct texts *t, struct json_writer *w, const struct yaml_node *v,
-                       struct place at)
+                       struct value_context at)
 {
     bool flag;
     int64_t number;
@@ -147,11 +147,11 @@ static bool put_scalar(const struct texts *t, struct json_writer *w, const struc
     return str_eq(text, v->text) ? text.n > 0 : str_trim_unicode(text).n > 0;
 }
 
-static struct place place_of(str type, str key, struct place object)
+static struct value_context place_of(str type, str key, struct value_context object)
 {
     bool has_markup = str_eq(type, S("mrkdwn")) || str_eq(type, S("markdown"));
     bool is_text_object = str_eq(type, S("mrkdwn")) || str_eq(type, S("plain_text"));
-    struct place at = {.has_markup = has_markup && str_eq(key, S("text"))};
+    struct value_context at = {.has_markup = has_markup && str_eq(key, S("text"))};
     if (is_text_object && str_eq(key, S("text")))
         at.rule = object.rule;
     for (const struct rule *r = RULES; !at.rule && r < RULES + ARRAY_LEN(RULES); r++) {
@@ -177,7 +177,7 @@ static str type_of(const struct yaml_node *object)
 }
 
 static bool put_object(const struct texts *t, struct json_writer *w, const struct yaml_node *v,
-                       struct place at)
+                       struct value_context at)
 {
     str type = type_of(v);
     bool is_complete = true, has_text = false;
@@ -199,7 +199,7 @@ static bool put_object(const struct texts *t, struct json_writer *w, const struc
 
 // The recursion is bounded by YAML_DEPTH_MAX.
 static bool put_value(const struct texts *t, struct json_writer *w, const struct yaml_node *v,
-                      struct place at)
+                      struct value_context at)
 {
     bool has_items = false;
     switch (v->kind) {
@@ -229,7 +229,7 @@ const struct yaml_node *slack_repeated_blocks(const struct yaml_node *item)
 // Returns whether it has written a block with content.
 static bool put_block(const struct texts *t, struct json_writer *w, const struct yaml_node *block)
 {
-    return put_unless_empty(t, w, NULL, block, (struct place){0}) &&
+    return put_unless_empty(t, w, NULL, block, (struct value_context){0}) &&
            !str_eq(type_of(block), S("divider"));
 }
 

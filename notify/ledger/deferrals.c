@@ -5,7 +5,7 @@
 
 #define MEMO S("tocsin_deferred") // "<id>@<since> " for each recipient, oldest first
 // A peer whose clock is behind dates a logged resolution a little earlier than its writer.
-#define CLOCK_DOUBT DUR_SECONDS(1)
+#define CLOCK_MARGIN DUR_SECONDS(1)
 
 struct deferral {
     uint64_t id;
@@ -153,7 +153,7 @@ void deferrals_update(struct ledger_record *r, const struct plan *plan,
         if (!is_covered || notify_recipients_has(deferred, x.id))
             put_once(&out, &listed, x);
     }
-    time_ns since = CLAMP(closed_at + 1, plan->made_at - CLOCK_DOUBT, plan->made_at);
+    time_ns since = CLAMP(closed_at + 1, plan->made_at - CLOCK_MARGIN, plan->made_at);
     for (size_t i = 0; i < deferred.count && !plan->missed_since; i++)
         put_once(&out, &listed, (struct deferral){deferred.ids[i], since});
     ledger_memos_set(r, &(struct notify_memo){MEMO, buf_str(&out)}, out.n > 0);

@@ -3,7 +3,7 @@
 #include "base/core/invariant.h"
 #include "notify/ledger/episode_internal.h"
 
-#define SAME_POST_WITHIN DUR_SECONDS(1)
+#define SAME_EPISODE_WITHIN DUR_SECONDS(1)
 
 // ---- the legal combinations --------------------------------------------------------------------
 
@@ -75,8 +75,8 @@ static void owe_firing(struct ledger_episode *e, const struct notify_alert *a, t
     // If the new episode has the startsAt of the previous one, only e->at distinguishes them. A
     // peer may have received the same post a little earlier, so e->at is set back a little. The
     // notification of that peer then still counts for this episode.
-    dur_ns doubt = e->origin == ORIGIN_SAME_START ? SAME_POST_WITHIN : 0;
-    time_ns began_at = e->origin == ORIGIN_RELISTED ? e->at : sub_saturated(a->changed_at, doubt);
+    dur_ns margin = e->origin == ORIGIN_SAME_START ? SAME_EPISODE_WITHIN : 0;
+    time_ns began_at = e->origin == ORIGIN_RELISTED ? e->at : sub_saturated(a->changed_at, margin);
     e->at = MIN(MAX(began_at, e->at + 1), now);
 }
 
@@ -104,7 +104,7 @@ static void observe_firing(struct ledger_episode *e, const struct notify_alert *
         owe_firing(e, a, now);
         return;
     case EPISODE_RESOLVING:
-    case EPISODE_SUPPRESSED:
+    case EPISODE_RESOLVED_UNREPORTED:
     case EPISODE_CLOSED:
         if (episode_outdates_firing(e, a)) // E2
             return;
@@ -133,16 +133,16 @@ static enum episode_state state_after_resolution(const struct ledger_episode *e,
     if (!policy->send_resolved) // E10
         return EPISODE_CLOSED;
     if (sub_saturated(now, a->changed_at) > policy->resolved_owed_max) // E11
-        return EPISODE_SUPPRESSED;
+        return EPISODE_RESOLVED_UNREPORTED;
     if (a->evidence == EVIDENCE_LOCAL) // E11
         return EPISODE_OPEN;
     if (a->mute == MUTE_NONE || policy->send_resolved_when_muted) // E12
         return EPISODE_RESOLVING;
     // These may wait for other alerts (plan.c), and would otherwise have left before the silence.
-    bool may_have_waited = a->only_for || policy->has_wait;
+    bool may_have_waited = a->only_for || policy->is_escalation_or_fallback;
     bool is_postponed =
         e->state == EPISODE_RESOLVING && (a->mute != MUTE_SILENCED || may_have_waited);
-    return is_postponed ? EPISODE_RESOLVING : EPISODE_SUPPRESSED; // E12, E11
+    return is_postponed ? EPISODE_RESOLVING : EPISODE_RESOLVED_UNREPORTED; // E12, E11
 }
 
 void episode_resolve_owed(struct ledger_episode *e)
@@ -171,7 +171,7 @@ static void observe_resolved(struct ledger_episode *e, const struct notify_alert
     case EPISODE_SENT:
     case EPISODE_OPEN:
     case EPISODE_RESOLVING:
-    case EPISODE_SUPPRESSED:
+    case EPISODE_RESOLVED_UNREPORTED:
         if (a->evidence == EVIDENCE_UNCONFIRMED ||
             (e->state == EPISODE_SENT && episode_outdates_resolution(e, a))) // E8
             return;
@@ -298,7 +298,7 @@ static void firing_delivered(struct ledger_episode *e, const struct notify_alert
         return;
     case EPISODE_SENT:
     case EPISODE_RESOLVING:
-    case EPISODE_SUPPRESSED:
+    case EPISODE_RESOLVED_UNREPORTED:
         e->at = MAX(e->at, planned_at);
         return;
     }
@@ -470,7 +470,7 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
     // seen the alert fire again.
     bool has_resolved = e->state == EPISODE_OWED_RESOLVED
                             ? logged.starts_at <= e->starts_at &&
-                                  logged.at < DUR_SECONDS(e->seen_s + 1) + SAME_POST_WITHIN
+                                  logged.at < DUR_SECONDS(e->seen_s + 1) + SAME_EPISODE_WITHIN
                             : e->state == EPISODE_UNSENT && !episode_is_later(&logged, e);
     if (is_sent && !episode_owes_firing(e) && e->state != EPISODE_SENT)
         e->origin = origin_after(e, logged.starts_at);
@@ -480,7 +480,7 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
         e->starts_at = logged.starts_at;
     e->is_unlisted = logged.is_unlisted && (e->is_unlisted || !episode_is_shown(e));
     e->owed_since = 0;
-    e->was_held &= logged.state == EPISODE_OPEN || logged.state == EPISODE_SUPPRESSED;
+    e->was_held &= logged.state == EPISODE_OPEN || logged.state == EPISODE_RESOLVED_UNREPORTED;
     set_state(e, is_sent && has_resolved ? EPISODE_RESOLVING : logged.state); // E19
     set_caveat(e, CAVEAT_CUT, logged.caveat == CAVEAT_CUT);
     e->at = logged.at;
@@ -488,7 +488,7 @@ void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
 }
 
 // E24
-void episode_outlast(struct ledger_episode *e, const struct ledger_episode *closed)
+void episode_date_after(struct ledger_episode *e, const struct ledger_episode *closed)
 {
     e->at = MAX(e->at, closed->at + 1);
 }
@@ -496,7 +496,7 @@ void episode_outlast(struct ledger_episode *e, const struct ledger_episode *clos
 // E24. The destination may show either state, so the next flush sends the true one.
 void episode_cross(struct ledger_episode *e, const struct ledger_episode *closed)
 {
-    episode_outlast(e, closed);
+    episode_date_after(e, closed);
     if (closed->starts_at >= e->starts_at)
         set_state(e, EPISODE_RESOLVING);
 }
@@ -505,11 +505,11 @@ void episode_cross(struct ledger_episode *e, const struct ledger_episode *closed
 void episode_owe_cut_resolution(struct ledger_episode *e, const struct ledger_episode *closed)
 {
     set_state(e, EPISODE_RESOLVING);
-    episode_outlast(e, closed);
+    episode_date_after(e, closed);
 }
 
 // E26
-void episode_doubt(struct ledger_episode *e)
+void episode_mark_open(struct ledger_episode *e)
 {
     set_state(e, EPISODE_OPEN);
 }
@@ -517,28 +517,28 @@ void episode_doubt(struct ledger_episode *e)
 // ---- debts and fallbacks -----------------------------------------------------------------------
 
 // E22
-bool episode_adopt(struct ledger_episode *e, struct ledger_episode debt, time_ns sent_at)
+bool episode_adopt(struct ledger_episode *e, struct ledger_episode owed_page, time_ns sent_at)
 {
     if (episode_owes_firing(e)) {
-        e->is_shared |= e->starts_at <= debt.starts_at;
-        if (debt.stage == STAGE_FALLEN_BACK && e->starts_at == debt.starts_at &&
-            e->at < add_saturated(debt.at, SAME_POST_WITHIN))
+        e->is_shared |= e->starts_at <= owed_page.starts_at;
+        if (owed_page.stage == STAGE_FALLEN_BACK && e->starts_at == owed_page.starts_at &&
+            e->at < add_saturated(owed_page.at, SAME_EPISODE_WITHIN))
             episode_fall_back(e);
-        if (debt.owed_since && (sent_at < debt.at || e->starts_at == debt.starts_at))
-            e->owed_since = MIN(e->owed_since ?: MONO_NEVER, debt.owed_since);
+        if (owed_page.owed_since && (sent_at < owed_page.at || e->starts_at == owed_page.starts_at))
+            e->owed_since = MIN(e->owed_since ?: MONO_NEVER, owed_page.owed_since);
         return false;
     }
     // A flush before the debt arrived may have seen the resolution, which shows no delivery. A debt
     // from after that resolution may be from a post that a paused peer read late; startsAt decides.
     struct ledger_episode known = *e;
-    if ((e->state == EPISODE_RESOLVING || e->state == EPISODE_SUPPRESSED) && sent_at < debt.at &&
-        debt.at <= e->at)
-        episode_doubt(&known);
+    if ((e->state == EPISODE_RESOLVING || e->state == EPISODE_RESOLVED_UNREPORTED) &&
+        sent_at < owed_page.at && owed_page.at <= e->at)
+        episode_mark_open(&known);
     if (!episode_is_unsent(e))
-        episode_merge(&debt, known);
-    if (!episode_is_debt(&debt))
+        episode_merge(&owed_page, known);
+    if (!episode_is_owed_page(&owed_page))
         return false;
-    *e = debt;
+    *e = owed_page;
     e->is_shared = true;
     return true;
 }
@@ -587,7 +587,7 @@ void episode_inherit(struct ledger_episode *e, const struct ledger_episode *from
         *e = *from;
         e->origin = ORIGIN_FIRST;
         if (e->state == EPISODE_SENT)
-            episode_doubt(e);
+            episode_mark_open(e);
     } else if (was_listed && episode_is_shown(e)) {
         e->is_unlisted = false;
         set_caveat(e, CAVEAT_MAY_BE_OPEN, true);
@@ -603,7 +603,7 @@ void episode_retire(struct ledger_episode *e)
 // E30
 void episode_suppress(struct ledger_episode *e)
 {
-    set_state(e, EPISODE_SUPPRESSED);
+    set_state(e, EPISODE_RESOLVED_UNREPORTED);
 }
 
 // E31

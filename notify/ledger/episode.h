@@ -68,16 +68,17 @@
 #pragma once
 #include "notify/notify.h"
 
-enum episode_state {       // the numbers are stored and gossiped
-    EPISODE_NONE,          // the ledger has no entry for the alert
-    EPISODE_OWED,          // "firing" is owed
-    EPISODE_OWED_RESOLVED, // "firing" is owed, and "resolved" after it
-    EPISODE_SENT,          // the destination shows the alert as firing
-    EPISODE_OPEN,          // the destination may show it; the latest notification left it out
-    EPISODE_RESOLVING,     // "resolved" is owed
-    EPISODE_SUPPRESSED,    // resolved while muted; the destination may still show it as firing
-    EPISODE_CLOSED,        // resolved, and the destination needs nothing more
-    EPISODE_UNSENT,        // resolved, and the destination never received it
+enum episode_state {             // the numbers are stored and gossiped
+    EPISODE_NONE,                // the ledger has no entry for the alert
+    EPISODE_OWED,                // "firing" is owed
+    EPISODE_OWED_RESOLVED,       // "firing" is owed, and "resolved" after it
+    EPISODE_SENT,                // the destination shows the alert as firing
+    EPISODE_OPEN,                // the destination may show it; the latest notification left it out
+    EPISODE_RESOLVING,           // "resolved" is owed
+    EPISODE_RESOLVED_UNREPORTED, // resolved while muted; the destination may still show it as
+                                 // firing
+    EPISODE_CLOSED,              // resolved, and the destination needs nothing more
+    EPISODE_UNSENT,              // resolved, and the destination never received it
 };
 
 // How an episode differs from the previous one. The numbers are stored.
@@ -136,7 +137,7 @@ static inline uint32_t ledger_seconds(time_ns t)
 
 struct episode_policy {
     bool send_resolved, send_resolved_when_muted;
-    bool has_wait; // the group is an escalation's or a fallback's
+    bool is_escalation_or_fallback; // the group is an escalation's or a fallback's
     // A resent resolution is listed again, as upstream does. A receiver that names an incident by
     // the listed alerts would otherwise open a new one, and never close the first. Alerts that
     // resolved before this time belong to an earlier incident. TIME_MAX: none is listed.
@@ -193,13 +194,13 @@ static inline bool episode_is_open(const struct ledger_episode *e)
 // Returns whether the destination may show the alert as firing, now or later.
 static inline bool episode_is_shown(const struct ledger_episode *e)
 {
-    return episode_is_open(e) || e->state == EPISODE_SUPPRESSED;
+    return episode_is_open(e) || e->state == EPISODE_RESOLVED_UNREPORTED;
 }
 
 // The invariant: the caveat and the stage belong to the state.
 bool episode_is_legal(const struct ledger_episode *e);
 // Like episode_owes_firing, but false for an episode that was delivered and is only listed again.
-bool episode_is_debt(const struct ledger_episode *e);
+bool episode_is_owed_page(const struct ledger_episode *e);
 // Returns the flush at which a page became due that is not accepted yet, or 0. A page is a "firing"
 // or a reminder. The time is only kept if the receiver has a fallback.
 mono_ns episode_owed_since(const struct ledger_episode *e);
@@ -209,9 +210,10 @@ bool episode_owes_expiry(const struct ledger_episode *e);
 bool episode_is_sent(const struct ledger_episode *e, const struct notify_alert *a);
 // Returns whether `other`, from a record under another group key, shows that the destination has
 // accepted the "firing" that `debt` owes.
-bool episode_has_paid(const struct ledger_episode *other, const struct ledger_episode *debt);
-// Returns whether such an episode makes the "firing" of `owed` needless. Unlike episode_has_paid,
-// it accepts another sender's startsAt while the alert fires.
+bool episode_has_delivered(const struct ledger_episode *other,
+                           const struct ledger_episode *owed_page);
+// Returns whether such an episode makes the "firing" of `owed` needless. Unlike
+// episode_has_delivered, it accepts another sender's startsAt while the alert fires.
 bool episode_cancels(const struct ledger_episode *other, const struct ledger_episode *owed);
 
 // Returns how the next notification lists an alert that has just been observed. A muted alert is
@@ -266,14 +268,14 @@ struct ledger_episode episode_as_logged(struct ledger_episode e);
 // Merges the state `logged` from a notification log entry.
 void episode_merge(struct ledger_episode *e, struct ledger_episode logged);
 // These replace episode_merge where a peer's "resolved" may not have closed the episode.
-void episode_outlast(struct ledger_episode *e, const struct ledger_episode *closed);
+void episode_date_after(struct ledger_episode *e, const struct ledger_episode *closed);
 void episode_cross(struct ledger_episode *e, const struct ledger_episode *closed);
 void episode_owe_cut_resolution(struct ledger_episode *e, const struct ledger_episode *closed);
-void episode_doubt(struct ledger_episode *e); // the destination may or may not show the alert
+void episode_mark_open(struct ledger_episode *e); // the destination may or may not show the alert
 
 // Takes over a peer's debt, unless `e` shows that it is paid. Returns whether it is new here.
 // `sent_at` is the time of the last notification to that destination.
-bool episode_adopt(struct ledger_episode *e, struct ledger_episode debt, time_ns sent_at);
+bool episode_adopt(struct ledger_episode *e, struct ledger_episode owed_page, time_ns sent_at);
 void episode_mark_shared(struct ledger_episode *e);
 // Sets episode_owed_since, and returns whether that has changed it.
 bool episode_date_page(struct ledger_episode *e, mono_ns owed_since);

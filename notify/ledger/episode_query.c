@@ -2,7 +2,7 @@
 // Reads and compares episodes. Nothing here changes one.
 #include "notify/ledger/episode_internal.h"
 
-bool episode_is_debt(const struct ledger_episode *e)
+bool episode_is_owed_page(const struct ledger_episode *e)
 {
     return episode_owes_firing(e) && e->origin != ORIGIN_RELISTED;
 }
@@ -19,7 +19,7 @@ bool episode_owes_expiry(const struct ledger_episode *e)
 
 bool episode_is_sent(const struct ledger_episode *e, const struct notify_alert *a)
 {
-    bool was_acknowledged = a->former_started_by && e->starts_at <= a->former_started_by;
+    bool was_acknowledged = a->former_last_starts_at && e->starts_at <= a->former_last_starts_at;
     bool is_later_episode = (was_acknowledged || e->was_held) && e->starts_at != TIME_UNSET &&
                             a->starts_at.t > e->starts_at;
     return e->state == EPISODE_SENT && !is_later_episode;
@@ -118,11 +118,13 @@ enum notify_role episode_role(const struct ledger_episode *e, const struct notif
 
 // A peer may get the alert only after another has notified it. That earlier notification counts for
 // as long as the destination shows the alert as firing.
-bool episode_has_paid(const struct ledger_episode *other, const struct ledger_episode *debt)
+bool episode_has_delivered(const struct ledger_episode *other,
+                           const struct ledger_episode *owed_page)
 {
-    bool was_sent = episode_is_delivered(other) ||
-                    (other->state == EPISODE_CLOSED && !other->is_unlisted && other->at > debt->at);
-    return was_sent && other->starts_at == debt->starts_at;
+    bool was_sent =
+        episode_is_delivered(other) ||
+        (other->state == EPISODE_CLOSED && !other->is_unlisted && other->at > owed_page->at);
+    return was_sent && other->starts_at == owed_page->starts_at;
 }
 
 // Returns whether `logged` is about the episode `e` or a later one. Either `at` or `starts_at` may
@@ -137,7 +139,7 @@ static bool is_same_or_later(const struct ledger_episode *logged, const struct l
 bool episode_cancels(const struct ledger_episode *other, const struct ledger_episode *owed)
 {
     if (owed->state != EPISODE_OWED || other->state != EPISODE_SENT)
-        return episode_has_paid(other, owed) && owed->origin < ORIGIN_SAME_START;
+        return episode_has_delivered(other, owed) && owed->origin < ORIGIN_SAME_START;
     bool follows_another = owed->origin == ORIGIN_NEW_START || owed->origin == ORIGIN_SAME_START;
     return !follows_another || is_same_or_later(other, owed);
 }
@@ -164,14 +166,14 @@ bool episode_replaces(const struct ledger_episode *logged, const struct ledger_e
     case EPISODE_OPEN:
         return is_sent ? episode_is_later(logged, e) : is_same_or_later(logged, e);
     case EPISODE_RESOLVING:
-    case EPISODE_SUPPRESSED:
+    case EPISODE_RESOLVED_UNREPORTED:
         if (logged->state == EPISODE_CLOSED)
             return logged->at >= e->at || logged->starts_at >= e->starts_at;
         if (logged->state == EPISODE_RESOLVING) // a peer has sent a later episode's "firing" late
             return logged->at > e->at && logged->starts_at > e->starts_at;
         return is_sent && episode_is_later(logged, e);
     case EPISODE_CLOSED:
-        if (is_open || logged->state == EPISODE_SUPPRESSED)
+        if (is_open || logged->state == EPISODE_RESOLVED_UNREPORTED)
             return logged->starts_at > e->starts_at;
         return episode_is_later(logged, e);
     }

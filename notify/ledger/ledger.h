@@ -78,7 +78,7 @@ struct ledger_record {
     uint32_t pauses_caused;  // of the destination, since it accepted a notification of this group
     bool is_refused;         // by a rate limit, since then
     uint8_t failure_count;   // of any kind, since then; it stops at UINT8_MAX
-    mono_ns unanswered_at;   // notify_message.unanswered_at
+    mono_ns no_response_at;  // notify_message.no_response_at
     struct ledger_rejections rejections;
     char texts[]; // holds the strings of `key`
 };

@@ -164,7 +164,7 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
     // If the "firing" may have arrived last, the episode is open. Its time is moved past the
     // "resolved", so that later entries that repeat the "resolved" do not close it either.
     if (is_reopened)
-        episode_outlast(&logged, e);
+        episode_date_after(&logged, e);
     else if (have_crossed(m, e, &logged))
         episode_cross(&logged, e);
     struct ledger_episode shown = *e;
@@ -231,7 +231,7 @@ static void doubt_unmentioned(struct merge *m)
         struct ledger_episode *e = &r->episodes[i];
         if (m->is_mentioned[i] || e->state != EPISODE_SENT || e->at > m->sent_at)
             continue;
-        episode_doubt(e);
+        episode_mark_open(e);
         r->is_log_stale |= r->is_last_own && m->has_episodes; // no other entry has it now
     }
 }
@@ -268,7 +268,7 @@ static void merge_entry(struct ledger_record *r, struct incoming *in)
                                            sub_saturated(last.flush_phase, clock_ahead)};
     r->is_firing = in->entry->firing_count > 0;
     r->is_last_own = false;
-    r->unanswered_at = 0;
+    r->no_response_at = 0;
     r->rejections = (struct ledger_rejections){0};
 }
 

@@ -338,7 +338,7 @@ bool ledger_record_load(struct ledger *l, str bytes, struct err *err)
     r->log_version = stored.log_version;
     r->number = stored.number;
     bool may_have_paged = ledger_any_episode(r, episode_may_be_open);
-    r->unanswered_at = may_have_paged ? MONO_NEVER : 0; // the next attempt dates it
+    r->no_response_at = may_have_paged ? MONO_NEVER : 0; // the next attempt dates it
     replace_memos(r, stored.memos);
     l->number = MAX(l->number, r->number);
     return true;

@@ -145,7 +145,7 @@ static const struct notify_alert *as_seen_by(const struct plan_input *in,
                                              struct notify_alert *copy)
 {
     bool has_ended_hold = a->has_expired && episode_owes_expiry(e);
-    if (!has_ended_hold && (!in->group->has_wait || episode_is_sent(e, a)))
+    if (!has_ended_hold && (!in->group->is_escalation_or_fallback || episode_is_sent(e, a)))
         return a;
     *copy = *a;
     if (has_ended_hold)
@@ -162,8 +162,8 @@ static const struct notify_alert *as_seen_by(const struct plan_input *in,
 // then notify an acknowledged alert as new, and would not notify the resolution of a muted one.
 static bool needs_renewed_entry(const struct plan_input *in, const struct plan *plan)
 {
-    bool is_withheld =
-        plan->acknowledged_count > 0 || plan->counts[ROLE_MUTED] > 0 || in->group->has_wait;
+    bool is_withheld = plan->acknowledged_count > 0 || plan->counts[ROLE_MUTED] > 0 ||
+                       in->group->is_escalation_or_fallback;
     return plan->reason == NOTIFY_NONE && is_withheld && plan_is_repeat_due(in) &&
            sub_saturated(plan->made_at, in->record->logged_at) > in->group->repeat_interval / 2 &&
            ledger_has_open_episode(in->record);
@@ -172,7 +172,7 @@ static bool needs_renewed_entry(const struct plan_input *in, const struct plan *
 // An escalation or a fallback does not list the alerts that resolved during their wait.
 static bool is_left_out(const struct plan_input *in, enum notify_role role)
 {
-    return role == ROLE_RESOLVED ? in->omits_backlog || in->group->has_wait
+    return role == ROLE_RESOLVED ? in->omits_backlog || in->group->is_escalation_or_fallback
                                  : in->omits_backlog && role == ROLE_LATE_FIRING;
 }
 
@@ -220,7 +220,7 @@ static void count_alert(const struct plan_input *in, const struct notify_alert *
 {
     plan->counts[a->role]++;
     found->sent_count += e->state == EPISODE_SENT;
-    if (in->group->has_wait && a->mute == MUTE_NONE)
+    if (in->group->is_escalation_or_fallback && a->mute == MUTE_NONE)
         found->has_unlisted_firing |=
             (a->awaits_page && !a->is_acknowledged) || is_withheld_from_incident(a, e);
     plan->acknowledged_count += a->is_acknowledged;
@@ -251,7 +251,7 @@ static struct episode_policy policy_of(const struct plan_input *in)
     return (struct episode_policy){
         .send_resolved = in->integration->send_resolved,
         .send_resolved_when_muted = in->integration->send_resolved_when_muted,
-        .has_wait = in->group->has_wait,
+        .is_escalation_or_fallback = in->group->is_escalation_or_fallback,
         .lists_resent_since =
             integration_shape(in->integration).takes_parts ? open_since(in->record) : TIME_MAX,
         .backlog_sent_at = plan_backlog_sent_at(in->record, in->integration),
@@ -264,11 +264,12 @@ static struct episode_policy policy_of(const struct plan_input *in)
 }
 
 // A muted route must not cancel or close what its active twin notifies.
-static bool is_left_to_twin(const struct notify_group *group, struct notify_alerts *alerts)
+static bool is_left_to_same_key_route(const struct notify_group *group,
+                                      struct notify_alerts *alerts)
 {
     const uint32_t *muted = alerts->muted_by;
     if (muted[SUPPRESSED_ACTIVE_INTERVAL] + muted[SUPPRESSED_MUTE_INTERVAL] == 0 ||
-        !group->has_active_twin(group))
+        !group->has_active_same_key_route(group))
         return false;
     for (size_t i = 0; i < alerts->total; i++)
         alerts->items[i].role = ROLE_MUTED;
@@ -281,7 +282,7 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
     const struct episode_policy policy = policy_of(in);
     struct plan plan = {.made_at = env_now(r->ledger->opt.env), .follows = r->last.version};
     plan.sent_at = plan.made_at;
-    if (is_left_to_twin(in->group, alerts))
+    if (is_left_to_same_key_route(in->group, alerts))
         return plan;
     struct ledger_edit edit = {.record = r};
     size_t given_up = 0;
@@ -305,7 +306,8 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
             date_page(in, a, e);
         if (e->state != before.state || episode_awaits_flush(&before)) {
             plan.has_changed = true;
-            r->is_log_stale |= e->state == EPISODE_CLOSED || e->state == EPISODE_SUPPRESSED;
+            r->is_log_stale |=
+                e->state == EPISODE_CLOSED || e->state == EPISODE_RESOLVED_UNREPORTED;
         }
     }
     ledger_edit_end(&edit);
@@ -473,7 +475,7 @@ void plan_delivered(const struct plan_input *in, const struct plan *plan,
     r->is_firing = plan->is_firing;
     r->last.flush_phase = in->group->flush_phase;
     r->is_last_own = true;
-    r->unanswered_at = 0;
+    r->no_response_at = 0;
 }
 
 void plan_note_no_response(const struct plan_input *in, const struct plan *plan,

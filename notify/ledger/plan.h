@@ -46,8 +46,8 @@ time_ns plan_backlog_sent_at(const struct ledger_record *r, const struct integra
 // their number. alerts->count also includes those in ROLE_UNWANTED, which follow them.
 size_t plan_arrange(struct notify_alerts *alerts);
 
-enum plan_rest { // what becomes of the changes that a notification has no room for
-    PLAN_SETTLE, // they count as notified
+enum plan_rest {            // what becomes of the changes that a notification has no room for
+    PLAN_COUNT_AS_NOTIFIED, // they count as notified
     // They count as notified, except the resolutions of alerts that were listed as firing.
     PLAN_DEFER_RESOLVED,
     PLAN_DEFER,     // they stay owed

@@ -24,10 +24,11 @@ static const struct {
     const char *key;
     enum channel_capability capability;
 } CHANNELS[] = {
-    {'s', "sil", CHANNEL_ANY_PEER}, {'n', "nfl", CHANNEL_ANY_PEER}, {'a', "alr", CHANNEL_ALERTS},
-    {'k', "ack", CHANNEL_ACKS},     {'h', "his", CHANNEL_HISTORY},  {'c', "clm", CHANNEL_CLAIMS},
-    {'d', "dbt", CHANNEL_DEBTS},    {'w', "wts", CHANNEL_WAITS},    {'o', "rts", CHANNEL_DEBTS},
-    {'q', "qry", CHANNEL_CLAIMS},
+    {'s', "sil", CHANNEL_ANY_PEER},   {'n', "nfl", CHANNEL_ANY_PEER},
+    {'a', "alr", CHANNEL_ALERTS},     {'k', "ack", CHANNEL_ACKS},
+    {'h', "his", CHANNEL_HISTORY},    {'c', "clm", CHANNEL_CLAIMS},
+    {'d', "dbt", CHANNEL_OWED_PAGES}, {'w', "wts", CHANNEL_WAITS},
+    {'o', "rts", CHANNEL_OWED_PAGES}, {'q', "qry", CHANNEL_CLAIMS},
 };
 
 // The seed `debts` has hashes of this configuration, without which the server takes no replica.

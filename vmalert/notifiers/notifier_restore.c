@@ -24,13 +24,13 @@ struct notifier_restore {
     mono_ns next_warning_at;
 };
 
-struct place {
+struct cursor {
     size_t group, rule, alert, candidate;
 };
 
 // A rule whose alerts are unknown: it has not been evaluated, or another shard member has it.
 struct unknown_rule {
-    struct place at;
+    struct cursor at;
     struct unknown_rule *namesake;
 };
 
@@ -52,7 +52,7 @@ struct reader {
 
     struct listing listing;
     struct map unknown_rules; // by name; allocated in the listing
-    struct place at;
+    struct cursor at;
     size_t fired_count;
 };
 
@@ -171,10 +171,10 @@ static void compare_candidate(struct reader *r, const struct group *g, const str
 
 static void compare_next(struct reader *r)
 {
-    struct place *at = &r->at;
+    struct cursor *at = &r->at;
     struct group *g = r->all->groups[at->group];
     if (at->rule >= g->conf->rule_count || rule_identity_tenant(g->conf) != r->tenant) {
-        *at = (struct place){.group = at->group + 1};
+        *at = (struct cursor){.group = at->group + 1};
         return;
     }
     const struct rule_conf *conf = &g->conf->rules[at->rule];
@@ -192,13 +192,13 @@ static void compare_next(struct reader *r)
     if (r->state == READER_CLAIMING && !conf->is_recording &&
         (!rule || rule->complete_at == TIME_UNSET))
         note_unknown_rule(r, conf->name);
-    *at = (struct place){.group = at->group, .rule = at->rule + 1};
+    *at = (struct cursor){.group = at->group, .rule = at->rule + 1};
 }
 
 static void begin_pass(struct reader *r, enum reader_state state)
 {
     r->state = state;
-    r->at = (struct place){0};
+    r->at = (struct cursor){0};
     env_timer_after(r->all->env, &r->timer, 0);
 }
 

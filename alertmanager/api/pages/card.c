@@ -161,8 +161,9 @@ static void look_up_group(struct card_route *r, struct am *am, struct labels *gr
         return;
     labels_unref(r->current);
     r->current = labels_ref(group);
-    r->live =
-        route_has_wait(r->route) ? dispatcher_find(am->runtime->dispatcher, r->route, group) : NULL;
+    r->live = route_is_escalation_or_fallback(r->route)
+                  ? dispatcher_find(am->runtime->dispatcher, r->route, group)
+                  : NULL;
     name_group(r, group);
     for (size_t i = 0; i < r->route->receiver->integration_count; i++) {
         struct pages_notification last = pages_last_notification(am, r->route, group, i);

@@ -298,7 +298,7 @@ struct pages_notification pages_last_notification(struct am *am, const struct ro
 time_ns pages_due_at(const struct group *live, const struct labels *labels, time_ns now)
 {
     const struct route *route = live ? group_route(live) : NULL;
-    if (!route || !route_has_wait(route))
+    if (!route || !route_is_escalation_or_fallback(route))
         return 0;
     time_ns due_at = group_due_at(live, labels);
     return due_at > now ? due_at : 0;

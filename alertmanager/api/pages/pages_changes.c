@@ -52,8 +52,8 @@ static uint64_t revision_now(const struct pages *p)
     uint64_t hash = hash_mix(p->digest.figures.details, log->written + log->store.merged);
     hash = hash_mix(hash, p->digest.figures.acks.digest);
     hash = hash_mix(hash, (uint64_t)am->reload.succeeded_at + (am->reload.state == AM_RELOAD_OK));
-    map_each (const struct outage, outage, &am->delivery.outages.items)
-        hash = hash_mix(hash, outage->waiting.count);
+    map_each (const struct receiver_failure, failure, &am->delivery.failures.items)
+        hash = hash_mix(hash, failure->waiting.count);
     return hash_mix(hash, hash_peers(am)) >> 12;
 }
 

@@ -14,17 +14,17 @@ static bool has_room(const struct json_writer *w, size_t bytes_max)
     return w->out->n + ITEM_ROOM_BYTES <= bytes_max;
 }
 
-static void put_integrations(struct json_writer *w, const struct outages *outages)
+static void put_integrations(struct json_writer *w, const struct receiver_failures *failures)
 {
     json_member_array(w, "integrations");
-    map_each (const struct outage, outage, &outages->items) {
-        if (outage->waiting.count == 0 || !has_room(w, PEER_RESPONSE_BYTES_MAX / 2))
+    map_each (const struct receiver_failure, failure, &failures->items) {
+        if (failure->waiting.count == 0 || !has_room(w, PEER_RESPONSE_BYTES_MAX / 2))
             continue;
         json_object_begin(w);
-        json_member_str(w, "receiver", str_slice(str_c(outage->receiver), 0, NAME_BYTES_MAX));
-        json_member_str(w, "integration", str_c(outage->integration));
-        pages_put_time(w, "since", outage->since);
-        json_member_str(w, "error", str_slice(str_c(outage->error), 0, DECISION_ERROR_BYTES_MAX));
+        json_member_str(w, "receiver", str_slice(str_c(failure->receiver), 0, NAME_BYTES_MAX));
+        json_member_str(w, "integration", str_c(failure->integration));
+        pages_put_time(w, "since", failure->since);
+        json_member_str(w, "error", str_slice(str_c(failure->error), 0, DECISION_ERROR_BYTES_MAX));
         json_object_end(w);
     }
     json_array_end(w);
@@ -70,9 +70,9 @@ static bool put_groups(struct json_writer *w, const struct decisions *decisions)
 void pages_put_failures(struct json_writer *w, const struct am_delivery *delivery)
 {
     json_object_begin(w);
-    put_integrations(w, &delivery->outages);
+    put_integrations(w, &delivery->failures);
     json_member_array(w, "groups");
-    bool is_complete = delivery->outages.items.count == 0 || put_groups(w, &delivery->decisions);
+    bool is_complete = delivery->failures.items.count == 0 || put_groups(w, &delivery->decisions);
     json_array_end(w);
     pages_put_flag(w, "lacksGroups", !is_complete);
     json_object_end(w);

@@ -77,7 +77,7 @@ void pages_get_why(struct web_request *r, UNUSED str id)
     json_member_str(&w, "receiver", receiver->name);
     pages_put_time(&w, "repeatInterval", g.route->repeat_interval);
     pages_put_flag(&w, "isEscalation", g.route->is_escalation);
-    if (route_has_wait(g.route))
+    if (route_is_escalation_or_fallback(g.route))
         put_wait(&w, r->am, &g);
     pages_put_flag(&w, "mayTest", r->am->opt.web_enable_receiver_tests);
     if (g.live)

@@ -6,7 +6,8 @@ enum setting { GROUP_BY, GROUP_WAIT, GROUP_INTERVAL, REPEAT_INTERVAL, SETTING_CO
 
 static str value_of(const struct route *r, enum setting setting, struct arena *mem)
 {
-    const dur_ns durations[] = {[GROUP_WAIT] = route_has_wait(r) ? r->wait : r->group_wait,
+    const dur_ns durations[] = {[GROUP_WAIT] =
+                                    route_is_escalation_or_fallback(r) ? r->wait : r->group_wait,
                                 [GROUP_INTERVAL] = r->group_interval,
                                 [REPEAT_INTERVAL] = r->repeat_interval};
     struct buf text = {.mem = mem};

@@ -10,7 +10,7 @@
 #define MARGIN_SHARE 4
 #define GROWTH_FREE  32 // bytes by which changed timestamps may lengthen a record
 
-struct place { // the result of looking up an item's key in a map
+struct lookup { // the result of looking up an item's key in a map
     uint64_t hash;
     void *old; // NULL: the key is new
 };
@@ -20,13 +20,13 @@ static struct store_record record_of(const struct store *s, const void *item)
     return s->opt.ops->record(item);
 }
 
-static struct place place_of(const struct store *s, const struct map *in, const void *item)
+static struct lookup place_of(const struct store *s, const struct map *in, const void *item)
 {
     uint64_t hash = s->opt.ops->hash(s->opt.owner, item);
-    return (struct place){hash, map_find(in, hash, s->opt.ops->has_same_key, item)};
+    return (struct lookup){hash, map_find(in, hash, s->opt.ops->has_same_key, item)};
 }
 
-static void map_put(struct map *in, struct place at, void *item)
+static void map_put(struct map *in, struct lookup at, void *item)
 {
     if (at.old)
         map_replace_item(in, at.hash, at.old, item);
@@ -34,18 +34,18 @@ static void map_put(struct map *in, struct place at, void *item)
         map_insert(in, at.hash, item);
 }
 
-static bool is_newer(const struct store *s, const void *item, struct place than)
+static bool is_newer(const struct store *s, const void *item, struct lookup than)
 {
     return !than.old || record_of(s, than.old).version < record_of(s, item).version;
 }
 
-static bool is_declined(const struct store *s, const void *item, struct place at,
+static bool is_declined(const struct store *s, const void *item, struct lookup at,
                         enum store_source from)
 {
     return !at.old && s->opt.ops->declines && s->opt.ops->declines(s->opt.owner, item, from);
 }
 
-static void *put(struct store *s, struct place at, void *item, enum store_source from)
+static void *put(struct store *s, struct lookup at, void *item, enum store_source from)
 {
     s->stats->record_bytes += record_of(s, item).bytes.n;
     tally_subtract(s->stats->record_bytes, at.old ? record_of(s, at.old).bytes.n : 0);
@@ -103,7 +103,7 @@ static bool load(void *owner, struct journal_loading *l, str record, struct err 
     void *item = s->opt.ops->decode(s->opt.owner, record, err);
     if (!item)
         return false;
-    struct place at = place_of(s, &s->items, item);
+    struct lookup at = place_of(s, &s->items, item);
     if ((l->from == FROM_SNAPSHOT || is_newer(s, item, at)) &&
         !is_declined(s, item, at, STORE_FROM_DISK)) {
         uint64_t bytes = growth_bytes(s, at.old, record.n);
@@ -224,7 +224,7 @@ static bool decode_all(struct store *s, str records, struct map *batch, struct e
         void *item = s->opt.ops->decode(s->opt.owner, record, err);
         if (!item)
             return false;
-        struct place at = place_of(s, batch, item);
+        struct lookup at = place_of(s, batch, item);
         map_put(batch, at, item);
         if (at.old)
             s->opt.ops->discard(at.old);
@@ -232,7 +232,7 @@ static bool decode_all(struct store *s, str records, struct map *batch, struct e
     return framing == PB_END;
 }
 
-static bool is_accepted(struct store *s, const void *item, struct place at, time_ns now)
+static bool is_accepted(struct store *s, const void *item, struct lookup at, time_ns now)
 {
     struct store_record r = record_of(s, item);
     if (r.expires_at < now || !is_newer(s, item, at) || is_declined(s, item, at, STORE_FROM_PEER))
@@ -248,7 +248,7 @@ static bool is_accepted(struct store *s, const void *item, struct place at, time
 
 static bool merge_item(struct store *s, void *item, time_ns now)
 {
-    struct place at = place_of(s, &s->items, item);
+    struct lookup at = place_of(s, &s->items, item);
     if (!is_accepted(s, item, at, now)) {
         s->opt.ops->discard(item);
         return false;

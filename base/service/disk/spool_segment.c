@@ -7,7 +7,7 @@
 #define VERSION     1 // stored in the generation field of the file's header
 #define NAME_DIGITS 20
 
-struct place {
+struct block_extent {
     uint64_t first_row;
     uint32_t rows;
     size_t at, bytes; // the block's offset and size in segment.data
@@ -32,7 +32,7 @@ bool segment_parse_name(struct segment *g, str name)
            str_eq(str_skip(rest, NAME_DIGITS), S(SEGMENT_SUFFIX));
 }
 
-static void note_place(struct segment *g, const struct place *p)
+static void note_place(struct segment *g, const struct block_extent *p)
 {
     if (p->rows > 0)
         buf_put(&g->index, str_from(p, sizeof(*p)));
@@ -48,7 +48,7 @@ void segment_append(struct segment *g, str block, uint32_t rows, uint64_t confir
     if (g->data.n == 0)
         frames_put_header(&g->data, KIND, VERSION);
     frames_put(&g->data, buf_str(&record));
-    note_place(g, &(struct place){g->end_row, rows, g->data.n - block.n, block.n});
+    note_place(g, &(struct block_extent){g->end_row, rows, g->data.n - block.n, block.n});
     g->end_row += rows;
     g->bytes = g->data.n;
 }
@@ -70,7 +70,7 @@ static bool on_record(void *owner, str record, struct err *err)
         first_row > g->end_row || rows > g->end_row - first_row)
         return err_set(err, ERR_SYNTAX, "a record that does not belong here");
     str block = cursor_rest(&c);
-    note_place(g, &(struct place){first_row, rows, (size_t)(block.p - g->data.p), block.n});
+    note_place(g, &(struct block_extent){first_row, rows, (size_t)(block.p - g->data.p), block.n});
     l->contents->end_row = first_row + rows;
     l->contents->confirmed = confirmed;
     return true;
@@ -100,7 +100,7 @@ void segment_unload(struct segment *g)
 
 bool segment_find(const struct segment *g, uint64_t row, struct spool_block *ret)
 {
-    const struct place *places = (const struct place *)(const void *)g->index.p;
+    const struct block_extent *places = (const struct block_extent *)(const void *)g->index.p;
     size_t count = g->index.n / sizeof(*places), low = 0;
     for (size_t high = count; low < high;) {
         size_t middle = low + (high - low) / 2;
@@ -111,7 +111,7 @@ bool segment_find(const struct segment *g, uint64_t row, struct spool_block *ret
     }
     if (low == count)
         return false;
-    const struct place *p = &places[low];
+    const struct block_extent *p = &places[low];
     *ret = (struct spool_block){p->first_row, p->rows, str_from(g->data.p + p->at, p->bytes)};
     return true;
 }

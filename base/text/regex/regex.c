@@ -308,15 +308,15 @@ static size_t next_start(str text, size_t start, size_t match_end)
 
 // Corresponding offsets in the original text and in the searched copy, in which each invalid byte
 // is U+FFFD.
-struct place {
+struct cursor {
     size_t in_text, in_searched;
 };
 
 // Advances p to the offset `in_searched` of the searched copy.
-static struct place place_at(str text, str searched, struct place p, size_t in_searched)
+static struct cursor place_at(str text, str searched, struct cursor p, size_t in_searched)
 {
     if (searched.p == text.p)
-        return (struct place){in_searched, in_searched};
+        return (struct cursor){in_searched, in_searched};
     while (p.in_searched < in_searched) {
         size_t width;
         uint32_t rune = utf8_decode(str_skip(text, p.in_text), &width);
@@ -336,10 +336,10 @@ void regex_replace_all(const struct regex *r, str text, str replacement, struct 
         buf_put_repaired(&repaired, text);
         searched = buf_str(&repaired);
     }
-    struct place copied = {0, 0}; // the end of the last match
+    struct cursor copied = {0, 0}; // the end of the last match
     for (size_t start = 0; regex_find(r, searched, start, groups, count);) {
         struct regex_span match = groups[0];
-        struct place from = place_at(text, searched, copied, match.from);
+        struct cursor from = place_at(text, searched, copied, match.from);
         for (size_t i = 0; i < count; i++) {
             if (groups[i].from == SIZE_MAX)
                 continue;

@@ -364,7 +364,7 @@ static void fail_as(struct notify_attempt *a, int status, enum attempt_verdict v
                                        .is_rejected = is_rejected,
                                        .is_too_large = had_content && status == 413,
                                        .retry_after = a->retry_after,
-                                       .unanswered_at = a->message.unanswered_at,
+                                       .no_response_at = a->message.no_response_at,
                                        .failure = why,
                                        .err = a->err};
     finish(a);

@@ -454,7 +454,7 @@ bool inbox_can_inhibit(const struct inbox *in, size_t alert)
 
 static dur_ns old_alert_wait_max(const struct inbox *in, size_t alert)
 {
-    return inbox_can_inhibit(in, alert) ? GATHERING_MAX : EVALUATION_WAIT;
+    return inbox_can_inhibit(in, alert) ? OLD_ALERT_WAIT_MAX : EVALUATION_WAIT;
 }
 
 dur_ns inbox_old_alert_wait(const struct inbox *in, size_t alert)

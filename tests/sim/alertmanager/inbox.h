@@ -6,8 +6,8 @@
 #include "base/core/arena.h"
 #include "tests/sim/alertmanager/truth.h"
 
-#define GATHERING_MAX   DUR_SECONDS(30)
-#define EVALUATION_WAIT DUR_SECONDS(1)
+#define OLD_ALERT_WAIT_MAX DUR_SECONDS(30)
+#define EVALUATION_WAIT    DUR_SECONDS(1)
 
 struct inbox_alert {
     bool is_of_route;          // in this group in some version, whatever its destinations are then
@@ -59,7 +59,8 @@ bool inbox_can_inhibit(const struct inbox *in, size_t alert);
 // How long the group of an old alert is gathered.
 static inline dur_ns inbox_gathering(const struct inbox *in)
 {
-    return inbox_has_wait(in) ? in->route->group_wait : MIN(in->route->group_wait, GATHERING_MAX);
+    return inbox_has_wait(in) ? in->route->group_wait
+                              : MIN(in->route->group_wait, OLD_ALERT_WAIT_MAX);
 }
 
 // How long after its arrival an old alert is first flushed.

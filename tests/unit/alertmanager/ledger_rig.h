@@ -10,7 +10,7 @@ struct ledger_rig {
     struct nflog_adapter adapter;
     struct ledger ledger;
     struct map egress;
-    struct outages outages;
+    struct receiver_failures failures;
     struct decisions decisions;
     struct claims claims;
 };
@@ -22,7 +22,7 @@ static inline void ledger_rig_init(struct ledger_rig *r, struct env *env)
         nflog_adapter_init(&r->adapter, env, nflog_new(env, &options, NULL, NULL));
     ledger_init(&r->ledger, &(struct ledger_options){env, log, DUR_HOURS(1), options.retention});
     r->egress = (struct map){0};
-    outages_init(&r->outages, env);
+    receiver_failures_init(&r->failures, env);
     decisions_init(&r->decisions, env, 1);
     claims_init(&r->claims, env);
 }
@@ -35,7 +35,7 @@ static inline struct pipeline_options *ledger_rig_complete(struct ledger_rig *r,
     opt->cluster = NOTIFY_STANDALONE;
     opt->ledger = &r->ledger;
     opt->egress = &r->egress;
-    opt->outages = &r->outages;
+    opt->failures = &r->failures;
     opt->decisions = &r->decisions;
     opt->claims = &r->claims;
     return opt;
@@ -45,7 +45,7 @@ static inline void ledger_rig_done(struct ledger_rig *r)
 {
     claims_done(&r->claims);
     decisions_done(&r->decisions);
-    outages_done(&r->outages);
+    receiver_failures_done(&r->failures);
     egress_done(&r->egress);
     ledger_done(&r->ledger);
     nflog_adapter_done(&r->adapter);

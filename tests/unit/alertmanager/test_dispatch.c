@@ -567,7 +567,7 @@ static void check_groups(struct world *w)
     for (size_t i = 0; (a = alerts_next(w->alerts, &i)) != NULL;) {
         struct route_list routes = {0};
         route_match(w->config->route, a->labels, &routes);
-        struct group_entry *p = placement_find(w->dispatcher, a->labels);
+        struct group_entry *p = alert_entries_find(w->dispatcher, a->labels);
         for (size_t r = 0; r < routes.count && !alert_is_resolved(a, w->fake.now); r++) {
             unresolved++;
             assert_non_null(p);

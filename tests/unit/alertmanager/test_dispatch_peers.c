@@ -58,7 +58,7 @@ static void a_fallback_does_not_repeat_a_held_alert(UNUSED void **state)
 // ---- debts -------------------------------------------------------------------------------------
 
 // The debt of a peer that has failed to notify an alert, which fired from 10 s to 20 s.
-static void put_peers_debt(dur_ns clock_error, struct buf *out)
+static void put_peers_owed_page(dur_ns clock_error, struct buf *out)
 {
     struct world w;
     world_init_with(&w, PLAIN, 0);
@@ -67,36 +67,36 @@ static void put_peers_debt(dur_ns clock_error, struct buf *out)
     w.fake.now += clock_error;
     put(&w, "n=1", 10, 20 + dur_to_seconds(clock_error));
     run_until(&w, 80 + dur_to_seconds(clock_error));
-    assert_true(dispatcher_put_debts(w.dispatcher, only_alert(&w), out));
+    assert_true(dispatcher_put_owed_pages(w.dispatcher, only_alert(&w), out));
     world_done(&w);
 }
 
-static void merge_debt(struct world *w, str debt)
+static void merge_owed_page(struct world *w, str owed_page)
 {
-    assert_true(
-        dispatcher_merge_debts(w->dispatcher, only_alert(w), debt, env_epoch(&w->fake.env)));
+    assert_true(dispatcher_merge_owed_pages(w->dispatcher, only_alert(w), owed_page,
+                                            env_epoch(&w->fake.env)));
 }
 
 static void a_new_peer_pays_a_debt_after_it_has_flushed_the_resolved_alert(UNUSED void **state)
 {
-    defer(buf_done) struct buf debt = {0};
-    put_peers_debt(0, &debt);
+    defer(buf_done) struct buf owed_page = {0};
+    put_peers_owed_page(0, &owed_page);
     struct world w;
     world_init_with(&w, PLAIN, 0);
     run_until(&w, 80);
     put(&w, "n=1", 10, 20);
     run_until(&w, 90);
-    merge_debt(&w, buf_str(&debt));
+    merge_owed_page(&w, buf_str(&owed_page));
     run_until(&w, 300);
     check_told(&w, "90.0: 1; 150.0: -1; ");
     world_done(&w);
 }
 
-static struct buf pushed_debts;
+static struct buf pushed_owed_pages;
 
-static void push_debts(UNUSED void *owner, UNUSED const struct alert *a, str debts)
+static void push_owed_pages(UNUSED void *owner, UNUSED const struct alert *a, str owed_pages)
 {
-    buf_put(&pushed_debts, debts);
+    buf_put(&pushed_owed_pages, owed_pages);
 }
 
 static void the_debt_of_each_integration_is_pushed_to_the_peers(UNUSED void **state)
@@ -105,7 +105,7 @@ static void the_debt_of_each_integration_is_pushed_to_the_peers(UNUSED void **st
                          "receivers: [{name: pair}]\n";
     struct world w;
     world_init_with(&w, config, 0);
-    w.dispatcher->opt.share_debts = push_debts;
+    w.dispatcher->opt.share_owed_pages = push_owed_pages;
     w.has_peers = true;
     w.fails_until = TIME_MAX;
     run_until(&w, 10);
@@ -117,8 +117,8 @@ static void the_debt_of_each_integration_is_pushed_to_the_peers(UNUSED void **st
     run_until(&w, 80);
     put(&w, "n=1", 10, 20);
     run_until(&w, 90);
-    merge_debt(&w, buf_str(&pushed_debts));
-    buf_done(&pushed_debts);
+    merge_owed_page(&w, buf_str(&pushed_owed_pages));
+    buf_done(&pushed_owed_pages);
     run_until(&w, 300);
     check_told(&w, "90.0: 1; 90.0: 1; 150.0: -1; 150.0: -1; ");
     world_done(&w);
@@ -128,16 +128,16 @@ static void a_debt_is_dated_by_the_monotonic_clock(UNUSED void **state)
 {
     defer(buf_done) struct buf right = {0};
     defer(buf_done) struct buf ahead = {0};
-    put_peers_debt(0, &right);
-    put_peers_debt(DUR_MINUTES(10), &ahead);
-    const str debts[] = {buf_str(&right), buf_str(&ahead)};
-    time_ns dates[ARRAY_LEN(debts)];
-    for (size_t i = 0; i < ARRAY_LEN(debts); i++) {
+    put_peers_owed_page(0, &right);
+    put_peers_owed_page(DUR_MINUTES(10), &ahead);
+    const str owed_pages[] = {buf_str(&right), buf_str(&ahead)};
+    time_ns dates[ARRAY_LEN(owed_pages)];
+    for (size_t i = 0; i < ARRAY_LEN(owed_pages); i++) {
         struct world w;
         world_init_with(&w, PLAIN, 0);
         run_until(&w, 90);
         put(&w, "n=1", 10, 20);
-        merge_debt(&w, debts[i]);
+        merge_owed_page(&w, owed_pages[i]);
         dates[i] =
             ledger_episode(group_record(only_group(&w), 0), labels_xxh64(only_alert(&w)->labels))
                 ->at -

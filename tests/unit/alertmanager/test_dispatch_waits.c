@@ -212,8 +212,8 @@ static void an_acknowledgement_ends_an_imported_wait(UNUSED void **state)
         run_until(&w, cases[i].imported_s);
         edit(&w, ESCALATION);
         const struct alert *a = first_alert(&w);
-        dispatcher_place(w.dispatcher, (struct alert *)a);
-        escalation_import(entry_next(placement_find(w.dispatcher, a->labels))->group, a, since);
+        dispatcher_put_into_groups(w.dispatcher, (struct alert *)a);
+        escalation_import(entry_next(alert_entries_find(w.dispatcher, a->labels))->group, a, since);
         fake_env_advance(&w.fake, DUR_SECONDS(40 - cases[i].imported_s));
         run_until(&w, 300);
         check_lead(&w, cases[i].want);

@@ -223,7 +223,7 @@ static void check_alert(const struct config *plain, const struct config *c,
         if (r->is_escalation) {
             escalations += r->wait == DUR_MINUTES(7);
             for (size_t k = 0; k < after.count; k++)
-                assert_true(k == i || !route_is_twin(r, after.items[k]));
+                assert_true(k == i || !route_has_same_key(r, after.items[k]));
             continue;
         }
         pages_of_a += str_eq(r->receiver->name, S("a"));

@@ -15,7 +15,8 @@ static void receiver_fails(struct api_world *w, const char *group, const char *w
 {
     struct err err = ERR_INIT;
     err_set(&err, ERR_NETWORK, "%s", why);
-    outages_failed(&w->am->delivery.outages, &TEAM_X, str_c(group), w->fake.now, &err);
+    receiver_failures_attempt_failed(&w->am->delivery.failures, &TEAM_X, str_c(group), w->fake.now,
+                                     &err);
 }
 
 #define check_metric(w, line)                                                                      \
@@ -43,8 +44,8 @@ static void a_receiver_that_fails_is_told_until_it_works(void **state)
     check_metric(&w, "tocsin_trouble_since_timestamp_seconds{kind=\"receiver\","
                      "name=\"team-x/webhook[0]\"} 1.7675712e+09");
 
-    outages_settled(&w.am->delivery.outages, &TEAM_X, S("{}:{a=\"1\"}"));
-    outages_delivered(&w.am->delivery.outages, &TEAM_X, S("{}:{a=\"2\"}"));
+    receiver_failures_no_longer_owed(&w.am->delivery.failures, &TEAM_X, S("{}:{a=\"1\"}"));
+    receiver_failures_delivered(&w.am->delivery.failures, &TEAM_X, S("{}:{a=\"2\"}"));
     check_answer(&w, "GET", "/api/v2/troubles", NULL, 200, "[]\n");
     check_metric(&w, "tocsin_troubles{kind=\"receiver\"} 0");
     assert_true(str_find_str(buf_str(&w.body), S("tocsin_trouble_since")) == STR_NONE);

@@ -55,7 +55,7 @@ struct rig {
     uint64_t suppressed[NOTIFY_SUPPRESSION_COUNT];
     struct ledger ledger;
     struct map egress;
-    struct outages outages;
+    struct receiver_failures failures;
     struct decisions decisions;
 
     struct notify_group group;
@@ -375,7 +375,7 @@ static inline struct rig *rig_new(void)
     struct rig *r = mem_new(struct rig);
     fake_env_init(&r->fake);
     label_store_init(&r->store, 1);
-    outages_init(&r->outages, &r->fake.env);
+    receiver_failures_init(&r->failures, &r->fake.env);
     decisions_init(&r->decisions, &r->fake.env, 1);
     list_init(&r->settle_waiters);
     list_init(&r->catch_up_waiters);
@@ -404,7 +404,7 @@ static inline struct rig *rig_new(void)
         .route_labels = route_labels,
         .choose_record = choose_own,
         .owes_live_page = is_always_live,
-        .has_active_twin = has_no_twin,
+        .has_active_same_key_route = has_no_twin,
         .integrations = r->receivers,
     };
     claims_start(r);
@@ -436,7 +436,7 @@ static inline struct rig *rig_new(void)
         .counters = counters,
         .counters_owner = r,
         .suppressed = r->suppressed,
-        .outages = &r->outages,
+        .failures = &r->failures,
         .claims = &r->claims,
         .decisions = &r->decisions,
     });
@@ -449,7 +449,7 @@ static inline void rig_free(struct rig *r)
     pipeline_free(r->pipeline);
     ledger_done(&r->ledger);
     egress_done(&r->egress);
-    outages_done(&r->outages);
+    receiver_failures_done(&r->failures);
     claims_done(&r->claims);
     claims_done(&r->members_claims);
     decisions_done(&r->decisions);

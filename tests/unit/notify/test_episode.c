@@ -276,7 +276,7 @@ static struct notify_alert alert_of(const char *text)
                                  .only_for = has_word(text, "rerouted") ? &record : NULL,
                                  .is_cut = has_word(text, "cut"),
                                  .is_overdue = has_word(text, "overdue"),
-                                 .former_started_by = has_word(text, "follows") ? TIME_MAX : 0,
+                                 .former_last_starts_at = has_word(text, "follows") ? TIME_MAX : 0,
                                  .evidence = choice(text, EVIDENCE, ARRAY_LEN(EVIDENCE)),
                                  .mute = choice(text, MUTES, ARRAY_LEN(MUTES)),
                                  .role = choice(text, ROLES, ARRAY_LEN(ROLES))};
@@ -377,7 +377,7 @@ static void only_an_accepted_firing_pays_a_debt_under_another_key(UNUSED void **
 {
     const struct {
         const char *other;
-        bool is_mention, has_paid;
+        bool is_mention, has_delivered;
     } cases[] = {
         {"SENT s10 t40", false, true},    {"RESOLVING s10 t40", false, true},
         {"CLOSED s10 t40", false, true},  {"CLOSED s10 t40", true, false},
@@ -385,11 +385,11 @@ static void only_an_accepted_firing_pays_a_debt_under_another_key(UNUSED void **
         {"CLOSED s10 t15", false, false}, // a second outage has the same startsAt
         {"SENT s10 t15", false, true},    {"RESOLVING s10 t15", false, true},
     };
-    const struct ledger_episode debt = episode_of("OWED s10 t20");
+    const struct ledger_episode owed_page = episode_of("OWED s10 t20");
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct ledger_episode other = episode_of(cases[i].other);
         other.is_unlisted = cases[i].is_mention;
-        assert_int_equal(episode_has_paid(&other, &debt), cases[i].has_paid);
+        assert_int_equal(episode_has_delivered(&other, &owed_page), cases[i].has_delivered);
     }
 }
 
@@ -418,12 +418,12 @@ static void a_page_of_an_earlier_outage_cancels_no_later_one(UNUSED void **state
 }
 
 // The own debt dates from second 45, and the peer's from second 20.
-static mono_ns owed_since_after(const char *peers_debt, time_ns sent_at)
+static mono_ns owed_since_after(const char *peers_owed_page, time_ns sent_at)
 {
-    struct ledger_episode e = episode_of("OWED s40 t45"), debt = episode_of(peers_debt);
+    struct ledger_episode e = episode_of("OWED s40 t45"), owed_page = episode_of(peers_owed_page);
     e.owed_since = DUR_SECONDS(45);
-    debt.owed_since = DUR_SECONDS(20);
-    episode_adopt(&e, debt, sent_at);
+    owed_page.owed_since = DUR_SECONDS(20);
+    episode_adopt(&e, owed_page, sent_at);
     return episode_owed_since(&e);
 }
 

@@ -436,7 +436,7 @@ static void an_issue_that_never_appears_is_created_again(void **state)
     fake_env_advance(&r.fake, DUR_SECONDS(30));
     attempt_rig_answer(&r, 200, NONE_FOUND);
     assert_true(r.is_done && r.result.may_retry);
-    r.message.unanswered_at = r.result.unanswered_at;
+    r.message.no_response_at = r.result.no_response_at;
     attempt_rig_start(&r);
     attempt_rig_answer(&r, 200, NONE_FOUND);
     check_call(&r, "POST", "http://j/rest/api/2/issue");

@@ -264,11 +264,11 @@ static void integrations_fail_each_for_itself(void **state)
 }
 
 // The only outage there is; NULL: none.
-static const struct outage *outage(const struct rig *r)
+static const struct receiver_failure *outage(const struct rig *r)
 {
     size_t first = 0;
-    assert_true(r->outages.items.count <= 1);
-    return map_next(&r->outages.items, &first);
+    assert_true(r->failures.items.count <= 1);
+    return map_next(&r->failures.items, &first);
 }
 
 static void an_outage_lasts_until_all_have_been_told(void **state)
@@ -282,14 +282,14 @@ static void an_outage_lasts_until_all_have_been_told(void **state)
     fail_attempt(r, 0, true, "busy");
     fake_env_advance(&r->fake, DUR_SECONDS(2));
     fail_attempt(r, 1, true, "still busy");
-    const struct outage *x = outage(r);
+    const struct receiver_failure *x = outage(r);
     check_str(str_c(x->receiver), S("team"));
     check_str(str_c(x->integration), S("fake[0]"));
     check_str(str_c(x->error), S("still busy"));
     assert_int_equal(x->since, began);
     assert_int_equal(x->waiting.count, 1);
 
-    outages_delivered(&r->outages, &r->integrations[0], S("another group"));
+    receiver_failures_delivered(&r->failures, &r->integrations[0], S("another group"));
     assert_ptr_equal(outage(r), x);
     fake_env_advance(&r->fake, DUR_SECONDS(3));
     deliver(r, 2);

@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "notify/delivery/outages.h"
+#include "notify/delivery/receiver_failures.h"
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
 #define LOG_EVERY DUR_HOURS(1)
 
-void outages_init(struct outages *o, struct env *env)
+void receiver_failures_init(struct receiver_failures *o, struct env *env)
 {
-    *o = (struct outages){.env = env, .seed = env_random(env)};
+    *o = (struct receiver_failures){.env = env, .seed = env_random(env)};
 }
 
-static void forget_waiting(struct outage *x)
+static void forget_waiting(struct receiver_failure *x)
 {
     map_each (char, key, &x->waiting)
         mem_free(key);
     map_clear(&x->waiting);
 }
 
-static void outage_free(struct outage *x)
+static void failure_free(struct receiver_failure *x)
 {
     forget_waiting(x);
     map_done(&x->waiting);
@@ -28,10 +28,10 @@ static void outage_free(struct outage *x)
     mem_free(x);
 }
 
-void outages_done(struct outages *o)
+void receiver_failures_done(struct receiver_failures *o)
 {
-    map_each (struct outage, x, &o->items)
-        outage_free(x);
+    map_each (struct receiver_failure, x, &o->items)
+        failure_free(x);
     map_done(&o->items);
 }
 
@@ -46,7 +46,7 @@ static str put_name(const struct integration *in, char room[NAME_BYTES])
     return buf_str(&name);
 }
 
-bool outage_is_of(const struct outage *x, const struct integration *in)
+bool receiver_failure_is_of(const struct receiver_failure *x, const struct integration *in)
 {
     char room[NAME_BYTES];
     return str_eq(str_c(x->receiver), in->receiver) &&
@@ -55,28 +55,30 @@ bool outage_is_of(const struct outage *x, const struct integration *in)
 
 static bool is_of(const void *item, const void *key)
 {
-    return outage_is_of(item, key);
+    return receiver_failure_is_of(item, key);
 }
 
-static uint64_t hash_of(const struct outages *o, str receiver, str integration)
+static uint64_t hash_of(const struct receiver_failures *o, str receiver, str integration)
 {
     return hash_mix(hash_seeded(o->seed, receiver), hash_seeded(o->seed, integration));
 }
 
-static uint64_t hash_of_integration(const struct outages *o, const struct integration *in)
+static uint64_t hash_of_integration(const struct receiver_failures *o, const struct integration *in)
 {
     char room[NAME_BYTES];
     return hash_of(o, in->receiver, put_name(in, room));
 }
 
-static struct outage *find(const struct outages *o, const struct integration *in)
+static struct receiver_failure *find(const struct receiver_failures *o,
+                                     const struct integration *in)
 {
     if (o->items.count == 0) // the usual case
         return NULL;
     return map_find(&o->items, hash_of_integration(o, in), is_of, in);
 }
 
-const struct outage *outages_find(const struct outages *o, const struct integration *in)
+const struct receiver_failure *receiver_failures_find(const struct receiver_failures *o,
+                                                      const struct integration *in)
 {
     return find(o, in);
 }
@@ -97,10 +99,11 @@ static str put_time(time_ns t, char room[TIME_BYTES])
     return buf_str(&text);
 }
 
-static struct outage *begin(struct outages *o, const struct integration *in, time_ns started_at)
+static struct receiver_failure *begin(struct receiver_failures *o, const struct integration *in,
+                                      time_ns started_at)
 {
     char room[NAME_BYTES];
-    struct outage *x = mem_new(struct outage);
+    struct receiver_failure *x = mem_new(struct receiver_failure);
     x->receiver = mem_dup(in->receiver);
     x->integration = mem_dup(put_name(in, room));
     x->since = started_at;
@@ -108,13 +111,13 @@ static struct outage *begin(struct outages *o, const struct integration *in, tim
     return x;
 }
 
-static void forget(struct outages *o, struct outage *x)
+static void forget(struct receiver_failures *o, struct receiver_failure *x)
 {
     map_remove_item(&o->items, hash_of(o, str_c(x->receiver), str_c(x->integration)), x);
-    outage_free(x);
+    failure_free(x);
 }
 
-static void end_if_over(struct outages *o, struct outage *x)
+static void end_if_over(struct receiver_failures *o, struct receiver_failure *x)
 {
     if (!x->is_taking || x->waiting.count > 0)
         return;
@@ -126,10 +129,10 @@ static void end_if_over(struct outages *o, struct outage *x)
     forget(o, x);
 }
 
-void outages_failed(struct outages *o, const struct integration *in, str group_key,
-                    time_ns started_at, const struct err *why)
+void receiver_failures_attempt_failed(struct receiver_failures *o, const struct integration *in,
+                                      str group_key, time_ns started_at, const struct err *why)
 {
-    struct outage *x = find(o, in);
+    struct receiver_failure *x = find(o, in);
     if (!x)
         x = begin(o, in, started_at);
     x->attempts++;
@@ -141,46 +144,51 @@ void outages_failed(struct outages *o, const struct integration *in, str group_k
         map_insert(&x->waiting, hash, mem_dup(group_key));
 }
 
-static void group_settled(struct outages *o, struct outage *x, str group_key)
+static void stop_waiting_for_group(struct receiver_failures *o, struct receiver_failure *x,
+                                   str group_key)
 {
     mem_free(map_remove(&x->waiting, hash_seeded(o->seed, group_key), is_key, &group_key));
     end_if_over(o, x);
 }
 
-void outages_delivered(struct outages *o, const struct integration *in, str group_key)
+void receiver_failures_delivered(struct receiver_failures *o, const struct integration *in,
+                                 str group_key)
 {
-    struct outage *x = find(o, in);
+    struct receiver_failure *x = find(o, in);
     if (!x)
         return;
     x->is_taking = true;
-    group_settled(o, x, group_key);
+    stop_waiting_for_group(o, x, group_key);
 }
 
-void outages_delivered_by_peer(struct outages *o, const struct notify_log_key *key, time_ns at)
+void receiver_failures_delivered_by_peer(struct receiver_failures *o,
+                                         const struct notify_log_key *key, time_ns at)
 {
     const struct integration_ops ops = {.name = key->integration};
     const struct integration in = {.ops = &ops, .receiver = key->receiver, .idx = key->idx};
-    const struct outage *x = find(o, &in);
+    const struct receiver_failure *x = find(o, &in);
     if (x && at >= x->since)
-        outages_delivered(o, &in, key->group_key);
+        receiver_failures_delivered(o, &in, key->group_key);
 }
 
-void outages_settled(struct outages *o, const struct integration *in, str group_key)
+void receiver_failures_no_longer_owed(struct receiver_failures *o, const struct integration *in,
+                                      str group_key)
 {
-    struct outage *x = find(o, in);
+    struct receiver_failure *x = find(o, in);
     if (x)
-        group_settled(o, x, group_key);
+        stop_waiting_for_group(o, x, group_key);
 }
 
-void outages_log_flush(struct outages *o, const struct log *log, const struct notify_group *group,
-                       size_t alert_count, const struct err *err)
+void receiver_failures_log_flush(struct receiver_failures *o, const struct log *log,
+                                 const struct notify_group *group, size_t alert_count,
+                                 const struct err *err)
 {
     mono_ns now = env_mono(o->env);
     time_ns since = env_now(o->env);
     uint64_t attempts = 0, waiting = 0;
     bool is_due = false;
     for (size_t i = 0; i < group->integration_count; i++) {
-        struct outage *x = find(o, group->integrations[i]);
+        struct receiver_failure *x = find(o, group->integrations[i]);
         if (!x)
             continue;
         since = MIN(since, x->since);
@@ -200,10 +208,11 @@ void outages_log_flush(struct outages *o, const struct log *log, const struct no
                         LOG_INT("failed_attempts", attempts), LOG_INT("waiting_groups", waiting)));
 }
 
-void outages_reloaded(struct outages *o, bool (*is_there)(void *owner, const struct outage *),
-                      void *owner)
+void receiver_failures_reloaded(struct receiver_failures *o,
+                                bool (*is_there)(void *owner, const struct receiver_failure *),
+                                void *owner)
 {
-    map_each (struct outage, x, &o->items) {
+    map_each (struct receiver_failure, x, &o->items) {
         forget_waiting(x);
         x->logs_at = 0; // the next failure shows whether an edit has helped
         if (!is_there(owner, x))

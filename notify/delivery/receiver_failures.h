@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// outages.h: tracks failing integrations: since when they fail, why, and which groups are affected.
+// receiver_failures.h: tracks failing integrations: since when they fail, why, and which groups are
+// affected.
 //
 // An outage begins with a failed attempt. It ends when an attempt of any peer has succeeded since
 // the last failure and no group is waiting any more. A receiver that rejects one group's
@@ -14,7 +15,7 @@
 #include "base/core/map.h"
 #include "notify/notify.h"
 
-struct outage {
+struct receiver_failure {
     char *receiver, *integration; // "team-x", "webhook[0]"
     time_ns since;                // when the first attempt that failed began
     char *error;                  // the latest error
@@ -24,35 +25,41 @@ struct outage {
     mono_ns logs_at;              // when a failed flush is logged again; 0: at once
 };
 
-struct outages {
+struct receiver_failures {
     struct env *env;
     uint64_t seed;
-    struct map items; // struct outage, oldest first
+    struct map items; // struct receiver_failure, oldest first
 };
 
-void outages_init(struct outages *o, struct env *env);
-void outages_done(struct outages *o);
+void receiver_failures_init(struct receiver_failures *o, struct env *env);
+void receiver_failures_done(struct receiver_failures *o);
 
 // The pipeline reports each attempt with these.
-void outages_failed(struct outages *o, const struct integration *in, str group_key,
-                    time_ns started_at, const struct err *why);
-void outages_delivered(struct outages *o, const struct integration *in, str group_key);
+void receiver_failures_attempt_failed(struct receiver_failures *o, const struct integration *in,
+                                      str group_key, time_ns started_at, const struct err *why);
+void receiver_failures_delivered(struct receiver_failures *o, const struct integration *in,
+                                 str group_key);
 // Reports a peer's notification from the log. One from before the outage is ignored.
-void outages_delivered_by_peer(struct outages *o, const struct notify_log_key *key, time_ns at);
+void receiver_failures_delivered_by_peer(struct receiver_failures *o,
+                                         const struct notify_log_key *key, time_ns at);
 // Reports that the group's failed notification is no longer needed: a peer has sent it, or its
 // alerts resolved or are muted.
-void outages_settled(struct outages *o, const struct integration *in, str group_key);
+void receiver_failures_no_longer_owed(struct receiver_failures *o, const struct integration *in,
+                                      str group_key);
 
 // Call it after a reload. Forgets the waiting groups, since the groups of the new configuration
 // report their own failures. Drops the outages for which `is_there` returns false.
-void outages_reloaded(struct outages *o, bool (*is_there)(void *owner, const struct outage *),
-                      void *owner);
+void receiver_failures_reloaded(struct receiver_failures *o,
+                                bool (*is_there)(void *owner, const struct receiver_failure *),
+                                void *owner);
 
-const struct outage *outages_find(const struct outages *o, const struct integration *in); // or NULL
+const struct receiver_failure *receiver_failures_find(const struct receiver_failures *o,
+                                                      const struct integration *in); // or NULL
 
 // Logs a failed flush. If it only repeats what was logged about the receiver's outages within the
 // last hour, the level is debug.
-void outages_log_flush(struct outages *o, const struct log *log, const struct notify_group *group,
-                       size_t alert_count, const struct err *err);
+void receiver_failures_log_flush(struct receiver_failures *o, const struct log *log,
+                                 const struct notify_group *group, size_t alert_count,
+                                 const struct err *err);
 
-bool outage_is_of(const struct outage *x, const struct integration *in);
+bool receiver_failure_is_of(const struct receiver_failure *x, const struct integration *in);
