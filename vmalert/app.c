@@ -72,7 +72,7 @@ static void init_shared(struct vmalert *v)
     v->shared.update_entries_limit = o->rule_update_entries_limit;
     v->shared.max_start_delay = o->group_max_start_delay;
     v->shared.counters = &v->counters;
-    v->shared.outages = &v->outages;
+    v->shared.recoveries = &v->recoveries;
     v->shared.unrecorded = &v->unrecorded;
     v->shared.datasource_healths = &v->datasource_healths;
     v->shared.log_positions = &v->log_positions;
@@ -297,7 +297,7 @@ void vmalert_free(struct vmalert *v)
     vmalert_notifiers_free(v);
     datasources_done(&v->datasources.query);
     http_datasource_free(v->datasources.remote_read);
-    recent_values_done(&v->outages);
+    recent_values_done(&v->recoveries);
     recent_values_done(&v->recorded_metrics);
     unrecorded_done(&v->unrecorded);
     datasource_healths_done(&v->datasource_healths);

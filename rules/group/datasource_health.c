@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
-#define OUTAGE_FAILURES 2
+#define FAILED_QUERIES_MIN 2
 
 struct datasource_health *datasource_health_of(struct map *all, const struct group_conf *g)
 {
@@ -28,7 +28,7 @@ void datasource_health_fail(struct datasource_health *h, enum query_fault fault,
 {
     if (h->failure_count == 0 || started_at < h->failing_since)
         h->failing_since = MAX(started_at, h->responded_at);
-    h->failure_count = MIN(h->failure_count + fault, (uint32_t)OUTAGE_FAILURES);
+    h->failure_count = MIN(h->failure_count + fault, (uint32_t)FAILED_QUERIES_MIN);
 }
 
 void datasource_health_succeed(struct datasource_health *h, mono_ns now)
@@ -39,7 +39,7 @@ void datasource_health_succeed(struct datasource_health *h, mono_ns now)
 
 struct recovery datasource_health_recovery(const struct datasource_health *h, mono_ns now)
 {
-    if (h->failure_count < OUTAGE_FAILURES)
+    if (h->failure_count < FAILED_QUERIES_MIN)
         return h->recovery;
     dur_ns earlier = MAX(h->recovery.until - h->failing_since, 0);
     return (struct recovery){now,

@@ -13,7 +13,7 @@
 #include "rules/rule/sorted_labels.h"
 
 #define ADOPTERS_MAX   8   // the most rules that get a copy of one alert
-#define CANDIDATES_MAX 256 // the most rules that are tried for one alert at one level of similarity
+#define CANDIDATES_MAX 256 // the most rules that are tried for one alert at one match rank
 
 enum {
     ID = 1 << IDENTITY_ID,
@@ -25,12 +25,12 @@ enum {
 };
 
 // Levels of similarity between a former rule and a loaded one, best first. The search ends at the
-// first level where a rule adopts the alert, but also includes the directly following levels that
+// first rank where a rule adopts the alert, but also includes the directly following ranks that
 // have joins_previous set.
-static const struct level {
+static const struct rank {
     unsigned equal; // the parts of the rule identity that must be equal
     bool joins_previous;
-} LEVELS[] = {
+} MATCH_RANKS[] = {
     {ID | LABELS | GROUP | TENANT | PATH, false},   // unchanged
     {ID | LABELS | GROUP | TENANT, false},          // moved to another file
     {NAME | LABELS | GROUP | TENANT | PATH, false}, // edited, split or merged
@@ -39,11 +39,11 @@ static const struct level {
     {NAME | GROUP | PATH, false},                   // given other headers, such as a rotated token
     {ID | LABELS | TENANT, false},                  // moved to another group
 };
-#define OTHER_GROUP (ARRAY_LEN(LEVELS) - 1)
+#define OTHER_GROUP (ARRAY_LEN(MATCH_RANKS) - 1)
 
 // A loaded alerting rule.
 struct candidate {
-    uint64_t key; // hash of the identity parts that the level compares
+    uint64_t key; // hash of the identity parts that the rank compares
     struct group *group;
     size_t rule;
     struct candidate *next; // the next candidate with the same key, in file order
@@ -63,9 +63,9 @@ struct adoption {
     struct group *const *groups;
     size_t group_count;
     struct arena mem;
-    // For each level of similarity: the first candidate of each key.
-    struct map levels[ARRAY_LEN(LEVELS)];
-    bool is_indexed[ARRAY_LEN(LEVELS)];
+    // For each match rank: the first candidate of each key.
+    struct map ranks[ARRAY_LEN(MATCH_RANKS)];
+    bool is_indexed[ARRAY_LEN(MATCH_RANKS)];
     struct map words;               // struct word
     VEC(struct candidate *) ranked; // the candidates that have votes
     struct map stored;              // firing alerts of the state file, by ID and tenant
@@ -78,10 +78,10 @@ struct adopters {
 
 // ---- candidates --------------------------------------------------------------------------------
 
-static uint64_t key_at(const struct adoption *d, size_t level, const struct rule_identity *identity)
+static uint64_t key_at(const struct adoption *d, size_t rank, const struct rule_identity *identity)
 {
-    unsigned equal = LEVELS[level].equal;
-    uint64_t key = level;
+    unsigned equal = MATCH_RANKS[rank].equal;
+    uint64_t key = rank;
     if (d->shared->no_alertgroup_label && !(equal & PATH))
         equal &= ~(unsigned)GROUP; // the alert's labels do not include the group
     for (int part = 0; part < IDENTITY_PARTS; part++)
@@ -94,15 +94,15 @@ static bool has_key(const void *item, const void *key) // for an item that begin
     return *(const uint64_t *)item == *(const uint64_t *)key;
 }
 
-static void index_group(struct adoption *d, size_t level, struct group *g)
+static void index_group(struct adoption *d, size_t rank, struct group *g)
 {
-    struct map *index = &d->levels[level];
+    struct map *index = &d->ranks[rank];
     for (size_t i = g->conf->rule_count; i-- > 0;) {
         if (g->conf->rules[i].is_recording)
             continue;
         struct rule_identity identity = rule_identity_of(g->conf, &g->conf->rules[i]);
         struct candidate *c = arena_new(&d->mem, struct candidate);
-        *c = (struct candidate){.key = key_at(d, level, &identity), .group = g, .rule = i};
+        *c = (struct candidate){.key = key_at(d, rank, &identity), .group = g, .rule = i};
         c->next = map_find(index, c->key, has_key, &c->key);
         c->count = c->next ? c->next->count + 1 : 1;
         if (c->next)
@@ -112,16 +112,16 @@ static void index_group(struct adoption *d, size_t level, struct group *g)
     }
 }
 
-// Returns the first loaded rule that matches the former rule `p` at this level of similarity, or
-// NULL. A level's index is built on first use, since a restart needs only the first level.
-static struct candidate *first_candidate(struct adoption *d, size_t level,
+// Returns the first loaded rule that matches the former rule `p` at this match rank, or
+// NULL. A rank's index is built on first use, since a restart needs only the first rank.
+static struct candidate *first_candidate(struct adoption *d, size_t rank,
                                          const struct detached_rule *p)
 {
-    for (size_t i = d->is_indexed[level] ? 0 : d->group_count; i-- > 0;)
-        index_group(d, level, d->groups[i]);
-    d->is_indexed[level] = true;
-    uint64_t key = key_at(d, level, &p->identity);
-    return map_find(&d->levels[level], key, has_key, &key);
+    for (size_t i = d->is_indexed[rank] ? 0 : d->group_count; i-- > 0;)
+        index_group(d, rank, d->groups[i]);
+    d->is_indexed[rank] = true;
+    uint64_t key = key_at(d, rank, &p->identity);
+    return map_find(&d->ranks[rank], key, has_key, &key);
 }
 
 // ---- many rules of one name --------------------------------------------------------------------
@@ -180,8 +180,8 @@ static int compare_votes(const void *x, const void *y) // the most first, then i
 }
 
 // Fills d->ranked. The state file has no expressions, so after a restart only the labels count.
-static void rank(struct adoption *d, struct candidate *first, const struct detached_rule *p,
-                 const struct rule_alert *a)
+static void order_candidates(struct adoption *d, struct candidate *first,
+                             const struct detached_rule *p, const struct rule_alert *a)
 {
     for (; d->ranked.count > 0; d->ranked.count--)
         d->ranked.items[d->ranked.count - 1]->votes = 0;
@@ -224,18 +224,18 @@ static struct adopters find_adopters(struct adoption *d, const struct detached_r
                                      const struct rule_alert *a)
 {
     struct adopters adopters = {0};
-    for (size_t level = 0; level < OTHER_GROUP; level++) {
-        if (adopters.count > 0 && !LEVELS[level].joins_previous)
+    for (size_t rank = 0; rank < OTHER_GROUP; rank++) {
+        if (adopters.count > 0 && !MATCH_RANKS[rank].joins_previous)
             break;
-        if (p->is_file_invalid && !(LEVELS[level].equal & ID))
+        if (p->is_file_invalid && !(MATCH_RANKS[rank].equal & ID))
             break; // the original rule may still be in the invalid file
-        struct candidate *c = first_candidate(d, level, p);
-        rank(d, c, p, a);
+        struct candidate *c = first_candidate(d, rank, p);
+        order_candidates(d, c, p, a);
         for (size_t i = 0; i < MIN(d->ranked.count, (size_t)CANDIDATES_MAX); i++)
             try_adopter(&adopters, d->ranked.items[i], p, a);
         for (int tried = 0; c && tried < CANDIDATES_MAX; c = c->next, tried++)
             try_adopter(&adopters, c, p, a);
-        if (p->all->is_late && (LEVELS[level].equal & ID) && first_candidate(d, level, p))
+        if (p->all->is_late && (MATCH_RANKS[rank].equal & ID) && first_candidate(d, rank, p))
             break; // the alert's own rule has decided
     }
     return adopters;
@@ -366,8 +366,8 @@ void detached_alerts_adopt(struct detached_alerts *o, struct group *const *group
     map_done(&d.stored);
     each_detached(o, &d, adopt);
     each_detached(o, &d, pass_ages_on);
-    for (size_t i = 0; i < ARRAY_LEN(d.levels); i++)
-        map_done(&d.levels[i]);
+    for (size_t i = 0; i < ARRAY_LEN(d.ranks); i++)
+        map_done(&d.ranks[i]);
     map_done(&d.words);
     arena_done(&d.mem);
 }

@@ -6,7 +6,7 @@
 #include "base/env/work.h"
 #include "base/text/unicode.h"
 #include "base/trace/span.h"
-#include "rules/group/doubt.h"
+#include "rules/group/untrusted.h"
 
 #define STEPS_PER_SLICE  1024 // a step looks at one series or alert
 #define SERIES_AT_ONCE   16
@@ -200,7 +200,7 @@ static void filter_result(struct evaluation *e, struct slice *slice)
     size_t count = e->result.count;
     struct query_request request = rule_request(base_rule(e), S(""), e->ts);
     e->filter.settings = datasource_settings(e->datasource, &request);
-    e->filter.is_in_doubt = e->hold > 0;
+    e->filter.is_untrusted = e->hold > 0;
     if (!hysteresis_filter_slice(e->rule.alerting, &e->result, e->ts, &e->queries, slice,
                                  &e->filter)) {
         end_or_go_on(e, false);
@@ -258,13 +258,13 @@ static void drop_zeros(struct query_result *result)
 
 static void assess(struct evaluation *e)
 {
-    if (e->outage)
-        doubt_assess(e, e->outage);
+    if (e->failure)
+        untrusted_assess(e, e->failure);
     if (e->query_kind == QUERY_INSTEAD)
         evaluation_hold(e, HOLD_RECOVERY_QUERY_FAILED,
-                        MAX(base_rule(e)->shared->failure_hold, DOUBT_HOLD_MAX));
+                        MAX(base_rule(e)->shared->failure_hold, UNTRUSTED_HOLD_MAX));
     // The intervals that are read once more would fire the alerts again right after they resolve.
-    bool rereads = e->rule.alerting && e->rule.alerting->log_position.doubted;
+    bool rereads = e->rule.alerting && e->rule.alerting->log_position.untrusted;
     e->moves.hold = !e->hold && rereads ? base_rule(e)->shared->failure_hold : e->hold;
     if (e->moves.hold > e->hold)
         e->hold_reason = HOLD_UNREAD_LOGS;

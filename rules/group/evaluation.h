@@ -39,7 +39,7 @@ struct query_pool { // bounds the template queries that some evaluations run at 
 void query_pool_init(struct query_pool *pool, size_t size);
 
 struct evaluation;
-struct outage;
+struct datasource_failure;
 typedef void evaluation_done_fn(void *owner, struct evaluation *e);
 
 struct evaluation {
@@ -51,8 +51,8 @@ struct evaluation {
     void *owner;
 
     // The caller may set these right after evaluation_start.
-    struct query_pool *pool; // `own_pool` by default
-    struct outage *outage;   // NULL: no response is in doubt
+    struct query_pool *pool;            // `own_pool` by default
+    struct datasource_failure *failure; // NULL: every response is trusted
     // If not 0, `ts` is the end of a missed interval of the logs, and this that of the current one.
     // Such an evaluation only fires alerts.
     time_ns current_ts;
@@ -61,7 +61,7 @@ struct evaluation {
     // The outcome, which on_done reads. If err is set, the evaluation failed and produces no
     // series.
     struct err err;
-    dur_ns hold; // 0 unless the response is in doubt (doubt.h)
+    dur_ns hold; // 0 unless the response is untrusted (untrusted.h)
     enum hold_reason hold_reason;
     struct recording_gap gap; // in the series that the rule reads, if that is the cause
     bool has_no_response;     // the failure is that the datasource gave no result
@@ -94,7 +94,7 @@ struct evaluation {
     uint32_t rounds;
 };
 
-// Puts the response in doubt. Of several holds the longest applies.
+// Marks the response as untrusted. Of several holds the longest applies.
 static inline void evaluation_hold(struct evaluation *e, enum hold_reason reason, dur_ns hold)
 {
     if (hold > e->hold) {

@@ -10,8 +10,8 @@
 #include "rules/group/prompt.h"
 #include "rules/group/recovery_value.h"
 #include "rules/group/restore.h"
+#include "rules/group/stored_check.h"
 #include "rules/group/takeover.h"
-#include "rules/group/veto.h"
 #include "rules/rule/rule_identity.h"
 
 // ---- time --------------------------------------------------------------------------------------
@@ -222,7 +222,7 @@ static void cancel_work(struct group *g)
     recovery_value_end_all(g);
     iteration_cancel(take(&g->iteration));
     restore_cancel(take(&g->restore));
-    veto_end(g);
+    stored_check_end(g);
     group_resend_cancel(g);
     g->has_pending_tick = false;
 }
@@ -265,7 +265,7 @@ void group_update(struct group *g, struct rule_files *files, const struct group_
     g->is_prompt &= rules_are_prompt(g->shared, conf);
     // Rules that wait for recorded samples would otherwise lose their turn.
     bool goes_on = g->iteration && g->prompt_shift == 0 && g->is_prompt;
-    bool owes_resend = g->veto != NULL;
+    bool owes_resend = g->stored_check != NULL;
 
     cancel_work(g);
     g->files = rule_files_ref(files);
@@ -362,17 +362,17 @@ static void start_iteration(struct group *g)
     }
     g->logs_read_until = 0;
     if (g->rule_count > 0)
-        doubt_begin_iteration(&g->outage, any_rule_base(&g->rules[0]));
+        untrusted_begin_iteration(&g->failure, any_rule_base(&g->rules[0]));
     g->iteration = iteration_start(g, ts, on_iteration_done, g);
 }
 
-void group_begin_outage(struct group *g, str why)
+void group_log_failure(struct group *g, str why)
 {
     dur_ns hold = g->shared->failure_hold;
     struct buf text = {0};
-    if (g->has_outage)
+    if (g->has_logged_failure)
         return;
-    g->has_outage = true;
+    g->has_logged_failure = true;
     if (hold > 0) {
         buf_put(&text, S("its firing alerts are resent unchanged for up to "));
         buf_put_dur_go(&text, hold);
@@ -385,13 +385,13 @@ void group_begin_outage(struct group *g, str why)
     buf_done(&text);
 }
 
-void group_end_outage(struct group *g)
+void group_log_recovery(struct group *g)
 {
-    if (g->has_outage)
+    if (g->has_logged_failure)
         log_printf(&g->shared->env->log, LOG_INFO, LOG_WHERE,
                    "group \"%.*s\" (file=\"%.*s\") is evaluated again", STR(g->conf->name),
                    STR(g->file));
-    g->has_outage = false;
+    g->has_logged_failure = false;
 }
 
 static void begin_late(struct group *g)
@@ -405,7 +405,7 @@ static void begin_late(struct group *g)
     if (g->conf->datasource.n)
         buf_printf(&why, "\"%.*s\" ", STR(g->conf->datasource));
     buf_put(&why, S("has not responded to all of its queries"));
-    group_begin_outage(g, buf_str(&why));
+    group_log_failure(g, buf_str(&why));
     buf_done(&why);
 }
 
@@ -479,7 +479,7 @@ static void on_tick(void *owner)
     g->has_pending_tick = true;
     for (size_t i = 0; i < g->rule_count; i++) {
         if (group_rule_late_since(g, any_rule_base(&g->rules[i])) != TIME_UNSET)
-            doubt_note_unrecorded(&g->rules[i]);
+            untrusted_note_unrecorded(&g->rules[i]);
     }
 }
 
@@ -487,7 +487,7 @@ static void start_ticking(void *owner)
 {
     struct group *g = owner;
     restore_cancel(take(&g->restore)); // the remaining rules are restored after the iteration
-    veto_end(g);
+    stored_check_end(g);
     env_timer_cancel(g->shared->env, &g->tick);
     timer_init(&g->tick, on_tick, g);
     env_timer_set(g->shared->env, &g->tick, g->next_tick);
@@ -497,7 +497,7 @@ static void start_ticking(void *owner)
 static void start_if_ready(void *owner)
 {
     struct group *g = owner;
-    if (g->is_started && g->stats.iterations == 0 && !g->restore && !g->veto)
+    if (g->is_started && g->stats.iterations == 0 && !g->restore && !g->stored_check)
         start_ticking(g);
 }
 
@@ -505,7 +505,7 @@ static void on_restored_ahead(void *owner)
 {
     struct group *g = owner;
     g->restore = NULL;
-    veto_review(g);
+    stored_check_review(g);
     start_if_ready(g);
 }
 
@@ -529,7 +529,7 @@ static void on_start(void *owner)
 
 void group_check_stored(struct group *g)
 {
-    veto_begin(g, start_if_ready);
+    stored_check_begin(g, start_if_ready);
     restore_ahead(g);
 }
 
@@ -571,7 +571,7 @@ void group_note_downtime(struct group *g, struct downtime downtime)
         struct rule *r = any_rule_base(&g->rules[i]);
         write_position_begin(r, last_ts);
         if (missed > 0 || downtime.may_follow_gap || write_position_lags(&r->written))
-            doubt_note_unrecorded(&g->rules[i]);
+            untrusted_note_unrecorded(&g->rules[i]);
     }
 }
 

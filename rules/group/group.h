@@ -6,8 +6,8 @@
 // drift. Evaluations that were missed in a long pause are skipped, never caught up.
 // upstream: app/vmalert/rule/group.go.
 #pragma once
-#include "rules/group/doubt.h"
 #include "rules/group/evaluation.h"
+#include "rules/group/untrusted.h"
 
 struct group;
 
@@ -41,7 +41,7 @@ struct group_hooks {
     // sends the alert again.
     void (*send)(void *owner, const struct group *g, const struct alerting_rule *rule,
                  const struct alert_due *due, size_t count);
-    // Called when the notifiers' alerts are needed (takeover.h, veto.h). May be NULL.
+    // Called when the notifiers' alerts are needed (takeover.h, stored_check.h). May be NULL.
     void (*ask_notifiers)(void *owner, const struct group *g);
     // Called after each iteration, so that the program can record its duration.
     void (*on_iteration)(void *owner, const struct group *g, dur_ns duration);
@@ -75,7 +75,7 @@ struct group {
     struct any_rule *rules; // in the order of the file
     size_t rule_count;
     struct group_stats stats;
-    struct outage outage;
+    struct datasource_failure failure;
     time_ns logs_read_until; // assumed for rules without a log position; 0: now
     // The time of group_note_downtime for a resting group; 0 once a member is seen to evaluate it.
     time_ns idle_since;
@@ -95,16 +95,16 @@ struct group {
     bool is_prompt;      // set by prompt_set_groups
     bool is_started;     // the start delay is over
     bool has_pending_tick;
-    bool is_taken_over;   // no alert is in question (takeover.h), and no evaluation can add one
-    bool is_tick_put_off; // the tick waits for peers' alerts after a pause of the process
-    bool is_late;         // no iteration has begun for two intervals
-    bool has_outage;      // the log has reported that rules cannot be evaluated
+    bool is_taken_over;      // no alert is in question (takeover.h), and no evaluation can add one
+    bool is_tick_put_off;    // the tick waits for peers' alerts after a pause of the process
+    bool is_late;            // no iteration has begun for two intervals
+    bool has_logged_failure; // the log has reported that rules cannot be evaluated
     bool has_partial_responses; // the log has reported partial responses
 
-    struct iteration *iteration; // the running iteration, or NULL
-    struct restore *restore;     // the running restore pass, or NULL
-    struct veto *veto;           // the running check of stored firing alerts, or NULL
-    size_t next_restore;         // the index of the rule that restore looked at last
+    struct iteration *iteration;       // the running iteration, or NULL
+    struct restore *restore;           // the running restore pass, or NULL
+    struct stored_check *stored_check; // the running check of stored firing alerts, or NULL
+    size_t next_restore;               // the index of the rule that restore looked at last
     enum restore_dialect restore_dialect;
     struct group_resend resend;
     struct value_lookup *value_lookups; // recovery_value.h
@@ -132,7 +132,8 @@ void group_resume(struct group *g, time_ns eval_ts);
 // series of its recording rules have a gap. Call it after group_start, or while the group rests.
 void group_note_downtime(struct group *g, struct downtime downtime);
 
-// Checks the alerts that the group has got from the state file (veto.h). Call it after group_start.
+// Checks the alerts that the group has got from the state file (stored_check.h). Call it after
+// group_start.
 void group_check_stored(struct group *g);
 dur_ns group_state_wait(const struct group *g); // see GROUP_STATE_WAIT_MAX
 
@@ -162,8 +163,8 @@ enum hold_reason group_hold_reason(const struct group *g, const struct alerting_
 
 // These log that the group's rules cannot be evaluated, and that they can again. Repeated calls log
 // nothing.
-void group_begin_outage(struct group *g, str why);
-void group_end_outage(struct group *g);
+void group_log_failure(struct group *g, str why);
+void group_log_recovery(struct group *g);
 
 // ---- time, as pure functions -------------------------------------------------------------------
 

@@ -6,7 +6,7 @@
 
 // In place of a rule's ID. Earlier releases take the entry for an unknown rule without alerts.
 #define LOG_POSITION_ID   UINT64_MAX
-#define OUTAGE_ID         (UINT64_MAX - 1)
+#define RECOVERY_ID       (UINT64_MAX - 1)
 #define WRITE_POSITION_ID (UINT64_MAX - 2)
 
 void group_state_put_length(struct buf *out, size_t start)
@@ -36,8 +36,8 @@ static void put_missing_data(const struct any_rule *rule, struct buf *out)
         return;
     log_position_put(rule->alerting, &bytes);
     put_entry(out, LOG_POSITION_ID, &bytes);
-    doubt_put(any_rule_base(rule), &bytes);
-    put_entry(out, OUTAGE_ID, &bytes);
+    untrusted_put_recovery(any_rule_base(rule), &bytes);
+    put_entry(out, RECOVERY_ID, &bytes);
 }
 
 // The state begins with the time of the next evaluation. If an iteration is running, that is the
@@ -106,8 +106,8 @@ static bool take_missing_data(const struct rules_shared *shared, uint64_t id, st
 {
     if (id == LOG_POSITION_ID)
         log_position_take(shared, bytes);
-    else if (id == OUTAGE_ID)
-        doubt_take(shared, bytes);
+    else if (id == RECOVERY_ID)
+        untrusted_take_recovery(shared, bytes);
     else if (id == WRITE_POSITION_ID)
         write_position_take(shared, bytes);
     return id >= WRITE_POSITION_ID;

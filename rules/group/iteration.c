@@ -141,16 +141,16 @@ static void log_partial(struct iteration *it)
 }
 
 // Logs one line when failing rules start to resend their alerts, and one when they recover.
-static void log_outage(const struct iteration *it)
+static void log_failure_or_recovery(const struct iteration *it)
 {
     struct group *g = it->group;
     struct buf why = {0};
     buf_printf(&why, "%zu of %zu rules have firing alerts and cannot be evaluated", it->repeated,
                g->rule_count);
     if (it->repeated > 0)
-        group_begin_outage(g, buf_str(&why));
+        group_log_failure(g, buf_str(&why));
     else if (it->responded > 0)
-        group_end_outage(g);
+        group_log_recovery(g);
     buf_done(&why);
 }
 
@@ -165,7 +165,7 @@ static void all_rules_done(struct iteration *it)
     if (!it->late_ts) {
         it->current_took = env_mono(iteration_env(it)) - it->started;
         log_partial(it);
-        log_outage(it);
+        log_failure_or_recovery(it);
     }
     time_ns ts = it->late_ts ?: it->ts;
     it->late_ts = 0;
@@ -183,10 +183,10 @@ static enum write_outcome write_outcome_of(const struct slot *s)
     const struct evaluation *e = s->evaluation;
     if (e->err.code != ERR_NONE) { // without a success, it may have been failing before the start
         bool has_unknown_gap = e->rule.recording && rule_of(s)->good_at == TIME_UNSET;
-        return has_unknown_gap ? WRITE_OUTCOME_DOUBTED : WRITE_OUTCOME_FAILED;
+        return has_unknown_gap ? WRITE_OUTCOME_UNTRUSTED : WRITE_OUTCOME_FAILED;
     }
     if (e->hold > 0 && e->rule.recording)
-        return WRITE_OUTCOME_DOUBTED;
+        return WRITE_OUTCOME_UNTRUSTED;
     if (s->is_push_lost)
         return WRITE_OUTCOME_FAILED;
     return s->pushed_count > 0 ? WRITE_OUTCOME_QUEUED : WRITE_OUTCOME_EMPTY;
@@ -214,7 +214,7 @@ static bool push_series(struct slot *s)
         s->has_series = evaluation_series(s->evaluation, &series);
         if (series.count &&
             !hooks->push(hooks->owner, series.items, series.count, s->pushed_count, &err)) {
-            doubt_note_unrecorded(&s->evaluation->rule);
+            untrusted_note_unrecorded(&s->evaluation->rule);
             s->is_push_lost = true;
         }
         if (err.code != ERR_NONE && !s->is_push_rejected) {
@@ -255,7 +255,7 @@ static enum alert_round_kind round_kind_after(const struct evaluation *e)
 {
     if (e->err.code != ERR_NONE)
         return ALERT_ROUND_REPEAT;
-    return e->hold > 0 ? ALERT_ROUND_IN_DOUBT : ALERT_ROUND_COMPLETE;
+    return e->hold > 0 ? ALERT_ROUND_UNTRUSTED : ALERT_ROUND_COMPLETE;
 }
 
 static void note_read(const struct evaluation *e)
@@ -266,22 +266,23 @@ static void note_read(const struct evaluation *e)
         log_position_mark_read(r, e->ts, &e->result, e->hold > 0);
 }
 
-// An alerting rule writes the alerts that it holds, so it passes no doubt on. Neither does a rule
-// that has been invalid for longer than any hold, since other rules may record the same metric.
+// An alerting rule writes the alerts that it holds, so it leaves no gap for other rules. Neither
+// does a rule that has been invalid for longer than any hold, since other rules may record the same
+// metric.
 static void note_unrecorded(const struct group_hooks *hooks, const struct evaluation *e)
 {
     const struct rule *r = any_rule_base(&e->rule);
     dur_ns failing_for = mul_saturated(r->group->interval, r->streaks[RULE_EXECUTION].count);
     bool is_invalid =
         e->has_no_response ? e->err.detail == ERR_DETAIL_QUERY : e->err.code != ERR_NONE;
-    if (is_invalid && failing_for > 2 * DOUBT_HOLD_MAX)
+    if (is_invalid && failing_for > 2 * UNTRUSTED_HOLD_MAX)
         return;
     if (hooks->is_write_behind && hooks->is_write_behind(hooks->owner))
-        doubt_note_unrecorded(&e->rule);
+        untrusted_note_unrecorded(&e->rule);
     else if (e->err.code != ERR_NONE)
-        doubt_note_failure(e);
+        untrusted_note_failed_rule(e);
     else if (e->hold > 0 && e->rule.recording)
-        doubt_pass_on(e);
+        untrusted_pass_on_gap(e);
 }
 
 static void on_read_late(void *owner, struct evaluation *e)
@@ -351,7 +352,7 @@ static void start_rule(struct slot *s, time_ns ts)
     if (it->late_ts)
         s->evaluation->current_ts = it->ts;
     else
-        s->evaluation->outage = &g->outage;
+        s->evaluation->failure = &g->failure;
 }
 
 static bool next_rule(struct iteration *it, size_t *ret_rule, time_ns *ret_ts)

@@ -42,7 +42,7 @@ static bool awaits_check(const struct group *g, const struct alerting_rule *r)
     if (r->restore_at == TIME_UNSET || !alerting_depends_on_history(r))
         return false;
     return alerting_has_check(r, ALERT_PENDING, ALERT_CHECK_DUE) ||
-           (g->veto && alerting_has_check(r, ALERT_FIRING, ALERT_CHECK_DUE));
+           (g->stored_check && alerting_has_check(r, ALERT_FIRING, ALERT_CHECK_DUE));
 }
 
 static bool waits(const struct group *g, struct alerting_rule *r)

@@ -8,7 +8,8 @@
 // different server.
 //
 // A shard member's pass just before the group's first evaluation queries every alerting rule that
-// has no state yet, since the pending alerts are not known. Any pass checks stored alerts (veto.h).
+// has no state yet, since the pending alerts are not known. Any pass checks stored alerts
+// (stored_check.h).
 #pragma once
 #include "rules/group/group.h"
 

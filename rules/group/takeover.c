@@ -36,7 +36,8 @@ void takeover_ask(struct group *g)
         const struct alerting_rule *r = g->rules[i].alerting;
         if (!r || !alerting_depends_on_history(r))
             continue;
-        if (g->veto || hysteresis_has_candidates(r) || (!awaits_restore && has_question(g, r))) {
+        if (g->stored_check || hysteresis_has_candidates(r) ||
+            (!awaits_restore && has_question(g, r))) {
             g->hooks->ask_notifiers(g->hooks->owner, g);
             return;
         }

@@ -11,7 +11,8 @@
 // How long after its rule's first evaluation an alert stays in question; at least its lifetime.
 #define TAKEOVER_TIME DUR_MINUTES(15)
 
-// Calls hooks.ask_notifiers if the group has an alert in question, or a veto (veto.h).
+// Calls hooks.ask_notifiers if the group has an alert in question, or a stored-alert check
+// (stored_check.h).
 void takeover_ask(struct group *g);
 bool takeover_is_in_question(const struct group *g, const struct alerting_rule *r,
                              const struct rule_alert *a);

@@ -27,8 +27,8 @@ struct series {
 // `mem` already, are shared.
 void series_keep_texts(struct series *s, const struct series *neighbour, struct arena *mem);
 
-// How long after an outage a datasource may still lack the samples that its agents have buffered.
-// After a shorter outage it is the length of that.
+// How long after its failure a datasource may still lack the samples that its agents have buffered.
+// After a shorter failure, it is the length of the failure.
 #define DATASOURCE_RECOVERY_MAX DUR_MINUTES(5)
 
 enum data_freshness { // by the freshness check of the server that has responded

@@ -9,7 +9,7 @@
 // T3   any         returned                                          unchanged; holds end
 // T4   any         absent from a late result                         unchanged
 // T5   firing      absent for the first time since a late result     unchanged
-// T6   firing      absent from a response that is in doubt, and      unchanged, and held
+// T6   firing      absent from an untrusted response, and            unchanged, and held
 //                  missing for less than the hold; not after T9
 // T7   any         absent, and another rule has a copy               deleted
 // T8   pending     absent                                            deleted
@@ -143,7 +143,7 @@ size_t alerting_count(const struct alerting_rule *r, enum rule_alert_state state
 
 // ---- states ------------------------------------------------------------------------------------
 
-static bool reject_twin(const struct alert_input *in, struct err *err)
+static bool reject_duplicate(const struct alert_input *in, struct err *err)
 {
     defer(buf_done) struct buf text = {.max = ERR_TEXT_BYTES};
     const struct labels *set = in->active ? in->active->labels : NULL;
@@ -160,7 +160,7 @@ static bool note_input(struct map *seen, const struct alert_input *in, struct er
     _Static_assert(offsetof(struct alert_input, id) == offsetof(struct rule_alert, id),
                    "has_id looks at the id of either");
     if (in->active ? in->active->is_seen : map_find(seen, in->id, has_id, &in->id) != NULL)
-        return reject_twin(in, err);
+        return reject_duplicate(in, err);
     if (in->active)
         in->active->is_seen = true;
     else
@@ -416,7 +416,7 @@ static void take_input(struct alerting_rule *r, const struct alert_input *in, do
         set_annotations(a, &r->annotations, in->annotations);
 }
 
-// Returns whether a firing alert is only missing from a response that is in doubt.
+// Returns whether a firing alert is only missing from an untrusted response.
 static bool is_held(struct rule_alert *a, dur_ns hold, time_ns ts)
 {
     if (hold <= 0 || a->state != ALERT_FIRING || a->keep_firing_since != TIME_UNSET)

@@ -46,7 +46,7 @@ struct alert_marks {
     bool was_missing; // from a response before returned_at
 };
 
-enum alert_check { // of an alert from an old state file (rules/group/veto.h)
+enum alert_check { // of an alert from an old state file (rules/group/stored_check.h)
     ALERT_CHECK_NONE,
     ALERT_CHECK_DUE,      // remote read has yet to respond
     ALERT_CHECK_DISPUTED, // it does not know the firing alert, but a notifier may
@@ -72,7 +72,7 @@ struct rule_alert {
     double value;
     // Each of these times is TIME_UNSET until its event has happened.
     time_ns active_at, start, end, resolved_at, last_sent, keep_firing_since;
-    time_ns missing_since; // since when it has been missing from responses that are in doubt
+    time_ns missing_since; // since when it has been missing from untrusted responses
     struct alert_marks marks;
     // When another process last evaluated the pending alert. TIME_UNSET once this process has
     // evaluated it.
@@ -245,7 +245,7 @@ struct alert_due {
 
 enum alert_round_kind {
     ALERT_ROUND_COMPLETE,  // after an evaluation with a complete response
-    ALERT_ROUND_IN_DOUBT,  // after one whose response is in doubt
+    ALERT_ROUND_UNTRUSTED, // after one whose response is untrusted
     ALERT_ROUND_LATE,      // after a missed interval of the logs; sends only the alerts that it has
                            // fired
     ALERT_ROUND_RECOVERED, // sends only the alerts with awaits_value, which the others skip

@@ -21,7 +21,7 @@ bool alert_give_up_copy(struct rule_alert *a)
     return is_held_elsewhere;
 }
 
-static void add_holder(struct rule_alert *a)
+static void add_evaluator(struct rule_alert *a)
 {
     if (!a->copies) {
         a->copies = mem_new(struct alert_copies);
@@ -32,7 +32,7 @@ static void add_holder(struct rule_alert *a)
 
 static void link_copy(struct rule_alert *a, struct rule_alert *original)
 {
-    add_holder(original);
+    add_evaluator(original);
     a->copies = original->copies;
     a->copies->refs++;
 }
@@ -148,7 +148,7 @@ void alerting_adopt(struct alerting_rule *const *adopters, size_t count, struct 
         }
     }
     if (is_placed && is_active_elsewhere && a->state != ALERT_INACTIVE)
-        add_holder(a);
+        add_evaluator(a);
     if (!is_placed)
         alert_give_up_copy(a);
     alerting_delete(from, a);

@@ -32,7 +32,7 @@ static bool is_remembered_in(const struct alert_round *round, const struct rule_
     case ALERT_ROUND_LATE:
     case ALERT_ROUND_RECOVERED:
         return false;
-    case ALERT_ROUND_IN_DOUBT:
+    case ALERT_ROUND_UNTRUSTED:
         return !a->is_seen && !(a->state == ALERT_FIRING && a->keep_firing_since != TIME_UNSET);
     case ALERT_ROUND_REPEAT:
         return true;

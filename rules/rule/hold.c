@@ -10,7 +10,7 @@ str hold_reason_str(enum hold_reason reason)
         [HOLD_NOT_EVALUATED] = "not_evaluated",
         [HOLD_EVALUATION_FAILED] = "evaluation_failed",
         [HOLD_PARTIAL_RESPONSE] = "partial_response",
-        [HOLD_OUTAGE] = "outage",
+        [HOLD_DATASOURCE_FAILURE] = "outage",
         [HOLD_RECORDING_GAP] = "recording_gap",
         [HOLD_STALE_DATA] = "stale_data",
         [HOLD_RECOVERY_QUERY_FAILED] = "recovery_query_failed",

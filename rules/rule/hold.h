@@ -16,9 +16,9 @@ enum hold_reason {
     // There is no result, so all firing alerts are held.
     HOLD_NOT_EVALUATED, // since a start, an edit or a hand-over
     HOLD_EVALUATION_FAILED,
-    // The result is in doubt (rules/group/doubt.h), so those that it lacks are held.
+    // The result is untrusted (rules/group/untrusted.h), so those that it lacks are held.
     HOLD_PARTIAL_RESPONSE,
-    HOLD_OUTAGE,
+    HOLD_DATASOURCE_FAILURE,
     HOLD_RECORDING_GAP,
     HOLD_STALE_DATA,
     HOLD_RECOVERY_QUERY_FAILED,

@@ -178,7 +178,7 @@ bool hysteresis_filter_slice(struct alerting_rule *r, struct query_result *resul
     if (f->is_pending)
         return true;
     keep_counted(&r->hysteresis->threshold, result, queries->mem, f);
-    if (!result->is_partial && !f->is_in_doubt)
+    if (!result->is_partial && !f->is_untrusted)
         end_candidates(r, ts);
     return true;
 }

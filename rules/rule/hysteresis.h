@@ -41,8 +41,8 @@ struct hysteresis_filter { // the progress through one result; zeroed at first
     struct query_settings settings; // set by the caller
     // The outcome for alert_moves, by remaining series. Allocated in the arena of `queries`.
     bool *is_between;
-    bool is_in_doubt; // set by the caller: the result may lack series, so no candidate ends
-    bool is_pending;  // label templates need queries: run them, and start over
+    bool is_untrusted; // set by the caller: the result may lack series, so no candidate ends
+    bool is_pending;   // label templates need queries: run them, and start over
     struct quota quota;
 };
 

@@ -20,7 +20,7 @@ static time_ns read_until(const struct alerting_rule *r)
     const struct rules_shared *shared = r->rule.shared;
     const struct log_position *p = &r->log_position;
     if (p->latest || !shared->log_positions) {
-        uint64_t open = p->unread | p->doubted;
+        uint64_t open = p->unread | p->untrusted;
         int count = open ? LOG_INTERVALS_MAX - __builtin_clzll(open) : 0;
         return sub_saturated(p->latest, mul_saturated(r->rule.group->interval, count));
     }
@@ -46,26 +46,26 @@ void log_position_advance(struct alerting_rule *r, time_ns ts, time_ns fallback)
     p->unread = (count < LOG_INTERVALS_MAX ? p->unread << count : 0) | low_bits(count) | 1;
     uint64_t recent = low_bits(MAX(LOG_AGE_MAX / interval, 2) + 1);
     p->unread &= recent;
-    p->doubted = count < LOG_INTERVALS_MAX ? p->doubted << count & recent : 0;
+    p->untrusted = count < LOG_INTERVALS_MAX ? p->untrusted << count & recent : 0;
     p->latest = ts;
 }
 
 void log_position_mark_read(struct alerting_rule *r, time_ns ts, const struct query_result *result,
-                            bool is_in_doubt)
+                            bool is_untrusted)
 {
     struct log_position *p = &r->log_position;
     dur_ns interval = r->rule.group->interval;
     uint64_t bit = UINT64_C(1) << (p->latest - ts) / interval;
-    if (result->freshness != DATA_FRESH && p->doubted == 0 && r->complete_at < p->latest)
-        p->doubted = low_bits(STALE_UNNOTICED / interval + 2);
+    if (result->freshness != DATA_FRESH && p->untrusted == 0 && r->complete_at < p->latest)
+        p->untrusted = low_bits(STALE_UNNOTICED / interval + 2);
     bool lacks_data = result->is_partial || result->freshness == DATA_STALE;
-    is_in_doubt |= lacks_data || result->freshness != DATA_FRESH || (bit > 1 && p->doubted & 1);
-    if (bit == 1 && !lacks_data && (!is_in_doubt || ts / interval % RECOVERY_REREAD_EVERY == 0))
-        p->unread |= p->doubted;
-    if (is_in_doubt)
-        p->doubted |= bit;
+    is_untrusted |= lacks_data || result->freshness != DATA_FRESH || (bit > 1 && p->untrusted & 1);
+    if (bit == 1 && !lacks_data && (!is_untrusted || ts / interval % RECOVERY_REREAD_EVERY == 0))
+        p->unread |= p->untrusted;
+    if (is_untrusted)
+        p->untrusted |= bit;
     else if (bit == 1)
-        p->doubted = 0;
+        p->untrusted = 0;
     p->unread &= ~bit;
     rules_note_alerts_changed(r->rule.shared);
 }

@@ -3,8 +3,8 @@
 //
 // A LogsQL rule without a time filter reads each interval once, so an event in an interval that it
 // misses would never alert. Rules with `for` need no position, since one interval cannot fire them.
-// An interval whose response was in doubt is read again while the datasource recovers, and once
-// when the doubt has ended.
+// An interval whose response was untrusted is read again while the datasource recovers, and once
+// when its responses are trusted again.
 #pragma once
 #include "rules/rule/rule.h"
 
@@ -15,9 +15,9 @@ struct alerting_rule;
 
 struct log_position {
     bool is_needed;
-    time_ns latest;   // the end of the latest interval that was due; 0: none yet
-    uint64_t unread;  // bit i is for the interval that ends i intervals before `latest`
-    uint64_t doubted; // likewise
+    time_ns latest;     // the end of the latest interval that was due; 0: none yet
+    uint64_t unread;    // bit i is for the interval that ends i intervals before `latest`
+    uint64_t untrusted; // likewise
 };
 
 // Makes the interval that ends at `ts` due, and those that were skipped before it. A rule without
@@ -25,7 +25,7 @@ struct log_position {
 void log_position_advance(struct alerting_rule *r, time_ns ts, time_ns fallback);
 // Call it unless the query has failed for a reason that may pass.
 void log_position_mark_read(struct alerting_rule *r, time_ns ts, const struct query_result *result,
-                            bool is_in_doubt);
+                            bool is_untrusted);
 // Returns the end of the next unread interval before `ts`, or 0. It is 0 too while the latest one
 // is unread.
 time_ns log_position_missed_before(const struct alerting_rule *r, time_ns ts);

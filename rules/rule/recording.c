@@ -84,7 +84,7 @@ static size_t record_labels(const struct recording_rule *r, const struct series 
     return count;
 }
 
-static void reject_twin(const struct series *s, const struct labels *l, struct err *err)
+static void reject_duplicate(const struct series *s, const struct labels *l, struct err *err)
 {
     defer(buf_done) struct buf metric = {.max = ERR_TEXT_BYTES}, key = {.max = ERR_TEXT_BYTES};
     for (size_t i = 0; i < s->label_count; i++) {
@@ -124,7 +124,7 @@ static bool collect_set(struct recording_rule *r, const struct series *s, struct
     size_t count = record_labels(r, s, mem, &labels);
     struct labels *l = labels_get(r->rule.shared->labels, labels, count);
     if (map_find(sets, labels_hash(l), NULL, l)) {
-        reject_twin(s, l, err);
+        reject_duplicate(s, l, err);
         labels_unref(l);
         return false;
     }
@@ -135,7 +135,8 @@ static bool collect_set(struct recording_rule *r, const struct series *s, struct
 }
 
 // A series that is missing from a partial response may still exist, so it gets no stale marker yet.
-static bool is_in_doubt(const struct rule *r, const struct query_result *result, time_ns ts)
+static bool is_within_partial_hold(const struct rule *r, const struct query_result *result,
+                                   time_ns ts)
 {
     time_ns since = r->partial_since == TIME_UNSET ? ts : r->partial_since;
     return result->is_partial && sub_saturated(ts, since) < r->shared->partial_response_hold;
@@ -148,7 +149,7 @@ static void compare_old(const struct recording_rule *r, struct labels *l,
 {
     if (map_find(sets, labels_hash(l), NULL, l))
         return;
-    if (is_in_doubt(&r->rule, result, ts))
+    if (is_within_partial_hold(&r->rule, result, ts))
         map_insert(sets, labels_hash(l), labels_ref(l));
     else
         stale_list_add(stale, l, STALE_RECORDED);

@@ -74,8 +74,8 @@ struct rules_shared {
     dur_ns max_start_delay;
     // The counters of the process. Never NULL.
     struct rules_counters *counters;
-    // Each may be NULL. See rules/group/doubt.h, log_position.h and write_position.h.
-    struct recent_values *outages, *log_positions, *write_positions;
+    // Each may be NULL. See rules/group/untrusted.h, log_position.h and write_position.h.
+    struct recent_values *recoveries, *log_positions, *write_positions;
     struct unrecorded *unrecorded;
     struct map *datasource_healths;
     // Returns what has become of the series that were pushed then. NULL without remote write.

@@ -75,7 +75,7 @@ void write_position_note(struct rule *r, time_ns ts, enum write_outcome outcome)
         return;
     case WRITE_OUTCOME_FAILED:
         return;
-    case WRITE_OUTCOME_DOUBTED:
+    case WRITE_OUTCOME_UNTRUSTED:
         p->stored_ts = TIME_MIN;
         p->queued.ts = 0;
         return;

@@ -35,8 +35,9 @@ enum write_outcome { // of one evaluation
     WRITE_OUTCOME_QUEUED,
     WRITE_OUTCOME_EMPTY,
     WRITE_OUTCOME_FAILED, // the rule has failed, or the queue has rejected its series
-    // Its series may have ended: it has recorded a response in doubt, or has failed from the start.
-    WRITE_OUTCOME_DOUBTED,
+    // Its series may have ended: it has recorded an untrusted response, or has failed from the
+    // start.
+    WRITE_OUTCOME_UNTRUSTED,
 };
 
 // Gives a new rule its position: that of its predecessor if one was taken, and at most assumed_ts.

@@ -65,9 +65,10 @@ enum notifier_state notifier_health_at(const struct notifier_health *h, mono_ns 
 // NOTIFIERS_CHANGING counts as healthy for the member that evaluates the group, and as unhealthy
 // for a member that only probes it. The group therefore stays where it is until the notifiers'
 // state has settled.
-enum health health_of(enum source_state source, enum notifier_state notifiers, bool is_held)
+enum health health_of(enum source_state source, enum notifier_state notifiers,
+                      bool is_evaluated_here)
 {
-    bool is_probing = !is_held && source != SOURCE_UNTESTED;
+    bool is_probing = !is_evaluated_here && source != SOURCE_UNTESTED;
     if (source == SOURCE_FAILING)
         return HEALTH_NO_DATASOURCE;
     if (notifiers == NOTIFIERS_DOWN || (is_probing && notifiers != NOTIFIERS_UP))

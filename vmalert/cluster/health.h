@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// health.h: how well this member can evaluate one group, whether it currently holds (evaluates) the
+// health.h: how well this member can evaluate one group, whether it currently evaluates the
 // group or not.
 //
 // Health has two inputs. The datasource is rated per group, since tenants and query languages fail
-// separately. A held group is rated by its evaluations, and any other by test queries (probes,
-// prober.h). The notifiers are rated for the member as a whole.
+// separately. A group that the member evaluates is rated by those evaluations, and any other group
+// by test queries (probes, prober.h). The notifiers are rated for the member as a whole.
 //
-// If an outage affects all members, they notice its start and end at different times, and that must
-// not move a group. A member therefore reports better health only after the member that holds the
-// group has had time to retry.
+// If a failure affects all members, they notice its start and end at different times, and that must
+// not move a group. A member therefore reports better health only after the member that evaluates
+// the group has had time to retry.
 #pragma once
 #include "rules/group/group.h"
 
@@ -60,6 +60,7 @@ enum notifier_state notifier_health_at(const struct notifier_health *h, mono_ns 
 
 // ---- both --------------------------------------------------------------------------------------
 
-// Combines both inputs. Anything untested is presumed to work. `is_held` says whether this member
-// evaluates the group. Pass NOTIFIERS_UP for a group that needs no notifier.
-enum health health_of(enum source_state source, enum notifier_state notifiers, bool is_held);
+// Combines both inputs. Anything untested is presumed to work. `is_evaluated_here` says whether
+// this member evaluates the group. Pass NOTIFIERS_UP for a group that needs no notifier.
+enum health health_of(enum source_state source, enum notifier_state notifiers,
+                      bool is_evaluated_here);

@@ -71,10 +71,10 @@ uint64_t placement_owners(uint64_t seed, const struct candidates *c, unsigned re
     uint64_t home = placement_highest(seed, all, replicas);
     if (!(home & degraded))
         return home;
-    uint64_t substitutes = (degraded & c->holding ? c->tested : all) & ~c->fixed;
-    uint64_t eligible = home | c->holding | substitutes;
+    uint64_t substitutes = (degraded & c->evaluating ? c->tested : all) & ~c->fixed;
+    uint64_t eligible = home | c->evaluating | substitutes;
     // A member that has just started gets the groups for which it scores highest.
-    uint64_t preferred = c->holding | (home & ~c->tested);
+    uint64_t preferred = c->evaluating | (home & ~c->tested);
     uint64_t owners = placement_highest(seed, eligible & c->by_health[HEALTH_GOOD], replicas);
     for (size_t health = HEALTH_GOOD; health-- > 0;) {
         owners = fill_up(owners, seed, preferred & c->by_health[health], replicas);

@@ -26,7 +26,7 @@ uint64_t placement_highest(uint64_t seed, uint64_t candidates, unsigned replicas
 // The members that could own a group.
 struct candidates {
     uint64_t by_health[HEALTH_COUNT]; // each candidate is in exactly one of these sets
-    uint64_t holding;
+    uint64_t evaluating;
     uint64_t tested; // members whose health is known, not presumed
     // Members of older releases or not seen yet; they are never chosen as substitutes.
     uint64_t fixed;

@@ -17,7 +17,7 @@ enum report_format {
 
 enum report_flag {
     REPORT_KNOWN = 1,      // the member's files have the group
-    REPORT_HELD = 2,       // the member evaluates it, or starts to within an interval
+    REPORT_ACTIVE = 2,     // the member evaluates it, or starts to within an interval
     REPORT_OFFERED = 4,    // the member evaluates it, but wants to hand it over to its owners
     REPORT_EVALUATED = 8,  // the member has evaluated it at least once
     REPORT_RESPONDED = 16, // evaluated, and the datasource responds

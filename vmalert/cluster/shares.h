@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // shares.h: decides which groups this shard member evaluates, and moves groups between members.
 //
-//                owned here: fetch its alerts from a holder, if there is one
+//                owned here: fetch its alerts from a member that evaluates it
 //   resting ──────────────────────────────────────────────────────────► held
 //      ▲                                                owned elsewhere │  ▲ owned here again
 //      │       each owner has fetched the alerts, and evaluated it      ▼  │
@@ -76,7 +76,7 @@ void shares_leave(struct shares *s, void (*on_left)(void *owner));
 
 // Returns the other member that evaluates the group, or NULL. Of several, it is the one likely to
 // have the most recent alerts. The pointer is valid within this event loop iteration.
-const struct peer *shares_find_holder(const struct shares *s, const struct group *g);
+const struct peer *shares_find_evaluator(const struct shares *s, const struct group *g);
 
 // These write the responses to other members. shares_put_report returns false if there are no
 // groups yet.

@@ -20,7 +20,7 @@ struct review {
 
 // ---- what the others report about a group ------------------------------------------------------
 
-struct holder {
+struct evaluator {
     const struct peer *peer; // NULL: none
     struct report_group group;
 };
@@ -29,13 +29,13 @@ struct view {
     struct candidates candidates;
     // The members that have the group and are not leaving, those that evaluate it, and those that
     // offer it for handover. These sets include members with any version of the group.
-    uint64_t staying, holding, offering;
+    uint64_t staying, evaluating, offering;
     uint64_t taken;  // members that have fetched the alerts that this member offers
     uint64_t proven; // members that have evaluated the group and know their health
     // Of the members that evaluate the group, the best one to fetch the alerts from.
-    struct holder best;
+    struct evaluator best;
     // A member that evaluates the group, and whose alerts have not been fetched yet.
-    struct holder unmerged;
+    struct evaluator unmerged;
 };
 
 static void add_candidate(struct candidates *c, uint64_t bit, const struct report_group *g)
@@ -43,7 +43,7 @@ static void add_candidate(struct candidates *c, uint64_t bit, const struct repor
     if (candidates_all(c) & bit)
         return; // two members have the same -cluster.memberNum
     c->by_health[g->health] |= bit;
-    c->holding |= g->flags & REPORT_HELD ? bit : 0;
+    c->evaluating |= g->flags & REPORT_ACTIVE ? bit : 0;
     c->tested |= g->flags & REPORT_TESTED ? bit : 0;
 }
 
@@ -54,11 +54,11 @@ static unsigned rank_of(const struct report_group *g)
     return (g->flags & REPORT_EVALUATED ? HEALTH_COUNT : 0) + g->health;
 }
 
-static void add_holder(struct view *v, const struct share *share, const struct holder *h)
+static void add_evaluator(struct view *v, const struct share *share, const struct evaluator *h)
 {
     uint64_t bit = report_bit(&h->peer->report);
     bool is_offered = h->group.flags & REPORT_OFFERED;
-    v->holding |= bit;
+    v->evaluating |= bit;
     v->offering |= is_offered ? bit : 0;
     if (!(bit & (is_offered ? share->taken_from : share->merged_from)))
         v->unmerged = *h;
@@ -76,8 +76,8 @@ static void add_peer(struct view *v, const struct share *share, const struct pee
         g = report_find_rekeyed(&p->report, &share->own, share->has_namesake);
     if (is_same && !p->report.is_leaving)
         add_candidate(&v->candidates, bit, &g);
-    if (g.flags & REPORT_HELD)
-        add_holder(v, share, &(struct holder){p, g});
+    if (g.flags & REPORT_ACTIVE)
+        add_evaluator(v, share, &(struct evaluator){p, g});
     v->candidates.fixed |= p->report.format == REPORT_FORMAT_1 ? bit : 0;
     v->staying |= g.flags && !p->report.is_leaving ? bit : 0;
     v->taken |= (g.flags & REPORT_TAKEN) && (g.taken_from & own_bit) ? bit : 0;
@@ -94,7 +94,7 @@ static struct view view_of(const struct shares *s, const struct share *share, si
     return v;
 }
 
-const struct peer *shares_find_holder(const struct shares *s, const struct group *g)
+const struct peer *shares_find_evaluator(const struct shares *s, const struct group *g)
 {
     size_t places[ROSTER_PEERS_MAX] = {0};
     for (size_t i = 0; i < s->count; i++) {
@@ -127,7 +127,7 @@ static void assess(struct share *share, const struct review *r)
     bool is_evaluated = g->stats.iterations > (g->iteration ? 1U : 0U);
     bool is_tested = source != SOURCE_UNTESTED && notifiers != NOTIFIERS_UNTESTED;
     share->own.health = health_of(source, notifiers, !g->is_resting);
-    share->own.flags = REPORT_KNOWN | (g->is_resting ? 0 : REPORT_HELD) |
+    share->own.flags = REPORT_KNOWN | (g->is_resting ? 0 : REPORT_ACTIVE) |
                        (is_evaluated ? REPORT_EVALUATED : 0) |
                        (is_evaluated && source > SOURCE_FAILING ? REPORT_RESPONDED : 0) |
                        (is_tested ? REPORT_TESTED : 0);
@@ -141,7 +141,7 @@ static uint64_t owners_with(const struct shares *s, const struct share *share, c
     struct candidates c = v->candidates;
     for (size_t i = 0; i < HEALTH_COUNT; i++)
         c.by_health[i] &= ~r->self;
-    c.holding &= ~r->self;
+    c.evaluating &= ~r->self;
     c.tested &= ~r->self;
     c.fixed &= ~r->self;
     add_candidate(&c, r->self, own);
@@ -183,7 +183,7 @@ static void review_probe(struct shares *s, struct share *share, const struct vie
     // member's problem is its notifiers.
     const struct candidates *c = &v->candidates;
     share->probe.needs_repeat =
-        share->group->is_resting && !(c->holding & c->by_health[HEALTH_NO_NOTIFIER]);
+        share->group->is_resting && !(c->evaluating & c->by_health[HEALTH_NO_NOTIFIER]);
     if (needs_probe(s, share, v, r, is_owner))
         prober_request(&share->probe);
     else
@@ -196,7 +196,7 @@ static void review_own(struct shares *s, struct share *share, const struct view 
                        struct review *r)
 {
     struct group *g = share->group;
-    const struct holder *from = g->is_resting ? &v->best : &v->unmerged;
+    const struct evaluator *from = g->is_resting ? &v->best : &v->unmerged;
     if (from->peer) {
         share->is_failover =
             (share->own.flags & REPORT_TESTED) && from->group.health < share->own.health;
@@ -211,8 +211,8 @@ static void review_own(struct shares *s, struct share *share, const struct view 
     share->own.flags |= v->offering && !from->peer ? REPORT_TAKEN : 0;
 }
 
-static void review_held_for_others(struct shares *s, struct share *share, const struct view *v,
-                                   uint64_t owners, struct review *r)
+static void review_evaluated_for_others(struct shares *s, struct share *share, const struct view *v,
+                                        uint64_t owners, struct review *r)
 {
     bool are_ready = !(owners & ~(v->taken & v->proven)) || roster_is_disabled(&s->roster);
     if (owners && are_ready && r->moves++ < MOVES_MAX) {
@@ -234,16 +234,16 @@ static void review_share(struct shares *s, struct share *share, struct review *r
 {
     const struct view v = view_of(s, share, r->places);
     assess(share, r);
-    if (v.holding)
+    if (v.evaluating)
         share->group->idle_since = 0;
-    share->merged_from &= v.holding & r->continuous;
+    share->merged_from &= v.evaluating & r->continuous;
     share->taken_from &= v.offering & r->continuous;
     uint64_t owners = owners_with(s, share, &v, r, &share->own);
     bool is_owner = owners & r->self;
     if (is_owner)
         review_own(s, share, &v, r);
     else if (!share->group->is_resting)
-        review_held_for_others(s, share, &v, owners, r);
+        review_evaluated_for_others(s, share, &v, owners, r);
     review_probe(s, share, &v, r, is_owner);
     if (!is_owner && share->own.health != HEALTH_GOOD) {
         uint64_t all = candidates_all(&v.candidates) | r->self;

@@ -165,7 +165,7 @@ static void choose_server(struct failover *f)
         f->first_server = 0;
 }
 
-// A server that keeps being left for a moment must not keep every response in doubt.
+// A server that keeps being left for a moment must not keep every response untrusted.
 static void return_to_first(struct named_datasource *d)
 {
     mono_ns now = env_mono(d->env);
@@ -291,12 +291,12 @@ static void on_result(struct failover *f, size_t server, const struct query_outc
 {
     struct named_datasource *d = f->datasource;
     follow_success(f, server);
-    bool is_in_doubt = may_lack_recorded(f, server) && is_first_server_up(d);
-    if (is_in_doubt && f->attempts[0].query &&
+    bool may_miss_recorded_series = may_lack_recorded(f, server) && is_first_server_up(d);
+    if (may_miss_recorded_series && f->attempts[0].query &&
         env_mono(d->env) - f->started_at < f->request.interval) {
         f->tried_counts[server] = 0;
         env_timer_set(d->env, &f->timer, add_saturated(f->started_at, f->request.interval));
-    } else if (is_in_doubt) {
+    } else if (may_miss_recorded_series) {
         struct err failure = ERR_INIT;
         err_set(&failure, ERR_IO, "server 1 has failed, and server %zu lacks the recorded series",
                 server + 1);

@@ -2,7 +2,7 @@
 // freshness.h: asks one server of a datasource, again and again, whether it has recent data.
 //
 // The user's query must return a series. Rules never wait for it, but get its last outcome with
-// their results (rules/group/doubt.h).
+// their results (rules/group/untrusted.h).
 //
 // Thread: core. All functions accept NULL, which stands for a server without a check.
 #pragma once

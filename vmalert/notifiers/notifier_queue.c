@@ -3,8 +3,8 @@
 
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
-#include "vmalert/notifiers/notifier_hold.h"
 #include "vmalert/notifiers/notifier_request.h"
+#include "vmalert/notifiers/notifier_withheld.h"
 
 static void on_gap_over(void *owner);
 static void on_request_done(struct notifier_request *r);
@@ -21,7 +21,7 @@ static void on_sweep(void *owner)
 {
     struct notifier_queue *q = owner;
     map_each (struct notifier_tenant, tenant, &q->tenants) {
-        if (!tenant->was_used && !tenant->hold && notifier_tenant_is_idle(tenant))
+        if (!tenant->was_used && !tenant->withheld && notifier_tenant_is_idle(tenant))
             free_tenant(q, tenant);
         else
             tenant->was_used = false;
@@ -41,10 +41,10 @@ struct notifier_queue *notifier_queue_new(struct notifier_queues *all, struct no
     return q;
 }
 
-static void free_holds(struct notifier_queue *q)
+static void free_withheld(struct notifier_queue *q)
 {
     map_each (struct notifier_tenant, tenant, &q->tenants)
-        notifier_hold_free(tenant->hold);
+        notifier_withheld_free(tenant->withheld);
 }
 
 static void free_if_finished(struct notifier_queue *q)
@@ -73,18 +73,18 @@ void notifier_queue_close(struct notifier_queue *q)
         return;
     q->is_closed = true;
     env_timer_cancel(q->all->env, &q->sweep);
-    free_holds(q);
+    free_withheld(q);
     map_each (struct notifier_tenant, tenant, &q->tenants)
         drop_unsent(tenant);
     free_if_finished(q);
 }
 
-// Held-back alerts (notifier_hold.h) are dropped, because the requests that read the notifier's
+// Withheld alerts (notifier_withheld.h) are dropped, because the requests that read the notifier's
 // alerts for them borrow the old notifier's credentials. The rules send all their alerts to a new
 // notifier anyway.
 void notifier_queue_set_notifier(struct notifier_queue *q, struct notifier *n)
 {
-    free_holds(q);
+    free_withheld(q);
     notifier_unref(q->notifier);
     q->notifier = notifier_ref(n);
 }
@@ -110,12 +110,12 @@ static void put_notice(struct notifier_tenant *tenant, struct notice *notice, bo
     bool is_direct =
         !notice->is_remembered || (tenant->accepts_remembered && !notice->alert->withdrawn_below);
     if (!is_direct && (notice->is_firing || notice_is_owed(notice, tenant->queue->notifier))) {
-        if (!notifier_hold_put(tenant, notice, has_memory))
+        if (!notifier_withheld_put(tenant, notice, has_memory))
             notifier_tenant_postpone(tenant, notice);
         return;
     }
-    if (tenant->hold)
-        notifier_hold_remove(tenant->hold, notice);
+    if (tenant->withheld)
+        notifier_withheld_remove(tenant->withheld, notice);
     if (is_direct)
         notifier_tenant_put(tenant, notice, has_memory);
 }
@@ -124,8 +124,8 @@ void notifier_queue_put(struct notifier_queue *q, struct notices *notices)
 {
     struct notifier_tenant *tenant = tenant_for(q, notices->group);
     size_t queued_count = send_order_count(&tenant->order, notices->rule_key);
-    if (notices->lifetime) // some alerts are resent without an evaluation, and may be in the hold
-        queued_count += MIN(notifier_hold_count(tenant->hold), notices->rule_alert_count);
+    if (notices->lifetime) // some alerts are resent without an evaluation, and may be withheld
+        queued_count += MIN(notifier_withheld_count(tenant->withheld), notices->rule_alert_count);
     bool has_memory = notifier_tenant_has_memory(tenant, notices, queued_count);
     for (size_t i = 0; i < notices->count; i++) {
         if (notices->items[i].to & q->notifier->bit)
@@ -139,7 +139,7 @@ struct notifier_queue_stats notifier_queue_stats(const struct notifier_queue *q)
     struct notifier_queue_stats stats = {.is_idle = true};
     map_each (struct notifier_tenant, tenant, &q->tenants) {
         stats.waiting += notifier_tenant_waiting_count(tenant);
-        stats.held += notifier_hold_count(tenant->hold);
+        stats.held += notifier_withheld_count(tenant->withheld);
         stats.is_idle &= notifier_tenant_is_idle(tenant);
     }
     return stats;
@@ -263,7 +263,7 @@ static void on_request_done(struct notifier_request *r)
 void notifier_queue_drain(struct notifier_queue *q)
 {
     invariant(q->all->on_drained != NULL);
-    free_holds(q);
+    free_withheld(q);
     map_each (struct notifier_tenant, tenant, &q->tenants)
         notifier_queue_send(tenant);
 }

@@ -10,7 +10,8 @@
 //
 // An alert that is resent without a fresh evaluation is "remembered" (rules/rule/alerting.h), and
 // is sent with the JSON member "remembered":true. It is queued if the tenant's last successful
-// response had the header "Tocsin-Accepts: remembered". Otherwise it goes through notifier_hold.h.
+// response had the header "Tocsin-Accepts: remembered". Otherwise it goes through
+// notifier_withheld.h.
 //
 // There is no room for a notice beyond NOTIFIER_WAITING_MAX, or if its rule exceeds its memory
 // quota (rules/query/quota.h).
@@ -79,15 +80,15 @@ struct notifier_queue {
 struct notifier_queue *notifier_queue_new(struct notifier_queues *all, struct notifier *n);
 // Drops the waiting alerts. The queue frees itself after its last request. NULL is fine.
 void notifier_queue_close(struct notifier_queue *q);
-// Switches to a new notifier with the same URL, after a reload. Alerts that are held back
-// (notifier_hold.h) are dropped.
+// Switches to a new notifier with the same URL, after a reload. Alerts that are withheld
+// (notifier_withheld.h) are dropped.
 void notifier_queue_set_notifier(struct notifier_queue *q, struct notifier *n);
 
 // Queues the notices that are for this notifier.
 void notifier_queue_put(struct notifier_queue *q, struct notices *notices);
 // Starts the requests that are due. Call after adding alerts to the tenant.
 void notifier_queue_send(struct notifier_tenant *tenant);
-// At shutdown: drops the alerts that are held back (notifier_hold.h), and sends the others.
+// At shutdown: drops the alerts that are withheld (notifier_withheld.h), and sends the others.
 // all->on_drained must be set.
 void notifier_queue_drain(struct notifier_queue *q);
 

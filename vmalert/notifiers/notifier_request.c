@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/vec.h"
 #include "base/text/json/json_reader.h"
-#include "vmalert/notifiers/notifier_hold.h"
+#include "vmalert/notifiers/notifier_withheld.h"
 
 #define REMEMBERED_TAIL S(",\"remembered\":true}") // replaces the alert's closing brace
 #define CAUSE_BYTES_MAX 1024
@@ -222,8 +222,8 @@ static void on_accepted(struct notifier_request *r, const struct http_response *
         // A firing alert whose endsAt has passed does not count as delivered.
         if (!notice->is_firing || notice->end > now)
             notice_settle(notice, tenant->queue->notifier);
-        if (tenant->hold)
-            notifier_hold_on_delivered(tenant->hold, notice);
+        if (tenant->withheld)
+            notifier_withheld_on_delivered(tenant->withheld, notice);
     }
     notifier_tenant_note_success(tenant, r->notices[0]->all->group);
 }
@@ -249,8 +249,8 @@ static void on_shed(struct notifier_request *r, const struct http_response *resp
             notifier_tenant_note_missed(tenant, notice);
         else
             notice_settle(notice, tenant->queue->notifier);
-        if (tenant->hold)
-            notifier_hold_on_delivered(tenant->hold, notice);
+        if (tenant->withheld)
+            notifier_withheld_on_delivered(tenant->withheld, notice);
     }
     notifier_tenant_note_success(tenant, group);
     notifier_tenant_note_shedding(tenant, group, MIN(rejected_count, r->count),

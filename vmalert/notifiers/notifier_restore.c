@@ -3,12 +3,12 @@
 
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
+#include "rules/group/stored_check.h"
 #include "rules/group/takeover.h"
-#include "rules/group/veto.h"
 #include "rules/rule/rule_identity.h"
-#include "vmalert/notifiers/notifier_hold.h"
 #include "vmalert/notifiers/notifier_listing.h"
 #include "vmalert/notifiers/notifier_tenant.h"
+#include "vmalert/notifiers/notifier_withheld.h"
 
 #define STEPS_PER_SLICE 1024
 #define BUSY_RETRY      DUR_MS(100)
@@ -76,12 +76,13 @@ static void reader_free(struct reader *r)
 static void report_read(const struct reader *r)
 {
     const struct notifier_restore *all = r->all;
-    struct veto_read read = {r->notifier->bit, .is_complete = r->listing.state == LISTING_COMPLETE};
+    struct stored_check_read read = {r->notifier->bit,
+                                     .is_complete = r->listing.state == LISTING_COMPLETE};
     for (size_t i = 0; i < notifiers_count(all->notifiers); i++)
         read.all_notifiers |= notifiers_at(all->notifiers, i)->bit;
     for (size_t i = 0; i < all->group_count; i++) {
-        if (all->groups[i]->veto && rule_identity_tenant(all->groups[i]->conf) == r->tenant)
-            veto_note_read(all->groups[i], &read);
+        if (all->groups[i]->stored_check && rule_identity_tenant(all->groups[i]->conf) == r->tenant)
+            stored_check_note_read(all->groups[i], &read);
     }
 }
 
@@ -153,7 +154,7 @@ static void compare_alert(struct reader *r, struct group *g, const struct alerti
     struct listed_alert *listed = counts ? find_listed(r, a) : NULL;
     if (listed && is_claiming) {
         listed->for_min = MIN(listed->for_min, conf->for_ns);
-        veto_note_listed(a);
+        stored_check_note_listed(a);
     } else if (listed && listed->for_min == conf->for_ns && !may_be_claimed(r, conf, a)) {
         takeover_fire(g, rule, a, listed->start);
         r->fired_count++;
@@ -324,8 +325,8 @@ static struct reader *reader_for(struct notifier_restore *all, struct notifier *
 
 void notifier_restore_ask(struct notifier_restore *all, const struct group *g)
 {
-    dur_ns lifetime = MAX(group_alert_lifetime(g), HOLD_LIFETIME_MIN);
-    dur_ns pause = HOLD_READ_GAP(lifetime);
+    dur_ns lifetime = MAX(group_alert_lifetime(g), WITHHELD_LIFETIME_MIN);
+    dur_ns pause = WITHHELD_READ_GAP(lifetime);
     for (size_t i = 0; i < notifiers_count(all->notifiers); i++) {
         struct notifier *n = notifiers_at(all->notifiers, i);
         if (!n->queue) // notifiers_replace has yet to announce it

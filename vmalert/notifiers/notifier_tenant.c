@@ -4,7 +4,7 @@
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 #include "base/service/client_auth.h"
-#include "vmalert/notifiers/notifier_hold.h"
+#include "vmalert/notifiers/notifier_withheld.h"
 
 #define EMPTY_SET_SLOTS_MAX 1024 // an empty set keeps at most this capacity
 
@@ -98,7 +98,7 @@ struct notifier_tenant *notifier_tenant_new(struct notifier_queue *q,
 
 void notifier_tenant_free(struct notifier_tenant *tenant)
 {
-    assert(notifier_tenant_is_idle(tenant) && !tenant->hold && !timer_is_set(&tenant->gap));
+    assert(notifier_tenant_is_idle(tenant) && !tenant->withheld && !timer_is_set(&tenant->gap));
     send_order_done(&tenant->order);
     map_done(&tenant->waiting);
     map_done(&tenant->in_flight);
@@ -228,7 +228,8 @@ void notifier_tenant_postpone(struct notifier_tenant *tenant, struct notice *not
     if (!tenant->is_full)
         log_printf(&tenant->queue->all->env->log, LOG_ERROR, LOG_WHERE,
                    "%zu alerts wait for addr \"%.*s\"; others are sent at their next evaluation",
-                   notifier_tenant_waiting_count(tenant) + notifier_hold_count(tenant->hold),
+                   notifier_tenant_waiting_count(tenant) +
+                       notifier_withheld_count(tenant->withheld),
                    STR(n->shown));
     tenant->is_full = true;
 }

@@ -36,8 +36,8 @@ struct notifier_tenant {
     bool is_full;    // the queue is full, and that has been logged
     // The last successful response had the header "Tocsin-Accepts: remembered".
     bool accepts_remembered;
-    // Alerts without a fresh evaluation that are held back (notifier_hold.h), or NULL.
-    struct notifier_hold *hold;
+    // Alerts without a fresh evaluation that are withheld (notifier_withheld.h), or NULL.
+    struct notifier_withheld *withheld;
 
     enum notifier_tenant_health health;
     time_ns failing_since;

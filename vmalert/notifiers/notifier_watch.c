@@ -65,7 +65,7 @@ static void log_duplicate(const struct builder *b, const struct notifier_target 
 {
     defer(buf_done) struct buf before = {.max = ERR_TEXT_BYTES}, after = {.max = ERR_TEXT_BYTES};
     const struct notifier_watch *w = b->g->watch;
-    if (w->opt.keeps_quiet_of_twins || b->is_inherited)
+    if (w->opt.keeps_quiet_of_duplicates || b->is_inherited)
         return;
     buf_put_label_list(&before, meta);
     buf_put_label_list(&after, &target->labels);

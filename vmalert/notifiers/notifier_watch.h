@@ -19,10 +19,10 @@ struct notifier_watch_options {
     str path; // the value of -notifier.config
     struct sd_hub *hub;
     dur_ns intervals[SD_KIND_COUNT];
-    dur_ns consul_wait;        // the wait time of Consul's blocking queries
-    bool show_url;             // show passwords in logs and the web UI
-    bool keeps_quiet_of_twins; // do not log targets with a duplicate address
-    bool has_strict_files;     // -strictFiles
+    dur_ns consul_wait;             // the wait time of Consul's blocking queries
+    bool show_url;                  // show passwords in logs and the web UI
+    bool keeps_quiet_of_duplicates; // do not log targets with a duplicate address
+    bool has_strict_files;          // -strictFiles
 };
 
 // Reads the file and starts discovery. on_ready is called once, later, when the first set of

@@ -11,7 +11,7 @@
 //   file    = header frame of kind "rules 1"  { frame: record }
 //   record  = u8 1  head  { alert }                     other first bytes are skipped
 //           | u8 2  log position
-//           | u8 3  outage
+//           | u8 3  recovery
 //           | u8 4  time written                        these three only in a file of changes
 //           | u8 5  { u64 digest of a removed alert }
 //           | u8 6  u64 rule key  time of the last good evaluation
@@ -20,7 +20,7 @@
 #define KIND                  S("rules 1")
 #define RECORD_ALERTS         1
 #define RECORD_LOG_POSITION   2
-#define RECORD_OUTAGE         3
+#define RECORD_RECOVERY       3
 #define RECORD_WRITTEN_AT     4
 #define RECORD_REMOVED        5
 #define RECORD_GOOD_AT        6
@@ -132,10 +132,10 @@ static void end_optional_record(struct state_encoder *e) // omits one that has o
     e->record.n = 0;
 }
 
-static void add_outage(struct state_encoder *e, const struct rule *r)
+static void add_recovery(struct state_encoder *e, const struct rule *r)
 {
-    buf_put_c(&e->record, RECORD_OUTAGE);
-    doubt_put(r, &e->record);
+    buf_put_c(&e->record, RECORD_RECOVERY);
+    untrusted_put_recovery(r, &e->record);
     end_optional_record(e);
 }
 
@@ -161,7 +161,7 @@ void state_encoder_add(struct state_encoder *e, const struct alerting_rule *r,
         add_log_position(e, r);
     if (r->alerts.count == 0)
         return;
-    add_outage(e, &r->rule);
+    add_recovery(e, &r->rule);
     struct entry entry = {.head_at = e->heads.n};
     put_head(e, r, identity);
     entry.head_end = e->heads.n;
@@ -358,8 +358,8 @@ static bool decode_record(void *owner, str record, struct err *err)
     if (type == RECORD_LOG_POSITION &&
         (!d->changes.written_at || d->report->damage.code != ERR_NONE))
         log_position_take(d->shared, cursor_rest(&c));
-    if (type == RECORD_OUTAGE)
-        doubt_take(d->shared, cursor_rest(&c));
+    if (type == RECORD_RECOVERY)
+        untrusted_take_recovery(d->shared, cursor_rest(&c));
     if (type == RECORD_WRITE_POSITION)
         write_position_take(d->shared, cursor_rest(&c));
     return type != RECORD_ALERTS || decode_alerts(d, record, err);

@@ -219,13 +219,13 @@ static void on_object(void *owner, const struct http_response *response, const s
 
 bool web_cluster_pass_on(struct vmalert *v, struct http_exchange *x, const struct group *g)
 {
-    const struct peer *holder = shares_find_holder(v->shares, g);
+    const struct peer *evaluator = shares_find_evaluator(v->shares, g);
     struct url_params params;
     web_read_params(x, &params);
-    if (!holder || str_eq(url_param_first(&params, S("cluster"), NULL), S("0")))
+    if (!evaluator || str_eq(url_param_first(&params, S("cluster"), NULL), S("0")))
         return false;
     struct gathering *gathering = gathering_new(v, x);
     if (gathering)
-        send_request(gathering, holder, on_object);
+        send_request(gathering, evaluator, on_object);
     return true;
 }

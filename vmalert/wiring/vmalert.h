@@ -161,7 +161,7 @@ struct vmalert {
     struct label_store labels;
     struct rules_counters counters;
     // `shared` points to these.
-    struct recent_values outages, log_positions, write_positions, recorded_metrics;
+    struct recent_values recoveries, log_positions, write_positions, recorded_metrics;
     struct unrecorded unrecorded;
     struct map datasource_healths;
     struct map recorders; // the same

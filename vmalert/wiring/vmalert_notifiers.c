@@ -144,7 +144,7 @@ static bool watch_notifiers(struct vmalert *v, struct err *err)
         .consul_wait = o->consul_wait_time,
         .show_url = o->notifier_show_url,
         .has_strict_files = o->strict_files,
-        .keeps_quiet_of_twins = o->notifier_suppress_duplicate_target_errors,
+        .keeps_quiet_of_duplicates = o->notifier_suppress_duplicate_target_errors,
     };
     v->notifier_discovery.pending_count++;
     v->notifier_discovery.watch =

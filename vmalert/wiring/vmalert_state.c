@@ -63,10 +63,10 @@ void vmalert_state_init(struct vmalert *v)
 static void merge_file(struct vmalert *v)
 {
     struct detached_alerts *stored = detached_alerts_new(&v->shared, &v->hooks);
-    // The other process's outages and log positions must not replace this one's.
-    v->shared.outages = v->shared.log_positions = NULL;
+    // The other process's datasource failures and log positions must not replace this one's.
+    v->shared.recoveries = v->shared.log_positions = NULL;
     open_file(v, stored);
-    v->shared.outages = &v->outages;
+    v->shared.recoveries = &v->recoveries;
     v->shared.log_positions = &v->log_positions;
     detached_alerts_adopt_late(stored, v->groups, v->group_count);
     detached_alerts_free(stored);

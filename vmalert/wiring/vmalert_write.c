@@ -75,7 +75,7 @@ static bool take_directory(struct vmalert *v, struct write_target *t,
                            const struct vmalert_options *o, struct err *err)
 {
     int64_t bytes = o->remote_write_max_disk_usage;
-    size_t twins = 0; // earlier targets with the same URL, e.g. for other tenants
+    size_t duplicates = 0; // earlier targets with the same URL, e.g. for other tenants
     if (o->remote_write_tmp_data_path.n == 0)
         return true;
     if (bytes != 0 && (bytes < (int64_t)SPOOL_BYTES_MIN || bytes > (int64_t)SPOOL_BYTES_MAX))
@@ -84,10 +84,10 @@ static bool take_directory(struct vmalert *v, struct write_target *t,
             "-remoteWrite.maxDiskUsagePerURL must be between 1MiB and 64GiB; got %lld bytes",
             (long long)bytes);
     for (const struct write_target *other = v->write.items; other < t; other++)
-        twins += other->id == t->id;
+        duplicates += other->id == t->id;
     t->opt.directory = arena_printf(&v->mem, "%.*s/" DIRECTORY_PREFIX "%016llx-%zu",
                                     STR(str_trim_right(o->remote_write_tmp_data_path, '/')),
-                                    (unsigned long long)t->id, twins + 1);
+                                    (unsigned long long)t->id, duplicates + 1);
     t->opt.disk_bytes_max = bytes ? (uint64_t)bytes : SPOOL_BYTES_MAX;
     t->opt.queue_max = MAX(t->opt.queue_max, KEPT_QUEUE_MIN);
     return true;

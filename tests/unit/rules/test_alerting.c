@@ -60,7 +60,7 @@ static char evaluate(struct alerting_rule *r, char kind, time_ns ts)
     alert_moves_done(&moves);
 
     struct alert_round round = alerting_round(r, ts, DUR_MINUTES(4), 0);
-    round.kind = moves.hold ? ALERT_ROUND_IN_DOUBT : ALERT_ROUND_COMPLETE;
+    round.kind = moves.hold ? ALERT_ROUND_UNTRUSTED : ALERT_ROUND_COMPLETE;
     alerting_collect(r, &round, 1, &(struct alert_due){0});
     const struct rule_alert *a = map_next(&r->alerts, &(size_t){0});
     if (!a)
@@ -212,7 +212,7 @@ static void stale_logs_put_earlier_intervals_in_doubt(UNUSED void **state)
         log_position_advance(&r, DUR_MINUTES(10), 0);
         log_position_mark_read(&r, DUR_MINUTES(10), &(struct query_result){.freshness = DATA_STALE},
                                false);
-        assert_int_equal(r.log_position.doubted, first == 10 ? 0x1 : 0x7);
+        assert_int_equal(r.log_position.untrusted, first == 10 ? 0x1 : 0x7);
     }
 }
 

@@ -58,7 +58,7 @@ static void health_never_leaves_a_group_without_owners(void **state)
     (void)state;
     for (unsigned bits = 0; bits < 1U << 15; bits++) {
         struct candidates c = {
-            .holding = bits & 7, .tested = bits >> 3 & 7, .fixed = bits >> 6 & 7};
+            .evaluating = bits & 7, .tested = bits >> 3 & 7, .fixed = bits >> 6 & 7};
         for (unsigned i = 0; i < 3; i++)
             c.by_health[bits >> (9 + 2 * i) & 3] |= 1U << i;
         for (unsigned replicas = 1; replicas <= 3; replicas++) {
@@ -66,7 +66,7 @@ static void health_never_leaves_a_group_without_owners(void **state)
             uint64_t owners = placement_owners(bits, &c, replicas);
             assert_int_equal(__builtin_popcountll(owners), replicas);
             assert_int_equal(home & c.by_health[HEALTH_GOOD] & ~owners, 0);
-            assert_int_equal(owners & c.fixed & ~c.holding & ~home, 0);
+            assert_int_equal(owners & c.fixed & ~c.evaluating & ~home, 0);
         }
     }
 }

@@ -4,11 +4,11 @@
 #include "tests/support/check.h"
 #include "vmalert/cluster/report.h"
 
-#define WORKING (REPORT_KNOWN | REPORT_HELD | REPORT_EVALUATED | REPORT_RESPONDED)
+#define WORKING (REPORT_KNOWN | REPORT_ACTIVE | REPORT_EVALUATED | REPORT_RESPONDED)
 
 static const struct report_group GROUPS[] = {
     {.key = 1, .flags = WORKING | REPORT_TESTED, HEALTH_PARTIAL, .file = 7, .name = 30, 11, 4},
-    {.key = 2, .flags = REPORT_KNOWN | REPORT_HELD | REPORT_EVALUATED, .file = 7, .name = 20},
+    {.key = 2, .flags = REPORT_KNOWN | REPORT_ACTIVE | REPORT_EVALUATED, .file = 7, .name = 20},
     {.key = 5, .flags = REPORT_KNOWN, HEALTH_GOOD, .file = 8, .name = 20},
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/group/doubt.h"
+#include "rules/group/untrusted.h"
 
 #include "base/core/hash.h"
 #include "base/text/codec/cursor.h"
@@ -16,21 +16,22 @@
 static mono_ns recovers_until(const struct rules_shared *shared, uint64_t datasource)
 {
     const struct recent_value *found =
-        shared->outages ? recent_values_find(shared->outages, datasource, env_mono(shared->env))
-                        : NULL;
+        shared->recoveries
+            ? recent_values_find(shared->recoveries, datasource, env_mono(shared->env))
+            : NULL;
     return found ? found->until : 0;
 }
 
 static void share_outage(const struct rules_shared *shared, uint64_t datasource, mono_ns until)
 {
-    if (!shared->outages || until <= recovers_until(shared, datasource))
+    if (!shared->recoveries || until <= recovers_until(shared, datasource))
         return;
-    recent_values_put(shared->outages, (struct recent_value){datasource, .until = until},
+    recent_values_put(shared->recoveries, (struct recent_value){datasource, .until = until},
                       env_mono(shared->env));
     rules_note_alerts_changed(shared);
 }
 
-void doubt_put(const struct rule *r, struct buf *out)
+void untrusted_put_recovery(const struct rule *r, struct buf *out)
 {
     struct env *env = r->shared->env;
     uint64_t datasource = xxh64(r->group->datasource);
@@ -41,7 +42,7 @@ void doubt_put(const struct rule *r, struct buf *out)
     buf_put_u64le(out, (uint64_t)(env_now(env) + until - env_mono(env)));
 }
 
-void doubt_take(const struct rules_shared *shared, str encoded)
+void untrusted_take_recovery(const struct rules_shared *shared, str encoded)
 {
     struct cursor c = cursor_from(encoded);
     uint64_t datasource = cursor_u64le(&c);
@@ -51,14 +52,14 @@ void doubt_take(const struct rules_shared *shared, str encoded)
                      env_mono(shared->env) + MIN(left, DATASOURCE_RECOVERY_MAX));
 }
 
-void doubt_begin_iteration(struct outage *outage, const struct rule *first_rule)
+void untrusted_begin_iteration(struct datasource_failure *failure, const struct rule *first_rule)
 {
     const struct rules_shared *shared = first_rule->shared;
     if (first_rule->updates.count == 0 && shared->datasource_healths) {
-        outage->health = datasource_health_of(shared->datasource_healths, first_rule->group);
-        outage->recovers_until = recovers_until(shared, xxh64(first_rule->group->datasource));
+        failure->health = datasource_health_of(shared->datasource_healths, first_rule->group);
+        failure->recovers_until = recovers_until(shared, xxh64(first_rule->group->datasource));
     }
-    outage->is_recovering = env_mono(shared->env) < outage->recovers_until;
+    failure->is_recovering = env_mono(shared->env) < failure->recovers_until;
 }
 
 // A rule that always fails, or is always slow, shows no outage.
@@ -91,7 +92,8 @@ static void follow_datasource(const struct evaluation *e, struct datasource_heal
 
 // Returns for how long samples would be missing if the outage ended now, or 0 if that is too short
 // to matter. The agents are taken to need as long as both the group and the datasource were out.
-static dur_ns recovery_time(const struct evaluation *e, const struct outage *o, mono_ns now)
+static dur_ns recovery_time(const struct evaluation *e, const struct datasource_failure *o,
+                            mono_ns now)
 {
     struct recovery recovery = datasource_health_recovery(o->health, now);
     dur_ns length = now - o->since;
@@ -103,8 +105,8 @@ static dur_ns recovery_time(const struct evaluation *e, const struct outage *o, 
     return MIN(time, recovery.until - recovery.from) < time_min ? 0 : time;
 }
 
-// A datasource that fails at every other evaluation must not keep all responses in doubt.
-static void begin_recovery(struct outage *o, dur_ns interval, dur_ns time, mono_ns now)
+// A datasource that fails at every other evaluation must not keep all responses untrusted.
+static void begin_recovery(struct datasource_failure *o, dur_ns interval, dur_ns time, mono_ns now)
 {
     dur_ns length = now - o->since;
     // Outages last about a whole number of intervals, so one and a half separates one from two.
@@ -118,7 +120,7 @@ static void begin_recovery(struct outage *o, dur_ns interval, dur_ns time, mono_
 }
 
 // A query that hangs and then succeeds both begins an outage and ends it.
-static void follow_outage(const struct evaluation *e, struct outage *o, mono_ns now)
+static void follow_outage(const struct evaluation *e, struct datasource_failure *o, mono_ns now)
 {
     const struct rule *r = any_rule_base(&e->rule);
     follow_datasource(e, o->health, now);
@@ -139,32 +141,32 @@ static void follow_outage(const struct evaluation *e, struct outage *o, mono_ns 
 
 // Returns whether the response may lack series for a reason that lies with the datasource, and
 // should pass within minutes. Its recordings recover after it.
-static bool awaits_data(const struct evaluation *e, const struct outage *outage)
+static bool awaits_data(const struct evaluation *e, const struct datasource_failure *failure)
 {
     const struct rule *r = any_rule_base(&e->rule);
     if (e->result.freshness == DATA_STALE)
         return r->stale_since == TIME_UNSET ||
-               sub_saturated(e->started_at, r->stale_since) < DOUBT_HOLD_MAX;
-    return outage->is_recovering || e->result.freshness == DATA_RECOVERING ||
+               sub_saturated(e->started_at, r->stale_since) < UNTRUSTED_HOLD_MAX;
+    return failure->is_recovering || e->result.freshness == DATA_RECOVERING ||
            (r->awaits_data && e->gap.until);
 }
 
-void doubt_assess(struct evaluation *e, struct outage *outage)
+void untrusted_assess(struct evaluation *e, struct datasource_failure *failure)
 {
     struct rule *r = any_rule_base(&e->rule);
     const struct rules_shared *shared = r->shared;
-    if (outage->health)
-        follow_outage(e, outage, env_mono(shared->env));
-    if (!outage->is_recovering && shared->unrecorded && !e->has_no_response)
+    if (failure->health)
+        follow_outage(e, failure, env_mono(shared->env));
+    if (!failure->is_recovering && shared->unrecorded && !e->has_no_response)
         e->gap = unrecorded_find(shared->unrecorded, r, e->datasource, e->ts);
-    r->awaits_data = awaits_data(e, outage);
-    dur_ns brief_hold = MIN(shared->failure_hold, DOUBT_HOLD_MAX);
+    r->awaits_data = awaits_data(e, failure);
+    dur_ns brief_hold = MIN(shared->failure_hold, UNTRUSTED_HOLD_MAX);
     if (e->result.freshness != DATA_FRESH)
         evaluation_hold(e, HOLD_STALE_DATA, shared->failure_hold);
     if (e->result.is_partial)
         evaluation_hold(e, HOLD_PARTIAL_RESPONSE, shared->partial_response_hold);
-    if (outage->is_recovering)
-        evaluation_hold(e, HOLD_OUTAGE, brief_hold);
+    if (failure->is_recovering)
+        evaluation_hold(e, HOLD_DATASOURCE_FAILURE, brief_hold);
     if (e->gap.until)
         evaluation_hold(e, HOLD_RECORDING_GAP, brief_hold);
 }
@@ -185,13 +187,13 @@ static void note_gap(const struct any_rule *rule, int64_t interval_count)
         unrecorded_put(r->shared->unrecorded, r, gap_from_now(r, interval_count));
 }
 
-void doubt_note_unrecorded(const struct any_rule *rule)
+void untrusted_note_unrecorded(const struct any_rule *rule)
 {
     note_gap(rule, UNRECORDED_INTERVALS);
 }
 
 // The next sample closes a gap of one.
-void doubt_note_failure(const struct evaluation *e)
+void untrusted_note_failed_rule(const struct evaluation *e)
 {
     bool is_first = any_rule_base(&e->rule)->streaks[RULE_EXECUTION].count == 0;
     note_gap(&e->rule, is_first ? 1 : UNRECORDED_INTERVALS);
@@ -199,11 +201,11 @@ void doubt_note_failure(const struct evaluation *e)
 
 // The margin of a gap counts once along a chain. Each further rule only adds the interval in which
 // it reads the new samples, and the storage's delay if its own series have ended.
-void doubt_pass_on(const struct evaluation *e)
+void untrusted_pass_on_gap(const struct evaluation *e)
 {
     struct rule *r = any_rule_base(&e->rule);
     if (!e->gap.until) {
-        doubt_note_unrecorded(&e->rule);
+        untrusted_note_unrecorded(&e->rule);
     } else if (e->gap.distance < DISTANCE_MAX) {
         dur_ns delay = e->result.count == 0 ? UNRECORDED_DELAY : 0;
         mono_ns until = add_saturated(e->gap.until, add_saturated(r->group->interval, delay));

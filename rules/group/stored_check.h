@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// veto.h: checks the alerts of an old state file against remote read and the notifiers.
+// stored_check.h: checks the alerts of an old state file against remote read and the notifiers.
 //
 // While this process was down, another replica may have seen an alert end. If a rule has missed an
 // evaluation, its stored alerts are therefore checked (enum alert_check):
@@ -15,7 +15,7 @@
 // Only a complete response counts: one that fails, is partial or is late leaves the alert as it is.
 // A pending alert then gets the part of the downtime in which another replica has observed it.
 //
-// Invariant: the veto deletes only a firing alert, and only when every notifier has been read.
+// Invariant: the check deletes only a firing alert, and only when every notifier has been read.
 //
 // Firing alerts are decided before the group sends or evaluates anything, since the notifiers would
 // otherwise list this process's own post. That takes at most group_state_wait. Pending alerts are
@@ -23,21 +23,21 @@
 #pragma once
 #include "rules/group/group.h"
 
-// Call it after group_start, before any notifier is read. Sets g->veto while firing alerts await
-// their check, and calls on_done with the group when that ends.
-void veto_begin(struct group *g, void (*on_done)(void *group));
+// Call it after group_start, before any notifier is read. Sets g->stored_check while firing alerts
+// await their check, and calls on_done with the group when that ends.
+void stored_check_begin(struct group *g, void (*on_done)(void *group));
 // Call it when a restore pass has ended.
-void veto_review(struct group *g);
+void stored_check_review(struct group *g);
 // Decides by the responses so far, and resends the remaining alerts. No callback.
-void veto_end(struct group *g);
+void stored_check_end(struct group *g);
 
 // A notifier lists the alert as active.
-void veto_note_listed(struct rule_alert *a);
+void stored_check_note_listed(struct rule_alert *a);
 
-struct veto_read {                    // of one notifier's alerts
+struct stored_check_read {            // of one notifier's alerts
     uint64_t notifier, all_notifiers; // bit masks
     bool is_complete;
 };
 
-// Call it for a group with a veto, once its alerts have been compared with the list.
-void veto_note_read(struct group *g, const struct veto_read *read);
+// Call it for a group with a stored-alert check, once its alerts have been compared with the list.
+void stored_check_note_read(struct group *g, const struct stored_check_read *read);

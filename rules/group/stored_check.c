@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rules/group/veto.h"
+#include "rules/group/stored_check.h"
 
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "rules/group/group_send.h"
 
-struct veto {
+struct stored_check {
     enum { NOTIFIERS_AWAITED, NOTIFIERS_READ, NOTIFIERS_FAILED } notifiers;
     uint64_t read_from; // a bit mask of notifiers
     struct timer deadline;
@@ -67,7 +67,8 @@ static void decide(const struct group *g, struct alerting_rule *r)
 {
     size_t before = r->alerts.count;
     map_each (struct rule_alert, a, &r->alerts) {
-        bool has_ended = a->check == ALERT_CHECK_DISPUTED && g->veto->notifiers == NOTIFIERS_READ;
+        bool has_ended =
+            a->check == ALERT_CHECK_DISPUTED && g->stored_check->notifiers == NOTIFIERS_READ;
         if (has_ended && invariant(a->state == ALERT_FIRING))
             alerting_delete(r, a);
         else if (a->state == ALERT_FIRING)
@@ -81,29 +82,29 @@ static void decide(const struct group *g, struct alerting_rule *r)
                STR(g->conf->name), STR(r->rule.conf->name), before - r->alerts.count);
 }
 
-void veto_end(struct group *g)
+void stored_check_end(struct group *g)
 {
-    if (!g->veto)
+    if (!g->stored_check)
         return;
     assert(!g->iteration); // it would refer to the deleted alerts
     for (size_t i = 0; i < g->rule_count; i++) {
         if (g->rules[i].alerting)
             decide(g, g->rules[i].alerting);
     }
-    env_timer_cancel(g->shared->env, &g->veto->deadline);
-    mem_free(take(&g->veto));
+    env_timer_cancel(g->shared->env, &g->stored_check->deadline);
+    mem_free(take(&g->stored_check));
     group_resend(g);
 }
 
 static void finish(void *group)
 {
     struct group *g = group;
-    void (*on_done)(void *) = g->veto->on_done;
-    veto_end(g);
+    void (*on_done)(void *) = g->stored_check->on_done;
+    stored_check_end(g);
     on_done(g);
 }
 
-void veto_begin(struct group *g, void (*on_done)(void *group))
+void stored_check_begin(struct group *g, void (*on_done)(void *group))
 {
     for (size_t i = 0; i < g->rule_count && can_check(g->hooks); i++) {
         if (g->rules[i].alerting && is_rule_checked(g, g->rules[i].alerting))
@@ -112,40 +113,40 @@ void veto_begin(struct group *g, void (*on_done)(void *group))
     if (!has_firing(g, ALERT_CHECK_DUE))
         return;
     group_resend_cancel(g);
-    g->veto = mem_new(struct veto);
-    g->veto->on_done = on_done;
-    timer_init(&g->veto->deadline, finish, g);
-    env_timer_after(g->shared->env, &g->veto->deadline, group_state_wait(g));
+    g->stored_check = mem_new(struct stored_check);
+    g->stored_check->on_done = on_done;
+    timer_init(&g->stored_check->deadline, finish, g);
+    env_timer_after(g->shared->env, &g->stored_check->deadline, group_state_wait(g));
     g->hooks->ask_notifiers(g->hooks->owner, g);
 }
 
 static bool awaits_response(const struct group *g)
 {
-    if (g->veto->notifiers == NOTIFIERS_FAILED)
+    if (g->stored_check->notifiers == NOTIFIERS_FAILED)
         return false; // no alert can be deleted any more
     return (g->restore && has_firing(g, ALERT_CHECK_DUE)) ||
-           (g->veto->notifiers == NOTIFIERS_AWAITED && has_firing(g, ALERT_CHECK_DISPUTED));
+           (g->stored_check->notifiers == NOTIFIERS_AWAITED && has_firing(g, ALERT_CHECK_DISPUTED));
 }
 
-void veto_review(struct group *g)
+void stored_check_review(struct group *g)
 {
-    if (g->veto && !awaits_response(g))
+    if (g->stored_check && !awaits_response(g))
         finish(g);
 }
 
-void veto_note_listed(struct rule_alert *a)
+void stored_check_note_listed(struct rule_alert *a)
 {
     if (a->state == ALERT_FIRING)
         a->check = ALERT_CHECK_NONE;
 }
 
-void veto_note_read(struct group *g, const struct veto_read *read)
+void stored_check_note_read(struct group *g, const struct stored_check_read *read)
 {
-    struct veto *v = g->veto;
+    struct stored_check *v = g->stored_check;
     v->read_from |= read->notifier;
     if (!read->is_complete)
         v->notifiers = NOTIFIERS_FAILED;
     else if ((read->all_notifiers & ~v->read_from) == 0)
         v->notifiers = NOTIFIERS_READ;
-    veto_review(g);
+    stored_check_review(g);
 }
