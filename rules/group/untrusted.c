@@ -1,18 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
+// Upstream resolves an alert as soon as one response lacks its series. That is wrong if the
+// datasource only lacks data. Suppose that the storage is down from 10:00 to 10:02. At 10:02 it
+// responds again, but the agents have not yet delivered the samples that they have queued. Every
+// firing alert would resolve at 10:02, and page again a little later.
+//
+// This file recognises responses that may lack series in that way, and calls them untrusted. A
+// firing alert that is missing from an untrusted response is held: it keeps firing for a limited
+// time. The opposite mistake also harms. An alert that is held without need resolves late, and a
+// second outage that begins during the hold gets no page of its own. Each rule below therefore
+// distrusts as few responses as it can.
+//
+// The first half of the file follows failures of the datasource. The time after a failure, in which
+// samples may still be missing, is the recovery. The second half follows gaps in the series that
+// this vmalert records, because other rules read those series.
 #include "rules/group/untrusted.h"
 
 #include "base/core/hash.h"
 #include "base/text/codec/cursor.h"
 
-// A reader of a range needs two new samples, which remote write and the storage delay.
+// A rule that reads a range needs two new samples, which remote write and the storage delay.
 #define UNRECORDED_INTERVALS 3
 #define UNRECORDED_DELAY     DUR_SECONDS(10)
-#define DISTANCE_MAX         8              // ends the doubt of rules that read each other's series
-#define RECOVERY_MIN         DUR_SECONDS(5) // a shorter one is within the usual delay of samples
+#define DISTANCE_MAX         8              // the number of recording rules that pass one gap on
+#define RECOVERY_MIN         DUR_SECONDS(5) // a shorter recovery is within the usual delay of samples
 #define HANG_FACTOR          4 // load alone may double or triple the time that a query takes
 
-// ---- outages -----------------------------------------------------------------------------------
+// ---- failures of the datasource ----------------------------------------------------------------
 
+// Returns the end of the datasource's recovery, as any group has shared it, or 0.
 static mono_ns recovers_until(const struct rules_shared *shared, uint64_t datasource)
 {
     const struct recent_value *found =
@@ -22,9 +37,13 @@ static mono_ns recovers_until(const struct rules_shared *shared, uint64_t dataso
     return found ? found->until : 0;
 }
 
-static void share_outage(const struct rules_shared *shared, uint64_t datasource, mono_ns until)
+// Keeps the recovery outside the group, so that it survives an edit of the group. The recovery is
+// also written to the state file, and handed to the shard member that takes the group over.
+static void share_recovery(const struct rules_shared *shared, uint64_t datasource, mono_ns until)
 {
-    if (!shared->recoveries || until <= recovers_until(shared, datasource))
+    if (!shared->recoveries)
+        return;
+    if (until <= recovers_until(shared, datasource)) // another group has seen a longer failure
         return;
     recent_values_put(shared->recoveries, (struct recent_value){datasource, .until = until},
                       env_mono(shared->env));
@@ -47,108 +66,155 @@ void untrusted_take_recovery(const struct rules_shared *shared, str encoded)
     struct cursor c = cursor_from(encoded);
     uint64_t datasource = cursor_u64le(&c);
     dur_ns left = sub_saturated((time_ns)cursor_u64le(&c), env_now(shared->env));
-    if (!c.failed && left > 0)
-        share_outage(shared, datasource,
-                     env_mono(shared->env) + MIN(left, DATASOURCE_RECOVERY_MAX));
+    if (c.failed)
+        return;
+    if (left <= 0) // the recovery has ended since the other process wrote it down
+        return;
+    // The limit applies again, because the other process's clock may have been ahead.
+    share_recovery(shared, datasource, env_mono(shared->env) + MIN(left, DATASOURCE_RECOVERY_MAX));
 }
 
 void untrusted_begin_iteration(struct datasource_failure *failure, const struct rule *first_rule)
 {
     const struct rules_shared *shared = first_rule->shared;
-    if (first_rule->updates.count == 0 && shared->datasource_healths) {
+    // A group that has never been evaluated has seen no failure itself. If the datasource returns
+    // at 10:02 and vmalert restarts at 10:02:30, the new group must still distrust its responses.
+    bool is_new_group = first_rule->updates.count == 0;
+    if (is_new_group && shared->datasource_healths) {
         failure->health = datasource_health_of(shared->datasource_healths, first_rule->group);
         failure->recovers_until = recovers_until(shared, xxh64(first_rule->group->datasource));
     }
     failure->is_recovering = env_mono(shared->env) < failure->recovers_until;
 }
 
-// A rule that always fails, or is always slow, shows no outage.
-static bool shows_outage(const struct evaluation *e)
+// Returns whether the query has ended without a response for a reason that lies with the
+// datasource. A 400 or 422 says that the datasource works, and that the rule's query is wrong.
+static bool has_datasource_failed(const struct evaluation *e)
+{
+    return e->has_no_response && e->err.detail != ERR_DETAIL_QUERY;
+}
+
+// Only a change counts. If a rule that always fails or is always slow began a failure at each
+// evaluation, the other alerts of its group would always resolve late.
+static bool is_start_of_failure(const struct evaluation *e)
 {
     const struct rule *r = any_rule_base(&e->rule);
     const struct rule_update *last = rule_updates_at(&r->updates, 0);
-    if (e->has_no_response)
-        return e->err.detail != ERR_DETAIL_QUERY && (!last || last->has_response);
+    if (e->has_no_response) {
+        bool was_failing_before = last && !last->has_response;
+        return has_datasource_failed(e) && !was_failing_before;
+    }
+    // The query has succeeded, but it may have hung while the datasource was frozen.
     return last && e->duration > MAX(r->group->interval, HANG_FACTOR * last->duration);
 }
 
-// A heartbeat or a recorded constant succeeds without the storage.
+// A heartbeat such as vector(1), or a recorded constant, succeeds even while the storage is down.
 static bool reads_series(const struct any_rule *rule)
 {
     struct rule *r = any_rule_base(rule);
-    return rule->alerting ? rule->alerting->reads_series
-                          : r->group->type != RULE_PROMETHEUS || *rule_read_metrics(r) != 0;
+    if (rule->alerting)
+        return rule->alerting->reads_series;
+    if (r->group->type != RULE_PROMETHEUS) // only MetricsQL is searched for metric names
+        return true;
+    return *rule_read_metrics(r) != 0;
 }
 
-static void follow_datasource(const struct evaluation *e, struct datasource_health *h, mono_ns now)
+// Adds the query's outcome to what all groups know about the datasource.
+static void update_datasource_health(const struct evaluation *e, struct datasource_health *h,
+                                     mono_ns now)
 {
     if (e->duration > any_rule_base(&e->rule)->group->interval)
         datasource_health_fail(h, QUERY_HUNG, now - e->duration);
-    else if (e->has_no_response && e->err.detail != ERR_DETAIL_QUERY)
+    else if (has_datasource_failed(e))
         datasource_health_fail(h, QUERY_FAILED, now - e->duration);
+    // Only a response that needed the storage shows that the failure is over. Otherwise a Watchdog
+    // rule would end it at each evaluation, and the recovery would be too short.
     if (!e->has_no_response && reads_series(&e->rule))
         datasource_health_succeed(h, now);
 }
 
-// Returns for how long samples would be missing if the outage ended now, or 0 if that is too short
-// to matter. The agents are taken to need as long as both the group and the datasource were out.
-static dur_ns recovery_time(const struct evaluation *e, const struct datasource_failure *o,
+// Returns for how long samples would be missing if the failure ended now, or 0 if that is too short
+// to matter. The agents are assumed to need as long to catch up as the datasource was down: after a
+// failure from 10:00 to 10:02, responses are untrusted until 10:04.
+//
+// Only time in which both this group and the whole datasource failed counts. One 503 among the good
+// responses of other groups therefore starts no recovery.
+static dur_ns recovery_time(const struct evaluation *e, const struct datasource_failure *failure,
                             mono_ns now)
 {
-    struct recovery recovery = datasource_health_recovery(o->health, now);
-    dur_ns length = now - o->since;
-    // The queried time reaches a gap in the samples only later.
+    struct recovery recovery = datasource_health_recovery(failure->health, now);
+    dur_ns length = now - failure->since;
+    // A rule queries a time in the past (-rule.evalDelay), and reaches the gap that much later.
     dur_ns left = add_saturated(recovery.until - now, MAX(sub_saturated(e->started_at, e->ts), 0));
     dur_ns time = MIN(MIN(length, left), DATASOURCE_RECOVERY_MAX);
-    // A fast group reads short ranges, so its limit stays well below one missed evaluation.
+    // A group with a short interval reads short ranges, so even a short gap can empty its results.
     dur_ns time_min = MIN(any_rule_base(&e->rule)->group->interval / 4, RECOVERY_MIN);
     return MIN(time, recovery.until - recovery.from) < time_min ? 0 : time;
 }
 
-// A datasource that fails at every other evaluation must not keep all responses untrusted.
-static void begin_recovery(struct datasource_failure *o, dur_ns interval, dur_ns time, mono_ns now)
+// A datasource that fails at every other evaluation must not keep all responses untrusted, because
+// no alert would resolve. Suppose that the queries fail at 10:00 and 10:02, and succeed at 10:01
+// and 10:03. The response at 10:01 is untrusted. The response at 10:03 is trusted, and resolves the
+// alerts that it lacks.
+static void begin_recovery_unless_flapping(struct datasource_failure *failure, dur_ns interval,
+                                           dur_ns time, mono_ns now)
 {
-    dur_ns length = now - o->since;
-    // Outages last about a whole number of intervals, so one and a half separates one from two.
+    dur_ns length = now - failure->since;
+    // A failure lasts about a whole number of intervals. The boundary between one interval and two
+    // is therefore one and a half.
     bool is_single = length / 3 < interval / 2;
-    if (is_single && now < o->flaps_until)
+    if (is_single && now < failure->flaps_until)
         return;
-    // The next such outage ends two intervals from now, and the one after it four.
-    o->flaps_until = now + 3 * MIN(length, interval);
-    o->recovers_until = MAX(o->recovers_until, now + time);
-    o->is_recovering = true;
+    // If the datasource keeps flapping, its next failure ends in two intervals and is ignored. The
+    // failure after that ends in four intervals, and counts again.
+    failure->flaps_until = now + 3 * MIN(length, interval);
+    failure->recovers_until = MAX(failure->recovers_until, now + time);
+    failure->is_recovering = true;
 }
 
-// A query that hangs and then succeeds both begins an outage and ends it.
-static void follow_outage(const struct evaluation *e, struct datasource_failure *o, mono_ns now)
+// A query that hangs and then succeeds both begins a failure and ends it.
+static void follow_failure(const struct evaluation *e, struct datasource_failure *failure,
+                           mono_ns now)
 {
     const struct rule *r = any_rule_base(&e->rule);
-    follow_datasource(e, o->health, now);
-    if (o->state == OUTAGE_NONE) {
-        if (!shows_outage(e))
+    update_datasource_health(e, failure->health, now);
+    if (failure->state == FAILURE_NONE) {
+        if (!is_start_of_failure(e))
             return;
-        o->since = now - e->duration;
+        failure->since = now - e->duration;
     }
-    o->state = e->has_no_response ? OUTAGE_ONGOING : OUTAGE_NONE;
-    dur_ns time = recovery_time(e, o, now);
-    if (time == 0)
+    failure->state = e->has_no_response ? FAILURE_ONGOING : FAILURE_NONE;
+    dur_ns time = recovery_time(e, failure, now);
+    if (time == 0) // too few samples are missing to resolve an alert by mistake
         return;
-    // An ongoing outage is shared too, since another process may be the one that sees it end.
-    share_outage(r->shared, xxh64(r->group->datasource), now + time);
-    if (o->state == OUTAGE_NONE)
-        begin_recovery(o, r->group->interval, time, now);
+    // An ongoing failure is shared too. This vmalert may restart before the datasource returns, and
+    // the new process would then trust the first response.
+    share_recovery(r->shared, xxh64(r->group->datasource), now + time);
+    if (failure->state == FAILURE_NONE)
+        begin_recovery_unless_flapping(failure, r->group->interval, time, now);
 }
 
-// Returns whether the response may lack series for a reason that lies with the datasource, and
-// should pass within minutes. Its recordings recover after it.
+// Returns whether the response may lack series for a reason that lies with the datasource, and that
+// should pass within minutes. Alertmanager is told so, and lets the rule's held alerts keep
+// inhibiting other alerts. Otherwise DiskFull would page if its data returned before NodeDown's.
 static bool awaits_data(const struct evaluation *e, const struct datasource_failure *failure)
 {
     const struct rule *r = any_rule_base(&e->rule);
+    // Ingestion may stay broken for a day. A held alert must not hide other alerts for that long.
     if (e->result.freshness == DATA_STALE)
         return r->stale_since == TIME_UNSET ||
                sub_saturated(e->started_at, r->stale_since) < UNTRUSTED_HOLD_MAX;
-    return failure->is_recovering || e->result.freshness == DATA_RECOVERING ||
-           (r->awaits_data && e->gap.until);
+    if (failure->is_recovering || e->result.freshness == DATA_RECOVERING)
+        return true;
+    // Recorded series return later than the datasource, so a rule that reads them keeps waiting.
+    return r->awaits_data && e->gap.until;
+}
+
+// A gap is looked up only if it can change the result. During a recovery, the response is untrusted
+// anyway. Without a response, all of the rule's alerts are held anyway.
+static bool needs_gap_lookup(const struct evaluation *e, const struct datasource_failure *failure)
+{
+    return !failure->is_recovering && !e->has_no_response;
 }
 
 void untrusted_assess(struct evaluation *e, struct datasource_failure *failure)
@@ -156,8 +222,8 @@ void untrusted_assess(struct evaluation *e, struct datasource_failure *failure)
     struct rule *r = any_rule_base(&e->rule);
     const struct rules_shared *shared = r->shared;
     if (failure->health)
-        follow_outage(e, failure, env_mono(shared->env));
-    if (!failure->is_recovering && shared->unrecorded && !e->has_no_response)
+        follow_failure(e, failure, env_mono(shared->env));
+    if (shared->unrecorded && needs_gap_lookup(e, failure))
         e->gap = unrecorded_find(shared->unrecorded, r, e->datasource, e->ts);
     r->awaits_data = awaits_data(e, failure);
     dur_ns brief_hold = MIN(shared->failure_hold, UNTRUSTED_HOLD_MAX);
@@ -173,6 +239,11 @@ void untrusted_assess(struct evaluation *e, struct datasource_failure *failure)
 
 // ---- series that were not recorded -------------------------------------------------------------
 
+// Suppose that one rule records slo:errors, and another alerts on avg_over_time(slo:errors[2m]). If
+// the recording rule fails from 10:00 to 10:05, the range is empty at 10:02, and the alert would
+// resolve although nothing has recovered. The recording rule therefore notes a gap in its series,
+// and the responses of the rules that can see the gap are untrusted until it has closed.
+
 static struct recording_gap gap_from_now(const struct rule *r, int64_t interval_count)
 {
     dur_ns intervals = mul_saturated(r->group->interval, interval_count);
@@ -183,7 +254,9 @@ static struct recording_gap gap_from_now(const struct rule *r, int64_t interval_
 static void note_gap(const struct any_rule *rule, int64_t interval_count)
 {
     struct rule *r = any_rule_base(rule);
-    if (r->shared->unrecorded && (rule->recording || rule->alerting->alerts.count > 0))
+    // An alerting rule writes the series ALERTS, but only while it has alerts.
+    bool writes_series = rule->recording || rule->alerting->alerts.count > 0;
+    if (r->shared->unrecorded && writes_series)
         unrecorded_put(r->shared->unrecorded, r, gap_from_now(r, interval_count));
 }
 
@@ -192,26 +265,34 @@ void untrusted_note_unrecorded(const struct any_rule *rule)
     note_gap(rule, UNRECORDED_INTERVALS);
 }
 
-// The next sample closes a gap of one.
+// After a single failed evaluation only one sample is missing, and the next sample closes the gap.
 void untrusted_note_failed_rule(const struct evaluation *e)
 {
     bool is_first = any_rule_base(&e->rule)->streaks[RULE_EXECUTION].count == 0;
     note_gap(&e->rule, is_first ? 1 : UNRECORDED_INTERVALS);
 }
 
-// The margin of a gap counts once along a chain. Each further rule only adds the interval in which
-// it reads the new samples, and the storage's delay if its own series have ended.
+// Recording rules form chains: rule B records what it reads from rule A, and so a gap in the series
+// of A becomes a gap in the series of B. The gap of B ends one interval after the gap of A, since B
+// needs that long to read the new samples. If each rule added UNRECORDED_INTERVALS again, an alert
+// at the end of a long chain would resolve many minutes late.
 void untrusted_pass_on_gap(const struct evaluation *e)
 {
     struct rule *r = any_rule_base(&e->rule);
+    // The response was untrusted because of the datasource, so a new gap begins with this rule.
     if (!e->gap.until) {
         untrusted_note_unrecorded(&e->rule);
-    } else if (e->gap.distance < DISTANCE_MAX) {
-        dur_ns delay = e->result.count == 0 ? UNRECORDED_DELAY : 0;
-        mono_ns until = add_saturated(e->gap.until, add_saturated(r->group->interval, delay));
-        unrecorded_put(
-            r->shared->unrecorded, r,
-            (struct recording_gap){MIN(until, gap_from_now(r, UNRECORDED_INTERVALS).until),
-                                   e->gap.distance + 1});
+        return;
     }
+    // Rules that read each other's series would pass one gap around for ever, and the alerts on
+    // those series would always resolve late.
+    if (e->gap.distance >= DISTANCE_MAX)
+        return;
+    // After an empty result the rule's own series have ended. The storage shows a new series later
+    // than a new sample of a known series.
+    dur_ns delay = e->result.count == 0 ? UNRECORDED_DELAY : 0;
+    mono_ns until = add_saturated(e->gap.until, add_saturated(r->group->interval, delay));
+    mono_ns latest = gap_from_now(r, UNRECORDED_INTERVALS).until;
+    unrecorded_put(r->shared->unrecorded, r,
+                   (struct recording_gap){MIN(until, latest), e->gap.distance + 1});
 }

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// untrusted.h: whether a series that a response lacks may only be missing from the datasource.
+// untrusted.h: decides whether a response may lack series only because the datasource lacks data.
 //
-// Doubt delays the resolution of a firing alert, and does nothing else. The longest hold applies:
+// Such a response is untrusted. A firing alert whose series is missing from an untrusted response
+// is held, which means that the alert keeps firing. Nothing else changes. If a response is
+// untrusted for several reasons, the longest hold applies:
 //
-//   the response is partial                                       partial_response_hold
-//   the group has just met an outage (datasource_health.h)        UNTRUSTED_HOLD_MAX
-//   the rule sees a gap in recorded series (unrecorded.h)         UNTRUSTED_HOLD_MAX
-//   the datasource's freshness check fails, or has just done so   failure_hold
+//   the response is partial                                         partial_response_hold
+//   the datasource has just recovered (datasource_health.h)         UNTRUSTED_HOLD_MAX
+//   the rule sees a gap in recorded series (unrecorded.h)           UNTRUSTED_HOLD_MAX
+//   the datasource's freshness check fails, or has just done so     failure_hold
 //
 // A failure_hold of 0 switches the last three off.
 #pragma once
@@ -15,34 +17,35 @@
 
 #define UNTRUSTED_HOLD_MAX DUR_MINUTES(10)
 
-enum outage_state {
-    OUTAGE_NONE,    // the group's queries get responses
-    OUTAGE_ONGOING, // one has failed or hung, and none has had a response since
+enum failure_state {
+    FAILURE_NONE,    // the group's queries get responses
+    FAILURE_ONGOING, // a query has failed or hung, and no query has had a response since
 };
 
-struct datasource_failure {           // of a datasource, as one group sees it; zeroed at first
-    struct datasource_health *health; // as all groups see it; NULL: not tracked
-    enum outage_state state;
-    mono_ns since;          // when the first query of an ongoing outage began
-    mono_ns recovers_until; // after the outages that have ended
-    mono_ns flaps_until;    // until then, another outage of a single interval does not count
+// What one group has seen of its datasource's failures. The struct starts zeroed.
+struct datasource_failure {
+    struct datasource_health *health; // what all groups have seen; NULL: not tracked
+    enum failure_state state;
+    mono_ns since;          // when the first query of an ongoing failure began
+    mono_ns recovers_until; // until then, responses are untrusted because of an earlier failure
+    mono_ns flaps_until;    // until then, another failure of a single interval does not count
     bool is_recovering;     // during this iteration, so that all its rules are treated alike
 };
 
-// Call it before each iteration. A new rule takes over the outages that other groups of its
+// Call it before each iteration. A new rule takes over the failures that other groups of its
 // datasource have seen, also before a reload, a restart or a hand-over.
 void untrusted_begin_iteration(struct datasource_failure *failure, const struct rule *first_rule);
-// Appends 16 bytes if the rule's datasource is recovering, for untrusted_take_recovery in another
-// process.
+// Appends 16 bytes if the rule's datasource is recovering. Another process reads those bytes with
+// untrusted_take_recovery.
 void untrusted_put_recovery(const struct rule *r, struct buf *out);
 void untrusted_take_recovery(const struct rules_shared *shared, str encoded);
 
-// Call it when the rule's query has ended, with or without a response. Sets e->hold and
-// e->gap.
+// Call it when the rule's query has ended, with or without a response. Sets e->hold and e->gap.
 void untrusted_assess(struct evaluation *e, struct datasource_failure *failure);
 
 // Records that the rule's series may be missing from the datasource for the next intervals.
 void untrusted_note_unrecorded(const struct any_rule *rule);
-// The same for a rule that has failed, and for a recording rule whose response was untrusted.
+// The same for a rule whose evaluation has failed.
 void untrusted_note_failed_rule(const struct evaluation *e);
+// The same for a recording rule that has recorded an untrusted response.
 void untrusted_pass_on_gap(const struct evaluation *e);
