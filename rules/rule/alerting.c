@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// How an evaluation changes an alert. The first row that fits decides, and test_alerting.c has
-// cases for each. A late result is that of a missed interval of the logs (log_position.h).
+// The alerts of one alerting rule, and how an evaluation changes them.
+//
+// As in upstream, an alert is pending while its series is returned for less than `for`, then fires,
+// and becomes inactive (resolved) when its series is absent. Tocsin adds two ideas:
+//
+// - A response is untrusted if it may lack series only because the datasource lacks data. A firing
+//   alert that is absent from such a response is held: it keeps firing (rules/group/untrusted.h).
+// - A log rule reads each interval of the logs once. If it has missed an interval, it reads that
+//   interval later, after the current one, and gets a late result (log_position.h).
+//
+// In the table, the first row that fits decides. test_alerting.c has cases for each row.
 //
 //      state       its series is                                     result
 // T1   none,       returned                                          pending, from now; next row
@@ -321,9 +330,11 @@ void alerting_pause_pending(struct alerting_rule *r)
     }
 }
 
-// Moves active_at forward by the evaluations that were missed since paused_at. That time is rounded
-// to whole intervals. One interval is subtracted, since it would also have passed between two
-// regular evaluations. A single one, as in a rolling restart, counts like a failed query.
+// Time in which no vmalert evaluated a pending alert does not count towards `for`, so active_at
+// moves forward by the evaluations that were missed. Suppose that the interval is 1m, the last
+// evaluation was at 10:03, and the next one is at 10:10. Six evaluations were missed, and active_at
+// moves by six minutes. A single missed evaluation, as in a rolling restart, moves nothing. It
+// counts towards `for` like a failed query.
 time_ns alert_resumed_active_at(const struct rule_alert *a, time_ns now, dur_ns interval)
 {
     if (a->state != ALERT_PENDING || a->paused_at == TIME_UNSET)
@@ -332,48 +343,9 @@ time_ns alert_resumed_active_at(const struct rule_alert *a, time_ns now, dur_ns 
     return add_saturated(a->active_at, missed > 1 ? missed * interval : 0);
 }
 
-// Another replica may have resolved the alert while this one could not observe it. Only a missing
-// series restarts the time, since failed queries count towards `for`.
-static void mark_return(const struct rule *r, struct rule_alert *a, time_ns ts)
-{
-    struct alert_marks *m = &a->marks;
-    bool was_missing = a->missing_since != TIME_UNSET;
-    bool was_unobserved =
-        a->is_remembered || a->is_unconfirmed || r->streaks[RULE_EXECUTION].count > 0;
-    if (was_missing || (was_unobserved && !m->returned_at)) {
-        m->returned_at = ts;
-        m->was_missing = was_missing;
-    }
-    if (m->returned_at && sub_saturated(ts, m->returned_at) >= r->conf->for_ns) {
-        m->returned_at = 0;
-        m->was_missing = false;
-        a->missed_by = ALERT_TO_ALL; // the notifiers may have ignored it
-    }
-}
+// ---- returned and absent series ----------------------------------------------------------------
 
-// Returns whether the alert only kept firing through the interval because the one before it was
-// missed too. Its event may then be a separate one.
-static bool was_remembered_at(const struct alerting_rule *r, const struct rule_alert *a,
-                              time_ns late_ts)
-{
-    return a->state == ALERT_INACTIVE && a->start < late_ts && late_ts < a->resolved_at &&
-           log_position_missed_before(r, late_ts) == late_ts - r->rule.group->interval;
-}
-
-// Another replica may have read these intervals in time, which an episode at the notifier shows.
-static void mark_events(const struct alerting_rule *r, struct rule_alert *a, time_ns late_ts)
-{
-    struct alert_marks *m = &a->marks;
-    if (a->state == ALERT_INACTIVE || a->missing_since != TIME_UNSET) {
-        m->events_from = m->events_until = was_remembered_at(r, a, late_ts) ? 0 : late_ts;
-    } else if (m->events_from) {
-        m->events_from = MIN(m->events_from, late_ts); // 0 for the current interval
-        m->events_until = MAX(m->events_until, late_ts);
-        a->is_late = late_ts != 0;
-        a->missed_by = ALERT_TO_ALL; // the notifiers may have dropped it
-    }
-}
-
+// Updates the alert of a series that the evaluation has returned (T1, T3).
 static void take_input(struct alerting_rule *r, const struct alert_input *in, double value,
                        const struct alert_moves *m, time_ns ts)
 {
@@ -381,21 +353,23 @@ static void take_input(struct alerting_rule *r, const struct alert_input *in, do
     struct rule_alert *a = in->active ? in->active : alerting_find(r, in->id);
     if (!a)
         a = alert_new(r, &r->alerts, in);
-    mark_events(r, a, late_ts);
-    if (late_ts && a->state == ALERT_FIRING && a->missing_since == TIME_UNSET)
-        return; // a later interval has returned it
+    alert_mark_events(r, a, late_ts);
+    // Intervals are read newest first. If a newer interval has already fired the alert, a late
+    // result must not replace the alert's value and annotations with older ones.
+    bool is_firing_and_present = a->state == ALERT_FIRING && a->missing_since == TIME_UNSET;
+    if (late_ts && is_firing_and_present)
+        return;
     a->is_late = late_ts != 0;
-    // A value between the thresholds must not reopen an alert that another replica has resolved.
-    if (a->state == ALERT_FIRING && m->is_between && m->is_between[m->next])
-        a->marks = (struct alert_marks){.returned_at = ts, .early_s = a->marks.early_s};
-    else if (a->state == ALERT_FIRING && (r->rule.conf->for_ns > 0 || a->marks.returned_at))
-        mark_return(&r->rule, a, ts);
-    // Report a change unless the alert simply keeps firing. A pending alert changes with every
-    // evaluation, because the time for which it has been pending grows.
+    if (a->state == ALERT_FIRING)
+        alert_mark_firing(&r->rule, a, m, ts);
+    // The state file must be written again, unless the alert simply keeps firing. A pending alert
+    // changes with every evaluation, because the time for which it has been pending grows.
     if (a->state != ALERT_FIRING || a->keep_firing_since != TIME_UNSET)
         rules_note_alerts_changed(r->rule.shared);
+    // After a reload, each rule that could have produced the alert has a copy. This rule does.
     if (a->copies)
         alert_confirm_copy(a);
+    // The pending alert comes from the state file or from another shard member.
     if (a->paused_at != TIME_UNSET) {
         time_ns now = env_now(r->rule.shared->env);
         a->active_at = MIN(alert_resumed_active_at(a, now, r->rule.group->interval), ts);
@@ -416,23 +390,37 @@ static void take_input(struct alerting_rule *r, const struct alert_input *in, do
         set_annotations(a, &r->annotations, in->annotations);
 }
 
-// Returns whether a firing alert is only missing from an untrusted response.
-static bool is_held(struct rule_alert *a, dur_ns hold, time_ns ts)
+// Holds a firing alert that is absent from an untrusted response, for at most `hold` (T6). Returns
+// whether the alert is held. With a hold of 10m, an alert that is absent from 10:00 on keeps firing
+// until 10:10.
+static bool begin_or_continue_hold(struct rule_alert *a, dur_ns hold, time_ns ts)
 {
-    if (hold <= 0 || a->state != ALERT_FIRING || a->keep_firing_since != TIME_UNSET)
+    if (hold <= 0) // the response is trusted
+        return false;
+    if (a->state != ALERT_FIRING) // a pending alert starts again, as in upstream
+        return false;
+    // A trusted response has already lacked the series, and only keep_firing_for keeps the alert
+    // firing. The recovery is real, so a hold must not delay its "resolved".
+    if (a->keep_firing_since != TIME_UNSET)
         return false;
     if (a->missing_since == TIME_UNSET)
         a->missing_since = ts;
     return sub_saturated(ts, a->missing_since) < hold;
 }
 
-// Query times go back when a group stops being prompt, and say nothing about an alert that began
-// later. The limit keeps a clock that was far ahead from holding the alert.
-static bool fires_after(const struct rule *r, const struct rule_alert *a, time_ns ts)
+// Returns whether the query was about a time before the alert started to fire. Such a response says
+// nothing about the alert. The queried time jumps back when -rule.promptDelay is turned off: an
+// alert starts at 10:00:25, and the next query is about 10:00:00. The alert would end before its
+// start, which Alertmanager rejects.
+static bool is_query_before_start(const struct rule *r, const struct rule_alert *a, time_ns ts)
 {
     time_ns start = MAX(a->start, a->active_at);
-    return a->state == ALERT_FIRING && ts < start &&
-           sub_saturated(start, ts) <= add_saturated(r->shared->eval_delay, r->group->interval);
+    if (a->state != ALERT_FIRING)
+        return false;
+    if (ts >= start)
+        return false;
+    // A start that is further ahead comes from a wrong clock, and must not keep the alert firing.
+    return sub_saturated(start, ts) <= add_saturated(r->shared->eval_delay, r->group->interval);
 }
 
 static void end_series(const struct rule_alert *a, enum stale_kind state, struct stale_list *stale)
@@ -460,6 +448,8 @@ static void move_absent(struct alerting_rule *r, struct rule_alert *a, struct al
                         time_ns ts, struct stale_list *stale)
 {
     dur_ns keep = r->rule.conf->keep_firing_for_ns;
+    // T7: after a reload, another rule has a copy of the alert, and may still return its series.
+    // A resolution from this rule would close an incident that goes on.
     if (alert_give_up_copy(a)) {
         alerting_delete(r, a);
         rules_note_alerts_changed(r->rule.shared);
@@ -488,8 +478,13 @@ static void move_absent(struct alerting_rule *r, struct rule_alert *a, struct al
     }
 }
 
-// No episode starts before the previous one has ended. Until the rule's first evaluation, another
-// process may have ended one.
+// With -rule.promptDelay, an alert reaches Alertmanager `lead` earlier than without the flag. But
+// Alertmanager pages a brief alert only if its startsAt is older than group_wait. The start is
+// therefore moved back by `lead`, so that the flag loses no page.
+//
+// The start never moves to before the previous resolution, or the two firings would look like one.
+// Before the rule's first complete evaluation, another process may have resolved the alert, so the
+// start does not move to before that evaluation either. A mark carries the rest of `lead`.
 static void backdate(const struct alerting_rule *r, struct rule_alert *a, dur_ns lead)
 {
     time_ns wanted = sub_saturated(a->start, lead);
@@ -513,20 +508,40 @@ static void fire(struct alerting_rule *r, struct rule_alert *a, time_ns ts,
         stale_list_add(stale, a->labels, STALE_ALERTS_PENDING);
 }
 
+// Returns whether an alert stays as it is although the evaluation has not returned its series.
+static bool keep_absent_alert(struct alerting_rule *r, struct rule_alert *a,
+                              const struct alert_moves *m, time_ns ts)
+{
+    if (is_query_before_start(&r->rule, a, ts))
+        return true;
+    if (begin_or_continue_hold(a, m->hold, ts))
+        return true;
+    // The pending alert stands for an alert that has fired, as before its group was renamed. Only
+    // the query with the rule's recovery threshold may end such an alert.
+    return hysteresis_has_fired(r, a);
+}
+
 static void move_alert(struct alerting_rule *r, struct rule_alert *a, struct alert_moves *m,
                        time_ns ts, struct stale_list *stale)
 {
-    bool is_kept = m->late_ts || a->is_late; // a late alert fires for at least one whole interval
-    a->is_late &= m->late_ts != 0;
-    if (!a->is_seen) {
-        if (!is_kept && !fires_after(&r->rule, a, ts) && !is_held(a, m->hold, ts) &&
-            !hysteresis_has_fired(r, a))
-            move_absent(r, a, m, ts, stale);
-    } else if (a->state == ALERT_PENDING &&
-               sub_saturated(ts, a->active_at) >= r->rule.conf->for_ns) {
-        fire(r, a, ts, stale);
-        backdate(r, a, m->lead);
+    bool was_fired_late = a->is_late;
+    if (!m->late_ts)
+        a->is_late = false;
+    if (a->is_seen) {
+        if (a->state == ALERT_PENDING && sub_saturated(ts, a->active_at) >= r->rule.conf->for_ns) {
+            fire(r, a, ts, stale); // T2
+            backdate(r, a, m->lead);
+        }
+        return;
     }
+    if (m->late_ts) // T4: an interval in the past says nothing about what is firing now
+        return;
+    // T5: a late result may fire the alert a moment before the next evaluation. The alert fires for
+    // one more interval, or it could resolve before Alertmanager has notified anybody.
+    if (was_fired_late)
+        return;
+    if (!keep_absent_alert(r, a, m, ts))
+        move_absent(r, a, m, ts, stale);
 }
 
 // ---- memory ------------------------------------------------------------------------------------
@@ -560,7 +575,7 @@ static bool is_lingering(const struct rule_alert *a)
            a->missing_since != TIME_UNSET;
 }
 
-static size_t held_annotation_bytes(const struct rule_alert *a)
+static size_t present_annotation_bytes(const struct rule_alert *a)
 {
     size_t bytes = a->annotation_count * sizeof(struct label);
     for (size_t i = 0; i < a->annotation_count; i++)
@@ -578,7 +593,7 @@ static void note_growth(const struct alerting_rule *r, const struct alert_input 
     m->changed_count++;
     m->changed_bytes += bytes;
     m->growth_bytes +=
-        in->active ? annotations - MIN(annotations, held_annotation_bytes(in->active)) : bytes;
+        in->active ? annotations - MIN(annotations, present_annotation_bytes(in->active)) : bytes;
 }
 
 // Returns whether the memory budget allows the growth of the rule's alerts. The rule's total size

@@ -65,7 +65,7 @@ struct rule_alert {
     bool awaits_value;   // its resolution is not sent yet (rules/group/recovery_value.h)
     enum alert_check check : 8;
     uint32_t episode;      // how many times it has started to fire
-    uint32_t stored_index; // its place in the state file's snapshot, if it is in that
+    uint32_t stored_index; // its index in the state file's snapshot, if it is in that
     struct labels *labels;
     struct label *annotations; // sorted by name; one heap block that also holds the strings
     size_t annotation_count;

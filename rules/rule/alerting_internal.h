@@ -21,6 +21,11 @@ bool alert_give_up_copy(struct rule_alert *a);
 // evaluation returns it at `now`.
 time_ns alert_resumed_active_at(const struct rule_alert *a, time_ns now, dur_ns interval);
 
+// These update the alert's marks for a series that an evaluation has returned (alerting_marks.c).
+void alert_mark_events(const struct alerting_rule *r, struct rule_alert *a, time_ns late_ts);
+void alert_mark_firing(const struct rule *r, struct rule_alert *a, const struct alert_moves *m,
+                       time_ns ts);
+
 // Adds an inactive alert to `into`.
 struct rule_alert *alert_new(const struct alerting_rule *r, struct map *into,
                              const struct alert_input *in);
