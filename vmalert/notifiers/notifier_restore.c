@@ -1,4 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
+// A new vmalert without stored state starts every alert as pending. Suppose that an alert with
+// `for: 1h` is firing, and that a rollout replaces the vmalert at 10:00. The new vmalert would not
+// send the alert until 11:00, so Alertmanager would send "resolved" at about 10:04, and page again
+// at 11:00. To prevent that, the new vmalert reads each notifier's list of active alerts, and fires
+// the pending alerts that the list contains.
+//
+// The list does not say which rule has fired an alert, and several rules can give the same labels.
+// If one has `for: 5m` and another has `for: 1h`, the listed alert only proves that five minutes
+// have passed. A reader therefore walks through all rules twice. The first pass matches the rules'
+// alerts with the list, and notes the shortest `for` of each listed alert. The second pass fires
+// the pending alerts of the rules with that `for`.
 #include "vmalert/notifiers/notifier_restore.h"
 
 #include "base/core/alloc.h"
@@ -24,17 +35,18 @@ struct notifier_restore {
     mono_ns next_warning_at;
 };
 
-struct cursor {
+struct cursor { // the next alert that a pass will compare
     size_t group, rule, alert, candidate;
 };
 
-// A rule whose alerts are unknown: it has not been evaluated, or another shard member has it.
+// A rule whose alerts are unknown, because it has not been evaluated yet, or because another shard
+// member evaluates it.
 struct unknown_rule {
     struct cursor at;
-    struct unknown_rule *namesake;
+    struct unknown_rule *next_of_name;
 };
 
-enum reader_state { READER_PAUSED, READER_READING, READER_CLAIMING, READER_FIRING };
+enum reader_state { READER_PAUSED, READER_READING, READER_MATCHING, READER_FIRING };
 
 struct reader {
     struct notifier_restore *all;
@@ -73,7 +85,9 @@ static void reader_free(struct reader *r)
     mem_free(r);
 }
 
-static void report_read(const struct reader *r)
+// A group that has loaded alerts from an old state file checks them against the same lists, and
+// waits until every notifier has been read (rules/group/stored_check.h).
+static void report_read_to_stored_checks(const struct reader *r)
 {
     const struct notifier_restore *all = r->all;
     struct stored_check_read read = {r->notifier->bit,
@@ -88,7 +102,7 @@ static void report_read(const struct reader *r)
 
 static void begin_pause(struct reader *r)
 {
-    report_read(r);
+    report_read_to_stored_checks(r);
     if (r->fired_count)
         log_printf(&r->all->env->log, LOG_INFO, LOG_WHERE,
                    "restored %zu firing alerts from addr \"%.*s\"", r->fired_count,
@@ -114,7 +128,12 @@ static struct listed_alert *find_listed(const struct reader *r, struct rule_aler
         relabel_apply(r->notifier->opt.relabel, labels);
     struct listed_alert *listed =
         listing_find(&r->listing, listing_key(&r->listing, labels->items, labels->count));
-    return labels->count && listed && listed->end > env_now(r->all->env) ? listed : NULL;
+    if (labels->count == 0) // relabeling drops the alert, so this notifier never gets it
+        return NULL;
+    if (!listed)
+        return NULL;
+    // An alert that has expired since the list was read must wait for `for` like a new one.
+    return listed->end > env_now(r->all->env) ? listed : NULL;
 }
 
 static void note_unknown_rule(struct reader *r, str name)
@@ -125,73 +144,128 @@ static void note_unknown_rule(struct reader *r, str name)
     map_insert(&r->unknown_rules, hash, u);
 }
 
-// Returns whether a rule with a shorter `for` might claim the alert if its alerts were known.
-// Relabeling can make any labels equal, so with it a namesake's first evaluation is awaited.
-static bool may_be_claimed(const struct reader *r, const struct rule_conf *own,
-                           const struct rule_alert *a)
+static bool is_before_first_results(const struct group *g)
+{
+    return !g->is_resting && g->stats.iterations <= (g->iteration ? 1U : 0U);
+}
+
+// Returns whether the listed alert may come from a rule with the same name and a shorter `for`,
+// whose alerts are unknown. The rule `own` must then not fire the alert, or it could page before
+// its own `for` has passed.
+static bool may_be_from_unknown_rule(const struct reader *r, const struct rule_conf *own,
+                                     const struct rule_alert *a)
 {
     bool is_relabeled = r->notifier->opt.relabel || notifiers_relabel(r->all->notifiers);
     const struct unknown_rule *u = map_find(&r->unknown_rules, xxh64(own->name), map_eq_any, NULL);
-    for (; u; u = u->namesake) {
+    for (; u; u = u->next_of_name) {
         const struct group *g = r->all->groups[u->at.group];
-        if (u->at.rule >= g->conf->rule_count) // a reload is under way
+        // A reload has just removed rules from the group. The passes will start again.
+        if (u->at.rule >= g->conf->rule_count)
             return true;
         const struct rule_conf *conf = &g->conf->rules[u->at.rule];
-        bool is_starting = !g->is_resting && g->stats.iterations <= (g->iteration ? 1U : 0U);
-        if (conf->for_ns < own->for_ns && ((is_relabeled && is_starting) ||
-                                           rule_identity_fits(g->shared, g->conf, conf, a->labels)))
+        // If that rule has fired the alert, then the `for` of `own` has passed too.
+        if (conf->for_ns >= own->for_ns)
+            continue;
+        // Relabeling can make any labels equal, for example by dropping `severity`. Only the other
+        // rule's first evaluation will show whether the listed alert is its own.
+        if (is_relabeled && is_before_first_results(g))
+            return true;
+        if (rule_identity_fits(g->shared, g->conf, conf, a->labels)) // it could give these labels
             return true;
     }
     return false;
 }
 
-static void compare_alert(struct reader *r, struct group *g, const struct alerting_rule *rule,
-                          struct rule_alert *a)
+// The first pass. A pending alert counts as much as a firing one, because another replica may have
+// fired it first. A rule with a longer `for` must not take that listed alert for its own.
+static void match_alert(const struct reader *r, const struct rule_conf *conf, struct rule_alert *a)
 {
-    const struct rule_conf *conf = rule->rule.conf;
-    bool is_claiming = r->state == READER_CLAIMING;
-    bool counts = is_claiming || takeover_is_in_question(g, rule, a);
-    struct listed_alert *listed = counts ? find_listed(r, a) : NULL;
-    if (listed && is_claiming) {
-        listed->for_min = MIN(listed->for_min, conf->for_ns);
-        stored_check_note_listed(a);
-    } else if (listed && listed->for_min == conf->for_ns && !may_be_claimed(r, conf, a)) {
-        takeover_fire(g, rule, a, listed->start);
-        r->fired_count++;
-    }
+    struct listed_alert *listed = find_listed(r, a);
+    if (!listed)
+        return;
+    listed->for_min = MIN(listed->for_min, conf->for_ns);
+    stored_check_note_listed(a);
 }
 
-// A candidate claims nothing, so that it takes no alert from a rule that has it.
-static void compare_candidate(struct reader *r, const struct group *g, const struct rule_conf *conf,
-                              struct rule_alert *candidate)
+// The second pass.
+static void fire_if_listed(struct reader *r, struct group *g, const struct alerting_rule *rule,
+                           struct rule_alert *a)
+{
+    const struct rule_conf *conf = rule->rule.conf;
+    // Only a pending alert that has been active since this vmalert started can continue an alert of
+    // the former vmalert. If this vmalert has seen the alert begin, the alert waits for `for`.
+    if (!takeover_is_in_question(g, rule, a))
+        return;
+    const struct listed_alert *listed = find_listed(r, a);
+    if (!listed)
+        return;
+    if (listed->for_min != conf->for_ns) // a rule with a shorter `for` has the same alert
+        return;
+    if (may_be_from_unknown_rule(r, conf, a))
+        return;
+    takeover_fire(g, rule, a, listed->start);
+    r->fired_count++;
+}
+
+// A candidate is a series whose value lies between a rule's threshold and its recovery threshold,
+// such as 85 for a rule that fires above 90 and recovers below 80. Such a series starts no alert,
+// but if the notifier lists the alert, the alert must keep firing.
+//
+// Candidates take no part in the first pass, so that they take no listed alert away from a rule
+// whose condition is true.
+static void confirm_candidate_if_listed(struct reader *r, const struct group *g,
+                                        const struct rule_conf *conf, struct rule_alert *candidate)
 {
     const struct listed_alert *listed = find_listed(r, candidate);
-    if (listed && listed->for_min >= conf->for_ns && !may_be_claimed(r, conf, candidate))
+    if (!listed)
+        return;
+    if (listed->for_min < conf->for_ns) // a rule with a shorter `for` has the same alert
+        return;
+    if (!may_be_from_unknown_rule(r, conf, candidate))
         takeover_confirm(g, candidate, listed->start);
 }
 
+// Compares the alert or candidate at the cursor with the list. Returns false if the rule has no
+// more of them.
+static bool compare_next_of_rule(struct reader *r, struct group *g,
+                                 const struct alerting_rule *rule)
+{
+    struct rule_alert *a = map_next(&rule->alerts, &r->at.alert);
+    if (a) {
+        if (r->state == READER_MATCHING)
+            match_alert(r, rule->rule.conf, a);
+        else
+            fire_if_listed(r, g, rule, a);
+        return true;
+    }
+    if (r->state != READER_FIRING)
+        return false;
+    if (!rule->hysteresis) // the rule has no recovery threshold
+        return false;
+    a = map_next(&rule->hysteresis->candidates, &r->at.candidate);
+    if (a)
+        confirm_candidate_if_listed(r, g, &g->conf->rules[r->at.rule], a);
+    return a != NULL;
+}
+
+// Does one step of a pass, and advances the cursor.
 static void compare_next(struct reader *r)
 {
     struct cursor *at = &r->at;
     struct group *g = r->all->groups[at->group];
-    if (at->rule >= g->conf->rule_count || rule_identity_tenant(g->conf) != r->tenant) {
+    bool is_group_done = at->rule >= g->conf->rule_count;
+    // A group with other notifier_headers sends its alerts to another tenant, with another list.
+    if (is_group_done || rule_identity_tenant(g->conf) != r->tenant) {
         *at = (struct cursor){.group = at->group + 1};
         return;
     }
     const struct rule_conf *conf = &g->conf->rules[at->rule];
+    // A resting group is evaluated by another shard member.
     const struct alerting_rule *rule = g->is_resting ? NULL : g->rules[at->rule].alerting;
-    struct rule_alert *a = rule ? map_next(&rule->alerts, &at->alert) : NULL;
-    if (a) {
-        compare_alert(r, g, rule, a);
+    if (rule && compare_next_of_rule(r, g, rule))
         return;
-    }
-    if (r->state == READER_FIRING && rule && rule->hysteresis &&
-        (a = map_next(&rule->hysteresis->candidates, &at->candidate)) != NULL) {
-        compare_candidate(r, g, conf, a);
-        return;
-    }
-    if (r->state == READER_CLAIMING && !conf->is_recording &&
-        (!rule || rule->complete_at == TIME_UNSET))
+    bool has_known_alerts = conf->is_recording || (rule && rule->complete_at != TIME_UNSET);
+    if (r->state == READER_MATCHING && !has_known_alerts)
         note_unknown_rule(r, conf->name);
     *at = (struct cursor){.group = at->group, .rule = at->rule + 1};
 }
@@ -210,7 +284,7 @@ static void compare_slice(struct reader *r)
         compare_next(r);
     if (r->at.group < r->all->group_count)
         env_timer_after(r->all->env, &r->timer, 0);
-    else if (r->state == READER_CLAIMING)
+    else if (r->state == READER_MATCHING)
         begin_pass(r, READER_FIRING);
     else
         begin_pause(r);
@@ -223,7 +297,7 @@ static void note_failure(struct reader *r, const struct http_response *response,
 {
     struct env *env = r->all->env;
     r->notifier->stats.read_errors++;
-    if (env_mono(env) < r->all->next_warning_at)
+    if (env_mono(env) < r->all->next_warning_at) // reads repeat, and must not flood the log
         return;
     r->all->next_warning_at = env_mono(env) + TENANT_LOG_INTERVAL;
     if (r->err.code == ERR_NONE && response)
@@ -234,7 +308,7 @@ static void note_failure(struct reader *r, const struct http_response *response,
                STR(r->notifier->shown), STR(err_str(r->err.code != ERR_NONE ? &r->err : why)));
 }
 
-// A list that was cut short still shows the presence of the alerts that it has.
+// A list that was cut short is still used, because every alert in it is really firing.
 static void on_response(void *owner, const struct http_response *response, const struct err *why)
 {
     struct reader *r = owner;
@@ -243,7 +317,7 @@ static void on_response(void *owner, const struct http_response *response, const
     if (r->listing.state != LISTING_COMPLETE)
         note_failure(r, response, why);
     if (r->listing.alerts.count > 0)
-        begin_pass(r, READER_CLAIMING);
+        begin_pass(r, READER_MATCHING);
     else
         begin_pause(r);
 }
@@ -282,11 +356,20 @@ static void begin_read(struct reader *r)
 static void on_timer(void *owner)
 {
     struct reader *r = owner;
-    if (r->state != READER_PAUSED)
+    if (r->state != READER_PAUSED) {
         compare_slice(r);
-    else if (r->pause == NOT_ASKED || !r->notifier->queue)
+        return;
+    }
+    if (r->pause == NOT_ASKED) { // no group has needed the list since the last read
         reader_free(r);
-    else if (*read_count(r) == RESTORE_READS_MAX)
+        return;
+    }
+    if (!r->notifier->queue) { // discovery or a reload has removed the notifier
+        reader_free(r);
+        return;
+    }
+    // With many tenants, the reads must not use up the connections that the posts need.
+    if (*read_count(r) == RESTORE_READS_MAX)
         env_timer_after(r->all->env, &r->timer, BUSY_RETRY);
     else
         begin_read(r);
@@ -333,7 +416,7 @@ void notifier_restore_ask(struct notifier_restore *all, const struct group *g)
             continue;
         struct reader *r = reader_for(all, n, g);
         r->pause = MIN(r->pause, pause);
-        if (r->state == READER_PAUSED)
+        if (r->state == READER_PAUSED) // a busy reader sets its timer when its passes end
             env_timer_set(all->env, &r->timer, MAX(r->paused_at + r->pause, env_mono(all->env)));
     }
 }
@@ -345,8 +428,9 @@ void notifier_restore_set_groups(struct notifier_restore *all, struct group *con
     all->group_count = count;
     map_each (struct reader, r, &all->readers) {
         map_clear(&r->unknown_rules);
-        if (r->state == READER_CLAIMING || r->state == READER_FIRING)
-            begin_pass(r, READER_CLAIMING);
+        // The cursor refers to the groups before the reload, so both passes start again.
+        if (r->state == READER_MATCHING || r->state == READER_FIRING)
+            begin_pass(r, READER_MATCHING);
     }
 }
 

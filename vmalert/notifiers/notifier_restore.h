@@ -6,10 +6,10 @@
 // Each notifier and set of notifier_headers has its own reader, which all groups share:
 //
 //          a group has asked           the list is complete
-//   PAUSED ─────────────────► READING ─────────────────────► CLAIMING ──► FIRING ──► PAUSED
+//   PAUSED ─────────────────► READING ─────────────────────► MATCHING ──► FIRING ──► PAUSED
 //
-// The list does not say which rule has fired an alert. So each rule first claims the listed alerts
-// that it has, and then only those with the shortest `for` fire them.
+// The list does not say which rule has fired an alert. So each rule first matches its alerts with
+// the list, and then only the rules with the shortest `for` fire them.
 //
 // No evaluation and no POST waits for a reader. Thread: core, in time slices. Memory: a listing
 // (notifier_listing.h) for each reader that is not paused.
