@@ -115,8 +115,8 @@ struct notify_alert {
     bool is_overdue;      // restored, past its endsAt, and no sender has resent it in time
     bool is_acknowledged; // it fires, and a person has acknowledged this period of firing
     bool is_waiting;      // it fires, and its escalation's or fallback's wait is not over
-    // An owed "firing" is cancelled: the page before the wait was answered or accepted, or an edit
-    // has routed the alert only to empty receivers.
+    // An owed "firing" is cancelled: the page before the wait was acknowledged, muted or accepted,
+    // or an edit has routed the alert only to empty receivers.
     bool is_withdrawn;
     bool is_unlisted; // no request has listed it as firing; set by plan_make
     bool is_cut;      // the notification has no room for it; set by plan_leave_out
@@ -212,7 +212,7 @@ struct notify_group {
     // Returns whether the record owes "firing" for an alert that has not resolved.
     bool (*owes_live_page)(const struct notify_group *, const struct ledger_record *);
     // Returns whether another route with the same group key and receiver is not muted by a time
-    // interval. Such twins, as for day and night, share their ledger records.
+    // interval. Such same-key routes, as for day and night, share their ledger records.
     bool (*has_active_same_key_route)(const struct notify_group *);
     // Writes why a fallback receiver is notified. NULL for other groups.
     void (*put_fallback_reason)(struct notify_group *, struct buf *out);

@@ -163,8 +163,8 @@ static bool next_record(void *owner, struct map_walk *walk, struct channel_recor
     return a != NULL;
 }
 
-// Encodes the debts and their alert into r->debts. Returns an empty text if the alert is too
-// large.
+// Encodes the owed pages and their alert into r->owed_pages. Returns an empty text if the alert is
+// too large.
 static str encode_owed_pages(struct alert_replication *r, const struct alert *a, str owed_pages)
 {
     str replica = encode(r, a, WHOLE);

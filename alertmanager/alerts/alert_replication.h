@@ -54,7 +54,7 @@ void alert_replication_free(struct alert_replication *r); // before the cluster;
 // again.
 void alert_replication_set_config(struct alert_replication *r, struct config *config);
 
-// Sends the debts with their alert, which a peer may lack or have dropped.
+// Sends the owed pages with their alert, which a peer may lack or have dropped.
 void alert_replication_send_owed_pages(struct alert_replication *r, const struct alert *a,
                                        str owed_pages);
 

@@ -63,7 +63,8 @@ static inline bool route_is_escalation_or_fallback(const struct route *r)
     return r->is_escalation || r->primary;
 }
 
-// Twins, as for day and night, have the same group keys and share what they have notified.
+// Same-key routes have the same matchers and receiver, like one route for the day and one for the
+// night. Their groups have the same keys, and share what they have notified.
 static inline bool route_has_same_key(const struct route *a, const struct route *b)
 {
     return a == b || (a->receiver == b->receiver && str_eq(a->key, b->key));

@@ -13,7 +13,7 @@
 // sizes.
 #define TIMED_ONE_IN 61
 
-// ---- placements --------------------------------------------------------------------------------
+// ---- an alert's entries ------------------------------------------------------------------------
 
 struct group_entry *alert_entries_find(const struct dispatcher *d, const struct labels *labels)
 {

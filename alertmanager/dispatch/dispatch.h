@@ -11,11 +11,11 @@
 //
 // An alert is old if its startsAt lies more than group_wait before its arrival. Upstream flushes a
 // new group at once for such an alert, before one that inhibits it can arrive. Here that flush only
-// records what is owed. The group is then gathered for group_wait, but at most 30 s:
+// records what is owed. The old-alert wait follows, which lasts group_wait, but at most 30 s:
 //
-//   an old alert that can be inhibited      is flushed when the gathering ends
+//   an old alert that can be inhibited      is flushed when that wait ends
 //   any other old alert                     is flushed after 1 s, with all of its group
-//   a later one that cannot be inhibited    causes a second flush when the gathering ends
+//   a later one that cannot be inhibited    causes a second flush when that wait ends
 //
 // The group of an escalation or a fallback route notifies each alert only after a wait of its own.
 //
@@ -73,7 +73,8 @@ struct dispatcher_options {
     // releases, or NULL. Only called for routes that have labels.
     struct labels *(*render_labels)(void *owner, const struct route *route,
                                     struct notify_group *group, const struct notify_alerts *alerts);
-    // Sends debts of the alert to the peers, for their dispatcher_merge_owed_pages. May be NULL.
+    // Sends owed pages of the alert to the peers, for their dispatcher_merge_owed_pages. May be
+    // NULL.
     void (*share_owed_pages)(void *owner, const struct alert *a, str owed_pages);
     // For the event recorder: called when an alert is added to a group or updated in it, and when
     // it leaves the group as resolved. Both may be NULL.
@@ -129,7 +130,7 @@ struct page_times {
     time_ns made_at;   // TIME_MAX: unknown
 };
 
-// Only the alert's latest page can be answered, and only while an escalation's wait runs.
+// Only the alert's latest page can be acknowledged, and only while an escalation's wait runs.
 enum ack_effect dispatcher_late_ack_effect(const struct dispatcher *d, const struct alert *a,
                                            struct page_times page);
 // Call it on the peer that has served the request. It ends the waits of a resolved alert too.
@@ -137,16 +138,17 @@ void dispatcher_ack_made(struct dispatcher *d, const struct ack *made);
 // Ends the stored alert's acknowledgement if a flush has already seen its posted resolution.
 void dispatcher_end_ack_if_flushed(const struct dispatcher *d, const struct alert *a);
 
-// ---- debts: the "firing" notifications that are owed for an alert -------------------------------
+// ---- owed pages: the "firing" notifications that are due for an alert ---------------------------
 
-// Returns whether the peers need the alert: it has debts, or it is restored and may yet owe
+// Returns whether the peers need the alert: it has owed pages, or it is restored and may yet owe
 // "resolved" or inhibit an alert that is passed on.
 bool dispatcher_put_owed_pages(const struct dispatcher *d, const struct alert *a, struct buf *out);
 // `a` is the stored alert, and `epoch` the local time at which the peer's monotonic clock was 0.
-// Returns false if `debts` is malformed.
+// Returns false if `owed_pages` is malformed.
 bool dispatcher_merge_owed_pages(struct dispatcher *d, struct alert *a, str owed_pages,
                                  time_ns epoch);
-// Debts are shared when a flush fails or takes seconds. This shares the rest, before a shutdown.
+// Owed pages are shared when a flush fails or takes seconds. This shares the rest, before a
+// shutdown.
 void dispatcher_share_owed_pages(struct dispatcher *d);
 
 // ---- reading groups -----------------------------------------------------------------------------

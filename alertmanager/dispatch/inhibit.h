@@ -11,7 +11,7 @@
 // however many sources there are.
 //
 // vmalert resends an alert as "remembered" while its rule fails. Such a source releases a target
-// that has been observed for the source's whole lifetime, in which the source was not. An outage of
+// that has been observed for the source's whole lifetime, in which the source was not. A failure of
 // the datasource releases nothing, since the targets are remembered too. Neither does its recovery,
 // in which the source awaits its data.
 //

@@ -58,8 +58,8 @@ static void on_own_replaced(void *owner, const struct nflog_entry *own,
 }
 
 // Passes a peer's log entry to the dispatcher, and records it as the peer's notification for
-// `amtool why`, the history and the outages. An entry from before this process started is not
-// recorded, since this peer itself may have sent that notification.
+// `amtool why`, the history and the receiver failures. An entry from before this process started is
+// not recorded, since this peer itself may have sent that notification.
 static void on_nflog_merged(void *owner, const struct nflog_entry *merged)
 {
     struct am *am = owner;
@@ -121,7 +121,7 @@ static void on_silence_changed(void *owner, const struct silence *silence)
         dispatcher_muting_changed(am->runtime->dispatcher);
 }
 
-// ---- alerts and their debts --------------------------------------------------------------------
+// ---- alerts and their owed pages ---------------------------------------------------------------
 
 static bool put_owed_pages(void *owner, const struct alert *a, struct buf *out)
 {
@@ -183,7 +183,7 @@ static bool merge_waits(void *owner, const struct channel_source *from, str reco
     return waits_merge(((struct am *)owner)->waits, records, from->clock_offset, ret_changed, err);
 }
 
-// A peer without acknowledgements would spread waits for pages that were answered.
+// A peer without acknowledgements would spread waits for pages that were acknowledged.
 static void join_waits(struct am *am)
 {
     static const struct channel_ops OPS = {.next = next_wait, .merge = merge_waits};

@@ -76,7 +76,7 @@ static void add_receivers(const struct am *am, struct arena *mem, struct health_
     }
 }
 
-// An integration that is listed for its outage gets no second problem.
+// An integration that is listed as failing gets no second problem.
 static void add_rate_limits(const struct am *am, struct arena *mem, struct health_problems *ret)
 {
     const struct pipeline *p = am->runtime ? am->runtime->pipeline : NULL;

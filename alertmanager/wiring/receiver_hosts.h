@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // receiver_hosts.h: looks up the hosts of all receivers ahead of their notifications.
 //
-// The DNS cache keeps a host's last good addresses through a DNS outage. Without these lookups, it
+// The DNS cache keeps a host's last good addresses through a DNS failure. Without these lookups, it
 // would have none for a receiver that has not been notified since the start.
 #pragma once
 #include "alertmanager/config/config.h"

@@ -8,7 +8,8 @@
 // How often one notification pauses a destination that accepts others. After that the limit is
 // taken for its own, and it waits alone.
 #define PAUSES_CAUSED_MAX 2
-// A group that has failed no more often may be healthy, and gets the next probe of an outage.
+// A group that has failed no more often may be healthy, and gets the next probe of a failing
+// receiver.
 #define STRAY_FAILURES_MAX 1
 
 // ---- the order ---------------------------------------------------------------------------------
@@ -63,8 +64,8 @@ enum slot_urgency delivery_urgency(const struct plan *plan, const struct ledger_
 
 // ---- throttles ---------------------------------------------------------------------------------
 
-// An outage has a throttle of its own, for all but the live pages. Unlike a mail server's limit, it
-// is not shared between integrations.
+// A failing receiver has a throttle of its own, for all but the live pages. Unlike a mail server's
+// limit, it is not shared between integrations.
 static uint64_t backlog_of(const struct delivery *d)
 {
     return hash_mix(d->destination + 1, d->opt.integration->destination);
@@ -73,7 +74,7 @@ static uint64_t backlog_of(const struct delivery *d)
 bool delivery_take_slot(struct delivery *d)
 {
     struct pipeline *p = d->opt.pipeline;
-    // A declared rate limits an outage's requests too.
+    // A declared rate limits the requests to a failing receiver too.
     const struct notify_rate *rate = integration_shape(d->opt.integration).rate;
     uint64_t backlog = backlog_of(d);
     bool is_backlog = !rate && throttle_is_failing(p, backlog) && !is_live_page(d);

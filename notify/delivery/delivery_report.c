@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Reports a delivery's progress: metrics, spans, log lines, decisions and receiver outages.
+// Reports a delivery's progress: metrics, spans, log lines, decisions and receiver failures.
 #include "base/core/hash.h"
 #include "notify/delivery/delivery_internal.h"
 

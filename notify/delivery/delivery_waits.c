@@ -3,7 +3,7 @@
 #include "notify/delivery/delivery_internal.h"
 #include "notify/ledger/ledger_log.h"
 
-#define INTENT_WAIT_MAX DUR_SECONDS(1) // a slow disk must not hold back a notification
+#define INTENT_WAIT_MAX DUR_SECONDS(1) // a slow disk must not delay a notification
 // The most waits for the disk before one attempt. A second wait is needed if the alerts changed
 // during the first.
 #define INTENT_WAITS_MAX 2
@@ -41,7 +41,7 @@ static mono_ns peer_claim_end(struct delivery *d)
 {
     mono_ns until = claim_must_wait(&d->claim, claim_wait_of(d));
     // A peer's request has an unknown outcome if its claim has lapsed or is passed over. Only the
-    // first such request counts, so that peers cannot keep each other in doubt.
+    // first such request counts, so that peers cannot keep each other waiting for such an outcome.
     if (d->claim.has_lapsed ||
         (!until && claim_is_beaten(&d->claim, (struct claim_wait){MONO_NEVER, MONO_NEVER})))
         d->opt.record->no_response_at = d->opt.record->no_response_at ?: env_mono(delivery_env(d));

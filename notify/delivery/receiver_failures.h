@@ -2,15 +2,15 @@
 // receiver_failures.h: tracks failing integrations: since when they fail, why, and which groups are
 // affected.
 //
-// An outage begins with a failed attempt. It ends when an attempt of any peer has succeeded since
-// the last failure and no group is waiting any more. A receiver that rejects one group's
-// notifications is therefore failing, however many others it accepts.
+// A receiver failure begins with a failed attempt. It ends when an attempt of any peer has
+// succeeded since the last failure and no group is waiting any more. A receiver that rejects one
+// group's notifications is therefore failing, however many others it accepts.
 //
-// The log gets an outage's first failed attempt, a failed flush once an hour, and its end.
+// The log gets the first failed attempt, a failed flush once an hour, and the failure's end.
 //
-// Integrations are identified by name, so an outage continues across a reload.
+// Integrations are identified by name, so a failure continues across a reload.
 //
-// Thread: core. Memory: only during an outage, for the keys of the waiting groups.
+// Thread: core. Memory: only during a failure, for the keys of the waiting groups.
 #pragma once
 #include "base/core/map.h"
 #include "notify/notify.h"
@@ -39,7 +39,7 @@ void receiver_failures_attempt_failed(struct receiver_failures *o, const struct 
                                       str group_key, time_ns started_at, const struct err *why);
 void receiver_failures_delivered(struct receiver_failures *o, const struct integration *in,
                                  str group_key);
-// Reports a peer's notification from the log. One from before the outage is ignored.
+// Reports a peer's notification from the log. One from before the failure is ignored.
 void receiver_failures_delivered_by_peer(struct receiver_failures *o,
                                          const struct notify_log_key *key, time_ns at);
 // Reports that the group's failed notification is no longer needed: a peer has sent it, or its
@@ -48,7 +48,7 @@ void receiver_failures_no_longer_owed(struct receiver_failures *o, const struct 
                                       str group_key);
 
 // Call it after a reload. Forgets the waiting groups, since the groups of the new configuration
-// report their own failures. Drops the outages for which `is_there` returns false.
+// report their own failures. Drops the failures for which `is_there` returns false.
 void receiver_failures_reloaded(struct receiver_failures *o,
                                 bool (*is_there)(void *owner, const struct receiver_failure *),
                                 void *owner);
@@ -56,7 +56,7 @@ void receiver_failures_reloaded(struct receiver_failures *o,
 const struct receiver_failure *receiver_failures_find(const struct receiver_failures *o,
                                                       const struct integration *in); // or NULL
 
-// Logs a failed flush. If it only repeats what was logged about the receiver's outages within the
+// Logs a failed flush. If it only repeats what was logged about the receiver's failures within the
 // last hour, the level is debug.
 void receiver_failures_log_flush(struct receiver_failures *o, const struct log *log,
                                  const struct notify_group *group, size_t alert_count,

@@ -10,7 +10,7 @@
 #define ATTEMPT_BYTES ((uint64_t)32 << 10) // what an attempt allocates before it has a connection
 
 #define REFUSALS_MAX 2 // see slots_gate_pass
-#define LIVE_RUN_MIN 4 // the fewest turns after a late page, before another one passes a live one
+#define LIVE_RUN_MIN 4 // the fewest grants after a late page, before another one passes a live one
 
 enum priority { LIVE_PAGE, LATE_PAGE /* its alerts are over */, ROUTINE, PRIORITIES };
 
@@ -21,15 +21,15 @@ struct queue_key {
 
 struct slot_queue {
     struct queue_key key;
-    size_t held, waiting, flow_count;
+    size_t in_use, waiting, flow_count;
     struct list flows[PRIORITIES][SLOT_KINDS]; // waiting flows, by the kind of their next slot
     struct list in_ready[SLOT_KINDS];          // in slots.ready
-    struct slot_turns turns;
+    struct slot_grants grants;
     bool is_newest_next;
 
     struct slot_gate *gate; // NULL: none
     struct list in_gate;
-    uint64_t probe_turn; // the gate's turn from which it has waited for a probe
+    uint64_t probe_from; // the gate's grant from which it has waited for a probe
     struct list untried; // struct slot, oldest first
     bool takes_untried;
     uint32_t refusals; // since its last accepted request
@@ -39,7 +39,7 @@ struct slot_flow {
     struct slot_queue *queue;
     uint64_t hash;
     enum priority priority;
-    size_t held;
+    size_t in_use;
     struct list waiting; // struct slot, oldest first
     struct list in_queue;
 };
@@ -60,7 +60,7 @@ void slots_done(struct slots *all)
     map_done(&all->gates);
 }
 
-// ---- queues and flows, which exist while a slot is held or waited for ---------------------------
+// ---- queues and flows, which exist while a slot is used or waited for ---------------------------
 
 static uint64_t queue_hash(struct queue_key key)
 {
@@ -89,7 +89,7 @@ static void set_linked(struct list *head, struct list *node, bool is_wanted)
 static void join_gate(struct slot_queue *q, struct slot_gate *gate)
 {
     q->gate = gate;
-    q->probe_turn = gate->turns.count + (q->refusals > 0);
+    q->probe_from = gate->grants.count + (q->refusals > 0);
     list_append(&gate->queues, &q->in_gate);
 }
 
@@ -137,7 +137,7 @@ static struct slot_flow *flow_get(struct slots *all, struct slot_queue *q, const
 
 static void flow_free_if_unused(struct slots *all, struct slot_flow *f)
 {
-    if (f->held > 0 || !list_is_empty(&f->waiting))
+    if (f->in_use > 0 || !list_is_empty(&f->waiting))
         return;
     struct slot_queue *q = f->queue;
     map_remove_item(&all->flows, f->hash, f);
@@ -153,8 +153,8 @@ static void flow_free_if_unused(struct slots *all, struct slot_flow *f)
 
 static bool could_use(const struct slot_queue *q, enum priority priority, enum slot_kind kind)
 {
-    size_t held_max = SLOTS_PER_INTEGRATION + (kind == SLOT_FIRST ? SLOTS_RESERVE : 0);
-    return !list_is_empty(&q->flows[priority][kind]) && q->held < held_max;
+    size_t in_use_max = SLOTS_PER_INTEGRATION + (kind == SLOT_FIRST ? SLOTS_RESERVE : 0);
+    return !list_is_empty(&q->flows[priority][kind]) && q->in_use < in_use_max;
 }
 
 static void relist_queue(struct slots *all, struct slot_queue *q)
@@ -167,13 +167,13 @@ static void relist_queue(struct slots *all, struct slot_queue *q)
     }
 }
 
-// Updates the two waiting lists: the flow's place in its integration's list, and the integration's
-// place in slots.ready. Each is listed only while it could use a slot. An item that is already
-// listed keeps its place.
+// Updates the two waiting lists: the flow's position in its integration's list, and the
+// integration's position in slots.ready. Each is listed only while it could use a slot. An item
+// that is already listed keeps its position.
 static void relist(struct slots *all, struct slot_flow *f)
 {
     struct slot_queue *q = f->queue;
-    set_linked(&q->flows[f->priority][f->held ? SLOT_FURTHER : SLOT_FIRST], &f->in_queue,
+    set_linked(&q->flows[f->priority][f->in_use ? SLOT_FURTHER : SLOT_FIRST], &f->in_queue,
                !list_is_empty(&f->waiting));
     relist_queue(all, q);
     if (q->gate)
@@ -181,43 +181,44 @@ static void relist(struct slots *all, struct slot_flow *f)
 }
 
 // Returns whether another slot of this kind may be granted. As much memory must stay free as the
-// connections of the held slots may use, so connections get at most half of the free memory.
+// connections of the slots in use may use, so connections get at most half of the free memory.
 static bool has_room(struct slots *all, enum slot_kind kind)
 {
-    size_t held = all->held[SLOT_FIRST] + all->held[SLOT_FURTHER];
-    if (held >= (kind == SLOT_FIRST ? SLOTS_MAX : SLOTS_MAX / 3 * 2))
+    size_t in_use = all->in_use[SLOT_FIRST] + all->in_use[SLOT_FURTHER];
+    if (in_use >= (kind == SLOT_FIRST ? SLOTS_MAX : SLOTS_MAX / 3 * 2))
         return false;
-    return all->held[kind] < SLOTS_UNBUDGETED ||
+    return all->in_use[kind] < SLOTS_UNBUDGETED ||
            budget_take_leaving(all->budget, BUDGET_WORK, ATTEMPT_BYTES,
-                               held * HTTP_CONNECTION_BYTES);
+                               in_use * HTTP_CONNECTION_BYTES);
 }
 
-// Returns whether this turn goes to the lesser of two choices, so that it does not starve. These
-// turns are irregular, or else they could always be the ones that a rate limit refuses.
-static bool favours_low_priority(uint64_t turn)
+// Returns whether this grant goes to the choice with the lower priority, so that it does not
+// starve. These grants are irregular, or else they could always be the ones that a rate limit
+// refuses.
+static bool favours_low_priority(uint64_t grant_number)
 {
-    return turn % 2 == 1 && hash_mix(1, turn) % 4 == 0;
+    return grant_number % 2 == 1 && hash_mix(1, grant_number) % 4 == 0;
 }
 
-// Returns all priorities, in the order that they have in the next turn.
-static const enum priority *order_of_turn(const struct slot_turns *turns)
+// Returns all priorities, in the order that they have for the next grant.
+static const enum priority *order_for_next_grant(const struct slot_grants *grants)
 {
     static const enum priority BEGINNING_WITH[PRIORITIES][PRIORITIES] = {
         {LIVE_PAGE, LATE_PAGE, ROUTINE},
         {LATE_PAGE, LIVE_PAGE, ROUTINE},
         {ROUTINE, LIVE_PAGE, LATE_PAGE},
     };
-    if (favours_low_priority(turns->count))
+    if (favours_low_priority(grants->count))
         return BEGINNING_WITH[ROUTINE];
     bool is_late_due =
-        turns->since_late_page >= LIVE_RUN_MIN && favours_low_priority(turns->count + 1);
+        grants->since_late_page >= LIVE_RUN_MIN && favours_low_priority(grants->count + 1);
     return BEGINNING_WITH[is_late_due ? LATE_PAGE : LIVE_PAGE];
 }
 
-static void count_turn(struct slot_turns *turns, enum priority served)
+static void count_grant(struct slot_grants *grants, enum priority served)
 {
-    turns->count++;
-    turns->since_late_page = served == LATE_PAGE ? 0 : turns->since_late_page + 1;
+    grants->count++;
+    grants->since_late_page = served == LATE_PAGE ? 0 : grants->since_late_page + 1;
 }
 
 static struct slot *next_slot(const struct slot_queue *q, enum priority priority,
@@ -239,7 +240,7 @@ static void join_flow(struct slots *all, struct slot_queue *q, struct slot *slot
 }
 
 // Returns whether the slot's alerts have resolved while it waited. It has then moved to another
-// flow, and the turn must be decided again. That happens to a slot only once.
+// flow, and the grant must be decided again. That happens to a slot only once.
 static bool put_back_if_over(struct slots *all, struct slot *slot)
 {
     if (slot->is_over || all->waiting == 1 || all->is_live(slot->owner))
@@ -263,13 +264,13 @@ static void grant_to(struct slots *all, struct slot *slot, enum slot_kind kind)
     slot->state = SLOT_HELD;
     slot->kind = kind;
     tally_subtract(all->waiting, 1);
-    all->held[kind]++;
+    all->in_use[kind]++;
     tally_subtract(q->waiting, 1);
-    q->held++;
-    count_turn(&q->turns, f->priority);
+    q->in_use++;
+    count_grant(&q->grants, f->priority);
     if (kind == SLOT_FIRST)
         q->is_newest_next = !q->is_newest_next;
-    f->held++;
+    f->in_use++;
     list_remove(&f->in_queue);
     relist(all, f);
     if (has_waited)
@@ -279,7 +280,7 @@ static void grant_to(struct slots *all, struct slot *slot, enum slot_kind kind)
 // Requires that the queue could use a slot of this kind.
 static struct slot *next_of_kind(const struct slot_queue *q, enum slot_kind kind)
 {
-    const enum priority *priority = order_of_turn(&q->turns);
+    const enum priority *priority = order_for_next_grant(&q->grants);
     while (!could_use(q, *priority, kind))
         priority++;
     return next_slot(q, *priority, kind);
@@ -300,7 +301,7 @@ static bool advance(struct slots *all, enum slot_kind kind)
 }
 
 // Grants slots while the limits allow. No timer is needed for the rest: a delivery only keeps
-// waiting while some slot is held, and releasing that slot calls this function again.
+// waiting while some slot is in use, and releasing that slot calls this function again.
 static void grant(struct slots *all)
 {
     while (advance(all, SLOT_FIRST) || advance(all, SLOT_FURTHER))
@@ -333,10 +334,10 @@ void slot_release(struct slots *all, struct slot *slot)
     if (!f)
         return;
     if (slot->state == SLOT_HELD) {
-        tally_subtract(all->held[slot->kind], 1);
-        tally_subtract(f->queue->held, 1);
+        tally_subtract(all->in_use[slot->kind], 1);
+        tally_subtract(f->queue->in_use, 1);
         // Its next slot has the kind SLOT_FIRST. At a gate, that would be true of every flow.
-        if (--f->held == 0 && !f->queue->gate)
+        if (--f->in_use == 0 && !f->queue->gate)
             list_remove(&f->in_queue);
     } else {
         tally_subtract(all->waiting, 1);
@@ -397,21 +398,21 @@ static size_t first_wanted(const struct slot_queue *q, const enum priority *orde
     return i;
 }
 
-// Returns a number that is lowest for the integration whose turn it is, or UINT64_MAX.
+// Returns a number that is lowest for the integration that is next, or UINT64_MAX.
 static uint64_t rank_at_gate(const struct slot_queue *q, const enum priority *order, bool is_probe)
 {
     size_t wanted = first_wanted(q, order);
     if (wanted == PRIORITIES)
         return UINT64_MAX;
     if (is_probe)
-        return wanted * (UINT64_MAX / PRIORITIES) + q->probe_turn;
+        return wanted * (UINT64_MAX / PRIORITIES) + q->probe_from;
     return wanted + (q->refusals >= REFUSALS_MAX ? PRIORITIES : 0);
 }
 
 static struct slot *next_at_gate(const struct slot_gate *gate, bool is_probe,
                                  enum slot_kind *ret_kind)
 {
-    const enum priority *order = order_of_turn(&gate->turns);
+    const enum priority *order = order_for_next_grant(&gate->grants);
     const struct slot_queue *q = NULL;
     uint64_t lowest = UINT64_MAX;
     list_each (node, &gate->queues) {
@@ -427,7 +428,7 @@ static struct slot *next_at_gate(const struct slot_gate *gate, bool is_probe,
     enum priority priority = order[first_wanted(q, order)];
     bool is_further =
         could_use(q, priority, SLOT_FURTHER) &&
-        (!could_use(q, priority, SLOT_FIRST) || favours_low_priority(~q->turns.count));
+        (!could_use(q, priority, SLOT_FIRST) || favours_low_priority(~q->grants.count));
     *ret_kind = is_further ? SLOT_FURTHER : SLOT_FIRST;
     bool takes_untried = gate->kind == GATE_FAILURE || (q->takes_untried && priority != ROUTINE);
     if (takes_untried && !list_is_empty(&q->untried))
@@ -445,8 +446,8 @@ bool slots_gate_pass(struct slots *all, struct slot_gate *gate, bool is_probe)
     if (!slot || (!is_probe && !has_room(all, kind)))
         return false;
     struct slot_queue *q = slot->flow->queue;
-    count_turn(&gate->turns, slot->flow->priority);
-    q->probe_turn = is_probe ? gate->turns.count + 1 : q->probe_turn;
+    count_grant(&gate->grants, slot->flow->priority);
+    q->probe_from = is_probe ? gate->grants.count + 1 : q->probe_from;
     list_remove(&q->in_gate);
     list_append(&gate->queues, &q->in_gate);
     grant_to(all, slot, kind);
@@ -464,10 +465,10 @@ bool slot_gate_has_untried(const struct slot_gate *gate)
 
 size_t slot_gate_held(const struct slot_gate *gate)
 {
-    size_t held = 0;
+    size_t in_use = 0;
     list_each (node, &gate->queues)
-        held += list_item(node, struct slot_queue, in_gate)->held;
-    return held;
+        in_use += list_item(node, struct slot_queue, in_gate)->in_use;
+    return in_use;
 }
 
 void slot_note_response(const struct slot *slot, bool is_refusal)
@@ -475,7 +476,7 @@ void slot_note_response(const struct slot *slot, bool is_refusal)
     struct slot_queue *q = slot->flow->queue;
     q->refusals = is_refusal ? q->refusals + 1 : 0;
     if (is_refusal)
-        q->takes_untried = q->refusals >= REFUSALS_MAX && !favours_low_priority(q->turns.count);
+        q->takes_untried = q->refusals >= REFUSALS_MAX && !favours_low_priority(q->grants.count);
 }
 
 static bool has_rate_limit(const struct slot_queue *q)

@@ -127,7 +127,7 @@ static void on_timer(void *owner)
     }
     if (t->rate)
         yields_until = share_rate(t, e, now);
-    else if (t->gate.kind == GATE_RATE_LIMIT) // in an outage, each peer probes
+    else if (t->gate.kind == GATE_RATE_LIMIT) // each peer probes a failing receiver
         yields_until = share_pace(t, pace, now);
     // The limit may not apply to a group that has not been refused yet.
     if (now >= pace->refused_at + UNTRIED_PAUSE_MAX && slot_gate_has_untried(&t->gate))
@@ -246,7 +246,7 @@ void throttle_accepted(struct pipeline *p, uint64_t destination, mono_ns started
     e->usage.unaccepted_since = 0;
 }
 
-// ---- outages -----------------------------------------------------------------------------------
+// ---- receiver failures -------------------------------------------------------------------------
 
 void throttle_failed(struct pipeline *p, uint64_t backlog, uint64_t group)
 {

@@ -14,12 +14,12 @@
 // A declared rate (rate.h) is shared likewise. The first peer with a queue uses it, for as long as
 // its requests are accepted. The others charge the notifications that they find in the log.
 //
-// In an outage, the destination's backlog counts as a destination of its own, which is paused after
-// each probe. Live pages are not part of it. Each peer probes, since the destination may return for
-// only some.
+// While a receiver fails, the destination's backlog counts as a destination of its own, which is
+// paused after each probe. Live pages are not part of it. Each peer probes, since the destination
+// may return for only some.
 //
 // Invariant: a throttle keeps its kind, since a backlog and its destination have different keys.
-// One with a declared rate is never that of an outage.
+// A backlog's throttle never has a declared rate.
 //
 // Thread: core. The pace outlives a reload (egress.h); the throttles belong to their pipeline.
 #pragma once
@@ -41,8 +41,8 @@ void throttle_charge_peer(struct pipeline *p, const struct integration *in,
                           struct notify_group *group, time_ns sent_at);
 void throttle_accepted(struct pipeline *p, uint64_t destination, mono_ns started_at);
 
-// An outage begins when a request fails after FAILURE_GROUPS groups have, without a success in
-// between.
+// A receiver failure begins when a request fails after FAILURE_GROUPS groups have, without a
+// success in between.
 void throttle_failed(struct pipeline *p, uint64_t backlog, uint64_t group);
 void throttle_pause_backlog(struct pipeline *p, uint64_t backlog); // a probe has started
 void throttle_end_failure(struct pipeline *p, uint64_t backlog);

@@ -195,7 +195,7 @@ static void follow_failure(const struct evaluation *e, struct datasource_failure
 }
 
 // Returns whether the response may lack series for a reason that lies with the datasource, and that
-// should pass within minutes. Alertmanager is told so, and lets the rule's held alerts keep
+// should pass within minutes. The posts say so, and Alertmanager lets the rule's held alerts keep
 // inhibiting other alerts. Otherwise DiskFull would page if its data returned before NodeDown's.
 static bool awaits_data(const struct evaluation *e, const struct datasource_failure *failure)
 {

@@ -34,6 +34,10 @@ VOCABULARY = {
     r"(is|are) refused": "rejected",
     r"pages for people": "web UI",
     r"seam": "I/O interface",
+    r"debts?|creditors?": "owed page, destination",
+    r"twins?": "same-key route, or duplicate",
+    r"doubt(s|ed)?": "untrusted response, provisional end, or the fact itself",
+    r"veto": "stored-alert check",
 }
 COMMENT_VOCABULARY = VOCABULARY | {
     r"spec": "the fact itself",

@@ -69,7 +69,7 @@ static void a_queued_delivery_holds_nothing_and_outlasts_its_deadline(UNUSED voi
     others_release_slots(r, others);
     assert_int_equal(r->attempts[0].firing_count, 2);
     deliver(r, 0);
-    assert_int_equal(r->pipeline->slots.held[SLOT_FIRST], 0);
+    assert_int_equal(r->pipeline->slots.in_use[SLOT_FIRST], 0);
     sync_log(r, 0, NULL);
     assert_done(r, true);
     rig_free(r);

@@ -158,7 +158,8 @@ static void without_memory_few_are_granted_but_always_some(UNUSED void **state)
     assert_int_equal(flow_after_release(r, 1), 1);
     test_budget_use(&budget, 10);
     slot_release(&r->all, &r->taken[2]);
-    assert_int_equal(r->all.held[SLOT_FIRST] + r->all.held[SLOT_FURTHER], SLOTS_PER_INTEGRATION);
+    assert_int_equal(r->all.in_use[SLOT_FIRST] + r->all.in_use[SLOT_FURTHER],
+                     SLOTS_PER_INTEGRATION);
     rig_free(r);
 }
 
