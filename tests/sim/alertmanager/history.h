@@ -66,6 +66,7 @@ struct notification { // one request to a destination
     bool is_firing;     // its status
     size_t firing_count, resolved_count, truncated_count;
     str group_key, idempotency_key;
+    str link;               // the parameter of its ackURL, with --links
     struct mention *alerts; // one for each alert of the plan, or of its storm
 };
 

@@ -5,6 +5,7 @@
 //   --seed N       also prints the configuration and the timeline of the first violation's group
 //   --all-groups   with --seed: the timeline of every group
 //   --posts        with --seed: the timeline also has the senders' posts
+//   --links        people acknowledge by the link in the latest page, instead of through the API
 //   --no-acks      leaves acknowledgements and escalations out of the worlds that have them
 //   --no-waits     leaves fallbacks and long escalation waits out of the worlds that have them
 //   --no-old       leaves the script's short, backdated alerts out of the worlds that have them
@@ -189,6 +190,8 @@ static int take_options(struct batch *batch, int argc, char **argv)
             batch->prints_posts = true;
         else if (str_eq(name, S("--no-acks")))
             batch->options.omits_acks = true;
+        else if (str_eq(name, S("--links")))
+            batch->options.uses_links = true;
         else if (str_eq(name, S("--no-waits")))
             batch->options.omits_waits = true;
         else if (str_eq(name, S("--no-old")))

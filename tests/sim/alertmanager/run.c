@@ -30,6 +30,8 @@ struct run *run_new(uint64_t seed, struct run_options options)
         plan_draw_url_edits(&run->plan);
     if (!options.has_single_fault && !options.omits_full_budget)
         plan_draw_full_budget(&run->plan);
+    for (size_t v = 0; v < run->plan.version_count; v++)
+        run->plan.versions[v].setup.includes_links = options.uses_links;
     const char *log_level = seeds_log_level() ? seeds_log_level() : "info";
     run->world = sim_world_new(&(struct sim_options){.seed = dice, .log_level = log_level});
     run->client = sim_node_new(run->world, "client", "10.0.1.1");

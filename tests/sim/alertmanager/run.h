@@ -72,7 +72,7 @@ struct run_observed { // the episodes of an alert that some vmalert has seen
     size_t planned; // the plan's number of the episode that was seen last
 };
 
-struct run_options { // what to leave out of the plan
+struct run_options { // what to leave out of the plan, or add to it
     bool omits_acks;
     bool is_small;    // no copies and no storm
     bool omits_waits; // no fallbacks and no long waits before escalations
@@ -80,6 +80,7 @@ struct run_options { // what to leave out of the plan
     bool omits_limits;    // no max_alerts and no long Retry-After
     bool omits_url_edits; // no new URL, and no removed receiver that shares one
     bool omits_full_budget;
+    bool uses_links;       // people acknowledge by the link of a page
     bool has_single_fault; // see plan_draw_combined
 };
 

@@ -84,6 +84,8 @@ static struct notification *read_request(struct run *run, const struct http_exch
     };
     if (!is_of_storm(n))
         n->receiver = read_index(json_str(json_get(body, S("receiver"))), S("r"), SIZE_MAX);
+    str address;
+    str_cut(arena_str(&run->mem, json_str(json_get(body, S("ackURL")))), '=', &address, &n->link);
     str room, token;
     if (!is_of_storm(n) && str_cut(x->query, '&', &room, &token)) {
         n->room = read_index(room, S("room="), SIZE_MAX);

@@ -65,6 +65,7 @@ struct setup {
     size_t route_count, receiver_count, webhook_count;
     unsigned removed_receivers;
     bool has_chat;         // every receiver also posts to Slack, which the checker ignores
+    bool includes_links;   // in the bodies of all webhooks
     bool has_inhibit_rule; // critical alerts inhibit warnings
     unsigned inhibit_equal;
     enum setup_storm { NO_STORM, STORM_IN_ONE_GROUP, STORM_IN_OWN_GROUPS } storm;

@@ -188,6 +188,8 @@ static void put_receiver(struct buf *out, const struct setup *s, size_t receiver
             buf_printf(out, "?room=%zu&token=%zu", w->room, w->token);
         buf_printf(out, "'%s%s", w->send_resolved ? "" : ", send_resolved: false",
                    w->send_resolved_when_muted ? ", send_resolved_when_muted: true" : "");
+        if (s->includes_links)
+            buf_put(out, S(", include_links: true"));
         if (w->max_alerts > 0)
             buf_printf(out, ", max_alerts: %zu", w->max_alerts);
         buf_put(out, S("}\n"));
