@@ -75,6 +75,7 @@ tocsin_preset_test(restart_at_limit opt COMMAND env TOCSIN_BIN=${builds}/opt/bin
 # Without options the program runs 1,500 seeds.
 tocsin_preset_test(sim_alertmanager_opt opt COMMAND ${builds}/opt/bin/sim_alertmanager)
 tocsin_preset_test(sim_alertmanager_clock opt COMMAND ${builds}/opt/bin/sim_alertmanager --advancing-clock --seeds 500)
+tocsin_preset_test(sim_alertmanager_links opt COMMAND ${builds}/opt/bin/sim_alertmanager --links --with acks --seeds 700)
 tocsin_preset_test(sim_alertmanager_opt_long opt NIGHTLY
   COMMAND ${builds}/opt/bin/sim_alertmanager --first 1501 --seeds 18500
     --except tests/sim/alertmanager/rare_seeds.txt)
@@ -86,8 +87,8 @@ tocsin_preset_test(sim_alertmanager_rare opt
 tocsin_preset_test(sim_alertmanager_long dev NIGHTLY COMMAND sim_alertmanager)
 tocsin_preset_test(sim_vmalert_long dev NIGHTLY COMMAND sim_vmalert)
 tocsin_preset_test(gossip_lab_opt opt COMMAND ${builds}/opt/bin/gossip_lab --quick --check)
-set_property(TEST sim_alertmanager_opt sim_alertmanager_clock sim_alertmanager_opt_long sim_alertmanager_long
-  sim_alertmanager_new sim_alertmanager_rare sim_vmalert_long gossip_lab_opt APPEND PROPERTY LABELS sim)
+set_property(TEST sim_alertmanager_opt sim_alertmanager_clock sim_alertmanager_links sim_alertmanager_opt_long
+  sim_alertmanager_long sim_alertmanager_new sim_alertmanager_rare sim_vmalert_long gossip_lab_opt APPEND PROPERTY LABELS sim)
 set_tests_properties(sim_alertmanager_opt PROPERTIES COST 500)
 
 file(GLOB fuzzers CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/tests/fuzz/fuzz_*.c)
