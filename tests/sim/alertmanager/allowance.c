@@ -125,6 +125,9 @@ static const struct {
     [ALLOW_RESOLVED_WAITS_FOR_OTHERS] = {"resolved-waits-for-others", POLICY,
         "A \"resolved\" that upstream does not send waits while it would close an incident that "
         "fires."},
+    [ALLOW_RESOLVED_WAITS_FOR_SHOWN] = {"resolved-waits-for-shown", POLICY,
+        "An escalation's or fallback's \"resolved\" waits for a firing alert that the destination "
+        "may show, and that is acknowledged or no longer due there."},
     [ALLOW_RESOLVED_SOON_AFTER_PAGE] = {"resolved-soon-after-page", POLICY,
         "\"Resolved\" directly follows a late \"firing\" if the alert is muted, or the log is in "
         "doubt."},
@@ -163,6 +166,9 @@ static const struct {
 
     [ALLOW_WRONG_CLOCK_DUPLICATE] = {"wrong-clock-duplicate", REPEAT_AFTER_FAULT,
         "There are duplicates for as long as a peer's clock is wrong."},
+    [ALLOW_ENTRY_BEFORE_START] = {"entry-before-start", REPEAT_AFTER_FAULT,
+        "A clock that has jumped back dates a page's log entry before the alert's start, so "
+        "another peer pages again."},
     [ALLOW_WRONG_CLOCK_FALLBACK] = {"wrong-clock-fallback", REPEAT_AFTER_FAULT,
         "Under a wrong clock, a fallback gets a resolved alert as firing again."},
     [ALLOW_CONCURRENT_REQUESTS] = {"concurrent-requests", REPEAT_AFTER_FAULT,

@@ -249,6 +249,44 @@ static struct periods others_awaiting_page(const struct inbox *in, size_t alert,
     return awaiting;
 }
 
+// Returns when the destination first got a request that listed the alert as firing, or FOREVER.
+static mono_ns may_show_from(const struct inbox *in, size_t alert)
+{
+    for (size_t i = 0; i < in->request_count; i++) {
+        if (in->requests[i]->alerts[alert].status == AS_FIRING)
+            return in->requests[i]->at;
+    }
+    return FOREVER;
+}
+
+// When an escalation or a fallback may show another alert that fires, but that it must not be paged
+// for. Such an alert is not in the last notification that the destination had accepted by `at`.
+static struct periods others_shown_but_withheld(const struct inbox *in, size_t alert, size_t peer,
+                                                mono_ns at)
+{
+    const struct notification *last = in->accepted[0];
+    for (size_t i = 0; i < in->accepted_count && in->accepted[i]->at <= at; i++)
+        last = in->accepted[i];
+    struct periods withheld = {0};
+    for (size_t other = 0; other < in->truth->plan->alert_count; other++) {
+        const struct truth_alert *a = &in->truth->alerts[other];
+        if (other == alert || !inbox_may_have(in, other))
+            continue;
+        for (size_t e = 0; e < a->episode_count; e++) {
+            if (last->alerts[other].status == AS_FIRING && last->alerts[other].episode == e)
+                continue;
+            struct periods shown = {0};
+            periods_add(&shown, a->episodes[e].possibly);
+            periods_remove(&shown, (struct period){0, may_show_from(in, other)});
+            struct periods due =
+                truth_unacknowledged(a, e, in->alerts[other]->waited[e][peer].surely);
+            periods_remove_all(&shown, &due);
+            periods_add_all(&withheld, &shown);
+        }
+    }
+    return withheld;
+}
+
 // A resolution that upstream does not send waits while it would close an incident that still fires.
 static mono_ns resolution_due(const struct inbox *in, const struct notification *n, size_t alert,
                               size_t episode)
@@ -263,6 +301,12 @@ static mono_ns resolution_due(const struct inbox *in, const struct notification 
     if (in->route->is_escalation && !in->is_fallback) {
         struct periods awaiting = others_awaiting_page(in, alert, n->peer);
         periods_add_all(&waits, &awaiting);
+    }
+    if (inbox_has_wait(in)) {
+        struct periods shown = others_shown_but_withheld(in, alert, n->peer, MAX(n->at, gap.from));
+        shown = periods_within(&shown, gap);
+        if (shown.count > 0 && allows(in->truth, ALLOW_RESOLVED_WAITS_FOR_SHOWN))
+            periods_add_all(&waits, &shown);
     }
     if (in->webhook->max_alerts == 1 && allows(in->truth, ALLOW_RESOLVED_WAITS_FOR_ROOM)) {
         struct periods others = others_firing(in, alert);

@@ -142,6 +142,22 @@ static bool is_first_after_reload(const struct inbox *in, const struct notificat
     return false;
 }
 
+// Upstream keeps a resolved alert in its group until every integration has accepted a flush.
+static bool is_kept_for_other_integration(const struct inbox *in, const struct notification *last,
+                                          size_t alert, size_t resolved_episode)
+{
+    const struct truth_episode *next = &in->truth->alerts[alert].episodes[resolved_episode + 1];
+    for (const struct notification *n = last; n && n->at < next->surely.from; n = n->next) {
+        const struct mention *m = &n->alerts[alert];
+        bool is_of_same_group =
+            n->receiver == last->receiver && str_eq(n->group_key, last->group_key);
+        bool lists_episode = m->status != NOT_LISTED && m->episode == resolved_episode;
+        if (is_of_same_group && n->destination != last->destination && lists_episode)
+            return true;
+    }
+    return false;
+}
+
 // Whether upstream's last notification before the episode would have had the alert as resolved.
 // Its log entry includes what max_alerts cuts. Tocsin lists a resent resolution only in some cases.
 static bool was_resolved_in_last(const struct inbox *in, size_t alert, size_t episode)
@@ -155,8 +171,13 @@ static bool was_resolved_in_last(const struct inbox *in, size_t alert, size_t ep
     }
     if (!last || episode == 0 || last->alerts[alert].status != NOT_LISTED)
         return last && last->alerts[alert].status == AS_RESOLVED;
+    // Further brief outages since that notification change nothing in upstream's log entry.
+    for (; episode > 1 && last->at < e[-1].surely.from; e--)
+        episode--;
     if (last->at < e[-1].surely.until)
         return false;
+    if (is_kept_for_other_integration(in, last, alert, episode - 1))
+        return true;
     if (previous && previous == inbox_cut_late_firing(in, alert, episode - 1) &&
         inbox_may_have_cut(in, last, alert))
         return true;

@@ -232,7 +232,9 @@ static bool repeats_resolution(const struct inbox *in, const struct notification
 }
 
 // Whether a receiver loses nothing by dropping n after `previous`. It does not need the resolution
-// of an alert that it has never heard of, nor one that it already has.
+// of an alert that it has never heard of, nor one that it already has. Nor does it need an owed
+// page from one side of a partition, if the other side has delivered that page with a later
+// episode.
 static bool is_dispensable(const struct inbox *in, const struct notification *previous,
                            const struct notification *n)
 {
@@ -245,6 +247,10 @@ static bool is_dispensable(const struct inbox *in, const struct notification *pr
             needed.alerts[a].status = NOT_LISTED;
         if (n->alerts[a].status == AS_FIRING && has_missed_gap(in, previous, n, a))
             needed.alerts[a].episode = previous->alerts[a].episode;
+        bool fires_in_both =
+            n->alerts[a].status == AS_FIRING && previous->alerts[a].status == AS_FIRING;
+        if (fires_in_both && n->alerts[a].episode < previous->alerts[a].episode)
+            needed.alerts[a] = previous->alerts[a];
     }
     return contains(in, previous, &needed) || !has_news(in, previous, n);
 }
@@ -267,6 +273,26 @@ static bool is_reminder(const struct inbox *in, const struct notification *previ
 {
     return previous && n->firing_count > 0 &&
            checker_may_remind(in, (struct period){inbox_composed_within(in, previous).from, n->at});
+}
+
+// Whether `previous` came from another peer, whose clock had jumped, so soon after the start of an
+// alert that its log entry may be dated before that start.
+static bool may_entry_precede_start(const struct inbox *in, const struct notification *previous,
+                                    const struct notification *n)
+{
+    const struct truth *t = in->truth;
+    bool has_jumped = false;
+    history_each_fault (f, t->history) {
+        has_jumped |= f->kind == FAULT_CLOCK_JUMPS && mask_has(f->peers, previous->peer) &&
+                      f->period.from < previous->at;
+    }
+    for (size_t a = 0; a < t->plan->alert_count && has_jumped && n->peer != previous->peer; a++) {
+        const struct mention *m = &previous->alerts[a];
+        if (m->status == AS_FIRING && previous->at - t->alerts[a].episodes[m->episode].surely.from <
+                                          t->plan->kind->clock_error_max)
+            return true;
+    }
+    return false;
 }
 
 static void check_reason(struct checker *c, const struct inbox *in, size_t i)
@@ -292,6 +318,9 @@ static void check_reason(struct checker *c, const struct inbox *in, size_t i)
     if (is_news || is_repeat) {
         if (has_same_key && !(excuse && is_dispensable(in, previous, n)))
             checker_report(c, in, n->at, "key-reused", "the previous notification had this key");
+    } else if (!excuse && previous && may_entry_precede_start(in, previous, n) &&
+               allows(in->truth, ALLOW_ENTRY_BEFORE_START)) {
+        c->excused_count++;
     } else if (!previous || !excuse) {
         report_needless(c, in, n);
     } else {
