@@ -52,6 +52,13 @@ struct ack {
     } provisional_end;
 };
 
+// Returns whether an alert with this startsAt belongs to the outage that `ack` was made for. The
+// acknowledgement itself may have ended.
+static inline bool ack_includes_start(const struct ack *ack, time_ns starts_at)
+{
+    return starts_at <= ack->last_starts_at;
+}
+
 struct acks;
 
 struct acks_out { // each callback may be NULL
