@@ -1,6 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// What an escalation needs to know about the other groups of an alert. Each has a level: 0 for an
-// ordinary route, which pages the person on call, and its wait for an escalation.
+// Puts the routes of one alert in order, so that each escalation knows when its wait begins.
+//
+// In upstream, the routes that an alert matches are independent: each has its own group and timers.
+// A route with `escalation: true` must not be independent, since it may only page after the person
+// before it has had time to acknowledge. Its group_wait is called its "wait". The "ordinary"
+// routes, which page the person on call, are the lowest "level". The escalations follow in the
+// order of their waits. A "page" is the first notification of a firing alert. A "reminder" is a
+// page that is sent again, because an acknowledgement, silence or inhibition has ended while the
+// alert fires.
+//
+// A level's wait begins when the page to the level below is due, and lasts for the difference of
+// their waits. Suppose that the lead's route waits 10m and the manager's 15m. If the person on call
+// is paged at 10:00, the lead is due at 10:10 and the manager at 10:15. If the lead's page is due
+// only at 10:12, the manager's moves to 10:17. "Due" does not mean delivered: a receiver that fails
+// must not delay the next level. All examples have these levels, and a group_interval of 5m.
+//
+// This file reads the alert's other groups, and schedules their flushes. dispatch_escalation.c
+// keeps the waits. Below, `g` is the escalation's group, and `w` is the alert's wait in that group.
+// An "entry" is one alert in one group. A "check" is a periodic update of an escalation's wait.
 #include "alertmanager/dispatch/dispatch_internal.h"
 #include "alertmanager/dispatch/muting.h"
 
@@ -9,145 +26,212 @@ static struct group_entry *entries_of(const struct group *g, const struct alert 
     return alert_entries_find(g->dispatcher, a->labels);
 }
 
-static bool is_unmuted(const struct group *g)
+// A level that cannot page is skipped. The levels above it would otherwise wait for a page that
+// never comes.
+static bool can_page_now(const struct group *group)
 {
-    return g->notify.integration_count > 0 &&
-           !muting_is_on(g->route, group_env(g), schedule_muting_time(g));
+    if (group->notify.integration_count == 0) // its receiver is empty
+        return false;
+    return !muting_is_on(group->route, group_env(group), schedule_muting_time(group));
 }
 
-static struct group_entry *next_paging(struct group_entry *from)
+// Returns whether a time interval mutes the group's route at that time.
+static bool is_time_muted_at(const struct group *group, mono_ns at)
+{
+    struct env *env = group_env(group);
+    return muting_is_on(group->route, env, add_saturated(at, env_epoch(env)));
+}
+
+static struct group_entry *next_paging_entry(struct group_entry *from)
 {
     each_group_entry (m, from) {
-        if (!m->group->notify.is_escalation_or_fallback && is_unmuted(m->group))
+        if (m->group->notify.is_escalation_or_fallback) // it does not page the person on call
+            continue;
+        if (can_page_now(m->group))
             return m;
     }
     return NULL;
 }
 
-// Iterates over the alert's entries in the groups that page the person on call.
+// Iterates over the alert's entries in the groups of ordinary routes that can page now.
 #define each_paging_entry(m, g, a)                                                                 \
-    for (struct group_entry *m = next_paging(entries_of(g, a)); (m);                               \
-         (m) = next_paging(entry_next(m)))
+    for (struct group_entry *m = next_paging_entry(entries_of(g, a)); (m);                         \
+         (m) = next_paging_entry(entry_next(m)))
 
-// ---- pages -------------------------------------------------------------------------------------
+// ---- when a page is due ------------------------------------------------------------------------
 
-// Returns whether a flush of the group has found the alert's page due. It is then owed to every
-// integration. One that keeps failing may owe it before that flush, since each retry plans again.
-static bool was_page_due(const struct group *g, const struct alert *a, uint64_t hash)
+// Returns whether a flush of the group has already found a page due for the current outage. The
+// ledger has an "episode" for each integration, which says whether the page is sent or still owed.
+//
+// A flush makes the page owed to all integrations at once, so one of them is not enough. If a
+// webhook keeps failing, its retry at 10:03 picks up an alert of 10:02, while the pager beside it
+// receives that alert only with the flush at 10:05. Counting the retry could page the lead first.
+static bool has_flush_found_page_due(const struct group *group, const struct alert *a,
+                                     uint64_t hash)
 {
-    const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
-    const struct notify_alert shown = {.starts_at = a->starts_at,
-                                       .former_last_starts_at = ack_former_last_starts_at(ack, a)};
-    bool is_owed_to_all = true;
-    for (size_t i = 0; i < g->notify.integration_count; i++) {
-        const struct ledger_record *r = group_record(g, i);
-        const struct ledger_episode *e = ledger_episode(r, hash);
-        if (episode_is_sent(e, &shown))
+    // The page for an earlier, acknowledged outage does not count as sent.
+    const struct ack *ack = acks_find(group->dispatcher->opt.acks, a->labels);
+    const struct notify_alert outage = {.starts_at = a->starts_at,
+                                        .former_last_starts_at = ack_former_last_starts_at(ack, a)};
+    size_t owed_count = 0;
+    for (size_t i = 0; i < group->notify.integration_count; i++) {
+        const struct ledger_episode *e = ledger_episode(group_record(group, i), hash);
+        if (episode_is_sent(e, &outage))
             return true;
-        is_owed_to_all &= episode_owes_firing(e) && e->stage != STAGE_EARLY;
+        // An alert that arrives with an old startsAt is recorded as owed before its first flush.
+        // The escalation's wait must not begin before that flush.
+        if (e->stage == STAGE_EARLY)
+            continue;
+        if (episode_owes_firing(e))
+            owed_count++;
     }
-    return is_owed_to_all;
+    return owed_count == group->notify.integration_count;
 }
 
-// Returns whether a silence or time interval has left the page or reminder to a later flush.
+// Returns whether a silence or time interval has kept back the page, which now awaits a flush. As
+// in upstream, a silence that ends at 10:01 leaves the page to the regular flush at 10:05. The
+// lead's wait must count from 10:05.
 static bool is_page_delayed(const struct group_entry *m, const struct wait *w)
 {
+    if (m->mark.was_silenced) // the alert has been silenced since the group's last flush began
+        return true;
+    if (m->group->schedule.time_muting == TIME_UNMUTED) // no time interval has muted the last flush
+        return false;
+
+    // The time interval has also kept back a reminder, although the first page was sent long ago.
     bool needs_reminder = wait_end_is_handled(w->end) && !wait_is_running(w);
-    return m->mark.was_silenced ||
-           (m->group->schedule.time_muting != TIME_UNMUTED &&
-            (needs_reminder || !was_page_due(m->group, m->alert, w->alert)));
+    if (needs_reminder)
+        return true;
+    return !has_flush_found_page_due(m->group, m->alert, w->alert);
 }
 
-static bool is_muted_at(const struct group *g, mono_ns at)
-{
-    return muting_is_on(g->route, group_env(g), add_saturated(at, env_epoch(group_env(g))));
-}
-
-static mono_ns page_at(const struct group_entry *m, const struct wait *w)
+// Returns when the group of `m` is due to page its alert. A time in the past is returned as now.
+static mono_ns page_due_at(const struct group_entry *m, const struct wait *w)
 {
     mono_ns now = env_mono(group_env(m->group));
     if (is_page_delayed(m, w))
         return unmute_flush_at(m->group);
-    return group_is_planning(m->group) || was_page_due(m->group, m->alert, w->alert)
-               ? now
-               : group_next_tick(m->group);
+    // A flush has begun, and is about to find the page due. The group's next tick is already a
+    // whole group_interval away, and would make the escalation that much too late.
+    if (group_is_planning(m->group))
+        return now;
+    if (has_flush_found_page_due(m->group, m->alert, w->alert))
+        return now;
+    return group_next_tick(m->group);
 }
 
-// A page that a time interval would mute, but not its escalation, cannot be delayed.
+// A silence ends at 17:58, the pager is muted from 18:00, and its next flush is at 18:02. The lead
+// would then be the only person to be paged. The pager's page is therefore due at 17:58 instead.
+static bool would_only_escalation_page(const struct group *ordinary, const struct group *g,
+                                       mono_ns at)
+{
+    return is_time_muted_at(ordinary, at) && !is_time_muted_at(g, at);
+}
+
+// Normally the first page of any ordinary route counts. After a silence the last page does: if the
+// chat is flushed at 10:01 and the pager at 10:05, the person on call has no page before 10:05.
 mono_ns levels_ordinary_page_at(const struct group *g, const struct alert *a, const struct wait *w)
 {
-    mono_ns now = env_mono(group_env(g)), first = MONO_NEVER, last_delayed = TIME_MIN;
+    mono_ns now = env_mono(group_env(g));
+    mono_ns first = MONO_NEVER;
+    mono_ns last_delayed = TIME_MIN;
     each_paging_entry (m, g, a) {
-        mono_ns at = page_at(m, w);
+        mono_ns at = page_due_at(m, w);
         first = MIN(first, at);
         if (is_page_delayed(m, w))
             last_delayed =
-                MAX(last_delayed, is_muted_at(m->group, at) && !is_muted_at(g, at) ? now : at);
+                MAX(last_delayed, would_only_escalation_page(m->group, g, at) ? now : at);
     }
-    if (last_delayed != TIME_MIN)
+
+    if (last_delayed != TIME_MIN) // a silence or time interval has delayed some page
         return last_delayed;
-    return first == MONO_NEVER ? now : first;
+    if (first == MONO_NEVER) // no ordinary route can page, so the escalation must not wait for one
+        return now;
+    return first;
 }
 
-void levels_flush_delayed_pages(const struct group *g, const struct alert *a, const struct wait *w)
+// ---- when a wait begins ------------------------------------------------------------------------
+
+// Returns whether `other` is an escalation whose page must come before the page of `g`.
+static bool is_lower_level(const struct group *other, const struct group *g)
 {
-    each_paging_entry (m, g, a) {
-        if (is_page_delayed(m, w))
-            schedule_extra_flush(m->group, 0);
+    if (!other->escalation)
+        return false;
+    if (other->route->wait >= g->route->wait)
+        return false;
+
+    // A level that groups by further labels does not count. Suppose that the lead has a group per
+    // pod and the manager one per service, and that one pod after another fails for five minutes.
+    // No group of the lead ever escalates, so the manager would never be paged.
+    const struct labels *other_labels = other->notify.group_labels;
+    for (size_t i = 0; i < other_labels->count; i++) {
+        if (labels_value(g->notify.group_labels, labels_name_at(other_labels, i), NULL).n == 0)
+            return false;
     }
+    return true;
 }
 
-void levels_watch_silence(const struct group *g, const struct alert *a)
+// Of the lower levels, the one with the longest wait is directly below. If two have the same wait,
+// the one that is due first counts, so that a late one does not delay the levels above.
+static bool is_closer_below(const struct group *level, const struct group *other)
 {
-    each_paging_entry (m, g, a)
-        unmute_watch_silence(m);
+    if (level->route->wait != other->route->wait)
+        return level->route->wait > other->route->wait;
+    return level->escalation->due_at < other->escalation->due_at;
 }
 
-// ---- the order of the levels -------------------------------------------------------------------
-
-// A level that divides this one's group is none below it. If the alerts come and go, each of its
-// groups may end within its wait, while this group fires on.
-static bool is_lower(const struct group *other, const struct group *g)
-{
-    const struct labels *theirs = other->notify.group_labels;
-    bool is_below = other->escalation && other->route->wait < g->route->wait;
-    for (size_t i = 0; is_below && i < theirs->count; i++)
-        is_below = labels_value(g->notify.group_labels, labels_name_at(theirs, i), NULL).n > 0;
-    return is_below;
-}
-
-// Of several escalations with the same wait, the first one to be due counts.
-static const struct group_entry *escalation_below(const struct group *g, const struct alert *a)
+// Returns the alert's entry in the highest escalation below `g` that can page now, or NULL.
+static const struct group_entry *find_level_below(const struct group *g, const struct alert *a)
 {
     const struct group_entry *below = NULL;
     each_group_entry (m, entries_of(g, a)) {
-        const struct group *other = m->group;
-        if (!is_lower(other, g) || !is_unmuted(other))
+        if (!is_lower_level(m->group, g))
             continue;
-        dur_ns above = below ? other->route->wait - below->group->route->wait : 1;
-        if (above > 0 ||
-            (above == 0 && other->escalation->due_at < below->group->escalation->due_at))
+        if (!can_page_now(m->group))
+            continue;
+        if (!below || is_closer_below(m->group, below->group))
             below = m;
     }
     return below;
 }
 
-// Returns the wait of a level between the two that was muted before its page, or MONO_NEVER. It has
-// begun with the page that now is the one below.
-static mono_ns skipped_since(const struct group *g, const struct alert *a, const struct wait *w,
-                             dur_ns below)
+// Returns since when a lower level has waited that was muted before it could page, or MONO_NEVER.
+//
+// The person on call is paged at 10:00. A time interval mutes the lead from 10:06, so the manager
+// now follows the person on call. The manager takes over the lead's start of 10:00, and is paged at
+// 10:15. With a wait that begins anew, that would be 10:21.
+static mono_ns start_of_skipped_level(const struct group *g, const struct alert *a,
+                                      const struct wait *w, dur_ns wait_below)
 {
     each_group_entry (m, entries_of(g, a)) {
-        const struct escalation *e = m->group->escalation;
-        if (is_lower(m->group, g) && m->group->route->wait > below && !e->is_due &&
-            e->due_at != MONO_NEVER && e->since != MONO_NEVER && e->since > w->ended_at)
-            return e->since;
+        const struct escalation *level = m->group->escalation;
+        if (!is_lower_level(m->group, g))
+            continue;
+        // Only the levels between the level below and `g` were skipped.
+        if (m->group->route->wait <= wait_below)
+            continue;
+        // Its wait is already over. That start may be so old that `g` would page at once.
+        if (level->is_due)
+            continue;
+        // Its last check has found no alert that could escalate, so it expects no page.
+        if (level->due_at == MONO_NEVER)
+            continue;
+        // Its wait has not begun, so there is no start to take over.
+        if (level->since == MONO_NEVER)
+            continue;
+        // The alert's wait in `g` has ended since that start, for example by an acknowledgement.
+        // Taking the start over would bring the ended wait back, and page too early.
+        if (level->since <= w->ended_at)
+            continue;
+        return level->since;
     }
     return MONO_NEVER;
 }
 
-// The real clock advances between two readings, so a page that is due "now" needs a later one.
-static bool has_come(const struct group *g, mono_ns at)
+// This reads the clock again on purpose. A page that is due "now" has the time of a call to
+// env_mono that came after the caller's `now`. Compared with that `now`, the page would always seem
+// to be in the future, and nothing would ever escalate.
+static bool has_time_come(const struct group *g, mono_ns at)
 {
     return at <= env_mono(group_env(g));
 }
@@ -155,24 +239,47 @@ static bool has_come(const struct group *g, mono_ns at)
 struct wait_start levels_wait_start(const struct group *g, const struct alert *a,
                                     const struct wait *w)
 {
+    // No wait begins while a time interval mutes the escalation's own route. The lead would
+    // otherwise be paged at the moment that the interval ends.
     mono_ns now = env_mono(group_env(g));
-    if (is_muted_at(g, now))
+    if (is_time_muted_at(g, now))
         return (struct wait_start){.since = MONO_NEVER};
-    const struct group_entry *below = escalation_below(g, a);
-    mono_ns since = skipped_since(g, a, w, below ? below->group->route->wait : 0);
-    if (since != MONO_NEVER)
-        return (struct wait_start){since, .is_now = true};
-    mono_ns ordinary_at = levels_ordinary_page_at(g, a, w), at = MAX(ordinary_at, now);
+
+    const struct group_entry *below = find_level_below(g, a);
+    dur_ns wait_below = below ? below->group->route->wait : 0;
+    mono_ns skipped_since = start_of_skipped_level(g, a, w, wait_below);
+    if (skipped_since != MONO_NEVER)
+        return (struct wait_start){.since = skipped_since, .is_now = true};
+
+    // No wait begins before the person on call is paged. The first escalation awaits nothing else.
+    mono_ns ordinary_at = levels_ordinary_page_at(g, a, w);
+    mono_ns begins_at = MAX(ordinary_at, now);
     if (!below)
-        return (struct wait_start){at, .is_now = has_come(g, at)};
-    const struct escalation *e = below->group->escalation;
-    if (e->due_at == MONO_NEVER) // it has yet to be checked
-        return (struct wait_start){.since = at};
-    at = MAX(at, e->is_due ? page_at(below, w) : e->due_at);
-    return (struct wait_start){at - below->group->route->wait,
-                               .is_now = e->is_due && has_come(g, at)};
+        return (struct wait_start){.since = begins_at, .is_now = has_time_come(g, begins_at)};
+
+    // The level below has not been checked for this alert yet. The wait of `g` does not begin, and
+    // the start is only an estimate, from which the API shows when the escalation is expected.
+    const struct escalation *level = below->group->escalation;
+    if (level->due_at == MONO_NEVER)
+        return (struct wait_start){.since = begins_at, .is_now = false};
+
+    // The level below still waits. If the wait of `g` began now, a flapping alert could page the
+    // manager before the lead.
+    if (!level->is_due) {
+        begins_at = MAX(begins_at, level->due_at);
+        return (struct wait_start){.since = begins_at - wait_below, .is_now = false};
+    }
+
+    // The wait below counts as served. A page to the lead at 10:12 gives the manager the start
+    // 10:02, and so the page at 10:17.
+    begins_at = MAX(begins_at, page_due_at(below, w));
+    return (struct wait_start){.since = begins_at - wait_below,
+                               .is_now = has_time_come(g, begins_at)};
 }
 
+// A recovery of this length ends the waits of all levels together. If each level used its own wait,
+// a recovery of 12 minutes would end only the lead's wait, and the manager could be paged first. A
+// level with a wait of 0 is ignored, since every recovery would then end all waits.
 dur_ns levels_shortest_wait(const struct group *g, const struct alert *a)
 {
     dur_ns shortest = g->route->wait;
@@ -184,21 +291,51 @@ dur_ns levels_shortest_wait(const struct group *g, const struct alert *a)
     return shortest;
 }
 
-// The reminder after a silence or time interval waits, as any notification after one does.
-void levels_flush_reminders(const struct group *g, const struct alert *a, const struct wait *w)
+// ---- scheduling the alert's other groups -------------------------------------------------------
+
+void levels_watch_silence(const struct group *g, const struct alert *a)
+{
+    each_paging_entry (m, g, a)
+        unmute_watch_silence(m);
+}
+
+// The escalation's wait already runs, for example for another alert of the group. If this alert's
+// page waited for the regular flush, the escalation could overtake it.
+void levels_flush_delayed_pages(const struct group *g, const struct alert *a, const struct wait *w)
 {
     each_paging_entry (m, g, a) {
-        bool waits = w->end == WAIT_MUTED && is_page_delayed(m, w);
-        if (!waits && was_page_due(m->group, a, w->alert))
+        if (is_page_delayed(m, w))
             schedule_extra_flush(m->group, 0);
     }
 }
 
-void levels_schedule_checks_above(const struct group *g)
+// An acknowledgement runs out at 10:22. The person on call is reminded at 10:22, and not with the
+// regular flush at 10:25. The lead follows at 10:32.
+void levels_flush_reminders(const struct group *g, const struct alert *a, const struct wait *w)
 {
-    for (size_t i = 0; i < g->entry_count && !waits_is_empty(g->dispatcher->opt.waits); i++) {
-        each_group_entry (m, entries_of(g, g->entries[i]->alert)) {
-            if (m->mark.awaits_page && m->group != g)
+    each_paging_entry (m, g, a) {
+        // If a silence ends at 10:22, the reminder does wait until 10:25, like any page after a
+        // silence. The last minutes of a maintenance would otherwise page.
+        if (w->end == WAIT_MUTED && is_page_delayed(m, w))
+            continue;
+        // The first page is still to come. A flush now would cut its group_wait short.
+        if (!has_flush_found_page_due(m->group, a, w->alert))
+            continue;
+        schedule_extra_flush(m->group, 0);
+    }
+}
+
+// The flush may be the page that a higher level awaits. That level's wait then begins now, and not
+// up to ten seconds later, at its next periodic check.
+void levels_schedule_checks_above(const struct group *flushed)
+{
+    if (waits_is_empty(flushed->dispatcher->opt.waits)) // saves a lookup per alert and flush
+        return;
+    for (size_t i = 0; i < flushed->entry_count; i++) {
+        each_group_entry (m, entries_of(flushed, flushed->entries[i]->alert)) {
+            if (m->group == flushed) // a group awaits no page of its own
+                continue;
+            if (m->mark.awaits_page)
                 waits_check_soon(m->group);
         }
     }
