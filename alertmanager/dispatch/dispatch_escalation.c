@@ -1,36 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-// The next person is paged when a page has gone unanswered for the wait, and its group still has an
-// unacknowledged, unmuted alert. A level's wait begins with the page to the level below it
-// (dispatch_levels.c), whose own wait counts as served.
+// Finds an alert's wait in an escalation, and applies that wait to the escalation's flushes.
 //
-// A check goes through the group twice. The first pass takes answered alerts out of their wait
-// (states/wait.h), and finds the earliest one that still runs. The second gives that wait to every
-// unanswered alert, which is how it outlives the alert that began it. No event reports an
-// inhibition, so checks are repeated while an alert fires.
-#include "alertmanager/dispatch/dispatch_internal.h"
+// Upstream has no escalations. In Tocsin, a route with `escalation: true` pages the next person if
+// nobody reacts to a page in time. Its group is flushed like any other group, but it notifies no
+// firing alert until its "wait" is over. The route's group_wait is the length of that wait.
+//
+// A group has one wait, but each of its alerts has a stored copy (states/wait.h), which the peers
+// share. dispatch_escalation_check.c begins and ends the waits, in a periodic "check" of the group.
+//
+// The words in this file:
+//   page      the first notification of a firing alert. An "ordinary" route pages the person on
+//   call. level     one escalation route. An alert's levels are in the order of their waits.
+//   handled   acknowledged, silenced or inhibited. A handled alert does not escalate.
+//   reminder  a page that is sent again, because an alert is no longer handled and still fires.
+//   outage    one firing of an alert as a person sees it, with the recoveries that no flush saw.
+//   incident  what a receiver shows for a group, from the first page until "resolved".
+//
+// In the examples, the person on call is paged at 10:00, and the escalation to the lead waits 10m.
+// All routes have a group_interval of 5m, and the ordinary route has a group_wait of 0s.
+#include "alertmanager/dispatch/dispatch_escalation.h"
+
 #include "base/core/alloc.h"
 #include "base/core/hash.h"
 
-#define CHECK_SLICE        4096
-#define RESOLUTION_LAG_MAX DUR_SECONDS(2)
-#define SAME_FLUSH         DUR_MS(100) // the jitter between groups that are flushed at the same times
-
-static mono_ns now_of(const struct group *g)
-{
-    return env_mono(g->dispatcher->opt.env);
-}
-
-static mono_ns to_mono(const struct group *g, time_ns at)
-{
-    return sub_saturated(at, env_epoch(g->dispatcher->opt.env));
-}
-
-static bool is_over(const struct group *g, mono_ns since)
-{
-    return add_saturated(since, g->route->wait) <= now_of(g);
-}
-
-// ---- an alert's wait ---------------------------------------------------------------------------
+#define SAME_FLUSH DUR_MS(100) // the jitter between groups that are flushed at the same times
 
 void escalation_init(struct group *g)
 {
@@ -41,423 +34,286 @@ void escalation_init(struct group *g)
     g->escalation->since = g->escalation->due_at = MONO_NEVER;
 }
 
+// ---- finding an alert's wait -------------------------------------------------------------------
+
+// A wait is stored under a hash of its level's group key, receiver and length. An edit of any of
+// these therefore removes one level and adds another.
 struct wait_search {
-    struct group_entry *alert_entries;
-    struct wait own;
-    struct wait same_length, any; // of the levels that the alert does not have
+    struct group_entry *alert_entries; // one for each route that the alert matches now
+    struct wait own;                   // the wait that is stored for the level that asks
+    struct wait removed;               // the merged waits of all levels that an edit has removed
+    struct wait removed_same_length;   // the same, but only for levels as long as the one that asks
 };
 
-static void consider_level(void *owner, const struct wait *w)
+// Returns whether the wait belongs to a level that the alert still has. No other level may continue
+// such a wait: the manager's wait must not begin just because the lead's wait has begun.
+static bool is_of_current_level(const struct wait *w, struct group_entry *alert_entries)
+{
+    for (struct group_entry *m = alert_entries; m; m = entry_next(m)) {
+        if (m->alert) { // the alert is in this route's group
+            if (m->group->escalation && m->group->escalation->level == w->level)
+                return true;
+        } else if (m->route->is_escalation && m->route->wait == w->length) {
+            // The alert has left this route's group. Without a group the level's hash is not at
+            // hand, so the length identifies the level.
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_wait_to_search(void *owner, const struct wait *w)
 {
     struct wait_search *s = owner;
     if (w->level == s->own.level)
         s->own = *w;
-    for (struct group_entry *m = s->alert_entries; m; m = entry_next(m)) {
-        if (m->alert ? m->group->escalation && m->group->escalation->level == w->level
-                     : m->route->is_escalation && m->route->wait == w->length)
-            return;
-    }
-    wait_merge(&s->any, w);
+    if (is_of_current_level(w, s->alert_entries))
+        return;
+    wait_merge(&s->removed, w);
     if (w->length == s->own.length)
-        wait_merge(&s->same_length, w);
+        wait_merge(&s->removed_same_length, w);
 }
 
-static bool is_known(const struct wait *w)
-{
-    return w->expires_at != TIME_MIN;
-}
-
-// A new level continues those that an edit has removed, preferably of its own length. During a
-// rollout it also follows the peers that still have those.
 static struct wait find_wait(const struct group *g, const struct labels *labels, uint64_t hash)
 {
     struct wait none = wait_none(hash, g->escalation->level, g->route->wait);
     struct wait_search s = {alert_entries_find(g->dispatcher, labels), none, none, none};
-    waits_visit(g->dispatcher->opt.waits, none.alert, consider_level, &s);
-    if (!is_known(&s.own))
-        return is_known(&s.same_length) ? s.same_length : s.any;
-    if (s.same_length.expires_at >= now_of(g))
-        wait_merge(&s.own, &s.same_length);
+    waits_visit(g->dispatcher->opt.waits, none.alert, add_wait_to_search, &s);
+
+    // A new level continues the wait of a removed level. If an edit at 10:07 changes the lead's
+    // wait to 12m, the lead is paged at 10:12, and not at 10:19. A removed level of the same length
+    // is preferred, since it is most likely this level under another key.
+    if (!wait_is_known(&s.own))
+        return wait_is_known(&s.removed_same_length) ? s.removed_same_length : s.removed;
+
+    // During a rollout, other peers still have the old configuration, and keep the removed level's
+    // wait up to date. This peer follows them, so that all peers escalate at the same time.
+    if (s.removed_same_length.expires_at >= group_mono_now(g))
+        wait_merge(&s.own, &s.removed_same_length);
     return s.own;
 }
 
-static struct wait wait_of(const struct group *g, const struct labels *labels)
+struct wait escalation_wait_of(const struct group *g, const struct labels *labels)
 {
     return find_wait(g, labels, labels_xxh64(labels));
 }
 
-// Returns whether the wait runs, and no gap has ended it.
-static bool goes_on(const struct group *g, const struct wait *w)
+// A wait continues while its alert is resolved, so that a flapping alert escalates too. It expires
+// when the alert has been resolved for as long as the shortest wait of its levels.
+bool escalation_wait_goes_on(const struct group *g, const struct wait *w)
 {
-    return wait_is_running(w) && w->expires_at >= now_of(g);
+    return wait_is_running(w) && w->expires_at >= group_mono_now(g);
 }
 
-static void join(struct wait *w, mono_ns since, mono_ns now)
+// A resolved alert stays in the group while it carries the wait.
+bool escalation_needs(const struct group *g, const struct labels *labels)
 {
-    if (!wait_is_running(w))
-        w->joined_at = MAX(now, w->ended_at + 1);
-    w->since = since;
+    struct wait w = escalation_wait_of(g, labels);
+    return escalation_wait_goes_on(g, &w);
 }
 
-// An acknowledgement keeps `since`, for an undo.
-static void leave(struct wait *w, enum wait_end why, mono_ns at)
-{
-    if (why != WAIT_ACKNOWLEDGED || !wait_is_running(w))
-        w->since = MONO_NEVER;
-    w->end = why;
-    w->ended_at = MAX(at, MAX(w->joined_at, w->ended_at + 1));
-}
+// ---- ending and importing a wait ---------------------------------------------------------------
 
-// The end is dated to the resolution. A peer that was cut off then ends no later wait.
-static void leave_resolved(const struct group *g, const struct alert *a, struct wait *w)
+// The end gets the time of the resolution, and not the present time. Peers keep the latest end, so
+// a peer that was cut off could otherwise end a wait that the other peers have begun since.
+void escalation_store_resolved_wait(const struct group *g, const struct alert *a, struct wait *w)
 {
-    leave(w, WAIT_RESOLVED, sub_saturated(w->expires_at, levels_shortest_wait(g, a)));
+    mono_ns resolved_at = sub_saturated(w->expires_at, levels_shortest_wait(g, a));
+    wait_leave(w, WAIT_RESOLVED, resolved_at);
     waits_put(g->dispatcher->opt.waits, w);
 }
 
 void escalation_end_wait(const struct group *g, const struct labels *labels)
 {
-    struct wait w = wait_of(g, labels);
-    if (!wait_is_running(&w))
+    struct wait w = escalation_wait_of(g, labels);
+    if (!wait_is_running(&w)) // leaving again would erase the start that an undo needs
         return;
-    leave(&w, WAIT_ACKNOWLEDGED, now_of(g));
+    wait_leave(&w, WAIT_ACKNOWLEDGED, group_mono_now(g));
     waits_put(g->dispatcher->opt.waits, &w);
 }
 
-// In 0.2.1, a wait ran on during an acknowledgement, and began again at its end. That end may come
-// before the first check.
+// In the files of release 0.2.1, a wait keeps its start during an acknowledgement. Suppose that the
+// acknowledgement runs out at 10:05, while the peer is being upgraded. No check sees it any more,
+// so the import must move the start. The lead is then paged at 10:15, and not at 10:10.
 void escalation_import(struct group *g, const struct alert *a, mono_ns since)
 {
     const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
-    mono_ns answered_until =
-        ack && ack_covers(ack, a, TIME_MIN) ? to_mono(g, ack->ends_at) : TIME_MIN;
-    bool is_answered = answered_until > now_of(g);
-    struct wait w = wait_of(g, a->labels);
-    join(&w, is_answered ? since : MAX(since, answered_until), now_of(g));
-    if (is_answered)
-        leave(&w, WAIT_ACKNOWLEDGED, now_of(g));
-    w.expires_at = add_saturated(now_of(g), levels_shortest_wait(g, a));
+    bool was_acknowledged = ack && ack_covers(ack, a, TIME_MIN); // even if it has run out
+    mono_ns acknowledged_until = was_acknowledged ? group_to_mono(g, ack->ends_at) : TIME_MIN;
+    bool is_acknowledged = acknowledged_until > group_mono_now(g);
+    struct wait w = escalation_wait_of(g, a->labels);
+    if (is_acknowledged) { // the wait is ended, and keeps its start for an undo
+        wait_join(&w, since, group_mono_now(g));
+        wait_leave(&w, WAIT_ACKNOWLEDGED, group_mono_now(g));
+    } else {
+        wait_join(&w, MAX(since, acknowledged_until), group_mono_now(g));
+    }
+    w.expires_at = add_saturated(group_mono_now(g), levels_shortest_wait(g, a));
     waits_put(g->dispatcher->opt.waits, &w);
 }
 
 // ---- reminders ---------------------------------------------------------------------------------
 
-// Returns whether the alert's last answer has ended a wait of the outage that receivers still show.
-// An acknowledged outage spans short recoveries, and a reused startsAt looks the same to them.
-static bool is_outage_answered(const struct group *g, const struct wait *w, const struct alert *a)
+bool escalation_was_outage_handled(const struct group *g, const struct wait *w,
+                                   const struct alert *a)
 {
+    // An alert is acknowledged at 10:01, and recovers from 10:02 to 10:03. It last began to fire
+    // after its wait had ended, but receivers show one outage, and that outage needs a reminder
+    // when the acknowledgement runs out. A reused startsAt looks the same to the receivers.
     const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
-    if (w->end == WAIT_ACKNOWLEDGED && ack && a->starts_at.t <= ack->last_starts_at)
+    if (w->end == WAIT_ACKNOWLEDGED && ack && ack_includes_start(ack, a->starts_at.t))
         return true;
-    return wait_end_is_handled(w->end) && w->ended_at >= to_mono(g, alert_changed_at(a, TIME_MIN));
+
+    if (!wait_end_is_handled(w->end))
+        return false;
+    // If the alert has begun to fire since the wait ended, it gets a first page and no reminder.
+    return w->ended_at >= group_to_mono(g, alert_changed_at(a, TIME_MIN));
 }
 
-// The same, unless an undo has restored the former wait.
-static bool follows_answer(const struct group *g, const struct wait *w, const struct alert *a)
+// Returns whether a new wait has begun after the outage was handled. A wait that an undo has
+// restored is not new: its start is before its end, and nobody is reminded.
+static bool is_new_wait_after_handling(const struct group *g, const struct wait *w,
+                                       const struct alert *a)
 {
-    return w->since > w->ended_at && is_outage_answered(g, w, a);
+    return w->since > w->ended_at && escalation_was_outage_handled(g, w, a);
 }
 
+// Returns whether an acknowledgement of this outage has run out, or was ended by a resolution.
+static bool has_ack_of_outage_ended(const struct ack *ack, const struct notify_alert *a,
+                                    time_ns now)
+{
+    if (!ack || ack->ends_at > now)
+        return false;
+    if (ack->state == ACK_UNDONE) // an undo restores the old wait, without a reminder
+        return false;
+    // A later startsAt needs no reminder, since it is paged as a new outage.
+    return ack_includes_start(ack, a->starts_at.t);
+}
+
+// The lead must not be paged about an outage that the person on call believes to be handled. If an
+// acknowledgement runs out at 10:22, the person on call is reminded then, and the lead at 10:32.
 time_ns escalation_reminder_at(const struct dispatcher *d, const struct ack *ack,
                                const struct notify_alert *a, time_ns now)
 {
-    // A later startsAt needs no reminder, since it is paged as a new episode.
-    bool has_ended = ack && ack->state != ACK_UNDONE && ack->ends_at <= now &&
-                     a->starts_at.t <= ack->last_starts_at;
-    time_ns at = has_ended && ack->state == ACK_RESOLVED ? ack->ends_at : 0;
+    bool has_ack_ended = has_ack_of_outage_ended(ack, a, now);
+
+    // A resolution has ended the acknowledgement, and the alert is back with the same startsAt. A
+    // route whose flushes have missed that recovery would not page, so it sends a reminder.
+    time_ns at = has_ack_ended && ack->state == ACK_RESOLVED ? ack->ends_at : 0;
+
     each_group_entry (m, alert_entries_find(d, a->labels)) {
+        // Only an escalation makes the other reminders necessary. Without one, the next
+        // notification comes after repeat_interval, as in upstream.
         if (!m->group->escalation)
             continue;
-        if (has_ended)
+        if (has_ack_ended)
             at = MAX(at, ack->ends_at);
+
+        // A silence from 10:02 to 10:22 ends the wait. The person on call is reminded at the next
+        // flush, at 10:25, and the lead follows at 10:35.
         struct wait w = find_wait(m->group, a->labels, a->hash);
-        if (w.end == WAIT_MUTED && follows_answer(m->group, &w, m->alert))
+        if (w.end == WAIT_MUTED && is_new_wait_after_handling(m->group, &w, m->alert))
             at = MAX(at, w.ended_at + env_epoch(d->opt.env));
     }
     return at;
 }
 
-// ---- the first pass ----------------------------------------------------------------------------
-
-// A peer may report that a resolution has ended an acknowledgement before it reports the
-// resolution.
-static bool is_resolution_under_way(const struct group *g, const struct ack *ack,
-                                    const struct alert *a)
-{
-    return ack && ack->state == ACK_RESOLVED && a->starts_at.t <= ack->last_starts_at &&
-           now_of(g) - g->escalation->ack_changed_at < RESOLUTION_LAG_MAX;
-}
-
-static enum wait_end answer_of(struct group *g, const struct alert *a, time_ns now)
-{
-    const struct notify_muters *m = pipeline_muters(g->dispatcher->opt.pipeline);
-    if (m->is_inhibited(m->owner, &g->notify, a->labels))
-        return WAIT_MUTED;
-    if (m->is_silenced(m->owner, &g->notify, a->labels)) {
-        levels_watch_silence(g, a);
-        return WAIT_MUTED;
-    }
-    const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);
-    if (ack)
-        schedule_waits_check(g, ack->ends_at - now);
-    return ack ? WAIT_ACKNOWLEDGED : WAIT_NOT_ENDED;
-}
-
-// Returns whether the wait has ended in the outage that `ack` is about. The journal or a peer may
-// still have the wait of a former one.
-static bool was_acknowledged(const struct group *g, const struct wait *w, const struct alert *a,
-                             const struct ack *ack)
-{
-    time_ns began_at = MIN(alert_changed_at(a, TIME_MIN), MIN(a->starts_at.t, ack->starts_at));
-    return w->end == WAIT_ACKNOWLEDGED && w->ended_at >= to_mono(g, began_at);
-}
-
-// An undo restores the wait. After any other end, the person on call is paged first.
-static void end_answer(const struct group *g, const struct alert *a, const struct ack *ack,
-                       struct wait *w)
-{
-    if (ack && ack->state == ACK_UNDONE && was_acknowledged(g, w, a, ack)) {
-        join(w, w->since, now_of(g));
-        return;
-    }
-    if (!wait_is_running(w))
-        w->since = MONO_NEVER;
-    if (is_outage_answered(g, w, a))
-        levels_flush_reminders(g, a, w);
-}
-
-// Only the beginning of an answer ends a wait. Peers that disagree about an answer would otherwise
-// keep ending each other's waits.
-static void observe_firing(struct group *g, struct group_entry *m, struct wait *w, time_ns now)
-{
-    const struct alert *a = m->alert;
-    const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
-    enum wait_end answer = answer_of(g, a, now);
-    if (wait_end_is_handled(m->mark.answer) && is_resolution_under_way(g, ack, a))
-        answer = m->mark.answer;
-    time_ns changed_at = alert_changed_at(a, TIME_MIN);
-    if (MIN(to_mono(g, changed_at), now_of(g)) > w->expires_at)
-        w->since = MONO_NEVER;
-    w->expires_at = add_saturated(now_of(g), levels_shortest_wait(g, a));
-    if (wait_end_is_handled(answer)) {
-        bool was_unanswered = wait_is_running(w) || m->mark.awaits_page;
-        if (answer != m->mark.answer && (was_unanswered || answer != w->end))
-            leave(w, answer, now_of(g));
-    } else if (wait_end_is_handled(m->mark.answer) ||
-               (!wait_is_running(w) && !m->mark.awaits_page)) {
-        end_answer(g, a, ack, w);
-    }
-    m->mark.answer = answer;
-}
-
-// A resent resolution looks new if the alert was dropped meanwhile, so its endsAt counts too.
-static void observe_resolved(const struct group *g, struct group_entry *m, struct wait *w,
-                             time_ns now)
-{
-    mono_ns resolved_at = MIN(to_mono(g, alert_changed_at(m->alert, now)), now_of(g));
-    if (resolved_at > w->expires_at && !m->alert->is_restored)
-        resolved_at = MIN(resolved_at, to_mono(g, m->alert->ends_at.t));
-    if (to_mono(g, m->alert->starts_at.t) <= w->expires_at)
-        w->expires_at =
-            MAX(w->expires_at, add_saturated(resolved_at, levels_shortest_wait(g, m->alert)));
-    const struct ack *ack = acks_find(g->dispatcher->opt.acks, m->alert->labels);
-    bool may_be_restored = ack && ack->state != ACK_RESOLVED; // by an undo, when the alert returns
-    if (!wait_is_running(w) && !may_be_restored)
-        w->since = MONO_NEVER;
-    m->mark.answer = WAIT_NOT_ENDED;
-}
-
-static void observe_unanswered(struct group *g, struct group_entry *m, const struct wait *w)
-{
-    struct escalation_check *c = &g->escalation->check;
-    mono_ns page_at = levels_ordinary_page_at(g, m->alert, w);
-    c->unanswered_count++;
-    c->page_at = MIN(c->page_at, page_at);
-    m->mark.awaits_page = page_at > now_of(g);
-    if (wait_is_running(w)) {
-        c->since = MIN(c->since, w->since);
-        return;
-    }
-    struct wait_start start = levels_wait_start(g, m->alert, w);
-    m->mark.awaits_page |= !start.is_now;
-    c->since = MIN(c->since, start.is_now ? start.since : MONO_NEVER);
-    c->expected_since = MIN(c->expected_since, start.since);
-}
-
-static void observe(struct group *g, struct group_entry *m, time_ns now)
-{
-    struct escalation_check *c = &g->escalation->check;
-    struct wait w = wait_of(g, m->alert->labels);
-    bool is_firing = !alert_is_resolved(m->alert, now);
-    if (is_firing)
-        observe_firing(g, m, &w, now);
-    else
-        observe_resolved(g, m, &w, now);
-    bool is_running = is_firing ? wait_is_running(&w) : goes_on(g, &w);
-    m->mark.awaits_page = false;
-    if (!is_firing) {
-        c->resolved_since = MIN(c->resolved_since, is_running ? w.since : MONO_NEVER);
-    } else if (wait_end_is_handled(m->mark.answer)) {
-        c->answered_at = MAX(c->answered_at, w.ended_at);
-    } else {
-        observe_unanswered(g, m, &w);
-    }
-    if (is_known(&w))
-        waits_put(g->dispatcher->opt.waits, &w);
-    if (is_running || !alerts_is_over(g->dispatcher->opt.alerts, m->alert, now))
-        schedule_waits_check(g, waits_check_interval(levels_shortest_wait(g, m->alert)));
-}
-
-// ---- the second pass ---------------------------------------------------------------------------
-
-// Returns since when the group's page is unanswered. An answer from before a wait does not end it,
-// so an alert that flaps beside one that is always silenced still escalates.
-static mono_ns group_since(const struct escalation_check *c)
-{
-    bool is_answered = c->unanswered_count == 0 && c->answered_at >= c->resolved_since;
-    return is_answered ? MONO_NEVER : MIN(c->since, c->resolved_since);
-}
-
-static void share(struct group *g, struct group_entry *m, time_ns now)
-{
-    const struct escalation_check *c = &g->escalation->check;
-    struct wait w = wait_of(g, m->alert->labels);
-    mono_ns since = group_since(c);
-    if (alerts_is_over(g->dispatcher->opt.alerts, m->alert, now)) {
-        if (goes_on(g, &w) && (c->unanswered_count > 0 || since == MONO_NEVER))
-            leave_resolved(g, m->alert, &w);
-    } else if (!alert_is_resolved(m->alert, now) && !wait_end_is_handled(m->mark.answer) &&
-               since != MONO_NEVER) {
-        join(&w, since, now_of(g));
-        waits_put(g->dispatcher->opt.waits, &w);
-        levels_flush_delayed_pages(g, m->alert, &w);
-    }
-}
-
-static void finish_check(struct group *g)
-{
-    struct escalation *e = g->escalation;
-    const struct dispatcher_options *opt = &g->dispatcher->opt;
-    bool was_due = e->is_due;
-    e->since = group_since(&e->check);
-    e->due_at = MAX(add_saturated(MIN(e->since, e->check.expected_since), g->route->wait),
-                    e->check.page_at);
-    e->is_due = is_over(g, e->since) && e->check.page_at <= now_of(g);
-    mono_ns over_at = add_saturated(e->since, g->route->wait);
-    if (e->since != MONO_NEVER && over_at > now_of(g))
-        schedule_waits_check(g, over_at - now_of(g));
-    if (e->is_due && !was_due)
-        schedule_wait_over(g, add_saturated(over_at, env_epoch(opt->env)));
-    bool is_waiting = e->due_at != MONO_NEVER && !e->is_due;
-    pipeline_report_waits(opt->pipeline, &g->notify, is_waiting ? e->check.unanswered_count : 0,
-                          add_saturated(e->due_at, env_epoch(opt->env)));
-    e->check.pass = CHECK_IDLE;
-}
-
-// Returns false if the time slice ends first.
-static bool run_pass(struct group *g, struct slice *slice)
-{
-    struct escalation_check *c = &g->escalation->check;
-    time_ns now = env_now(g->dispatcher->opt.env);
-    for (; c->next < g->entry_count; c->next++) {
-        if (!slice_has_time(slice))
-            return false;
-        (c->pass == CHECK_OBSERVING ? observe : share)(g, g->entries[c->next], now);
-    }
-    c->next = 0;
-    return true;
-}
-
-// Until the cluster has settled, the peers may know of a wait or of an answer.
-void escalation_check(struct group *g)
-{
-    struct escalation_check *c = &g->escalation->check;
-    struct slice slice = slice_begin(g->dispatcher->opt.env, CHECK_SLICE);
-    if (!pipeline_is_settled(g->dispatcher->opt.pipeline)) {
-        schedule_waits_check(g, WAITS_CHECK_INTERVAL_MIN);
-        return;
-    }
-    alerts_follow_clock(g->dispatcher->opt.alerts);
-    if (c->pass <= CHECK_IDLE)
-        *c = (struct escalation_check){.pass = CHECK_OBSERVING,
-                                       .since = MONO_NEVER,
-                                       .resolved_since = MONO_NEVER,
-                                       .expected_since = MONO_NEVER,
-                                       .page_at = MONO_NEVER,
-                                       .answered_at = TIME_MIN};
-    if (c->pass == CHECK_OBSERVING && run_pass(g, &slice))
-        c->pass = CHECK_SHARING;
-    if (c->pass == CHECK_SHARING && run_pass(g, &slice))
-        finish_check(g);
-    else
-        schedule_waits_check(g, 0);
-}
-
 // ---- flushes -----------------------------------------------------------------------------------
 
-static bool is_closing(const struct group *g)
+// Returns whether the escalation has an open incident, and no alert is left that keeps it open.
+static bool is_incident_closing(const struct group *g)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     time_ns now = env_now(opt->env);
     for (size_t i = 0; i < g->entry_count; i++) {
         const struct group_entry *m = g->entries[i];
-        if (!wait_end_is_handled(m->mark.answer) && !alerts_is_over(opt->alerts, m->alert, now))
+        // An alert that stays acknowledged or muted must not keep the wait of a closed incident.
+        // The next alert of the group would escalate at once.
+        if (wait_end_is_handled(m->mark.handling))
+            continue;
+        if (!alerts_is_over(opt->alerts, m->alert, now)) // it still fires
             return false;
     }
+    // If the wait ran out during a recovery, the lead has no incident. The wait then continues, so
+    // that the lead is paged when the flapping alert returns.
     return group_has_open_episode(g);
 }
 
-// The wait ends with the escalated incident.
+// The wait ends with the escalated incident. The lead is paged at 10:10, and gets "resolved" at
+// 10:15. If the alert returns at 10:16, the lead is paged at 10:26, and not at once.
 void escalation_flush_begins(struct group *g)
 {
-    if (!is_over(g, g->escalation->since) || !is_closing(g))
+    if (!escalation_is_wait_over(g, g->escalation->since)) // it continues over short recoveries
+        return;
+    if (!is_incident_closing(g))
         return;
     g->escalation->since = MONO_NEVER;
     for (size_t i = 0; i < g->entry_count; i++) {
-        struct wait w = wait_of(g, g->entries[i]->alert->labels);
+        struct wait w = escalation_wait_of(g, g->entries[i]->alert->labels);
         if (wait_is_running(&w))
-            leave_resolved(g, g->entries[i]->alert, &w);
+            escalation_store_resolved_wait(g, g->entries[i]->alert, &w);
     }
 }
 
-static bool precedes_page(const struct group *g, const struct notify_alert *a, const struct wait *w)
+// Returns whether the person on call has yet to be paged for this alert. The lead must not get the
+// alert first, even if the group has escalated for another alert.
+static bool is_ordinary_page_still_to_come(const struct group *g, const struct notify_alert *a,
+                                           const struct wait *w)
 {
     const struct group_entry *m = group_find_entry(g, a->labels);
     mono_ns page_at = levels_ordinary_page_at(g, m->alert, w); // before the clock is read
-    return page_at > now_of(g) + (g->escalation->is_due ? SAME_FLUSH : 0);
+
+    // An escalated group and the ordinary group may both be flushed at 10:15. If the escalation
+    // happens to be a moment earlier, its new alert must not be left for the flush at 10:20.
+    dur_ns tolerance = g->escalation->is_due ? SAME_FLUSH : 0;
+    return page_at > group_mono_now(g) + tolerance;
 }
 
-// After an answer, a level that has the alert is paged again. A peer's page counts for that if it
-// was a little early.
 void escalation_apply(const struct group *g, struct notify_alert *a)
 {
     struct wait w = find_wait(g, a->labels, a->hash);
-    dur_ns margin = MIN(w.length / 2, 2 * waits_check_interval(w.length));
     mono_ns since = g->escalation->since;
-    bool is_due = is_over(g, since);
-    a->awaits_page = is_due && !a->is_resolved && precedes_page(g, a, &w);
-    a->is_waiting = a->awaits_page || (!is_due && !a->is_resolved);
-    a->is_withdrawn = !is_due && w.end == WAIT_ACKNOWLEDGED && !wait_is_running(&w);
-    if (is_due && !a->is_resolved && wait_is_running(&w) &&
-        follows_answer(g, &w, group_find_entry(g, a->labels)->alert))
+
+    if (!escalation_is_wait_over(g, since)) {
+        a->awaits_page = false;
+        a->is_waiting = !a->is_resolved;
+        // The lead's page was due at 10:10, but the receiver fails. An acknowledgement at 10:11
+        // cancels the retries. An inhibition does not, since no person has seen the outage.
+        a->is_withdrawn = w.end == WAIT_ACKNOWLEDGED && !wait_is_running(&w);
+        return;
+    }
+
+    a->awaits_page = !a->is_resolved && is_ordinary_page_still_to_come(g, a, &w);
+    a->is_waiting = a->awaits_page;
+    a->is_withdrawn = false;
+
+    // Only a firing alert that is part of the wait can need another page.
+    if (a->is_resolved || !wait_is_running(&w))
+        return;
+
+    // The lead is paged at 10:10, and an acknowledgement lasts from 10:12 to 10:22. When the new
+    // wait is over at 10:32, the lead must be paged again, although the lead already has the alert.
+    if (is_new_wait_after_handling(g, &w, group_find_entry(g, a->labels)->alert)) {
+        // A peer may have begun the wait a little earlier. Its page counts, and is not repeated.
+        dur_ns margin = MIN(w.length / 2, 2 * waits_check_interval(w.length));
         a->due_at = add_saturated(since + w.length - margin, env_epoch(g->dispatcher->opt.env));
+    }
 }
 
-bool escalation_needs(const struct group *g, const struct labels *labels)
-{
-    struct wait w = wait_of(g, labels);
-    return goes_on(g, &w);
-}
-
+// The API and the web UI show this time. No notification depends on it.
 mono_ns escalation_due_at(const struct group *g, const struct labels *labels)
 {
     const struct group_entry *m = group_find_entry(g, labels);
     mono_ns since = g->escalation->since;
-    if (!m)
+    if (!m) // the alert is not in the group, so only the group's wait is known
         return add_saturated(since, g->route->wait);
-    struct wait w = wait_of(g, labels);
-    if (since == MONO_NEVER)
+
+    struct wait w = escalation_wait_of(g, labels);
+    if (since == MONO_NEVER) // the wait has not begun, so its start is estimated
         since = levels_wait_start(g, m->alert, &w).since;
+
+    // The escalation does not come before an ordinary page that is still in the future.
     mono_ns page_at = levels_ordinary_page_at(g, m->alert, &w);
-    return MAX(add_saturated(since, g->route->wait), page_at > now_of(g) ? page_at : TIME_MIN);
+    return MAX(add_saturated(since, g->route->wait),
+               page_at > group_mono_now(g) ? page_at : TIME_MIN);
 }

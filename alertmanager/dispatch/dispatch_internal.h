@@ -97,23 +97,26 @@ struct group_schedule {
     struct list ready_node;  // in dispatcher->ready while a tick is due
 };
 
-struct escalation_check { // it may span several time slices
-    enum { CHECK_NONE_YET, CHECK_IDLE, CHECK_OBSERVING, CHECK_SHARING } pass;
-    uint32_t next; // the index in group->entries
-    uint32_t unanswered_count;
-    mono_ns since;          // the earliest wait of an unanswered alert
-    mono_ns resolved_since; // of a resolved one
-    mono_ns expected_since; // of those that have yet to begin
-    mono_ns page_at;        // the earliest ordinary page of an unanswered alert
-    mono_ns answered_at;    // the latest answer of a firing alert
+// The progress and the results of one check of an escalation's group. A check may span several time
+// slices. An alert is "handled" while it is acknowledged, silenced or inhibited.
+struct escalation_check {
+    enum { CHECK_NONE_YET, CHECK_IDLE, CHECK_UPDATING, CHECK_SHARING } pass;
+    uint32_t next;            // the index in group->entries
+    uint32_t unhandled_count; // the firing alerts that are not handled
+    mono_ns unhandled_since;  // the earliest start of a wait of those alerts
+    mono_ns resolved_since;   // the earliest start of a wait that a resolved alert still carries
+    mono_ns expected_since;   // the earliest start of a new wait, which may be an estimate
+    mono_ns ordinary_page_at; // when the person on call is first due a page for an unhandled alert
+    mono_ns handled_at;       // the latest time at which a firing alert became handled
 };
 
 struct escalation {
-    mono_ns ack_changed_at; // of any of the group's alerts
+    mono_ns ack_changed_at; // when the acknowledgement of any alert of the group last changed
     uint64_t level;         // wait.level
-    mono_ns since;          // of the group's wait at the last check; MONO_NEVER: none
-    mono_ns due_at;         // when its page was expected then; MONO_NEVER: not at all
-    bool is_due;            // the wait was over, and an ordinary page unanswered
+    // These three are the results of the last check.
+    mono_ns since;  // when the group's wait began; MONO_NEVER: the group has no wait
+    mono_ns due_at; // when the escalation is expected to page; MONO_NEVER: not at all
+    bool is_due;    // the wait is over, and an unhandled alert's ordinary page has been due
     struct escalation_check check;
 };
 

@@ -13,8 +13,8 @@ struct alert_mark {
     bool is_time_muted : 1;
     bool was_silenced : 1, was_acknowledged : 1, was_held : 1; // since the last flush began
     // At the last check of an escalation or a fallback.
-    enum wait_end answer : 2;
-    bool awaits_page : 1; // to a lower level
+    enum wait_end handling : 2; // acknowledged, muted, or WAIT_NOT_ENDED if it was neither
+    bool awaits_page : 1;       // its page to a lower level was still to come
     bool is_fallback_due : 1;
 };
 

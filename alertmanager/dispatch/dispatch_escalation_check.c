@@ -1,0 +1,380 @@
+// SPDX-License-Identifier: Apache-2.0
+// Begins and ends the wait of an escalation, and flushes its group when that wait is over.
+//
+// Upstream has no escalations. In Tocsin, a route with `escalation: true` pages the next person if
+// nobody reacts to a page within a "wait". The wait begins with the page to the person before
+// (dispatch_levels.c). It belongs to the group, and continues while alerts come and go, so that a
+// flapping alert escalates too. Each alert has a stored copy of the wait (states/wait.h).
+//
+// A "check" brings the wait up to date, and goes through the group twice. The first pass takes the
+// handled alerts out of their wait, and finds the earliest wait that still runs. The second pass
+// gives that wait to every unhandled alert, so that it outlives the alert that began it. No event
+// reports an inhibition, so the check is repeated every 1 to 10 seconds while an alert fires.
+//
+// The words in this file:
+//   page      the first notification of a firing alert. An "ordinary" route pages the person on
+//   call. level     one escalation route. An alert's levels are in the order of their waits.
+//   handled   acknowledged, silenced or inhibited. A handled alert does not escalate.
+//   reminder  a page that is sent again, because an alert is no longer handled and still fires.
+//   undo      a person takes an acknowledgement back. The original wait then continues.
+//   mark      what this process saw of an alert at the previous check. A reload or restart clears
+//   it.
+//
+// In the examples, the person on call is paged at 10:00, and the escalation to the lead waits 10m.
+// All routes have a group_interval of 5m, and the ordinary route has a group_wait of 0s.
+#include "alertmanager/dispatch/dispatch_escalation.h"
+
+#define CHECK_SLICE        4096
+#define RESOLUTION_LAG_MAX DUR_SECONDS(2)
+
+// ---- the first pass: a firing alert ------------------------------------------------------------
+
+// Returns how the alert is handled now, or WAIT_NOT_ENDED if it is unhandled. This also arranges
+// that the end of a silence or an acknowledgement is noticed in time.
+static enum wait_end find_handling_and_watch_its_end(struct group *g, const struct alert *a,
+                                                     time_ns now)
+{
+    const struct notify_muters *muters = pipeline_muters(g->dispatcher->opt.pipeline);
+    if (muters->is_inhibited(muters->owner, &g->notify, a->labels))
+        return WAIT_MUTED;
+    if (muters->is_silenced(muters->owner, &g->notify, a->labels)) {
+        levels_watch_silence(g, a); // it may be over before a flush of the ordinary route sees it
+        return WAIT_MUTED;
+    }
+    const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);
+    if (!ack)
+        return WAIT_NOT_ENDED;
+    schedule_waits_check(g, ack->ends_at - now);
+    return WAIT_ACKNOWLEDGED;
+}
+
+// A peer may report that a resolution has ended an acknowledgement a moment before it reports the
+// resolution itself. In between, the alert seems to fire unhandled. A wait that began then would
+// continue over the recovery, and the next outage would escalate too early.
+static bool is_resolution_under_way(const struct group *g, const struct ack *ack,
+                                    const struct alert *a)
+{
+    if (!ack || ack->state != ACK_RESOLVED)
+        return false;
+    if (!ack_includes_start(ack, a->starts_at.t)) // the alert is already in its next outage
+        return false;
+    // After this time, the alert really fires again, and must be able to escalate.
+    return group_mono_now(g) - g->escalation->ack_changed_at < RESOLUTION_LAG_MAX;
+}
+
+// Returns whether `ack` was undone, and had ended this wait.
+static bool does_undo_restore_wait(const struct group *g, const struct wait *w,
+                                   const struct alert *a, const struct ack *ack)
+{
+    if (!ack || ack->state != ACK_UNDONE)
+        return false;
+    if (w->end != WAIT_ACKNOWLEDGED) // muting or a resolution has ended the wait for good
+        return false;
+
+    // The disk or a peer may still have the acknowledged wait of an earlier outage. If an undo
+    // restored that wait, the present outage would escalate at once.
+    time_ns began_at = MIN(alert_changed_at(a, TIME_MIN), MIN(a->starts_at.t, ack->starts_at));
+    return w->ended_at >= group_to_mono(g, began_at);
+}
+
+// Call it for a firing alert that is no longer handled.
+static void restore_wait_or_flush_reminders(const struct group *g, const struct alert *a,
+                                            const struct ack *ack, struct wait *w)
+{
+    // An acknowledgement of 10:02 is undone at 10:04. The lead is paged at 10:10, as if nobody had
+    // acknowledged.
+    if (does_undo_restore_wait(g, w, a, ack)) {
+        wait_join(w, w->since, group_mono_now(g));
+        return;
+    }
+
+    // An acknowledgement has kept the old start for an undo, but has ended in another way. The undo
+    // of a later acknowledgement must not bring that start back.
+    if (!wait_is_running(w))
+        w->since = MONO_NEVER;
+
+    // An acknowledgement runs out at 10:22. The person on call is reminded first, and the new wait
+    // begins with that reminder. The lead is paged at 10:32.
+    if (escalation_was_outage_handled(g, w, a))
+        levels_flush_reminders(g, a, w);
+}
+
+// Returns whether an alert that is handled now must be taken out of its wait.
+static bool does_handling_end_wait(const struct group_entry *m, const struct wait *w,
+                                   enum wait_end handling)
+{
+    // Only the beginning of an acknowledgement or muting ends a wait. Suppose that one peer has a
+    // silence that another peer lacks. The first would otherwise end the second's wait at every
+    // check, and the second would keep sending reminders and never escalate.
+    if (handling == m->mark.handling)
+        return false;
+    if (wait_is_running(w))
+        return true;
+    // This level's wait has not begun, because it awaits the page to a lower level. The end is
+    // recorded all the same, since it decides whether a reminder is due later.
+    if (m->mark.awaits_page)
+        return true;
+    // A peer, or this peer before a reload, may have recorded the same end. Leaving again would
+    // erase the start that an undo needs.
+    return handling != w->end;
+}
+
+// Returns whether an unhandled alert may have been handled until now.
+static bool may_handling_have_ended(const struct group_entry *m, const struct wait *w)
+{
+    if (wait_end_is_handled(m->mark.handling))
+        return true;
+    // A reload, a restart or a recovery clears the mark. An acknowledgement that has ended
+    // meanwhile shows only in that the alert has no wait, and awaits no page that would begin one.
+    return !wait_is_running(w) && !m->mark.awaits_page;
+}
+
+static void update_wait_of_firing(struct group *g, struct group_entry *m, struct wait *w,
+                                  time_ns now)
+{
+    const struct alert *a = m->alert;
+    const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
+    enum wait_end handling = find_handling_and_watch_its_end(g, a, now);
+    if (wait_end_is_handled(m->mark.handling) && is_resolution_under_way(g, ack, a))
+        handling = m->mark.handling; // the alert stays handled until its resolution arrives
+
+    // An alert resolves at 10:03, so its wait expires at 10:13. If the alert returns at 10:12, the
+    // lead is paged at once. If it returns at 10:14, a new wait begins, and lasts until 10:24.
+    time_ns fires_since = alert_changed_at(a, TIME_MIN);
+    bool has_returned_after_expiry =
+        MIN(group_to_mono(g, fires_since), group_mono_now(g)) > w->expires_at;
+    if (has_returned_after_expiry)
+        w->since = MONO_NEVER;
+    w->expires_at = add_saturated(group_mono_now(g), levels_shortest_wait(g, a));
+
+    if (wait_end_is_handled(handling)) {
+        if (does_handling_end_wait(m, w, handling))
+            wait_leave(w, handling, group_mono_now(g));
+    } else if (may_handling_have_ended(m, w)) {
+        restore_wait_or_flush_reminders(g, a, ack, w);
+    }
+    m->mark.handling = handling;
+}
+
+// ---- the first pass: a resolved alert ----------------------------------------------------------
+
+// Returns the time from which the wait of a resolved alert counts towards its expiry.
+static mono_ns resolution_time(const struct group *g, const struct alert *a, const struct wait *w,
+                               time_ns now)
+{
+    mono_ns resolved_at = MIN(group_to_mono(g, alert_changed_at(a, now)), group_mono_now(g));
+    if (resolved_at <= w->expires_at) // the resolution has arrived before the wait expired
+        return resolved_at;
+    // The alert was loaded from the disk. A check does not save each new expires_at, so the stored
+    // value may be older than a real resolution.
+    if (a->is_restored)
+        return resolved_at;
+    // Senders repeat a resolution for a while, and it looks new if the alert was dropped meanwhile.
+    // Only its endsAt shows its age. It would otherwise revive an expired wait, and the next outage
+    // would escalate at once.
+    return MIN(resolved_at, group_to_mono(g, a->ends_at.t));
+}
+
+static void update_wait_of_resolved(const struct group *g, struct group_entry *m, struct wait *w,
+                                    time_ns now)
+{
+    const struct alert *a = m->alert;
+    mono_ns resolved_at = resolution_time(g, a, w, now);
+
+    // The wait continues for a while after the resolution. However, an outage that has begun after
+    // the wait expired must not revive it, even if no check has seen that outage firing.
+    bool has_begun_before_expiry = group_to_mono(g, a->starts_at.t) <= w->expires_at;
+    if (has_begun_before_expiry)
+        w->expires_at = MAX(w->expires_at, add_saturated(resolved_at, levels_shortest_wait(g, a)));
+
+    // An alert is acknowledged at 10:01, and recovers from 10:02 to 10:04. After an undo at 10:03,
+    // the lead is paged at 10:10, and not at 10:14. The ended wait therefore keeps its start until
+    // a resolution has ended the acknowledgement.
+    const struct ack *ack = acks_find(g->dispatcher->opt.acks, a->labels);
+    bool may_be_restored = ack && ack->state != ACK_RESOLVED;
+    if (!wait_is_running(w) && !may_be_restored)
+        w->since = MONO_NEVER;
+    m->mark.handling = WAIT_NOT_ENDED;
+}
+
+// ---- the first pass: summing up ----------------------------------------------------------------
+
+static void add_unhandled_to_check(struct group *g, struct group_entry *m, const struct wait *w)
+{
+    struct escalation_check *c = &g->escalation->check;
+    mono_ns page_at = levels_ordinary_page_at(g, m->alert, w);
+    c->unhandled_count++;
+    c->ordinary_page_at = MIN(c->ordinary_page_at, page_at);
+    m->mark.awaits_page = page_at > group_mono_now(g);
+
+    // The earliest running wait becomes the group's wait, so a later alert does not restart it.
+    if (wait_is_running(w)) {
+        c->unhandled_since = MIN(c->unhandled_since, w->since);
+        return;
+    }
+
+    // A new wait begins only once the page to the level below is due. Until then, the person below
+    // has had no chance to react.
+    struct wait_start start = levels_wait_start(g, m->alert, w);
+    if (start.is_now)
+        c->unhandled_since = MIN(c->unhandled_since, start.since);
+    else
+        m->mark.awaits_page = true;
+    c->expected_since = MIN(c->expected_since, start.since);
+}
+
+static void update_wait_and_add_to_check(struct group *g, struct group_entry *m, time_ns now)
+{
+    struct escalation_check *c = &g->escalation->check;
+    struct wait w = escalation_wait_of(g, m->alert->labels);
+    bool is_firing = !alert_is_resolved(m->alert, now);
+    if (is_firing)
+        update_wait_of_firing(g, m, &w, now);
+    else
+        update_wait_of_resolved(g, m, &w, now);
+
+    bool is_running = is_firing ? wait_is_running(&w) : escalation_wait_goes_on(g, &w);
+    m->mark.awaits_page = false;
+    if (!is_firing) {
+        if (is_running) // a resolved alert carries the wait over to the group's next firing alert
+            c->resolved_since = MIN(c->resolved_since, w.since);
+    } else if (wait_end_is_handled(m->mark.handling)) {
+        c->handled_at = MAX(c->handled_at, w.ended_at);
+    } else {
+        add_unhandled_to_check(g, m, &w);
+    }
+
+    if (wait_is_known(&w)) // an alert that no check has seen firing needs no record
+        waits_put(g->dispatcher->opt.waits, &w);
+
+    // The checks go on while a wait can expire, or an inhibition can begin or end.
+    if (is_running || !alerts_is_over(g->dispatcher->opt.alerts, m->alert, now))
+        schedule_waits_check(g, waits_check_interval(levels_shortest_wait(g, m->alert)));
+}
+
+// ---- the second pass ---------------------------------------------------------------------------
+
+// Returns when the group's wait began, or MONO_NEVER if the group has no wait.
+static mono_ns start_of_group_wait(const struct escalation_check *c)
+{
+    // Alerts A and B fire at 10:00. A is acknowledged at 10:02, and B resolves at 10:03. A person
+    // has reacted and nothing unhandled fires, so the wait that B carries ends too.
+    //
+    // That needs a reaction during the wait. Suppose that A is acknowledged at 10:01, and B is
+    // first paged at 10:05 and then flaps. B's wait continues, and the lead is paged at 10:15. An
+    // alert that is always silenced would otherwise keep every flapping alert beside it from
+    // escalating.
+    bool has_reaction_ended_wait = c->unhandled_count == 0 && c->handled_at >= c->resolved_since;
+    if (has_reaction_ended_wait)
+        return MONO_NEVER;
+    return MIN(c->unhandled_since, c->resolved_since);
+}
+
+// Makes the alert's copy of the wait agree with the group's wait.
+static void share_group_wait(struct group *g, struct group_entry *m, time_ns now)
+{
+    const struct escalation_check *c = &g->escalation->check;
+    struct wait w = escalation_wait_of(g, m->alert->labels);
+    mono_ns since = start_of_group_wait(c);
+
+    // A resolved alert carries the wait only while the group has a wait and no unhandled alert to
+    // carry it. If it kept its copy longer, it could bring back a wait that a person has ended.
+    if (alerts_is_over(g->dispatcher->opt.alerts, m->alert, now)) {
+        bool must_carry_wait = c->unhandled_count == 0 && since != MONO_NEVER;
+        if (escalation_wait_goes_on(g, &w) && !must_carry_wait)
+            escalation_store_resolved_wait(g, m->alert, &w);
+        return;
+    }
+
+    // The alert has expired here, but may still fire at a peer. Its wait stays as it is.
+    if (alert_is_resolved(m->alert, now))
+        return;
+    if (wait_end_is_handled(m->mark.handling)) // a handled alert joins no wait
+        return;
+    if (since == MONO_NEVER) // the group's wait has not begun
+        return;
+
+    // Alert A is paged at 10:00. B fires at 10:04, and A resolves at 10:06. B has joined A's wait,
+    // so the lead is paged for B at 10:10.
+    wait_join(&w, since, group_mono_now(g));
+    waits_put(g->dispatcher->opt.waits, &w);
+    levels_flush_delayed_pages(g, m->alert, &w);
+}
+
+// ---- a whole check -----------------------------------------------------------------------------
+
+// Stores the result of the check, and schedules the flush if the wait is over.
+static void finish_check(struct group *g)
+{
+    struct escalation *e = g->escalation;
+    const struct escalation_check *c = &e->check;
+    const struct dispatcher_options *opt = &g->dispatcher->opt;
+    bool was_due = e->is_due;
+    e->since = start_of_group_wait(c);
+
+    // A wait may run out during a recovery. When the alert returns, the lead is not paged before
+    // the person on call is. Without an unhandled alert, ordinary_page_at is MONO_NEVER.
+    mono_ns expected_over_at = add_saturated(MIN(e->since, c->expected_since), g->route->wait);
+    e->due_at = MAX(expected_over_at, c->ordinary_page_at);
+    e->is_due = escalation_is_wait_over(g, e->since) && c->ordinary_page_at <= group_mono_now(g);
+
+    // The periodic checks alone could page the lead up to ten seconds late.
+    mono_ns over_at = add_saturated(e->since, g->route->wait);
+    if (e->since != MONO_NEVER && over_at > group_mono_now(g))
+        schedule_waits_check(g, over_at - group_mono_now(g));
+
+    // The escalation has just become due, and does not wait for the group's next regular flush.
+    if (e->is_due && !was_due)
+        schedule_wait_over(g, add_saturated(over_at, env_epoch(opt->env)));
+
+    bool is_waiting = e->due_at != MONO_NEVER && !e->is_due;
+    pipeline_report_waits(opt->pipeline, &g->notify, is_waiting ? c->unhandled_count : 0,
+                          add_saturated(e->due_at, env_epoch(opt->env)));
+    e->check.pass = CHECK_IDLE;
+}
+
+// Returns false if the time slice ends first. A large group then does not block other work.
+static bool run_pass(struct group *g, struct slice *slice)
+{
+    struct escalation_check *c = &g->escalation->check;
+    time_ns now = env_now(g->dispatcher->opt.env);
+    for (; c->next < g->entry_count; c->next++) {
+        if (!slice_has_time(slice))
+            return false;
+        if (c->pass == CHECK_UPDATING)
+            update_wait_and_add_to_check(g, g->entries[c->next], now);
+        else
+            share_group_wait(g, g->entries[c->next], now);
+    }
+    c->next = 0;
+    return true;
+}
+
+void escalation_check(struct group *g)
+{
+    struct escalation_check *c = &g->escalation->check;
+    struct slice slice = slice_begin(g->dispatcher->opt.env, CHECK_SLICE);
+
+    // This peer has just started. The other peers may know of a wait, a silence or an
+    // acknowledgement that it lacks, so it could restart a wait or page the lead needlessly.
+    if (!pipeline_is_settled(g->dispatcher->opt.pipeline)) {
+        schedule_waits_check(g, WAITS_CHECK_INTERVAL_MIN);
+        return;
+    }
+    alerts_follow_clock(g->dispatcher->opt.alerts);
+
+    bool is_under_way = c->pass > CHECK_IDLE; // an earlier time slice has begun this check
+    if (!is_under_way)
+        *c = (struct escalation_check){.pass = CHECK_UPDATING,
+                                       .unhandled_since = MONO_NEVER,
+                                       .resolved_since = MONO_NEVER,
+                                       .expected_since = MONO_NEVER,
+                                       .ordinary_page_at = MONO_NEVER,
+                                       .handled_at = TIME_MIN};
+    if (c->pass == CHECK_UPDATING && run_pass(g, &slice))
+        c->pass = CHECK_SHARING;
+    if (c->pass == CHECK_SHARING && run_pass(g, &slice))
+        finish_check(g);
+    else
+        schedule_waits_check(g, 0); // the next time slice continues the check
+}
