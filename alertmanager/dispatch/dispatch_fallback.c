@@ -1,15 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
-// An unmuted "firing" that is still not accepted `after` its flush goes to the fallback.
+// Sends a page to a fallback receiver if the primary receiver has not accepted it in time.
 //
-// A fallback's group counts nothing itself. It asks the ledger since when its primary group owes an
-// alert, and that debt is stored, replicated, and kept over edits.
+// Upstream only keeps retrying a receiver that fails. In Tocsin, a receiver may have
+// `fallback: {receiver: sms, after: 5m}`. If a page is due at 10:00 and one of the primary
+// receiver's integrations has not accepted it by 10:05, `sms` gets that alert. The primary receiver
+// is still retried. All examples use these times, and a group_interval of 5m.
+//
+// A fallback is a route of its own, with the same groups as its primary route. Below, `g` is the
+// fallback's group. It counts no time itself, but asks the ledger since when the primary group owes
+// a page. The ledger is stored, replicated, and kept over edits, so none of these restarts `after`.
+//
+// The words in this file:
+//   page         a notification of a newly firing alert, or a reminder. A reminder is a page that
+//   is
+//                sent again because an acknowledgement or silence has ended.
+//   destination  where one integration of a receiver sends to.
+//   owed         due to a destination, and not yet accepted by it.
+//   episode      what one destination has received, and is still owed, about one firing of an
+//   alert.
+//                A ledger record has the episodes of one group and destination.
 #include "alertmanager/dispatch/dispatch_rerouted.h"
 
 struct undelivered_page { // what the destinations of the primary receiver are owed about one alert
     const struct group *fallback;
     uint64_t hash;
-    bool exists;        // perhaps only after group_wait or an inhibition
-    mono_ns since;      // the earliest flush; MONO_NEVER: none yet
+    bool exists;        // a page is owed, although perhaps only after group_wait or an inhibition
+    mono_ns since;      // the earliest flush that has found it due; MONO_NEVER: none yet
     time_ns changed_at; // when an episode began that the fallback has not got; 0: none
 };
 
@@ -18,49 +34,66 @@ static struct group *primary_of(const struct group *g)
     return dispatcher_find(g->dispatcher, g->route->primary, g->notify.group_labels);
 }
 
-// Returns whether every destination of the fallback has got the episode that `debt` owes.
-static bool has_accepted(const struct group *g, const struct ledger_episode *page)
+// Returns whether every destination of the fallback has got the page that the primary is owed.
+static bool has_fallback_accepted(const struct group *g, const struct ledger_episode *owed)
 {
     for (size_t i = 0; i < g->notify.integration_count; i++) {
-        const struct ledger_record *r = group_record(g, i);
-        const struct ledger_episode *e = ledger_episode(r, page->hash);
-        // A later outage's resolution also moves `at`, but only a page moves the start.
-        bool is_former = e->state == EPISODE_RESOLVING && e->starts_at < page->starts_at;
-        if (e->at < page->at || !episode_is_delivered(e) || is_former)
+        const struct ledger_episode *e = ledger_episode(group_record(g, i), owed->hash);
+        if (e->at < owed->at) // what this destination has got is older than the owed page
+            return false;
+        if (!episode_is_delivered(e)) // this destination does not show the alert as firing
+            return false;
+
+        // The fallback still shows an earlier outage, whose "resolved" was muted. The end of the
+        // next outage makes "resolved" owed, which moves e->at. Only a page moves the startsAt.
+        // Without this test, the next outage would count as accepted, and its page would be lost.
+        bool shows_earlier_outage = e->state == EPISODE_RESOLVING && e->starts_at < owed->starts_at;
+        if (shows_earlier_outage)
             return false;
     }
     return true;
 }
 
-// The debt remembers that the fallback has got it, since an edit may give the fallback's group
-// another key.
-static void add_record(struct undelivered_page *page, struct ledger_record *r)
+// Adds what one destination of the primary receiver is owed. If the fallback has got that page,
+// this also marks the primary's episode as fallen back.
+static void add_record_and_mark_fallen_back(struct undelivered_page *page, struct ledger_record *r)
 {
     struct ledger_episode e = *ledger_episode(r, page->hash);
-    if (!episode_owes_firing(&e) && !episode_owed_since(&e))
+    if (!episode_owes_firing(&e) && !episode_owed_since(&e)) // neither "firing" nor a reminder
         return;
     page->exists = true;
     page->since = MIN(page->since, episode_owed_since(&e) ?: MONO_NEVER);
-    if (!episode_owes_firing(&e) || e.stage == STAGE_FALLEN_BACK)
+
+    // Only a reminder is owed. It falls back while the alert fires, but not once it has resolved.
+    if (!episode_owes_firing(&e))
         return;
-    if (has_accepted(page->fallback, &e)) {
-        episode_fall_back(&e);
-        ledger_set_episode(r, &e);
-        ledger_changed(r);
-    } else {
+    if (e.stage == STAGE_FALLEN_BACK) // the fallback has got this page, and must not get it again
+        return;
+
+    if (!has_fallback_accepted(page->fallback, &e)) {
         page->changed_at = MAX(page->changed_at, e.at);
+        return;
     }
+    // The mark is in the primary's episode, since an edit of group_by gives the fallback's group a
+    // new key and empty records. The fallback would then get the same page a second time.
+    episode_fall_back(&e);
+    ledger_set_episode(r, &e);
+    ledger_changed(r);
 }
 
-static bool add_rerouted(const void *incident, const void *page)
+// After an edit of the routes, the page may still be owed under the alert's former group key. It
+// must fall back all the same. Returns false, so that map_find visits every incident of the alert.
+static bool add_rerouted_incident(const void *incident, const void *page)
 {
     const struct rerouted_incident *o = incident;
     const struct route *primary = ((const struct undelivered_page *)page)->fallback->route->primary;
-    if (o->integration && integration_in(primary->receiver, o->record))
-        add_record((struct undelivered_page *)page, o->record);
+    bool is_owed_to_primary = o->integration && integration_in(primary->receiver, o->record);
+    if (is_owed_to_primary)
+        add_record_and_mark_fallen_back((struct undelivered_page *)page, o->record);
     return false;
 }
 
+// This may mark the primary's episodes as fallen back.
 static struct undelivered_page undelivered_page_of(const struct group *g,
                                                    const struct labels *labels, uint64_t hash)
 {
@@ -68,8 +101,8 @@ static struct undelivered_page undelivered_page_of(const struct group *g,
     struct undelivered_page page = {.fallback = g, .hash = hash, .since = MONO_NEVER};
     struct ledger_record *r;
     for (size_t i = 0; (r = group_next_record(primary, &i)) != NULL;)
-        add_record(&page, r);
-    map_find(&g->dispatcher->rerouted.by_alert, labels_hash(labels), add_rerouted, &page);
+        add_record_and_mark_fallen_back(&page, r);
+    map_find(&g->dispatcher->rerouted.by_alert, labels_hash(labels), add_rerouted_incident, &page);
     return page;
 }
 
@@ -79,15 +112,18 @@ mono_ns fallback_due_at(const struct group *g, const struct labels *labels)
                          g->route->wait);
 }
 
-// A primary group that waits for its next retry may not see the resolution. It would then take the
-// next episode for the one that the fallback has got.
-static void end_primary_episode(const struct group *g, uint64_t hash)
+// Records in the primary's episodes that the alert has resolved. A primary group that waits for its
+// next retry may miss a short recovery. It would then take the next outage for the one that the
+// fallback has got, and that next outage would reach nobody.
+static void resolve_fallen_back_episodes(const struct group *g, uint64_t hash)
 {
     const struct group *primary = primary_of(g);
     struct ledger_record *r;
     for (size_t i = 0; (r = group_next_record(primary, &i)) != NULL;) {
         struct ledger_episode e = *ledger_episode(r, hash);
-        if (e.state != EPISODE_OWED || e.stage != STAGE_FALLEN_BACK)
+        if (e.state != EPISODE_OWED) // nothing is owed, or the primary has seen the resolution
+            continue;
+        if (e.stage != STAGE_FALLEN_BACK) // the fallback has yet to get this outage
             continue;
         episode_resolve_owed(&e);
         ledger_set_episode(r, &e);
@@ -100,24 +136,39 @@ void fallback_apply(const struct group *g, struct notify_alert *a)
     struct undelivered_page page = undelivered_page_of(g, a->labels, a->hash);
     bool is_due = add_saturated(page.since, g->route->wait) <= env_mono(g->dispatcher->opt.env);
     a->is_waiting = !is_due && !a->is_resolved;
+    // Once the primary has accepted the page, the retries to a failing fallback stop too.
     a->is_withdrawn = !page.exists;
     if (!is_due)
         return;
+
+    // The page of 10:00 fails, and the alert resolves at 10:01. Nobody has heard of that outage, so
+    // the fallback still gets "firing" at 10:05, and "resolved" at 10:10.
     if (a->is_resolved) {
         a->due_at = page.changed_at;
-        end_primary_episode(g, a->hash);
-    } else if (page.changed_at && a->evidence == EVIDENCE_UNCONFIRMED) {
-        a->evidence = EVIDENCE_RESTORED; // what is owed does not wait for a sender
+        resolve_fallen_back_episodes(g, a->hash);
+        return;
+    }
+
+    // After a restart, an alert from the disk may cause no notification until a sender resends it.
+    // A page that is already owed must not wait for that, since the sender may be gone.
+    bool fallback_lacks_page = page.changed_at != 0;
+    if (fallback_lacks_page && a->evidence == EVIDENCE_UNCONFIRMED) {
+        a->evidence = EVIDENCE_RESTORED;
         a->is_overdue = false;
     }
 }
 
-// A primary group that is a fallback itself may still come to owe the alert.
+// A resolved alert stays in the fallback's group for as long as its page may still fall back.
 bool fallback_needs(const struct group *g, const struct labels *labels)
 {
     const struct group *primary = primary_of(g);
-    return undelivered_page_of(g, labels, labels_xxh64(labels)).exists ||
-           (primary && primary->route->primary && fallback_needs(primary, labels));
+    if (undelivered_page_of(g, labels, labels_xxh64(labels)).exists)
+        return true;
+
+    // In a chain from pager to sms to phone, sms is owed nothing before 10:05. If the alert
+    // resolves at 10:01, the phone's group must keep it all the same, in case that sms fails too.
+    bool is_primary_a_fallback = primary && primary->route->primary;
+    return is_primary_a_fallback && fallback_needs(primary, labels);
 }
 
 static bool owes_page(const struct ledger_episode *e)
@@ -125,6 +176,7 @@ static bool owes_page(const struct ledger_episode *e)
     return episode_owed_since(e) != 0;
 }
 
+// This test spares a healthy receiver one lookup per alert and check.
 static bool may_have_owed_pages(const struct group *g, const struct group *primary)
 {
     const struct ledger_record *r;
@@ -132,9 +184,10 @@ static bool may_have_owed_pages(const struct group *g, const struct group *prima
         if (ledger_any_episode(r, owes_page))
             return true;
     }
-    return g->dispatcher->rerouted.by_alert.count > 0;
+    return g->dispatcher->rerouted.by_alert.count > 0; // pages may be owed under former group keys
 }
 
+// Flushes the fallback if a page has just become due for it, and schedules the next check.
 void fallback_check(struct group *g)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;
@@ -147,19 +200,25 @@ void fallback_check(struct group *g)
         mono_ns due_at = may_owe ? fallback_due_at(g, m->alert->labels) : MONO_NEVER;
         is_any_newly_due |= due_at <= now && !m->mark.is_fallback_due;
         m->mark.is_fallback_due = due_at <= now;
-        if (due_at > now && due_at != MONO_NEVER) {
+        if (due_at > now && due_at != MONO_NEVER) { // a page is owed, and `after` still runs
             next = MIN(next, due_at);
             waiting_count++;
         }
     }
-    if (may_owe || (primary && !list_is_empty(&primary->flushes))) // each retry may add a debt
+
+    // Each retry of a flush that is under way may pick up a new alert, and make its page owed. No
+    // event reports that, so the checks go on.
+    bool is_primary_flushing = primary && !list_is_empty(&primary->flushes);
+    if (may_owe || is_primary_flushing)
         schedule_waits_check(g, MIN(waits_check_interval(g->route->wait), next - now));
-    if (is_any_newly_due)
+    if (is_any_newly_due) // the page does not wait for the group's next regular flush
         schedule_wait_over(g, TIME_MIN);
     pipeline_report_waits(opt->pipeline, &g->notify, waiting_count,
                           add_saturated(next, env_epoch(opt->env)));
 }
 
+// Release 0.2.1 has stored the start of `after` in a record of its own. This copies it to the owed
+// pages, so that an upgrade does not delay the fallback.
 void fallback_import(struct group *g, const struct alert *a, mono_ns since)
 {
     const struct group *primary = primary_of(g);
@@ -174,6 +233,7 @@ void fallback_import(struct group *g, const struct alert *a, mono_ns since)
     }
 }
 
+// Writes the text that tells the fallback's reader which integrations have failed, and why.
 void group_put_fallback_reason(struct notify_group *n, struct buf *out)
 {
     const struct group *g = group_from_notify(n), *primary = primary_of(g);
@@ -182,7 +242,7 @@ void group_put_fallback_reason(struct notify_group *n, struct buf *out)
     buf_put_dur_prometheus(out, g->route->wait);
     for (size_t i = 0; primary && i < primary->notify.integration_count; i++) {
         const struct integration *in = primary->notify.integrations[i];
-        if (!ledger_any_episode(group_record(primary, i), owes_page))
+        if (!ledger_any_episode(group_record(primary, i), owes_page)) // this integration works
             continue;
         const char *error = pipeline_last_error(g->dispatcher->opt.pipeline, in);
         buf_printf(out, "; %.*s[%u]: %s", STR(in->ops->name), in->idx,
