@@ -1,4 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
+// Stores acknowledgements, and follows each one through its alert's resolutions and returns.
+//
+// Upstream has no acknowledgements. In Tocsin, a person acknowledges a firing alert to stop its
+// repeats and its escalation to the next person. An acknowledgement is for one "outage": one firing
+// of the alert as a person sees it, including short recoveries that no flush has seen. The next
+// outage must page again. An acknowledgement "covers" a firing alert if it is active, has not run
+// out, and the alert's startsAt is at most ack.last_starts_at.
+//
+// An alert ends by a "resolution", which a sender posts, or by an "expiry", when its endsAt passes
+// without a resend. dispatch/dispatch_acks.c decides when such an end counts. If other peers may
+// still have the alert firing, the end is only noted as "provisional".
+//
+// There is one record per alert. Peers exchange the records, and the highest version wins.
 #include "alertmanager/states/ack.h"
 
 #include "base/core/alloc.h"
@@ -254,12 +267,14 @@ static size_t put_successor(const struct acks *acks, struct ack ack, struct buf 
     return record.n;
 }
 
-// Returns the latest startsAt that another sender can have given to the alert's current period of
-// firing. The alert was evaluated as firing shortly before its last post, so a new period can only
-// start after that evaluation. An alert that was resent without an evaluation, or loaded from disk,
-// allows no such conclusion, nor does a resolved one.
+// Returns the latest startsAt that another sender can have given to the alert's current outage. One
+// Prometheus of a pair may report the start 10:00:00, and the other 10:00:20. Both must be covered.
+// The alert was evaluated as firing shortly before its last post, so a new outage can only start
+// after that evaluation.
 static time_ns latest_start(const struct alert *a)
 {
+    // An alert that was resent without an evaluation, loaded from the disk or posted as resolved
+    // proves no such evaluation. A later time could then cover the next outage, and hide its page.
     if (a->is_remembered || a->is_restored || alert_is_resolved(a, a->updated_at))
         return a->starts_at.t;
     return MAX(a->starts_at.t, sub_saturated(a->updated_at, ALERT_EVALUATION_DELAY_MAX));
@@ -279,6 +294,9 @@ static struct ack ack_of(const struct ack_request *request, const struct ack_sub
         .author = request->author,
         .comment = request->comment,
     };
+    // The person acknowledges a page whose outage is already over. The record only ends the waits
+    // of the escalations, and must cover no later outage. The page's startsAt is cut to
+    // milliseconds.
     if (s->effect == ACK_ENDS_WAITS) {
         ack.state = ACK_RESOLVED;
         ack.ends_at = MIN(ack.ends_at, alert_changed_at(s->alert, now));
@@ -301,7 +319,8 @@ bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn
         const struct ack ack = ack_of(request, &request->alerts[i], env_now(acks->opt.env));
         size_t bytes = put_successor(acks, ack, &records);
         count += !old;
-        shortens |= old && ack_covers(old, a, env_now(acks->opt.env)) && ack.ends_at < old->ends_at;
+        bool replaces_active = old && ack_covers(old, a, env_now(acks->opt.env));
+        shortens |= replaces_active && ack.ends_at < old->ends_at;
         if (bytes > STORE_RECORD_BYTES_MAX)
             return err_set(err, ERR_LIMIT, "the labels of an alert exceed %zu bytes",
                            STORE_RECORD_BYTES_MAX);
@@ -312,6 +331,8 @@ bool acks_add(struct acks *acks, const struct ack_request *request, file_done_fn
             return false;
     }
     struct store_change *c = commit(acks, &records, on_done, owner);
+    // A change that lets an alert page sooner does not wait for the disk, which may be full or
+    // hang.
     if (shortens)
         store_apply_now(c);
     return true;
@@ -323,8 +344,11 @@ bool acks_undo(struct acks *acks, str id, const uint64_t *fingerprint, struct ac
     struct buf records = {0};
     time_ns now = env_now(acks->opt.env);
     map_each (struct ack, active, &acks->store.items) {
-        if (active->state != ACK_ACTIVE || active->ends_at <= now || !str_eq(active->id, id) ||
-            (fingerprint && active->labels->fingerprint != *fingerprint))
+        if (active->state != ACK_ACTIVE || active->ends_at <= now) // it has ended already
+            continue;
+        if (!str_eq(active->id, id))
+            continue;
+        if (fingerprint && active->labels->fingerprint != *fingerprint) // only one alert is meant
             continue;
         struct ack undone = *active;
         undone.state = ACK_UNDONE;
@@ -345,7 +369,9 @@ void acks_cancel(struct acks *acks, const void *owner)
 
 // ---- resolutions and peers ---------------------------------------------------------------------
 
-static void update(struct acks *acks, struct ack next, time_ns step)
+// Stores a change that no user has made. It takes effect at once. A timer writes and broadcasts it,
+// so that all the changes of one flush share one commit.
+static void store_next_version(struct acks *acks, struct ack next, time_ns step)
 {
     next.version = add_saturated(next.version, step);
     defer(buf_done) struct buf record = {0};
@@ -356,37 +382,53 @@ static void update(struct acks *acks, struct ack next, time_ns step)
         env_timer_after(acks->opt.env, &acks->timer, 0);
 }
 
-// `resolved_at` is not the alert's endsAt, which a sender may backdate to before the last
-// notification.
+// `resolved_at` is when this peer learned of the resolution. It is not the alert's endsAt, which a
+// sender may backdate to before the last notification. If the alert returned with the same
+// startsAt, that notification would then count as the reminder, and nobody would be paged.
 static void end_by_resolution(struct acks *acks, struct ack ack, time_ns resolved_at)
 {
     ack.state = ACK_RESOLVED;
     ack.ends_at = MIN(ack.ends_at, resolved_at);
     ack.author = (struct ack_author){0};
     ack.comment = S("");
-    update(acks, ack, RESOLUTION_STEP);
+    store_next_version(acks, ack, RESOLUTION_STEP);
 }
 
 // Returns the acknowledgement that was active when the alert resolved, or NULL.
-static struct ack *find_active(const struct acks *acks, const struct alert *resolved)
+static struct ack *find_active_at_resolution(const struct acks *acks, const struct alert *resolved)
 {
     struct ack *ack = find(acks, resolved->labels);
     time_ns end = resolved->ends_at.t;
-    return ack && ack->state == ACK_ACTIVE && ack->starts_at <= end && end < ack->ends_at ? ack
-                                                                                          : NULL;
+    if (!ack || ack->state != ACK_ACTIVE)
+        return NULL;
+    // An outage ends at 10:00, and the next one begins at 10:02 and is acknowledged. A late copy of
+    // the resolution of 10:00 must not end that acknowledgement.
+    if (end < ack->starts_at)
+        return NULL;
+    if (end >= ack->ends_at) // the acknowledgement had already run out
+        return NULL;
+    return ack;
 }
 
 void acks_resolve(struct acks *acks, const struct alert *resolved)
 {
-    const struct ack *ack = find_active(acks, resolved);
-    if (ack &&
-        (alert_is_resolution(resolved) || resolved->ends_at.t != ack->provisional_end.ends_at))
-        end_by_resolution(acks, *ack, alert_changed_at(resolved, env_now(acks->opt.env)));
+    const struct ack *ack = find_active_at_resolution(acks, resolved);
+    if (!ack)
+        return;
+    // The alert expires at 10:00, while a peer is unreachable that may be receiving its resends. A
+    // flush at 10:10, when that peer is back, sees the same expiry again. It still proves no
+    // recovery, so the alert stays acknowledged if it is resent with the same startsAt.
+    bool is_provisional_expiry =
+        !alert_is_resolution(resolved) && resolved->ends_at.t == ack->provisional_end.ends_at;
+    if (is_provisional_expiry)
+        return;
+    end_by_resolution(acks, *ack, alert_changed_at(resolved, env_now(acks->opt.env)));
 }
 
 void acks_note_provisional_end(struct acks *acks, const struct alert *resolved)
 {
-    struct ack *ack = find_active(acks, resolved);
+    struct ack *ack = find_active_at_resolution(acks, resolved);
+    // Only a posted resolution can be confirmed later, so an expiry gets no time.
     time_ns resolved_at = alert_is_resolution(resolved) ? alert_changed_at(resolved, TIME_MIN) : 0;
     if (ack)
         ack->provisional_end = (struct provisional_end){resolved->ends_at.t, resolved_at};
@@ -400,40 +442,62 @@ void acks_confirm_resolution(struct acks *acks, const struct ack *ack)
 void acks_extend(struct acks *acks, const struct alert *a)
 {
     const struct ack *ack = find(acks, a->labels);
-    if (!ack || ack->state != ACK_ACTIVE || a->starts_at.t <= ack->last_starts_at)
+    if (!ack || ack->state != ACK_ACTIVE)
+        return;
+    if (ack_includes_start(ack, a->starts_at.t)) // there is nothing to extend
         return;
     struct ack extended = *ack;
     extended.last_starts_at = a->starts_at.t;
-    update(acks, extended, RETURN_STEP);
+    store_next_version(acks, extended, RETURN_STEP);
 }
 
 // Returns for how long the alert did not fire between the two versions; DUR_MAX if that is unknown.
 static dur_ns recovery_between(const struct alert *known, const struct alert *a)
 {
     dur_ns by_sender = sub_saturated(a->starts_at.t, known->ends_at.t);
-    if (!alert_is_resolution(known))
-        return known->is_restored ? DUR_MAX : by_sender; // it may have resolved during the downtime
-    if (a->starts_at.t > known->starts_at.t)
+    if (!alert_is_resolution(known)) {
+        // An alert from the disk may have resolved at any time while this peer was down. Its later
+        // startsAt counts as a new outage, since one page too many is better than a missing one.
+        if (known->is_restored)
+            return DUR_MAX;
         return by_sender;
+    }
+    if (a->starts_at.t > known->starts_at.t) // the sender's times show the recovery
+        return by_sender;
+    // The sender has reused the startsAt, so only the arrival of the two posts shows the recovery.
     return sub_saturated(alert_changed_at(a, TIME_MIN), alert_changed_at(known, TIME_MIN));
 }
 
-// One that has run out is extended too, so that its reminder is the only further page.
 void acks_follow_return(struct acks *acks, const struct alert *known, const struct alert *a)
 {
+    // TIME_MIN also accepts an acknowledgement that has run out. The person then gets only the
+    // reminder for its end, and no second page for the return.
     const struct ack *ack = find(acks, a->labels);
     if (!ack || !ack_covers(ack, known, TIME_MIN))
         return;
+
+    // A flush has seen `known` resolved while this peer was cut off. The alert stays acknowledged
+    // if a peer's copy shows that it has been firing there since before that end. Any other return
+    // with a later startsAt is a new outage, however short the recovery was.
     if (known->ends_at.t == ack->provisional_end.ends_at) {
         bool has_fired_throughout =
             a->is_replica && alert_changed_at(a, TIME_MIN) < known->ends_at.t;
         if (has_fired_throughout)
             acks_extend(acks, a);
-    } else if (recovery_between(known, a) <= ACK_RECOVERY_MAX) {
-        acks_extend(acks, a);
-    } else if (ack_is_followed_by(ack, known)) { // a reused startsAt would stay covered
-        acks_resolve(acks, known);
+        return;
     }
+
+    // An acknowledged alert resolves at 10:01 and fires again at 10:02, between two flushes. No
+    // person has learned of the recovery, so the return must not page or escalate.
+    if (recovery_between(known, a) <= ACK_RECOVERY_MAX) {
+        acks_extend(acks, a);
+        return;
+    }
+
+    // A longer recovery begins a new outage, even if no flush has seen it. If the sender reuses the
+    // startsAt, the new outage would stay covered, so the acknowledgement is ended.
+    if (ack_is_followed_by(ack, known))
+        acks_resolve(acks, known);
 }
 
 bool acks_merge(struct acks *acks, str records, size_t *ret_changed, struct err *err)
@@ -451,17 +515,22 @@ const struct ack *acks_find(const struct acks *acks, const struct labels *labels
 bool ack_covers(const struct ack *ack, const struct alert *firing, time_ns now)
 {
     return ack->state == ACK_ACTIVE && now < ack->ends_at &&
-           firing->starts_at.t <= ack->last_starts_at;
+           ack_includes_start(ack, firing->starts_at.t);
 }
 
 bool ack_precedes(const struct ack *ack, const struct alert *firing)
 {
-    return ack->state == ACK_RESOLVED ||
-           (ack->state == ACK_ACTIVE && firing->starts_at.t > ack->last_starts_at);
+    if (ack->state ==
+        ACK_RESOLVED) // the alert has resolved since, even if its startsAt is the same
+        return true;
+    if (ack->state == ACK_UNDONE) // it counts as if nobody had acknowledged
+        return false;
+    return !ack_includes_start(ack, firing->starts_at.t);
 }
 
 bool ack_is_followed_by(const struct ack *ack, const struct alert *a)
 {
+    // A resolution that ends before the last covered start belongs to an earlier recovery.
     return alert_is_resolution(a) && a->ends_at.t > ack->last_starts_at;
 }
 

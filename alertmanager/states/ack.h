@@ -9,7 +9,7 @@
 // There is one record per label set, and the highest version wins, so peers reach the same state in
 // whatever order they merge records. A record that ends an acknowledgement is kept as long as the
 // acknowledgement's own would have been. If it is unclear whether a firing alert is the
-// acknowledged episode, it counts as a new one that is not acknowledged.
+// acknowledged outage, it counts as a new one that is not acknowledged.
 //
 // Thread: core. Memory: about 200 bytes per alert, beside its record. Wire:
 // docs/internals/wire/acks.md.
@@ -87,7 +87,7 @@ void acks_free(struct acks *acks); // after acks_close has called back; NULL is 
 // ---- changes -----------------------------------------------------------------------------------
 
 enum ack_effect {
-    ACK_COVERS,
+    ACK_COVERS,     // the alert is acknowledged, and stays so if it returns after a short recovery
     ACK_ENDS_WAITS, // a flush has seen the page's outage resolved, so the record is ACK_RESOLVED
     ACK_HAS_NO_EFFECT,
 };
@@ -125,11 +125,12 @@ void acks_cancel(struct acks *acks, const void *owner);
 // Ends the acknowledgement of a resolved alert at once, unless the acknowledged alert started after
 // this resolution.
 void acks_resolve(struct acks *acks, const struct alert *resolved);
-// Replaces acks_resolve for an end that a peer might contradict. Such an expiry never ends the
-// acknowledgement. A later startsAt is a new outage, unless the alert has fired throughout at a
-// peer.
+// Call it instead of acks_resolve if a peer may still have the alert firing. The acknowledgement
+// stays active. An expiry that was noted here never ends it. If the alert returns with a later
+// startsAt, that is a new outage, unless the alert has fired throughout at a peer.
 void acks_note_provisional_end(struct acks *acks, const struct alert *resolved);
-void acks_confirm_resolution(struct acks *acks, const struct ack *ack); // the one in ack->doubted
+// Ends the acknowledgement by the resolution that ack->provisional_end describes.
+void acks_confirm_resolution(struct acks *acks, const struct ack *ack);
 // Makes an active acknowledgement cover the alert's later startsAt.
 void acks_extend(struct acks *acks, const struct alert *a);
 // Call it when `a` replaces `known`, and fires again or has a later startsAt. The acknowledgement
@@ -146,12 +147,12 @@ const struct ack *acks_covering(const struct acks *acks, const struct alert *fir
 // Returns the record of a label set in any state, or NULL. `acks` may be NULL.
 const struct ack *acks_find(const struct acks *acks, const struct labels *labels);
 // Both take the acknowledgement record of a firing alert. ack_covers returns whether it applies to
-// the current period of firing. ack_precedes returns whether it was for an earlier one.
+// the current outage. ack_precedes returns whether it was for an earlier outage.
 bool ack_covers(const struct ack *ack, const struct alert *firing, time_ns now);
 bool ack_precedes(const struct ack *ack, const struct alert *firing);
 // Returns whether `a` is a posted resolution of the acknowledged outage, and not of an earlier one.
 bool ack_is_followed_by(const struct ack *ack, const struct alert *a);
-// Returns notify_alert.former_last_starts_at. `ack` may be NULL.
+// Returns ack->last_starts_at if `ack` was for an earlier outage, or else 0. `ack` may be NULL.
 time_ns ack_former_last_starts_at(const struct ack *ack, const struct alert *firing);
 // Returns the next record in any state, or NULL after the last.
 const struct ack *acks_walk(struct acks *acks, struct map_walk *walk);
