@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the groups of escalation and fallback routes have in common. Such a group is flushed like
-// any other, but notifies only the alerts whose wait is over. Checks between the flushes find out
-// when that is.
+// What the groups of escalation and fallback routes have in common.
+//
+// Upstream has neither kind of route. An escalation pages the next person if an alert is neither
+// acknowledged nor muted in time. A fallback gets the pages that another receiver has not accepted
+// in time. That time is the route's "wait". Such a group is flushed like any other, but notifies
+// only the alerts whose wait is over. "Checks" between the flushes find out when that is.
 #include "alertmanager/dispatch/dispatch_internal.h"
 
 #define ALERTS_PER_MS      10
@@ -34,7 +37,8 @@ dur_ns waits_check_interval(dur_ns wait)
     return CLAMP(wait / CHECKS_PER_WAIT, WAITS_CHECK_INTERVAL_MIN, CHECK_INTERVAL_MAX);
 }
 
-// One check serves all changes within its delay, which grows with the cost of a check.
+// A check reads the whole group. It is therefore delayed by 1 ms for every ten alerts, so that one
+// check serves all the changes of a storm.
 void waits_check_soon(struct group *g)
 {
     if (g->notify.is_escalation_or_fallback)
@@ -42,6 +46,7 @@ void waits_check_soon(struct group *g)
                              MIN(DUR_MS(g->entry_count / ALERTS_PER_MS), WAITS_CHECK_INTERVAL_MIN));
 }
 
+// `g` is the primary group, whose flush may make pages owed.
 void waits_check_fallback_of(const struct group *g)
 {
     const struct route *route = g->route->fallback;
@@ -57,7 +62,9 @@ time_ns group_due_at(const struct group *g, const struct labels *labels)
     return at == MONO_NEVER ? 0 : add_saturated(at, env_epoch(g->dispatcher->opt.env));
 }
 
-// Release 0.2.1 has stored each wait as an episode: docs/internals/wire/waits.md.
+// Release 0.2.1 has stored each wait as an episode in the ledger (docs/internals/wire/waits.md).
+// The episode's `origin` is the state of the wait, and its `starts_at` is the time already waited.
+// Without this import, an upgrade would start every wait again.
 void waits_import(struct group *g, const struct alert *a)
 {
     enum { RUNNING, PAUSED, RESOLVED, OVER };
@@ -66,7 +73,7 @@ void waits_import(struct group *g, const struct alert *a)
                                        LEDGER_IDX_NONE};
     struct ledger_record *r = ledger_find(opt->ledger, &key, 0);
     struct ledger_episode e = *ledger_episode(r, labels_xxh64(a->labels));
-    if (e.state != EPISODE_UNSENT)
+    if (e.state != EPISODE_UNSENT) // there is no such wait, or it was imported before
         return;
     unsigned state = e.origin;
     time_ns counted_at = state == PAUSED ? env_now(opt->env) : e.at;
