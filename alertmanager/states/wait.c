@@ -1,4 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+// Stores the waits of escalations, saves them to the disk, and merges the copies of the peers.
+//
+// An escalation pages the next person once an alert has been neither acknowledged nor muted for the
+// length of its "wait". There is one record for each alert and escalation route. An alert "joins" a
+// wait when the wait begins, and "leaves" it when it is acknowledged, muted or resolved. A wait
+// "expires" if its alert stays resolved for too long. A restart or a lost disk must not start a
+// wait again, since the next person would be paged late.
 #include "alertmanager/states/wait.h"
 
 #include "alertmanager/states/journal/journal_batch.h"
@@ -47,13 +54,17 @@ bool wait_is_running(const struct wait *w)
     return runs_after(w, w->ended_at);
 }
 
-// A peer that was away may still have a wait that had expired before the next one began.
+// Of two running waits, the one that began first counts. However, a peer that was away may still
+// have a wait that had expired before the other began. That wait would escalate the new outage at
+// once.
 static const struct wait *first_unexpired(const struct wait *a, const struct wait *b)
 {
     const struct wait *first = b->since < a->since ? b : a, *second = first == a ? b : a;
     return first->expires_at < second->joined_at ? second : first;
 }
 
+// The latest end counts, so a peer that has missed an acknowledgement cannot keep its wait running.
+// Only a wait that the alert has joined after that end still runs.
 void wait_merge(struct wait *w, const struct wait *other)
 {
     const struct wait *ended = other->ended_at > w->ended_at ? other : w;
@@ -76,7 +87,7 @@ static int64_t shifted(int64_t at, dur_ns by)
     return at == MONO_NEVER || at == TIME_MIN ? at : add_saturated(at, by);
 }
 
-// The disk gets the times by the wall clock (`shift` is env_epoch), and peers as they are.
+// The disk gets wall clock times (`shift` is env_epoch). Peers get monotonic times (`shift` is 0).
 static str encode(struct waits *all, const struct wait *w, dur_ns shift)
 {
     const mono_ns times[] = {w->since, w->joined_at, w->ended_at, w->expires_at};
@@ -192,7 +203,7 @@ str waits_next_record(struct waits *all, struct map_walk *walk)
     return w ? encode(all, w, 0) : S("");
 }
 
-// Without room for a peer's wait, this peer counts from its own first page.
+// If the memory budget has no room for a peer's wait, this peer counts from its own first page.
 bool waits_merge(struct waits *all, str records, dur_ns clock_offset, size_t *ret_changed,
                  struct err *err)
 {

@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// wait.h: since when an alert's page has been unanswered, for each escalation route (a "level").
+// wait.h: since when each escalation route (a "level") has been waiting to page an alert.
+//
+// An escalation pages the next person if an alert stays unhandled for the length of its wait. An
+// alert is "handled" while it is acknowledged, silenced or inhibited.
 //
 // A wait belongs to a group, but each of its alerts has a copy, so that the wait outlives an edit
-// of the routes. dispatch/dispatch_escalation.c has the rules. Peers merge their copies: the latest
-// end counts, and of the waits that the alert has joined since, the one that began first.
+// of the routes. dispatch/dispatch_escalation_check.c has the rules. When peers merge their copies,
+// the latest end counts. If the alert has joined several waits since that end, the wait that began
+// first counts.
 //
 // Times are by the monotonic clock, so a wall clock that is wrong or jumps moves no wait.
 //
@@ -17,7 +21,7 @@ enum wait_end {
     WAIT_NOT_ENDED,
     WAIT_ACKNOWLEDGED,
     WAIT_MUTED,    // by a silence or an inhibition
-    WAIT_RESOLVED, // and its incident has closed, or other alerts continue the wait
+    WAIT_RESOLVED, // the alert has resolved, and the group no longer needs it to carry the wait
 };
 
 static inline bool wait_end_is_handled(enum wait_end end)
@@ -31,12 +35,12 @@ struct wait {
     dur_ns length;
     mono_ns since;      // the wait is over `length` after this; MONO_NEVER: there is no wait
     mono_ns joined_at;  // when the alert became part of that wait
-    mono_ns ended_at;   // when it last left one
+    mono_ns ended_at;   // when the alert last left a wait
     mono_ns expires_at; // the wait goes on if the group has a firing alert again by then
     enum wait_end end;
 };
 
-struct wait wait_none(uint64_t alert, uint64_t level, dur_ns length);
+struct wait wait_none(uint64_t alert, uint64_t level, dur_ns length); // a wait that has not begun
 bool wait_is_running(const struct wait *w);                // also after its length has passed
 void wait_merge(struct wait *w, const struct wait *other); // keeps w's level and length
 
