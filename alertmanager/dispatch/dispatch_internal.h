@@ -1,25 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 // dispatch_internal.h: how alerts, routes and groups are connected inside the dispatcher.
 //
-// A placement is the dispatcher's state for one label set: an array with one entry per matching
-// route, which holds the alert's newest version in that route's group. A resend only finds the
-// placement and replaces the versions. Routes are matched, and groups looked up, only for alerts
-// that are in no group.
+// For each alert, the dispatcher has an array of "entries", with one entry per matching route. An
+// entry contains the alert's newest version in that route's group. A resend only finds the alert's
+// entries and replaces the versions. Routes are matched, and groups looked up, only for alerts that
+// are in no group.
+//
+// A "page" is a notification that lists an alert as firing for the first time, or a reminder. A
+// notification is "owed" while it is due and its destination has not accepted it. An "ordinary"
+// route pages the person on call. An escalation pages the next person if an alert is neither
+// acknowledged nor muted within its "wait". An alert's escalations, in the order of their waits,
+// are its "levels". A fallback gets the pages that another receiver has not accepted within the
+// fallback's wait.
 //
 // The dispatcher's files:
-//   dispatch.c           routes alerts, and loads them from the store
-//   dispatch_group.c     maintains a group's entries
-//   dispatch_schedule.c  decides when a group is flushed
-//   dispatch_unmute.c    decides that for the end of a silence or the like
-//   dispatch_flush.c     flushes a group
-//   dispatch_waits.c     delays escalations and fallbacks, whose rules have files of their own
-//   dispatch_levels.c    puts an alert's ordinary routes and escalations in order
-//   dispatch_acks.c      ends acknowledgements, and decides which pages can still get one
-//   dispatch_owed_pages.c     shares with the peers what is owed
-//   dispatch_view.c      lets other modules read a group
-//   dispatch_peers.c     merges the peers' notification log entries
-//   dispatch_memory.h    reserves memory
-//   dispatch_rerouted.h  still resolves notified alerts after the routes were edited
+//   dispatch.c                   routes alerts, and loads them from the store
+//   dispatch_group.c             maintains a group's entries
+//   dispatch_schedule.c          decides when a group is flushed
+//   dispatch_unmute.c            schedules the flush after a silence, time interval or hold
+//   dispatch_flush.c             flushes a group
+//   dispatch_waits.c             has what escalations and fallbacks have in common
+//   dispatch_escalation_check.c  begins and ends an escalation's wait
+//   dispatch_escalation.c        applies that wait to flushes, and decides on reminders
+//   dispatch_levels.c            puts an alert's ordinary routes and escalations in order
+//   dispatch_fallback.c          decides which pages go to a fallback
+//   dispatch_acks.c              ends acknowledgements, and decides which pages can still get one
+//   dispatch_owed_pages.c        tells the peers which pages are owed
+//   dispatch_view.c              lets other modules read a group
+//   dispatch_peers.c             merges the peers' notification log entries
+//   dispatch_memory.h            reserves memory
+//   dispatch_rerouted.h          still resolves notified alerts after the routes were edited
 #pragma once
 #include "alertmanager/dispatch/dispatch.h"
 #include "alertmanager/dispatch/dispatch_memory.h"
@@ -50,7 +60,7 @@ static inline struct group_entry *entry_first_grouped(struct group_entry *m)
     return m;
 }
 
-// Iterates over the entries of a placement, which may be NULL, whose alert is in its group.
+// Iterates over an alert's entries for the groups that it is in. `alert_entries` may be NULL.
 #define each_group_entry(m, alert_entries)                                                         \
     for (struct group_entry *m = entry_first_grouped(alert_entries); (m);                          \
          (m) = entry_first_grouped(entry_next(m)))
@@ -64,6 +74,8 @@ enum group_state {
     GROUP_CLOSING,
 };
 
+// An "old" alert arrives with a startsAt more than group_wait ago. Upstream flushes it at once.
+//
 // The reasons for a flush. Each has its own due time and the earliest one runs, so none delays
 // another.
 enum group_tick {
@@ -71,14 +83,14 @@ enum group_tick {
     // The next flush of the peer that notified last. This group's regular flushes continue from
     // that time.
     TICK_PEER_PHASE,
-    // An alert that was held back may now be notified: its sender has resent it after a restart,
-    // the wait for senders and peers or the gathering is over, or its acknowledgement has run out.
+    // An alert that was kept back may now be notified. For example, its sender has resent it after
+    // a restart, the peers have had time to correct it, or its acknowledgement has run out.
     TICK_CONFIRM,
     TICK_UNMUTE_CHECK,   // a silence, time interval, acknowledgement or hold may have ended
     TICK_UNMUTE_LIMIT,   // a silence or time interval ended unmute_delay_max ago
     TICK_WAITS,          // checks the waits of an escalation or fallback; flushes nothing itself
     TICK_RECORD,         // records what is owed while an old alert waits for its flush
-    TICK_OLD_ALERT_WAIT, // the gathering ends for a group that an old alert has flushed early
+    TICK_OLD_ALERT_WAIT, // the old-alert wait ends, in which the group collects further alerts
     TICK_COUNT
 };
 
@@ -142,7 +154,7 @@ struct group {
 
     struct group_schedule schedule;
     struct group_reservation reservation;
-    struct escalation *escalation; // NULL unless the route is one
+    struct escalation *escalation; // NULL unless the route is an escalation
     struct list flushes;           // under way, oldest first
     struct labels *rendered;       // the route's labels for the API; NULL: none, or outdated
     char uuid[UUID_BYTES + 1];
@@ -202,23 +214,23 @@ struct dispatcher {
     struct map_walk silences_walk;
     bool has_muting_changed; // muting has changed again since silences_walk began
 
-    struct list flushes;           // of all groups, in the order in which their debts are shared
+    struct list flushes;           // of all groups, in the order in which they share owed pages
     struct timer owed_pages_timer; // set while there are any
     struct timer drained_timer;    // calls on_drained once no flush is left
     bool has_late_outcome;         // a request was under way when draining began
     size_t forgotten; // while draining: the groups before this cursor have released their alerts
     struct timer forget_timer;
 
-    struct alerts_walk loading; // walks the alerts that the store held at creation
+    struct alerts_walk loading; // walks the alerts that the store had at creation
     struct list waiters;
     struct timer wait_timer; // calls the waiters
 };
 
 // Starts the timer unless it is running, so that further events do not postpone it.
-static inline void dispatcher_ensure_timer(struct dispatcher *d, struct timer *timer, dur_ns wait)
+static inline void dispatcher_ensure_timer(struct dispatcher *d, struct timer *timer, dur_ns delay)
 {
     if (!timer_is_set(timer))
-        env_timer_after(d->opt.env, timer, wait);
+        env_timer_after(d->opt.env, timer, delay);
 }
 
 static inline struct env *group_env(const struct group *g)
@@ -238,8 +250,8 @@ static inline bool group_may_have_peers(const struct group *g)
 struct group_entry *alert_entries_find(const struct dispatcher *d, const struct labels *labels);
 // Frees the array of group entries for these labels if the alert is in no group any more.
 void alert_entries_free_if_unused(struct dispatcher *d, struct labels *labels);
-void dispatcher_put_into_groups(struct dispatcher *d,
-                                struct alert *a); // also into groups that it has left
+// Puts the alert into the group of each of its routes, also into the groups that it has left.
+void dispatcher_put_into_groups(struct dispatcher *d, struct alert *a);
 struct group *dispatcher_find_by_key(const struct dispatcher *d, const struct notify_log_key *key);
 void dispatcher_matched(struct dispatcher *d); // a search for rerouted incidents has ended
 void dispatcher_flush_ended(struct dispatcher *d);
@@ -332,11 +344,14 @@ void flushes_init(struct dispatcher *d);
 // Ends the acknowledgement of an alert that a request has listed as resolved. The alert may have
 // returned during the request.
 void dispatcher_end_reported_ack(const struct dispatcher *d, const struct alert *resolved);
-void group_end_ack(const struct group *g, const struct alert *resolved);      // a flush has seen it
-void group_end_confirmed_acks(const struct group *g, time_ns flush_began_at); // at that flush's end
+// Call it when a flush sees the alert resolved. It ends the alert's acknowledgement, if this
+// group's flushes may do so. If the peers may still have the alert firing, the end is only
+// provisional.
+void group_end_ack(const struct group *g, const struct alert *resolved);
+// Call it after each flush. It ends the acknowledgements whose provisional end is now confirmed.
+void group_end_confirmed_acks(const struct group *g, time_ns flush_began_at);
 
-// ---- dispatch_owed_pages.c
-// --------------------------------------------------------------------------
+// ---- dispatch_owed_pages.c ---------------------------------------------------------------------
 
 void group_share_owed_pages(struct group *g, struct slice *slice); // NULL: without a time limit
 
@@ -352,52 +367,59 @@ struct wait_ops { // an escalation's or a fallback's functions, which are descri
     void (*import)(struct group *, const struct alert *, mono_ns since);
 };
 
-const struct wait_ops *
-wait_ops_of(const struct group *g); // requires notify.is_escalation_or_fallback
-dur_ns waits_check_interval(dur_ns wait);
-void waits_check_soon(struct group *g);              // after an alert has changed; for any group
-void waits_check_fallback_of(const struct group *g); // after its debts may have changed
+// Requires notify.is_escalation_or_fallback.
+const struct wait_ops *wait_ops_of(const struct group *g);
+dur_ns waits_check_interval(dur_ns wait); // the time between two periodic checks of such a wait
+void waits_check_soon(struct group *g);   // call it for any group after an alert has changed
+void waits_check_fallback_of(const struct group *g);       // call it when `g` may owe other pages
 void waits_import(struct group *g, const struct alert *a); // from an earlier release's ledger
 
 // ---- dispatch_levels.c: `g` is an escalation's group, and `w` the alert's wait there ------------
 
 struct wait_start {
-    mono_ns since; // the page to the level below, less that level's wait; MONO_NEVER: `g` is muted
-    bool is_now;   // that page is due; otherwise `since` is an estimate
+    // When the page to the level below is due, minus that level's wait. MONO_NEVER: a time interval
+    // mutes `g`.
+    mono_ns since;
+    bool is_now; // that page is due, so the wait begins; otherwise `since` is an estimate
 };
 
-// The level below is the unmuted escalation with the next shorter wait, or else the ordinary
-// routes.
+// Returns when a new wait begins. The level below is the unmuted escalation with the next shorter
+// wait. If there is no such escalation, the ordinary routes are the level below.
 struct wait_start levels_wait_start(const struct group *g, const struct alert *a,
                                     const struct wait *w);
-// Returns when the first ordinary page is due, or the last of those that muting has delayed. That
-// is now if it was due earlier, or if no ordinary route pages.
+// Returns when the first ordinary page is due. If a silence or time interval has delayed some
+// pages, the last delayed page counts instead. Returns now if the page was due earlier, or if no
+// ordinary route can page.
 mono_ns levels_ordinary_page_at(const struct group *g, const struct alert *a, const struct wait *w);
-dur_ns levels_shortest_wait(const struct group *g, const struct alert *a); // ignores those of 0
-// These make the ordinary routes follow a silence, send a delayed page now, and repeat a page.
+// Returns the shortest wait of the alert's levels. It ignores other levels with a wait of 0.
+dur_ns levels_shortest_wait(const struct group *g, const struct alert *a);
+// Makes the ordinary routes watch for the end of a silence that only `g` may have seen.
 void levels_watch_silence(const struct group *g, const struct alert *a);
+// Flushes the ordinary routes whose page a silence or time interval has delayed.
 void levels_flush_delayed_pages(const struct group *g, const struct alert *a, const struct wait *w);
+// Flushes the ordinary routes that page again after an acknowledgement, silence or inhibition.
 void levels_flush_reminders(const struct group *g, const struct alert *a, const struct wait *w);
-void levels_schedule_checks_above(
-    const struct group *g); // of any group; checks the levels that await it
+// Call it when any group's flush begins. It schedules a check of each level that awaits a page.
+void levels_schedule_checks_above(const struct group *flushed);
 
-// ---- dispatch_escalation.c, dispatch_fallback.c ------------------------------------------------
+// ---- dispatch_escalation.c, dispatch_escalation_check.c, dispatch_fallback.c -------------------
 //
 //   _check   schedules the flush at the end of a wait, and the next check
 //   _apply   sets is_waiting, is_withdrawn and due_at of an alert that was just collected
 //   _needs   returns whether a resolved alert must stay in the group
 //   _due_at  returns when the alert's wait ends, or MONO_NEVER
+//   _import  continues a wait that release 0.2.1 has stored
 
 void escalation_init(struct group *g);
 void escalation_check(struct group *g);
-void escalation_end_wait(const struct group *g, const struct labels *labels);
-void escalation_flush_begins(struct group *g);
+void escalation_end_wait(const struct group *g, const struct labels *labels); // as acknowledged
+void escalation_flush_begins(struct group *g); // ends the wait if this flush closes the incident
 void escalation_apply(const struct group *g, struct notify_alert *a);
 bool escalation_needs(const struct group *g, const struct labels *labels);
 mono_ns escalation_due_at(const struct group *g, const struct labels *labels);
 void escalation_import(struct group *g, const struct alert *a, mono_ns since);
-// Returns a time at which an answer still kept the firing alert from escalating, or 0. The alert's
-// other groups repeat their notification unless they have sent one since.
+// Returns a time at which the firing alert was still acknowledged or muted, or 0 if it needs no
+// reminder. A group that has sent no notification since that time repeats its notification.
 time_ns escalation_reminder_at(const struct dispatcher *d, const struct ack *ack,
                                const struct notify_alert *a, time_ns now);
 
