@@ -16,7 +16,7 @@
 //
 // The words in this file:
 //   page         a notification that lists the alert as firing. Its link acknowledges the alert.
-//   escalation   a route that pages the next person if nobody acknowledges within its "wait".
+//   escalation   a route that pages the next person if no person acknowledges within its "wait".
 //   fallback     a route that gets the pages which another receiver has not accepted.
 //   ordinary     any other route. It pages the person on call.
 //   destination  where one integration of a receiver sends to, such as a pager or a chat.
@@ -151,7 +151,7 @@ static bool was_acknowledged_before_new_outage(const struct ack *ack, const stru
 // Decides what happens if a person acknowledges a page whose alert has resolved since, and may have
 // fired again. An escalation's wait continues while a flapping alert is resolved. A person who is
 // paged at 10:00 must therefore be able to stop the escalation at 10:02, even if the alert resolved
-// at 10:01. For ACK_HAS_NO_EFFECT the person is told that nothing was acknowledged.
+// at 10:01. For ACK_HAS_NO_EFFECT the response says that nothing was acknowledged.
 enum ack_effect dispatcher_late_ack_effect(const struct dispatcher *d, const struct alert *a,
                                            struct page_times page)
 {
@@ -364,7 +364,7 @@ void dispatcher_ack_changed(struct dispatcher *d, const struct labels *labels)
 
 // A return normally extends the acknowledgement as it arrives (acks_follow_return). That does not
 // happen if the alert fires again while the new acknowledgement is being written to the disk. The
-// alert would then escalate, although the person was told that it is acknowledged.
+// alert would then escalate, although the acknowledgement has succeeded.
 static void extend_ack_if_alert_returned(struct dispatcher *d, const struct ack *made)
 {
     const struct alert *a = alerts_find(d->opt.alerts, made->labels);

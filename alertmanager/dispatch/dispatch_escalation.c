@@ -2,7 +2,7 @@
 // Finds an alert's wait in an escalation, and applies that wait to the escalation's flushes.
 //
 // Upstream has no escalations. In Tocsin, a route with `escalation: true` pages the next person if
-// nobody reacts to a page in time. Its group is flushed like any other group, but it notifies no
+// no person reacts to a page in time. Its group is flushed like any other group, but it notifies no
 // firing alert until its "wait" is over. The route's group_wait is the length of that wait.
 //
 // A group has one wait, but each of its alerts has a stored copy (states/wait.h), which the peers
@@ -171,7 +171,7 @@ bool escalation_was_outage_handled(const struct group *g, const struct wait *w,
 }
 
 // Returns whether a new wait has begun after the outage was handled. A wait that an undo has
-// restored is not new: its start is before its end, and nobody is reminded.
+// restored is not new: its start is before its end, and no person is reminded.
 static bool is_new_wait_after_handling(const struct group *g, const struct wait *w,
                                        const struct alert *a)
 {

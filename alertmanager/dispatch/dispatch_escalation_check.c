@@ -2,7 +2,7 @@
 // Begins and ends the wait of an escalation, and flushes its group when that wait is over.
 //
 // Upstream has no escalations. In Tocsin, a route with `escalation: true` pages the next person if
-// nobody reacts to a page within a "wait". The wait begins with the page to the person before
+// no person reacts to a page within a "wait". The wait begins with the page to the person before
 // (dispatch_levels.c). It belongs to the group, and continues while alerts come and go, so that a
 // flapping alert escalates too. Each alert has a stored copy of the wait (states/wait.h).
 //
@@ -68,7 +68,7 @@ static bool does_undo_restore_wait(const struct group *g, const struct wait *w,
 {
     if (!ack || ack->state != ACK_UNDONE)
         return false;
-    if (w->end != WAIT_ACKNOWLEDGED) // muting or a resolution has ended the wait for good
+    if (w->end != WAIT_ACKNOWLEDGED) // muting or a resolution has ended the wait permanently
         return false;
 
     // The disk or a peer may still have the acknowledged wait of an earlier outage. If an undo
@@ -81,8 +81,8 @@ static bool does_undo_restore_wait(const struct group *g, const struct wait *w,
 static void restore_wait_or_flush_reminders(const struct group *g, const struct alert *a,
                                             const struct ack *ack, struct wait *w)
 {
-    // An acknowledgement of 10:02 is undone at 10:04. The lead is paged at 10:10, as if nobody had
-    // acknowledged.
+    // An acknowledgement of 10:02 is undone at 10:04. The lead is paged at 10:10, as if no person
+    // had acknowledged.
     if (does_undo_restore_wait(g, w, a, ack)) {
         wait_join(w, w->since, group_mono_now(g));
         return;

@@ -114,7 +114,7 @@ mono_ns fallback_due_at(const struct group *g, const struct labels *labels)
 
 // Records in the primary's episodes that the alert has resolved. A primary group that waits for its
 // next retry may miss a short recovery. It would then take the next outage for the one that the
-// fallback has got, and that next outage would reach nobody.
+// fallback has got, and that next outage would reach no person.
 static void resolve_fallen_back_episodes(const struct group *g, uint64_t hash)
 {
     const struct group *primary = primary_of(g);
@@ -141,8 +141,8 @@ void fallback_apply(const struct group *g, struct notify_alert *a)
     if (!is_due)
         return;
 
-    // The page of 10:00 fails, and the alert resolves at 10:01. Nobody has heard of that outage, so
-    // the fallback still gets "firing" at 10:05, and "resolved" at 10:10.
+    // The page of 10:00 fails, and the alert resolves at 10:01. No person has heard of that outage,
+    // so the fallback still gets "firing" at 10:05, and "resolved" at 10:10.
     if (a->is_resolved) {
         a->due_at = page.changed_at;
         resolve_fallen_back_episodes(g, a->hash);
@@ -233,7 +233,7 @@ void fallback_import(struct group *g, const struct alert *a, mono_ns since)
     }
 }
 
-// Writes the text that tells the fallback's reader which integrations have failed, and why.
+// Writes the text that says in the fallback notification which integrations have failed, and why.
 void group_put_fallback_reason(struct notify_group *n, struct buf *out)
 {
     const struct group *g = group_from_notify(n), *primary = primary_of(g);

@@ -25,7 +25,7 @@
 //   dispatch_levels.c            puts an alert's ordinary routes and escalations in order
 //   dispatch_fallback.c          decides which pages go to a fallback
 //   dispatch_acks.c              ends acknowledgements, and decides which pages can still get one
-//   dispatch_owed_pages.c        tells the peers which pages are owed
+//   dispatch_owed_pages.c        shares the owed pages with the peers
 //   dispatch_view.c              lets other modules read a group
 //   dispatch_peers.c             merges the peers' notification log entries
 //   dispatch_memory.h            reserves memory

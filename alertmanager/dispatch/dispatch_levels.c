@@ -199,7 +199,7 @@ static const struct group_entry *find_level_below(const struct group *g, const s
 //
 // The person on call is paged at 10:00. A time interval mutes the lead from 10:06, so the manager
 // now follows the person on call. The manager takes over the lead's start of 10:00, and is paged at
-// 10:15. With a wait that begins anew, that would be 10:21.
+// 10:15. With a wait that begins again, that would be 10:21.
 static mono_ns start_of_skipped_level(const struct group *g, const struct alert *a,
                                       const struct wait *w, dur_ns wait_below)
 {
@@ -210,7 +210,7 @@ static mono_ns start_of_skipped_level(const struct group *g, const struct alert 
         // Only the levels between the level below and `g` were skipped.
         if (m->group->route->wait <= wait_below)
             continue;
-        // Its wait is already over. That start may be so old that `g` would page at once.
+        // Its wait is already over. With that old start, `g` would page too early, or at once.
         if (level->is_due)
             continue;
         // Its last check has found no alert that could escalate, so it expects no page.

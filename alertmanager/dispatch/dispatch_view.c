@@ -14,7 +14,7 @@
 //   over         resolved, or expired with no later endsAt at any peer.
 //   restored     loaded from the disk at the start, and not resent since.
 //   rerouted     notified under this group's key, but routed elsewhere by a later edit.
-//   escalation   a route that pages the next person if nobody acknowledges within its "wait".
+//   escalation   a route that pages the next person if no person acknowledges within its "wait".
 //   fallback     a route that gets the pages which another receiver has not accepted.
 //   record       the ledger's account of one group and one destination (an integration's target).
 //                It has an "episode" for each alert: what was sent, and what is still owed.
@@ -36,9 +36,9 @@ struct alert_refs { // the references that keep a notify_alerts list valid
     struct alert *alerts[];
 };
 
-// Returns whether a restored alert has expired, and the peers cannot be asked about it because this
-// process runs in safe mode, without the cluster. The alert may still fire at those peers, so
-// "resolved" could close a live incident.
+// Returns whether a restored alert has expired while this process runs in safe mode, in which the
+// peers cannot be asked about it. The alert's sender may post only to those peers, so "resolved"
+// could close a live incident.
 static bool has_expired_in_safe_mode(const struct group *g, const struct alert *a, time_ns now)
 {
     if (!g->dispatcher->opt.is_safe_mode)

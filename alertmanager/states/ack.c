@@ -384,7 +384,7 @@ static void store_next_version(struct acks *acks, struct ack next, time_ns step)
 
 // `resolved_at` is when this peer learned of the resolution. It is not the alert's endsAt, which a
 // sender may backdate to before the last notification. If the alert returned with the same
-// startsAt, that notification would then count as the reminder, and nobody would be paged.
+// startsAt, that notification would then count as the reminder, and no person would be paged.
 static void end_by_resolution(struct acks *acks, struct ack ack, time_ns resolved_at)
 {
     ack.state = ACK_RESOLVED;
@@ -523,7 +523,7 @@ bool ack_precedes(const struct ack *ack, const struct alert *firing)
     if (ack->state ==
         ACK_RESOLVED) // the alert has resolved since, even if its startsAt is the same
         return true;
-    if (ack->state == ACK_UNDONE) // it counts as if nobody had acknowledged
+    if (ack->state == ACK_UNDONE) // it counts as if no person had acknowledged
         return false;
     return !ack_includes_start(ack, firing->starts_at.t);
 }
