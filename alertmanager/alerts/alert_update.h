@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // alert_update.h: how a post, or a peer's copy of an alert, changes the stored alert.
 //
-// docs/internals/delivery.md has the principles. In short, the posts of a single sender have the
-// same effect as in upstream, and no rule estimates how often a sender posts. The tables use these
-// terms:
+// Upstream merges each post into the stored alert, and its peers do not share alerts. Tocsin's
+// peers do share them, and Tocsin keeps alerts over a restart. An update of an alert can therefore
+// arrive twice, late, or from a peer whose clock is wrong. The rules below keep such an update from
+// resolving an alert that still fires, and from reopening an alert that has resolved.
 //
+// The posts of a single sender have the same effect as in upstream, and no rule estimates how often
+// a sender posts (docs/internals/delivery.md has the principles). The tables use these terms:
+//
+//   sender      a Prometheus, a vmalert or a script that posts alerts
 //   report      a post whose endsAt is in the future
 //   resolution  a post whose endsAt has passed
+//   expired     the endsAt of the last report has passed, and no resolution has arrived
 //   episode     one period of firing
 //   remembered  resent by a sender that could not evaluate its rule; the opposite is "observed"
 //   restored    loaded from disk at startup, and not posted since
 //   replica     a peer's copy of the alert
+//   version     a number that grows with each change; it decides between two peers' copies
 //
 // The first row that fits decides. test_alert_update.c has cases for each row.
 //
@@ -47,10 +54,10 @@
 // R8  not firing    any other resolution                                      stored; the version
 //                                                                             is not incremented
 //
-// Of a replica and the stored alert, the greater one wins, by a total order: version, then endsAt,
-// then content. The merge is therefore commutative, associative and idempotent. If the replica
-// wins but lacks a post that this peer has received, the post is applied to it again, which makes
-// a higher version.
+// A replica and the stored alert are compared by version, then by endsAt, and then by content. The
+// greater copy wins, so the peers agree in whatever order the copies arrive. If the replica wins
+// but lacks a post that this peer has received, that post is applied to the replica. The result has
+// a higher version, and is sent back.
 //
 //     stored alert  replica                                                   result
 // M1  restored      fires, or did not end before the restored episode         stored
@@ -69,8 +76,9 @@
 
 // The most by which the arrival times of one post at several peers are expected to differ.
 #define SAME_POST_WITHIN DUR_MS(500)
-#define LATE_POST_MAX    DUR_SECONDS(5)
-#define CLOCK_TOLERANCE  DUR_SECONDS(1) // peers' clocks that differ by less than this count as equal
+// The most by which a sender's post is expected to follow a peer's copy of the same post.
+#define LATE_POST_MAX   DUR_SECONDS(5)
+#define CLOCK_TOLERANCE DUR_SECONDS(1) // peers' clocks that differ by less than this count as equal
 
 struct alert_update {
     const struct alert *known; // the stored alert; NULL if the store has none with these labels
@@ -79,8 +87,8 @@ struct alert_update {
     struct alert *next;  // the incoming alert; owned by the update, which may change or replace it
     time_ns given_start; // its startsAt before the merge
     dur_ns waited; // how long the post waited in the socket before it was read at next->updated_at
-    struct draft_marks marks;
-    bool may_be_delayed; // see alert_reach_may_have_delayed
+    struct draft_marks marks; // what Tocsin's vmalert has added to the post
+    bool may_be_delayed;      // a failed network may have delayed the post; see alert_reach.h
     time_ns now;
     // An alert with a later endsAt has not expired yet, because the peers have not been asked for a
     // resend.
