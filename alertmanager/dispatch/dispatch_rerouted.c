@@ -1,5 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decides which group flushes a rerouted incident (see dispatch_rerouted.h), and with which alerts.
+// Decides which group sends the notifications under a former group key, and with which alerts.
+//
+// A pager identifies an incident by the group key, and an edit of the routes can change that key.
+// Suppose that an alert is paged at 10:00, and its route's matchers are edited at 10:05. Upstream
+// pages again under the new key, and leaves the first incident open. Tocsin does not page again,
+// and sends "resolved" under the former key. This file uses these words:
+//
+//   destination        where an integration delivers: a URL, an address, a channel
+//   record             the ledger's data for one group key and destination. For each alert it has
+//                      an "episode", which says what was sent and what is still owed
+//   owed page          a "firing" that was due at a flush, and is not accepted yet
+//   rerouted incident  a record with open alerts that are no longer routed to its group. It is
+//                      called `o` below, and dispatch_rerouted_search.c finds it
+//   home               the route of the record's key; NULL if the edit has removed or changed it
+//   heir               a new route whose group continues the incident under the former key
+//   host               the regular group that flushes the record: the home's group or the heir's
+//
+// Each incident also has a group of its own, without entries (g->rerouted is set). That group
+// flushes the record while there is no host. In a "rollout", the peers get the edit one after
+// another.
 #include "alertmanager/dispatch/dispatch_rerouted.h"
 
 #include "alertmanager/dispatch/muting.h"
@@ -26,26 +45,40 @@ static time_ns latest_start(const struct ledger_record *r)
     return latest;
 }
 
-// The incident that last got a new alert is continued. All peers choose alike.
+// If an edit merges two routes, their heir can continue only one incident. It continues the
+// incident that last got a new alert. The group key breaks a tie, so that all peers choose alike.
 static bool is_preferred(const struct ledger_record *a, const struct ledger_record *b)
 {
     time_ns start = latest_start(a), other = latest_start(b);
     return start != other ? start > other : str_cmp(a->key.group_key, b->key.group_key) < 0;
 }
 
-static bool consider(const void *item, const void *inheritance)
+// A callback for map_find. It returns false, so that every incident is visited.
+static bool keep_if_best_inheritance(const void *item, const void *inheritance)
 {
     struct rerouted_incident *o = (struct rerouted_incident *)item;
     const struct inheritance *in = inheritance;
-    if (o->heir && route_has_same_key(o->heir, in->heir->route) && ledger_is_open(o->record) &&
-        (!*in->best || is_preferred(o->record, (*in->best)->record)))
+    // Two routes with the same key and receiver, as for day and night, both continue the incident.
+    bool is_heir = o->heir && route_has_same_key(o->heir, in->heir->route);
+    if (!is_heir)
+        return false;
+    if (!ledger_is_open(o->record)) // the incident has closed, so the next page uses the new key
+        return false;
+    if (!*in->best || is_preferred(o->record, (*in->best)->record))
         *in->best = o;
     return false;
 }
 
 bool rerouted_yields_to(const struct rerouted_incident *o, const struct ledger_record *own)
 {
-    return own && (ledger_is_open(own) || own->last.version > o->record->last.version);
+    if (!own)
+        return false;
+    // The group has an incident under its own key too, for example from a peer that got the edit
+    // first. If the group took over the former key, that incident would never close.
+    if (ledger_is_open(own))
+        return true;
+    // The group's own incident has closed, but was notified later. The group keeps its own key.
+    return own->last.version > o->record->last.version;
 }
 
 // Returns the rerouted incident whose ledger record the group flushes for a destination, or NULL.
@@ -54,13 +87,18 @@ static struct rerouted_incident *rerouted_of(const struct group *g, uint64_t des
                                              const struct ledger_record *own)
 {
     const struct map *all = &g->dispatcher->rerouted.all;
-    if (g->rerouted || all->count == 0)
+    if (g->rerouted) // this is an incident's own group
         return g->rerouted;
+    if (all->count == 0) // the usual case
+        return NULL;
+
     uint64_t hash = rerouted_hash(g->notify.group_labels, destination);
     struct rerouted_incident *inherited = NULL;
-    map_find(all, hash, consider, &(struct inheritance){g, &inherited});
-    if (inherited && !rerouted_yields_to(inherited, own))
+    map_find(all, hash, keep_if_best_inheritance, &(struct inheritance){g, &inherited});
+    if (inherited && !rerouted_yields_to(inherited, own)) // the group is an heir
         return inherited;
+
+    // The group's own record is a rerouted incident if the edit has moved some of its alerts away.
     return ledger_is_open(own) ? map_find(all, hash, has_record, own) : NULL;
 }
 
@@ -123,22 +161,29 @@ struct sent_search {
     const struct ledger_episode *episode;
 };
 
-static bool has_sent(const void *item, const void *search)
+// A peer that has not found the incident yet may share an owed page under the new key. If the page
+// was delivered under the former key since, adopting it would page twice.
+static bool has_delivered_under_former_key(const void *item, const void *search)
 {
     const struct sent_search *s = search;
     const struct rerouted_incident *o = item;
+    if (o->record == s->record) // the caller checks that record itself
+        return false;
+    if (o->home) // the route still exists, and its page does not replace another route's page
+        return false;
+    if (!str_eq(o->record->key.receiver, s->record->key.receiver)) // it may reach other people
+        return false;
+    // An earlier notification may have been about an earlier outage with the same startsAt.
     const struct ledger_episode *e = ledger_episode(o->record, s->episode->hash);
-    return o->record != s->record && !o->home &&
-           str_eq(o->record->key.receiver, s->record->key.receiver) &&
-           episode_has_delivered(e, s->episode) && e->at > s->episode->at;
+    return episode_has_delivered(e, s->episode) && e->at > s->episode->at;
 }
 
 bool rerouted_has_sent(const struct group *g, const struct ledger_record *r,
                        const struct ledger_episode *e)
 {
     return map_find(&g->dispatcher->rerouted.all,
-                    rerouted_hash(g->notify.group_labels, r->destination), has_sent,
-                    &(struct sent_search){r, e}) != NULL;
+                    rerouted_hash(g->notify.group_labels, r->destination),
+                    has_delivered_under_former_key, &(struct sent_search){r, e}) != NULL;
 }
 
 static bool is_logged_as_shown(const struct ledger_episode *e)
@@ -147,10 +192,14 @@ static bool is_logged_as_shown(const struct ledger_episode *e)
     return logged != EPISODE_NONE && logged != EPISODE_CLOSED;
 }
 
-// Returns whether the destination knows no open incident under the record's key.
-static bool is_unopened(const struct ledger_record *r)
+// Returns whether the destination may know an open incident under the record's key.
+static bool may_be_open_at_destination(const struct ledger_record *r)
 {
-    return !ledger_any_episode(r, is_logged_as_shown) && !r->is_firing && !delivery_has_request(r);
+    if (ledger_any_episode(r, is_logged_as_shown))
+        return true;
+    if (r->is_firing) // the last notification had the status "firing"
+        return true;
+    return delivery_has_request(r); // a request that is under way may open the incident
 }
 
 static bool has_all_owed_pages(const struct group *g, const struct rerouted_incident *o)
@@ -163,44 +212,68 @@ static bool has_all_owed_pages(const struct group *g, const struct rerouted_inci
     return true;
 }
 
-// Implements notify_group.choose_record: returns the ledger record that a flush uses, which is
-// `own` unless the group has taken over a record with an old group key. In that case all of the
-// group's alerts are added to the rerouted incident. They can then still be resolved under the old
-// key if a peer later starts to notify under the new one.
+// Returns whether the heir `g` may give up the former key. Suppose that a page fails at 10:00, and
+// the matchers are edited at 10:01. The destination has never seen the former key. A peer that got
+// the edit first uses the new key, so this peer must use the new key too, or there would be two
+// incidents.
+static bool may_move_to_new_key(const struct group *g, const struct rerouted_incident *o,
+                                const struct ledger_record *own)
+{
+    // An unreachable peer may have delivered, under the former key, what this peer keeps retrying.
+    bool peer_may_have_delivered = !list_is_empty(&o->record->deliveries) &&
+                                   alerts_reach(g->dispatcher->opt.alerts) == REACH_SOME;
+    if (peer_may_have_delivered)
+        return false;
+    if (may_be_open_at_destination(o->record)) // only the former key can close that incident
+        return false;
+    if (own->sender) // a delivery is sending under the new key, and a record can have only one
+        return false;
+    // A page that is owed for an alert outside `g` would be lost, since no flush of `g` lists it.
+    return has_all_owed_pages(g, o);
+}
+
+// Implements notify_group.choose_record. Returns the ledger record that a flush uses, which is
+// `own` unless the group continues an incident under a former key. As a side effect, this makes `g`
+// the only group that flushes the record, and may move the record to the group's own key.
 struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_record *own)
 {
     struct group *g = group_from_notify(n);
     struct rerouted_incident *o = rerouted_of(g, own->destination, own);
     if (!o)
         return own;
-    if (g->rerouted)
+    if (g->rerouted) // this is the incident's own group
         return o->record;
+
     // Stop the flushes of the incident's own group, whose notifications would lack the alerts of
     // `g`.
     group_drain(o->group);
-    if (o->record == own)
+    if (o->record == own) // `g` is the home's group, so the key has not changed
         return own;
-    // A peer that is unreachable may have delivered what this one keeps retrying.
-    bool is_in_doubt = !list_is_empty(&o->record->deliveries) &&
-                       alerts_reach(g->dispatcher->opt.alerts) == REACH_SOME;
-    if (!is_in_doubt && is_unopened(o->record) && !own->sender && has_all_owed_pages(g, o)) {
+    if (may_move_to_new_key(g, o, own)) {
         delivery_move_record(own, o->record);
         rerouted_search_soon(g->dispatcher);
         return own;
     }
+
+    // All alerts of `g` are now notified under the former key. As part of the incident, they still
+    // get "resolved" under that key if a peer later starts to notify under the new key.
     for (size_t i = 0; i < g->entry_count; i++)
         rerouted_add_alert(o, g->entries[i]->alert->labels);
     return o->record;
 }
 
-// Returns whether the group's notification includes an alert that is now routed elsewhere. A
-// regular group leaves such an alert out while it keeps firing. Otherwise the group's notification
-// could not become "resolved" when all of its own alerts have resolved.
-static bool is_listed(const struct group *g, const struct rerouted_alert *item)
+// Returns whether the group's notification includes an alert that is now routed elsewhere.
+static bool lists_rerouted_alert(const struct group *g, const struct rerouted_alert *item)
 {
     const struct ledger_episode *e = ledger_episode(item->record, item->hash);
-    if (g->rerouted || !episode_awaits_resolution(e))
+    if (g->rerouted) // the incident's own group exists only for such alerts
         return episode_is_open(e);
+    if (!episode_awaits_resolution(e)) // a page or "resolved" may be owed, and must be delivered
+        return episode_is_open(e);
+
+    // Alerts A and B are paged at 10:00, and an edit routes B to another team at 10:05. When A
+    // resolves at 10:10, the first team must get the status "resolved". So B is left out while it
+    // fires.
     return alerts_is_over(g->dispatcher->opt.alerts, item->alert, env_now(g->dispatcher->opt.env));
 }
 
@@ -210,11 +283,11 @@ size_t group_put_rerouted_alerts(const struct group *g, struct buf *out)
         const struct rerouted_incident *o = rerouted_at(g, i);
         const struct labels *labels;
         for (size_t at = 0; o && (labels = map_next(&o->alerts, &at)) != NULL;) {
-            if (group_find_entry(g, labels))
+            if (group_find_entry(g, labels)) // the group lists this alert anyway
                 continue;
             struct rerouted_alert item = {alerts_find(g->dispatcher->opt.alerts, labels),
                                           labels_xxh64(labels), o->record};
-            if (item.alert && is_listed(g, &item))
+            if (item.alert && lists_rerouted_alert(g, &item))
                 buf_put(out, str_from(&item, sizeof(item)));
         }
     }
@@ -225,20 +298,30 @@ void rerouted_apply(const struct group *g, struct notify_alert *a, time_ns now)
 {
     defer(route_list_done) struct route_list routes = {0};
     route_match_with_fallbacks(g->dispatcher->opt.config->route, a->labels, &routes);
-    size_t integration_count = 0, own_count = 0, muted_count = 0;
+    size_t integration_count = 0, same_receiver_count = 0, muted_count = 0;
     for (size_t i = 0; i < routes.count; i++) {
         const struct route *route = routes.items[i];
         integration_count += route->receiver->integration_count;
         if (str_eq(route->receiver->name, g->notify.receiver)) {
-            own_count++;
+            same_receiver_count++;
             muted_count += muting_is_on(route, group_env(g), now);
         }
     }
+
+    // The edit has routed the alert only to receivers without integrations, in order to drop it. An
+    // owed page is cancelled. An open incident still gets its "resolved".
     a->is_withdrawn = integration_count == 0;
-    if (own_count > 0 && muted_count == own_count)
+
+    // A page fails at 21:59, and an edit then gives the alert a new route to the same receiver,
+    // which is muted from 22:00. The page that is owed under the former key must obey that time
+    // interval.
+    if (same_receiver_count > 0 && muted_count == same_receiver_count)
         a->mute = MUTE_BY_ROUTE;
 }
 
+// Counts the alerts that the record shows as firing, but that the group leaves out because they are
+// routed elsewhere. The caller would otherwise take them for alerts that only a peer knows, and
+// would delay the group's "resolved" to let that peer send it.
 size_t group_count_sent_elsewhere(const struct notify_group *n, const struct ledger_record *r)
 {
     const struct group *g = container_of(n, const struct group, notify);
@@ -249,28 +332,55 @@ size_t group_count_sent_elsewhere(const struct notify_group *n, const struct led
     for (size_t at = 0; o && (labels = map_next(&o->alerts, &at)) != NULL;) {
         struct rerouted_alert item = {alerts_find(g->dispatcher->opt.alerts, labels),
                                       labels_xxh64(labels), r};
-        count += item.alert && ledger_episode(r, item.hash)->state == EPISODE_SENT &&
-                 !group_find_entry(g, labels) && !is_listed(g, &item);
+        if (!item.alert) // this peer really lacks the alert
+            continue;
+        if (ledger_episode(r, item.hash)->state != EPISODE_SENT)
+            continue;
+        bool is_listed = group_find_entry(g, labels) || lists_rerouted_alert(g, &item);
+        count += !is_listed;
     }
     return count;
 }
 
-// Removes the alerts that the incident no longer needs. If its destination was removed from the
-// configuration, resolved alerts are marked as ended without a notification. An edit may bring the
-// destination back, and an alert that fires again must not count as already notified then.
-static void drop_finished(struct rerouted_incident *o)
+// ---- closing a rerouted incident ---------------------------------------------------------------
+
+// An alert is paged at 10:00, its destination is removed at 10:05, and it resolves at 10:10. No
+// "resolved" can be sent, but the ledger must note the end. If an edit brings the destination back
+// and the alert fires again at 10:20, the alert must not count as already notified.
+static void note_end_at_removed_destination(struct rerouted_incident *o, const struct alert *a,
+                                            struct ledger_episode *e)
+{
+    const struct dispatcher_options *opt = &o->group->dispatcher->opt;
+    if (e->state == EPISODE_SENT && alerts_is_over(opt->alerts, a, env_now(opt->env))) {
+        episode_suppress(e);
+        ledger_changed(o->record);
+    }
+}
+
+static bool incident_needs_episode(const struct rerouted_incident *o,
+                                   const struct ledger_episode *e)
+{
+    if (!o->integration) // nothing can be sent, so only the alert's end is left to be noted
+        return e->state == EPISODE_SENT;
+    return episode_is_shown(e); // the destination may show the alert as firing, now or later
+}
+
+// Removes the alerts that the incident no longer needs. The other open episodes are marked as seen,
+// so that the ledger does not drop them as unused.
+static void drop_finished_alerts(struct rerouted_incident *o)
 {
     const struct dispatcher_options *opt = &o->group->dispatcher->opt;
     struct ledger_edit edit = {.record = o->record};
     map_each (struct labels, labels, &o->alerts) {
         const struct alert *a = alerts_find(opt->alerts, labels);
         struct ledger_episode *e = ledger_edit(&edit, labels_xxh64(labels));
-        if (a && !o->integration && e->state == EPISODE_SENT &&
-            alerts_is_over(opt->alerts, a, env_now(opt->env))) {
-            episode_suppress(e);
-            ledger_changed(o->record);
+        if (!a) { // the store has dropped the alert, so no notification can list it
+            remove_alert(o, labels);
+            continue;
         }
-        if (!a || (o->integration ? !episode_is_shown(e) : e->state != EPISODE_SENT))
+        if (!o->integration)
+            note_end_at_removed_destination(o, a, e);
+        if (!incident_needs_episode(o, e))
             remove_alert(o, labels);
         else if (episode_is_open(e))
             episode_see(e, env_now(opt->env));
@@ -301,15 +411,20 @@ static bool is_sent_under_new_key(const struct rerouted_incident *o, const struc
     route_match_with_fallbacks(o->group->dispatcher->opt.config->route, labels, &routes);
     for (size_t i = 0; i < routes.count; i++) {
         const struct route *route = routes.items[i];
-        if (str_eq(route->receiver->name, o->record->key.receiver) &&
-            (route->is_escalation || !o->record->is_escalation) &&
-            episode_cancels(ledger_episode(record_under(o, route, labels), owed->hash), owed))
+        if (!str_eq(route->receiver->name, o->record->key.receiver)) // it may reach other people
+            continue;
+        // A receiver gets the first page at 10:00, and is owed an escalation from 10:15. If an edit
+        // removes the escalation's route, the first page does not replace the owed escalation.
+        if (o->record->is_escalation && !route->is_escalation)
+            continue;
+        if (episode_cancels(ledger_episode(record_under(o, route, labels), owed->hash), owed))
             return true;
     }
     return false;
 }
 
-// A peer that was reloaded before its flush notifies the alerts only under their new group keys.
+// In a rollout, peer A gets the edit first, and pages under the new key at 10:00. Peer B still owes
+// that page under the former key when it gets the edit at 10:01. B must not page a second time.
 static void cancel_sent_under_new_key(struct rerouted_incident *o)
 {
     struct ledger_edit edit = {.record = o->record};
@@ -326,13 +441,23 @@ static void cancel_sent_under_new_key(struct rerouted_incident *o)
 bool rerouted_tick(struct rerouted_incident *o)
 {
     struct group *host = rerouted_find_host(o);
-    bool is_continued = host && o->heir;
-    if (!is_continued)
+    bool is_continued_by_heir = host && o->heir;
+    if (!is_continued_by_heir) // an heir delivers the owed pages itself, under the former key
         cancel_sent_under_new_key(o);
-    drop_finished(o);
-    if (o->alerts.count > 0)
-        return o->integration && (!host || !group_is_active(host));
-    if (!is_continued && list_is_empty(&o->group->flushes))
+    drop_finished_alerts(o);
+
+    if (o->alerts.count > 0) {
+        if (!o->integration) // the destination was removed, and gets nothing more
+            return false;
+        // A host that is idle, or still in its group_wait, has no regular flushes. It would delay
+        // what the incident is owed, so the incident's own group flushes meanwhile.
+        return !host || !group_is_active(host);
+    }
+
+    // The incident has no alerts left, and is freed together with its own group.
+    if (is_continued_by_heir) // the heir still needs the former key for its other alerts
+        return false;
+    if (list_is_empty(&o->group->flushes)) // otherwise the next tick frees it
         group_dissolve(o->group);
     return false;
 }

@@ -2,20 +2,25 @@
 // dispatch_rerouted.h: makes sure that alerts which were notified as firing are also notified as
 // resolved, after an edit of the configuration has moved them to other groups.
 //
-// A rerouted incident is a ledger record (one group key and destination) with alerts that are still
-// open, but are no longer routed to that group. The destination must still get "resolved" for them,
-// under the group key that it knows. One group at a time flushes the record, together with those
-// rerouted alerts:
+// A pager identifies an incident by the group key, which contains the route's matchers and the
+// group labels. Suppose that an alert is paged at 10:00, and its route's matchers are edited at
+// 10:05. Upstream pages again under the new key, and never sends "resolved" under the former key.
 //
-//   1. the group with the record's key, where the route still exists and has other alerts;
-//   2. the heir, where the route is gone: a group with the same labels, receiver and destination
-//      that has one of the alerts. It continues the incident under the old key, and sends nothing
-//      again;
-//   3. otherwise the incident's own group, which has no alerts and only closes it.
+// Tocsin's ledger has a record for each group key and destination (the URL, address or channel of
+// an integration). The record says what the destination has received and is still owed. A "rerouted
+// incident" is a record with alerts that are still open there, but are no longer routed to that
+// group. One group at a time flushes the record, together with those rerouted alerts:
 //
-// A receiver with another name may reach other people at the same destination. For the alerts
-// that are routed to it, it takes over what the former one was owed, and is notified of the firing
-// alerts again.
+//   1. If the route still exists and has other alerts, the group with the record's key does that.
+//   2. If the route is gone, the "heir" does. That is a group with the same labels, receiver and
+//      destination that has one of the alerts. It continues the incident under the former key, and
+//      sends nothing again.
+//   3. Otherwise the incident's own group does. That group has no entries, and only sends what the
+//      destination is still owed.
+//
+// A receiver with another name may reach other people at the same destination. If an alert is now
+// routed to such a receiver, that receiver takes over what the former receiver was owed. It is also
+// notified of the firing alerts again.
 //
 // Nothing of this is stored: every dispatcher derives it from the ledger and the alerts.
 #pragma once
@@ -38,8 +43,8 @@ bool rerouted_yields_to(const struct rerouted_incident *o, const struct ledger_r
 // Returns the ledger record that has g's group key and o's destination, or NULL.
 struct ledger_record *group_own_record_beside(const struct group *g,
                                               const struct rerouted_incident *o);
-// Returns the regular group that flushes o's ledger record: the one with the record's key, or the
-// one that took the record over. Returns NULL if there is none.
+// Returns the regular group that flushes o's ledger record, which is the group with the record's
+// key or the heir. Returns NULL if there is no such group.
 struct group *rerouted_find_host(const struct rerouted_incident *o);
 // Returns the receiver's integration with the record's destination, or NULL.
 const struct integration *integration_in(const struct config_receiver *receiver,
