@@ -1,6 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-// Searches the ledger for rerouted incidents (see dispatch_rerouted.h), and finds their alerts and
-// the groups that take them over.
+// Finds the incidents that an edit of the configuration has separated from their alerts.
+//
+// A pager identifies an incident by the group key. If an alert is paged at 10:00 and its route's
+// matchers are edited at 10:05, upstream pages again under the new key, and leaves the first
+// incident open. Tocsin sends "resolved" under the former key, and loses no page that was still to
+// be sent. Tocsin does not compare the old and the new configuration, since an edit may come with a
+// restart. It compares its ledger with the present routes instead. This file uses these words:
+//
+//   destination        where an integration delivers: a URL, an address, a channel
+//   record             the ledger's data for one group key and destination. For each alert it has
+//                      an "episode", which says what was sent and what is still owed
+//   owed page          a "firing" that was due at a flush, and is not accepted yet
+//   shown              the destination may show the alert as firing, now or after an owed page
+//   rerouted incident  a record with shown alerts that are no longer routed to its group; `o` below
+//   home               the route of the record's key; NULL if the edit has removed or changed it
+//   heir               a new route whose group continues the incident under the former key
+//   replacement        the integration that now has a removed integration's position
+//   successor          an integration of another receiver, with the removed destination
+//
+// A search has two passes. The first pass lists the shown episodes of all records in `unmatched`,
+// by the hash of their labels. The second pass looks up each stored alert there. What stays
+// unmatched is looked up again whenever an alert arrives. dispatch_rerouted.c flushes the
+// incidents.
 #include "alertmanager/dispatch/dispatch_rerouted.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
@@ -31,13 +52,16 @@ static const struct integration *find_integration(const struct config *c,
     return integration_in(config_find_receiver(c, r->key.receiver), r);
 }
 
+// Returns whether the record's group key belongs to this route, whatever its group labels are.
 static bool has_key_of(const struct route *route, const struct ledger_record *r)
 {
     return str_starts(r->key.group_key, route->key) &&
            str_starts(str_skip(r->key.group_key, route->key.n), S(":{"));
 }
 
-static bool shares_incident(const void *item, const void *record)
+// Returns whether the route notifies the record's destination under the record's key. The route's
+// receiver may have another name.
+static bool sends_under_key_of(const void *item, const void *record)
 {
     const struct route *route = item;
     return has_key_of(route, record) && integration_in(route->receiver, record);
@@ -47,7 +71,7 @@ static bool is_home(const void *item, const void *record)
 {
     const struct route *route = item;
     const struct ledger_record *r = record;
-    return str_eq(route->receiver->name, r->key.receiver) && shares_incident(route, r);
+    return str_eq(route->receiver->name, r->key.receiver) && sends_under_key_of(route, r);
 }
 
 static void index_route(void *owner, const struct route *route)
@@ -63,7 +87,7 @@ static const struct route *find_route(struct dispatcher *d, const struct ledger_
 {
     const struct route *route = NULL;
     str key = r->key.group_key;
-    if (d->rerouted.routes.count == 0)
+    if (d->rerouted.routes.count == 0) // the index is built at its first use
         route_walk(d->opt.config->route, index_route, d);
     for (size_t i = 0; !route && i < key.n; i++) {
         if (str_starts(str_skip(key, i), S(":{")))
@@ -83,26 +107,38 @@ static bool is_other_same_key_route(const void *item, const void *route)
     return item != route && route_has_same_key(item, route);
 }
 
-// Returns the route for a rerouted incident's own group. The time intervals of `home` do not hold
-// if it has a twin, or if the alert now has another group at that receiver (see rerouted_apply).
+// Returns the route whose timers and time intervals apply to a rerouted incident's own group. That
+// group has no entries, and flushes the record while no regular group does. `present` is the
+// alert's present group at the record's receiver, or NULL. The root route has no time intervals.
 static const struct route *timing_route(const struct dispatcher *d, const struct route *home,
                                         const struct group *present)
 {
     const struct route *root = d->opt.config->route;
     const struct route *route = home;
-    if (!home)
-        route = present && present->route->primary ? present->route : root;
+    if (!home) {
+        // An incident at a fallback receiver stays a fallback's incident, and keeps a fallback's
+        // rules.
+        bool is_at_fallback = present && present->route->primary;
+        route = is_at_fallback ? present->route : root;
+    }
+
+    // A day route and a night route share the key. If the incident took the day route's intervals,
+    // its "resolved" would be muted at night, although the night route is active.
+    if (map_find(&d->rerouted.routes, hash_seeded(d->seed, route->key), is_other_same_key_route,
+                 route))
+        return root;
+
+    // The alert now reaches the same receiver by another route. The intervals of that route apply
+    // (rerouted_apply), and the intervals of the former route must not mute the alert as well.
     bool has_intervals = route->active_names.count + route->mute_names.count > 0;
-    bool has_same_key_route = map_find(&d->rerouted.routes, hash_seeded(d->seed, route->key),
-                                       is_other_same_key_route, route);
-    return has_same_key_route || (has_intervals && present && present->route != route) ? root
-                                                                                       : route;
+    bool has_other_route = present && present->route != route;
+    return has_intervals && has_other_route ? root : route;
 }
 
 // ---- matching ----------------------------------------------------------------------------------
 
-// Returns the integration that now has the record's type and index in the receiver, or NULL. It is
-// NULL too if the group already has a record for that integration's destination.
+// Returns the integration that now has the record's type and position in the receiver, as after an
+// edit of a URL, or NULL.
 static const struct integration *find_replacement(const struct config *c,
                                                   const struct ledger_record *r)
 {
@@ -111,15 +147,20 @@ static const struct integration *find_replacement(const struct config *c,
         const struct integration *in = receiver->integrations[i];
         if (in->idx != r->key.idx || !str_eq(in->ops->name, r->key.integration))
             continue;
+        // If the first of two webhooks is removed, the second webhook moves up, but replaces
+        // nothing. The sign is that it has a record already. A record without a position is only
+        // left over from an earlier edit.
         const struct ledger_record *known = ledger_find(r->ledger, &r->key, in->destination);
-        return !known || known->key.idx == LEDGER_IDX_NONE ? in : NULL;
+        bool was_in_use = known && known->key.idx != LEDGER_IDX_NONE;
+        return was_in_use ? NULL : in;
     }
     return NULL;
 }
 
-// Returns the integration's record under the group key of `r`.
-static struct ledger_record *open_beside(const struct ledger_record *r,
-                                         const struct integration *in)
+// Finds or adds the integration's record under the group key of `r`, and updates it from the
+// notification log.
+static struct ledger_record *open_record_beside(const struct ledger_record *r,
+                                                const struct integration *in)
 {
     struct ledger_record *other = ledger_open(r->ledger, r->key.group_key, in);
     ledger_sync(other, NULL);
@@ -137,7 +178,9 @@ static const struct group *find_group_with(const struct dispatcher *d, const str
     return NULL;
 }
 
-// An integration that had another position in the alert's present group has only moved.
+// Returns whether the integration had another position in the alert's present group. It has then
+// only moved up in its receiver, and must not get what the removed integration was owed.
+// find_replacement cannot see that if the integration's record is under another group key.
 static bool has_moved(const struct dispatcher *d, const struct alert *a,
                       const struct integration *in)
 {
@@ -149,6 +192,8 @@ static bool has_moved(const struct dispatcher *d, const struct alert *a,
     return r && r->key.idx != in->idx && r->key.idx != LEDGER_IDX_NONE;
 }
 
+// A webhook's URL is wrong, so a page fails at 10:00. The URL is corrected at 10:05. The new URL
+// gets that page even if the alert has resolved by then, and it gets the owed resolutions too.
 static void pass_to_replacement(struct dispatcher *d, struct ledger_record *r,
                                 const struct alert *a)
 {
@@ -157,14 +202,16 @@ static void pass_to_replacement(struct dispatcher *d, struct ledger_record *r,
     // take the record over too.
     r->key.idx = LEDGER_IDX_NONE;
     ledger_changed(r);
-    if (!in || has_moved(d, a, in))
+    if (!in) // the destination was removed without a replacement
         return;
-    ledger_inherit(open_beside(r, in), r);
+    if (has_moved(d, a, in))
+        return;
+    ledger_inherit(open_record_beside(r, in), r);
     rerouted_search_soon(d);
 }
 
-static struct rerouted_incident *rerouted_get(struct dispatcher *d, struct ledger_record *r,
-                                              const struct alert *a)
+static struct rerouted_incident *
+find_or_create_incident(struct dispatcher *d, struct ledger_record *r, const struct alert *a)
 {
     struct labels *labels = group_key_labels(r->key.group_key, d->opt.labels, a->labels);
     uint64_t hash = rerouted_hash(labels, r->destination);
@@ -189,15 +236,19 @@ static struct rerouted_incident *rerouted_get(struct dispatcher *d, struct ledge
     r->refs++;
     map_insert(&d->rerouted.all, hash, o);
     map_insert(&d->rerouted.by_record, hash_mix((uintptr_t)r, 0), o);
-    if (o->integration)
+    if (o->integration) // update the record's position, under which the notification log has it
         ledger_open(d->opt.ledger, r->key.group_key, o->integration);
     ledger_sync(r, NULL);
+
+    // A removed route had a group_interval of 5m, and the root route has 1h. "Resolved" must not
+    // wait for an hour, so the group keeps the interval that the record has stored, if it has one.
     if (o->group->route != o->home && r->group_interval > 0)
         o->group->notify.group_interval = r->group_interval;
     schedule_rerouted(o->group, r);
     return o;
 }
 
+// Returns whether an heir continues another receiver's record with the same key.
 static bool is_continued_sibling(const void *item, const void *incident)
 {
     const struct rerouted_incident *other = item, *o = incident;
@@ -205,45 +256,61 @@ static bool is_continued_sibling(const void *item, const void *incident)
            str_eq(other->record->key.group_key, o->record->key.group_key);
 }
 
-// Returns whether another group notifies the destination under the incident's key. If two did, the
-// "resolved" of one would close the other's incident, as after a receiver is split.
+// Returns whether another group notifies the destination under the incident's key. Suppose that an
+// edit splits a receiver in two, and both parts keep its URL. If both continued the incident, the
+// first part's "resolved" would close it while the second part's alerts still fire.
 static bool is_key_in_use(struct dispatcher *d, const struct rerouted_incident *o)
 {
     uint64_t hash = rerouted_hash(o->group->notify.group_labels, o->record->destination);
-    return find_route(d, o->record, shares_incident) ||
+    return find_route(d, o->record, sends_under_key_of) ||
            map_find(&d->rerouted.all, hash, is_continued_sibling, o);
 }
 
-// Returns whether the group may take over the ledger record of a removed route.
+// Returns whether the group may become the heir of the incident.
 static bool may_inherit(const struct group *g, const struct rerouted_incident *o)
 {
-    return o->integration && o->integration == integration_in(g->route->receiver, o->record) &&
-           g->notify.group_labels == o->group->notify.group_labels &&
-           !is_key_in_use(g->dispatcher, o);
+    if (!o->integration) // the destination was removed
+        return false;
+    // The group notifies another receiver or destination, which needs a page of its own.
+    if (o->integration != integration_in(g->route->receiver, o->record))
+        return false;
+    // After an edit of group_by, the group is a different set of alerts, and gets its own incident.
+    if (g->notify.group_labels != o->group->notify.group_labels)
+        return false;
+    return !is_key_in_use(g->dispatcher, o);
 }
 
-// How well an integration of another receiver stands for a record's destination.
-enum likeness { UNLIKE, LIKE_BUT_FOR_SECRETS, LIKE_BUT_FOR_WAIT, ALIKE };
+// How well an integration of another receiver stands for a record's destination, from worst to
+// best.
+enum likeness {
+    UNLIKE,
+    LIKE_BUT_FOR_SECRETS, // the URL differs only in a token
+    LIKE_BUT_FOR_WAIT,    // the same destination, but only one side is an escalation or a fallback
+    ALIKE,
+};
 
-// An escalation must not get an ordinary page before its wait is over. Another token on another
-// route may be another team's, which gets an owed page, but no resolution of what it never got.
 static enum likeness likeness_of(const struct route *route, const struct integration *in,
                                  const struct ledger_record *r, const struct ledger_episode *e)
 {
+    // An escalation that took over an ordinary page would be paged before its wait is over.
     if (route->is_escalation && !r->is_escalation)
         return UNLIKE;
     if (ledger_identity(in->destination) == ledger_identity(r->destination))
         return route_is_escalation_or_fallback(route) == r->is_escalation ? ALIKE
                                                                           : LIKE_BUT_FOR_WAIT;
-    bool may_be_rotated = has_key_of(route, r) || episode_is_owed_page(e);
-    return may_be_rotated && ledger_differ_only_in_secrets(in->destination, r->destination)
-               ? LIKE_BUT_FOR_SECRETS
-               : UNLIKE;
+    if (!ledger_differ_only_in_secrets(in->destination, r->destination))
+        return UNLIKE;
+    if (has_key_of(route, r)) // the route is the same, so its receiver was renamed with a new token
+        return LIKE_BUT_FOR_SECRETS;
+
+    // Another token on another route may be another team's token. That team gets an owed page,
+    // since the alert is routed to it. It gets no "resolved" for a page that it never received.
+    return episode_is_owed_page(e) ? LIKE_BUT_FOR_SECRETS : UNLIKE;
 }
 
-// Returns the integration that has the record's destination among the alert's present receivers, or
-// NULL. Other receivers do not count, since teams may share a URL or key. If the record's receiver
-// is gone, it may have been renamed while its token was rotated.
+// Returns the integration that has the record's destination among the alert's present receivers, as
+// after a receiver was renamed, or NULL. A receiver to which the alert is not routed does not
+// count. Teams may share a URL or a key, and removing one team must not page another team.
 static const struct integration *find_successor(const struct config *c,
                                                 const struct ledger_record *r,
                                                 const struct alert *a,
@@ -252,6 +319,8 @@ static const struct integration *find_successor(const struct config *c,
     defer(route_list_done) struct route_list routes = {0};
     route_match_with_fallbacks(c->route, a->labels, &routes);
     const struct integration *best = NULL;
+    // Another token is only accepted if the record's receiver is gone. That receiver may have been
+    // renamed while its token was rotated.
     enum likeness to_beat =
         config_find_receiver(c, r->key.receiver) ? LIKE_BUT_FOR_SECRETS : UNLIKE;
     for (size_t i = 0; i < routes.count; i++) {
@@ -267,47 +336,75 @@ static const struct integration *find_successor(const struct config *c,
     return best;
 }
 
-// Passes on what is owed to a destination that has left its receiver: to the integration that
-// replaces it there, and to the alert's successor. Returns the successor's record, or else `r`.
-static struct ledger_record *pass_on(struct dispatcher *d, struct ledger_record *r,
-                                     const struct alert *a, uint64_t hash)
+// Passes on what is owed to a destination that has left its receiver, both to the replacement and
+// to the alert's successor. Returns the successor's record, or else `r`.
+static struct ledger_record *pass_on_from_removed_destination(struct dispatcher *d,
+                                                              struct ledger_record *r,
+                                                              const struct alert *a, uint64_t hash)
 {
     pass_to_replacement(d, r, a);
     const struct integration *in = find_successor(d->opt.config, r, a, ledger_episode(r, hash));
     if (!in)
         return r;
-    struct ledger_record *successor = open_beside(r, in);
+    struct ledger_record *successor = open_record_beside(r, in);
     ledger_pass_episode(successor, r, hash);
     delivery_minimal_inherit(successor, r);
     return successor;
 }
 
-static void match(struct dispatcher *d, struct alert *a, struct ledger_record *r, uint64_t hash)
+// Makes the entry's group the heir of the incident, unless that group keeps its own key or another
+// group is preferred.
+static void offer_inheritance(struct group_entry *m, struct rerouted_incident *o, uint64_t hash)
+{
+    struct ledger_record *r = o->record;
+    const struct ledger_episode *e = ledger_episode(r, hash);
+
+    // A peer with an empty disk may have flushed the group before it found this incident. It then
+    // owes a page under the new key that was already sent under the former key, and must not repeat
+    // it.
+    struct ledger_record *own = group_own_record_beside(m->group, o);
+    if (e->state == EPISODE_SENT && ledger_episode(own, hash)->state == EPISODE_OWED)
+        ledger_cancel_sent(own, r);
+    if (rerouted_yields_to(o, own)) // the group has a newer or an open incident under its own key
+        return;
+
+    // The first route in the configuration wins, so that all peers choose the same heir.
+    if (!o->heir || m->group->route->index < o->heir->index)
+        o->heir = m->group->route;
+    // The heir continues the incident's flushes, and does not wait for group_wait again.
+    if (route_has_same_key(o->heir, m->group->route))
+        schedule_resume(m->group, m->alert, r, e);
+}
+
+// Handles an alert that has an episode in the record `r`. If the alert is no longer routed to the
+// record's group, it is added to the record's rerouted incident.
+static void reroute_if_moved(struct dispatcher *d, struct alert *a, struct ledger_record *r,
+                             uint64_t hash)
 {
     if (!find_integration(d->opt.config, r))
-        r = pass_on(d, r, a, hash);
+        r = pass_on_from_removed_destination(d, r, a, hash);
     struct group_entry *alert_entries = alert_entries_find(d, a->labels);
     each_group_entry (m, alert_entries) {
+        // The usual case: the alert is still in the group that has notified it.
         if (str_eq(m->group->notify.group_key, r->key.group_key) && is_home(m->group->route, r))
             return;
     }
-    struct rerouted_incident *o = rerouted_get(d, r, a);
+    struct rerouted_incident *o = find_or_create_incident(d, r, a);
     rerouted_add_alert(o, a->labels);
     each_group_entry (m, alert_entries) {
-        if (!may_inherit(m->group, o))
-            continue;
-        const struct ledger_episode *e = ledger_episode(r, hash);
-        // A new peer may have flushed the group before it found this incident.
-        struct ledger_record *own = group_own_record_beside(m->group, o);
-        if (e->state == EPISODE_SENT && ledger_episode(own, hash)->state == EPISODE_OWED)
-            ledger_cancel_sent(own, r);
-        if (rerouted_yields_to(o, own))
-            continue;
-        if (!o->heir || m->group->route->index < o->heir->index)
-            o->heir = m->group->route;
-        if (route_has_same_key(o->heir, m->group->route))
-            schedule_resume(m->group, m->alert, r, e);
+        if (may_inherit(m->group, o))
+            offer_inheritance(m, o, hash);
     }
+}
+
+// The episode may have closed since the record was indexed.
+static bool is_episode_relevant(struct dispatcher *d, const struct ledger_record *r, uint64_t hash)
+{
+    if (episode_is_shown(ledger_episode(r, hash)))
+        return true;
+    // A resolved alert still leads to the heir of an open incident without a home; see
+    // index_record.
+    return !find_home(d, r) && ledger_is_open(r);
 }
 
 void rerouted_match(struct dispatcher *d, struct alert *a)
@@ -317,10 +414,10 @@ void rerouted_match(struct dispatcher *d, struct alert *a)
         return;
     uint64_t hash = labels_xxh64(a->labels);
     for (struct ledger_record *r; (r = map_remove(unmatched, hash, map_eq_any, NULL)); r->refs--) {
-        if (episode_is_shown(ledger_episode(r, hash)) || (!find_home(d, r) && ledger_is_open(r)))
-            match(d, a, r, hash);
+        if (is_episode_relevant(d, r, hash))
+            reroute_if_moved(d, a, r, hash);
     }
-    if (unmatched->count == 0)
+    if (unmatched->count == 0) // release the table's memory
         map_done(unmatched);
 }
 
@@ -347,7 +444,7 @@ static void on_searched(void *owner)
     struct rerouted_incidents *all = &d->rerouted;
     mono_ns now = env_mono(d->opt.env);
     all->next_at = now + MAX(SEARCH_SPACING, (now - all->started_at) * SEARCH_SHARE);
-    if (all->is_wanted)
+    if (all->is_wanted) // a search was requested while this search ran
         env_timer_set(d->opt.env, &all->timer, all->next_at);
     dispatcher_matched(d);
 }
@@ -357,17 +454,23 @@ static void on_alert(void *owner, struct alert *a)
     rerouted_match(owner, a);
 }
 
-// Moves the record to the new destination if a secret in the integration's URL was rotated. That is
-// assumed if the integration at the same index has a URL that differs only in a secret, and the
-// receiver no longer has the old URL. If it has both, they are taken to be different recipients.
-// Returns the record that has r's episodes afterwards.
-static struct ledger_record *follow_rotation(struct dispatcher *d, struct ledger_record *r)
+// Moves the record to the new destination if a secret in the integration's URL was rotated.
+// Otherwise a new token would page every open alert again. Returns the record that has r's episodes
+// afterwards.
+static struct ledger_record *move_record_if_secret_rotated(struct dispatcher *d,
+                                                           struct ledger_record *r)
 {
+    // The receiver still has the former URL. A second URL with another token is another recipient.
     if (find_integration(d->opt.config, r))
         return r;
     const struct integration *in = find_replacement(d->opt.config, r);
-    if (!in || !ledger_differ_only_in_secrets(in->destination, r->destination))
+    if (!in)
         return r;
+    // The URL has changed in more than a secret. That is a new destination, which gets its own
+    // page.
+    if (!ledger_differ_only_in_secrets(in->destination, r->destination))
+        return r;
+    // The new URL has been notified before, and the move would overwrite what it has received.
     const struct ledger_record *known = ledger_find(r->ledger, &r->key, in->destination);
     if (known && !ledger_is_unsent(known))
         return r;
@@ -376,15 +479,19 @@ static struct ledger_record *follow_rotation(struct dispatcher *d, struct ledger
     return moved;
 }
 
-// Adds the record to `unmatched`, once for each alert that its destination may show as firing. If
-// the record's route is gone, its resolved alerts are added too. Then all peers choose the same
-// group to take the record over, whether they search before or after an alert resolves.
+// Adds the record to `unmatched`, once for each alert that its destination may show as firing.
 static void index_record(struct dispatcher *d, struct ledger_record *r)
 {
     size_t shown = 0;
     for (size_t i = 0; i < r->count; i++)
         shown += episode_is_shown(&r->episodes[i]);
-    bool needs_heir = shown > 0 && shown < r->count && !find_home(d, r);
+
+    // If an open incident has lost its route, its resolved alerts are added too. Suppose that only
+    // alert A leads to the heir, and that A resolves at 10:05. A peer that searches at 10:06 must
+    // find the same heir as a peer that searched at 10:04, or the two peers would notify under
+    // different keys.
+    bool has_open_and_closed = shown > 0 && shown < r->count;
+    bool needs_heir = has_open_and_closed && !find_home(d, r);
     for (size_t i = 0; i < r->count; i++) {
         const struct ledger_episode *e = &r->episodes[i];
         if (episode_is_shown(e) || (needs_heir && e->state == EPISODE_CLOSED)) {
@@ -395,15 +502,17 @@ static void index_record(struct dispatcher *d, struct ledger_record *r)
 }
 
 // Returns false if the time slice ends before all records are indexed.
-static bool index_episodes(struct dispatcher *d)
+static bool index_records(struct dispatcher *d)
 {
+    // After repeated crashes, safe mode leaves out what upstream lacks, since that may be their
+    // cause.
     if (d->opt.is_safe_mode)
-        return true; // safe mode does not look for rerouted incidents
+        return true;
     for (struct slice slice = slice_begin(d->opt.env, SEARCH_SLICE); slice_has_time(&slice);) {
         struct ledger_record *r = map_walk_next(&d->opt.ledger->records, &d->rerouted.records);
         if (!r)
             return true;
-        index_record(d, follow_rotation(d, r));
+        index_record(d, move_record_if_secret_rotated(d, r));
     }
     return false;
 }
@@ -411,18 +520,18 @@ static bool index_episodes(struct dispatcher *d)
 void rerouted_search(struct dispatcher *d)
 {
     struct rerouted_incidents *all = &d->rerouted;
-    if (!all->records.map) {
+    if (!all->records.map) { // a search begins; otherwise this is its next time slice
         clear_unmatched(all);
         all->started_at = env_mono(d->opt.env);
         all->is_wanted = false;
     }
-    if (!index_episodes(d)) {
+    if (!index_records(d)) { // continue later, so that a large ledger does not block the event loop
         env_timer_after(d->opt.env, &all->timer, 0);
         return;
     }
     if (all->unmatched.count > 0)
         alerts_walk_begin(&all->alerts, d->opt.env, d->opt.alerts);
-    if (alerts_walk_is_done(&all->alerts))
+    if (alerts_walk_is_done(&all->alerts)) // otherwise the walk calls on_searched when it ends
         on_searched(d);
 }
 
@@ -434,13 +543,19 @@ static void on_timer(void *owner)
 void rerouted_search_soon(struct dispatcher *d)
 {
     struct rerouted_incidents *all = &d->rerouted;
-    if (d->state == DISPATCHER_LOADING || d->state == DISPATCHER_DRAINING)
+    if (d->state == DISPATCHER_LOADING) // the first search follows the loading anyway
+        return;
+    if (d->state == DISPATCHER_DRAINING) // a reload or a shutdown is ending this dispatcher
         return;
     all->is_wanted = true;
-    if (!timer_is_set(&all->timer) && alerts_walk_is_done(&all->alerts))
+    bool is_scheduled_or_running = timer_is_set(&all->timer) || !alerts_walk_is_done(&all->alerts);
+    if (!is_scheduled_or_running)
         env_timer_set(d->opt.env, &all->timer, MAX(all->next_at, env_mono(d->opt.env)));
 }
 
+// A request begins at 10:00:00, the routes are edited at 10:00:01, and the request succeeds at
+// 10:00:05. The new dispatcher has searched before that, and must search again, or the incident
+// would stay open.
 void dispatcher_follow_drained(struct dispatcher *d, const struct dispatcher *drained)
 {
     if (drained->has_late_outcome)
@@ -454,14 +569,17 @@ struct group *rerouted_record_changed(struct dispatcher *d, const struct ledger_
     const struct rerouted_incident *o =
         map_find(&d->rerouted.by_record, hash_mix((uintptr_t)r, 0), has_record, r);
     struct group *host = o ? rerouted_find_host(o) : NULL;
-    if (!host && ledger_is_open(r))
+    if (!host && ledger_is_open(r)) // no regular group would send this incident's "resolved"
         rerouted_search_soon(d);
     return host;
 }
 
+// A peer that still has the former routes may notify, under this group's key, an alert that this
+// peer routes elsewhere. The sign is an open episode that the group's own flush has not seen.
+// Without a search, this peer would never send "resolved" for that alert under this key.
 void rerouted_group_flushed(struct group *g, time_ns began_at)
 {
-    if (!g->has_merged_entry)
+    if (!g->has_merged_entry) // no peer has notified the group since the last check
         return;
     g->has_merged_entry = false;
     const struct ledger_record *r;
@@ -470,9 +588,13 @@ void rerouted_group_flushed(struct group *g, time_ns began_at)
             const struct ledger_episode *e = &r->episodes[k];
             if (!episode_is_open(e))
                 continue;
-            if (e->seen_s < ledger_seconds(began_at))
+            if (e->seen_s < ledger_seconds(began_at)) {
                 rerouted_search_soon(g->dispatcher);
-            else if (e->at >= began_at - DUR_SECONDS(1)) // too recent; check at next flush
+                continue;
+            }
+            // A peer's notification sets seen_s too, in whole seconds. If that notification is as
+            // recent as this flush, only the next flush shows whether the group has the alert.
+            if (e->at >= began_at - DUR_SECONDS(1))
                 g->has_merged_entry = true;
         }
     }
