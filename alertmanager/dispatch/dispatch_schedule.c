@@ -1,14 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 // Decides when a group is flushed.
+//
+// Upstream flushes a group after group_wait, and then every group_interval. Tocsin keeps these
+// regular flushes, and has further reasons to flush. Each reason is a "tick" with its own due time
+// (enum group_tick), and the group's one timer is set to the earliest tick.
+//
+// Old alerts. An alert is "old" if its startsAt lies more than group_wait before its arrival, as is
+// usual with vmalert. Upstream flushes a new group at once for such an alert, before the rest of
+// the group or an inhibitor has arrived. Tocsin only records at once that the page is "owed"
+// (TICK_RECORD), so that it is sent even if the alert resolves. The page leaves after the
+// "old-alert wait" of at most 30 s, or after one second if nothing can inhibit the alert.
+//
+// Reloads, restarts and peers. The ledger has a "record" for each group key and destination, and in
+// it an "episode" for each alert, which says what was sent and what is owed. A new group continues
+// from there, and does not wait for group_wait again. The "phase" is the time of a regular flush,
+// from which the later flushes count. An alert is "restored" if it was loaded from disk, until its
+// sender "confirms" it by a post.
+//
+// Escalations and fallbacks. Such a route pages a further receiver if no person has reacted to a
+// page, or if the page could not be delivered. Its "wait" is checked at TICK_WAITS.
+//
+// A group is idle while it has only resolved alerts and owes nothing, waiting during group_wait,
+// and active afterwards. A closing group is an active group that upstream would have removed
+// (dispatch_flush.c).
 #include "alertmanager/dispatch/dispatch_internal.h"
 #include "alertmanager/dispatch/muting.h"
 
-#define PHASE_TOLERANCE DUR_SECONDS(1)
+#define PHASE_TOLERANCE DUR_SECONDS(1) // flushes that are closer than this count as simultaneous
 // How long an old alert waits at most for the rest of its group, and for alerts that inhibit it.
 #define OLD_ALERT_WAIT_MAX DUR_SECONDS(30)
 // How long it waits if nothing can inhibit it. One evaluation may arrive in several requests.
 #define EVALUATION_WAIT DUR_SECONDS(1)
-#define RESEND_TIME     DUR_MINUTES(2) // by then, senders with usual intervals have resent all alerts
+#define RESEND_TIME     DUR_MINUTES(2) // by then, usual senders have resent all alerts
 // After an alert from disk was resent, the flush waits this long for the sender's other requests.
 #define CONFIRM_DELAY DUR_SECONDS(1)
 
@@ -22,7 +45,7 @@ static mono_ns earliest_tick(const struct group_schedule *s)
     return earliest;
 }
 
-static void arm(struct group *g)
+static void set_timer(struct group *g)
 {
     list_remove(&g->schedule.ready_node);
     env_timer_set(group_env(g), &g->schedule.timer, earliest_tick(&g->schedule));
@@ -31,10 +54,10 @@ static void arm(struct group *g)
 void schedule_tick(struct group *g, enum group_tick tick, dur_ns wait)
 {
     mono_ns at = add_saturated(env_mono(group_env(g)), MAX(wait, 0));
-    if (at >= g->schedule.due[tick])
+    if (at >= g->schedule.due[tick]) // a stream of alerts must not keep postponing a flush
         return;
     g->schedule.due[tick] = at;
-    arm(g);
+    set_timer(g);
 }
 
 // Nothing is sent during --dispatch.start-delay, but an old alert's page is still recorded as owed.
@@ -94,6 +117,9 @@ mono_ns group_next_tick(const struct group *g)
 
 // ---- the first flush, and the peers' phase -----------------------------------------------------
 
+// Returns the time until the next flush of a schedule that had a regular flush at `phase`. A phase
+// in the future comes from a wrong clock, and must not delay that flush by more than
+// group_interval.
 static dur_ns time_to_phase(const struct group *g, time_ns phase)
 {
     dur_ns interval = g->notify.group_interval;
@@ -106,13 +132,16 @@ static dur_ns time_to_phase(const struct group *g, time_ns phase)
 void schedule_follow_peer(struct group *g, const struct ledger_record *r)
 {
     struct group_schedule *s = &g->schedule;
-    if (!group_is_active(g) || r->last.flush_phase == 0)
+    if (!group_is_active(g)) // a peer's phase must not cut group_wait short
+        return;
+    if (r->last.flush_phase == 0) // the log entry has no phase, as when an upstream peer wrote it
         return;
     dur_ns interval = g->notify.group_interval;
     mono_ns at = add_saturated(env_mono(group_env(g)), time_to_phase(g, r->last.flush_phase));
     dur_ns offset = llabs(at - s->due[TICK_REGULAR]) % interval;
-    s->due[TICK_PEER_PHASE] = MIN(offset, interval - offset) < PHASE_TOLERANCE ? MONO_NEVER : at;
-    arm(g);
+    bool is_in_phase = MIN(offset, interval - offset) < PHASE_TOLERANCE;
+    s->due[TICK_PEER_PHASE] = is_in_phase ? MONO_NEVER : at;
+    set_timer(g);
 }
 
 static dur_ns group_wait_left(const struct group *g, time_ns arrived_at)
@@ -123,6 +152,8 @@ static dur_ns group_wait_left(const struct group *g, time_ns arrived_at)
 // group_wait counts from the alert's arrival, not from startsAt, which vmalert backdates.
 static void begin_group_wait(struct group *g, time_ns arrived_at)
 {
+    // Upstream would have removed an idle group. A tick that is left over must not cut group_wait
+    // short.
     if (g->schedule.state == GROUP_IDLE) {
         g->schedule.state = GROUP_WAITING;
         clear_ticks(&g->schedule);
@@ -130,6 +161,7 @@ static void begin_group_wait(struct group *g, time_ns arrived_at)
     schedule_tick(g, TICK_REGULAR, group_wait_left(g, arrived_at));
 }
 
+// The old-alert wait lasts for group_wait or OLD_ALERT_WAIT_MAX, whichever is shorter.
 static dur_ns old_alert_wait_left(const struct group *g, time_ns arrived_at)
 {
     return group_wait_left(g, arrived_at) - MAX(g->route->group_wait - OLD_ALERT_WAIT_MAX, 0);
@@ -140,9 +172,10 @@ static bool can_be_inhibited(const struct group *g, const struct alert *a)
     return inhibitor_may_mute(g->dispatcher->opt.inhibitor, a->labels);
 }
 
-// Upstream hands over its notification log, but no alerts. Just after a swap, an early notification
-// would lack those of an open incident, or list a warning that one of them inhibits.
-static bool awaits_resends(const struct group *g)
+// Returns whether Tocsin has only just replaced an upstream Alertmanager that had open incidents.
+// Upstream hands over its notification log, but no alerts. Until the senders have resent those
+// alerts, an early notification would lack them, or would list a warning that one of them inhibits.
+static bool may_lack_alerts_of_upstream(const struct group *g)
 {
     const struct dispatcher_options *opt = &g->dispatcher->opt;
     const struct notify_log *log = &opt->ledger->opt.log;
@@ -152,26 +185,37 @@ static bool awaits_resends(const struct group *g)
 
 static void begin_old_alert_wait(struct group *g, const struct alert *a, time_ns arrived_at)
 {
+    // If an old alert arrives at 10:00:00 and no rule can inhibit it, it pages at 10:00:01.
+    // Otherwise its inhibitor has until 10:00:30 to arrive.
     dur_ns left = old_alert_wait_left(g, arrived_at);
-    bool is_gathered = can_be_inhibited(g, a) || awaits_resends(g);
-    schedule_tick(g, TICK_REGULAR, is_gathered ? left : MIN(left, EVALUATION_WAIT));
+    bool needs_whole_wait = can_be_inhibited(g, a) || may_lack_alerts_of_upstream(g);
+    schedule_tick(g, TICK_REGULAR, needs_whole_wait ? left : MIN(left, EVALUATION_WAIT));
 }
 
 static bool is_old_at(const struct group *g, const struct alert *a, time_ns at)
 {
-    return !g->notify.is_escalation_or_fallback &&
-           sub_saturated(at + DUR_SECONDS(a->early_s), a->starts_at.t) > g->route->group_wait;
+    if (g->notify.is_escalation_or_fallback) // an early startsAt must not shorten its wait
+        return false;
+    // early_s says by how much Tocsin's vmalert has posted the alert earlier than upstream's would.
+    return sub_saturated(at + DUR_SECONDS(a->early_s), a->starts_at.t) > g->route->group_wait;
 }
 
-// Schedules the flush that upstream makes at once for an old alert (dispatch.h). After a reload,
-// the alert may have arrived long ago, and have become old since.
-static void flush_if_old(struct group *g, const struct alert *firing)
+// If the alert is old, this brings the group's flush forward, and has the page recorded as owed.
+static void schedule_old_alert(struct group *g, const struct alert *firing)
 {
+    // An alert has fired for a day when a reload gives it a new route with a group_wait of 1h.
+    // Upstream notifies it at once, so it must not wait for that hour, even if it was not old when
+    // it arrived.
     time_ns now = env_now(group_env(g)), arrived_at = alert_changed_at(firing, now);
     if (is_old_at(g, firing, now))
         begin_old_alert_wait(g, firing, arrived_at);
-    if (!is_old_at(g, firing, arrived_at) || g->schedule.old_alert_at ||
-        old_alert_wait_left(g, arrived_at) <= 0)
+
+    // The rest stands for the flush that upstream makes when an old alert arrives.
+    if (!is_old_at(g, firing, arrived_at))
+        return;
+    if (g->schedule.old_alert_at) // an earlier old alert has opened the group, and its times count
+        return;
+    if (old_alert_wait_left(g, arrived_at) <= 0) // the real flush is due now, as after a reload
         return;
     g->schedule.old_alert_at = arrived_at;
     schedule_tick(g, g->dispatcher->opt.old_alerts_skip_wait ? TICK_REGULAR : TICK_RECORD, 0);
@@ -179,23 +223,32 @@ static void flush_if_old(struct group *g, const struct alert *firing)
 
 void schedule_if_old(struct group *g, const struct alert *a)
 {
-    // A group that an old alert has reopened is active, and waits all the same.
-    bool is_waiting = g->schedule.state == GROUP_WAITING || g->schedule.old_alert_at;
-    if (is_waiting && !alert_is_resolved(a, env_now(group_env(g))))
-        flush_if_old(g, a);
+    // As in upstream, an old alert that joins a running group waits for group_interval. A closing
+    // group that an old alert has reopened is active, but still awaits its first flush.
+    bool awaits_first_flush = g->schedule.state == GROUP_WAITING || g->schedule.old_alert_at;
+    if (!awaits_first_flush)
+        return;
+    if (!alert_is_resolved(a, env_now(group_env(g))))
+        schedule_old_alert(g, a);
 }
 
 void schedule_resume(struct group *g, const struct alert *a, const struct ledger_record *r,
                      const struct ledger_episode *e)
 {
-    if (!episode_is_open(e))
+    if (!episode_is_open(e)) // the destination neither shows the alert nor is owed anything
         return;
+
+    // An old alert that can be inhibited arrives at 10:00:00, and its page is recorded as owed.
+    // After a reload at 10:00:10, the page still leaves when the old-alert wait ends at 10:00:30,
+    // even if the alert has resolved.
     if (episode_awaits_flush(e)) {
         begin_group_wait(g, e->at);
         begin_old_alert_wait(g, a, e->at);
         g->schedule.old_alert_at = MIN(g->schedule.old_alert_at ?: TIME_MAX, e->at);
         return;
     }
+
+    // A notification that is owed leaves at once. Otherwise the group keeps its former phase.
     g->schedule.state = GROUP_ACTIVE;
     bool is_owed = !episode_awaits_resolution(e);
     schedule_tick(g, TICK_REGULAR, is_owed ? 0 : time_to_phase(g, r->last.flush_phase));
@@ -213,10 +266,13 @@ void schedule_rerouted(struct group *g, const struct ledger_record *r)
 void schedule_alert(struct group *g, const struct alert *a)
 {
     time_ns now = env_now(group_env(g));
-    if (!alert_is_resolved(a, now))
+    if (!alert_is_resolved(a, now)) {
         begin_group_wait(g, alert_changed_at(a, now));
-    else if (g->schedule.due[TICK_REGULAR] == MONO_NEVER)
+    } else if (g->schedule.due[TICK_REGULAR] == MONO_NEVER) {
+        // A resolved alert does not begin group_wait, and must not bring another alert's page
+        // forward. But the group needs some flush, which removes that alert.
         schedule_tick(g, TICK_REGULAR, group_wait_left(g, alert_changed_at(a, now)));
+    }
     for (size_t i = 0; i < g->notify.integration_count; i++) {
         const struct ledger_record *r = group_own_record(g, i);
         schedule_resume(g, a, r, ledger_episode(r, labels_xxh64(a->labels)));
@@ -227,20 +283,26 @@ void schedule_alert(struct group *g, const struct alert *a)
 void schedule_reopen(struct group *g, const struct alert *a)
 {
     time_ns now = env_now(group_env(g));
-    if (alert_is_resolved(a, now))
+    if (alert_is_resolved(a, now)) // only a firing alert opens a closing group again
         return;
     g->schedule.state = GROUP_ACTIVE;
     begin_group_wait(g, alert_changed_at(a, now));
-    flush_if_old(g, a);
+    schedule_old_alert(g, a);
 }
 
 // ---- the second flush after an old alert -------------------------------------------------------
 
-static void await_newcomers(struct group *g)
+// An old alert that cannot be inhibited pages at 10:00:01, and a second such alert joins its group
+// at 10:00:10. That "newcomer" must not wait for group_interval. If it still fires when the
+// old-alert wait ends at 10:00:30, the group gets a second flush then.
+static void schedule_second_flush_check(struct group *g)
 {
     dur_ns left = old_alert_wait_left(g, g->schedule.old_alert_at);
-    if (left > 0 && !g->dispatcher->opt.old_alerts_skip_wait)
-        schedule_tick(g, TICK_OLD_ALERT_WAIT, left);
+    if (left <= 0) // the first flush has waited the whole time
+        return;
+    if (g->dispatcher->opt.old_alerts_skip_wait) // the flag asks for upstream's single flush
+        return;
+    schedule_tick(g, TICK_OLD_ALERT_WAIT, left);
 }
 
 static bool is_new_to_a_destination(const struct group *g, const struct alert *a)
@@ -253,17 +315,20 @@ static bool is_new_to_a_destination(const struct group *g, const struct alert *a
     return false;
 }
 
-// The second flush must page. One that only sent "resolved" would close the group, and each return
-// of a flapping alert would then open a new one.
+// Returns whether the alert would page in the second flush. A flush that only sent "resolved" would
+// close the group. Each return of a flapping alert would then open a new group, and page again.
 static bool is_newcomer(struct group *g, const struct alert *a)
 {
     const struct notify_muters *m = pipeline_muters(g->dispatcher->opt.pipeline);
     time_ns now = env_now(group_env(g));
-    if (alert_is_resolved(a, now) || alert_changed_at(a, now) <= g->notify.flush_phase)
+    if (alert_is_resolved(a, now))
+        return false;
+    if (alert_changed_at(a, now) <= g->notify.flush_phase) // it was there for the first flush
         return false;
     if (!is_new_to_a_destination(g, a)) // it has only returned, or a peer has notified it
         return false;
-    if (can_be_inhibited(g, a)) // its source has until the next regular flush, as with upstream
+    // As with upstream, the alert's inhibitor has until the next regular flush to arrive.
+    if (can_be_inhibited(g, a))
         return false;
     return !m->is_inhibited(m->owner, &g->notify, a->labels) &&
            !m->is_silenced(m->owner, &g->notify, a->labels);
@@ -280,34 +345,43 @@ static void end_old_alert_wait(struct group *g)
     }
 }
 
-// ---- unconfirmed alerts ------------------------------------------------------------------------
+// ---- extra flushes, and restored alerts --------------------------------------------------------
 
 void schedule_extra_flush(struct group *g, dur_ns wait)
 {
-    if (group_is_active(g))
+    if (group_is_active(g)) // an extra flush must not cut group_wait short
         schedule_tick(g, TICK_CONFIRM, wait);
 }
 
 void schedule_confirmed(struct group *g)
 {
+    // An earlier flush may have left the alert out as unconfirmed, and the page must not wait for
+    // group_interval now. A group that has had no flush yet has left nothing out.
     if (g->notify.flush_id > 0)
         schedule_extra_flush(g, CONFIRM_DELAY);
 }
 
-static void await_confirmation(struct group *g)
+// A flush that begins now may have to leave out restored alerts. This schedules another flush for
+// the time when they can be notified, so that they do not wait for group_interval.
+static void schedule_for_restored_alerts(struct group *g)
 {
     time_ns now = env_now(group_env(g));
     g->schedule.due[TICK_CONFIRM] = MONO_NEVER;
-    if (alerts_stats(g->dispatcher->opt.alerts).unconfirmed == 0)
+    if (alerts_stats(g->dispatcher->opt.alerts).unconfirmed == 0) // no alert is restored
         return;
     bool is_settled = pipeline_is_settled(g->dispatcher->opt.pipeline);
     for (size_t i = 0; i < g->entry_count; i++) {
         const struct alert_restored *r = alert_restored(g->entries[i]->alert);
         if (!r)
             continue;
-        if (!is_settled)
+        // Until the gossip has settled, a peer may yet report that the alert has resolved.
+        if (!is_settled) {
             schedule_tick(g, TICK_CONFIRM, CONFIRM_DELAY);
-        else if (r->confirm_by > now && alert_is_resolved(&r->alert, now))
+            continue;
+        }
+        // "Resolved" for a restored alert may wait until confirm_by. By then a sender that still
+        // sees the alert fire has posted it again.
+        if (r->confirm_by > now && alert_is_resolved(&r->alert, now))
             schedule_tick(g, TICK_CONFIRM, r->confirm_by - now);
     }
 }
@@ -319,6 +393,9 @@ void schedule_waits_check(struct group *g, dur_ns wait)
     schedule_tick(g, TICK_WAITS, wait);
 }
 
+// An escalation pages alert A at 10:15, and the wait of alert B in the same group ends at 10:16. As
+// on any route, B is then notified at the next regular flush. But if some destination has not been
+// notified of a firing alert that recently, the flush is due at once.
 void schedule_wait_over(struct group *g, time_ns since)
 {
     time_ns recently = MAX(sub_saturated(env_now(group_env(g)), g->notify.group_interval), since);
@@ -333,18 +410,22 @@ void schedule_wait_over(struct group *g, time_ns since)
 
 // ---- running the ticks -------------------------------------------------------------------------
 
-// A time interval that has begun while an old alert waited does not hold back what upstream would
-// have sent before it.
+// An old alert that can be inhibited arrives at 21:59:50, and a mute interval begins at 22:00:00.
+// Upstream has paged by then, so the flush at 22:00:20 judges the time intervals by the alert's
+// arrival, and pages too.
 time_ns schedule_muting_time(const struct group *g)
 {
     time_ns now = env_now(group_env(g)), arrived_at = g->schedule.old_alert_at;
-    return arrived_at && muting_is_on(g->route, group_env(g), now) && group_has_open_episode(g)
-               ? arrived_at
-               : now;
+    if (!arrived_at) // this flush does not end an old-alert wait
+        return now;
+    if (!muting_is_on(g->route, group_env(g), now)) // an interval that is over mutes nothing
+        return now;
+    // If no page was recorded as owed, as when the alert arrived silenced, upstream has not paged
+    // either.
+    return group_has_open_episode(g) ? arrived_at : now;
 }
 
-// Schedules the next regular tick, and returns the kind of the current one's flush. After an old
-// alert, the intervals count from its arrival, as upstream's do.
+// Schedules the next regular tick, and returns the kind of the flush that is due now.
 static enum group_flush_kind advance_regular_tick(struct group *g)
 {
     struct group_schedule *s = &g->schedule;
@@ -352,8 +433,12 @@ static enum group_flush_kind advance_regular_tick(struct group *g)
     dur_ns wait = g->notify.group_interval;
     bool is_between = false;
     s->due[TICK_OLD_ALERT_WAIT] = MONO_NEVER;
+
+    // An old alert arrives at 10:00:00, and pages at 10:00:30. Upstream has flushed at the arrival,
+    // so the next regular flush is at 10:05:00. The flush at 10:00:30 lies between two of
+    // upstream's flushes.
     if (s->old_alert_at) {
-        await_newcomers(g);
+        schedule_second_flush_check(g);
         phase = s->old_alert_at;
         wait = time_to_phase(g, phase);
         is_between = sub_saturated(now, phase) < g->notify.group_interval;
@@ -365,46 +450,78 @@ static enum group_flush_kind advance_regular_tick(struct group *g)
     return is_between ? FLUSH_EXTRA : FLUSH_REGULAR;
 }
 
-static void run_ticks(struct group *g)
+// Runs the ticks that flush nothing themselves, but may make a flush due.
+static void run_checks(struct group *g)
 {
     struct group_schedule *s = &g->schedule;
     s->due[TICK_WAITS] = MONO_NEVER;
-    if (g->notify.is_escalation_or_fallback &&
-        !g->rerouted) // first, so that a flush sees the result
+    // A group that only closes an incident under a former group key has no entries, and so no
+    // waits.
+    if (g->notify.is_escalation_or_fallback && !g->rerouted)
         wait_ops_of(g)->check(g);
     if (s->due[TICK_OLD_ALERT_WAIT] <= env_mono(group_env(g)))
         end_old_alert_wait(g);
-    mono_ns now = env_mono(group_env(g));
-    if (s->due[TICK_CONFIRM] <= now && !pipeline_is_settled(g->dispatcher->opt.pipeline))
-        s->due[TICK_CONFIRM] = now + CONFIRM_DELAY;
-    if (earliest_tick(s) > now || s->due[TICK_WAITS] <= now) {
-        arm(g);
-        return;
-    }
-    bool is_regular = next_regular_tick(g) <= now;
-    if (!is_regular && s->due[TICK_RECORD] <= now) {
-        s->due[TICK_RECORD] = add_saturated(now, g->notify.group_interval);
-        arm(g);
-        group_flush(g, FLUSH_RECORD, env_now(group_env(g)));
-        return;
-    }
-    if (!is_regular && s->due[TICK_CONFIRM] > now && !unmute_check(g)) {
-        arm(g);
-        return;
-    }
+}
+
+static void begin_flush(struct group *g, bool is_regular, mono_ns now)
+{
+    struct group_schedule *s = &g->schedule;
     time_ns tick = schedule_muting_time(g);
     enum group_flush_kind kind = is_regular ? advance_regular_tick(g) : FLUSH_EXTRA;
-    if (s->due[TICK_PEER_PHASE] <= now)
+    if (s->due[TICK_PEER_PHASE] <= now) // from now on, the regular ticks have the peer's phase
         s->due[TICK_PEER_PHASE] = MONO_NEVER;
     if (s->state == GROUP_WAITING)
         s->state = GROUP_ACTIVE;
     unmute_flush_begins(g);
-    await_confirmation(g);
-    arm(g);
-    if (!g->rerouted || rerouted_tick(g->rerouted))
-        group_flush(g, kind, tick);
+    schedule_for_restored_alerts(g);
+    set_timer(g);
+
+    // A group for a former group key is not flushed if another group sends its notifications, or if
+    // its incident has closed. rerouted_tick may have freed the group then.
+    if (g->rerouted && !rerouted_tick(g->rerouted))
+        return;
+    group_flush(g, kind, tick);
 }
 
+static void run_ticks(struct group *g)
+{
+    struct group_schedule *s = &g->schedule;
+    run_checks(g);
+    mono_ns now = env_mono(group_env(g));
+
+    // Until the gossip has settled, an extra flush would leave out the restored alerts again.
+    if (s->due[TICK_CONFIRM] <= now && !pipeline_is_settled(g->dispatcher->opt.pipeline))
+        s->due[TICK_CONFIRM] = now + CONFIRM_DELAY;
+
+    if (earliest_tick(s) > now) { // only checks were due, and they need no flush
+        set_timer(g);
+        return;
+    }
+    // The check of a large group's waits takes several time slices. A flush must see its whole
+    // result.
+    if (s->due[TICK_WAITS] <= now) {
+        set_timer(g);
+        return;
+    }
+    if (next_regular_tick(g) <= now) {
+        begin_flush(g, true, now);
+        return;
+    }
+    if (s->due[TICK_RECORD] <= now) { // an old alert has arrived: record its page, and send nothing
+        s->due[TICK_RECORD] = add_saturated(now, g->notify.group_interval);
+        set_timer(g);
+        group_flush(g, FLUSH_RECORD, env_now(group_env(g)));
+        return;
+    }
+    // An extra flush was requested, or else a silence or a time interval may have ended.
+    if (s->due[TICK_CONFIRM] <= now || unmute_check(g))
+        begin_flush(g, false, now);
+    else
+        set_timer(g);
+}
+
+// Runs a limited number of groups, so that the API and the gossip stay responsive in an alert
+// storm.
 static void on_ready(void *owner)
 {
     struct dispatcher *d = owner;
