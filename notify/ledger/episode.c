@@ -1,18 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
-// The transitions of an episode; no other file changes one. E0 to E31 are the rows of episode.h.
+// Updates what a destination is owed about an alert, each time that a flush sees the alert.
+//
+// Upstream remembers only which alerts were in a group's last notification. It can therefore miss
+// an alert that fires and resolves while the receiver is down, and it can take an alert that fires
+// a second time for notified. Tocsin keeps one "episode" for each alert and destination instead.
+// An episode is one period of firing, and a destination is where one integration delivers. A
+// notification is "owed" until the destination has accepted it. An episode has one of these states:
+//
+//   NONE                 Nothing is known about the alert.
+//   OWED                 "Firing" is owed. This first notification is called the page.
+//   OWED_RESOLVED        The alert has resolved before its page was accepted. The page is still
+//                        owed, and "resolved" follows it.
+//   SENT                 The destination shows the alert as firing.
+//   OPEN                 The destination may show the alert, but that is not certain. The alert is
+//                        paged again if it fires, and gets "resolved" if it resolves.
+//   RESOLVING            "Resolved" is owed.
+//   RESOLVED_UNREPORTED  The alert has resolved, but no "resolved" is sent, as during a silence.
+//   CLOSED               The alert has resolved, and the destination needs nothing more.
+//   UNSENT               The alert has resolved, and the destination has never heard of it.
+//
+// An episode also has the alert's startsAt, and the time `at` of its last change or notification.
+// The peers of a cluster exchange their episodes. They compare these two times to decide whether
+// one peer's notification has delivered what another peer owes (episode_merge.c).
+//
+// These words describe an alert:
+//
+//   muted        It is silenced or inhibited, or a time interval or a wait holds it back.
+//   unconfirmed  This peer's copy may be outdated, for example because it was just loaded from the
+//                disk. Senders and peers get some time to correct it.
+//   held         It has expired here while a peer is unreachable. That peer may still get the
+//                sender's posts, so the alert is unconfirmed and no "resolved" is sent yet.
+//
+// An "escalation" is a route that pages a further person after a wait. A "fallback" is a receiver
+// that gets a page which the primary receiver has not accepted in time.
+//
+// The labels E0 to E12 only help to find a rule's cases in test_episode.c and its row in episode.h.
 #include "base/core/invariant.h"
 #include "notify/ledger/episode_internal.h"
 
-#define SAME_EPISODE_WITHIN DUR_SECONDS(1)
-
 // ---- the legal combinations --------------------------------------------------------------------
 
-// The one caveat that each state can have.
+// A caveat says how the destination may differ from what the state says. Each state can have only
+// the caveat that is listed here.
 static const enum episode_caveat CAVEATS[EPISODE_UNSENT + 1] = {
-    [EPISODE_OWED] = CAVEAT_MAY_BE_OPEN,
+    [EPISODE_OWED] = CAVEAT_MAY_BE_OPEN, // an earlier request may have opened an incident
     [EPISODE_OWED_RESOLVED] = CAVEAT_MAY_BE_OPEN,
-    [EPISODE_SENT] = CAVEAT_LACKING,
-    [EPISODE_CLOSED] = CAVEAT_CUT,
+    [EPISODE_SENT] = CAVEAT_LACKING, // this peer lacked the alert for its last notification
+    [EPISODE_CLOSED] = CAVEAT_CUT,   // the notification had no room for the resolution
 };
 
 bool episode_is_legal(const struct ledger_episode *e)
@@ -21,17 +55,16 @@ bool episode_is_legal(const struct ledger_episode *e)
            (e->stage == STAGE_DUE || episode_owes_firing(e));
 }
 
-// Sets the caveat if it holds and the state can have it, and otherwise none.
-static void set_caveat(struct ledger_episode *e, enum episode_caveat caveat, bool holds)
+void episode_set_caveat(struct ledger_episode *e, enum episode_caveat caveat, bool applies)
 {
-    e->caveat = holds && caveat == CAVEATS[e->state] ? caveat : CAVEAT_NONE;
+    e->caveat = applies && caveat == CAVEATS[e->state] ? caveat : CAVEAT_NONE;
 }
 
-static void set_state(struct ledger_episode *e, enum episode_state state)
+void episode_set_state(struct ledger_episode *e, enum episode_state state)
 {
     e->state = state;
-    set_caveat(e, e->caveat, true);
-    if (!episode_owes_firing(e))
+    episode_set_caveat(e, e->caveat, true);
+    if (!episode_owes_firing(e)) // only an owed page has stages
         e->stage = STAGE_DUE;
 }
 
@@ -41,114 +74,225 @@ static void end_stage(struct ledger_episode *e, enum episode_stage stage)
         e->stage = STAGE_DUE;
 }
 
-// ---- what a flush sees -------------------------------------------------------------------------
+// ---- a flush sees the alert firing -------------------------------------------------------------
 
-static enum episode_origin origin_after(const struct ledger_episode *previous, time_ns starts_at)
+// The origin says how a new episode can be told from the previous one. Without it, a peer's page
+// for the previous episode could pass for the page of the new episode, which would then be lost.
+enum episode_origin episode_origin_after(const struct ledger_episode *previous, time_ns starts_at)
 {
     if (previous->state == EPISODE_NONE)
         return ORIGIN_FIRST;
     if (starts_at > previous->starts_at)
         return ORIGIN_NEW_START;
-    bool is_relisted = previous->state == EPISODE_OPEN && previous->origin == ORIGIN_RELISTED;
-    return is_relisted ? ORIGIN_RELISTED : ORIGIN_SAME_START;
+
+    // An alert is paged at 10:00, left out of a notification at 10:05 because it is muted, and
+    // unmuted at 10:10. It is listed again, but it has fired throughout and is no new episode.
+    if (previous->state == EPISODE_OPEN && previous->origin == ORIGIN_RELISTED)
+        return ORIGIN_RELISTED;
+
+    return ORIGIN_SAME_START; // for example, the alert has expired and was then resent
 }
 
-static void owe_firing(struct ledger_episode *e, const struct notify_alert *a, time_ns now)
+// E5: returns whether a page may become owed for a firing alert that has none yet.
+static bool may_begin_page(const struct notify_alert *a)
+{
+    if (a->mute != MUTE_NONE)
+        return false;
+
+    // After a restart, a stored alert may have resolved long ago. It would page for nothing.
+    if (a->evidence == EVIDENCE_UNCONFIRMED)
+        return false;
+
+    // An edit has routed the alert to another group, which pages it. The alert stays in this group
+    // only to finish what a destination was owed before the edit.
+    return !a->only_for;
+}
+
+// Returns whether another peer has sent "resolved", although the alert never stopped firing here.
+// Suppose that the alert has fired since 10:00, expires at another peer at 10:05, and is resent to
+// this peer at 10:06. The destination needs "firing" again, but only while the alert still fires.
+static bool has_fired_through_closing(const struct ledger_episode *e, const struct notify_alert *a)
+{
+    return e->state == EPISODE_CLOSED && e->starts_at == a->starts_at.t && a->changed_at < e->at;
+}
+
+// Returns since when the page is owed. A peer's notification from that time on delivers it.
+static time_ns page_owed_from(const struct ledger_episode *e, const struct notify_alert *a)
+{
+    // The alert was left out or closed at e->at, and any later notification has listed it again. A
+    // new peer may get the alert just after such a notification, and must not repeat it.
+    if (e->origin == ORIGIN_RELISTED)
+        return e->at;
+
+    // Only the time tells this episode from the previous one. Suppose that another peer gets the
+    // post at 10:00:00.000 and pages at once, and this peer gets the post 5 ms later. Without the
+    // margin that page would seem too old, and this peer would send a duplicate.
+    if (e->origin == ORIGIN_SAME_START)
+        return sub_saturated(a->changed_at, PEER_TIME_MARGIN);
+
+    return a->changed_at;
+}
+
+// E6: makes a page owed, unless the alert may not begin one.
+static void owe_firing_if_allowed(struct ledger_episode *e, const struct notify_alert *a,
+                                  time_ns now)
 {
     bool may_be_open = episode_may_be_open(e);
+    // If an earlier page is still owed, the new episode takes it over, even while it is muted.
     if (!episode_owes_firing(e)) {
-        if (a->mute != MUTE_NONE || a->evidence == EVIDENCE_UNCONFIRMED || a->only_for) // E5
+        if (!may_begin_page(a))
             return;
+        // If the previous episode never got its "resolved", the incident may still be open. It has
+        // to be closed later, even if a silence cancels this page.
         may_be_open = episode_is_shown(e);
         e->is_unlisted |= !may_be_open;
         e->owed_since = 0;
     }
-    e->origin = origin_after(e, a->starts_at.t);
-    // A peer closed the episode, but here the alert never stopped firing.
-    if (e->state == EPISODE_CLOSED && e->starts_at == a->starts_at.t && a->changed_at < e->at)
+    e->origin = episode_origin_after(e, a->starts_at.t);
+    if (has_fired_through_closing(e, a))
         e->origin = ORIGIN_RELISTED;
-    set_state(e, EPISODE_OWED); // E6
-    set_caveat(e, CAVEAT_MAY_BE_OPEN, may_be_open);
-    end_stage(e, STAGE_FALLEN_BACK);
-    e->is_shared = false;
+    episode_set_state(e, EPISODE_OWED);
+    episode_set_caveat(e, CAVEAT_MAY_BE_OPEN, may_be_open);
+    end_stage(e, STAGE_FALLEN_BACK); // the fallback has only got the previous episode
+    e->is_shared = false;            // and so have the peers
     e->starts_at = a->starts_at.t;
-    // If the new episode has the startsAt of the previous one, only e->at distinguishes them. A
-    // peer may have received the same post a little earlier, so e->at is set back a little. The
-    // notification of that peer then still counts for this episode.
-    dur_ns margin = e->origin == ORIGIN_SAME_START ? SAME_EPISODE_WITHIN : 0;
-    time_ns began_at = e->origin == ORIGIN_RELISTED ? e->at : sub_saturated(a->changed_at, margin);
-    e->at = MIN(MAX(began_at, e->at + 1), now);
+
+    // The new episode must be dated after the previous one, and not in the future.
+    time_ns owed_from = page_owed_from(e, a);
+    e->at = MIN(MAX(owed_from, e->at + 1), now);
 }
 
+// The episode becomes OPEN if a request may have delivered the page, and otherwise NONE.
 void episode_cancel_firing(struct ledger_episode *e)
 {
     if (invariant(episode_owes_firing(e)))
-        set_state(e, episode_logged_state(e));
+        episode_set_state(e, episode_logged_state(e));
 }
 
 static void observe_firing(struct ledger_episode *e, const struct notify_alert *a, time_ns now)
 {
     switch (e->state) {
-    case EPISODE_OWED: // E6
+    case EPISODE_OWED:
         return;
     case EPISODE_SENT:
-        if (e->starts_at == TIME_UNSET) // E4
+        // E4: an upstream peer has sent the page. Its log entry has no startsAt.
+        if (e->starts_at == TIME_UNSET) {
             e->starts_at = a->starts_at.t;
-        else if (!episode_is_sent(e, a)) // E3
-            owe_firing(e, a, now);
+            return;
+        }
+        // E3: a later startsAt alone is no new episode, since the replicas of a sender disagree
+        // about startsAt. It is a new episode after an acknowledgement has ended, or after a hold.
+        // If an acknowledged alert resolves at 10:01 and fires again at 10:09, both between two
+        // flushes, the person on call believes it over and has to be paged again.
+        if (!episode_is_sent(e, a))
+            owe_firing_if_allowed(e, a, now);
         return;
     case EPISODE_NONE:
     case EPISODE_OPEN:
     case EPISODE_OWED_RESOLVED:
     case EPISODE_UNSENT:
-        owe_firing(e, a, now);
+        owe_firing_if_allowed(e, a, now);
         return;
     case EPISODE_RESOLVING:
     case EPISODE_RESOLVED_UNREPORTED:
     case EPISODE_CLOSED:
-        if (episode_outdates_firing(e, a)) // E2
+        // E2: this peer's copy was last posted at 10:00, and another peer has sent "resolved" at
+        // 10:01. The outdated copy must not page again.
+        if (episode_outdates_firing(e, a))
             return;
-        if (e->state != EPISODE_CLOSED && a->mute != MUTE_NONE) { // E5
-            e->origin = origin_after(e, a->starts_at.t);
-            set_state(e, EPISODE_OPEN);
+        // E5: the alert fires again while it is muted, and its "resolved" has not been sent. That
+        // "resolved" would now be false, so it is dropped and the incident stays open.
+        if (e->state != EPISODE_CLOSED && a->mute != MUTE_NONE) {
+            e->origin = episode_origin_after(e, a->starts_at.t);
+            episode_set_state(e, EPISODE_OPEN);
         }
-        owe_firing(e, a, now);
+        owe_firing_if_allowed(e, a, now);
         return;
     }
 }
 
+// Upstream flushes a new group at once if an alert's startsAt is older than group_wait. Tocsin
+// first collects further alerts for up to 30 s, but owes the page from the alert's arrival. An
+// alert that arrives at 10:00:00 and resolves at 10:00:10 is therefore still paged.
 void episode_owe_early(struct ledger_episode *e, const struct notify_alert *a, time_ns now)
 {
     bool was_owed = episode_owes_firing(e);
     observe_firing(e, a, now);
-    if (episode_owes_firing(e) != was_owed)
+    // An inhibition cancels an early page. It must not cancel a page that was owed before.
+    if (!was_owed && episode_owes_firing(e))
         e->stage = STAGE_EARLY;
     episode_see(e, now);
 }
 
+// ---- a flush sees the alert resolved -----------------------------------------------------------
+
+// Returns the next state of an episode that the destination may show as firing.
 static enum episode_state state_after_resolution(const struct ledger_episode *e,
                                                  const struct notify_alert *a,
                                                  const struct episode_policy *policy, time_ns now)
 {
-    if (!policy->send_resolved) // E10
+    // E10: nothing is sent, but the episode ends, so that the alert's next firing is paged.
+    if (!policy->send_resolved)
         return EPISODE_CLOSED;
-    if (sub_saturated(now, a->changed_at) > policy->resolved_owed_max) // E11
+
+    // E11: "resolved" is given up after --data.retention, so that it is not retried for ever.
+    if (sub_saturated(now, a->changed_at) > policy->resolved_owed_max)
         return EPISODE_RESOLVED_UNREPORTED;
-    if (a->evidence == EVIDENCE_LOCAL) // E11
+
+    // E11: the alert has expired while this peer runs in safe mode, where it cannot ask the other
+    // peers. The alert may still fire there, so "resolved" is left to the next normal start.
+    if (a->evidence == EVIDENCE_LOCAL)
         return EPISODE_OPEN;
-    if (a->mute == MUTE_NONE || policy->send_resolved_when_muted) // E12
+
+    // E12: this is the usual case, in which no muting stops "resolved".
+    if (a->mute == MUTE_NONE || policy->send_resolved_when_muted)
         return EPISODE_RESOLVING;
-    // These may wait for other alerts (plan.c), and would otherwise have left before the silence.
-    bool may_have_waited = a->only_for || policy->is_escalation_or_fallback;
-    bool is_postponed =
-        e->state == EPISODE_RESOLVING && (a->mute != MUTE_SILENCED || may_have_waited);
-    return is_postponed ? EPISODE_RESOLVING : EPISODE_RESOLVED_UNREPORTED; // E12, E11
+
+    // E11: the alert has resolved while it was muted. Upstream sends nothing in that case either.
+    if (e->state != EPISODE_RESOLVING)
+        return EPISODE_RESOLVED_UNREPORTED;
+
+    // E12: "resolved" was owed before the muting began. An inhibition or a time interval only
+    // postpones it.
+    if (a->mute != MUTE_SILENCED)
+        return EPISODE_RESOLVING;
+
+    // E12: to an escalation or a fallback, and under the group key from before an edit, "resolved"
+    // waits while other alerts need the incident (plan.c). If the alert resolves at 10:00 and is
+    // silenced at 10:20, any other route has sent "resolved" long before. The silence must not
+    // cancel it here, or the incident would stay open.
+    if (policy->is_escalation_or_fallback || a->only_for)
+        return EPISODE_RESOLVING;
+
+    return EPISODE_RESOLVED_UNREPORTED; // E11: the silence cancels it
+}
+
+// Returns whether the resolved alert changes an episode that the destination may show as firing.
+static bool does_resolution_apply(const struct ledger_episode *e, const struct notify_alert *a,
+                                  const struct episode_policy *policy)
+{
+    // E8: a stored alert may look resolved after a restart, although it still fires.
+    if (a->evidence == EVIDENCE_UNCONFIRMED)
+        return false;
+
+    // E8: this peer's copy resolved at 10:00. The alert fired again at 10:02, and another peer has
+    // paged that. The outdated copy must not close the new incident.
+    if (e->state == EPISODE_SENT && episode_outdates_resolution(e, a))
+        return false;
+
+    // E12: the page has only just been delivered, although the alert was already over. "Resolved"
+    // could cancel that page before a phone rings, so it waits for the next flush. The episode
+    // stays as it is, because its time `at` is what shows that the page was late.
+    bool would_send_now = a->mute == MUTE_NONE && policy->send_resolved;
+    return !(would_send_now && episode_follows_late_firing(e, a, policy));
 }
 
 void episode_resolve_owed(struct ledger_episode *e)
 {
-    set_state(e, EPISODE_OWED_RESOLVED);
-    e->is_shared = false; // a peer that has joined since got only the firing alert
+    episode_set_state(e, EPISODE_OWED_RESOLVED);
+    // The owed page is sent to the peers again. A peer that has joined since got only the firing
+    // alert, and would not know that a page is owed for the resolved one.
+    e->is_shared = false;
 }
 
 static void observe_resolved(struct ledger_episode *e, const struct notify_alert *a,
@@ -163,58 +307,131 @@ static void observe_resolved(struct ledger_episode *e, const struct notify_alert
         return;
     case EPISODE_NONE:
     case EPISODE_UNSENT:
-        if (a->evidence == EVIDENCE_UNCONFIRMED) // E8
+        // E8: the alert may really be firing, and only look expired. No resolution is recorded.
+        if (a->evidence == EVIDENCE_UNCONFIRMED)
             return;
-        set_state(e, EPISODE_UNSENT); // E9
+        episode_set_state(e, EPISODE_UNSENT); // E9
         e->starts_at = a->starts_at.t;
         break;
     case EPISODE_SENT:
     case EPISODE_OPEN:
     case EPISODE_RESOLVING:
     case EPISODE_RESOLVED_UNREPORTED:
-        if (a->evidence == EVIDENCE_UNCONFIRMED ||
-            (e->state == EPISODE_SENT && episode_outdates_resolution(e, a))) // E8
+        if (!does_resolution_apply(e, a, policy))
             return;
-        if (a->mute == MUTE_NONE && policy->send_resolved &&
-            episode_follows_late_firing(e, a, policy))
-            return; // E12
-        set_state(e, state_after_resolution(e, a, policy, now));
-        e->is_unlisted &= e->state != EPISODE_CLOSED;
+        episode_set_state(e, state_after_resolution(e, a, policy, now));
+        // An alert that max_alerts has left out of its page counts as notified. If the closed
+        // episode stayed marked as unlisted, a peer that still owes the page would send it.
+        if (e->state == EPISODE_CLOSED)
+            e->is_unlisted = false;
         break;
     }
     e->at = MIN(MAX(e->at, a->changed_at), now);
 }
 
-// E7: makes "firing" owed for a resolved alert that no flush has seen unmuted, if a->due_at
-// requires it. A notification since then suffices, unless it only had the alert as resolved.
-static void owe_late_firing(struct ledger_episode *e, const struct notify_alert *a, time_ns now)
+// Returns whether the destination has got, or will get, a page for what fired at a->due_at.
+static bool has_page_for_due_time(const struct ledger_episode *e, const struct notify_alert *a)
 {
-    if (episode_is_unsent(e))
+    if (episode_is_open(e))
+        return true;
+
+    // The episode has ended since a->due_at, so a second page would be a duplicate. But a fallback
+    // may have listed the alert only as resolved, before its wait was over. That was no page.
+    return e->at >= a->due_at && !e->is_unlisted;
+}
+
+// E7: makes a page owed for an alert that this group has never seen firing and unmuted. Suppose
+// that an alert fires from 10:00 to 10:02, the primary receiver is down, and the fallback is due at
+// 10:05. The fallback must still get "firing". The caller has set a->due_at for such an alert.
+static void owe_late_firing_if_missing(struct ledger_episode *e, const struct notify_alert *a,
+                                       time_ns now)
+{
+    if (episode_is_unsent(e)) // forget the resolution that earlier flushes have recorded
         *e = (struct ledger_episode){.hash = e->hash, .starts_at = TIME_UNSET};
-    else if (episode_is_open(e) || (e->at >= a->due_at && !e->is_unlisted))
+    else if (has_page_for_due_time(e, a))
         return;
     struct notify_alert firing = *a;
     firing.changed_at = a->due_at;
-    owe_firing(e, &firing, now);
+    owe_firing_if_allowed(e, &firing, now);
 }
 
-// Keeps was_held and expired_unmuted, for E3 and E4. Suppose that an alert expires at 10:00 while a
-// peer is unreachable, and is posted again at 10:05. Upstream sends "resolved" and then "firing".
-// Tocsin has sent no "resolved", but repeats the "firing", unless the peers can show that the alert
-// fired throughout. Neither program sends anything for an alert that was muted at 10:00.
+// ---- held alerts -------------------------------------------------------------------------------
+//
+// Suppose that an alert expires at 10:00 while a peer is unreachable. Upstream sends "resolved" at
+// once, and "firing" if the alert is posted again at 10:05. Tocsin holds the alert and sends no
+// "resolved" yet. Two flags keep the hold from losing a notification that upstream would send:
+//
+//   was_held         If the alert returns, it is notified: as a new page if its startsAt is later,
+//                    and otherwise as a repeat.
+//   expired_unmuted  If the hold ends without a return, "resolved" is sent, even if the alert has
+//                    been muted since 10:00.
+
+// Returns whether this flush is the one at which upstream would have sent "resolved".
+static bool does_hold_begin(const struct ledger_episode *e, const struct notify_alert *a)
+{
+    if (e->state != EPISODE_SENT)
+        return false;
+
+    // Neither program sends anything for an alert that is muted when it expires.
+    if (a->mute != MUTE_NONE)
+        return false;
+
+    // An unconfirmed resolution from the disk counts like a hold. If the alert fires with a later
+    // startsAt before that resolution is confirmed, it has to be paged as a new episode.
+    bool is_stored_resolution = a->is_resolved && !a->has_expired;
+    return a->is_held || is_stored_resolution;
+}
+
+// Returns whether a held alert that has been posted again still needs a notification for that.
+static bool is_return_unnotified(const struct ledger_episode *e, const struct notify_alert *a)
+{
+    if (e->state != EPISODE_SENT) // a new page or "resolved" has taken over
+        return false;
+
+    // No peer can show that the alert has fired throughout, so it is repeated. A copy from a peer
+    // does show that, and a repeat would be a duplicate.
+    if (a->has_unreachable_peer && !a->is_replica)
+        return true;
+
+    // The alert has returned with a later startsAt while it is muted. It is paged once unmuted.
+    return !episode_is_sent(e, a);
+}
+
+static bool next_was_held(const struct ledger_episode *e, const struct notify_alert *a)
+{
+    bool has_current_post = a->evidence != EVIDENCE_UNCONFIRMED && !a->has_expired;
+    if (has_current_post)
+        return e->was_held && is_return_unnotified(e, a);
+    if (!e->was_held)
+        return does_hold_begin(e, a);
+
+    // The hold is remembered until the incident has closed, or a new page is owed anyway.
+    return episode_is_shown(e) && !episode_owes_firing(e);
+}
+
+static bool next_expired_unmuted(const struct ledger_episode *e, const struct notify_alert *a)
+{
+    if (!e->expired_unmuted && !e->was_held) // there has been no hold
+        return false;
+
+    // A new page is owed, so the alert has returned and muting applies as usual.
+    if (episode_owes_firing(e))
+        return false;
+
+    // The hold has ended without a return. The flag is needed until "resolved" is accepted.
+    if (a->has_expired)
+        return episode_is_open(e);
+
+    return a->evidence == EVIDENCE_UNCONFIRMED; // the hold goes on
+}
+
 static void observe_hold(struct ledger_episode *e, const struct notify_alert *a)
 {
-    bool seems_over =
-        a->is_held || (a->is_resolved && !a->has_expired); // the latter is from the disk
-    bool is_in_doubt = (a->has_unreachable_peer && !a->is_replica) || !episode_is_sent(e, a);
-    if (a->evidence == EVIDENCE_UNCONFIRMED || a->has_expired)
-        e->was_held = e->was_held ? episode_is_shown(e) && !episode_owes_firing(e)
-                                  : e->state == EPISODE_SENT && seems_over && a->mute == MUTE_NONE;
-    else
-        e->was_held &= e->state == EPISODE_SENT && is_in_doubt;
-    bool is_resolvable = a->has_expired ? episode_is_open(e) : a->evidence == EVIDENCE_UNCONFIRMED;
-    e->expired_unmuted =
-        (e->expired_unmuted || e->was_held) && is_resolvable && !episode_owes_firing(e);
+    e->was_held = next_was_held(e, a);
+    e->expired_unmuted = next_expired_unmuted(e, a);
+
+    // The page had the startsAt 10:00:00, and the held copy has 10:00:02 from a second sender. If
+    // that sender resends the alert, its later startsAt must not look like a new episode.
     if (e->was_held && a->is_held)
         e->starts_at = MAX(e->starts_at, a->starts_at.t);
 }
@@ -224,390 +441,77 @@ void episode_forget_hold(struct ledger_episode *e)
     e->was_held = e->expired_unmuted = false;
 }
 
+// ---- the whole step ----------------------------------------------------------------------------
+
+// Returns whether what is owed for a resolved alert is given up. A page is retried until
+// --dispatch.give-up-after has passed since the resolution, and "resolved" for --data.retention.
+static bool is_owed_too_long(const struct ledger_episode *e, dur_ns resolved_for,
+                             const struct episode_policy *policy)
+{
+    if (episode_owes_firing(e))
+        return resolved_for > policy->firing_owed_max;
+    return e->state == EPISODE_RESOLVING && resolved_for > policy->resolved_owed_max;
+}
+
+// E0, E1: returns whether an owed page is no longer wanted.
+static bool is_page_unwanted(const struct ledger_episode *e, const struct notify_alert *a)
+{
+    // The destination has had this page, and the alert only had to be listed again. Now that the
+    // alert has resolved, "firing" would page a second time about something that is over.
+    if (a->is_resolved && e->origin == ORIGIN_RELISTED)
+        return true;
+
+    // The escalation or fallback is no longer needed, because somebody has acknowledged the alert
+    // or the primary receiver has accepted it. Or an edit has routed the alert to nobody.
+    if (a->is_withdrawn)
+        return true;
+
+    // The page became owed before the group's first flush. If the alert arrives at 10:00:00 and its
+    // inhibitor at 10:00:05, the flush at 10:00:30 drops the page, and no page follows later for an
+    // alert that has resolved by the end of the inhibition.
+    if (e->stage == STAGE_EARLY)
+        return a->mute != MUTE_NONE;
+
+    // A silence shows that somebody knows of the alert. An inhibition or a time interval only
+    // postpones a page that a flush has found due.
+    return a->mute == MUTE_SILENCED;
+}
+
 bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
                      const struct episode_policy *policy, time_ns now)
 {
     dur_ns resolved_for = a->is_resolved ? sub_saturated(now, a->changed_at) : 0;
-    bool is_too_old = episode_owes_firing(e) ? resolved_for > policy->firing_owed_max
-                                             : e->state == EPISODE_RESOLVING &&
-                                                   resolved_for > policy->resolved_owed_max;
-    e->at = MIN(e->at, now); // the wall clock may have been set back
-    bool was_sent = a->is_resolved && e->origin == ORIGIN_RELISTED;
-    bool is_cancelled = e->stage == STAGE_EARLY ? a->mute != MUTE_NONE : a->mute == MUTE_SILENCED;
+    bool is_too_old = is_owed_too_long(e, resolved_for, policy);
     bool was_closed = e->state == EPISODE_CLOSED;
+    e->at = MIN(e->at, now); // the wall clock may have been set back
+
+    if (episode_owes_firing(e) && (is_too_old || is_page_unwanted(e, a)))
+        episode_cancel_firing(e);
     end_stage(e, STAGE_EARLY);
-    if (episode_owes_firing(e) && (is_too_old || was_sent || is_cancelled || a->is_withdrawn))
-        episode_cancel_firing(e); // E0, E1
+
     if (a->is_resolved) {
+        // A page that would be given up at once does not become owed.
         if (a->due_at && resolved_for <= policy->firing_owed_max)
-            owe_late_firing(e, a, now);
+            owe_late_firing_if_missing(e, a, now);
         observe_resolved(e, a, policy, now);
     } else {
         observe_firing(e, a, now);
     }
     observe_hold(e, a);
-    if (!was_closed || e->state != EPISODE_CLOSED)
+
+    // Once the episode is closed, seen_s tells whether the group's last notification had the
+    // resolution. If a mere flush updated it, a later short firing of the alert would seem to be
+    // reported already, and would cause no notification.
+    bool stays_closed = was_closed && e->state == EPISODE_CLOSED;
+    if (!stays_closed)
         episode_see(e, now);
-    return !is_too_old || a->mute != MUTE_NONE;
+
+    // The caller logs and counts what is given up. A muted alert would not have been sent anyway.
+    bool is_lost = is_too_old && a->mute == MUTE_NONE;
+    return !is_lost;
 }
 
 void episode_see(struct ledger_episode *e, time_ns at)
 {
     e->seen_s = ledger_seconds(at);
-}
-
-// ---- this peer's requests ----------------------------------------------------------------------
-
-static void enter(struct ledger_episode *e, enum episode_state state, const struct notify_alert *a,
-                  time_ns planned_at)
-{
-    set_state(e, state);
-    e->owed_since = 0;
-    e->starts_at = a->starts_at.t;
-    e->at = MAX(e->at, planned_at);
-}
-
-static void note_listing(struct ledger_episode *e, const struct notify_alert *a)
-{
-    if (role_concerns_incident(a->role) && !a->is_cut)
-        e->is_unlisted = false;
-}
-
-// E13
-static void firing_delivered(struct ledger_episode *e, const struct notify_alert *a,
-                             time_ns planned_at)
-{
-    bool is_later_episode = e->at > planned_at;
-    switch (e->state) {
-    case EPISODE_OWED:
-    case EPISODE_OWED_RESOLVED:
-        if (is_later_episode)
-            e->caveat = CAVEAT_MAY_BE_OPEN;
-        else
-            enter(e, e->state == EPISODE_OWED ? EPISODE_SENT : EPISODE_RESOLVING, a, planned_at);
-        return;
-    case EPISODE_NONE: // the alert was silenced during the request
-    case EPISODE_OPEN:
-        enter(e, a->role == ROLE_LATE_FIRING ? EPISODE_OPEN : EPISODE_SENT, a, planned_at);
-        return;
-    case EPISODE_UNSENT: // the next flush decides whether "resolved" is owed
-        enter(e, EPISODE_OPEN, a, planned_at);
-        return;
-    case EPISODE_CLOSED: // a peer has sent "resolved", which may have arrived before this "firing"
-        enter(e, EPISODE_RESOLVING, a, planned_at);
-        return;
-    case EPISODE_SENT:
-    case EPISODE_RESOLVING:
-    case EPISODE_RESOLVED_UNREPORTED:
-        e->at = MAX(e->at, planned_at);
-        return;
-    }
-}
-
-// E15: a peer has sent "firing" during the request, which may have arrived after it.
-static bool reopen_if_crossed(struct ledger_episode *e, time_ns planned_at)
-{
-    if (e->state != EPISODE_SENT || e->at <= planned_at)
-        return false;
-    set_state(e, EPISODE_OPEN);
-    e->origin = ORIGIN_RELISTED;
-    return true;
-}
-
-// E15
-static void resolved_delivered(struct ledger_episode *e, const struct notify_alert *a,
-                               time_ns planned_at)
-{
-    if (e->state == EPISODE_OWED_RESOLVED)
-        e->at = MAX(e->at, planned_at);
-    if (episode_owes_firing(e)) {
-        e->caveat = CAVEAT_NONE;
-    } else if (!reopen_if_crossed(e, planned_at)) {
-        bool is_unseen_start = e->starts_at != TIME_UNSET && a->starts_at.t > e->starts_at;
-        e->is_unlisted = episode_is_shown(e) ? is_unseen_start : a->role == ROLE_RESOLVED;
-        enter(e, EPISODE_CLOSED, a, planned_at);
-        set_caveat(e, CAVEAT_CUT, a->is_cut && (a->is_unlisted || a->role == ROLE_RESOLVED));
-    }
-}
-
-void episode_delivered(struct ledger_episode *e, const struct notify_alert *a, time_ns planned_at)
-{
-    note_listing(e, a);
-    e->was_held &= a->is_held || !role_concerns_incident(a->role);
-    switch (a->role) {
-    case ROLE_NEW_FIRING:
-    case ROLE_LATE_FIRING:
-        firing_delivered(e, a, planned_at);
-        return;
-    case ROLE_FIRING: // E14
-        // A peer may have logged the resolution of an earlier episode during the request.
-        if (e->state == EPISODE_SENT ||
-            ((a->starts_at.t > e->starts_at || episode_awaits_resend(e, a)) && e->at <= planned_at))
-            enter(e, EPISODE_SENT, a, planned_at);
-        else if (e->state == EPISODE_CLOSED || // or has shared a debt for the listed one
-                 (episode_owes_firing(e) && a->starts_at.t == e->starts_at && !a->is_resolved))
-            firing_delivered(e, a, planned_at);
-        return;
-    case ROLE_NEW_RESOLVED:
-    case ROLE_RESOLVED:
-        resolved_delivered(e, a, planned_at);
-        return;
-    case ROLE_RESENT:
-        if (!a->is_cut)
-            reopen_if_crossed(e, planned_at);
-        return;
-    case ROLE_MUTED:
-    case ROLE_OMITTED: // E16
-        if (e->state == EPISODE_SENT && e->at <= planned_at &&
-            (a->role == ROLE_MUTED || a->is_overdue)) {
-            enter(e, EPISODE_OPEN, a, planned_at);
-            e->origin = ORIGIN_RELISTED;
-        }
-        return;
-    case ROLE_UNWANTED:
-    case ROLE_DEFERRED:
-        return;
-    }
-}
-
-// E17
-void episode_note_no_response(struct ledger_episode *e, const struct notify_alert *a,
-                              time_ns planned_at)
-{
-    note_listing(e, a);
-    if (!role_is_page(a->role))
-        return;
-    if (episode_owes_firing(e))
-        e->caveat = CAVEAT_MAY_BE_OPEN;
-    else if (episode_is_unsent(e))
-        enter(e, EPISODE_OPEN, a, planned_at);
-}
-
-// E17
-void episode_note_crash(struct ledger_episode *e)
-{
-    if (!episode_owes_firing(e))
-        return;
-    e->caveat = CAVEAT_MAY_BE_OPEN;
-    e->is_unlisted = false;
-}
-
-// E23. An episode from a log entry that has only hashes is not kept, since such an entry may list
-// alerts that resolved long ago.
-void episode_check_listed(struct ledger_episode *e, time_ns planned_at, time_ns kept_since,
-                          bool is_whole)
-{
-    if (e->state != EPISODE_SENT)
-        return;
-    if (e->at >= planned_at) {
-        e->caveat = CAVEAT_NONE;
-    } else if (e->at < kept_since || e->starts_at == TIME_UNSET) {
-        set_state(e, EPISODE_OPEN);
-        e->at = planned_at;
-    } else {
-        set_caveat(e, CAVEAT_LACKING, is_whole && e->seen_s < ledger_seconds(planned_at));
-    }
-}
-
-// ---- the notification log ----------------------------------------------------------------------
-
-// E21
-struct ledger_episode episode_as_logged(struct ledger_episode e)
-{
-    bool was_closed = episode_owes_firing(&e) && !episode_may_be_open(&e) && !e.is_unlisted;
-    if (!was_closed || (e.state == EPISODE_OWED && e.origin != ORIGIN_NEW_START)) {
-        set_state(&e, episode_logged_state(&e));
-        return e;
-    }
-    // "Resolved" was about an earlier episode, whose start is not kept. Any earlier time says that.
-    if (e.state == EPISODE_OWED)
-        e.starts_at--;
-    set_state(&e, EPISODE_CLOSED);
-    e.is_unlisted = true;
-    return e;
-}
-
-// E18: fills in the times of `logged` if it comes from a log entry that has only hashes, such as
-// upstream's. It is then assumed to be about the episode `e`, unless `e` is still owed and so may
-// be newer than the entry.
-static void assume_current(struct ledger_episode *logged, const struct ledger_episode *e)
-{
-    if (logged->starts_at != TIME_UNSET || e->state == EPISODE_NONE || episode_owes_firing(e))
-        return;
-    if (logged->state == EPISODE_SENT)
-        logged->at = MAX(logged->at, e->at + 1);
-    if (logged->state != EPISODE_SENT || e->state == EPISODE_SENT)
-        logged->starts_at = e->starts_at;
-}
-
-// Updates an episode whose "firing" is still owed from a logged state that does not replace it. If
-// a peer has already sent this episode and then left it out of a notification, the episode gets
-// ORIGIN_RELISTED. "Firing" then stays owed only while the alert fires.
-static void note_while_owed(struct ledger_episode *e, const struct ledger_episode *logged)
-{
-    set_caveat(e, CAVEAT_MAY_BE_OPEN, logged->state != EPISODE_CLOSED);
-    e->is_unlisted &= logged->is_unlisted || logged->state == EPISODE_CLOSED;
-    if (logged->state == EPISODE_OPEN && logged->origin == ORIGIN_RELISTED &&
-        logged->starts_at >= e->starts_at && e->origin != ORIGIN_SAME_START)
-        e->origin = ORIGIN_RELISTED;
-}
-
-void episode_merge(struct ledger_episode *e, struct ledger_episode logged)
-{
-    assume_current(&logged, e);
-    if (!episode_replaces(&logged, e)) { // E20
-        if (episode_owes_firing(e))
-            note_while_owed(e, &logged);
-        else if (episode_is_shown(e) && episode_is_shown(&logged))
-            e->is_unlisted &= logged.is_unlisted;
-        else if (logged.state == EPISODE_CLOSED && e->state == EPISODE_CLOSED)
-            e->seen_s = MAX(e->seen_s, logged.seen_s);
-        return;
-    }
-    bool is_sent = logged.state == EPISODE_SENT;
-    // Decide whether the logged episode is one that has already resolved here, so that "resolved"
-    // is owed. It is not if the peer sent "firing" after the last local flush: that peer has then
-    // seen the alert fire again.
-    bool has_resolved = e->state == EPISODE_OWED_RESOLVED
-                            ? logged.starts_at <= e->starts_at &&
-                                  logged.at < DUR_SECONDS(e->seen_s + 1) + SAME_EPISODE_WITHIN
-                            : e->state == EPISODE_UNSENT && !episode_is_later(&logged, e);
-    if (is_sent && !episode_owes_firing(e) && e->state != EPISODE_SENT)
-        e->origin = origin_after(e, logged.starts_at);
-    if (logged.state == EPISODE_OPEN)
-        e->origin = logged.origin;
-    if (!episode_owes_firing(e) || logged.starts_at != TIME_UNSET)
-        e->starts_at = logged.starts_at;
-    e->is_unlisted = logged.is_unlisted && (e->is_unlisted || !episode_is_shown(e));
-    e->owed_since = 0;
-    e->was_held &= logged.state == EPISODE_OPEN || logged.state == EPISODE_RESOLVED_UNREPORTED;
-    set_state(e, is_sent && has_resolved ? EPISODE_RESOLVING : logged.state); // E19
-    set_caveat(e, CAVEAT_CUT, logged.caveat == CAVEAT_CUT);
-    e->at = logged.at;
-    e->seen_s = MAX(e->seen_s, logged.seen_s);
-}
-
-// E24
-void episode_date_after(struct ledger_episode *e, const struct ledger_episode *closed)
-{
-    e->at = MAX(e->at, closed->at + 1);
-}
-
-// E24. The destination may show either state, so the next flush sends the true one.
-void episode_cross(struct ledger_episode *e, const struct ledger_episode *closed)
-{
-    episode_date_after(e, closed);
-    if (closed->starts_at >= e->starts_at)
-        set_state(e, EPISODE_RESOLVING);
-}
-
-// E25
-void episode_owe_cut_resolution(struct ledger_episode *e, const struct ledger_episode *closed)
-{
-    set_state(e, EPISODE_RESOLVING);
-    episode_date_after(e, closed);
-}
-
-// E26
-void episode_mark_open(struct ledger_episode *e)
-{
-    set_state(e, EPISODE_OPEN);
-}
-
-// ---- debts and fallbacks -----------------------------------------------------------------------
-
-// E22
-bool episode_adopt(struct ledger_episode *e, struct ledger_episode owed_page, time_ns sent_at)
-{
-    if (episode_owes_firing(e)) {
-        e->is_shared |= e->starts_at <= owed_page.starts_at;
-        if (owed_page.stage == STAGE_FALLEN_BACK && e->starts_at == owed_page.starts_at &&
-            e->at < add_saturated(owed_page.at, SAME_EPISODE_WITHIN))
-            episode_fall_back(e);
-        if (owed_page.owed_since && (sent_at < owed_page.at || e->starts_at == owed_page.starts_at))
-            e->owed_since = MIN(e->owed_since ?: MONO_NEVER, owed_page.owed_since);
-        return false;
-    }
-    // A flush before the debt arrived may have seen the resolution, which shows no delivery. A debt
-    // from after that resolution may be from a post that a paused peer read late; startsAt decides.
-    struct ledger_episode known = *e;
-    if ((e->state == EPISODE_RESOLVING || e->state == EPISODE_RESOLVED_UNREPORTED) &&
-        sent_at < owed_page.at && owed_page.at <= e->at)
-        episode_mark_open(&known);
-    if (!episode_is_unsent(e))
-        episode_merge(&owed_page, known);
-    if (!episode_is_owed_page(&owed_page))
-        return false;
-    *e = owed_page;
-    e->is_shared = true;
-    return true;
-}
-
-void episode_mark_shared(struct ledger_episode *e)
-{
-    e->is_shared = true;
-}
-
-bool episode_date_page(struct ledger_episode *e, mono_ns owed_since)
-{
-    if (e->owed_since == owed_since)
-        return false;
-    e->owed_since = owed_since;
-    e->is_shared = false;
-    return true;
-}
-
-void episode_fall_back(struct ledger_episode *e)
-{
-    if (episode_owes_firing(e))
-        e->stage = STAGE_FALLEN_BACK;
-}
-
-// ---- edits and upkeep --------------------------------------------------------------------------
-
-// E27
-void episode_move(struct ledger_episode *e, struct ledger_episode *from)
-{
-    if (e->state == EPISODE_NONE || (episode_owes_firing(from) && from->at > e->at))
-        *e = *from;
-    else if (episode_logged_state(from) == from->state)
-        episode_merge(e, *from);
-    episode_retire(from);
-}
-
-// E28. While a rename is rolled out, peers notify the destination under both names.
-void episode_inherit(struct ledger_episode *e, const struct ledger_episode *from)
-{
-    bool was_listed = episode_is_delivered(from) && !from->is_unlisted;
-    bool is_outdated = episode_is_unsent(e) || (e->state == EPISODE_CLOSED && e->at < from->at) ||
-                       (e->caveat == CAVEAT_CUT && was_listed);
-    bool is_taken = from->state == EPISODE_CLOSED ? e->state == EPISODE_NONE
-                                                  : episode_is_open(from) && is_outdated;
-    if (is_taken) {
-        *e = *from;
-        e->origin = ORIGIN_FIRST;
-        if (e->state == EPISODE_SENT)
-            episode_mark_open(e);
-    } else if (was_listed && episode_is_shown(e)) {
-        e->is_unlisted = false;
-        set_caveat(e, CAVEAT_MAY_BE_OPEN, true);
-    }
-}
-
-// E29
-void episode_retire(struct ledger_episode *e)
-{
-    set_state(e, EPISODE_UNSENT);
-}
-
-// E30
-void episode_suppress(struct ledger_episode *e)
-{
-    set_state(e, EPISODE_RESOLVED_UNREPORTED);
-}
-
-// E31
-void episode_close(struct ledger_episode *e)
-{
-    set_state(e, EPISODE_CLOSED);
 }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // episode.h: what one destination has received, and is still owed, about one alert.
 //
+// Upstream remembers only which alerts were in a group's last notification. Tocsin keeps an episode
+// for each alert and destination, so that a notification stays owed until it has been accepted. A
+// destination is where one integration delivers. A page is a "firing" that the destination needs.
+//
 // An episode is one firing period of a label set. A resolution that a flush has seen separates two
 // episodes. A different startsAt does not, because replicas of a sender disagree about startsAt.
 // The exception is an acknowledged episode: a later startsAt that the acknowledgement does not
@@ -10,61 +14,65 @@
 //   NONE ─────────► OWED ───────────► SENT ──────────────► RESOLVING ───────────► CLOSED
 //    │               │ resolves        │ left out           ▲  ▲  ▲
 //    │ resolves      ▼                 ▼          resolves  │  │  │ posted again, unmuted
-//    ▼         OWED_RESOLVED          OPEN ─────────────────┘  │ SUPPRESSED
+//    ▼         OWED_RESOLVED          OPEN ─────────────────┘  │ RESOLVED_UNREPORTED
 //   UNSENT           └──────────── delivered as firing ────────┘
 //
-// The first row that fits decides, and test_episode.c has cases for those with a condition. "Owed"
-// is OWED or OWED_RESOLVED, and "shown" is SENT, OPEN, RESOLVING or SUPPRESSED.
+// The rules below are an index. The sources give the reason for each rule, and test_episode.c has
+// its cases under the same label. The first rule that fits decides. An episode is "shown" if the
+// destination may show it as firing. An alert is "unconfirmed" if this peer's copy may be outdated,
+// and "held" if it has expired here while a peer is unreachable.
 //
-//      state        a flush sees the alert                            result
-// E0   owed early   muted                                             nothing is owed; next row
-// E1   owed         silenced, withdrawn, too old, or over once sent   nothing is owed; next row
-// E2   resolved     firing, by a copy older than the resolution       unchanged
-// E3   SENT         firing again, after an acknowledged or held one   OWED
-// E4   SENT         firing                                            SENT
-//                   so after a hold, with a peer still unreachable    SENT, and a repeat is due
-// E5   not owed     firing, but muted or unconfirmed                  OPEN if a resolution was due
-// E6   any          firing                                            OWED
-// E7   owed         resolved; with due_at, "firing" is owed first     OWED_RESOLVED
-// E8   any          resolved, but unconfirmed or an earlier episode   unchanged
-// E9   NONE         resolved                                          UNSENT
-// E10  shown        resolved, and send_resolved is off                CLOSED
-// E11  shown        resolved while muted, or too long ago             SUPPRESSED
-//                   stored, and expired in safe mode beside peers     OPEN
-// E12  shown        resolved; only a silence may cancel RESOLVING     RESOLVING
+// A flush sees the alert (episode.c):
+//   E0   Any muting cancels a page that became owed before the group's first flush.
+//   E1   Another owed page is cancelled if it is silenced, withdrawn or too old. So is a mere
+//        relisting, once its alert has resolved. After E0 and E1, the next rule that fits applies.
+//   E2   A firing copy that is older than the recorded resolution changes nothing.
+//   E3   SENT becomes OWED if the alert has a later startsAt after an acknowledgement or a hold.
+//   E4   Otherwise SENT stays while the alert fires. After a hold, a repeat is due if a peer is
+//        still unreachable.
+//   E5   A muted or unconfirmed alert begins no page. If a muted alert fires again before its
+//        "resolved" was sent, the episode becomes OPEN.
+//   E6   Any other firing alert makes the episode OWED.
+//   E7   OWED becomes OWED_RESOLVED when the alert resolves. A resolved alert with due_at first
+//        gets an owed page.
+//   E8   A resolution that is unconfirmed, or belongs to an earlier episode, changes nothing.
+//   E9   NONE becomes UNSENT when the alert resolves.
+//   E10  Without send_resolved, a shown episode becomes CLOSED when the alert resolves.
+//   E11  It becomes RESOLVED_UNREPORTED if the alert resolves while muted, or resolved too long
+//        ago. It becomes OPEN if a stored alert expires in safe mode, where no peer can be asked.
+//   E12  Otherwise it becomes RESOLVING. Of all muting, only a silence may cancel that.
 //
-//      state        a request lists the alert                         result
-// E13  any          as newly firing, and is accepted                  SENT; RESOLVING if it is over
-// E14  SENT         as still firing, and is accepted                  SENT, with its startsAt
-//      CLOSED       likewise, after a peer's "resolved"               RESOLVING
-// E15  any          as resolved, and is accepted                      CLOSED, unless it fired since
-// E16  SENT         not, as it is muted or overdue, and is accepted   OPEN
-// E17  any          as newly firing, and gets no response             the destination may show it
+// A request of this peer ends (episode_request.c):
+//   E13  An accepted page makes the episode SENT, or RESOLVING if the alert is over.
+//   E14  An alert that is accepted as still firing stays SENT, with the listed startsAt. If a peer
+//        has sent "resolved" meanwhile, the episode becomes RESOLVING.
+//   E15  An accepted "resolved" makes the episode CLOSED, unless the alert has fired since.
+//   E16  SENT becomes OPEN if an accepted notification leaves out the muted or overdue alert.
+//   E17  After a page without a response, the destination may show the alert.
+//   E23  If this peer lacks the alert, SENT stays while a peer lists it, and then becomes OPEN.
 //
-//      state        a log entry has                                   result
-// E18  any          the alert without an episode                      the current one; next row
-// E19  any          a state that is not older                         that state
-// E20  any          an older state; a mention of what is owed         unchanged
-// E21  owed         (this peer writes the entry)                      see episode_as_logged
+// A log entry is merged or written (episode_merge.c):
+//   E18  An entry that has only the alert's hash is taken to be about the current episode.
+//   E19  A logged state that is not older replaces the state.
+//   E20  An older state does not. Nor does a "resolved" without a page cancel an owed page.
+//   E21  An owed page is logged as episode_as_logged describes.
+//   E24  A "firing" that has raced with a peer's "resolved" is dated after that "resolved". The
+//        episode also becomes RESOLVING, unless the "resolved" was about an earlier episode.
+//   E25  A shown episode becomes RESOLVING if a peer's max_alerts has cut its resolution.
+//   E26  An episode becomes OPEN if a log entry lacks it, or an earlier release has marked it.
 //
-//      state        a peer shares a debt                              result
-// E22  not owed     that the state would not replace by E19           that debt
+// Other inputs (episode_merge.c):
+//   E22  A page that a peer owes becomes owed here too, unless the episode shows its delivery.
+//   E27  If an edit changes the group key or a token in the URL, the episode moves to the new
+//        record. E29 then applies to the former record.
+//   E28  A destination that replaces another one takes over its episode, with OPEN for SENT. If
+//        both show the alert, the new destination only learns whether a request has listed it.
+//   E29  An episode that has been passed to another record becomes UNSENT.
+//   E30  SENT becomes RESOLVED_UNREPORTED if the alert resolves after its destination was removed.
+//   E31  Release 0.2.1 stored waits as UNSENT episodes. They become CLOSED once they are imported.
 //
-//      state        other inputs                                      result
-// E23  SENT         this peer's notification has lacked the alert     SENT for a while, then OPEN
-// E24  shown        a peer's "resolved" has crossed this "firing"     dated after that "resolved"
-//                   likewise, and is about this episode or a later    the same, and RESOLVING
-// E25  shown        a peer's max_alerts has cut its resolution        RESOLVING
-// E26  any          a log entry lacks it, or an old file has a mark   OPEN
-// E27  any          an edit changes its group key or a URL's token    moved, and then E29
-// E28  not shown    an edit gives it another destination's episode    that one; OPEN for SENT
-//      shown        likewise, and a request has listed that one       the destination may show it
-// E29  any          an edit has passed it to another record           UNSENT
-// E30  SENT         it resolves, and its destination is removed       SUPPRESSED
-// E31  UNSENT       it is a wait of release 0.2.1, and is imported    CLOSED
-//
-// Only episode.c changes an episode, with one function per input; episode_query.c reads one. No
-// function uses a clock, I/O or allocation.
+// Only those three files change an episode, with one function per input. episode_query.c reads
+// episodes. No function uses a clock, I/O or allocation.
 #pragma once
 #include "notify/notify.h"
 
@@ -75,8 +83,7 @@ enum episode_state {             // the numbers are stored and gossiped
     EPISODE_SENT,                // the destination shows the alert as firing
     EPISODE_OPEN,                // the destination may show it; the latest notification left it out
     EPISODE_RESOLVING,           // "resolved" is owed
-    EPISODE_RESOLVED_UNREPORTED, // resolved while muted; the destination may still show it as
-                                 // firing
+    EPISODE_RESOLVED_UNREPORTED, // resolved, but the destination is not told, as in a silence
     EPISODE_CLOSED,              // resolved, and the destination needs nothing more
     EPISODE_UNSENT,              // resolved, and the destination never received it
 };
@@ -92,7 +99,8 @@ enum episode_origin {
     ORIGIN_RELISTED,
 };
 
-// How the destination may differ from what the state says. Each belongs to one kind of state.
+// How the destination may differ from what the state says. Each caveat belongs to one kind of
+// state.
 enum episode_caveat {
     CAVEAT_NONE,
     CAVEAT_MAY_BE_OPEN, // owed: an earlier request may have delivered the alert already
@@ -119,13 +127,15 @@ struct ledger_episode {
     enum episode_origin origin : 8;
     enum episode_caveat caveat : 4;
     enum episode_stage stage : 4;
-    // No request has listed the episode as firing. A shortened one may have counted it, which is
-    // as good once it is closed. A closed, unlisted episode settles no peer's debt.
+    // No request has listed the episode as firing. If a shortened request has counted the alert,
+    // the flag is cleared when the episode closes. A closed episode that is still unlisted is a
+    // "mention": the destination got only "resolved", so a peer that owes the page still sends it.
     bool is_unlisted : 1;
-    // These are neither stored nor logged.
-    bool is_shared : 1; // the peers have this debt
-    bool was_held : 1;  // a flush saw it held and unmuted; its return or end is not notified yet
-    // Likewise, but no log entry resets this. If the alert expires at 10:00, a peer lists it at
+    // The remaining members are neither stored nor logged.
+    bool is_shared : 1; // the peers know of this owed page
+    // A flush has seen the alert held and unmuted, and neither its return nor its end is notified.
+    bool was_held : 1;
+    // Like was_held, but no log entry resets it. If the alert expires at 10:00, a peer lists it at
     // 10:01 and a silence begins at 10:02, the end of the hold is still notified.
     bool expired_unmuted : 1;
 };
@@ -209,10 +219,10 @@ bool episode_owes_expiry(const struct ledger_episode *e);
 // Returns whether the destination shows this episode of the alert as firing, and no earlier one.
 bool episode_is_sent(const struct ledger_episode *e, const struct notify_alert *a);
 // Returns whether `other`, from a record under another group key, shows that the destination has
-// accepted the "firing" that `debt` owes.
+// accepted the "firing" that `owed_page` owes.
 bool episode_has_delivered(const struct ledger_episode *other,
                            const struct ledger_episode *owed_page);
-// Returns whether such an episode makes the "firing" of `owed` needless. Unlike
+// Returns whether `other`, from such a record, makes the "firing" of `owed` needless. Unlike
 // episode_has_delivered, it accepts another sender's startsAt while the alert fires.
 bool episode_cancels(const struct ledger_episode *other, const struct ledger_episode *owed);
 
@@ -238,7 +248,7 @@ void episode_owe_early(struct ledger_episode *e, const struct notify_alert *a, t
 bool episode_awaits_flush(const struct ledger_episode *e);
 
 void episode_cancel_firing(struct ledger_episode *e);   // requires episode_owes_firing
-void episode_resolve_owed(struct ledger_episode *e);    // likewise
+void episode_resolve_owed(struct ledger_episode *e);    // requires episode_owes_firing
 void episode_forget_hold(struct ledger_episode *e);     // a peer had the alert firing throughout
 void episode_see(struct ledger_episode *e, time_ns at); // sets seen_s
 
@@ -255,14 +265,14 @@ void episode_note_no_response(struct ledger_episode *e, const struct notify_aler
 // The same for a loaded episode, if a request was under way when the process ended.
 void episode_note_crash(struct ledger_episode *e);
 
-// Call it for each episode of the record after a delivered notification. A sent one that it has
-// lacked stays sent if a peer has listed it since `kept_since`; otherwise two peers with different
-// alerts would keep notifying in turn. `is_whole` is false if the notification was shortened.
+// Call it for each episode of the record after a delivered notification. If the notification has
+// lacked a SENT alert, the alert stays SENT only if a peer has listed it since `kept_since`.
+// `is_whole` is false if the notification was shortened.
 void episode_check_listed(struct ledger_episode *e, time_ns planned_at, time_ns kept_since,
                           bool is_whole);
 
 // Returns the episode with its episode_logged_state. If "resolved" was accepted while "firing" is
-// owed, the result is a mention instead, so that no peer sends that again.
+// owed, the result is a mention instead, so that no peer sends "resolved" again.
 struct ledger_episode episode_as_logged(struct ledger_episode e);
 
 // Merges the state `logged` from a notification log entry.
@@ -273,15 +283,15 @@ void episode_cross(struct ledger_episode *e, const struct ledger_episode *closed
 void episode_owe_cut_resolution(struct ledger_episode *e, const struct ledger_episode *closed);
 void episode_mark_open(struct ledger_episode *e); // the destination may or may not show the alert
 
-// Takes over a peer's debt, unless `e` shows that it is paid. Returns whether it is new here.
-// `sent_at` is the time of the last notification to that destination.
+// Takes over a page that a peer owes, unless `e` shows that it was delivered. Returns whether the
+// page is new here. `sent_at` is the time of the last notification to that destination.
 bool episode_adopt(struct ledger_episode *e, struct ledger_episode owed_page, time_ns sent_at);
 void episode_mark_shared(struct ledger_episode *e);
 // Sets episode_owed_since, and returns whether that has changed it.
 bool episode_date_page(struct ledger_episode *e, mono_ns owed_since);
 void episode_fall_back(struct ledger_episode *e); // the fallback has got what is owed
 
-// The rows E27 to E31.
+// These follow an edit of the configuration, or an upgrade. See the rules E27 to E31 above.
 void episode_move(struct ledger_episode *e, struct ledger_episode *from);
 void episode_inherit(struct ledger_episode *e, const struct ledger_episode *from);
 void episode_retire(struct ledger_episode *e);
