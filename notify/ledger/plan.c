@@ -1,16 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
+// Decides at each flush whether a destination needs a notification, and which alerts that lists.
+//
+// This is upstream's DedupStage. Upstream compares the group's alerts with the hashes in its last
+// log entry. Tocsin has a "record" for each group and destination instead, with one "episode" per
+// alert. An episode says what the destination has received about the alert, and what it is still
+// owed. plan_make updates each episode, gives each alert a role, and then decides from the roles:
+//
+//   ROLE_NEW_FIRING    The destination is owed a "page": it has not got this alert as firing.
+//   ROLE_LATE_FIRING   The page is still owed, although the alert has resolved meanwhile. It is
+//                      listed as firing. Such alerts are the "backlog".
+//   ROLE_NEW_RESOLVED  The destination is owed "resolved".
+//   ROLE_FIRING        The destination already shows the alert as firing.
+//   ROLE_RESOLVED      The alert has fired and resolved between two flushes. It is only mentioned.
+//   ROLE_RESENT        The destination has the resolution, which is listed once more.
+//   any other role     The alert is not listed.
+//
+// Some things here do not exist in upstream:
+//
+// - A person can acknowledge an alert, which stops its repeats. When the acknowledgement runs out,
+//   a "reminder" is due at the alert's due_at.
+// - An "escalation" is a group that pages a further person if nobody has reacted during a wait. A
+//   "fallback" is a group that gets the pages which the primary receiver has not accepted in time.
+//   Both are flushed during their wait too, and their alerts then have is_waiting.
+// - An alert that expires while a peer is unreachable is "held": its "resolved" is put off, since
+//   that peer may still get the sender's posts. A held alert is unconfirmed, and so is an alert
+//   that was just loaded from the disk.
+// - If an edit routes an alert to another group, the former group keeps the alert to close its
+//   incident under the former group key. The alert has only_for there.
+// - A plain webhook, which has no `payload`, "takes parts": a program reads its list of alerts.
 #include "notify/ledger/plan.h"
 
-#include "base/core/sort.h"
-#include "base/text/codec/digest.h"
-#include "notify/ledger/deferrals.h"
-#include "notify/ledger/ledger_wire.h"
-
+// A request that follows its flush within this time has not waited for a peer or a retry.
 #define FLUSH_TO_REQUEST_MAX DUR_SECONDS(1)
-#define TICK_JITTER_MAX      DUR_MS(50)
-#define KEY_BYTES            16
-// A "resolved" right after "firing" can cancel a page before a phone rings. A flush that follows a
-// late "firing" within this time, and within a quarter of group_interval, leaves it to the next.
+// A flush may come this much before the end of repeat_interval, and still repeats.
+#define TICK_JITTER_MAX DUR_MS(50)
+// A "resolved" right after a late page can cancel that page before a phone rings. If a flush
+// follows a late page within this time, and within a quarter of group_interval, "resolved" waits
+// for the next flush.
 #define LATE_FIRING_SHOWN_MIN DUR_SECONDS(30)
 
 size_t plan_firing_count(const struct plan *plan)
@@ -25,21 +51,24 @@ size_t plan_resolved_count(const struct plan *plan)
            plan->counts[ROLE_RESENT];
 }
 
-// repeat_interval normally counts from the last request. If that request directly followed its
-// flush, it counts from the flush instead. Otherwise a repeat_interval that is a multiple of
-// group_interval would always be one flush late.
 bool plan_is_repeat_due(const struct plan_input *in)
 {
+    // Suppose that group_interval is 5m and repeat_interval 1h, and that the flush at 10:00:00
+    // sends its request at 10:00:00.2. Counted from the request, the repeat would miss the flush at
+    // 11:00 and leave at 11:05. So repeat_interval counts from the flush if the request directly
+    // followed.
     const struct ledger_notification *last = &in->record->last;
     dur_ns delay = sub_saturated(last->sent_at, last->flush_phase);
-    time_ns since = delay > 0 && delay < FLUSH_TO_REQUEST_MAX ? last->flush_phase : last->sent_at;
+    bool has_followed_flush = delay > 0 && delay < FLUSH_TO_REQUEST_MAX;
+    time_ns since = has_followed_flush ? last->flush_phase : last->sent_at;
     dur_ns jitter = MIN(TICK_JITTER_MAX, in->group->group_interval / 4);
     return sub_saturated(in->tick, since) > in->group->repeat_interval - jitter;
 }
 
-// ---- planning ----------------------------------------------------------------------------------
+// ---- the rules for the episodes ----------------------------------------------------------------
 
-static time_ns open_since(const struct ledger_record *r)
+// Returns the earliest startsAt of the alerts that may still need a notification, or TIME_MAX.
+static time_ns incident_began_at(const struct ledger_record *r)
 {
     time_ns since = TIME_MAX;
     for (size_t i = 0; i < r->count; i++) {
@@ -49,13 +78,16 @@ static time_ns open_since(const struct ledger_record *r)
     return since;
 }
 
+// The notification at 10:05 lists alert A as resolved, and has the late page of alert B. The one at
+// 10:10 resolves B. A webhook that names its incident by the listed alerts closes it only if A is
+// listed again. Both episodes have the time 10:05, which this function returns.
 time_ns plan_backlog_sent_at(const struct ledger_record *r, const struct integration *in)
 {
     time_ns at = TIME_MAX;
     for (size_t i = 0; i < r->count; i++) {
         if (r->episodes[i].state == EPISODE_RESOLVING)
             at = MIN(at, r->episodes[i].at);
-        else if (episode_is_open(&r->episodes[i]))
+        else if (episode_is_open(&r->episodes[i])) // the next notification is not the last one
             return 0;
     }
     for (size_t i = 0; i < r->count; i++) {
@@ -65,47 +97,309 @@ time_ns plan_backlog_sent_at(const struct ledger_record *r, const struct integra
     return 0;
 }
 
-// What decides, besides the roles, whether a notification is due.
-struct findings {
-    size_t sent_count; // the alerts in EPISODE_SENT that this peer has
-    bool may_repeat;
-    bool has_muted_firing;    // the destination shows a muted alert, and will get its resolution
-    bool has_unlisted_firing; // an unmuted alert of an escalated group, which it may not list yet
-    bool has_resolution;      // a new one
-    bool has_unmuted_resolution;
-    bool has_usual_resolution;   // one that upstream sends too
-    bool has_side_resolution;    // one under a former group key, or to a fallback
-    time_ns replica_resolved_at; // of the first resolution, if only peers got them; otherwise 0
-    time_ns mentioned_at;        // the last resolution in ROLE_RESOLVED that is a change
-};
-
-// Returns whether to leave the resolutions to the peer that the sender has posted them to, because
-// a peer has notified a firing alert that this one lacks. That peer has until its next flush, and a
-// minute for its position.
-static bool is_left_to_peer(const struct plan_input *in, const struct findings *found)
+static struct episode_policy policy_of(const struct plan_input *in)
 {
-    size_t sent_count = 0;
-    if (sub_saturated(in->tick, found->replica_resolved_at) >=
-        add_saturated(in->group->group_interval, DUR_MINUTES(1)))
-        return false;
-    for (size_t i = 0; i < in->record->count; i++)
-        sent_count += in->record->episodes[i].state == EPISODE_SENT;
-    return sent_count > found->sent_count &&
-           sent_count > found->sent_count + in->group->count_sent_elsewhere(in->group, in->record);
+    const struct ledger_options *opt = &in->record->ledger->opt;
+    return (struct episode_policy){
+        .send_resolved = in->integration->send_resolved,
+        .send_resolved_when_muted = in->integration->send_resolved_when_muted,
+        .is_escalation_or_fallback = in->group->is_escalation_or_fallback,
+        // Only a program may name an incident by the listed alerts. People need no old resolutions.
+        .lists_resent_since = integration_shape(in->integration).takes_parts
+                                  ? incident_began_at(in->record)
+                                  : TIME_MAX,
+        .backlog_sent_at = plan_backlog_sent_at(in->record, in->integration),
+        .firing_owed_max = opt->firing_owed_max,
+        .resolved_owed_max = opt->retention,
+        .sent_at = in->record->last.sent_at ?: TIME_MAX, // a renamed receiver has none
+        .late_firing_since = MAX(in->tick, in->group->flush_phase) -
+                             MIN(in->group->group_interval / 4, LATE_FIRING_SHOWN_MIN),
+    };
 }
 
-// Many receivers close an incident when a notification lists no firing alert. Resolutions that
-// upstream does not send therefore wait while the incident is still needed.
+// ---- one alert ---------------------------------------------------------------------------------
+
+// Returns how an escalation or a fallback mutes an alert that it has not paged yet.
+static enum notify_mute mute_before_own_page(const struct plan_input *in,
+                                             const struct ledger_episode *e,
+                                             const struct notify_alert *a)
+{
+    // Somebody has reacted, so the escalation pages nobody. Like a silence, the acknowledgement
+    // also cancels a page that is still being retried.
+    if (a->is_acknowledged && in->group->is_escalation)
+        return MUTE_SILENCED;
+
+    if (!a->is_waiting)
+        return a->mute;
+    if (a->mute != MUTE_NONE) // a silence must still cancel what is owed, so it is not replaced
+        return a->mute;
+
+    // The wait was over at 10:10, but the page has not been accepted yet. If a new wait begins at
+    // 10:12, that page does not wait again, unless it has been withdrawn.
+    if (episode_owes_firing(e) && !a->is_withdrawn)
+        return MUTE_NONE;
+
+    return MUTE_BY_ROUTE;
+}
+
+// Returns the alert with the muting that applies to this destination. The result is `a` or `copy`.
+static const struct notify_alert *with_effective_mute(const struct plan_input *in,
+                                                      const struct ledger_episode *e,
+                                                      const struct notify_alert *a,
+                                                      struct notify_alert *copy)
+{
+    // An alert is held from 10:00, silenced at 10:02, and its hold ends at 10:10. Upstream has sent
+    // "resolved" before the silence began, so the silence must not leave the incident open.
+    if (a->has_expired && episode_owes_expiry(e)) {
+        *copy = *a;
+        copy->mute = MUTE_NONE;
+        return copy;
+    }
+
+    // On an ordinary route, an acknowledgement stops only repeats, and never a first notification.
+    if (!in->group->is_escalation_or_fallback)
+        return a;
+
+    // An alert that has been escalated stays listed, even if it is acknowledged afterwards.
+    // Otherwise the next notification could close the incident while the alert fires.
+    if (episode_is_sent(e, a))
+        return a;
+
+    *copy = *a;
+    copy->mute = mute_before_own_page(in, e, a);
+    return copy;
+}
+
+// Returns whether the notification omits an alert that it would otherwise list in this role.
+static bool is_left_out(const struct plan_input *in, enum notify_role role)
+{
+    // The destination has rejected the whole notification. This attempt omits the alerts that were
+    // over before the destination heard of them, so that they do not block a current page.
+    if (in->omits_backlog)
+        return role == ROLE_LATE_FIRING || role == ROLE_RESOLVED;
+
+    // An escalation or a fallback does not mention the alerts that resolved during its wait.
+    return in->group->is_escalation_or_fallback && role == ROLE_RESOLVED;
+}
+
+// A webhook has max_alerts: 1. Alert A fires, and alert B, which sorts after A, resolves. A list
+// with only B would close the ticket at a receiver such as jiralert. Upstream lists A in that case,
+// so B's resolution waits while A fires. `so_far` has counted the alerts that sort before `a`.
+static bool must_resolution_await_room(const struct plan_input *in, const struct plan *so_far,
+                                       const struct notify_alert *a)
+{
+    if (a->role != ROLE_NEW_RESOLVED)
+        return false;
+    if (a->is_unlisted) // it was never listed as firing, so max_alerts may simply cut it
+        return false;
+    if (plan_firing_count(so_far) == 0)
+        return false;
+    const struct integration_shape shape = integration_shape(in->integration);
+    return shape.takes_parts && shape.alerts_max == 1;
+}
+
+// Returns whether the alert is a reason to repeat the notification.
+static bool may_cause_repeat(const struct notify_alert *a)
+{
+    if (a->role != ROLE_FIRING)
+        return false;
+    if (a->is_resolved) // it is only listed as firing because its late page has just left
+        return false;
+    if (a->evidence == EVIDENCE_UNCONFIRMED) // it may be over
+        return false;
+    if (a->only_for) // its new group repeats it
+        return false;
+    if (a->is_acknowledged)
+        return false;
+
+    // The escalation or fallback has paged the alert, but is not needed at present. For example,
+    // the primary receiver works again.
+    return !a->is_waiting;
+}
+
+// Returns the monotonic time, but never 0, because an owed_since of 0 means that nothing is owed.
+// A simulated clock can read exactly 0. One nanosecond earlier serves as well.
+static mono_ns nonzero_mono(struct env *env)
+{
+    mono_ns now = env_mono(env);
+    return now == 0 ? -1 : now;
+}
+
+// Returns since when the destination has been owed a page or a reminder for the alert, or 0. The
+// wait of the receiver's fallback counts from that time.
+static mono_ns next_owed_since(const struct plan_input *in, const struct notify_alert *a,
+                               const struct ledger_episode *e, mono_ns now)
+{
+    // A time interval does not stop the retries of a page, so it does not stop the wait either.
+    if (a->mute == MUTE_BY_ROUTE)
+        return e->owed_since;
+
+    // The page of a silenced or inhibited alert is not due, and must not go to the fallback.
+    if (a->mute != MUTE_NONE)
+        return 0;
+
+    // A failed reminder goes to the fallback like a failed page. An ordinary repeat does not.
+    bool owes_reminder = may_cause_repeat(a) && a->due_at > in->record->last.sent_at;
+    if (episode_owes_firing(e) || owes_reminder)
+        return e->owed_since ? MIN(e->owed_since, now) : now;
+
+    // After a restart, an owed reminder is not due until the alert is confirmed. Its wait goes on.
+    if (a->evidence == EVIDENCE_UNCONFIRMED)
+        return e->owed_since;
+
+    return 0;
+}
+
+static void update_owed_since(const struct plan_input *in, const struct notify_alert *a,
+                              struct ledger_episode *e)
+{
+    mono_ns now = nonzero_mono(in->record->ledger->opt.env);
+    if (episode_date_page(e, next_owed_since(in, a, e, now)))
+        ledger_changed(in->record);
+}
+
+// ---- what the alerts add up to -----------------------------------------------------------------
+
+// What decides, besides the roles, whether a notification is due.
+struct findings {
+    size_t sent_count;        // the alerts that this peer has, and the destination shows as firing
+    bool may_repeat;          // some alert is a reason for a repeat
+    bool has_muted_firing;    // the destination shows a muted alert, and will get its resolution
+    bool has_unlisted_firing; // see needs_incident_unlisted
+    bool has_resolution;      // some alert is owed "resolved"
+    bool has_unmuted_resolution;
+    bool has_usual_resolution; // upstream would send that "resolved" too
+    bool has_side_resolution;  // it goes to a fallback, or is sent under a former group key
+    // The time of the first resolution, if senders have posted all resolutions only to other peers.
+    // It is 0 if this peer got one itself.
+    time_ns replica_resolved_at;
+    time_ns mentioned_at; // when the last alert in ROLE_RESOLVED resolved, if that is news
+};
+
+// Returns whether an unmuted alert needs the incident of an escalation or a fallback, although the
+// notification does not list that alert. A "resolved" for the other alerts would close the
+// incident.
+static bool needs_incident_unlisted(const struct notify_alert *a, const struct ledger_episode *e)
+{
+    // The alert is escalated as soon as the person on call has had its page.
+    if (a->awaits_page && !a->is_acknowledged)
+        return true;
+
+    // An alert is escalated at 10:10 and acknowledged at 10:12. At 10:15 an edit changes the URL of
+    // the escalation, which makes the episode OPEN. The acknowledged alert is not listed to the new
+    // URL, but that URL may lead to the same incident.
+    bool is_withheld = a->is_acknowledged || a->is_waiting;
+    bool is_inherited = e->state == EPISODE_OPEN && e->origin != ORIGIN_RELISTED;
+    return is_withheld && is_inherited && e->starts_at == a->starts_at.t;
+}
+
+// Returns whether the destination may show a muted alert as firing, and will get its "resolved".
+static bool is_muted_in_open_incident(const struct plan_input *in, const struct notify_alert *a,
+                                      const struct ledger_episode *e)
+{
+    if (a->mute == MUTE_NONE) // only a wait or an acknowledgement has given it ROLE_MUTED
+        return false;
+    if (a->is_resolved)
+        return false;
+
+    // If the alert resolves while muted, no "resolved" is sent. Waiting for it could keep the
+    // incident open for ever.
+    if (!in->integration->send_resolved_when_muted)
+        return false;
+
+    return episode_awaits_resolution(e) || episode_may_be_open(e);
+}
+
+static void count_repeatable_alert(const struct plan_input *in, const struct notify_alert *a,
+                                   const struct ledger_episode *e, struct plan *plan,
+                                   struct findings *found)
+{
+    found->may_repeat = true;
+
+    // The alert is back after a hold, or after this peer's last notification has lacked it.
+    // Upstream would notify it as new, so a repeat is due at once.
+    bool has_returned = a->was_lacking || (e->was_held && !a->is_held);
+    time_ns remind_at = has_returned ? in->record->last.sent_at + 1 : a->due_at;
+    plan->remind_at = MAX(plan->remind_at, remind_at);
+}
+
+static void count_resolution(const struct plan_input *in, const struct notify_alert *a,
+                             struct findings *found)
+{
+    bool is_fallback = in->group->put_fallback_reason != NULL;
+    bool is_side = a->only_for || is_fallback;
+    found->replica_resolved_at = MIN(found->replica_resolved_at, a->is_replica ? a->changed_at : 0);
+    found->has_resolution = true;
+    found->has_side_resolution |= is_side;
+    found->has_unmuted_resolution |= a->mute == MUTE_NONE;
+    found->has_usual_resolution |= !is_side && a->mute == MUTE_NONE;
+}
+
+static void count_alert(const struct plan_input *in, const struct notify_alert *a,
+                        const struct ledger_episode *e, struct plan *plan, struct findings *found)
+{
+    plan->counts[a->role]++;
+    plan->acknowledged_count += a->is_acknowledged;
+    found->sent_count += e->state == EPISODE_SENT;
+    if (in->group->is_escalation_or_fallback && a->mute == MUTE_NONE)
+        found->has_unlisted_firing |= needs_incident_unlisted(a, e);
+
+    if (may_cause_repeat(a)) {
+        count_repeatable_alert(in, a, e, plan, found);
+    } else if (a->role == ROLE_RESOLVED) {
+        // An alert flaps beside a steady one, and is resolved at every flush. As in upstream, it
+        // causes a notification at 10:05, but none at 10:10, since the last one had it as resolved.
+        if (!ledger_last_had_resolved(in->record, e))
+            found->mentioned_at = MAX(found->mentioned_at, a->changed_at);
+    } else if (a->role == ROLE_NEW_RESOLVED) {
+        count_resolution(in, a, found);
+    } else if (a->role == ROLE_MUTED) {
+        found->has_muted_firing |= is_muted_in_open_incident(in, a, e);
+    }
+}
+
+// ---- whether a notification is due -------------------------------------------------------------
+
+// Another peer has notified the alerts A and B, and this peer has only a replica of A. If A
+// resolves, this peer's notification would close the incident while B fires. So the peer that got
+// the resolution from the sender goes first.
+static bool are_resolutions_left_to_peer(const struct plan_input *in, const struct findings *found)
+{
+    // That peer has until its next flush, and a minute for its peer wait. It may have died, so this
+    // peer then sends "resolved" itself.
+    dur_ns patience = add_saturated(in->group->group_interval, DUR_MINUTES(1));
+    if (sub_saturated(in->tick, found->replica_resolved_at) >= patience)
+        return false;
+
+    size_t sent_count = 0;
+    for (size_t i = 0; i < in->record->count; i++)
+        sent_count += in->record->episodes[i].state == EPISODE_SENT;
+    if (sent_count <= found->sent_count) // this peer has every alert that the destination shows
+        return false;
+
+    // An alert that an edit has moved to another group is not lacking.
+    return sent_count > found->sent_count + in->group->count_sent_elsewhere(in->group, in->record);
+}
+
+// The notification would list no firing alert, so many receivers would close the incident. Returns
+// whether the resolutions wait because that incident is still needed.
 static bool do_resolutions_wait(const struct plan_input *in, const struct findings *found)
 {
-    if (found->has_unlisted_firing || is_left_to_peer(in, found))
+    if (found->has_unlisted_firing)
         return true;
-    if (found->has_usual_resolution)
+    if (are_resolutions_left_to_peer(in, found))
+        return true;
+    if (found->has_usual_resolution) // upstream would send it now
         return false;
-    // A muted alert holds back only the resolutions of other muted ones. Otherwise a long silence
-    // would keep the incident open, and later outages would join it without paging anybody.
+
+    // Alerts A and B are paged and then silenced. With send_resolved_when_muted, A's resolution
+    // must not close the incident while B fires. But B does not hold back an unmuted resolution.
+    // Otherwise a long silence would keep the incident open, and later alerts would page nobody.
     if (found->has_muted_firing && !found->has_unmuted_resolution)
         return true;
+
+    // A receiver that goes by the group labels has one incident for the former and the new group
+    // key, or for a fallback and another route. "Resolved" waits while that other group fires.
     return found->has_side_resolution && in->group->fires_elsewhere(in->group, in->record);
 }
 
@@ -117,12 +411,59 @@ static enum notify_reason find_reason(const struct plan_input *in, const struct 
     time_ns sent_at = in->record->last.sent_at;
     if (n[ROLE_NEW_FIRING] + n[ROLE_LATE_FIRING] > 0)
         return in->record->is_firing ? NOTIFY_NEW_ALERTS : NOTIFY_FIRST;
-    if (n[ROLE_FIRING] == 0 && (!found->has_resolution || do_resolutions_wait(in, found)))
-        return NOTIFY_NONE;
-    if (found->has_resolution || found->mentioned_at > sent_at)
+
+    if (n[ROLE_FIRING] == 0) {
+        if (!found->has_resolution) // there is nothing to repeat, and no incident to close
+            return NOTIFY_NONE;
+        if (do_resolutions_wait(in, found))
+            return NOTIFY_NONE;
+    }
+
+    // If an alert fires from 10:01 to 10:03 while others of its group fire, the flush at 10:05
+    // reports it as resolved, as upstream does.
+    bool has_new_mention = found->mentioned_at > sent_at;
+    if (found->has_resolution || has_new_mention)
         return plan->is_firing ? NOTIFY_SOME_RESOLVED : NOTIFY_ALL_RESOLVED;
-    bool is_due = plan->remind_at > sent_at || (found->may_repeat && plan_is_repeat_due(in));
-    return is_due ? NOTIFY_REPEAT : NOTIFY_NONE;
+
+    if (plan->remind_at > sent_at) // a reminder, or another repeat before repeat_interval is over
+        return NOTIFY_REPEAT;
+    if (found->may_repeat && plan_is_repeat_due(in))
+        return NOTIFY_REPEAT;
+    return NOTIFY_NONE;
+}
+
+// ---- the plan ----------------------------------------------------------------------------------
+
+// Two routes with the same group key and receiver, as for day and night, share one record. While a
+// time interval mutes this route, it must not cancel or close what the active route notifies.
+static bool is_left_to_same_key_route(const struct notify_group *group,
+                                      const struct notify_alerts *alerts)
+{
+    const uint32_t *muted = alerts->muted_by;
+    if (muted[SUPPRESSED_ACTIVE_INTERVAL] + muted[SUPPRESSED_MUTE_INTERVAL] == 0)
+        return false;
+    return group->has_active_same_key_route(group);
+}
+
+// Returns whether to rewrite the log entry although no notification is sent. A log entry expires
+// unless repeats renew it. A peer that joins after that would page an acknowledged alert as new,
+// and would not send the resolution of a muted alert.
+static bool needs_renewed_entry(const struct plan_input *in, const struct plan *plan)
+{
+    if (plan->reason != NOTIFY_NONE) // the notification writes a new entry
+        return false;
+    bool may_withhold_repeats = plan->acknowledged_count > 0 || plan->counts[ROLE_MUTED] > 0 ||
+                                in->group->is_escalation_or_fallback;
+    if (!may_withhold_repeats)
+        return false;
+    if (!plan_is_repeat_due(in)) // the entry lives for twice repeat_interval
+        return false;
+
+    // The withheld repeat stays due, so without this limit every flush would gossip a new entry.
+    if (sub_saturated(plan->made_at, in->record->logged_at) <= in->group->repeat_interval / 2)
+        return false;
+
+    return ledger_has_open_episode(in->record); // the entry of a closed incident may expire
 }
 
 static void report_given_up(const struct plan_input *in, size_t count)
@@ -135,145 +476,48 @@ static void report_given_up(const struct plan_input *in, size_t count)
               LOG_STR("aggrGroup", in->group->group_key), LOG_INT("alerts", count));
 }
 
-// Returns the alert as this group should treat it, which may be a copy. Until the group has
-// notified an episode, it is silenced if an escalation finds it acknowledged, and muted while it
-// waits. A notification that is owed already does not wait again. Muting that began during the hold
-// does not withhold an expiry, which upstream has notified by then.
-static const struct notify_alert *as_seen_by(const struct plan_input *in,
-                                             const struct ledger_episode *e,
-                                             const struct notify_alert *a,
-                                             struct notify_alert *copy)
+// Updates the episode of each alert, sets the alert's role, and counts it in `plan` and `found`.
+// Returns the number of owed notifications that were given up.
+static size_t observe_alerts(const struct plan_input *in, const struct episode_policy *policy,
+                             struct notify_alerts *alerts, struct plan *plan,
+                             struct findings *found)
 {
-    bool has_ended_hold = a->has_expired && episode_owes_expiry(e);
-    if (!has_ended_hold && (!in->group->is_escalation_or_fallback || episode_is_sent(e, a)))
-        return a;
-    *copy = *a;
-    if (has_ended_hold)
-        copy->mute = MUTE_NONE;
-    else if (a->is_acknowledged && in->group->is_escalation)
-        copy->mute = MUTE_SILENCED;
-    else if (a->is_waiting && a->mute == MUTE_NONE && (a->is_withdrawn || !episode_owes_firing(e)))
-        copy->mute = MUTE_BY_ROUTE;
-    return copy;
-}
+    struct ledger_record *r = in->record;
+    struct ledger_edit edit = {.record = r};
+    size_t given_up = 0;
+    for (size_t i = 0; i < alerts->total; i++) {
+        struct notify_alert *a = &alerts->items[i];
+        a->role = ROLE_OMITTED;
+        if (plan_excludes(in, a)) // the former group keeps the alert only for another destination
+            continue;
 
-// Returns whether to rewrite the log entry although no notification is sent. Acknowledged, waiting
-// and muted alerts are not repeated, so their entry would expire. A peer that joins later would
-// then notify an acknowledged alert as new, and would not notify the resolution of a muted one.
-static bool needs_renewed_entry(const struct plan_input *in, const struct plan *plan)
-{
-    bool is_withheld = plan->acknowledged_count > 0 || plan->counts[ROLE_MUTED] > 0 ||
-                       in->group->is_escalation_or_fallback;
-    return plan->reason == NOTIFY_NONE && is_withheld && plan_is_repeat_due(in) &&
-           sub_saturated(plan->made_at, in->record->logged_at) > in->group->repeat_interval / 2 &&
-           ledger_has_open_episode(in->record);
-}
+        struct ledger_episode *e = ledger_edit(&edit, a->hash), before = *e;
+        UNZEROED struct notify_alert copy;
+        const struct notify_alert *seen = with_effective_mute(in, e, a, &copy);
+        given_up += !episode_observe(e, seen, policy, plan->made_at);
+        a->role = episode_role(e, seen, policy);
+        a->is_unlisted = e->is_unlisted;
+        a->was_lacking = e->caveat == CAVEAT_LACKING;
+        if (is_left_out(in, a->role) || must_resolution_await_room(in, plan, a))
+            a->role = ROLE_OMITTED;
+        count_alert(in, a, e, plan, found);
 
-// An escalation or a fallback does not list the alerts that resolved during their wait.
-static bool is_left_out(const struct plan_input *in, enum notify_role role)
-{
-    return role == ROLE_RESOLVED ? in->omits_backlog || in->group->is_escalation_or_fallback
-                                 : in->omits_backlog && role == ROLE_LATE_FIRING;
-}
+        // Only a fallback needs this time. If an edit has removed the fallback, a time that is
+        // already set is still kept up to date, until it is cleared.
+        if (in->group->has_fallback || e->owed_since)
+            update_owed_since(in, a, e);
 
-// Some receivers close an incident if no firing alert is listed. With room for one alert, upstream
-// lists the first, so a resolution waits while an earlier alert fires.
-static bool waits_for_room(const struct plan_input *in, const struct plan *so_far,
-                           const struct notify_alert *a)
-{
-    if (a->role != ROLE_NEW_RESOLVED || a->is_unlisted || plan_firing_count(so_far) == 0)
-        return false;
-    const struct integration_shape shape = integration_shape(in->integration);
-    return shape.takes_parts && shape.alerts_max == 1;
-}
-
-static bool is_repeated(const struct notify_alert *a)
-{
-    return a->role == ROLE_FIRING && !a->is_resolved && a->evidence != EVIDENCE_UNCONFIRMED &&
-           !a->only_for && !a->is_acknowledged && !a->is_waiting;
-}
-
-// Keeps episode_owed_since. A time interval leaves it as it is, as it does the retries.
-static void date_page(const struct plan_input *in, const struct notify_alert *a,
-                      struct ledger_episode *e)
-{
-    mono_ns now = env_mono(in->record->ledger->opt.env) ?: -1, since = e->owed_since;
-    bool is_reminder = is_repeated(a) && a->due_at > in->record->last.sent_at;
-    if (a->mute == MUTE_NONE && (episode_owes_firing(e) || is_reminder))
-        since = MIN(since ?: now, now);
-    else if (a->mute != MUTE_BY_ROUTE &&
-             (a->mute != MUTE_NONE || a->evidence != EVIDENCE_UNCONFIRMED))
-        since = 0;
-    if (episode_date_page(e, since))
-        ledger_changed(in->record);
-}
-
-// After an answer, a level does not list the alert to a new URL, which may have the same incident.
-static bool is_withheld_from_incident(const struct notify_alert *a, const struct ledger_episode *e)
-{
-    return (a->is_acknowledged || a->is_waiting) && e->state == EPISODE_OPEN &&
-           e->origin != ORIGIN_RELISTED && e->starts_at == a->starts_at.t;
-}
-
-static void count_alert(const struct plan_input *in, const struct notify_alert *a,
-                        const struct ledger_episode *e, struct plan *plan, struct findings *found)
-{
-    plan->counts[a->role]++;
-    found->sent_count += e->state == EPISODE_SENT;
-    if (in->group->is_escalation_or_fallback && a->mute == MUTE_NONE)
-        found->has_unlisted_firing |=
-            (a->awaits_page && !a->is_acknowledged) || is_withheld_from_incident(a, e);
-    plan->acknowledged_count += a->is_acknowledged;
-    if (is_repeated(a)) {
-        found->may_repeat = true;
-        bool has_returned = a->was_lacking || (e->was_held && !a->is_held);
-        plan->remind_at =
-            MAX(plan->remind_at, has_returned ? in->record->last.sent_at + 1 : a->due_at);
-    } else if (a->role == ROLE_RESOLVED && !ledger_last_had_resolved(in->record, e)) {
-        found->mentioned_at = MAX(found->mentioned_at, a->changed_at);
-    } else if (a->role == ROLE_NEW_RESOLVED) {
-        bool is_side = a->only_for || in->group->put_fallback_reason;
-        found->replica_resolved_at =
-            MIN(found->replica_resolved_at, a->is_replica ? a->changed_at : 0);
-        found->has_resolution = true;
-        found->has_side_resolution |= is_side;
-        found->has_unmuted_resolution |= a->mute == MUTE_NONE;
-        found->has_usual_resolution |= !is_side && a->mute == MUTE_NONE;
-    } else if (a->role == ROLE_MUTED && a->mute != MUTE_NONE && !a->is_resolved &&
-               in->integration->send_resolved_when_muted) {
-        found->has_muted_firing |= episode_awaits_resolution(e) || episode_may_be_open(e);
+        // The disk must also learn that a page from before the first flush is now an ordinary one.
+        if (e->state != before.state || episode_awaits_flush(&before)) {
+            plan->has_changed = true;
+            // The episode has ended without a notification, as with send_resolved: false. The log
+            // still lists it as firing, so a peer would take its next firing for notified.
+            r->is_log_stale |=
+                e->state == EPISODE_CLOSED || e->state == EPISODE_RESOLVED_UNREPORTED;
+        }
     }
-}
-
-static struct episode_policy policy_of(const struct plan_input *in)
-{
-    const struct ledger_options *opt = &in->record->ledger->opt;
-    return (struct episode_policy){
-        .send_resolved = in->integration->send_resolved,
-        .send_resolved_when_muted = in->integration->send_resolved_when_muted,
-        .is_escalation_or_fallback = in->group->is_escalation_or_fallback,
-        .lists_resent_since =
-            integration_shape(in->integration).takes_parts ? open_since(in->record) : TIME_MAX,
-        .backlog_sent_at = plan_backlog_sent_at(in->record, in->integration),
-        .firing_owed_max = opt->firing_owed_max,
-        .resolved_owed_max = opt->retention,
-        .sent_at = in->record->last.sent_at ?: TIME_MAX, // a renamed receiver has none
-        .late_firing_since = MAX(in->tick, in->group->flush_phase) -
-                             MIN(in->group->group_interval / 4, LATE_FIRING_SHOWN_MIN),
-    };
-}
-
-// A muted route must not cancel or close what its active twin notifies.
-static bool is_left_to_same_key_route(const struct notify_group *group,
-                                      struct notify_alerts *alerts)
-{
-    const uint32_t *muted = alerts->muted_by;
-    if (muted[SUPPRESSED_ACTIVE_INTERVAL] + muted[SUPPRESSED_MUTE_INTERVAL] == 0 ||
-        !group->has_active_same_key_route(group))
-        return false;
-    for (size_t i = 0; i < alerts->total; i++)
-        alerts->items[i].role = ROLE_MUTED;
-    return true;
+    ledger_edit_end(&edit);
+    return given_up;
 }
 
 struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
@@ -282,36 +526,16 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
     const struct episode_policy policy = policy_of(in);
     struct plan plan = {.made_at = env_now(r->ledger->opt.env), .follows = r->last.version};
     plan.sent_at = plan.made_at;
-    if (is_left_to_same_key_route(in->group, alerts))
+    if (is_left_to_same_key_route(in->group, alerts)) {
+        for (size_t i = 0; i < alerts->total; i++)
+            alerts->items[i].role = ROLE_MUTED;
         return plan;
-    struct ledger_edit edit = {.record = r};
-    size_t given_up = 0;
-    struct findings found = {.replica_resolved_at = TIME_MAX};
-    for (size_t i = 0; i < alerts->total; i++) {
-        struct notify_alert *a = &alerts->items[i];
-        a->role = ROLE_OMITTED;
-        if (plan_excludes(in, a))
-            continue;
-        struct ledger_episode *e = ledger_edit(&edit, a->hash), before = *e;
-        UNZEROED struct notify_alert copy;
-        const struct notify_alert *seen = as_seen_by(in, e, a, &copy);
-        given_up += !episode_observe(e, seen, &policy, plan.made_at);
-        a->role = episode_role(e, seen, &policy);
-        a->is_unlisted = e->is_unlisted;
-        a->was_lacking = e->caveat == CAVEAT_LACKING;
-        if (is_left_out(in, a->role) || waits_for_room(in, &plan, a))
-            a->role = ROLE_OMITTED;
-        count_alert(in, a, e, &plan, &found);
-        if (in->group->has_fallback || e->owed_since)
-            date_page(in, a, e);
-        if (e->state != before.state || episode_awaits_flush(&before)) {
-            plan.has_changed = true;
-            r->is_log_stale |=
-                e->state == EPISODE_CLOSED || e->state == EPISODE_RESOLVED_UNREPORTED;
-        }
     }
-    ledger_edit_end(&edit);
+
+    struct findings found = {.replica_resolved_at = TIME_MAX};
+    size_t given_up = observe_alerts(in, &policy, alerts, &plan, &found);
     r->last.sent_at = MIN(r->last.sent_at, plan.made_at); // the wall clock may have been set back
+    // If all alerts have ended without a notification, the next page is a "first notification".
     r->is_firing = r->is_firing && ledger_has_open_episode(r);
     r->group_interval = in->group->group_interval;
     r->is_escalation = in->group->is_escalation;
@@ -319,167 +543,38 @@ struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts)
         ledger_changed(r);
     if (given_up > 0)
         report_given_up(in, given_up);
+
     plan.is_firing = plan_firing_count(&plan) > 0;
     plan.remind_at = MAX(plan.remind_at, found.mentioned_at);
+    // The destination has only got a reduced notification, for example one alert of ten after a
+    // rejection. Each flush tries the whole one again, and does not wait for repeat_interval.
     if (r->rejections.is_whole_owed && found.may_repeat)
         plan.remind_at = MAX(plan.remind_at, r->last.sent_at + 1);
     plan.reason = find_reason(in, &plan, &found);
+
+    // Nothing is owed any more, so old rejections must not reduce a later notification.
     if (plan.reason == NOTIFY_NONE)
         r->rejections = (struct ledger_rejections){0};
     r->is_log_stale |= needs_renewed_entry(in, &plan);
     return plan;
 }
 
+// Upstream flushes a new group at once if an alert's startsAt is older than group_wait. Tocsin
+// first collects further alerts for up to 30 s. It records the pages as owed now, so that an alert
+// which resolves during that time is still paged.
 void plan_owe_early(struct ledger_record *r, const struct notify_alerts *alerts)
 {
     time_ns now = env_now(r->ledger->opt.env);
     struct ledger_edit edit = {.record = r};
     for (size_t i = 0; i < alerts->count; i++) {
         const struct notify_alert *a = &alerts->items[i];
-        if (a->is_resolved || a->only_for)
+        if (a->is_resolved)
+            continue;
+        if (a->only_for) // its new group pages it
             continue;
         struct ledger_episode *e = ledger_edit(&edit, a->hash);
         episode_owe_early(e, a, now);
     }
     ledger_edit_end(&edit);
     ledger_changed(r);
-}
-
-// Moves the alerts with roles up to `last` to the front of items[from…]; returns where they end.
-static size_t move_to_front(struct notify_alerts *alerts, size_t from, enum notify_role last)
-{
-    for (size_t i = from; i < alerts->total; i++) {
-        if (alerts->items[i].role <= last)
-            notify_alerts_swap(alerts, i, from++);
-    }
-    return from;
-}
-
-size_t plan_arrange(struct notify_alerts *alerts)
-{
-    size_t shown = move_to_front(alerts, 0, ROLE_RESENT);
-    alerts->count = move_to_front(alerts, shown, ROLE_UNWANTED);
-    alerts->muted = alerts->items + alerts->count;
-    alerts->muted_count = move_to_front(alerts, alerts->count, ROLE_MUTED) - alerts->count;
-    for (size_t i = 0; i < shown; i++) {
-        struct notify_alert *a = &alerts->items[i];
-        if (a->role == ROLE_LATE_FIRING || a->role == ROLE_FIRING) {
-            a->is_resolved = false;
-            a->ends_at = (struct zoned_time){TIME_UNSET, 0};
-        }
-    }
-    return shown;
-}
-
-void plan_leave_out(struct notify_alerts *alerts, const struct notify_message *sent,
-                    enum plan_rest rest)
-{
-    for (size_t i = 0, next = 0; i < alerts->count && sent->truncated_count > 0; i++) {
-        struct notify_alert *a = &alerts->items[i];
-        if (next < sent->alert_count && sent->alerts[next].hash == a->hash) {
-            next++;
-            if (rest == PLAN_DEFER_ALL && a->role == ROLE_NEW_RESOLVED)
-                a->role = ROLE_DEFERRED;
-        } else if (!a->is_cut) {
-            bool must_close = a->role == ROLE_NEW_RESOLVED && !a->is_unlisted;
-            if (rest >= PLAN_DEFER ? role_is_change(a->role)
-                                   : rest == PLAN_DEFER_RESOLVED && must_close)
-                a->role = ROLE_DEFERRED;
-            else if (rest >= PLAN_DEFER && a->role == ROLE_RESOLVED)
-                a->role = ROLE_OMITTED;
-            a->is_cut = true;
-        }
-    }
-}
-
-// ---- the idempotency key -----------------------------------------------------------------------
-
-struct fact { // hashed as raw bytes, so it must have no padding
-    uint64_t hash;
-    time_ns starts_at;
-    uint64_t is_resolved;
-};
-
-str plan_idempotency_key(const struct ledger_record *r, const struct notify_alert *alerts,
-                         size_t count, struct arena *mem)
-{
-    struct arena_mark mark = arena_mark(mem);
-    struct fact *facts = arena_alloc_raw(mem, (count + 1) * sizeof(*facts));
-    size_t n = 0;
-    for (size_t i = 0; i < count; i++) {
-        const struct notify_alert *a = &alerts[i];
-        if (role_is_fact(a->role))
-            facts[n++] = (struct fact){a->hash, a->starts_at.t, a->is_resolved};
-    }
-    sort_by_hash(facts, n, sizeof(*facts));
-    uint64_t former = r->last.version == 0 ? ledger_former_digest(r) : 0;
-    facts[n++] = (struct fact){notify_log_key_id(&r->key), r->last.version, former};
-    uint8_t digest[SHA256_BYTES];
-    sha256(str_from(facts, n * sizeof(*facts)), digest);
-    arena_rewind(mem, mark);
-    struct buf hex = {.mem = mem};
-    buf_put_hex(&hex, str_from(digest, KEY_BYTES));
-    return buf_str(&hex);
-}
-
-// ---- outcomes ----------------------------------------------------------------------------------
-
-typedef void outcome_fn(struct ledger_episode *, const struct notify_alert *, time_ns planned_at);
-
-static void record_outcome(struct ledger_record *r, const struct plan *plan,
-                           const struct notify_alerts *alerts, outcome_fn *outcome)
-{
-    struct ledger_edit edit = {.record = r};
-    for (size_t i = 0; i < alerts->total; i++) {
-        struct ledger_episode *e = ledger_edit(&edit, alerts->items[i].hash);
-        outcome(e, &alerts->items[i], plan->made_at);
-        if (e->state != EPISODE_CLOSED ||
-            (outcome == episode_delivered && alerts->items[i].role != ROLE_MUTED))
-            episode_see(e, MAX(DUR_SECONDS(e->seen_s), plan->sent_at));
-    }
-    ledger_edit_end(&edit);
-    ledger_changed(r);
-}
-
-// A firing alert that only a peer knows stays sent for repeat_interval, unless this notification
-// has closed the incident.
-static void expire_unlisted(const struct plan_input *in, const struct plan *plan, bool is_whole)
-{
-    time_ns kept_since = plan_firing_count(plan) > 0
-                             ? sub_saturated(plan->made_at, in->group->repeat_interval)
-                             : TIME_MAX;
-    for (size_t i = 0; i < in->record->count; i++)
-        episode_check_listed(&in->record->episodes[i], plan->made_at, kept_since, is_whole);
-}
-
-static bool is_any_cut(const struct notify_alerts *alerts)
-{
-    for (size_t i = 0; i < alerts->count; i++) {
-        if (alerts->items[i].is_cut)
-            return true;
-    }
-    return false;
-}
-
-void plan_delivered(const struct plan_input *in, const struct plan *plan,
-                    const struct notify_alerts *alerts, const struct notify_result *result)
-{
-    struct ledger_record *r = in->record;
-    if (result->deferred.count > 0 || deferrals_exist(r))
-        deferrals_update(r, plan, result->deferred);
-    else
-        ledger_memos_set(r, result->memos, result->memo_count);
-    record_outcome(r, plan, alerts, episode_delivered);
-    expire_unlisted(in, plan, !is_any_cut(alerts));
-    r->last.sent_at = MAX(r->last.sent_at, plan->sent_at);
-    r->is_firing = plan->is_firing;
-    r->last.flush_phase = in->group->flush_phase;
-    r->is_last_own = true;
-    r->no_response_at = 0;
-}
-
-void plan_note_no_response(const struct plan_input *in, const struct plan *plan,
-                           const struct notify_alerts *alerts)
-{
-    record_outcome(in->record, plan, alerts, episode_note_no_response);
 }

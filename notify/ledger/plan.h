@@ -1,5 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// plan.h: deduplication: from a group's alerts and a ledger record to the next notification.
+// plan.h: decides whether a destination needs a notification, and records the request's outcome.
+//
+// This is upstream's deduplication, with a ledger record (ledger.h) in place of the last log entry.
+// A flush, and each attempt after it, takes these steps:
+//
+//   1. plan_make updates the record from the group's alerts, and says whether anything is due.
+//   2. plan_arrange selects the alerts to list, and plan_leave_out notes those that do not fit.
+//   3. plan_delivered or plan_note_no_response records what the destination has, or may have, got.
+//
+// The "backlog" is the alerts that resolved before the destination got them as firing.
 //
 // Cost: a binary search per alert.
 #pragma once
@@ -9,9 +18,8 @@ struct plan_input {
     struct ledger_record *record;
     const struct notify_group *group;
     const struct integration *integration;
-    time_ns tick; // the time of the flush, which decides whether a repeat is due
-    // Alerts that resolved before the destination got them are left for a later notification.
-    bool omits_backlog;
+    time_ns tick;       // the time of the flush, which decides whether a repeat is due
+    bool omits_backlog; // the backlog is left for a later notification
 };
 
 struct plan {
@@ -30,16 +38,17 @@ struct plan {
 // Updates the record's episodes from the alerts, muted ones included, and sets the alerts' roles.
 struct plan plan_make(const struct plan_input *in, struct notify_alerts *alerts);
 
-void plan_owe_early(struct ledger_record *r,
-                    const struct notify_alerts *alerts); // episode_owe_early
+// Makes "firing" owed for the firing alerts before their group's first flush (episode_owe_early).
+void plan_owe_early(struct ledger_record *r, const struct notify_alerts *alerts);
 
 size_t plan_firing_count(const struct plan *plan);   // alerts that the notification shows as firing
 size_t plan_resolved_count(const struct plan *plan); // alerts that it shows as resolved
 bool plan_is_repeat_due(const struct plan_input *in);
 
 // A backlog turns upstream's one "resolved" into two notifications. A webhook may name its incident
-// by the listed alerts, so the second one lists the resolutions of the first again. Returns their
-// `at` while that second one is owed to such a webhook, and otherwise 0.
+// by the listed alerts, so the second notification lists the resolutions of the first one again.
+// While the second notification is owed to such a webhook, this returns the time `at` of those
+// resolutions' episodes. Otherwise it returns 0.
 time_ns plan_backlog_sent_at(const struct ledger_record *r, const struct integration *in);
 
 // Moves the alerts of the notification to the front of the list, keeping their order, and returns
@@ -61,7 +70,7 @@ void plan_leave_out(struct notify_alerts *alerts, const struct notify_message *s
 // Returns notify_message.key, allocated in `mem`. It is derived only from facts that all peers
 // share: the record's key, the version of its previous notification, the firing alerts with their
 // startsAt, and the newly resolved alerts. A first notification also depends on the destinations
-// that were replaced, since their first one may have had the same facts.
+// that were replaced, since the first notification to those may have had the same facts.
 str plan_idempotency_key(const struct ledger_record *r, const struct notify_alert *alerts,
                          size_t count, struct arena *mem);
 
@@ -71,7 +80,8 @@ void plan_delivered(const struct plan_input *in, const struct plan *plan,
 void plan_note_no_response(const struct plan_input *in, const struct plan *plan,
                            const struct notify_alerts *alerts);
 
-// Returns whether the group lists the alert only for another destination than that of `in`.
+// Returns whether the group lists the alert only for another destination. That happens after an
+// edit has routed the alert to another group (notify_alert.only_for).
 static inline bool plan_excludes(const struct plan_input *in, const struct notify_alert *a)
 {
     return a->only_for && a->only_for != in->record;
