@@ -1,10 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
+// Writes this peer's notifications to the notification log, and learns from the other peers'
+// entries.
+//
+// As in upstream, the peers gossip one log entry per group, receiver and position of an integration
+// in that receiver. The entry lists the hashes of the firing and the resolved alerts of the last
+// notification. Upstream decides from that entry alone. Tocsin merges each entry into a "record",
+// which belongs to a group and a destination and has one "episode" per alert. An episode has the
+// alert's startsAt, the time `at` of its last change or notification, and a state such as:
+//
+//   SENT       The destination shows the alert as firing.
+//   OPEN       The destination may show it. The next flush sends "firing" or "resolved" again.
+//   RESOLVING  The destination has got "firing", and is owed "resolved".
+//   CLOSED     The alert has resolved, and the destination needs nothing more.
+//
+// Tocsin's own entries also have a summary and the writer's episodes, in a field that upstream
+// passes on unread. The summary has a "tag", which is a short hash of the destination. An
+// "amendment" is an entry that is rewritten without a notification.
+//
+// This file solves two problems. An edit may move an integration to another position, so an entry
+// has to find its record. And in a partition both sides notify, so this peer has to work out
+// whether the destination got "firing" or "resolved" last. Two requests that may have arrived in
+// either order have "raced".
 #include "notify/ledger/ledger_log.h"
 
 #include "notify/ledger/ledger_wire.h"
 
-// The key of a memo in log entries that have no episodes. Its value lists the hashes, in
-// hexadecimal, of alerts that were notified and are now muted.
+// A memo is a key and a value that a log entry carries. This one occurs in entries that have no
+// episodes. Its value lists the hexadecimal hashes of alerts that were notified and are now muted.
 #define MUTED_MEMO  S("tocsin_muted")
 #define HASH_DIGITS 16
 
@@ -23,7 +45,7 @@ static struct incoming incoming_from(const struct notify_log_entry *entry, uint3
 {
     struct incoming in = {.entry = entry, .idx = idx, .episodes = cursor_from(entry->ledger)};
     in.has_summary = ledger_summary_read(&in.episodes, &in.summary);
-    if (!in.has_summary)
+    if (!in.has_summary) // upstream's entry has only its timestamp, from which repeats then count
         in.summary.last = (struct ledger_notification){0, entry->timestamp, entry->timestamp};
     return in;
 }
@@ -43,7 +65,7 @@ bool ledger_entry_is_amendment(const struct notify_log_entry *entry)
 // too early for an amendment, which keeps the timestamp of the last notification.
 time_ns ledger_entry_finished_at(const struct notify_log_entry *entry)
 {
-    if (entry->firing_count > 0)
+    if (entry->firing_count > 0) // the entry must be kept, or a peer would page these alerts again
         return TIME_MAX;
     struct incoming in = incoming_from(entry, 0);
     struct ledger_episode e = ledger_episode_first(&in.summary.last);
@@ -64,7 +86,13 @@ static bool has_tag(const struct ledger_record *r, const void *incoming)
 static bool has_position(const struct ledger_record *r, const void *incoming)
 {
     const struct incoming *in = incoming;
-    return r->key.idx == in->idx && (!in->has_summary || in->summary.kind_count == r->kind_count);
+    if (r->key.idx != in->idx)
+        return false;
+
+    // While an edit is rolled out, the writer's receiver may have more or fewer integrations of
+    // this kind. The same position may then be another destination, which would lose its
+    // notification.
+    return !in->has_summary || in->summary.kind_count == r->kind_count;
 }
 
 // Returns whether the record has already merged this entry, at a time when its integration had the
@@ -72,28 +100,40 @@ static bool has_position(const struct ledger_record *r, const void *incoming)
 static bool had_position(const struct ledger_record *r, const void *incoming)
 {
     const struct incoming *in = incoming;
-    return r->merged_idx == in->idx && r->key.idx != in->idx &&
-           r->log_version >= in->entry->version;
+    bool has_left_position = r->merged_idx == in->idx && r->key.idx != in->idx;
+    return has_left_position && r->log_version >= in->entry->version;
 }
 
 // Returns whether the episodes of `from` were moved to `to` because a token in the destination's
-// URL changed. A peer may still write log entries for the former token.
+// URL changed. That has left `from` empty and without a position.
 static bool is_rotated(const struct ledger_record *from, const struct ledger_record *to)
 {
-    return to && ledger_differ_only_in_secrets(from->destination, to->destination) &&
-           from->key.idx == LEDGER_IDX_NONE && from->count == 0;
+    if (!to || !ledger_differ_only_in_secrets(from->destination, to->destination))
+        return false;
+    return from->key.idx == LEDGER_IDX_NONE && from->count == 0;
 }
 
+// Returns the record of the destination that the entry's notification went to, or NULL.
 static struct ledger_record *find_owner(struct ledger *l, const struct notify_log_key *key,
                                         const struct incoming *in)
 {
+    // This is the usual case. It comes first because two destinations may have the same tag.
     struct ledger_record *at_position = ledger_search(l, key, has_position, in);
     if (at_position && has_tag(at_position, in))
         return at_position;
+
+    // The writer has the destination at another position, or still has the URL's former token. In
+    // the latter case its notification counts for the new URL, which would otherwise repeat it.
     struct ledger_record *tagged = ledger_search(l, key, has_tag, in);
     if (tagged)
         return is_rotated(tagged, at_position) ? at_position : tagged;
-    return ledger_search(l, key, had_position, in) ? NULL : at_position;
+
+    // Upstream notified the first webhook at 10:00, and at 10:05 an edit inserts a new webhook
+    // before it. The old entry must not count for the new webhook, which has got nothing yet.
+    if (ledger_search(l, key, had_position, in))
+        return NULL;
+
+    return at_position; // the writer is upstream, or reaches the same service by another URL
 }
 
 // ---- merging -----------------------------------------------------------------------------------
@@ -103,81 +143,140 @@ struct merge {
     time_ns now;
     time_ns sent_at, accepted_at; // the entry's notification, by the writer's clock
     bool knows_local;     // the peer that wrote the entry knew of the record's last notification
-    bool has_episodes;    // and not only upstream's lists of hashes
-    time_ns listed_since; // by the writer's clock; its notification has listed the later episodes
+    bool has_episodes;    // the entry has episodes, and not only upstream's lists of hashes
+    time_ns listed_since; // the entry's notification has listed the episodes from this time on
     bool *is_mentioned;   // for each episode that the record had: whether the entry mentions it
 };
 
-// Returns whether a logged "resolved" closes nothing, as this peer sent "firing" after it. During a
-// partition the order can be: the other peer sends "resolved" (logged->at), this peer sends
-// "firing" (e->at), and a further notification of the other peer is accepted. The third step is
-// required, because without it the other peer's clock might merely be behind. The startsAt does not
-// matter: a peer that has missed a resolution lists the next episode with the former one.
-static bool is_closed_too_early(const struct merge *m, const struct ledger_episode *logged,
-                                const struct ledger_episode *e)
+// In a partition, the other peer sends "resolved" at 10:00. This peer sends "firing" at 10:01. The
+// other peer's next notification is accepted at 10:05, and its entry still has the alert as closed.
+// The destination got "firing" last, so taking that entry would leave the alert firing there for
+// ever. The startsAt does not matter: a peer that has missed a resolution lists the next episode
+// with the former startsAt.
+static bool has_fired_after_peers_resolved(const struct merge *m,
+                                           const struct ledger_episode *logged,
+                                           const struct ledger_episode *e)
 {
-    return logged->state == EPISODE_CLOSED && episode_is_delivered(e) && logged->at < e->at &&
-           e->at < m->accepted_at && sub_saturated(m->sent_at, logged->at) > PLAN_TO_REQUEST_MAX;
+    if (logged->state != EPISODE_CLOSED || !episode_is_delivered(e))
+        return false;
+    if (logged->at >= e->at) // "resolved" came last
+        return false;
+
+    // The notification at 10:05 is required. Without it, the other peer's clock might merely be
+    // behind, and a second "resolved" would be a duplicate.
+    bool is_further_notification = sub_saturated(m->sent_at, logged->at) > PLAN_TO_REQUEST_MAX;
+    return is_further_notification && e->at < m->accepted_at;
 }
 
-// Returns whether "resolved" and "firing", of which this peer sent one and another peer the other,
-// may have arrived in either order. That happens in a partition, whose sides flush at the same
-// moments.
-static bool have_crossed(const struct merge *m, const struct ledger_episode *resolved,
-                         const struct ledger_episode *firing)
+// Both sides of a partition flush at 10:05:00. One side sends "resolved", and the other "firing".
+// Returns whether these may have arrived in either order. This peer has sent one of the two.
+static bool have_raced(const struct merge *m, const struct ledger_episode *resolved,
+                       const struct ledger_episode *firing)
 {
-    return resolved->state == EPISODE_CLOSED && firing->state == EPISODE_SENT &&
-           m->edit.record->is_last_own && !m->knows_local &&
-           sub_saturated(resolved->at, firing->at) / PLAN_TO_REQUEST_MAX == 0;
+    if (resolved->state != EPISODE_CLOSED || firing->state != EPISODE_SENT)
+        return false;
+
+    // Only a peer that took part sends the correction, or every peer would send one.
+    if (!m->edit.record->is_last_own)
+        return false;
+
+    // The writer knew of this peer's notification, so its own came later. Clocks that differ by a
+    // second only make them look simultaneous, and a correction would be a duplicate.
+    if (m->knows_local)
+        return false;
+
+    dur_ns gap = sub_saturated(resolved->at, firing->at);
+    return gap > -PLAN_TO_REQUEST_MAX && gap < PLAN_TO_REQUEST_MAX;
 }
 
-// Returns whether the peer has sent "firing" although it knew of the last "resolved". That gives
-// their order, whatever the clocks say.
-static bool has_reopened(const struct merge *m, const struct ledger_episode *logged,
-                         const struct ledger_episode *e)
+// This peer sends "resolved" at 10:00:10. Another peer knows that, and sends "firing" 5 s later.
+// Its clock is 10 s behind, so it logs 10:00:05. By the times alone the episode would stay closed
+// here, and the reopened incident would get no "resolved".
+static bool has_peer_reopened(const struct merge *m, const struct ledger_episode *logged,
+                              const struct ledger_episode *e)
 {
-    const struct ledger_record *r = m->edit.record;
+    // The episode may also owe a new "firing" after its incident has closed.
     bool is_closed = episode_owes_firing(e) ? !episode_may_be_open(e) : e->state == EPISODE_CLOSED;
-    return is_closed && logged->state == EPISODE_SENT && m->has_episodes && m->knows_local &&
-           r->sends_resolved && logged->starts_at == e->starts_at && logged->at >= m->listed_since;
+    if (!is_closed || logged->state != EPISODE_SENT)
+        return false;
+    if (!m->has_episodes || !m->knows_local) // the entry does not show the order
+        return false;
+    if (!m->edit.record->sends_resolved) // the episode has closed without any notification
+        return false;
+    if (logged->starts_at != e->starts_at) // the startsAt gives the order without this rule
+        return false;
+
+    // The entry also repeats episodes of earlier notifications. Those have reopened nothing.
+    return logged->at >= m->listed_since;
 }
 
-// Returns whether the peer has left out a resolution, not knowing that this one has listed the
-// alert as firing.
-static bool was_cut(const struct merge *m, const struct ledger_episode *logged,
-                    const struct ledger_episode *e)
+// This peer has listed an alert as firing. Another peer does not know that, so its max_alerts cuts
+// the alert's resolution. The receiver would show the alert for ever, unless this peer sends it.
+static bool has_peer_cut_needed_resolution(const struct merge *m,
+                                           const struct ledger_episode *logged,
+                                           const struct ledger_episode *e)
 {
     const struct ledger_record *r = m->edit.record;
-    return logged->caveat == CAVEAT_CUT && r->sends_resolved && r->has_max_alerts &&
-           episode_awaits_resolution(e) && !e->is_unlisted && logged->starts_at >= e->starts_at;
+    if (logged->caveat != CAVEAT_CUT)
+        return false;
+    if (!r->sends_resolved)
+        return false;
+    if (!r->has_max_alerts) // a text that is shortened for its size has counted the resolution
+        return false;
+    bool is_listed_as_firing = episode_awaits_resolution(e) && !e->is_unlisted;
+    if (!is_listed_as_firing)
+        return false;
+
+    return logged->starts_at >= e->starts_at; // otherwise it was an earlier episode's resolution
+}
+
+// Returns the episode as the destination last heard of it. A flush may have seen the alert resolved
+// since, but the last notification, which may have raced with a peer's, still listed it as firing.
+static struct ledger_episode as_last_notified(const struct ledger_record *r,
+                                              const struct ledger_episode *e)
+{
+    if (e->state != EPISODE_RESOLVING)
+        return *e;
+    return (struct ledger_episode){.state = EPISODE_SENT,
+                                   .starts_at = e->starts_at,
+                                   .at = r->last.sent_at,
+                                   .is_unlisted = e->is_unlisted};
 }
 
 static void merge_episode(struct merge *m, struct ledger_episode logged)
 {
     const struct ledger_record *r = m->edit.record;
     struct ledger_episode *e = ledger_edit(&m->edit, logged.hash);
-    if (e->state != EPISODE_NONE)
+    if (e->state != EPISODE_NONE) // a new episode is not in r->episodes yet
         m->is_mentioned[e - r->episodes] = true;
-    bool is_reopened = has_reopened(m, &logged, e);
+    bool is_reopened = has_peer_reopened(m, &logged, e);
+
+    // The writer's clock may be ahead. A time in the future would overrule later changes.
     logged.at = MIN(logged.at, m->now);
     logged.seen_s = MIN(logged.seen_s, ledger_seconds(m->now));
-    // If the "firing" may have arrived last, the episode is open. Its time is moved past the
-    // "resolved", so that later entries that repeat the "resolved" do not close it either.
+
+    // The peer's "firing" has, or may have, arrived after this peer's "resolved". It is dated after
+    // that "resolved", so that it wins the merge. After a race, "resolved" is also owed again.
     if (is_reopened)
         episode_date_after(&logged, e);
-    else if (have_crossed(m, e, &logged))
+    else if (have_raced(m, e, &logged))
         episode_cross(&logged, e);
-    struct ledger_episode shown = *e;
-    if (e->state == EPISODE_RESOLVING) // the last notification may have listed it as firing
-        shown = (struct ledger_episode){.state = EPISODE_SENT,
-                                        .starts_at = e->starts_at,
-                                        .at = r->last.sent_at,
-                                        .is_unlisted = e->is_unlisted};
-    if (was_cut(m, &logged, &shown))
+
+    const struct ledger_episode shown = as_last_notified(r, e);
+    if (has_peer_cut_needed_resolution(m, &logged, &shown)) {
         episode_owe_cut_resolution(e, &logged);
-    else if (have_crossed(m, &logged, &shown) || is_closed_too_early(m, &logged, e))
+        return;
+    }
+
+    // This peer's "firing" has, or may have, arrived after the peer's "resolved". The episode is
+    // not closed, and the next flush sends the alert's true state.
+    if (have_raced(m, &logged, &shown) || has_fired_after_peers_resolved(m, &logged, e)) {
         episode_cross(e, &logged);
-    else if (episode_logged_state(&logged) == logged.state)
+        return;
+    }
+
+    // No peer logs a state such as OWED. A damaged entry that has one must not cause a page.
+    if (episode_logged_state(&logged) == logged.state)
         episode_merge(e, logged);
 }
 
@@ -221,19 +320,38 @@ static void merge_memos(struct merge *m, const struct notify_log_entry *entry, s
     ledger_memos_set(m->edit.record, memos, count);
 }
 
-// Marks sent episodes that the log entry does not mention as EPISODE_OPEN. The peer that wrote the
-// entry has forgotten them or never knew them, so its notification left them out. Each of these
-// alerts must be notified again, whether it fires or has resolved.
-static void doubt_unmentioned(struct merge *m)
+// This peer pages alert A at 10:00. Another peer does not know A, and notifies the group without it
+// at 10:05. A receiver that takes each notification for the whole group has now lost A. The episode
+// becomes OPEN, so that A is notified again, whether it fires or has resolved.
+static void mark_unmentioned_open(struct merge *m)
 {
     struct ledger_record *r = m->edit.record;
     for (size_t i = 0; i < r->count; i++) {
         struct ledger_episode *e = &r->episodes[i];
-        if (m->is_mentioned[i] || e->state != EPISODE_SENT || e->at > m->sent_at)
+        if (m->is_mentioned[i] || e->state != EPISODE_SENT)
+            continue;
+        if (e->at > m->sent_at) // the alert has been listed again since that notification
             continue;
         episode_mark_open(e);
-        r->is_log_stale |= r->is_last_own && m->has_episodes; // no other entry has it now
+
+        // The peer's entry has replaced this peer's own, so the log no longer has the alert. It is
+        // logged again, or no other peer could close its incident.
+        r->is_log_stale |= r->is_last_own && m->has_episodes;
     }
+}
+
+// Makes the entry's notification the record's last one, from which repeat_interval counts.
+static void take_notification(const struct merge *m, const struct incoming *in, time_ns version)
+{
+    struct ledger_record *r = m->edit.record;
+    const struct ledger_notification *last = &in->summary.last;
+    dur_ns clock_ahead = sub_saturated(last->sent_at, m->sent_at);
+    r->last = (struct ledger_notification){version, m->sent_at,
+                                           sub_saturated(last->flush_phase, clock_ahead)};
+    r->is_firing = in->entry->firing_count > 0;
+    r->is_last_own = false;
+    r->no_response_at = 0;
+    r->rejections = (struct ledger_rejections){0};
 }
 
 static void merge_entry(struct ledger_record *r, struct incoming *in)
@@ -247,29 +365,24 @@ static void merge_entry(struct ledger_record *r, struct incoming *in)
     m.is_mentioned = arena_array(&mem, bool, r->count + 1);
     m.has_episodes = cursor_left(&in->episodes) > 0;
     m.listed_since = sub_saturated(last.sent_at, PLAN_TO_REQUEST_MAX);
-    if (!m.has_episodes)
+
+    if (!m.has_episodes) // the writer is upstream, or the group is too large to log its episodes
         merge_lists(&m, in->entry);
     struct ledger_episode logged = ledger_episode_first(&last);
     while (ledger_episode_read(&in->episodes, &logged))
         merge_episode(&m, logged);
     merge_memos(&m, in->entry, &mem);
+
+    // An amendment names the version of its notification, which the record may know already. The
+    // destination has then got nothing new. If such an entry lacks an alert, for example because
+    // its writer still owes that alert, notifying the alert again would be a duplicate.
     time_ns version = last.version ? last.version : in->entry->version;
-    // This is false if the entry only amends the entry of a notification that the record already
-    // knows.
     bool is_new_notification = version > r->last.version;
     if (is_new_notification)
-        doubt_unmentioned(&m);
+        mark_unmentioned_open(&m);
     ledger_edit_end(&m.edit);
-    if (!is_new_notification)
-        return;
-
-    dur_ns clock_ahead = sub_saturated(last.sent_at, m.sent_at);
-    r->last = (struct ledger_notification){version, m.sent_at,
-                                           sub_saturated(last.flush_phase, clock_ahead)};
-    r->is_firing = in->entry->firing_count > 0;
-    r->is_last_own = false;
-    r->no_response_at = 0;
-    r->rejections = (struct ledger_rejections){0};
+    if (is_new_notification)
+        take_notification(&m, in, version);
 }
 
 struct ledger_record *ledger_merge(struct ledger *l, const struct notify_log_key *key,
@@ -277,11 +390,13 @@ struct ledger_record *ledger_merge(struct ledger *l, const struct notify_log_key
 {
     struct incoming in = incoming_from(entry, key->idx);
     struct ledger_record *r = find_owner(l, key, &in);
-    if (!r || entry->version <= r->log_version)
+    if (!r)
+        return NULL;
+    if (entry->version <= r->log_version) // merging it twice could undo what has happened since
         return NULL;
     merge_entry(r, &in);
     r->log_version = entry->version;
-    if (!has_tag(r, &in))
+    if (!has_tag(r, &in)) // only its position ties the entry to this record; see had_position
         r->merged_idx = key->idx;
     ledger_changed(r);
     return r;
@@ -292,6 +407,9 @@ bool ledger_sync(struct ledger_record *r, const struct notify_group *group)
     const struct notify_log *log = &r->ledger->opt.log;
     struct notify_log_key key = r->key;
     struct notify_log_entry entry;
+    // Upstream up to 0.27 writes some group keys differently, and its entries must be found too.
+    // That other spelling does not apply to a record that still has the group key from before an
+    // edit.
     if (group && group->group_key_alt.n > 0 && str_eq(key.group_key, group->group_key))
         key.group_key_alt = group->group_key_alt;
     if (!log->find(log->owner, &key, &entry))
@@ -303,9 +421,12 @@ bool ledger_sync(struct ledger_record *r, const struct notify_group *group)
 
 // ---- writing -----------------------------------------------------------------------------------
 
-// Returns a Unix time: the log entry includes the finished episodes whose alerts a flush has seen
-// since then. The time is chosen so that at most LEDGER_LOGGED_FINISHED_MAX of them have left the
-// group. A peer that was down learns from these episodes that its stored alerts have resolved.
+// A peer that was down learns from the finished episodes in a log entry that its stored alerts have
+// resolved. Without them it would page those alerts again. But a busy group has too many to gossip.
+//
+// Returns a Unix time, and the entry includes the finished episodes that were last seen since then.
+// The period is halved until at most LEDGER_LOGGED_FINISHED_MAX of their alerts have left the
+// group.
 static uint32_t finished_since_s(const struct ledger_record *r)
 {
     uint32_t sent_s = ledger_seconds(r->last.sent_at);
@@ -314,7 +435,8 @@ static uint32_t finished_since_s(const struct ledger_record *r)
         size_t count = 0;
         for (size_t i = 0; i < r->count; i++) {
             const struct ledger_episode *e = &r->episodes[i];
-            count += e->seen_s >= since_s && e->seen_s < sent_s && !episode_is_open(e);
+            bool has_left_group = e->seen_s < sent_s && !episode_is_open(e);
+            count += has_left_group && e->seen_s >= since_s;
         }
         if (count <= LEDGER_LOGGED_FINISHED_MAX)
             return since_s;
@@ -330,6 +452,8 @@ static struct notify_log_entry make_entry(const struct ledger_record *r, bool is
     struct notify_log_entry entry = {.firing = firing, .resolved = resolved};
     entry.memo_count = ledger_memos(r, mem, &entry.memos);
     struct ledger_summary summary = {ledger_tag(r->destination), r->kind_count, r->last, 0};
+    // A new notification gets its version from this entry. It names the notification before it, so
+    // that a reader can tell whether the two have raced.
     if (!is_amendment) {
         summary.follows = r->last.version;
         summary.last.version = 0;
@@ -341,13 +465,19 @@ static struct notify_log_entry make_entry(const struct ledger_record *r, bool is
     struct ledger_episode previous = ledger_episode_first(&r->last);
     for (size_t i = 0; i < r->count; i++) {
         struct ledger_episode e = episode_as_logged(r->episodes[i]);
-        if (e.state == EPISODE_NONE || (!episode_is_open(&e) && e.seen_s < since_s))
+        if (e.state == EPISODE_NONE) // the destination has not heard of the alert
             continue;
+        if (!episode_is_open(&e) && e.seen_s < since_s) // it has finished too long ago
+            continue;
+
+        // Upstream's peers read only these two lists. They must show what the destination has got,
+        // so an alert stays among the firing ones until its "resolved" has been accepted.
         if (episode_is_delivered(&e))
             firing[entry.firing_count++] = e.hash;
         else if (e.state == EPISODE_CLOSED)
             resolved[entry.resolved_count++] = e.hash;
-        if (r->count <= LEDGER_LOGGED_MAX)
+
+        if (r->count <= LEDGER_LOGGED_MAX) // this limits the size of an entry
             ledger_episode_put(&bytes, &previous, &e);
     }
     entry.ledger = buf_str(&bytes);
@@ -380,7 +510,10 @@ struct notify_log_write *ledger_log_notification(struct ledger_record *r,
 
 void ledger_log_amendment(struct ledger_record *r, const struct notify_group *group)
 {
-    if (r->is_log_stale && r->last.version != 0)
-        r->ledger->opt.log.forget(
-            write_entry(r, group, &(struct notify_log_update){.is_amendment = true}));
+    if (!r->is_log_stale)
+        return;
+    if (r->last.version == 0) // there is nothing to amend, and the entry would claim a notification
+        return;
+    r->ledger->opt.log.forget(
+        write_entry(r, group, &(struct notify_log_update){.is_amendment = true}));
 }

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // ledger_log.h: converts between the ledger and the notification log, which peers exchange.
 //
-// The log has one entry per position of an integration in a receiver. An entry that Tocsin writes
-// has upstream's two lists of alert hashes, firing and resolved. In a field that upstream passes on
-// unread, it also has a tag (a short hash of the destination) and the writer's episodes. Each entry
-// is merged into a record once, on arrival, so that nothing is lost when a later entry replaces it
-// or when it expires.
+// The ledger has one record per group and destination, with one episode per alert (ledger.h).
+//
+// The log has one entry per group and position of an integration in a receiver. An entry that
+// Tocsin writes has upstream's two lists of alert hashes, firing and resolved. In a field that
+// upstream passes on unread, it also has a tag (a short hash of the destination) and the writer's
+// episodes. Each entry is merged into a record once, on arrival, so that nothing is lost when a
+// later entry replaces it or when it expires.
 //
 // An entry belongs to the record whose destination has the entry's tag. If there is no such record,
 // it belongs to the record at the entry's position, as in upstream, since peers may reach one
 // service by different URLs.
 //
-// An amendment is an entry that is written without a notification, because an alert resolved
-// without one or the integration's position changed. It is stamped just after the entry that it
-// replaces. It therefore does not restart repeat_interval, and the entry of any later notification
-// replaces it.
+// An amendment is an entry that is written without a notification, for example because an alert
+// has resolved during a silence or the integration's position has changed. An amendment is stamped
+// just after the entry that it replaces. It therefore does not restart repeat_interval, and the
+// entry of any later notification replaces the amendment.
 #pragma once
 #include "notify/ledger/ledger.h"
 
@@ -44,5 +46,5 @@ time_ns ledger_entry_finished_at(const struct notify_log_entry *entry);
 struct notify_log_write *ledger_log_notification(struct ledger_record *r,
                                                  const struct notify_group *group,
                                                  notify_logged_fn *on_logged, void *owner);
-void ledger_log_amendment(struct ledger_record *r,
-                          const struct notify_group *group); // does nothing unless r->is_log_stale
+// Writes an amendment if r->is_log_stale is set, and the record has had a notification.
+void ledger_log_amendment(struct ledger_record *r, const struct notify_group *group);
