@@ -18,9 +18,10 @@ bool deferrals_exist(const struct ledger_record *r);
 bool deferrals_need(const struct ledger_record *r, uint64_t hash);
 
 // Like plan_make, for a catch-up; it does not change the record. Recipients that fell behind at
-// different times need different catch-ups, and `turn` selects one.
+// different times need different catch-ups, and successive values of `attempt` select each in
+// order.
 struct plan deferrals_plan(const struct plan_input *in, struct notify_alerts *alerts,
-                           uint64_t turn);
+                           uint64_t attempt);
 struct notify_recipients deferrals_recipients(const struct ledger_record *r,
                                               const struct plan *plan, struct arena *mem);
 
