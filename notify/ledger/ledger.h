@@ -6,8 +6,8 @@
 //                                  └── ledger_store ──► disk
 //
 // The ledger belongs to the process: it outlives flushes, groups, configurations and log entries.
-// It holds hashes and times only. A resolved alert stays in its group, and so in the alert store,
-// until no record needs it.
+// It contains hashes and times only. A resolved alert stays in its group, and so in the alert
+// store, until no record needs it.
 //
 // Thread: core. Memory: about 300 bytes per record and 40 per episode. Disk:
 // docs/internals/wire/ledger.md.
@@ -31,7 +31,8 @@ struct ledger_notification { // a record's latest notification, by any peer; all
     time_ns flush_phase;     // the time of a regular flush of the peer that sent it
 };
 
-// The destination's rejections since it last accepted a whole notification, or any from a peer.
+// The destination's rejections since it last accepted a whole notification from this peer, or any
+// notification from another peer.
 struct ledger_rejections {
     time_ns since;          // the flush of the first one; 0: none
     time_ns reduced_at;     // when a reduced notification last followed one
@@ -48,7 +49,7 @@ struct ledger_record {
     // The group_interval at the last flush, or 0 before any. It is used once the route has been
     // removed from the configuration.
     dur_ns group_interval;
-    bool is_escalation; // likewise
+    bool is_escalation; // at the last flush, too
 
     uint32_t count;
     struct ledger_episode *episodes; // [count], sorted by hash, none in EPISODE_NONE
@@ -64,7 +65,7 @@ struct ledger_record {
 
     // The remaining members are not stored on the disk.
     bool sends_resolved; // integration.send_resolved, once an integration has opened the record
-    bool has_max_alerts; // likewise
+    bool has_max_alerts; // the integration has max_alerts; set at the same time
     bool is_last_own;    // this process sent `last`
     // The log entry must be rewritten, for example because it lists a finished alert as firing or
     // the integration's position has changed.
@@ -80,7 +81,7 @@ struct ledger_record {
     uint8_t failure_count;   // of any kind, since then; it stops at UINT8_MAX
     mono_ns no_response_at;  // notify_message.no_response_at
     struct ledger_rejections rejections;
-    char texts[]; // holds the strings of `key`
+    char texts[]; // contains the strings of `key`
 };
 
 struct ledger_store { // all NULL: nothing is kept on disk
@@ -140,12 +141,12 @@ uint64_t ledger_former_digest(const struct ledger_record *r);
 // A NULL record has no episodes.
 const struct ledger_episode *ledger_episode(const struct ledger_record *r, uint64_t hash);
 
-// Returns whether `holds` is true for any episode. `r` may be NULL.
+// Returns whether `test` is true for any episode. `r` may be NULL.
 static inline bool ledger_any_episode(const struct ledger_record *r,
-                                      bool (*holds)(const struct ledger_episode *))
+                                      bool (*test)(const struct ledger_episode *))
 {
     for (size_t i = 0; r && i < r->count; i++) {
-        if (holds(&r->episodes[i]))
+        if (test(&r->episodes[i]))
             return true;
     }
     return false;
@@ -153,7 +154,8 @@ static inline bool ledger_any_episode(const struct ledger_record *r,
 
 // ledger_any_episode for episode_is_shown.
 bool ledger_is_open(const struct ledger_record *r);
-bool ledger_has_open_episode(const struct ledger_record *r); // likewise for episode_is_open
+// ledger_any_episode for episode_is_open.
+bool ledger_has_open_episode(const struct ledger_record *r);
 // Returns whether the alert was resolved in the group's last notification, and none is owed since.
 bool ledger_last_had_resolved(const struct ledger_record *r, const struct ledger_episode *e);
 // Returns true if the record has sent nothing and is not sending. Neither the destination nor a
@@ -188,7 +190,8 @@ void ledger_inherit(struct ledger_record *to, const struct ledger_record *from);
 void ledger_pass_episode(struct ledger_record *to, struct ledger_record *from, uint64_t hash);
 
 // Cancels each "firing" that `r` owes and `other` has sent. The two records are one incident's,
-// under different group keys. `other` may be NULL. Returns whether those were all of r's debts.
+// under different group keys. `other` may be NULL. Returns whether that has cancelled at least
+// one, and `r` owes no further "firing".
 bool ledger_cancel_sent(struct ledger_record *r, const struct ledger_record *other);
 
 // ---- durability and upkeep ---------------------------------------------------------------------
@@ -204,6 +207,6 @@ void ledger_intent_end(struct ledger_record *r); // call it once all outcomes ar
 dur_ns ledger_finished_kept(const struct ledger *l);
 // Starts a garbage collection, which runs in time slices. It drops the state of an alert (its
 // episode) that no flush has seen for a while: for ledger_finished_kept if the alert needs no more
-// notifications, and otherwise for --data.retention. The latter also holds for the resolutions in a
-// firing group's last notification. It then drops the records that are empty.
+// notifications, and otherwise for --data.retention. The latter also applies to the resolutions in
+// a firing group's last notification. It then drops the records that are empty.
 void ledger_gc(struct ledger *l);
