@@ -100,7 +100,7 @@ static bool needs_alert(void *owner, const struct alert *a)
 {
     const struct dispatcher *d = owner;
     return d->state < DISPATCHER_DELAYED || alert_entries_find(d, a->labels) ||
-           rerouted_need(d, a->labels);
+           rerouted_has_alert(d, a->labels);
 }
 
 // ---- starting ----------------------------------------------------------------------------------

@@ -130,7 +130,8 @@ struct page_times {
     time_ns made_at;   // TIME_MAX: unknown
 };
 
-// Only the alert's latest page can be acknowledged, and only while an escalation's wait runs.
+// Only the alert's latest page can be acknowledged, and only while the alert fires or an
+// escalation's wait runs.
 enum ack_effect dispatcher_late_ack_effect(const struct dispatcher *d, const struct alert *a,
                                            struct page_times page);
 // Call it on the peer that has served the request. It ends the waits of a resolved alert too.

@@ -81,7 +81,7 @@ static void add_route_to_status(struct page_status *status, const struct dispatc
     bool is_wait_running = g && g->escalation && g->escalation->since != MONO_NEVER;
     if (is_wait_running) {
         status->is_group_escalating = true;
-        status->is_alert_escalating |= escalation_needs(g, a->labels);
+        status->is_alert_escalating |= escalation_keeps_resolved(g, a->labels);
     }
 
     // A group is removed with its last alert. The ledger still has its records under the group key.

@@ -10,7 +10,8 @@
 //
 // The words in this file:
 //   page      the first notification of a firing alert. An "ordinary" route pages the person on
-//   call. level     one escalation route. An alert's levels are in the order of their waits.
+//             call.
+//   level     one escalation route. An alert's levels are in the order of their waits.
 //   handled   acknowledged, silenced or inhibited. A handled alert does not escalate.
 //   reminder  a page that is sent again, because an alert is no longer handled and still fires.
 //   outage    one firing of an alert as a person sees it, with the recoveries that no flush saw.
@@ -106,7 +107,7 @@ bool escalation_wait_goes_on(const struct group *g, const struct wait *w)
 }
 
 // A resolved alert stays in the group while it carries the wait.
-bool escalation_needs(const struct group *g, const struct labels *labels)
+bool escalation_keeps_resolved(const struct group *g, const struct labels *labels)
 {
     struct wait w = escalation_wait_of(g, labels);
     return escalation_wait_goes_on(g, &w);

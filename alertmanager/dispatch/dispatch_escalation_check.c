@@ -13,12 +13,13 @@
 //
 // The words in this file:
 //   page      the first notification of a firing alert. An "ordinary" route pages the person on
-//   call. level     one escalation route. An alert's levels are in the order of their waits.
+//             call.
+//   level     one escalation route. An alert's levels are in the order of their waits.
 //   handled   acknowledged, silenced or inhibited. A handled alert does not escalate.
 //   reminder  a page that is sent again, because an alert is no longer handled and still fires.
 //   undo      a person takes an acknowledgement back. The original wait then continues.
-//   mark      what this process saw of an alert at the previous check. A reload or restart clears
-//   it.
+//   mark      what this process saw of an alert at the previous check. A reload or a restart
+//             clears the mark.
 //
 // In the examples, the person on call is paged at 10:00, and the escalation to the lead waits 10m.
 // All routes have a group_interval of 5m, and the ordinary route has a group_wait of 0s.

@@ -12,13 +12,11 @@
 //
 // The words in this file:
 //   page         a notification of a newly firing alert, or a reminder. A reminder is a page that
-//   is
-//                sent again because an acknowledgement or silence has ended.
+//                is sent again because an acknowledgement or silence has ended.
 //   destination  where one integration of a receiver sends to.
 //   owed         due to a destination, and not yet accepted by it.
 //   episode      what one destination has received, and is still owed, about one firing of an
-//   alert.
-//                A ledger record has the episodes of one group and destination.
+//                alert. A ledger record has the episodes of one group and destination.
 #include "alertmanager/dispatch/dispatch_rerouted.h"
 
 struct undelivered_page { // what the destinations of the primary receiver are owed about one alert
@@ -159,7 +157,7 @@ void fallback_apply(const struct group *g, struct notify_alert *a)
 }
 
 // A resolved alert stays in the fallback's group for as long as its page may still fall back.
-bool fallback_needs(const struct group *g, const struct labels *labels)
+bool fallback_keeps_resolved(const struct group *g, const struct labels *labels)
 {
     const struct group *primary = primary_of(g);
     if (undelivered_page_of(g, labels, labels_xxh64(labels)).exists)
@@ -168,7 +166,7 @@ bool fallback_needs(const struct group *g, const struct labels *labels)
     // In a chain from pager to sms to phone, sms is owed nothing before 10:05. If the alert
     // resolves at 10:01, the phone's group must keep it all the same, in case that sms fails too.
     bool is_primary_a_fallback = primary && primary->route->primary;
-    return is_primary_a_fallback && fallback_needs(primary, labels);
+    return is_primary_a_fallback && fallback_keeps_resolved(primary, labels);
 }
 
 static bool owes_page(const struct ledger_episode *e)

@@ -85,7 +85,7 @@ enum group_tick {
     TICK_PEER_PHASE,
     // An alert that was kept back may now be notified. For example, its sender has resent it after
     // a restart, the peers have had time to correct it, or its acknowledgement has run out.
-    TICK_CONFIRM,
+    TICK_EXTRA,
     TICK_UNMUTE_CHECK,   // a silence, time interval, acknowledgement or hold may have ended
     TICK_UNMUTE_LIMIT,   // a silence or time interval ended unmute_delay_max ago
     TICK_WAITS,          // checks the waits of an escalation or fallback; flushes nothing itself
@@ -281,8 +281,8 @@ struct ledger_record *group_next_record(const struct group *g, size_t *i);
 
 void schedule_init(struct group *g);
 void schedule_cancel(struct group *g);
-// Makes a tick due after `wait`, unless it is already due earlier.
-void schedule_tick(struct group *g, enum group_tick tick, dur_ns wait);
+// Makes a tick due after `delay`, unless it is already due earlier.
+void schedule_tick(struct group *g, enum group_tick tick, dur_ns delay);
 // Schedules the group for a new or changed alert. Call it before the group's first flush, or while
 // the group is idle.
 void schedule_alert(struct group *g, const struct alert *a);
@@ -290,9 +290,9 @@ void schedule_reopen(struct group *g, const struct alert *a); // the same in GRO
 // Brings forward the flush that a waiting group has, if the alert is an old one that fires.
 void schedule_if_old(struct group *g, const struct alert *a);
 void schedule_confirmed(struct group *g); // a sender has resent an alert loaded from disk
-// Flushes an active group after `wait`, besides its regular flushes.
-void schedule_extra_flush(struct group *g, dur_ns wait);
-void schedule_waits_check(struct group *g, dur_ns wait); // DUR_MAX: none is needed
+// Flushes an active group after `delay`, besides its regular flushes.
+void schedule_extra_flush(struct group *g, dur_ns delay);
+void schedule_waits_check(struct group *g, dur_ns delay); // DUR_MAX: none is needed
 // Flushes the group for an alert whose wait is over: at once, or at the next regular flush if it
 // has notified a firing alert within group_interval and after `since`.
 void schedule_wait_over(struct group *g, time_ns since);
@@ -415,7 +415,7 @@ void escalation_check(struct group *g);
 void escalation_end_wait(const struct group *g, const struct labels *labels); // as acknowledged
 void escalation_flush_begins(struct group *g); // ends the wait if this flush closes the incident
 void escalation_apply(const struct group *g, struct notify_alert *a);
-bool escalation_needs(const struct group *g, const struct labels *labels);
+bool escalation_keeps_resolved(const struct group *g, const struct labels *labels);
 mono_ns escalation_due_at(const struct group *g, const struct labels *labels);
 void escalation_import(struct group *g, const struct alert *a, mono_ns since);
 // Returns a time at which the firing alert was still acknowledged or muted, or 0 if it needs no
@@ -425,7 +425,7 @@ time_ns escalation_reminder_at(const struct dispatcher *d, const struct ack *ack
 
 void fallback_check(struct group *g);
 void fallback_apply(const struct group *g, struct notify_alert *a);
-bool fallback_needs(const struct group *g, const struct labels *labels);
+bool fallback_keeps_resolved(const struct group *g, const struct labels *labels);
 mono_ns fallback_due_at(const struct group *g, const struct labels *labels);
 void fallback_import(struct group *g, const struct alert *a, mono_ns since);
 void group_put_fallback_reason(struct notify_group *n, struct buf *out);
@@ -453,7 +453,7 @@ void rerouted_done(struct dispatcher *d); // after all groups were dissolved
 void rerouted_match(struct dispatcher *d, struct alert *a);
 // Returns whether the last search has found the alert open in the ledger, and not in the store.
 bool rerouted_lacks(void *dispatcher, const struct alert *a);
-bool rerouted_need(const struct dispatcher *d, const struct labels *labels);
+bool rerouted_has_alert(const struct dispatcher *d, const struct labels *labels);
 // Call it when a peer has changed a ledger record whose group key no local group has. Returns the
 // group that flushes the record instead, or NULL.
 struct group *rerouted_record_changed(struct dispatcher *d, const struct ledger_record *r);
@@ -462,8 +462,8 @@ struct group *rerouted_record_changed(struct dispatcher *d, const struct ledger_
 void rerouted_group_flushed(struct group *g, time_ns began_at);
 
 // Returns whether the destination of `r` has got this episode under a former key of the group.
-bool rerouted_has_sent(const struct group *g, const struct ledger_record *r,
-                       const struct ledger_episode *e);
+bool rerouted_has_delivered(const struct group *g, const struct ledger_record *r,
+                            const struct ledger_episode *e);
 
 size_t group_count_sent_elsewhere(const struct notify_group *n, const struct ledger_record *r);
 struct ledger_record *group_choose_record(struct notify_group *n, struct ledger_record *own);
@@ -482,5 +482,5 @@ size_t group_put_rerouted_alerts(const struct group *g, struct buf *out);
 void rerouted_apply(const struct group *g, struct notify_alert *a, time_ns now);
 // Called whenever o->group is due for a flush. Returns false if no flush is needed, in which case
 // that group may have been freed.
-bool rerouted_tick(struct rerouted_incident *o);
+bool rerouted_prune_and_need_flush(struct rerouted_incident *o);
 void rerouted_free(struct rerouted_incident *o); // called by group_dissolve; NULL is fine

@@ -98,7 +98,7 @@ static bool do_peers_need_restored(const struct dispatcher *d, const struct aler
 {
     // Without the alert, a new peer could never send "resolved", under the present key or a former
     // key.
-    if (is_open || rerouted_need(d, a->labels))
+    if (is_open || rerouted_has_alert(d, a->labels))
         return true;
     // Without this inhibitor, a new peer would deliver an owed page that the inhibitor has
     // postponed.
@@ -234,7 +234,7 @@ static void adopt(struct group *g, size_t i, const struct alert *a,
     ledger_sync(group_own_record(g, i), &g->notify);
 
     struct ledger_record *r = group_record(g, i);
-    if (rerouted_has_sent(g, r, owed_page)) // it was delivered under a former group key
+    if (rerouted_has_delivered(g, r, owed_page)) // it was delivered under a former group key
         return;
     struct ledger_episode e = *ledger_episode(r, owed_page->hash);
     bool is_new = episode_adopt(&e, *owed_page, r->last.sent_at);
@@ -310,7 +310,7 @@ bool dispatcher_merge_owed_pages(struct dispatcher *d, struct alert *a, str owed
         // This peer has other routes. If a rerouted incident has the alert, this peer has its own
         // copy of the page under the former key. Adopting it under the new key too would page
         // twice.
-        if (!rerouted_need(d, a->labels))
+        if (!rerouted_has_alert(d, a->labels))
             adopt_where_id_matches(d, a, destination_id, destination, &owed_page);
     }
     return true;

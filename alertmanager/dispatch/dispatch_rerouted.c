@@ -151,7 +151,7 @@ static void remove_alert(struct rerouted_incident *o, struct labels *labels)
     labels_unref(labels);
 }
 
-bool rerouted_need(const struct dispatcher *d, const struct labels *labels)
+bool rerouted_has_alert(const struct dispatcher *d, const struct labels *labels)
 {
     return map_find(&d->rerouted.by_alert, labels_hash(labels), map_eq_any, NULL) != NULL;
 }
@@ -178,8 +178,8 @@ static bool has_delivered_under_former_key(const void *item, const void *search)
     return episode_has_delivered(e, s->episode) && e->at > s->episode->at;
 }
 
-bool rerouted_has_sent(const struct group *g, const struct ledger_record *r,
-                       const struct ledger_episode *e)
+bool rerouted_has_delivered(const struct group *g, const struct ledger_record *r,
+                            const struct ledger_episode *e)
 {
     return map_find(&g->dispatcher->rerouted.all,
                     rerouted_hash(g->notify.group_labels, r->destination),
@@ -438,7 +438,7 @@ static void cancel_sent_under_new_key(struct rerouted_incident *o)
     ledger_edit_end(&edit);
 }
 
-bool rerouted_tick(struct rerouted_incident *o)
+bool rerouted_prune_and_need_flush(struct rerouted_incident *o)
 {
     struct group *host = rerouted_find_host(o);
     bool is_continued_by_heir = host && o->heir;

@@ -51,9 +51,9 @@ static void set_timer(struct group *g)
     env_timer_set(group_env(g), &g->schedule.timer, earliest_tick(&g->schedule));
 }
 
-void schedule_tick(struct group *g, enum group_tick tick, dur_ns wait)
+void schedule_tick(struct group *g, enum group_tick tick, dur_ns delay)
 {
-    mono_ns at = add_saturated(env_mono(group_env(g)), MAX(wait, 0));
+    mono_ns at = add_saturated(env_mono(group_env(g)), MAX(delay, 0));
     if (at >= g->schedule.due[tick]) // a stream of alerts must not keep postponing a flush
         return;
     g->schedule.due[tick] = at;
@@ -347,10 +347,10 @@ static void end_old_alert_wait(struct group *g)
 
 // ---- extra flushes, and restored alerts --------------------------------------------------------
 
-void schedule_extra_flush(struct group *g, dur_ns wait)
+void schedule_extra_flush(struct group *g, dur_ns delay)
 {
     if (group_is_active(g)) // an extra flush must not cut group_wait short
-        schedule_tick(g, TICK_CONFIRM, wait);
+        schedule_tick(g, TICK_EXTRA, delay);
 }
 
 void schedule_confirmed(struct group *g)
@@ -366,7 +366,7 @@ void schedule_confirmed(struct group *g)
 static void schedule_for_restored_alerts(struct group *g)
 {
     time_ns now = env_now(group_env(g));
-    g->schedule.due[TICK_CONFIRM] = MONO_NEVER;
+    g->schedule.due[TICK_EXTRA] = MONO_NEVER;
     if (alerts_stats(g->dispatcher->opt.alerts).unconfirmed == 0) // no alert is restored
         return;
     bool is_settled = pipeline_is_settled(g->dispatcher->opt.pipeline);
@@ -376,21 +376,21 @@ static void schedule_for_restored_alerts(struct group *g)
             continue;
         // Until the gossip has settled, a peer may yet report that the alert has resolved.
         if (!is_settled) {
-            schedule_tick(g, TICK_CONFIRM, CONFIRM_DELAY);
+            schedule_tick(g, TICK_EXTRA, CONFIRM_DELAY);
             continue;
         }
         // "Resolved" for a restored alert may wait until confirm_by. By then a sender that still
         // sees the alert fire has posted it again.
         if (r->confirm_by > now && alert_is_resolved(&r->alert, now))
-            schedule_tick(g, TICK_CONFIRM, r->confirm_by - now);
+            schedule_tick(g, TICK_EXTRA, r->confirm_by - now);
     }
 }
 
 // ---- escalations and fallbacks -----------------------------------------------------------------
 
-void schedule_waits_check(struct group *g, dur_ns wait)
+void schedule_waits_check(struct group *g, dur_ns delay)
 {
-    schedule_tick(g, TICK_WAITS, wait);
+    schedule_tick(g, TICK_WAITS, delay);
 }
 
 // An escalation pages alert A at 10:15, and the wait of alert B in the same group ends at 10:16. As
@@ -477,8 +477,8 @@ static void begin_flush(struct group *g, bool is_regular, mono_ns now)
     set_timer(g);
 
     // A group for a former group key is not flushed if another group sends its notifications, or if
-    // its incident has closed. rerouted_tick may have freed the group then.
-    if (g->rerouted && !rerouted_tick(g->rerouted))
+    // its incident has closed. rerouted_prune_and_need_flush may have freed the group then.
+    if (g->rerouted && !rerouted_prune_and_need_flush(g->rerouted))
         return;
     group_flush(g, kind, tick);
 }
@@ -490,8 +490,8 @@ static void run_ticks(struct group *g)
     mono_ns now = env_mono(group_env(g));
 
     // Until the gossip has settled, an extra flush would leave out the restored alerts again.
-    if (s->due[TICK_CONFIRM] <= now && !pipeline_is_settled(g->dispatcher->opt.pipeline))
-        s->due[TICK_CONFIRM] = now + CONFIRM_DELAY;
+    if (s->due[TICK_EXTRA] <= now && !pipeline_is_settled(g->dispatcher->opt.pipeline))
+        s->due[TICK_EXTRA] = now + CONFIRM_DELAY;
 
     if (earliest_tick(s) > now) { // only checks were due, and they need no flush
         set_timer(g);
@@ -514,7 +514,7 @@ static void run_ticks(struct group *g)
         return;
     }
     // An extra flush was requested, or else a silence or a time interval may have ended.
-    if (s->due[TICK_CONFIRM] <= now || unmute_check(g))
+    if (s->due[TICK_EXTRA] <= now || unmute_check(g))
         begin_flush(g, false, now);
     else
         set_timer(g);

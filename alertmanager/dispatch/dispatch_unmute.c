@@ -118,7 +118,7 @@ static dur_ns delay_max(const struct group *g)
 mono_ns unmute_flush_at(const struct group *g)
 {
     mono_ns latest = add_saturated(env_mono(group_env(g)), delay_max(g));
-    return MIN(MIN(group_next_tick(g), g->schedule.due[TICK_CONFIRM]), latest);
+    return MIN(MIN(group_next_tick(g), g->schedule.due[TICK_EXTRA]), latest);
 }
 
 // Returns how long the flush may be delayed. An active interval that would be over by then gets it

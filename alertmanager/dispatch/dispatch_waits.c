@@ -14,7 +14,7 @@
 static const struct wait_ops ESCALATION_OPS = {
     .check = escalation_check,
     .apply = escalation_apply,
-    .needs = escalation_needs,
+    .needs = escalation_keeps_resolved,
     .due_at = escalation_due_at,
     .import = escalation_import,
 };
@@ -22,7 +22,7 @@ static const struct wait_ops ESCALATION_OPS = {
 static const struct wait_ops FALLBACK_OPS = {
     .check = fallback_check,
     .apply = fallback_apply,
-    .needs = fallback_needs,
+    .needs = fallback_keeps_resolved,
     .due_at = fallback_due_at,
     .import = fallback_import,
 };

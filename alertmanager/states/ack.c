@@ -520,8 +520,7 @@ bool ack_covers(const struct ack *ack, const struct alert *firing, time_ns now)
 
 bool ack_precedes(const struct ack *ack, const struct alert *firing)
 {
-    if (ack->state ==
-        ACK_RESOLVED) // the alert has resolved since, even if its startsAt is the same
+    if (ack->state == ACK_RESOLVED) // the alert has resolved since, whatever its startsAt is
         return true;
     if (ack->state == ACK_UNDONE) // it counts as if no person had acknowledged
         return false;

@@ -75,9 +75,9 @@ static void only_a_later_page_under_a_former_key_delivers_an_owed_page(UNUSED vo
                                   .starts_at = w.epoch,
                                   .at = w.epoch - 1,
                                   .state = EPISODE_OWED};
-    assert_true(rerouted_has_sent(g, own, &owed));
+    assert_true(rerouted_has_delivered(g, own, &owed));
     owed.at = w.fake.now;
-    assert_false(rerouted_has_sent(g, own, &owed));
+    assert_false(rerouted_has_delivered(g, own, &owed));
     world_done(&w);
 }
 
