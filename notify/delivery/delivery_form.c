@@ -2,7 +2,7 @@
 // Decides which alerts a request lists if the destination does not accept the whole notification.
 //
 // Upstream sends the same notification again and again, so a group that is too large, or has one
-// unacceptable annotation, pages nobody. Tocsin then tries a smaller "form":
+// unacceptable annotation, is never notified. Tocsin then tries a smaller "form":
 //
 //   FORM_WHOLE    All alerts. Every flush begins with this form, because a receiver takes each
 //                 message for the whole group.

@@ -97,7 +97,7 @@ static enum notify_role role_in_catch_up(const struct plan_input *in, const stru
     return episode_is_delivered(e) ? ROLE_FIRING : ROLE_OMITTED;
 }
 
-// Plans the catch-up for those who are behind since that time. If `since` is 0, nobody is behind.
+// Plans the catch-up for those who are behind since that time. If `since` is 0, no one is behind.
 static struct plan plan_since(const struct plan_input *in, struct notify_alerts *alerts,
                               time_ns since)
 {
@@ -171,8 +171,8 @@ static void put_once(struct buf *out, struct notify_recipients *listed, struct d
 {
     if (listed->count == DEFERRALS_MAX)
         return;
-    if (notify_recipients_has(*listed,
-                              x.id)) // a recipient who is deferred again keeps the old time
+    // A recipient who is deferred again keeps the earlier time.
+    if (notify_recipients_has(*listed, x.id))
         return;
     listed->ids[listed->count++] = x.id;
     buf_printf(out, "%llu@%lld ", (unsigned long long)x.id, (long long)x.since);

@@ -76,7 +76,7 @@ static void end_stage(struct ledger_episode *e, enum episode_stage stage)
 
 // ---- a flush sees the alert firing -------------------------------------------------------------
 
-// The origin says how a new episode can be told from the previous one. Without it, a peer's page
+// The origin says how a new episode differs from the previous one. Without it, a peer's page
 // for the previous episode could pass for the page of the new episode, which would then be lost.
 enum episode_origin episode_origin_after(const struct ledger_episode *previous, time_ns starts_at)
 {
@@ -124,9 +124,9 @@ static time_ns page_owed_from(const struct ledger_episode *e, const struct notif
     if (e->origin == ORIGIN_RELISTED)
         return e->at;
 
-    // Only the time tells this episode from the previous one. Suppose that another peer gets the
-    // post at 10:00:00.000 and pages at once, and this peer gets the post 5 ms later. Without the
-    // margin that page would seem too old, and this peer would send a duplicate.
+    // Only the time distinguishes this episode from the previous one. Suppose that another peer
+    // gets the post at 10:00:00.000 and pages at once, and this peer gets the post 5 ms later.
+    // Without the margin that page would seem too old, and this peer would send a duplicate.
     if (e->origin == ORIGIN_SAME_START)
         return sub_saturated(a->changed_at, PEER_TIME_MARGIN);
 
@@ -461,8 +461,9 @@ static bool is_page_unwanted(const struct ledger_episode *e, const struct notify
     if (a->is_resolved && e->origin == ORIGIN_RELISTED)
         return true;
 
-    // The escalation or fallback is no longer needed, because somebody has acknowledged the alert
-    // or the primary receiver has accepted it. Or an edit has routed the alert to nobody.
+    // The escalation or fallback is no longer needed, because a person has acknowledged the alert
+    // or the primary receiver has accepted it. Or an edit has routed the alert only to empty
+    // receivers.
     if (a->is_withdrawn)
         return true;
 
@@ -472,7 +473,7 @@ static bool is_page_unwanted(const struct ledger_episode *e, const struct notify
     if (e->stage == STAGE_EARLY)
         return a->mute != MUTE_NONE;
 
-    // A silence shows that somebody knows of the alert. An inhibition or a time interval only
+    // A silence shows that a person knows of the alert. An inhibition or a time interval only
     // postpones a page that a flush has found due.
     return a->mute == MUTE_SILENCED;
 }
@@ -499,7 +500,7 @@ bool episode_observe(struct ledger_episode *e, const struct notify_alert *a,
     }
     observe_hold(e, a);
 
-    // Once the episode is closed, seen_s tells whether the group's last notification had the
+    // Once the episode is closed, seen_s shows whether the group's last notification had the
     // resolution. If a mere flush updated it, a later short firing of the alert would seem to be
     // reported already, and would cause no notification.
     bool stays_closed = was_closed && e->state == EPISODE_CLOSED;

@@ -83,7 +83,7 @@ enum episode_state {             // the numbers are stored and gossiped
     EPISODE_SENT,                // the destination shows the alert as firing
     EPISODE_OPEN,                // the destination may show it; the latest notification left it out
     EPISODE_RESOLVING,           // "resolved" is owed
-    EPISODE_RESOLVED_UNREPORTED, // resolved, but the destination is not told, as in a silence
+    EPISODE_RESOLVED_UNREPORTED, // resolved, but no "resolved" is sent, as during a silence
     EPISODE_CLOSED,              // resolved, and the destination needs nothing more
     EPISODE_UNSENT,              // resolved, and the destination never received it
 };

@@ -24,13 +24,13 @@
 // must get the resolution of each listed alert, whereas that of an unlisted alert may be cut. A
 // CLOSED episode that is unlisted is a "mention": the destination got only its "resolved".
 //
-// The labels E18 to E31 only help to find a rule's cases in test_episode.c and its row in
+// The labels E18 to E31 only help to find a rule in test_episode.c and in the index in
 // episode.h.
 #include "notify/ledger/episode_internal.h"
 
 // ---- writing a log entry -----------------------------------------------------------------------
 
-// Returns whether the peers must be told of an accepted "resolved", although a page is owed. That
+// Returns whether the peers must learn of an accepted "resolved", although a page is owed. That
 // happens if the alert fires again during the request, or if "resolved" precedes the page of an
 // inhibited alert. Each peer would otherwise send that "resolved" again.
 static bool has_closed_while_page_is_owed(const struct ledger_episode *e)
@@ -42,8 +42,8 @@ static bool has_closed_while_page_is_owed(const struct ledger_episode *e)
     if (e->is_unlisted) // there has been no incident
         return false;
 
-    // If the alert fires again with the same startsAt, the peers could not tell the closed episode
-    // from the firing one.
+    // If the alert fires again with the same startsAt, the peers could not distinguish the closed
+    // episode from the firing one.
     return e->state == EPISODE_OWED_RESOLVED || e->origin == ORIGIN_NEW_START;
 }
 
@@ -80,7 +80,7 @@ static void fill_in_missing_times(struct ledger_episode *logged, const struct le
         return;
 
     // An upstream peer reads its alerts before its peer wait, so it may send "firing" after this
-    // peer's "resolved". Its "firing" counts as the latest news, so that "resolved" is sent again.
+    // peer's "resolved". Its "firing" counts as the latest state, so that "resolved" is sent again.
     if (logged->state == EPISODE_SENT)
         logged->at = MAX(logged->at, e->at + 1);
 
@@ -106,7 +106,7 @@ static bool was_sent_and_left_out(const struct ledger_episode *e,
     return logged->starts_at >= e->starts_at;
 }
 
-// The page stays owed, but the log entry tells what the destination may already show.
+// The page stays owed, but the log entry shows what the destination may already show.
 static void learn_while_page_is_owed(struct ledger_episode *e, const struct ledger_episode *logged)
 {
     // The peer has left an incident open. It needs "resolved" even if this page is cancelled.
@@ -122,7 +122,7 @@ static void learn_while_page_is_owed(struct ledger_episode *e, const struct ledg
         e->origin = ORIGIN_RELISTED;
 }
 
-// E20: the state stays, since `logged` is not newer. The entry may still have other news.
+// E20: the state stays, since `logged` is not newer. The entry may still have other facts.
 static void learn_from_older_state(struct ledger_episode *e, const struct ledger_episode *logged)
 {
     if (episode_owes_firing(e)) {
@@ -240,15 +240,15 @@ void episode_mark_open(struct ledger_episode *e)
 
 // ---- owed pages that peers share ---------------------------------------------------------------
 //
-// A peer that cannot deliver a page tells the others, so that the page survives the loss of that
-// peer. If the page is still not accepted some time after e->owed_since, it goes to the receiver's
-// "fallback". `sent_at` is the time of the last notification to the destination.
+// A peer that cannot deliver a page shares it with the others, so that the page survives the loss
+// of that peer. If the page is still not accepted some time after e->owed_since, it goes to the
+// receiver's "fallback". `sent_at` is the time of the last notification to the destination.
 
 // Both peers owe a page for the alert.
 static void combine_owed_pages(struct ledger_episode *e, const struct ledger_episode *owed_page,
                                time_ns sent_at)
 {
-    // This peer need not tell the others what they know, unless its own page is a later one.
+    // This peer need not send the others what they know, unless its own page is a later one.
     if (e->starts_at <= owed_page->starts_at)
         e->is_shared = true;
 
@@ -336,7 +336,7 @@ void episode_fall_back(struct ledger_episode *e)
 void episode_move(struct ledger_episode *e, struct ledger_episode *from)
 {
     // A merge takes only what a log entry could contain, which excludes an owed page. Such a page
-    // is copied, unless the new record has later news of the alert.
+    // is copied, unless the new record has a later state of the alert.
     bool owes_later_page = episode_owes_firing(from) && from->at > e->at;
     if (e->state == EPISODE_NONE || owes_later_page)
         *e = *from;
@@ -372,7 +372,7 @@ static bool does_former_episode_win(const struct ledger_episode *e,
 }
 
 // E28: an edit has replaced a destination, or has renamed its receiver. While a rename is rolled
-// out, peers notify the destination under both names, so both episodes may have news.
+// out, peers notify the destination under both names, so both episodes may have changed.
 void episode_inherit(struct ledger_episode *e, const struct ledger_episode *from)
 {
     if (does_former_episode_win(e, from)) {

@@ -22,7 +22,7 @@
 //
 //   ORIGIN_FIRST       No previous episode is known.
 //   ORIGIN_NEW_START   It has a later startsAt.
-//   ORIGIN_SAME_START  It has the same startsAt, so only `at` tells the two apart.
+//   ORIGIN_SAME_START  It has the same startsAt, so only `at` distinguishes the two.
 //   ORIGIN_RELISTED    It is not new. It was paged, and then left out of a notification or closed.
 //
 // Of an alert, changed_at is when it began to fire or resolved, and updated_at is when its last
@@ -75,7 +75,7 @@ bool episode_awaits_flush(const struct ledger_episode *e)
     return e->state == EPISODE_OWED && e->stage == STAGE_EARLY;
 }
 
-// The log tells the peers only what the destination has, or may have, received. An owed page is
+// The log shows the peers only what the destination has, or may have, received. An owed page is
 // logged as OPEN if a request may have delivered it, so that any peer would close that incident.
 enum episode_state episode_logged_state(const struct ledger_episode *e)
 {
@@ -395,7 +395,7 @@ bool episode_replaces(const struct ledger_episode *logged, const struct ledger_e
         return replaces_owed_page(logged, e);
     case EPISODE_SENT:
     case EPISODE_OPEN:
-        // "Firing" is news only if it is later. Otherwise an old entry would hide that the alert
+        // "Firing" counts only if it is later. Otherwise an old entry would hide that the alert
         // has been left out since. Any other state also counts if it is about the same episode.
         if (logged->state == EPISODE_SENT)
             return episode_is_later(logged, e);

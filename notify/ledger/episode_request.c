@@ -19,7 +19,7 @@
 // `e->at > planned_at` means that something has happened during the request. If two requests may
 // have arrived in either order, they have "raced", and the true state is sent once more.
 //
-// The labels E13 to E23 only help to find a rule's cases in test_episode.c and its row in
+// The labels E13 to E23 only help to find a rule in test_episode.c and in the index in
 // episode.h.
 #include "notify/ledger/episode_internal.h"
 
@@ -155,7 +155,7 @@ static void resolved_delivered(struct ledger_episode *e, const struct notify_ale
                                time_ns planned_at)
 {
     // With send_resolved_when_muted, "resolved" can precede the owed page of an inhibited alert.
-    // The log entry tells the peers this time, or each of them would send "resolved" again.
+    // The log entry gives the peers this time, or each of them would send "resolved" again.
     if (e->state == EPISODE_OWED_RESOLVED)
         e->at = MAX(e->at, planned_at);
 

@@ -453,7 +453,7 @@ static struct notify_log_entry make_entry(const struct ledger_record *r, bool is
     entry.memo_count = ledger_memos(r, mem, &entry.memos);
     struct ledger_summary summary = {ledger_tag(r->destination), r->kind_count, r->last, 0};
     // A new notification gets its version from this entry. It names the notification before it, so
-    // that a reader can tell whether the two have raced.
+    // that a reader can see whether the two have raced.
     if (!is_amendment) {
         summary.follows = r->last.version;
         summary.last.version = 0;

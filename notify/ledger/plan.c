@@ -19,7 +19,7 @@
 //
 // - A person can acknowledge an alert, which stops its repeats. When the acknowledgement runs out,
 //   a "reminder" is due at the alert's due_at.
-// - An "escalation" is a group that pages a further person if nobody has reacted during a wait. A
+// - An "escalation" is a group that pages a further person if no one has reacted during a wait. A
 //   "fallback" is a group that gets the pages which the primary receiver has not accepted in time.
 //   Both are flushed during their wait too, and their alerts then have is_waiting.
 // - An alert that expires while a peer is unreachable is "held": its "resolved" is put off, since
@@ -124,7 +124,7 @@ static enum notify_mute mute_before_own_page(const struct plan_input *in,
                                              const struct ledger_episode *e,
                                              const struct notify_alert *a)
 {
-    // Somebody has reacted, so the escalation pages nobody. Like a silence, the acknowledgement
+    // A person has reacted, so the escalation pages no one. Like a silence, the acknowledgement
     // also cancels a page that is still being retried.
     if (a->is_acknowledged && in->group->is_escalation)
         return MUTE_SILENCED;
@@ -273,7 +273,7 @@ struct findings {
     // The time of the first resolution, if senders have posted all resolutions only to other peers.
     // It is 0 if this peer got one itself.
     time_ns replica_resolved_at;
-    time_ns mentioned_at; // when the last alert in ROLE_RESOLVED resolved, if that is news
+    time_ns mentioned_at; // when the last alert in ROLE_RESOLVED resolved, if that is a change
 };
 
 // Returns whether an unmuted alert needs the incident of an escalation or a fallback, although the
@@ -394,7 +394,7 @@ static bool do_resolutions_wait(const struct plan_input *in, const struct findin
 
     // Alerts A and B are paged and then silenced. With send_resolved_when_muted, A's resolution
     // must not close the incident while B fires. But B does not hold back an unmuted resolution.
-    // Otherwise a long silence would keep the incident open, and later alerts would page nobody.
+    // Otherwise a long silence would keep the incident open, and later alerts would page no one.
     if (found->has_muted_firing && !found->has_unmuted_resolution)
         return true;
 

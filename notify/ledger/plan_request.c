@@ -101,7 +101,7 @@ void plan_leave_out(struct notify_alerts *alerts, const struct notify_message *s
 // ---- the idempotency key -----------------------------------------------------------------------
 //
 // A receiver can drop a request whose key it has seen before. Two peers that send the same
-// notification must therefore compute the same key, and any news must change the key.
+// notification must therefore compute the same key, and any change must give another key.
 
 struct fact { // hashed as raw bytes, so it must have no padding
     uint64_t hash;
