@@ -225,7 +225,7 @@ void fallback_import(struct group *g, const struct alert *a, mono_ns since)
         struct ledger_episode e = *ledger_episode(r, labels_xxh64(a->labels));
         if (!episode_owes_firing(&e))
             continue;
-        episode_date_page(&e, since);
+        episode_set_owed_since(&e, since);
         ledger_set_episode(r, &e);
         ledger_changed(r);
     }

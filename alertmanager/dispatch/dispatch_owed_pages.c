@@ -237,7 +237,7 @@ static void adopt(struct group *g, size_t i, const struct alert *a,
     if (rerouted_has_delivered(g, r, owed_page)) // it was delivered under a former group key
         return;
     struct ledger_episode e = *ledger_episode(r, owed_page->hash);
-    bool is_new = episode_adopt(&e, *owed_page, r->last.sent_at);
+    bool is_new = episode_adopt_owed_page(&e, *owed_page, r->last.sent_at);
     ledger_set_episode(r, &e);
     waits_check_fallback_of(g);
     if (!is_new) // this peer owed the page already, or knows that it was delivered

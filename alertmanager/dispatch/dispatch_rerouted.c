@@ -352,7 +352,7 @@ static void note_end_at_removed_destination(struct rerouted_incident *o, const s
 {
     const struct dispatcher_options *opt = &o->group->dispatcher->opt;
     if (e->state == EPISODE_SENT && alerts_is_over(opt->alerts, a, env_now(opt->env))) {
-        episode_suppress(e);
+        episode_mark_unreported(e);
         ledger_changed(o->record);
     }
 }

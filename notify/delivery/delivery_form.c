@@ -4,12 +4,12 @@
 // Upstream sends the same notification again and again, so a group that is too large, or has one
 // unacceptable annotation, is never notified. Tocsin then tries a smaller "form":
 //
-//   FORM_WHOLE    All alerts. Every flush begins with this form, because a receiver takes each
-//                 message for the whole group.
-//   FORM_SHORTER  Half as many alerts as before. It follows a 413.
-//   FORM_CURRENT  All alerts except the "backlog". The backlog is the alerts that resolved before
-//                 the destination got them, and are still owed as firing (ROLE_LATE_FIRING).
-//   FORM_MINIMAL  One changed alert, in a plain text without annotations.
+//   FORM_WHOLE            All alerts. Every flush begins with this form, because a receiver takes
+//                         each message for the whole group.
+//   FORM_SHORTER          Half as many alerts as before. It follows a 413.
+//   FORM_WITHOUT_BACKLOG  All alerts except the "backlog". The backlog is the alerts that resolved
+//                         before the destination got them, and are still owed as firing.
+//   FORM_MINIMAL          One changed alert, in a plain text without annotations.
 //
 // The last two are the "reduced" forms. They follow a "rejection", which is an error such as 400 or
 // 500 that the content may have caused. A rejection may also be a passing error, so the whole
@@ -246,7 +246,7 @@ static bool may_omit_backlog(const struct delivery *d)
 static mono_ns switch_form_now(struct delivery *d, enum delivery_form form)
 {
     d->retries.form = form;
-    d->retries.omits_backlog |= form == FORM_CURRENT;
+    d->retries.omits_backlog |= form == FORM_WITHOUT_BACKLOG;
     d->retries.reductions++;
     return env_mono(delivery_env(d));
 }
@@ -271,7 +271,7 @@ static mono_ns reduce_after_rejection(struct delivery *d, const struct notify_re
 
     if (d->retries.form == FORM_MINIMAL) // there is no smaller form
         return MONO_NEVER;
-    if (d->retries.form == FORM_CURRENT) // the backlog was not the cause
+    if (d->retries.form == FORM_WITHOUT_BACKLOG) // the backlog was not the cause
         return may_be_minimal(d) ? switch_form_now(d, FORM_MINIMAL) : MONO_NEVER;
 
     if (!is_time_to_reduce(d))
@@ -286,7 +286,7 @@ static mono_ns reduce_after_rejection(struct delivery *d, const struct notify_re
     if (is_first && !result->may_retry && !result->is_too_large)
         return retry_at;
 
-    enum delivery_form form = may_omit_backlog(d) ? FORM_CURRENT : FORM_MINIMAL;
+    enum delivery_form form = may_omit_backlog(d) ? FORM_WITHOUT_BACKLOG : FORM_MINIMAL;
     d->retries.chosen = choose_alert(d);
     r->reduced_at = env_now(delivery_env(d));
     r->reduced_count++;

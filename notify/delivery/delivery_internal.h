@@ -84,9 +84,9 @@ struct delivery_attempt { // zeroed between two attempts
 
 enum delivery_form { // what an attempt sends; see delivery_form.c
     FORM_WHOLE,
-    FORM_SHORTER, // at most delivery_retries.alerts_max alerts
-    FORM_CURRENT, // without the backlog: the alerts that resolved before they were notified
-    FORM_MINIMAL, // one change, in the fallback text
+    FORM_SHORTER,         // at most delivery_retries.alerts_max alerts
+    FORM_WITHOUT_BACKLOG, // without the backlog: the alerts that resolved before they were notified
+    FORM_MINIMAL,         // one change, in the fallback text
 };
 
 struct delivery_retries {
@@ -95,7 +95,7 @@ struct delivery_retries {
     mono_ns next_at;
     uint32_t parts; // notifications that were delivered
     enum delivery_form form;
-    bool omits_backlog;  // in FORM_CURRENT, and in the forms that follow its rejection
+    bool omits_backlog;  // in FORM_WITHOUT_BACKLOG, and in the forms that follow its rejection
     size_t alerts_max;   // in FORM_SHORTER
     uint64_t chosen;     // in FORM_MINIMAL: the hash of the alert
     uint32_t reductions; // attempts after which a reduced one followed at once

@@ -279,21 +279,22 @@ struct ledger_episode episode_as_logged(struct ledger_episode e);
 void episode_merge(struct ledger_episode *e, struct ledger_episode logged);
 // These replace episode_merge where a peer's "resolved" may not have closed the episode.
 void episode_date_after(struct ledger_episode *e, const struct ledger_episode *closed);
-void episode_cross(struct ledger_episode *e, const struct ledger_episode *closed);
+void episode_note_race(struct ledger_episode *e, const struct ledger_episode *closed);
 void episode_owe_cut_resolution(struct ledger_episode *e, const struct ledger_episode *closed);
 void episode_mark_open(struct ledger_episode *e); // the destination may or may not show the alert
 
 // Takes over a page that a peer owes, unless `e` shows that it was delivered. Returns whether the
 // page is new here. `sent_at` is the time of the last notification to that destination.
-bool episode_adopt(struct ledger_episode *e, struct ledger_episode owed_page, time_ns sent_at);
+bool episode_adopt_owed_page(struct ledger_episode *e, struct ledger_episode owed_page,
+                             time_ns sent_at);
 void episode_mark_shared(struct ledger_episode *e);
 // Sets episode_owed_since, and returns whether that has changed it.
-bool episode_date_page(struct ledger_episode *e, mono_ns owed_since);
+bool episode_set_owed_since(struct ledger_episode *e, mono_ns owed_since);
 void episode_fall_back(struct ledger_episode *e); // the fallback has got what is owed
 
 // These follow an edit of the configuration, or an upgrade. See the rules E27 to E31 above.
 void episode_move(struct ledger_episode *e, struct ledger_episode *from);
 void episode_inherit(struct ledger_episode *e, const struct ledger_episode *from);
 void episode_retire(struct ledger_episode *e);
-void episode_suppress(struct ledger_episode *e);
+void episode_mark_unreported(struct ledger_episode *e);
 void episode_close(struct ledger_episode *e);

@@ -215,7 +215,7 @@ void episode_date_after(struct ledger_episode *e, const struct ledger_episode *c
 
 // E24: one peer's "firing" and another peer's "resolved" have raced. The destination may show
 // either state, so the next flush sends the true one.
-void episode_cross(struct ledger_episode *e, const struct ledger_episode *closed)
+void episode_note_race(struct ledger_episode *e, const struct ledger_episode *closed)
 {
     episode_date_after(e, closed);
 
@@ -288,7 +288,8 @@ static bool has_resolved_without_delivery(const struct ledger_episode *e,
 }
 
 // E22
-bool episode_adopt(struct ledger_episode *e, struct ledger_episode owed_page, time_ns sent_at)
+bool episode_adopt_owed_page(struct ledger_episode *e, struct ledger_episode owed_page,
+                             time_ns sent_at)
 {
     if (episode_owes_firing(e)) {
         combine_owed_pages(e, &owed_page, sent_at);
@@ -314,7 +315,7 @@ void episode_mark_shared(struct ledger_episode *e)
     e->is_shared = true;
 }
 
-bool episode_date_page(struct ledger_episode *e, mono_ns owed_since)
+bool episode_set_owed_since(struct ledger_episode *e, mono_ns owed_since)
 {
     if (e->owed_since == owed_since) // otherwise every flush would store and share the page again
         return false;
@@ -399,7 +400,7 @@ void episode_retire(struct ledger_episode *e)
 }
 
 // E30
-void episode_suppress(struct ledger_episode *e)
+void episode_mark_unreported(struct ledger_episode *e)
 {
     episode_set_state(e, EPISODE_RESOLVED_UNREPORTED);
 }

@@ -260,7 +260,7 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
     if (is_reopened)
         episode_date_after(&logged, e);
     else if (have_raced(m, e, &logged))
-        episode_cross(&logged, e);
+        episode_note_race(&logged, e);
 
     const struct ledger_episode shown = as_last_notified(r, e);
     if (has_peer_cut_needed_resolution(m, &logged, &shown)) {
@@ -271,7 +271,7 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
     // This peer's "firing" has, or may have, arrived after the peer's "resolved". The episode is
     // not closed, and the next flush sends the alert's true state.
     if (have_raced(m, &logged, &shown) || has_fired_after_peers_resolved(m, &logged, e)) {
-        episode_cross(e, &logged);
+        episode_note_race(e, &logged);
         return;
     }
 

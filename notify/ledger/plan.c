@@ -254,7 +254,7 @@ static void update_owed_since(const struct plan_input *in, const struct notify_a
                               struct ledger_episode *e)
 {
     mono_ns now = nonzero_mono(in->record->ledger->opt.env);
-    if (episode_date_page(e, next_owed_since(in, a, e, now)))
+    if (episode_set_owed_since(e, next_owed_since(in, a, e, now)))
         ledger_changed(in->record);
 }
 

@@ -30,8 +30,9 @@ from mutations import HAS_DIFFERED, IS_ON, IS_REACHED, Mutation
 ROOT = Path(__file__).resolve().parents[2]
 FOLDERS = ("alertmanager", "base", "gossip", "notify", "rules", "vmalert")
 RULE_FILES = ("alertmanager/alerts/alert_update.c", "alertmanager/alerts/alert_update_replica.c", "notify/ledger/episode.c",
-              "notify/ledger/episode_query.c")
-RULE_TESTS = ("unit_alertmanager test_alert_update", "unit_alertmanager test_alert_replica", "unit_notify test_episode")
+              "notify/ledger/episode_merge.c", "notify/ledger/episode_query.c", "notify/ledger/episode_request.c")
+RULE_TESTS = ("unit_alertmanager test_alert_update", "unit_alertmanager test_alert_replica", "unit_notify test_episode",
+              "unit_notify test_episode_conditions")
 WAITING = ("e2e_", "interop_", "trial_")  # tests that mostly wait for timers
 WAITING_JOBS = 10
 TEST_SECONDS_MAX = 900

@@ -316,11 +316,11 @@ static void play(struct ledger_episode e, const char *input, struct buf *out)
     else if (has_word(input, "unanswered"))
         episode_note_no_response(&e, &a, DUR_SECONDS(PLANNED_AT));
     else if (has_word(input, "debt"))
-        episode_adopt(&e, episode_of(input), time_named(input, 'n', DUR_SECONDS(NOW)));
+        episode_adopt_owed_page(&e, episode_of(input), time_named(input, 'n', DUR_SECONDS(NOW)));
     else if (has_word(input, "lacked"))
         episode_check_listed(&e, DUR_SECONDS(PLANNED_AT), time_named(input, 'k', 0), true);
     else if (has_word(input, "crossed"))
-        (a.is_cut ? episode_owe_cut_resolution : episode_cross)(&e, &other);
+        (a.is_cut ? episode_owe_cut_resolution : episode_note_race)(&e, &other);
     else if (has_word(input, "moved"))
         episode_move(&e, &other);
     else if (has_word(input, "inherited"))
@@ -370,7 +370,7 @@ static void only_a_request_that_shows_the_alert_lists_it(UNUSED void **state)
 static void a_paid_debt_is_not_adopted(UNUSED void **state)
 {
     struct ledger_episode e = episode_of("SENT s10 t40");
-    assert_false(episode_adopt(&e, episode_of("OWED s10 t20"), DUR_SECONDS(40)));
+    assert_false(episode_adopt_owed_page(&e, episode_of("OWED s10 t20"), DUR_SECONDS(40)));
 }
 
 static void only_an_accepted_firing_pays_a_debt_under_another_key(UNUSED void **state)
@@ -423,7 +423,7 @@ static mono_ns owed_since_after(const char *peers_owed_page, time_ns sent_at)
     struct ledger_episode e = episode_of("OWED s40 t45"), owed_page = episode_of(peers_owed_page);
     e.owed_since = DUR_SECONDS(45);
     owed_page.owed_since = DUR_SECONDS(20);
-    episode_adopt(&e, owed_page, sent_at);
+    episode_adopt_owed_page(&e, owed_page, sent_at);
     return episode_owed_since(&e);
 }
 
@@ -453,8 +453,8 @@ static void a_debt_remembers_its_fallback_until_it_is_paid(UNUSED void **state)
     struct ledger_episode peers = episode_of("OWED s10 t20"), own = peers;
     struct ledger_episode later = episode_of("OWED s40 t45");
     episode_fall_back(&peers);
-    episode_adopt(&own, peers, 0);
-    episode_adopt(&later, peers, 0);
+    episode_adopt_owed_page(&own, peers, 0);
+    episode_adopt_owed_page(&later, peers, 0);
     assert_int_equal(own.stage, STAGE_FALLEN_BACK);
     assert_int_equal(later.stage, STAGE_DUE);
 
@@ -466,10 +466,10 @@ static void a_debt_is_shared_again_only_with_a_new_date(UNUSED void **state)
 {
     struct ledger_episode e = episode_of("OWED s10 t20");
     episode_mark_shared(&e);
-    assert_true(episode_date_page(&e, DUR_SECONDS(20)));
+    assert_true(episode_set_owed_since(&e, DUR_SECONDS(20)));
     assert_false(e.is_shared);
     episode_mark_shared(&e);
-    assert_false(episode_date_page(&e, DUR_SECONDS(20)));
+    assert_false(episode_set_owed_since(&e, DUR_SECONDS(20)));
     assert_true(e.is_shared);
 }
 

@@ -44,7 +44,7 @@ static struct ledger_episode merged(struct ledger_episode e, struct ledger_episo
 
 static struct ledger_episode adopted(struct ledger_episode e, struct ledger_episode owed_page)
 {
-    episode_adopt(&e, owed_page, SEC(20));
+    episode_adopt_owed_page(&e, owed_page, SEC(20));
     return e;
 }
 
