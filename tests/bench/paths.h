@@ -42,8 +42,9 @@ static inline void serve(void *owner, const struct http_exchange *x, struct sim_
 
 static inline void scene_init(struct scene *s)
 {
-    *s = (struct scene){.world = sim_world_new(&(struct sim_options){.seed = 1}),
-                        .vector.mem = &s->mem};
+    *s = (struct scene){
+        .world = sim_world_new(&(struct sim_options){.seed = 1, .skips_request_hashes = true}),
+        .vector.mem = &s->mem};
     s->node = sim_node_new(s->world, "program", "10.0.0.1");
     s->client = sim_node_new(s->world, "client", "10.0.0.2");
     sim_http_service(s->world, "others", "10.0.0.3", 80, serve, s);

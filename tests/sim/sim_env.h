@@ -42,9 +42,10 @@ struct sim_options {
     double loss_percent;             // of datagrams; TCP sends again and so gets slower
     double duplicate_percent;        // of datagrams
     bool reorder;                    // datagrams of one link may overtake each other
-    dur_ns handover_max;   // from a server's prepare() to its handle(), each request its own
-    time_ns start;         // every wall clock at the beginning; 0: 2026-01-05T00:00:00Z
-    const char *log_level; // what sim_dump_log() will show: debug info warn error; NULL: warn
+    dur_ns handover_max;       // from a server's prepare() to its handle(), each request its own
+    time_ns start;             // every wall clock at the beginning; 0: 2026-01-05T00:00:00Z
+    const char *log_level;     // what sim_dump_log() will show: debug info warn error; NULL: warn
+    bool skips_request_hashes; // for benchmarks, which would count them as the program's work
 };
 
 struct sim_world *sim_world_new(const struct sim_options *options);

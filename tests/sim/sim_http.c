@@ -328,7 +328,8 @@ struct http_call *sim_http(struct env *e, const struct http_request *request, ht
     if (!parse_url(call, arena_str(&call->mem, request->url), &target, &err))
         call->refusal = arena_c(&call->mem, err_str(&err));
     call->request = make_request(call, request, target);
-    trace_request(p->node->world, call->request);
+    if (!p->node->world->opt.skips_request_hashes)
+        trace_request(p->node->world, call->request);
     sim_event_after(&call->start, 0);
     if (request->timeout > 0)
         sim_event_after(&call->deadline, request->timeout);
