@@ -88,9 +88,10 @@ void alert_reach_count_peers(struct alert_reach *r, size_t count)
 
 void alert_reach_date_lost_peer(struct alert_reach *r, mono_ns lost_at)
 {
-    // Peer A has been lost since 09:00, and peer B since 10:00. When B is back, lost_at falls to
-    // 09:00. B's replicas must stay held until B has had time to send its alerts, or they would
-    // resolve in that moment.
+    // lost_at is the time at which the latest of the unreachable peers was lost. Peer A has been
+    // lost since 09:00, and peer B since 10:00. When B is back, lost_at falls to 09:00. B's
+    // replicas must stay held until B has had time to send its alerts, or they would resolve in
+    // that moment.
     mono_ns now = env_mono(r->env);
     bool is_a_peer_back = lost_at < r->lost_at;
     if (is_a_peer_back && now - r->lost_checked_at < ALERT_EXCHANGE_TIME)
@@ -99,6 +100,10 @@ void alert_reach_date_lost_peer(struct alert_reach *r, mono_ns lost_at)
     r->lost_checked_at = now;
 }
 
+// REACH_SOME means that a peer is unreachable. That peer may still get an alert that has expired
+// here, or may have delivered a page that is still owed here. The dispatcher then keeps the alert's
+// acknowledgement and the page's former group key, or the person on call could be paged again.
+// REACH_REPLICATING means that all peers respond, but one does not share alerts.
 enum peers_reach alert_reach_get(const struct alert_reach *r)
 {
     if (has_unreachable_peer(r))

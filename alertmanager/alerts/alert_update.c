@@ -398,14 +398,14 @@ static bool may_be_report_from_pause(const struct alert_update *u)
     return sent_at > u->expired_until - PAUSE_BEGAN_WITHIN;
 }
 
-// Returns whether one sender may only be slower to reach this peer than to reach another peer. The
+// Returns whether a single sender's posts may just reach this peer later than another peer. That
 // other peer relays the sender's resolution at 10:02:00. At 10:02:01 the sender's last report
 // arrives here, and then its resolution. If that resolution counted as a resend, the alert would
 // fire on all peers until the report's endsAt.
 static bool may_sender_lag_here(const struct alert_update *u)
 {
     const struct alert_merge_state *h = &u->merge_state;
-    if (!h->is_relayed) // a sender has posted the resolution here before, so this is a resend
+    if (!h->is_relayed) // the last resolution has already come from a sender, so no post lags
         return false;
     if (u->known->is_replica) // the report went to another peer, so it shows no lag at this peer
         return false;

@@ -244,7 +244,8 @@ static bool is_incident_closing(const struct group *g)
 // 10:15. If the alert returns at 10:16, the lead is paged at 10:26, and not at once.
 void escalation_flush_begins(struct group *g)
 {
-    if (!escalation_is_wait_over(g, g->escalation->since)) // it continues over short recoveries
+    // A wait that is not over has escalated nothing, and must continue through a short recovery.
+    if (!escalation_is_wait_over(g, g->escalation->since))
         return;
     if (!is_incident_closing(g))
         return;

@@ -39,7 +39,8 @@ static enum wait_end find_handling_and_watch_its_end(struct group *g, const stru
     if (muters->is_inhibited(muters->owner, &g->notify, a->labels))
         return WAIT_MUTED;
     if (muters->is_silenced(muters->owner, &g->notify, a->labels)) {
-        levels_watch_silence(g, a); // it may be over before a flush of the ordinary route sees it
+        // The silence may end before any flush of the ordinary route has seen it.
+        levels_watch_silence(g, a);
         return WAIT_MUTED;
     }
     const struct ack *ack = acks_covering(g->dispatcher->opt.acks, a, now);

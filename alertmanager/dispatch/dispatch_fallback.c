@@ -164,7 +164,7 @@ bool fallback_keeps_resolved(const struct group *g, const struct labels *labels)
         return true;
 
     // In a chain from pager to sms to phone, sms is owed nothing before 10:05. If the alert
-    // resolves at 10:01, the phone's group must keep it all the same, in case that sms fails too.
+    // resolves at 10:01, the phone's group must keep it all the same, in case sms fails too.
     bool is_primary_a_fallback = primary && primary->route->primary;
     return is_primary_a_fallback && fallback_keeps_resolved(primary, labels);
 }

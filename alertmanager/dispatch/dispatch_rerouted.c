@@ -411,7 +411,9 @@ static bool is_sent_under_new_key(const struct rerouted_incident *o, const struc
     route_match_with_fallbacks(o->group->dispatcher->opt.config->route, labels, &routes);
     for (size_t i = 0; i < routes.count; i++) {
         const struct route *route = routes.items[i];
-        if (!str_eq(route->receiver->name, o->record->key.receiver)) // it may reach other people
+        // Only a route to the same receiver can have sent this page. record_under never finds
+        // another receiver's record, so this test mainly saves a lookup.
+        if (!str_eq(route->receiver->name, o->record->key.receiver))
             continue;
         // A receiver gets the first page at 10:00, and is owed an escalation from 10:15. If an edit
         // removes the escalation's route, the first page does not replace the owed escalation.

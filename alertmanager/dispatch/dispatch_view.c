@@ -138,9 +138,12 @@ static struct notify_alert show_and_watch(struct group *g, struct alert *a, uint
         .evidence = peers_delay || is_held ? EVIDENCE_UNCONFIRMED : evidence_of(g, a, now),
     };
 
-    // A firing alert may be due a reminder, because its acknowledgement or silence has ended. An
-    // escalation decides that by its own wait (escalation_apply).
-    if (is_resolved || g->escalation)
+    // The rest sets due_at if a reminder is due, because an acknowledgement or silence has ended. A
+    // resolved alert must get no due_at, or a destination that was never paged would get a late
+    // "firing" for an outage that is over.
+    if (is_resolved)
+        return shown;
+    if (g->escalation) // an escalation sets due_at by its own wait (escalation_apply)
         return shown;
     // Only an acknowledgement or a wait can cause a reminder. Most alerts are spared the search.
     if (ack || !waits_is_empty(g->dispatcher->opt.waits))

@@ -232,9 +232,9 @@ static bool may_omit_backlog(const struct delivery *d)
         return false;
     if (n[ROLE_LATE_FIRING] == 0) // there is no backlog
         return false;
-    if (n[ROLE_NEW_FIRING] > 0) // a page goes first at once
+    if (n[ROLE_NEW_FIRING] > 0) // a new page must not wait for the backlog
         return true;
-    if (n[ROLE_NEW_RESOLVED] == 0) // nothing is blocked
+    if (n[ROLE_NEW_RESOLVED] == 0) // the backlog is the only change, so it blocks nothing
         return false;
 
     // Resolutions may close the incident, so the backlog first gets its one minimal message.

@@ -7,9 +7,9 @@
 // "catch-up", which goes only to him. It lists the alerts that Alice shows as firing, and those
 // that have closed since he fell behind.
 //
-// The record has one "episode" per alert, which follows the recipients that work. An episode is
-// CLOSED once the alert has resolved and Alice needs nothing more, and `at` is the time of that.
-// The list of who is behind is a memo: a text that is stored and gossiped with the record.
+// The record has one "episode" per alert, which says what recipients such as Alice have got. An
+// episode is CLOSED once the alert has resolved and Alice needs nothing more, and `at` is the time
+// of that. The list of who is behind is a memo: a text that is stored and gossiped with the record.
 #include "notify/ledger/deferrals.h"
 
 #include "notify/ledger/ledger_wire.h"
@@ -204,9 +204,12 @@ void deferrals_update(struct ledger_record *r, const struct plan *plan,
             put_once(&out, &listed, x);
     }
 
-    // Only a notification for all puts further recipients behind. The margin must not reach back to
-    // a resolution that they have already got.
+    // The margin must not reach back to a resolution that the recipients have already got.
     time_ns since = CLAMP(closed_at + 1, plan->made_at - CLOCK_MARGIN, plan->made_at);
+
+    // Only a notification for all puts further recipients behind. While this peer's catch-up for
+    // Bob is under way, another peer may deliver its own and take Bob off the list. If the server
+    // then defers this peer's mail, Bob must not be listed again, or he would get a duplicate.
     if (!plan->missed_since) {
         for (size_t i = 0; i < deferred.count; i++)
             put_once(&out, &listed, (struct deferral){deferred.ids[i], since});

@@ -385,11 +385,13 @@ static bool does_hold_begin(const struct ledger_episode *e, const struct notify_
 // Returns whether a held alert that has been posted again still needs a notification for that.
 static bool is_return_unnotified(const struct ledger_episode *e, const struct notify_alert *a)
 {
-    if (e->state != EPISODE_SENT) // a new page or "resolved" has taken over
+    // In any other state, the next notification lists the alert anyway, as a page or as resolved.
+    if (e->state != EPISODE_SENT)
         return false;
 
-    // No peer can show that the alert has fired throughout, so it is repeated. A copy from a peer
-    // does show that, and a repeat would be a duplicate.
+    // While a peer is unreachable, the alert may have resolved and returned unseen, so it is
+    // repeated. If the alert has come back as a peer's copy, it has fired at that peer throughout,
+    // and a repeat would be a duplicate.
     if (a->has_unreachable_peer && !a->is_replica)
         return true;
 

@@ -126,8 +126,8 @@ bool episode_outdates_resolution(const struct ledger_episode *e, const struct no
 
 // ---- how a notification lists the alert --------------------------------------------------------
 
-// An alert fires from 10:00 to 10:02 while its receiver is down, and the page is accepted at
-// 10:04:55. A "resolved" from the flush at 10:05 could cancel that page before a phone rings. The
+// An alert fires from 10:00 to 10:02 while its receiver is down, and a retry at 10:04:55 delivers
+// the page. A "resolved" from the flush at 10:05 could cancel that page before a phone rings. The
 // alert therefore counts as firing until the flush after that one.
 bool episode_follows_late_firing(const struct ledger_episode *e, const struct notify_alert *a,
                                  const struct episode_policy *policy)

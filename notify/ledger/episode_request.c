@@ -155,7 +155,7 @@ static void resolved_delivered(struct ledger_episode *e, const struct notify_ale
                                time_ns planned_at)
 {
     // With send_resolved_when_muted, "resolved" can precede the owed page of an inhibited alert.
-    // The log entry gives the peers this time, or each of them would send "resolved" again.
+    // The log entry passes e->at to the peers, or each of them would send "resolved" again.
     if (e->state == EPISODE_OWED_RESOLVED)
         e->at = MAX(e->at, planned_at);
 

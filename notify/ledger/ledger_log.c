@@ -25,8 +25,8 @@
 
 #include "notify/ledger/ledger_wire.h"
 
-// A memo is a key and a value that a log entry carries. This one occurs in entries that have no
-// episodes. Its value lists the hexadecimal hashes of alerts that were notified and are now muted.
+// A memo is a key and a value that a log entry carries. Only releases without a ledger write this
+// memo. Its value lists the hexadecimal hashes of alerts that were notified and are now muted.
 #define MUTED_MEMO  S("tocsin_muted")
 #define HASH_DIGITS 16
 
@@ -247,7 +247,7 @@ static void merge_episode(struct merge *m, struct ledger_episode logged)
 {
     const struct ledger_record *r = m->edit.record;
     struct ledger_episode *e = ledger_edit(&m->edit, logged.hash);
-    if (e->state != EPISODE_NONE) // a new episode is not in r->episodes yet
+    if (e->state != EPISODE_NONE) // only a known episode is in r->episodes
         m->is_mentioned[e - r->episodes] = true;
     bool is_reopened = has_peer_reopened(m, &logged, e);
 

@@ -403,7 +403,8 @@ static bool do_resolutions_wait(const struct plan_input *in, const struct findin
     return found->has_side_resolution && in->group->fires_elsewhere(in->group, in->record);
 }
 
-// The reasons and their order are upstream's (DedupStage.needsUpdate).
+// The reasons and their order follow upstream's DedupStage.needsUpdate. Tocsin adds reminders, and
+// lets some resolutions wait.
 static enum notify_reason find_reason(const struct plan_input *in, const struct plan *plan,
                                       const struct findings *found)
 {

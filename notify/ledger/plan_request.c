@@ -23,6 +23,9 @@
 
 // ---- the list of alerts ------------------------------------------------------------------------
 
+// The roles are ordered: first those that are listed, up to ROLE_RESENT, then ROLE_UNWANTED for a
+// resolution that send_resolved: false leaves out, and then ROLE_MUTED.
+//
 // Moves the alerts with roles up to `last` to the front of items[from…]; returns where they end.
 static size_t move_to_front(struct notify_alerts *alerts, size_t from, enum notify_role last)
 {

@@ -252,7 +252,9 @@ static time_ns filled_after(const struct prompt_round *p, double last_s)
 // `value` is the result of probe_expr for a rule that has written samples or stale markers.
 static bool shows_last_write(const struct rule_progress *at, double value)
 {
-    if (at->count == 0) // the rule has only ended series, and `value` of them are still visible
+    // The rule has written only stale markers, and `value` counts the series that are still
+    // visible.
+    if (at->count == 0)
         return value == 0;
     return value >= (double)at->count;
 }

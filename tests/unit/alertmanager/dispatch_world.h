@@ -183,7 +183,7 @@ static inline struct config *load_config(struct world *w, const char *text)
     for (size_t i = 0; i < c->receiver_count; i++) {
         struct config_receiver *r = &c->receivers[i];
         uint32_t own_count = str_eq(r->name, S("pair")) ? 2 : !str_eq(r->name, S("none"));
-        r->integration_count = 2 * own_count;
+        r->integration_count = (size_t)2 * own_count;
         const struct integration **list =
             arena_array(&c->mem, const struct integration *, r->integration_count);
         for (uint32_t k = 0; k < r->integration_count; k++) {
