@@ -45,6 +45,7 @@ static const struct {
     {"F1: a report that was misread", "1+3600 1:0..240 1>0 0:0..240", "changed; firing 0..240"},
     {"F1: clocks that nearly agree", "1-1 @90 0:0..90 0>1 1:0..90", "ignored; resolved"},
     {"F1: a new outage after that", OUTAGE "0-3600 0:-3500..-3260", "changed; firing"},
+    {"F1: behind, a new episode", "1-3600 " OUTAGE "0>1 1:95..340", "changed; firing 95..340"},
 
     {"F2", OUTAGE "@120 0:~0..360", "ignored; resolved 0..90"},
     {"F2: the same evaluation time", OUTAGE "@120 0:~90..360", "ignored; resolved 0..90"},
@@ -71,6 +72,8 @@ static const struct {
     {"F4: expired", "0:0..240 @300 0:0..540", "changed; firing 0..540"},
     {"F4: overlapping", OUTAGE "0:40..400", "changed; firing 0..400"},
     {"F4: a later episode", OUTAGE "0:~95..340", "changed; firing 95..340"},
+    {"F4: a later episode has expired", OUTAGE "@200 0:190..240 @300 0:0..540",
+     "changed; firing 0..540"},
 
     {"R1", "0:0..8 0>1 1?3 @20 0:0..28 0>1 1:0..12", "ignored; firing 0..28"},
     {"R1: delayed by the network", "0:0..12 0# @30 0:0..42 @33 0:0..15", "ignored; firing 0..42"},
@@ -81,9 +84,11 @@ static const struct {
     {"R1: a shorter pause", "0:0..240 0?3 @20 0:0..12", "changed; resolved 0..12"},
 
     {"R2", "0:*0..240 @300 0:0..250", "changed; resolved 0..250"},
+    {"R2: the posted endsAt", "0:*0..240 @300 0:0..240", "changed; resolved 0..240"},
     {"R3: a clock that is ahead", "1+3600 0:0..240 0>1 1:0..238", "ignored; firing 0..240"},
 
     {"R4: the sender lags at this peer", OUTAGE "0>1 @101 1:0..340 1:0..90", "changed; resolved"},
+    {"R4: not the relayed resolution", OUTAGE "0>1 @101 1:0..340 1:0..80", "ignored; firing"},
     {"R4: it counts once here", OUTAGE "0>1 1:0..90 @101 1:0..340 1:0..90", "ignored; firing"},
     {"R4: a resend through a balancer", OUTAGE "0>1 @101 1:0..340 @110 1:0..90", "ignored; firing"},
     {"R4: the report went to a peer", OUTAGE "0>1 @101 0:0..340 0>1 1:0..90", "ignored; firing"},
@@ -122,6 +127,8 @@ static const struct {
     {"R7: remembered", OUTAGE "@110 0:~0..105", "ignored; resolved 0..90"},
     {"R8", "@100 0:0..90", "resent; resolved 0..90"},
     {"R8: relayed first", "0:0..240 @100 0:..100 0>1 1:..100", "resent; resolved 0..100"},
+    {"R8: not relayed, as in upstream", "0:0..240 @100 0:..100 0:..100",
+     "resent; resolved 100..100"},
     {"R8: resent", OUTAGE "@160 0:0..90", "resent; resolved 0..90"},
     {"R8: another replica's", OUTAGE "@110 0:0..105", "changed; resolved 0..105"},
     {"R8: dropped", OUTAGE "@86400 0:10..90", "resent; resolved 10..90"},
@@ -132,6 +139,8 @@ static const struct {
 
     {"M1", "@60 0:0..300 1:*30..500 0>1", "taken; firing 0..300"},
     {"M1: resolved", "1:*0..240 " OUTAGE "0>1", "taken; resolved 0..90"},
+    {"M1: the peer got only the resolution", "@20 1:*10..240 @100 0:0..90 0>1",
+     "taken; resolved 0..90"},
     {"M1: resolved before its start", OUTAGE "@200 1:*190..440 0>1", "known; firing 190..440"},
     {"M1: expired", "1:*0..200 0:0..240 @300 0>1", "taken; expired 0..240"},
     {"M1: expired earlier", "0:0..240 1:*0..500 @300 0>1", "known; firing 0..500"},
@@ -144,6 +153,7 @@ static const struct {
     {"M2: remembered", "0:~0..240 1:0..240 0>1", "shorter; firing 0..240"},
     {"M2: restored", "0:*0..500 1:0..240 0>1", "known; firing 0..240"},
     {"M2: dropped", "1:0..90000 0:0..90000 @100 0:0..90 @86400 1>0", "outdated; resolved 0..90"},
+    {"M2: dropped, the same resolution", OUTAGE "0>1 @86400 0:0..90 0>1", "known; none"},
     {"M2: dropped, and expired", "1:0..86000 0:0..240 @100 0:0..90 @85000 @86400 1>0",
      "known; none"},
 
@@ -164,6 +174,7 @@ static const struct {
 
     {"M5", "1:-20..300 0:-10..240 0>1", "amended; firing -20..300"},
     {"M5: expired", "1:0..50 @60 0:40..300 0>1", "taken; firing 40..300"},
+    {"M5: remembered", "1:~-20..300 0:-10..240 0>1", "taken; firing -10..240"},
     {"M5: replaced", "1:..900 @60 0:..300 0>1", "taken; firing 300..300"},
     {"M5: without endsAt", "1:0.. @10 0:5..200 0>1", "amended; firing 0..200"},
     {"M5: a later episode", "1:0..900 " OUTAGE "@110 1:0..900 0:105..350 0>1",
@@ -183,6 +194,10 @@ static const struct {
 
     {"M6", "0:0..240 0>1", "taken; firing 0..240"},
     {"M6: a later end", "1:0..240 0:0..300 0>1", "taken; firing 0..300"},
+    {"M6: the same post, and a clock is behind", "1-60 @100 0:0..340 1:0..340 1>0",
+     "taken; firing 0..340"},
+    {"M6: no endsAt, and a clock is ahead", "1+60 @100 1:0.. @110 0:0.. 0>1",
+     "taken; firing 0..410"},
     {"M6: the far future", "0:..9999999999999 0>1 @10 1:..10 1>0", "taken; resolved 10..10"},
 };
 
@@ -363,6 +378,19 @@ static void a_new_peer_takes_the_earlier_of_two_close_starts(void **state)
     assert_int_equal(alert_of(&w->at[1])->starts_at.t, first_start);
 }
 
+// Of two copies with the same version, the peers would keep the copy that ends later.
+static void a_shorter_resolve_timeout_reaches_the_peers(void **state)
+{
+    struct peers *w = *state;
+    report(w, 0, 0, NO_TIME);
+    converge(w);
+    run_until(w, 10);
+    w->resolve_timeout = 60;
+    assert_int_equal(report(w, 0, 0, NO_TIME), POST_CHANGED);
+    converge(w);
+    assert_int_equal(alert_of(&w->at[1])->ends_at.t, time_at(w, 70));
+}
+
 static void an_expiry_waits_for_the_peers(void **state)
 {
     struct peers *w = *state;
@@ -441,6 +469,7 @@ int test_alert_update(void)
         peers_test(a_resent_resolution_keeps_its_time_after_the_alert_was_dropped),
         peers_test(a_later_outage_that_arrives_resolved_has_its_own_time),
         peers_test(a_new_peer_takes_the_earlier_of_two_close_starts),
+        peers_test(a_shorter_resolve_timeout_reaches_the_peers),
         peers_test(an_expiry_waits_for_the_peers),
         cmocka_unit_test(late_events_are_dropped_only_within_the_known_episode),
         cmocka_unit_test(a_returned_series_is_observed_unless_the_alert_had_resolved),
