@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // severity.h: an alert's severity for display. It affects no routing or delivery.
+//
+// Both functions take the values of the labels `severity` and `priority`, and use the second only
+// if the first is empty. They know common words such as "page" and "Major", and numbered scales in
+// which 0 is the most severe, such as "P0", "s1" and "sev2".
 #pragma once
 #include "base/core/str.h"
 
@@ -7,6 +11,11 @@ enum severity { SEVERITY_CRITICAL, SEVERITY_WARNING, SEVERITY_INFO, SEVERITY_OTH
 
 str severity_str(enum severity s); // "critical", …; NUL-terminated
 
-// Classifies the values of the labels `severity` and `priority` by common words: "page", "Major",
-// "P3".
 enum severity severity_of(str severity, str priority);
+
+#define SEVERITY_RANKS 10
+
+// Returns a number below SEVERITY_RANKS, which is lower for a more severe alert. An unknown word
+// may mean anything, so it follows the critical severities and precedes the warnings. An alert
+// without a severity comes last.
+size_t severity_rank(str severity, str priority);
