@@ -27,10 +27,30 @@ static const char *const TIERS[TIER_OTHER] = {
     [TIER_VOLUME] = "persistentvolumeclaim mountpoint",
 };
 
+// Returns the usual name of a label that is spelled like `cluster_id`, `k8s_pod_name` or
+// `k8s.namespace.name`. Any other name is returned as it is.
+static str usual_name(str name)
+{
+    static const char *const PREFIXES[] = {"k8s_", "k8s.", "kube_", "kubernetes_"};
+    static const char *const SUFFIXES[] = {"_id", "_name", ".name", "Id", "ID", "Name"};
+    if (str_eq(name, S("job_name"))) // this is a Kubernetes Job, and `job` is a scrape job
+        return name;
+    for (size_t i = 0; i < ARRAY_LEN(PREFIXES); i++) {
+        if (str_starts(name, str_c(PREFIXES[i])))
+            name = str_skip(name, strlen(PREFIXES[i]));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(SUFFIXES); i++) {
+        if (str_ends(name, str_c(SUFFIXES[i])))
+            return str_slice(name, 0, name.n - strlen(SUFFIXES[i]));
+    }
+    return name;
+}
+
 static enum tier tier_of(const struct label *l)
 {
+    str name = usual_name(l->name);
     enum tier tier = TIER_CLUSTER;
-    while (tier < TIER_OTHER && !str_is_one_of(l->name, TIERS[tier]))
+    while (tier < TIER_OTHER && !str_is_one_of(name, TIERS[tier]))
         tier++;
     return tier;
 }
@@ -218,12 +238,34 @@ static bool has_tier(const struct place *p, enum tier tier)
     return false;
 }
 
+static bool may_name_place(const struct place *p, const struct label *l)
+{
+    return l && l->value.n && !place_is_scrape_label(p, l);
+}
+
+// Collects the labels that are spelled otherwise than usual, and returns their number. People read
+// `cluster_name` more easily than `cluster_id`, so the sorted labels are taken from the end.
+static size_t find_other_spellings(const struct place *p, const struct label *ret[LABELS_MAX])
+{
+    size_t count = 0;
+    for (size_t i = MIN(p->labels.count, (size_t)LABELS_MAX); i-- > 0;) {
+        if (usual_name(p->labels.items[i].name).n != p->labels.items[i].name.n)
+            ret[count++] = &p->labels.items[i];
+    }
+    return count;
+}
+
+// Chooses the first of the names that the alert has, in its usual spelling or in another.
 static void choose_first(struct place *p, const char *names)
 {
+    UNZEROED const struct label *others[LABELS_MAX];
+    size_t other_count = find_other_spellings(p, others);
     for (str name, rest = str_c(names); rest.n;) {
         str_cut(rest, ' ', &name, &rest);
         const struct label *l = label_find(p->labels.items, p->labels.count, name);
-        if (l && l->value.n && !place_is_scrape_label(p, l)) {
+        for (size_t i = 0; i < other_count && !may_name_place(p, l); i++)
+            l = str_eq(usual_name(others[i]->name), name) ? others[i] : NULL;
+        if (may_name_place(p, l)) {
             choose(p, l);
             return;
         }
@@ -247,7 +289,8 @@ struct place place_of(struct label_view labels, struct label_view annotations)
     struct place p = {.labels = labels};
     if (labels.count == 0)
         return p;
-    choose_mentioned(&p, label_view_value(annotations, S("summary")));
+    str summary = label_view_value(annotations, S("summary"));
+    choose_mentioned(&p, summary.n ? summary : label_view_value(annotations, S("title")));
     choose_mentioned(&p, label_view_value(annotations, S("description")));
     choose_mentioned(&p, label_view_value(annotations, S("message")));
     p.count = MIN(p.count, (size_t)MENTIONED_MAX);

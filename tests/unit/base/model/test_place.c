@@ -80,6 +80,17 @@ static void no_two_alerts_look_the_same(UNUSED void **state)
     check_places("pod=one z=1; pod=one z=1", "", "one; one");
 }
 
+static void a_usual_name_may_have_another_spelling(UNUSED void **state)
+{
+    check_places("cluster_id=eu-1 env=prod pod=cart", "", "eu-1 cart");
+    check_places("cluster_id=c-4711 cluster_name=europe pod=cart", "", "europe cart");
+    check_places("cluster=europe cluster_id=c-4711 pod=cart", "", "europe cart");
+    check_places("k8s.namespace.name=shop k8s.pod.name=cart", "", "shop cart");
+    check_places("clusterName=europe kubernetes_namespace=shop nodeName=w-1", "",
+                 "europe shop w-1");
+    check_places("job_name=backup namespace=shop request_id=r-17", "", "shop backup");
+}
+
 int test_place(void);
 int test_place(void)
 {
@@ -87,6 +98,7 @@ int test_place(void)
         cmocka_unit_test(a_mention_is_a_whole_word),
         cmocka_unit_test(usual_names_fill_up_to_three_beside_the_cluster),
         cmocka_unit_test(an_exporter_is_no_place),
+        cmocka_unit_test(a_usual_name_may_have_another_spelling),
         cmocka_unit_test(no_two_alerts_look_the_same),
     };
     return run_group("place", tests);
