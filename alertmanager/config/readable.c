@@ -112,10 +112,19 @@ static void add_text_part(struct email_conf *c)
         c->text = S(CALL("plain.text"));
 }
 
-// Gmail begins a new thread when the subject changes after its tag.
-static void replace_subject(struct email_conf *c, str subject)
+// Gmail begins a new thread when the subject changes after its tag, so a mail with threading has a
+// subject of its own. But a site's own title stays, since the site's mail filters may match it.
+static bool is_thread_subject_used(const struct tpl_set *set)
 {
-    if (c->threading.is_enabled && subject.p != EMAIL_USUAL_SUBJECT.p)
+    if (tpl_is_own(set, S("tocsin.thread")) || tpl_is_own(set, S("tocsin.email.thread")))
+        return true;
+    return !tpl_is_own(set, S("tocsin.title")) && !tpl_is_own(set, S("tocsin.plain.title"));
+}
+
+static void replace_subject(struct email_conf *c, str subject, const struct tpl_set *set)
+{
+    bool is_readable = subject.p != EMAIL_USUAL_SUBJECT.p;
+    if (c->threading.is_enabled && is_readable && is_thread_subject_used(set))
         subject = S(CALL("email.thread"));
     for (size_t i = 0; i < c->headers.count; i++) {
         if (c->headers.items[i].value.p == EMAIL_USUAL_SUBJECT.p)
@@ -179,7 +188,7 @@ void readable_apply(struct config *c, const struct templates *sets)
         const struct yaml_list *mails = &c->receivers[r].lists[KIND_EMAIL];
         const struct yaml_list *pagers = &c->receivers[r].lists[KIND_PAGERDUTY];
         for (size_t i = 0; i < mails->count; i++)
-            replace_subject(YAML_PTR_LIST_AT(mails, struct email_conf, i), subject);
+            replace_subject(YAML_PTR_LIST_AT(mails, struct email_conf, i), subject, sets->text);
         for (size_t i = 0; i < pagers->count; i++)
             complete_pagerduty(YAML_PTR_LIST_AT(pagers, struct pagerduty_conf, i), &c->mem);
     }

@@ -326,6 +326,7 @@ bool tpl_prepare(struct tpl_set *set, str name, struct err *err);
 bool tpl_check_calls(const struct tpl_set *set, str name, struct err *err);
 // Returns whether a clone itself defines `name`, or a template that it calls, directly or not.
 bool tpl_is_redefined(const struct tpl_set *clone, str name);
+bool tpl_is_own(const struct tpl_set *clone, str name); // the same for `name` alone
 
 struct tpl_run {
     struct tpl_value data;

@@ -72,6 +72,11 @@ bool tpl_check_calls(const struct tpl_set *set, str name, struct err *err)
            err_set(err, ERR_NOT_FOUND, "template: %.*s", STR(buf_str(&c.missing)));
 }
 
+bool tpl_is_own(const struct tpl_set *clone, str name)
+{
+    return tpl_find_own(clone, name) != NULL;
+}
+
 bool tpl_is_redefined(const struct tpl_set *clone, str name)
 {
     defer(calls_done) struct calls c = {.set = clone, .missing.max = ERR_TEXT_BYTES};
