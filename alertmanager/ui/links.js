@@ -24,12 +24,13 @@ import { printWords, understand } from "./understand.js";
 /** The members of an AlertsQuery that let alerts in that state through. */
 export const STATES = /** @type {const} */ (["silenced", "inhibited", "muted", "active"]);
 
-// Form encoding writes a space as +, encodeURIComponent never does.
-const FORM_ENCODED = /^[A-Za-z0-9\-_.~%+]*$/;
+// A template's `urlquery` writes a space as +, and may leave plain commas between the matchers. A text with %20 was not written
+// that way, so its + is a plus, as in "v1.30+k3s1".
+const FORM_ENCODED = /^[A-Za-z0-9\-_.~%+,]*$/;
 
 /** @param {string} text */
 function decode(text) {
-    const spaced = FORM_ENCODED.test(text) ? text.replaceAll("+", " ") : text;
+    const spaced = FORM_ENCODED.test(text) && !text.includes("%20") ? text.replaceAll("+", " ") : text;
     try {
         return decodeURIComponent(spaced);
     } catch {
@@ -139,6 +140,15 @@ export function historyQuery(params) {
 
 /** @param {Partial<HistoryQuery>} q */
 export const historyLink = ({ matchers = [], ...others }) => link("history", { filter: filterText(matchers), ...others });
+
+/** A notification's links have their target in the query, because a login proxy keeps the query and loses the fragment.
+ * @param {string} search as in `location.search` @returns {string | null} the fragment that the query stands for */
+export function fragmentOfQuery(search) {
+    const query = new URLSearchParams(search);
+    const starts = { ack: "#/ack/", alert: "#/alerts/", alerts: "#/alerts?filter=", silence: "#/silences/new?filter=" };
+    const found = Object.entries(starts).find(([name]) => query.has(name));
+    return found ? found[1] + encodeURIComponent(query.get(found[0]) ?? "") : null;
+}
 
 /** For passing on: without the credentials that the UI may have been opened with. @param {string} fragment */
 export const absolute = (fragment) => location.origin + location.pathname + location.search + fragment;
