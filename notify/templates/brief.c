@@ -4,12 +4,13 @@
 #include "base/model/annotations.h"
 #include "base/model/matcher.h"
 #include "base/model/place.h"
+#include "base/model/severity.h"
 #include "base/text/web/url.h"
 #include "notify/notify.h"
 #include "notify/templates/markup.h"
 #include "notify/truncate.h"
 
-#define NAMES_MAX          16 // distinct alert names that a silence can cover
+#define VALUES_MAX         16 // distinct alert names or severities that a silence can cover
 #define NAMES_SHOWN_MAX    2
 #define GROUP_LABELS_MAX   4 // more, as with `group_by: [...]`, are no selection
 #define NOTES_MAX          5
@@ -20,7 +21,7 @@
 #define WORD_RUNES_MAX     40
 
 // Lists of names, of which the first that has a value counts.
-#define SUMMARY     "summary"
+#define SUMMARY     "summary title"
 #define DESCRIPTION "description message"
 #define RUNBOOK     "runbook_url runbook"
 #define DASHBOARD   "dashboard_url dashboard"
@@ -30,6 +31,11 @@ struct ranking { // the alerts of one status; new ones come first, and then the 
     size_t ranks[BRIEF_ROWS_MAX];
     struct place *places; // parallel to `top`
     size_t count, new_count;
+};
+
+struct label_values { // the distinct values of one label; an alert without the label adds ""
+    str items[VALUES_MAX + 1]; // one more shows that there are too many
+    size_t count;
 };
 
 struct brief_survey {
@@ -43,8 +49,10 @@ struct brief_survey {
     struct place place;               // of `worst`
     struct tplkv labels, annotations; // shared
     struct gotime began, ended;
-    str names[NAMES_MAX + 1]; // one more shows that there are too many
-    size_t name_count, acknowledged_count, over_count;
+    struct label_values names, severities, priorities;
+    size_t acknowledged_count, over_count;
+    size_t top_count;    // the alerts that are as severe as `worst`
+    bool is_top_unclear; // those alerts have different words, whose order is unknown
 };
 
 static str first_of(const struct tplkv *kv, const char *names)
@@ -64,21 +72,10 @@ static bool has_resolved(const struct tpldata_alert *a)
 
 // ---- the survey --------------------------------------------------------------------------------
 
-static const char *const SEVERITY_WORDS[] = {"critical page emergency fatal disaster p1",
-                                             "error high major p2", "warning warn medium p3",
-                                             "minor low info p4 p5"};
-#define SEVERITY_RANKS (ARRAY_LEN(SEVERITY_WORDS) + 1)
-
-static size_t severity_rank(const struct tpldata_alert *a)
+static size_t severity_rank_of(const struct tpldata_alert *a)
 {
-    char bytes[16];
-    struct buf lower = {.p = bytes, .cap = sizeof(bytes), .max = sizeof(bytes)};
-    buf_put_lower(&lower, str_slice(tplkv_get(&a->labels, S("severity")), 0, sizeof(bytes) - 1));
-    size_t rank = 0;
-    while (rank < ARRAY_LEN(SEVERITY_WORDS) &&
-           !str_is_one_of(buf_str(&lower), SEVERITY_WORDS[rank]))
-        rank++;
-    return rank;
+    return severity_rank(tplkv_get(&a->labels, S("severity")),
+                         tplkv_get(&a->labels, S("priority")));
 }
 
 static void rank_alert(struct ranking *r, const struct tpldata_alert *a, size_t severity)
@@ -115,15 +112,28 @@ static void keep_shared(struct tplkv *copy, const struct tplkv *kv)
     copy->count = kept;
 }
 
-static void note_name(struct brief_survey *s, const struct tpldata_alert *a)
+static void note_value(struct label_values *values, const struct tpldata_alert *a, const char *name)
 {
-    str name = tplkv_get(&a->labels, S("alertname"));
-    for (size_t i = 0; i < s->name_count; i++) {
-        if (str_eq(s->names[i], name))
+    str value = tplkv_get(&a->labels, str_c(name));
+    for (size_t i = 0; i < values->count; i++) {
+        if (str_eq(values->items[i], value))
             return;
     }
-    if (s->name_count < ARRAY_LEN(s->names))
-        s->names[s->name_count++] = name;
+    if (values->count < ARRAY_LEN(values->items))
+        values->items[values->count++] = value;
+}
+
+static void note_severity(struct brief_survey *s, const struct tpldata_alert *a)
+{
+    note_value(&s->severities, a, "severity");
+    note_value(&s->priorities, a, "priority");
+    if (severity_rank_of(a) != severity_rank_of(s->worst))
+        return;
+    s->top_count++;
+    // "page" and "critical" mean the same. Of "blue" and "green", either may be the more severe.
+    str own = first_of(&a->labels, "severity"), worst = first_of(&s->worst->labels, "severity");
+    if (!str_eq_nocase(own, worst) && severity_of(worst, S("")) == SEVERITY_OTHER)
+        s->is_top_unclear = true;
 }
 
 static struct label_view view_of(const struct tplkv *kv)
@@ -159,16 +169,17 @@ static void survey_subject(struct brief_survey *s, struct arena *mem)
     s->annotations = copy_of(&s->worst->annotations, mem);
     s->began = s->worst->starts_at;
     s->ended = s->worst->ends_at;
-    note_name(s, s->worst);
+    note_value(&s->names, s->worst, "alertname");
     for (size_t i = 0; i < top_count(s->subject); i++)
-        note_name(s, s->subject->top[i]);
+        note_value(&s->names, s->subject->top[i], "alertname");
     for (size_t i = 0; i < s->data->alert_count; i++) {
         const struct tpldata_alert *a = &s->data->alerts[i];
         if (has_resolved(a) != has_resolved(s->worst))
             continue;
         keep_shared(&s->labels, &a->labels);
         keep_shared(&s->annotations, &a->annotations);
-        note_name(s, a);
+        note_value(&s->names, a, "alertname");
+        note_severity(s, a);
         s->over_count += a->is_over;
         s->acknowledged_count += a->acknowledged_by != NULL;
         if (gotime_cmp(&a->starts_at, &s->began) < 0)
@@ -187,7 +198,7 @@ const struct brief_survey *brief_survey(const struct tpldata *d, time_ns now,
         .data = d, .now = gotime_from_ns(now), .local = local, .worst = &NO_ALERT};
     for (size_t i = 0, worst_rank = SIZE_MAX; i < d->alert_count; i++) {
         const struct tpldata_alert *a = &d->alerts[i];
-        size_t severity = severity_rank(a);
+        size_t severity = severity_rank_of(a);
         size_t rank = 2 * (has_resolved(a) * SEVERITY_RANKS + severity) + a->is_known;
         rank_alert(has_resolved(a) ? &s->resolved : &s->firing, a, severity);
         if (rank < worst_rank) {
@@ -320,11 +331,12 @@ static str name_words(const struct maker *m)
 {
     const struct brief_survey *s = m->s;
     struct buf out = {.mem = m->mem};
-    for (size_t i = 0; i < MIN(s->name_count, (size_t)NAMES_SHOWN_MAX); i++) {
+    for (size_t i = 0; i < MIN(s->names.count, (size_t)NAMES_SHOWN_MAX); i++) {
         buf_put(&out, i ? S(", ") : S(""));
-        buf_put(&out, s->names[i].n ? line_within(m, s->names[i], HEADLINE_RUNES_MAX) : S("Alert"));
+        str name = s->names.items[i];
+        buf_put(&out, name.n ? line_within(m, name, HEADLINE_RUNES_MAX) : S("Alert"));
     }
-    if (s->name_count > NAMES_SHOWN_MAX)
+    if (s->names.count > NAMES_SHOWN_MAX)
         buf_put(&out, S(", …"));
     return buf_str(&out);
 }
@@ -408,7 +420,7 @@ static struct tplkv make_notes(const struct maker *m)
     size_t count = 0;
     for (size_t i = 0; i < shared->count && count < MIN(m->room.rows, (size_t)NOTES_MAX); i++) {
         str name = shared->items[i].name, value = str_trim(shared->items[i].value);
-        bool has_place = str_is_one_of(name, SUMMARY " " DESCRIPTION) ||
+        bool has_place = str_is_one_of(name, "summary " DESCRIPTION) ||
                          (str_is_one_of(name, RUNBOOK " " DASHBOARD) && markup_is_web_url(value));
         if (value.n && !has_place && !str_starts(name, S("tocsin_")) && !str_starts(name, S("__")))
             notes[count++] = (struct label){line(m, name), line(m, value)};
@@ -433,35 +445,98 @@ static str fitting_url(const struct maker *m, const struct tpldata_alert *a, str
     return url.n <= m->room.url_bytes ? url : alert_url(m, a);
 }
 
-// Returns matchers for the subject, or nothing if they would match every alert.
-static str make_filter(const struct maker *m)
+// Returns a matcher for exactly these values. The value "" matches an alert without the label.
+static struct matcher match_any_of(const struct maker *m, const char *name,
+                                   const struct label_values *values)
+{
+    if (values->count == 1)
+        return (struct matcher){MATCH_EQ, str_c(name), values->items[0], NULL};
+    struct buf regex = {.mem = m->mem};
+    for (size_t i = 0; i < values->count; i++) {
+        str value = str_slice(values->items[i], 0, m->room.url_bytes); // a longer one never fits
+        buf_put(&regex, i ? S("|") : S(""));
+        buf_put(&regex, tpldata_quote_receiver(value, m->mem));
+    }
+    return (struct matcher){MATCH_RE, str_c(name), buf_str(&regex), NULL};
+}
+
+// Returns matchers for the alert names and for the labels that the subject shares. The array has
+// room for two more matchers.
+static struct matchers subject_matchers(const struct maker *m)
 {
     const struct brief_survey *s = m->s;
-    struct matchers all = {arena_array(m->mem, struct matcher, s->labels.count + 1), 0};
-    struct buf names = {.mem = m->mem}, out = {.mem = m->mem, .max = m->room.url_bytes};
-    for (size_t i = 0; s->name_count > 1 && s->name_count <= NAMES_MAX && i < s->name_count; i++) {
-        buf_put(&names, i ? S("|") : S(""));
-        buf_put(&names, tpldata_quote_receiver(str_slice(s->names[i], 0, out.max), m->mem));
-    }
-    if (names.n)
-        all.items[all.count++] = (struct matcher){MATCH_RE, S("alertname"), buf_str(&names), NULL};
+    struct matchers all = {arena_array(m->mem, struct matcher, s->labels.count + 3), 0};
+    if (s->names.count > 1 && s->names.count <= VALUES_MAX)
+        all.items[all.count++] = match_any_of(m, "alertname", &s->names);
     for (size_t i = 0; i < s->labels.count; i++) {
         const struct label *l = &s->labels.items[i];
         all.items[all.count++] = (struct matcher){MATCH_EQ, l->name, l->value, NULL};
     }
-    if (all.count)
-        buf_put_matchers(&out, &all);
+    return all;
+}
+
+// Returns nothing if there are no matchers, or if their text is too long for a link.
+static str filter_text(const struct maker *m, const struct matchers *all)
+{
+    struct buf out = {.mem = m->mem, .max = m->room.url_bytes};
+    if (all->count)
+        buf_put_matchers(&out, all);
     return out.is_full ? S("") : buf_str(&out);
 }
 
-static str filter_url(const struct maker *m, const char *page, str filter)
+// A person silences two warnings at 10:00. A critical alert in the same place at 10:30 must still
+// page. The silence therefore covers only the names and severities of the subject. Returns nothing
+// if no link can say that.
+static str silence_filter(const struct maker *m)
+{
+    const struct brief_survey *s = m->s;
+    if (MAX(s->names.count, MAX(s->severities.count, s->priorities.count)) > VALUES_MAX)
+        return S("");
+    struct matchers all = subject_matchers(m);
+    if (all.count == 0)
+        return S("");
+    if (tplkv_get(&s->labels, S("severity")).n == 0) // the severities differ, or no alert has one
+        all.items[all.count++] = match_any_of(m, "severity", &s->severities);
+    if (s->priorities.count > 1)
+        all.items[all.count++] = match_any_of(m, "priority", &s->priorities);
+    return filter_text(m, &all);
+}
+
+// Returns a link to a page of the web UI, or nothing if the link is too long. A login proxy loses
+// the fragment, so the query parameter `param` repeats the filter. A peer of 0.5.0 reads only the
+// fragment. `param` is NULL for a shorter link that does not survive a login.
+static str filter_url(const struct maker *m, const char *page, const char *param, str filter)
 {
     struct buf url = {.mem = m->mem};
-    if (filter.n == 0)
-        return alert_url(m, m->s->worst);
-    buf_printf(&url, "%.*s/#/%s?filter=", STR(m->s->data->external_url), page);
+    buf_printf(&url, "%.*s/", STR(m->s->data->external_url));
+    if (param) {
+        buf_printf(&url, "?%s=", param);
+        buf_put_query_escaped(&url, filter);
+    }
+    buf_printf(&url, "#/%s?filter=", page);
     buf_put_query_escaped(&url, filter);
-    return fitting_url(m, m->s->worst, buf_str(&url));
+    bool fits = filter.n > 0 && url.n <= m->room.url_bytes;
+    return fits && markup_is_web_url(buf_str(&url)) ? buf_str(&url) : S("");
+}
+
+// Returns a link to the list of the subject's alerts, or else to the most severe alert.
+static str details_url(const struct maker *m)
+{
+    if (m->s->firing.count <= 1)
+        return alert_url(m, m->s->worst);
+    const struct matchers all = subject_matchers(m);
+    str filter = filter_text(m, &all), url = filter_url(m, "alerts", "alerts", filter);
+    if (url.n == 0)
+        url = filter_url(m, "alerts", NULL, filter);
+    return url.n ? url : alert_url(m, m->s->worst);
+}
+
+// If the matchers do not fit, the link shows the alerts, where the person can choose what to
+// silence.
+static str silence_url(const struct maker *m)
+{
+    str url = filter_url(m, "silences/new", "silence", silence_filter(m));
+    return url.n ? url : details_url(m);
 }
 
 static str add_link(struct brief *b, str name, str url)
@@ -477,7 +552,7 @@ static void make_links(const struct maker *m, struct brief *b)
     const struct tpldata_alert *a = m->s->worst;
     struct buf ack = {.mem = m->mem};
     bool is_firing = b->firing.count > 0;
-    str filter = make_filter(m), dashboard = first_of(&a->annotations, DASHBOARD);
+    str dashboard = first_of(&a->annotations, DASHBOARD);
     b->links = arena_array(m->mem, struct brief_link, BRIEF_LINKS_MAX);
     tpldata_put_ack_url(b->data, &ack);
     b->ack_url = add_link(b, S("Acknowledge"), buf_str(&ack));
@@ -487,8 +562,8 @@ static void make_links(const struct maker *m, struct brief *b)
     b->dashboard_url = add_link(b, S("Dashboard"), fitting_url(m, a, dashboard));
     b->graph_url = add_link(b, S("Graph"), fitting_url(m, a, a->generator_url));
     if (is_firing)
-        b->silence_url = add_link(b, S("Silence"), filter_url(m, "silences/new", filter));
-    b->details_url = b->firing.count > 1 ? filter_url(m, "alerts", filter) : alert_url(m, a);
+        b->silence_url = add_link(b, S("Silence"), silence_url(m));
+    b->details_url = details_url(m);
     if (!is_firing) // otherwise the page that acknowledges shows the alerts
         add_link(b, S("Details"), b->details_url);
     b->link_count = MIN(b->link_count, m->room.links);
@@ -500,6 +575,13 @@ static str own_value(const struct tplkv *kv, const struct tplkv *shared, const c
 {
     str value = first_of(kv, names);
     return str_eq(value, first_of(shared, names)) ? S("") : value;
+}
+
+// A shared `title` stands in only for a missing summary, and not for summaries that differ.
+static str shared_summary(const struct brief_survey *s)
+{
+    bool has_summary = first_of(&s->worst->annotations, "summary").n > 0;
+    return first_of(&s->annotations, has_summary ? "summary" : SUMMARY);
 }
 
 // Many public rules end their description with a line that has all labels.
@@ -541,7 +623,8 @@ static struct brief_row make_row(const struct maker *m, const struct ranking *r,
         return row;
     }
     row.acknowledged_by = line(m, str_c(a->acknowledged_by));
-    row.summary = line(m, own_value(&a->annotations, &s->annotations, SUMMARY));
+    str summary = first_of(&a->annotations, SUMMARY);
+    row.summary = str_eq(summary, shared_summary(s)) ? S("") : line(m, summary);
     if (row.summary.n == 0 || is_described(m, r, i))
         row.description =
             line(m, without_label_dump(own_value(&a->annotations, &s->annotations, DESCRIPTION)));
@@ -590,6 +673,14 @@ static str without_instance(const struct maker *m, str summary)
     return str_ends(summary, end) ? str_slice(summary, 0, summary.n - end.n) : summary;
 }
 
+// The tag counts only the alerts that have its severity, as in [CRITICAL +26 others].
+static void make_tag(const struct maker *m, struct brief *b)
+{
+    b->top_severity = m->s->is_top_unclear ? S("") : b->severity;
+    b->top_count = b->top_severity.n ? m->s->top_count : b->count;
+    b->lesser_count = b->count - b->top_count;
+}
+
 // A long place shortens the headline, which the text repeats.
 static void make_title(const struct maker *m, struct brief *b)
 {
@@ -614,7 +705,7 @@ const struct brief *brief_make(const struct brief_survey *s, struct brief_room r
         .level = severity_str(tpldata_severity(s->data)),
         .names = name_words(&m),
         .group = group_words(&m),
-        .summary = line(&m, first_of(&s->annotations, SUMMARY)),
+        .summary = line(&m, shared_summary(s)),
         .labels = shared_label_words(&m),
         .began = time_words(&m, s->began),
         .count = s->subject->count,
@@ -629,6 +720,7 @@ const struct brief *brief_make(const struct brief_survey *s, struct brief_room r
         b->recovery_value =
             b->count == 1 ? line(&m, first_of(&s->annotations, RECOVERY_VALUE_ANNOTATION)) : S("");
     }
+    make_tag(&m, b);
     make_title(&m, b);
     make_links(&m, b);
     return b;

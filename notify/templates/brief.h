@@ -43,6 +43,10 @@ struct brief {
     str began, ended, duration, recovery_value, acknowledged_by;
     str unanswered_for, fallback_reason;
     size_t count; // of the subject
+    // For the title's tag: the highest severity, or nothing if that is not clear; the number of
+    // alerts that have it; and the number of the subject's other alerts.
+    str top_severity;
+    size_t top_count, lesser_count;
     struct tplkv notes;
     struct brief_list firing, resolved;
     struct brief_link *links;

@@ -159,6 +159,9 @@ static const struct tpl_func LAYOUT_METHODS[] = {
     TEXT(X, brief, GraphURL, graph_url)                                                            \
     TEXT(X, brief, SilenceURL, silence_url)                                                        \
     TEXT(X, brief, DetailsURL, details_url)                                                        \
+    TEXT(X, brief, TopSeverity, top_severity)                                                      \
+    NUMBER(X, brief, TopCount, top_count)                                                          \
+    NUMBER(X, brief, LesserCount, lesser_count)                                                    \
     NUMBER(X, brief, Count, count)                                                                 \
     X(brief, Notes, TPL_KV, tplkv_value(&x->notes))                                                \
     X(brief, CommonLabels, TPL_KV, tplkv_value(&x->data->common_labels))                           \

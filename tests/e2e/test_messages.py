@@ -205,9 +205,58 @@ class Messages(unittest.TestCase):
 
     def test_mixed_names(self):
         self.start(self.payments("Disk.Full", {"summary": "The disk is full"}, severity="warning"), self.payments())
-        got = self.expect("[CRITICAL ×2] PaymentErrors, Disk.Full · prod-eu, billing", "The disk is full", "Payments fails")
-        self.assertIn(r'={alertname=~"PaymentErrors|Disk\\.Full",cluster="prod-eu",service="billing"}',
-                      urllib.parse.unquote(got["slack"].link("Silence")))
+        got = self.expect("[CRITICAL +1 other] PaymentErrors, Disk.Full · prod-eu, billing", "The disk is full", "Payments fails")
+        self.assertEqual(self.filters(got["slack"].link("Silence")), 2 * [
+            r'{alertname=~"PaymentErrors|Disk\\.Full",cluster="prod-eu",service="billing",severity=~"warning|critical"}'])
+
+    def filters(self, link):
+        """A login keeps only the query, and a peer of 0.5.0 reads only the fragment."""
+        url = urllib.parse.urlsplit(link)
+        return [value for text in (url.query, url.fragment.partition("?")[2]) for _, value in urllib.parse.parse_qsl(text)]
+
+    def slack_for(self, *alerts):
+        """Posts the alerts as a group of their own."""
+        self.groups = getattr(self, "groups", 0) + 1
+        team = f"team-{self.groups:02}"
+        self.am.post_alerts([{**a, "labels": {**a["labels"], "team": team}} for a in alerts])
+        return Message("slack", self.body("slack", team))
+
+    def test_a_tag_counts_only_the_alerts_of_its_severity(self):
+        self.start(group_by=["team"])
+        for severities, tag in ((["P2", "P0"], "[P0 +1 other]"), (14 * ["s4"] + ["s1"], "[S1 +14 others]"),
+                                (["blue", "crit", "page"], "[CRIT ×2 +1 other]"), (["blue", "green"], "[FIRING ×2]"),
+                                (["blue", "blue"], "[BLUE ×2]"), (["", "info"], "[INFO +1 other]"), (["", ""], "[FIRING ×2]")):
+            got = self.slack_for(*(alert("A", n=f"{n:02}", severity=severity) for n, severity in enumerate(severities)))
+            self.assertEqual(got.title.partition("]")[0] + "]", tag)
+
+    def test_a_silence_link_covers_only_what_was_listed(self):
+        self.start(group_by=["team"])
+        got = self.slack_for(alert("A", n="1"), alert("A", n="2", severity="info"))
+        self.assertEqual(self.filters(got.link("Silence")), 2 * ['{alertname="A",team="team-01",severity=~"|info"}'])
+        got = self.slack_for(alert("A"))
+        self.assertEqual(self.filters(got.link("Silence")), 2 * ['{alertname="A",team="team-02",severity=""}'])
+        got = self.slack_for(*(alert(f"A{n}") for n in range(17)))
+        self.assertIn("#/alerts?", got.link("Silence"))
+        self.assertEqual(self.filters(got.link("Silence")), 2 * ['{team="team-03"}'])
+
+    def test_the_annotation_title_stands_in_for_a_missing_summary(self):
+        self.start(group_by=["team"])
+        got = self.slack_for(alert("A") | {"annotations": {"title": "Checkout fails"}})
+        self.assertEqual((got.title, got.text.count("Checkout fails")), ("[FIRING] Checkout fails · team-01", 1))
+        got = self.slack_for(*(alert("A", n=n) | {"annotations": {"title": "Shop", "summary": n + " fails"}}
+                               for n in ("cart", "search")))
+        self.assertEqual(got.title, "[FIRING ×2] A · team-02")
+        self.assertRegex(got.text, r"(?s)cart fails.*search fails.*title: Shop")
+
+    def test_a_threaded_mail_has_the_sites_own_title(self):
+        self.start(alert("A"), own=THREADED, templates='{{ define "tocsin.title" }}Own {{ template "tocsin.state" . }}{{ end }}'
+                   '{{ define "tocsin.state" }}state{{ end }}')
+        self.assertEqual(self.body("email")["subject"], "Own state")
+
+    def test_a_sites_own_thread_subject_comes_first(self):
+        self.start(alert("A"), own=THREADED,
+                   templates='{{ define "tocsin.title" }}Title{{ end }}{{ define "tocsin.thread" }}Thread{{ end }}')
+        self.assertEqual((self.body("email")["subject"], self.body("email-text")["subject"]), ("Thread", "Title"))
 
     def test_no_annotations(self):
         self.start(alert("NodeDown", instance="db-1:9100"))
@@ -221,7 +270,7 @@ class Messages(unittest.TestCase):
 
     def test_a_namespace_has_its_most_severe_description_and_no_scrape_labels(self):
         self.start(*example_site.outage_of_the_shop(), group_by=["namespace"])
-        got = self.expect("[CRITICAL ×6] VolumeFilling, RequestsFailing, ", "×6", "data-orders-0 has 1.2% left",
+        got = self.expect("[CRITICAL ×2 +4 others] VolumeFilling, RequestsFailing, ", "4 others", "data-orders-0 has 1.2% left",
                           lacks=["uid=", "endpoint=", "10.42.0.9", "prometheus="])
         self.assertIn("PodRestarting · cart-7d9f8b6c5-x2k4p, cart (warning): A pod keeps restarting. – The container",
                       got["discord"].text)
@@ -240,7 +289,7 @@ class Messages(unittest.TestCase):
     def test_listed_alerts_differ_in_a_short_url_and_name_their_severity_once(self):
         self.start(*(self.payments(instance=f"https://e/@{user}", severity=severity)
                      for user, severity in (("ann", "critical"), ("bob", "critical"), ("bob", "warning"))))
-        shown = re.sub(r"<http[^|]*\|", "<", Message("slack", self.body("slack", "×3")).raw)
+        shown = re.sub(r"<http[^|]*\|", "<", Message("slack", self.body("slack", "+1 other")).raw)
         self.assertRegex(shown, r"(?s)<e/%40ann> \(critical\).*<e/%40bob> \(critical\).*<e/%40bob> \(warning\)")
 
     def test_a_description_loses_its_dump_of_all_labels(self):
@@ -251,7 +300,7 @@ class Messages(unittest.TestCase):
         self.start(self.payments(pod="ledger-0"))
         self.expect("[CRITICAL]", "ledger-0")
         self.am.post_alerts([self.payments(pod=f"p{i:02}", severity="warning") for i in range(20)])
-        self.expect("[CRITICAL ×21]", "×21", "ledger-0", "(critical)", "(warning)", links=["Acknowledge"])
+        self.expect("[CRITICAL +20 others]", "20 others", "ledger-0", "(critical)", "(warning)", links=["Acknowledge"])
 
     def test_a_link_has_the_letters_of_any_alphabet_and_no_signs(self):
         text = "«https://möbel.de/a» https://e/障害。 https://e/f|status=500 https://e/gを見る"
