@@ -2,7 +2,7 @@
 // Which page the URL asks for, and what stands around it.
 import { all, draw, h, mount } from "./dom.js";
 import { closeDialog, frame } from "./frame.js";
-import { note, parseHash } from "./links.js";
+import { fragmentOfQuery, note, parseHash } from "./links.js";
 import { follow, server } from "./live.js";
 import { AckPage } from "./page_ack.js";
 import { AlertPage } from "./page_alert.js";
@@ -111,12 +111,9 @@ function view() {
     }, [isShadow && shadowNotice(), h("div", { key: path, class: server.failure && "stale" }, page.view())]);
 }
 
-// A notification's links have their target in the query: login proxies keep that, and lose a fragment.
-for (const [name, section] of [["ack", "ack"], ["alert", "alerts"]]) {
-    const id = new URLSearchParams(window.location.search).get(name);
-    if (id !== null) {
-        note(`${window.location.pathname}#/${section}/${encodeURIComponent(id)}`, false);
-    }
+const linkedFragment = fragmentOfQuery(window.location.search);
+if (linkedFragment !== null) {
+    note(window.location.pathname + linkedFragment, false);
 }
 window.addEventListener("hashchange", navigate);
 navigate();

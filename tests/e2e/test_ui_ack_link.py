@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """From the link in a mail to an acknowledgement, on a phone. With PICTURES=<folder> it saves what the phone shows."""
 
+import html
 import json
 import os
 import re
@@ -24,10 +25,12 @@ class UiAckLink(OnCall):
     def setUpClass(cls):
         cls.browser = cls.enterClassContext(browser.Browser())
 
-    def start(self, prefix="", flags=(), wait=f"{ESCALATE_AFTER}s"):
+    def start(self, prefix="", flags=(), wait=f"{ESCALATE_AFTER}s", body=None):
         self.mails = self.enterContext(MailServer())
         config = json.loads(self.config(repeat="1h", escalate_after=wait))
         config["receivers"][0] = {"name": "team", "email_configs": recipes(self.sink, self.mails)["email_configs"]}
+        if body:
+            config["receivers"][0]["email_configs"][0]["html"] = body
         self.phone = self.browser.open("about:blank")
         self.addCleanup(self.phone.close)
         self.addCleanup(lambda: self.assertEqual(self.phone.problems(), []))
@@ -160,6 +163,30 @@ class UiAckLink(OnCall):
         link = re.search(r'href="([^"]+)">Down', self.mail(1))[1]
         self.phone.go(urllib.parse.urldefrag(link).url)  # what a login proxy redirects to
         self.phone.wait_text("db-1 is down", "h1")
+
+    def test_the_link_to_a_silence_needs_no_fragment(self):
+        am = self.start("/am", wait="1h", body='{{ template "tocsin.email.html" . }}')
+        self.fire(am, "db 1+k3s")
+        link = html.unescape(re.search(r'href="([^"]+)"[^>]*>Silence', self.mail(1))[1])
+        self.addCleanup(self.phone.evaluate, "localStorage.clear()")
+        self.phone.go(urllib.parse.urldefrag(link).url)  # what a login proxy redirects to
+        self.phone.wait_text("1 alert will be silenced")
+        self.phone.fill("#creator", "ann")
+        self.phone.fill("#comment", "planned work")
+        self.phone.click("Create silence")
+        [silence] = wait_for("the silence", lambda: am.get("/api/v2/silences").json())
+        self.assertEqual({m["name"]: m["value"] for m in silence["matchers"]},
+                         {"alertname": "Down", "host": "db 1+k3s", "severity": ""})
+
+    def test_a_link_from_a_sites_own_template_keeps_plus_signs_and_spaces(self):
+        am = self.start(wait="1h")
+        self.fire(am, "db 1+k3s")
+        for encoded in ("%7Bhost%3D%22db+1%2Bk3s%22,alertname%3D%22Down%22%7D",  # as `urlquery` writes it
+                        "%7Bhost%3D%22db%201+k3s%22%7D"):
+            with self.subTest(encoded):
+                self.phone.go("about:blank")
+                self.phone.go(f"http://{am.address}/#/silences/new?filter={encoded}")
+                self.phone.wait_text("1 alert will be silenced")
 
     def test_behind_a_login_below_a_prefix(self):
         am = self.start("/am", ["--web.config.file=" + self.world.write("web.yml", USERS)])
