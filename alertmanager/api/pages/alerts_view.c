@@ -443,7 +443,7 @@ static void order_next(struct alerts_view *s)
         for (size_t i = s->from; i < s->to; i++)
             card_finish(s->order[i]);
         s->next = s->from;
-        s->step = VIEW_CHECKS_DELIVERIES;
+        s->step = VIEW_BREAKS_DOWN;
         return;
     }
     struct card *c = container_of(heap_first(&s->heap), struct card, node);
@@ -453,6 +453,16 @@ static void order_next(struct alerts_view *s)
         s->around = NULL;
     }
     s->order[s->next++] = c;
+}
+
+static void break_down_next(struct alerts_view *s)
+{
+    if (s->next == s->to) {
+        s->next = s->from;
+        s->step = s->has_link ? VIEW_IS_DONE : VIEW_CHECKS_DELIVERIES; // a link's page shows none
+    } else if (card_break_down(s->order[s->next], s->labels.seed)) {
+        s->next++;
+    }
 }
 
 static void check_next(struct alerts_view *s)
@@ -487,6 +497,9 @@ bool alerts_view_continue(struct alerts_view *s)
             break;
         case VIEW_ORDERS:
             order_next(s);
+            break;
+        case VIEW_BREAKS_DOWN:
+            break_down_next(s);
             break;
         case VIEW_CHECKS_DELIVERIES:
             check_next(s);

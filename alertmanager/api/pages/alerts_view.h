@@ -4,7 +4,7 @@
 // and the window is the range of cards on the screen.
 //
 //   each alert ─► filter, words ─► its routes ─► totals, facets, its card ─► order ─► window
-//   ─► deliveries of the window's cards
+//   ─► breakdowns and deliveries of the window's cards
 //
 // An alert's main route decides its card. Among the routes that the request selects, it is the
 // first that is neither muted nor an escalation; failing that, the first that is not muted, or the
@@ -95,6 +95,7 @@ struct alerts_view {
         VIEW_READS_OTHERS,
         VIEW_HEAPS,
         VIEW_ORDERS,
+        VIEW_BREAKS_DOWN,
         VIEW_CHECKS_DELIVERIES,
         VIEW_IS_DONE,
         VIEW_HAS_NO_MEMORY

@@ -6,9 +6,14 @@
 #define EPISODES_PER_CHECK 64
 
 struct card_episode {
-    struct labels *labels; // a reference
+    struct alert *alert;       // a reference
+    const struct route *route; // its main route
+    enum severity severity;
     bool is_always_suppressed, is_acknowledged;
 };
+
+// From wide to narrow. The web UI has the same list.
+static const char *const PLACES[] = {"cluster", "namespace", "service", "node", "instance"};
 
 void card_init(struct card *c, uint64_t id, const struct route *route, struct labels *labels,
                struct alert *first)
@@ -73,6 +78,15 @@ static void count_ack(struct card *c, const struct ack *ack, struct alert *a)
     c->acks[i].count++;
 }
 
+static void compare_places(struct card *c, const struct labels *labels)
+{
+    for (size_t i = 0; i < ARRAY_LEN(PLACES) && !(c->varying_places >> i & 1); i++) {
+        str name = str_c(PLACES[i]);
+        if (!str_eq(labels_value(labels, name, NULL), labels_value(c->first->labels, name, NULL)))
+            c->varying_places |= 1U << i;
+    }
+}
+
 static void count_alert(struct card *c, const struct card_row *row, const struct ack *ack)
 {
     struct alert *a = row->alert;
@@ -88,11 +102,11 @@ static void count_alert(struct card *c, const struct card_row *row, const struct
         still_shared(c->shared_annotations, c->first->annotations, a->annotations);
     if (ack)
         count_ack(c, ack, a);
-    if (c->route) {
-        struct card_episode episode = {labels_ref(a->labels), row->is_always_suppressed,
-                                       row->is_acknowledged};
-        buf_put(&c->episodes, str_from(&episode, sizeof(episode)));
-    }
+    if (a != c->first && labels_value(c->labels, S("alertname"), NULL).n > 0)
+        compare_places(c, a->labels);
+    struct card_episode episode = {alert_ref(a), row->route, row->severity,
+                                   row->is_always_suppressed, row->is_acknowledged};
+    buf_put(&c->episodes, str_from(&episode, sizeof(episode)));
 }
 
 void card_add(struct card *c, const struct card_row *row, const struct ack *ack)
@@ -123,6 +137,29 @@ void card_finish(struct card *c)
     keep_first_rows(c, c->rows_to);
     if (c->rows_from >= c->row_count)
         c->rows_from = (c->row_count - 1) / CARD_PAGE_ROWS * CARD_PAGE_ROWS;
+}
+
+bool card_break_down(struct card *c, uint64_t seed)
+{
+    if (!c->counts) {
+        str by =
+            c->varying_places ? str_c(PLACES[__builtin_ctz(c->varying_places)]) : S("alertname");
+        c->counts = mem_new(struct card_counts);
+        *c->counts =
+            (struct card_counts){.parts = {.by = by, .seed = seed}, .severities.seed = seed};
+    }
+    const struct card_episode *episodes = (const struct card_episode *)c->episodes.p;
+    size_t count = c->episodes.n / sizeof(*episodes);
+    for (size_t end = MIN(c->counted + EPISODES_PER_CHECK, count); c->counted < end; c->counted++) {
+        const struct card_episode *e = &episodes[c->counted];
+        breakdown_add(&c->counts->parts, e->alert, e->severity, e->is_acknowledged);
+        breakdown_add(&c->counts->severities, e->alert, e->severity, e->is_acknowledged);
+    }
+    if (c->counted < count)
+        return false;
+    breakdown_finish(&c->counts->parts);
+    breakdown_finish(&c->counts->severities);
+    return true;
 }
 
 // ---- deliveries --------------------------------------------------------------------------------
@@ -184,15 +221,15 @@ static bool needs_fallback(const struct card_route *r, const struct labels *labe
 static void check_episode(struct card *c, struct am *am, const struct route *route,
                           const struct card_episode *e)
 {
+    struct labels *labels = e->alert->labels;
     defer(labels_unref_p) struct labels *group =
-        route == c->route ? labels_ref(c->labels)
-                          : route_group_labels(route, &am->labels, e->labels);
+        route == c->route ? labels_ref(c->labels) : route_group_labels(route, &am->labels, labels);
     struct card_route *r = route_of(c, route);
     if (!r)
         return;
     look_up_group(r, am, group);
-    uint64_t hash = labels_xxh64(e->labels);
-    if (route->primary && !needs_fallback(r, e->labels, hash))
+    uint64_t hash = labels_xxh64(labels);
+    if (route->primary && !needs_fallback(r, labels, hash))
         return;
     time_ns now = env_now(am->env);
     r->count++;
@@ -212,7 +249,7 @@ static void check_episode(struct card *c, struct am *am, const struct route *rou
             is_pending = true;
         }
     }
-    time_ns due_at = is_pending ? pages_due_at(r->live, e->labels, now) : 0;
+    time_ns due_at = is_pending ? pages_due_at(r->live, labels, now) : 0;
     if (due_at && (!r->due_at || due_at < r->due_at))
         r->due_at = due_at;
 }
@@ -224,12 +261,12 @@ bool card_check_deliveries(struct card *c, struct am *am, const struct route *ro
     defer(route_list_done) struct route_list routes = {0};
     for (size_t end = MIN(c->checked + EPISODES_PER_CHECK, count); c->checked < end; c->checked++) {
         const struct card_episode *e = &episodes[c->checked];
-        check_episode(c, am, c->route, e);
+        check_episode(c, am, e->route, e);
         routes.count = 0;
         if (root)
-            route_match_with_fallbacks(root, e->labels, &routes);
+            route_match_with_fallbacks(root, e->alert->labels, &routes);
         for (size_t i = 0; i < routes.count; i++) {
-            if (routes.items[i] != c->route)
+            if (routes.items[i] != e->route)
                 check_episode(c, am, routes.items[i], e);
         }
     }
@@ -251,9 +288,14 @@ void card_done(struct card *c)
         mem_free(c->routes[i]);
     }
     mem_free(c->routes);
+    if (c->counts) {
+        breakdown_done(&c->counts->parts);
+        breakdown_done(&c->counts->severities);
+        mem_free(c->counts);
+    }
     const struct card_episode *episodes = (const struct card_episode *)c->episodes.p;
     for (size_t i = 0; i < c->episodes.n / sizeof(*episodes); i++)
-        labels_unref(episodes[i].labels);
+        alert_unref(episodes[i].alert);
     buf_done(&c->episodes);
     alert_unref(c->first);
     labels_unref(c->labels);

@@ -3,17 +3,18 @@
 // will be displayed. An alert is in one card: that of its group on its main route (alerts_view.h).
 // The card has the delivery state of all routes of its alerts.
 //
-//   card_init ─► card_add… ─► (if it is displayed) card_finish ─► card_check_deliveries… ─►
-//   card_done
+//   card_init ─► card_add… ─► (if it is displayed) card_finish ─► card_break_down… ─►
+//   card_check_deliveries… ─► card_done
 //
 // Thread: core. Memory: CARD_BYTES, plus CARD_BYTES_PER_ALERT for each alert.
 #pragma once
+#include "alertmanager/api/pages/breakdown.h"
 #include "alertmanager/api/pages/pages.h"
 #include "base/core/heap.h"
 #include "base/model/severity.h"
 
-#define CARD_BYTES           600 // memory per card, including its rows and labels
-#define CARD_BYTES_PER_ALERT 32
+#define CARD_BYTES           650 // memory per card, including its rows and labels
+#define CARD_BYTES_PER_ALERT 48
 #define CARD_ROWS            5  // the alerts shown in a card unless a page of them is requested
 #define CARD_PAGE_ROWS       50 // rows in one page of a card
 #define CARD_ROW_FROM_MAX    20000
@@ -63,6 +64,13 @@ struct card_route {
     struct card_delivery deliveries[]; // one per integration of the receiver
 };
 
+struct card_counts {
+    // By alertname. A card that is grouped by alertname is counted by the widest place in which its
+    // alerts differ, such as the namespace.
+    struct breakdown parts;
+    struct breakdown severities;
+};
+
 struct card {
     struct heap_node node;
     uint64_t id;
@@ -82,9 +90,12 @@ struct card {
     size_t rows_from, rows_to; // the requested range of rows
     struct card_ack *acks;
     size_t ack_count;
-    struct buf episodes; // a struct card_episode for each alert; empty with custom grouping
-    size_t checked;      // how many of `episodes` have been compared with the notification log
-    struct card_route **routes; // the main route comes first
+    struct buf episodes;        // a struct card_episode for each alert
+    unsigned varying_places;    // the lowest bit marks the first of card.c's PLACES that varies
+    struct card_counts *counts; // NULL until card_break_down
+    size_t counted;             // how many of `episodes` are in `counts`
+    size_t checked; // how many of `episodes` have been compared with the notification log
+    struct card_route **routes; // the first alert's main route comes first
     size_t route_count;
 };
 
@@ -94,7 +105,10 @@ void card_add(struct card *c, const struct card_row *row, const struct ack *ack 
 // Returns the sort key: the most severe cards come first, then the unacknowledged and oldest.
 int64_t card_rank(const struct card *c);
 void card_finish(struct card *c);
+// Counts the next few alerts. Returns true when c->counts is complete, and must not be called
+// again.
+bool card_break_down(struct card *c, uint64_t seed);
 // Routes the next few alerts from `root`, and compares them with the notification log. If `root` is
-// NULL, only the main route is checked. Returns true when all alerts are done.
+// NULL, only their main routes are checked. Returns true when all alerts are done.
 bool card_check_deliveries(struct card *c, struct am *am, const struct route *root);
 void card_done(struct card *c);

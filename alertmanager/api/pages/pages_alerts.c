@@ -162,6 +162,8 @@ static void put_card(struct json_writer *w, struct am *am, const struct card *c,
     json_put_key(w, S("groupLabels"));
     json_put_labels(w, c->labels);
     put_texts(w, c, c->first, true);
+    json_put_key(w, S("breakdown"));
+    json_put_breakdown(w, &c->counts->parts, &c->counts->severities);
     json_member_array(w, "routes");
     for (size_t i = 0; i < c->route_count; i++) {
         if (i == 0 || c->routes[i]->count > 0)
