@@ -7,6 +7,7 @@ import json
 import os
 import re
 import subprocess
+import time
 import unittest
 
 import browser
@@ -48,6 +49,8 @@ class BadNight(PageTest):
         if os.path.exists(browser.AXE):
             self.assertEqual(self.page.barriers(), [])
         if "PICTURES" in os.environ:
+            self.page.look(size)
+            time.sleep(2)  # the cards load their strips a few at a time
             self.page.screenshot(os.path.join(os.environ["PICTURES"], picture + ".png"))
 
     def texts(self, selector):
@@ -61,11 +64,11 @@ class BadNight(PageTest):
             "[WARNING ×2] A queue is backing up · broker-0, outbox, mail"])
 
     def check_pages(self):
-        self.look_at("#/alerts", "export-29014", "partition=0, partition=3", "VolumeFilling · data-orders-0", picture="alerts")
-        self.assertNotRegex(" ".join(self.texts(".card .details")), SCRAPED)
+        self.look_at("#/alerts", "export-29014", "partition=0, partition=3", "VolumeFilling data-orders-0", picture="alerts")
+        self.assertNotRegex(" ".join(self.texts(".card .head")), SCRAPED)
         self.assertEqual([name.lower() for name in self.texts("aside h2")[1:3]], ["alertname", "namespace"])
         why = self.page.evaluate("document.querySelector('.card a[data-key=w]').href")
-        self.look_at(why, "RequestsFailing · checkout", "has 1.2% left", picture="why")
+        self.look_at(why, "RequestsFailing checkout", "2 of 2 alerts delivered", "has 1.2% left", picture="why")
         self.look_at("#/history", "Delivered to chat " + JOB, "Firing " + JOB, "Inhibited", picture="history")
         self.assertNotRegex(" ".join(self.texts(".event")), SCRAPED)
         page = next(m["description"] for m in self.messages if "VolumeFilling" in m["title"])

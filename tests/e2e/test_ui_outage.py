@@ -20,6 +20,7 @@ receivers:
 - {name: pager, webhook_configs: [{url: "http://SINK/broken"}]}
 """
 NAMESPACES = ["payments", *(f"team-{i}" for i in range(13))]
+BY_NAME = "#/alerts?group=alertname&customGrouping"
 IN_SIGHT = "[...document.querySelectorAll('.card')].filter((c) => c.getBoundingClientRect().bottom <= innerHeight).length"
 
 
@@ -28,7 +29,7 @@ def firing(name, severity, namespace="auth", **labels):
 
 
 def outage():
-    return [firing("RequestsFailing", "critical", "payments", service="charge"),
+    return [firing("RequestsFailing", "critical", "payments", pod="charge"),
             *(firing(name, "warning", namespace, pod=f"pod-{i}")
               for namespace in NAMESPACES for name, count in (("PodRestarting", 10), ("PodNotReady", 6)) for i in range(count))]
 
@@ -74,7 +75,7 @@ class Outage(PageTest):
         self.check_barriers()
         page.click("By alert name")
         page.wait_text("14 namespaces")
-        page.wait_text("pager (10 alerts), failing since")
+        page.wait(r"/pager, failing since .* \(10 alerts\)/.test(document.body.innerText)")
         self.check_barriers()
         page.click("By route")
         page.wait_text("in 14 groups")
@@ -86,7 +87,8 @@ class Outage(PageTest):
         self.start([*(firing("Pod.Restarting", "warning", pod=str(i)) for i in range(9)), firing("Throttled", None)])
         self.silence_first_card("new alerts with these 2 names and the severity warning, or none")
         self.check_silenced([firing("Pod.Restarting", "warning", pod="new")],
-                            [firing("Pod.Restarting", "critical"), firing("Pod-Restarting", "warning"), firing("Down", "warning")])
+                            [firing("Pod.Restarting", "critical"), firing("Pod-Restarting", "warning"),
+                             firing("Down", "warning")])
 
     def test_a_silence_of_alerts_without_a_severity_spares_critical_ones(self):
         self.start([firing("A", None), firing("B", None)])
@@ -94,12 +96,12 @@ class Outage(PageTest):
         self.check_silenced([], [firing("A", "critical")])
 
     def test_a_silence_by_name_spares_other_places(self):
-        self.start([firing("A", "warning", namespace) for namespace in "ab"], "#/alerts?group=alertname&customGrouping")
+        self.start([firing("A", "warning", namespace) for namespace in "ab"], BY_NAME)
         self.silence_first_card("It covers 2 alerts now.")
         self.check_silenced([firing("A", "warning", "a", pod="new")], [firing("A", "warning", "c")])
 
     def test_a_silence_of_many_places_has_all_their_severities(self):
-        self.start([*(firing("A", "warning", f"n{i}") for i in range(30)), firing("A", "info")], "#/alerts?group=alertname&customGrouping")
+        self.start([*(firing("A", "warning", f"n{i}") for i in range(30)), firing("A", "info")], BY_NAME)
         self.silence_first_card("It covers 31 alerts now.")
         self.check_silenced([firing("A", "warning", "new")], [firing("A", "critical")])
 
