@@ -10,10 +10,13 @@ import { figure } from "./words.js";
 /** @import { Card, Entry, Row, Suppression } from "./api.js" */
 /** @import { Labels } from "./pieces.js" */
 
+/** Some rules call their summary `title`. @param {Labels} annotations @returns {string | undefined} */
+export const summaryOf = (annotations) => (annotations.summary ?? annotations.title)?.trim();
+
 /** The line that says what is wrong. @param {Card} card */
 export function headline({ lead, labels, annotations }) {
     const all = { ...labels, ...lead.labels };
-    return (annotations.summary ?? lead.annotations.summary)?.trim() || all.alertname || Object.values(all).join(" ");
+    return summaryOf({ ...lead.annotations, ...annotations }) || all.alertname || Object.values(all).join(" ");
 }
 
 /** "InstanceDown · eu-west-1" @param {Labels} labels */

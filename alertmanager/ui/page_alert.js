@@ -2,7 +2,7 @@
 // One alert, firing or resolved: its state from the alert store, and its episodes and events from the history.
 // Either may be missing.
 import { ackButton, ackLine, offerAck, rowsTarget, viewPeerWarning } from "./acks.js";
-import { values } from "./alert_words.js";
+import { summaryOf, values } from "./alert_words.js";
 import { answerPanel, answerVerdict } from "./answers.js";
 import * as api from "./api.js";
 import { h } from "./dom.js";
@@ -113,7 +113,7 @@ export class AlertPage {
                     : "The history has no record of it.", h("a", { href: "#/alerts" }, "All alerts"))];
         }
         const annotations = card ? { ...card.annotations, ...card.lead.annotations } : episode?.annotations ?? {};
-        const title = annotations.summary?.trim() || labels.alertname || values(labels);
+        const title = summaryOf(annotations) || labels.alertname || values(labels);
         const links = [...annotationLinks(annotations),
             linkOut(card?.lead.source ?? episode?.generatorURL ?? "", "Source")].filter(Boolean);
         const texts = annotationTexts({ ...annotations, summary: "" });

@@ -191,6 +191,14 @@ class UiAckLink(OnCall):
                 self.phone.go(f"http://{am.address}/#/silences/new?filter={encoded}")
                 self.phone.wait_text("1 alert will be silenced")
 
+    def test_the_annotation_title_stands_in_for_a_missing_summary(self):
+        am = self.start(wait="1h")
+        am.post_alerts([alert("Down", 3600, host="db-1") | {"annotations": {"title": "The database is down"}}])
+        self.phone.go(self.link(1))
+        self.phone.wait_text("The database is down", "h1")
+        self.phone.go(f"http://{am.address}/#/alerts")
+        self.phone.wait_text("The database is down", ".card h2")
+
     def test_behind_a_login_below_a_prefix(self):
         am = self.start("/am", ["--web.config.file=" + self.world.write("web.yml", USERS)])
         am.post_alerts([{"labels": {"alertname": "Down", "host": "db-1"}}], headers=LOGIN)
