@@ -34,7 +34,9 @@ static char digit_on_scale(str word)
 {
     str scale = str_slice(word, 0, word.n - 1);
     bool is_scale = str_is_one_of(scale, "p s sev sev- sev_ severity prio priority");
-    return is_scale ? word.p[word.n - 1] : '\0';
+    if (!is_scale)
+        return '\0';
+    return word.p[word.n - 1];
 }
 
 size_t severity_rank(str severity, str priority)

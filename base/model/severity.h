@@ -13,7 +13,7 @@ str severity_str(enum severity s); // "critical", …; NUL-terminated
 
 enum severity severity_of(str severity, str priority);
 
-#define SEVERITY_RANKS 10
+#define SEVERITY_RANKS ((size_t)10)
 
 // Returns a number below SEVERITY_RANKS, which is lower for a more severe alert. An unknown word
 // may mean anything, so it follows the critical severities and precedes the warnings. An alert
