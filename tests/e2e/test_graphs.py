@@ -5,8 +5,10 @@ import json
 import math
 import os
 import unittest
+import urllib.parse
 
 import browser
+import mock_http
 from harness import free_port, request, wait_for
 from night import PageTest
 from past_series import HOUR, MINUTE, PROMETHEUS, prometheus_with, victoria_metrics_with
@@ -21,12 +23,27 @@ def disk(host, base, peak=0):
     return {"__name__": "disk_used", "host": host, "severity": "own"}, 2 * HOUR, -10 * MINUTE, value
 
 
-SERIES = [disk("db-1", 0.75, 0.2), disk(ODD, 0.6, 0.33), *(disk(f"web-{i}", 0.1 + i / 100) for i in range(30))]
+def heat(i):
+    """The pods pass 50 one after another, from 55 to 22 minutes ago. Then their order changes at every step."""
+    def value(ago):
+        spike = 40 if (i, ago) == (7, 600) else 0
+        return 20 + min(max(55 * MINUTE - 20 * i - ago, 0) / 5, 60) + 5 * math.sin(ago / 100 + i) + spike
+    labels = {"__name__": "heat", "cluster": "prod-eu", "namespace": ("shop", "billing", "auth")[i % 3], "pod": f"web-{i}",
+              "uid": f"{i * 7919:032x}", **({"note": ODD} if i == 7 else {})}
+    return labels, 2 * HOUR, -10 * MINUTE, value
+
+
+SERIES = [disk("db-1", 0.75, 0.2), disk(ODD, 0.6, 0.33), *(disk(f"web-{i}", 0.1 + i / 100) for i in range(30)),
+          *map(heat, range(100)),
+          *(({"__name__": "long", "id": f"{i:02}" * 1000}, 2 * HOUR, -10 * MINUTE, lambda _: 1) for i in range(15))]
+WIDE = {"Hot": "heat > 50 # degrees", "OneIsHot": 'heat > 0 and on (pod) heat{pod="web-99"}', "Bare": "heat", "Long": "long > 0",
+        "Reversed": "scalar(vector(50)) < heat"}
 RULES = json.dumps({"groups": [{"name": "disks", "interval": "1s", "rules": [
     {"alert": "DiskFull", "expr": "disk_used > 0.9 # nearly\n unless on () maintenance", "labels": {"severity": "page"}},
     {"alert": "DiskStaysFull", "expr": "90 < (disk_used * 100)", "for": "5m"},
     {"alert": "DiskEmpty", "expr": "disk_used < 0.01"},
-    {"alert": "Absent", "expr": "absent(disk_used)"}]}]})
+    {"alert": "Absent", "expr": "absent(disk_used)"}]},
+    {"name": "wide", "interval": "30s", "rules": [{"alert": name, "expr": expr, "for": "5m"} for name, expr in WIDE.items()]}]})
 
 
 class EitherServer:
@@ -35,12 +52,13 @@ class EitherServer:
         super().setUpClass()
         cls.source = cls.start_source(cls.world, SERIES)
         cls.vmalert = cls.world.vmalert("vmalert", RULES, cls.source.address, [], flags=["-notifier.blackhole"]).start()
-        wait_for("the alerts", lambda: len(cls.vmalert.get("/api/v1/alerts").json()["data"]["alerts"]) == 4)
-        cls.rules = {r["name"]: r for r in cls.vmalert.get("/api/v1/rules").json()["data"]["groups"][0]["rules"]}
+        wait_for("the alerts", lambda: sum("host" in a["labels"]
+                                           for a in cls.vmalert.get("/api/v1/alerts").json()["data"]["alerts"]) == 4)
+        cls.rules = {r["name"]: r for g in cls.vmalert.get("/api/v1/rules").json()["data"]["groups"] for r in g["rules"]}
 
     def query_of(self, name, host=None):
         rule = self.rules[name]
-        alert = next((a for a in rule.get("alerts") or [] if a["labels"]["host"] == host), None)
+        alert = next((a for a in rule.get("alerts") or [] if host and a["labels"]["host"] == host), None)
         return f"group_id={rule['group_id']}&" + (f"alert_id={alert['id']}" if host else f"rule_id={rule['id']}")
 
     def graph(self, name, host=None, more=""):
@@ -67,6 +85,27 @@ class EitherServer:
             self.assertEqual((len(g["values"]["series"]), g["values"]["limited"]), (12, True))
             self.assertIn(host, [s["labels"]["host"] for s in g["values"]["series"]])
         self.assertEqual(self.graph("Absent")["values"]["series"], [])
+
+    def test_a_wide_rule_has_whole_series_and_counts(self):
+        for name in "Hot", "Bare":
+            g = self.graph(name)
+            self.assertEqual([len(s["points"]) for s in g["values"]["series"]], [121] * 12)
+            self.assertIn(ODD, [s["labels"].get("note") for s in g["values"]["series"]])  # it was the hottest at one step
+            for values, condition in zip(g["values"]["series"], g["condition"]["series"], strict=True):
+                self.assertEqual([p for p in condition["points"] if p[0] < g["end"]],
+                                 [p for p in values["points"] if p[0] < g["end"] and (p[1] > 50 or name == "Bare")])
+            self.assertEqual((g["total"], g["matching"]["points"][-1]), (100, [g["end"], 100]))
+            self.assertEqual(g["matching"]["points"][0][1] < 50, name == "Hot")
+
+    def test_series_that_meet_the_condition_are_chosen_first(self):
+        g = self.graph("OneIsHot")
+        self.assertEqual([len(s["points"]) for s in g["values"]["series"]], [121] * 12)
+        self.assertEqual(g["values"]["series"][0]["labels"]["pod"], "web-99")
+        self.assertEqual((g["total"], g["matching"]["points"][-1][1]), (100, 1))
+
+    def test_long_labels_lead_to_fewer_series(self):
+        g = self.graph("Long")
+        self.assertEqual(([len(s["points"]) for s in g["values"]["series"]], g["total"]), ([121] * 7, 15))
 
 
 @unittest.skipUnless(os.path.exists(PROMETHEUS), "Prometheus is not installed")
@@ -95,6 +134,47 @@ class AgainstPrometheus(EitherServer, PageTest):
                 self.page.wait("((g) => g.firstChild.viewBox.baseVal.width === g.clientWidth)(document.querySelector('.graph'))")
                 self.page.screenshot(os.path.join(PICTURES, f"vmalert-{name}-{colours}.png"))
 
+    def test_a_wide_rule_needs_few_queries_and_can_do_without_counts(self):
+        source, asked = self.source.address, []
+
+        class Handler(mock_http.Handler):
+            def do_POST(self):
+                form = self.read_body()
+                params = urllib.parse.parse_qs(urllib.parse.urlsplit(self.path).query + "&" + form.decode())
+                if "query_range" in self.path:
+                    asked.append(params)
+                reply = request("POST", source, self.path, form, {"Content-Type": "application/x-www-form-urlencoded"})
+                is_count = params["query"][0].startswith("count(")
+                self.respond(*((422, b"too many samples") if is_count else (reply.status, reply.body)))
+
+        proxy = mock_http.Server(Handler)
+        self.addCleanup(proxy.close)
+        vmalert = self.world.vmalert("counted", RULES, proxy.url.removeprefix("http://"), [],
+                                     flags=["-notifier.blackhole"]).start()
+        group = next(g for g in vmalert.get("/api/v1/rules").json()["data"]["groups"] if g["name"] == "wide")
+        g = vmalert.get(f"/api/v1/graph?group_id={group['id']}&rule_id={group['rules'][0]['id']}").json()
+        vmalert.stop()
+        self.assertEqual((len(g["values"]["series"]), "total" in g, "matching" in g), (12, False, False))
+        self.assertEqual([p["start"] == asked[0]["start"] for p in asked], [True, True, True, False, True])
+
+    def test_the_picture_of_a_wide_rule(self):
+        self.page.go(f"http://{self.vmalert.address}/vmalert/rule?{self.query_of('Hot')}")
+        self.page.wait_text("100 of 100 series meet the condition")
+        pieces = "[...document.querySelectorAll('svg %s')].map((p) => p.getAttribute('d').split('M').length - 1)"
+        self.assertEqual(self.page.evaluate(pieces % ".series"), [1] * 12)
+        self.assertEqual(self.page.evaluate(pieces % ".period.firing"), [12])
+        self.assertNotIn("uid", self.page.text(".legend"))
+        self.page.evaluate("document.querySelector('.legend li').focus()")
+        self.page.wait("document.querySelectorAll('svg .faded').length === 11")
+        self.page.evaluate("document.activeElement.blur()")
+        self.page.wait("!document.querySelector('.faded')")
+        if os.path.exists(browser.AXE):
+            self.assertEqual(self.page.barriers(), [])
+        for size, colours in ((browser.WIDE, "light"), (browser.NARROW, "dark")) if PICTURES else ():
+            self.page.look(size, colours)
+            self.page.wait("((g) => g.firstChild.viewBox.baseVal.width === g.clientWidth)(document.querySelector('.graph'))")
+            self.page.screenshot(os.path.join(PICTURES, f"vmalert-wide-{colours}.png"))
+
     def test_the_pages_follow_failures_without_a_reload(self):
         rules = {"groups": [{"name": "g", "interval": "1s", "rules": [{"alert": "Never", "expr": "vector(0) > 1"}]}]}
         flags = ["-httpAuth.username=wall", "-httpAuth.password=example", "-configCheckInterval=1s"]
@@ -118,6 +198,9 @@ class AgainstPrometheus(EitherServer, PageTest):
 
 class AgainstVictoriaMetrics(EitherServer, PageTest):
     start_source = staticmethod(victoria_metrics_with)
+
+    def test_a_plotted_operand_without_labels(self):
+        self.assertEqual([s["points"][0][1] for s in self.graph("Reversed")["values"]["series"]], [50])
 
 
 PICTURES = os.environ.get("TOCSIN_PICTURES")  # a directory for screenshots

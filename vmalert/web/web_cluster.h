@@ -10,7 +10,7 @@
 #include "vmalert/wiring/vmalert.h"
 
 #define WEB_GATHERINGS_MAX     16 // the most concurrent API requests that wait for other members
-#define WEB_GATHERING_TIMEOUT  DUR_SECONDS(20)
+#define WEB_GATHERING_TIMEOUT  DUR_SECONDS(14)     // Envoy ends a request after 15 s by default.
 #define WEB_GATHERED_BYTES_MAX ((size_t)256 << 20) // the size limit of each member's response
 
 // The endpoints that members call on each other.

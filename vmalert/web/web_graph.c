@@ -19,13 +19,37 @@ struct subject {
     const struct rule_alert *alert;       // NULL to plot all series of the rule
 };
 
+// The queries of a graph, in their order. query_of() says which of them are sent: two for a rule
+// with few series. For a wide rule, at most four queries cover the range, and one covers its last
+// step.
+enum stage {
+    STAGE_TOP_CONDITION,
+    STAGE_TOP_VALUES,
+    STAGE_WHOLE_VALUES,
+    STAGE_OTHER_VALUES,
+    STAGE_WHOLE_CONDITION,
+    STAGE_TOTAL, // From here on, the graph is also sent if a query fails.
+    STAGE_MATCHING,
+    STAGE_COUNT,
+};
+
 struct graph {
     struct list link;
     struct vmalert *v;
     struct http_exchange *x;
     struct rule_files *files; // keeps the group settings in `request` alive
+    const struct rule_conf *rule;
+    bool is_of_alert;
     struct graph_query queries;
+    struct graph_choice choice; // empty unless the rule is wide
+    enum stage stage;
+    struct {
+        bool is_known;
+        struct query_result result; // empty until it is known
+        struct arena mem;
+    } answers[STAGE_COUNT];
     struct query_request request;
+    time_ns start;       // of the whole range
     struct query *query; // the query in progress, or NULL
     struct timer timeout;
     struct buf body;
@@ -129,29 +153,80 @@ static void put_series(struct json_writer *w, const struct series *s)
     json_object_end(w);
 }
 
-static int compare_lengths(const void *left, const void *right)
+static const struct query_result *result_of(const struct graph *g, enum stage stage)
 {
-    const struct series *a = left, *b = right;
-    return (a->sample_count < b->sample_count) - (a->sample_count > b->sample_count);
+    return &g->answers[stage].result;
 }
 
-// Writes the series to plot. topk() selects different series at each step, so the result may have
-// too many; those with the most points are written.
-static void put_result(struct json_writer *w, const char *key, const struct query_result *result)
+// Whether topk() or bottomk() may have dropped samples.
+static bool is_cut(const struct query_result *result)
 {
-    defer(arena_done) struct arena mem = {0};
-    struct series *order = arena_array(&mem, struct series, result->count + 1);
-    for (size_t i = 0; i < result->count; i++)
-        order[i] = result->series[i];
-    qsort(order, result->count, sizeof(*order), compare_lengths);
+    return result->count + result->skipped_count >= GRAPH_SERIES_MAX;
+}
+
+static bool is_wide(const struct graph *g)
+{
+    return is_cut(result_of(g, STAGE_TOP_CONDITION)) || is_cut(result_of(g, STAGE_TOP_VALUES));
+}
+
+// Writes the series of the result in the order of `choice`, or in their own order if it is NULL.
+static void put_result(struct json_writer *w, const char *key, const struct query_result *result,
+                       const struct graph_choice *choice, bool is_limited)
+{
+    size_t count = 0;
     json_member_object(w, key);
     json_member_array(w, "series");
-    for (size_t i = 0; i < MIN(result->count, (size_t)GRAPH_SERIES_MAX); i++)
-        put_series(w, &order[i]);
+    for (size_t k = 0; k < (choice ? choice->count : 1); k++) {
+        for (size_t i = 0; i < result->count && count < GRAPH_SERIES_MAX; i++) {
+            if (choice && !graph_series_match(choice->series[k], &result->series[i]))
+                continue;
+            put_series(w, &result->series[i]);
+            count++;
+        }
+    }
     json_array_end(w);
-    json_member_bool(w, "limited", result->count + result->skipped_count >= GRAPH_SERIES_MAX);
+    json_member_bool(w, "limited", is_limited);
     json_member_bool(w, "partial", result->is_partial);
     json_object_end(w);
+}
+
+static void put_stage(struct graph *g, const char *key, enum stage stage)
+{
+    bool is_chosen = stage == STAGE_WHOLE_VALUES || stage == STAGE_WHOLE_CONDITION;
+    const struct query_result *result = result_of(g, stage);
+    put_result(&g->w, key, result, is_chosen ? &g->choice : NULL, is_chosen || is_cut(result));
+}
+
+static void put_counts(struct graph *g)
+{
+    const struct query_result *total = result_of(g, STAGE_TOTAL),
+                              *matching = result_of(g, STAGE_MATCHING);
+    if (g->answers[STAGE_TOTAL].is_known) {
+        const struct series *s = total->series;
+        json_member_f64(&g->w, "total", total->count ? s->samples[s->sample_count - 1].value : 0);
+    }
+    if (g->answers[STAGE_MATCHING].is_known) {
+        json_put_key(&g->w, S("matching"));
+        put_series(&g->w, matching->count ? matching->series : &(struct series){0});
+    }
+}
+
+static bool plots_whole_expression(const struct graph *g)
+{
+    return str_eq(g->queries.values, g->queries.condition);
+}
+
+static void put_tail(struct graph *g)
+{
+    enum stage values = STAGE_OTHER_VALUES, condition = STAGE_WHOLE_CONDITION;
+    while (values > STAGE_TOP_CONDITION && !g->answers[values].is_known)
+        values--; // a later query improves on the earlier ones
+    if (!g->answers[condition].is_known)
+        condition = plots_whole_expression(g) ? values : STAGE_TOP_CONDITION;
+    put_stage(g, "values", values);
+    put_stage(g, "condition", condition);
+    put_counts(g);
+    json_object_end(&g->w);
 }
 
 // ---- the queries -------------------------------------------------------------------------------
@@ -163,6 +238,8 @@ static void graph_free(struct graph *g)
     list_remove(&g->link);
     env_timer_cancel(g->v->env, &g->timeout);
     rule_files_unref(g->files);
+    for (enum stage stage = 0; stage < STAGE_COUNT; stage++)
+        arena_done(&g->answers[stage].mem);
     buf_done(&g->body);
     mem_free(g);
 }
@@ -173,38 +250,85 @@ static void fail(struct graph *g, int status, str why)
     graph_free(g);
 }
 
+static void respond(struct graph *g)
+{
+    put_tail(g);
+    web_respond_json(g->v, g->x, buf_str(&g->body));
+    graph_free(g);
+}
+
 static void on_timeout(void *owner)
 {
-    fail(owner, 504, S("the datasource is too slow for this range"));
+    struct graph *g = owner;
+    if (g->stage >= STAGE_TOTAL)
+        respond(g);
+    else
+        fail(g, 504, S("the datasource is too slow for this range"));
+}
+
+// Returns the query of the current stage, or an empty text if the graph does not need it.
+static str query_of(const struct graph *g)
+{
+    const struct graph_query *q = &g->queries;
+    bool has_operand = !plots_whole_expression(g), is_counted = is_wide(g) && !g->is_of_alert;
+    bool do_many_match = is_cut(result_of(g, STAGE_TOP_CONDITION));
+    switch (g->stage) {
+    case STAGE_TOP_CONDITION:
+        return q->condition;
+    case STAGE_TOP_VALUES:
+        return has_operand && !do_many_match ? q->values : S("");
+    case STAGE_WHOLE_VALUES:
+        return g->choice.values;
+    case STAGE_OTHER_VALUES: // In `time() > expiry`, the plotted operand lacks the chosen labels.
+        return do_many_match && result_of(g, STAGE_WHOLE_VALUES)->count == 0 ? q->values : S("");
+    case STAGE_WHOLE_CONDITION:
+        return has_operand && do_many_match ? g->choice.condition : S("");
+    case STAGE_TOTAL:
+        return is_counted ? graph_count_query(q->plotted, g->x->mem) : S("");
+    case STAGE_MATCHING: // q->expr would have the recovery threshold
+        return is_counted && !g->rule->is_recording ? graph_count_query(g->rule->expr, g->x->mem)
+                                                    : S("");
+    case STAGE_COUNT:
+        break;
+    }
+    return S("");
 }
 
 static void on_result(void *owner, const struct query_outcome *outcome, const struct err *err);
 
-static void send_query(struct graph *g, str expr)
+// Sends the next query that the graph needs, or else the response.
+static void proceed(struct graph *g)
 {
     const struct datasource *source = &g->v->hooks.datasource;
-    g->request.expr = expr;
-    g->query = source->start(source->owner, &g->request, on_result, g);
+    for (; g->stage < STAGE_COUNT; g->stage++) {
+        if (g->stage == STAGE_WHOLE_VALUES && is_wide(g))
+            g->choice = graph_choose(&g->queries, result_of(g, STAGE_TOP_CONDITION),
+                                     result_of(g, STAGE_TOP_VALUES), g->x->mem);
+        g->request.expr = query_of(g);
+        if (g->request.expr.n == 0)
+            continue;
+        g->request.start = g->stage == STAGE_TOTAL ? g->request.end - g->request.step : g->start;
+        g->query = source->start(source->owner, &g->request, on_result, g);
+        return;
+    }
+    respond(g);
 }
 
 static void on_result(void *owner, const struct query_outcome *outcome, const struct err *err)
 {
     struct graph *g = owner;
     g->query = NULL;
-    if (!outcome->result) {
+    if (outcome->result) {
+        g->answers[g->stage].is_known = true;
+        g->answers[g->stage].result = *outcome->result;
+        g->answers[g->stage].mem = *outcome->mem;
+        *outcome->mem = (struct arena){0};
+    } else if (g->stage < STAGE_TOTAL) {
         fail(g, 502, err_str(err));
         return;
     }
-    if (str_eq(g->request.expr, g->queries.values))
-        put_result(&g->w, "values", outcome->result);
-    if (!str_eq(g->request.expr, g->queries.condition)) {
-        send_query(g, g->queries.condition);
-        return;
-    }
-    put_result(&g->w, "condition", outcome->result);
-    json_object_end(&g->w);
-    web_respond_json(g->v, g->x, buf_str(&g->body));
-    graph_free(g);
+    g->stage++;
+    proceed(g);
 }
 
 // Steps are aligned to a fixed grid, so that a plot keeps its shape when it is refreshed.
@@ -241,16 +365,19 @@ static bool start(struct vmalert *v, struct http_exchange *x, const struct subje
     *g = (struct graph){.v = v,
                         .x = x,
                         .files = rule_files_ref(s->group->files),
+                        .rule = s->rule,
+                        .is_of_alert = s->alert != NULL,
                         .queries = queries,
                         .request = range_request(s->group->conf, range, env_now(v->env)),
                         .w = {.out = &g->body}};
+    g->start = g->request.start;
     g->request.is_exact = t.looser.n > 0;
     g->request.requester = &v->web.graphs;
     list_append(&v->web.graphs, &g->link);
     timer_init(&g->timeout, on_timeout, g);
     env_timer_after(v->env, &g->timeout, WEB_GRAPH_TIMEOUT);
     put_head(g, s, &t);
-    send_query(g, queries.values);
+    proceed(g);
     return true;
 }
 

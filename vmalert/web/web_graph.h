@@ -11,7 +11,7 @@
 #define WEB_GRAPHS_MAX 4
 // The time limit of a graph request; a member that forwards it waits longer
 // (WEB_GATHERING_TIMEOUT).
-#define WEB_GRAPH_TIMEOUT   DUR_SECONDS(15)
+#define WEB_GRAPH_TIMEOUT   DUR_SECONDS(13)
 #define WEB_GRAPH_RANGE_MAX DUR_DAYS(7)
 #define WEB_GRAPH_STEPS_MAX 360
 

@@ -472,6 +472,8 @@ components:
         thresholds: {type: array, items: {$ref: '#/components/schemas/Threshold'}, description: The constants that the rule compares with.}
         values: {$ref: '#/components/schemas/GraphResult', description: The values of the plotted expression.}
         condition: {$ref: '#/components/schemas/GraphResult', description: The points at which the whole expression had a result.}
+        total: {type: number, description: 'The number of series of the plotted expression at the end of the range. Only for a rule with at least 12 series, and only if the datasource counts them in time.'}
+        matching: {$ref: '#/components/schemas/Series', description: 'The number of series that meet the condition at each step. A step without a point has none. Only for an alerting rule, under the same conditions as `total`.'}
     Threshold:
       type: object
       description: A comparison with a constant.
