@@ -10,7 +10,7 @@
 #include "base/core/version.h"
 #include "base/text/web/assets.h"
 
-#define WAIT_MAX      DUR_SECONDS(20) // below what proxies usually allow
+#define WAIT_MAX      DUR_SECONDS(10) // Envoy ends a request after 15 s by default.
 #define POLL_INTERVAL DUR_MS(500)
 
 extern const struct asset ALERTMANAGER_UI[];

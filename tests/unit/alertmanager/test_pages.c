@@ -120,7 +120,7 @@ static void an_end_by_time_is_a_change_and_is_remembered(void **state)
     time_ns end = env_now(&w.fake.env) + DUR_SECONDS(7);
     post(&w, 1, 1);
     assert_in_range(seconds_until_answered(&w), 7, 8);
-    assert_in_range(seconds_until_answered(&w), 19, 21);
+    assert_in_range(seconds_until_answered(&w), 9, 11); // Envoy allows 15 s by default.
     w.am->opt.web_timeout = DUR_SECONDS(4);
     assert_in_range(seconds_until_answered(&w), 1, 2);
     fake_env_advance(&w.fake, DUR_HOURS(1)); // its end is told
