@@ -202,9 +202,11 @@ void output_decisions(struct buf *out, const struct output *o, const struct json
     buf_put(&text, o->kind == OUTPUT_EXTENDED
                        ? S("Decided At\tSince\tMember\tIntegration\tReceiver\tGroup\tDecision\n")
                        : S("Decided At\tReceiver\tGroup\tDecision\n"));
+    struct output escaping = *o; // also in a pipe, which may end at a terminal
+    escaping.escapes_controls = true;
     for (size_t i = 0; i < groups->count; i++) {
         json_each (v, member(groups->items[i], "decisions"))
-            put_decision_row(&text, o, groups->items[i], v);
+            put_decision_row(&text, &escaping, groups->items[i], v);
     }
     cells_put_wrapped(out, o, buf_str(&text));
 }
@@ -237,8 +239,10 @@ void output_trials(struct buf *out, const struct output *o, const struct json_li
         return;
     }
     defer(buf_done) struct buf text = {0};
+    struct output escaping = *o; // also in a pipe, which may end at a terminal
+    escaping.escapes_controls = true;
     for (size_t i = 0; i < trials->count; i++)
-        put_trial_row(&text, o, trials->items[i]);
+        put_trial_row(&text, &escaping, trials->items[i]);
     table_put(out, buf_str(&text));
 }
 

@@ -175,6 +175,19 @@ static void describe_action(struct details *d)
     add_author(d);
 }
 
+// The event of an expiry has the silence's author. Only `user`, if it is known, has expired it.
+static void describe_silence(struct details *d)
+{
+    if (!has_outcome(d, "expired")) {
+        describe_action(d);
+        return;
+    }
+    add_text(d, "", "outcome");
+    add_text(d, "by ", "user");
+    add_text(d, "created by ", "createdBy");
+    add_text(d, "comment: ", "comment");
+}
+
 static void describe_gap(struct details *d)
 {
     add_time(d, "events may be missing since ", "since");
@@ -191,14 +204,10 @@ struct kind {
 
 // The last entry is also used for unknown kinds, which a later release may add.
 static const struct kind KINDS[] = {
-    {"firing", describe_firing, PAINT_YELLOW},
-    {"resolved", describe_resolved, PAINT_NONE},
-    {"muted", describe_muted, PAINT_DIM},
-    {"delivered", describe_delivered, PAINT_GREEN},
-    {"failed", describe_failed, PAINT_RED},
-    {"gap", describe_gap, PAINT_RED},
-    {"acknowledgement", describe_action, PAINT_NONE},
-    {"silence", describe_action, PAINT_NONE},
+    {"firing", describe_firing, PAINT_YELLOW}, {"resolved", describe_resolved, PAINT_NONE},
+    {"muted", describe_muted, PAINT_DIM},      {"delivered", describe_delivered, PAINT_GREEN},
+    {"failed", describe_failed, PAINT_RED},    {"gap", describe_gap, PAINT_RED},
+    {"silence", describe_silence, PAINT_NONE}, {"acknowledgement", describe_action, PAINT_NONE},
 };
 
 // ---- the tables --------------------------------------------------------------------------------

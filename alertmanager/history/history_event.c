@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "alertmanager/history/history_event.h"
 
+#include "base/model/severity.h"
 #include "base/text/codec/pb_writer.h"
 #include "notify/truncate.h"
 
@@ -175,6 +176,12 @@ void history_event_put_json(struct json_writer *w, const struct history_event *e
         else
             json_put_str(w, text_in(e, f));
     }
+    if (e->kind != HISTORY_FIRING)
+        return;
+    enum severity severity = severity_of(history_labels_value(e->labels, S("severity")),
+                                         history_labels_value(e->labels, S("priority")));
+    if (severity != SEVERITY_OTHER)
+        json_member_str(w, "severity", severity_str(severity));
 }
 
 // ---- label sets --------------------------------------------------------------------------------

@@ -11,6 +11,7 @@ import { counted, figure, span } from "./words.js";
 /** @import { Lag, Peer, Sight, Tally } from "./api.js" */
 /** @import { Child } from "./dom.js" */
 
+/** A peer that is named by its host also has its name in the cluster. @typedef {Peer<Sight> & { clusterName?: string }} Member */
 /** One thing that peers should agree on; undefined where one does not know.
  * @typedef {{ title: Child, of: (sight: Sight) => Tally | string | undefined }} Aspect */
 
@@ -18,7 +19,8 @@ const NAMES_SHOWN = 50;
 const LAG_SHOWN_MS = 1000; // younger updates are simply on their way
 
 /** What the channels replicate, by key. @type {Record<string, string>} */
-const CHANNELS = { sil: "silences", nfl: "notification log", alr: "alerts", ack: "acknowledgements", his: "history" };
+const CHANNELS = { sil: "silences", nfl: "notification log", alr: "alerts", ack: "acknowledgements", his: "history",
+    wts: "waits of escalations", dbt: "owed pages", rts: "route checksum" };
 
 /** @type {(Aspect & { title: string, advice: string })[]} */
 const ASPECTS = [
@@ -86,7 +88,7 @@ function viewVerdict(peers, absent) {
         : verdict("other", "This Alertmanager has no peers", "While it is down, it sends no notifications.");
 }
 
-/** @param {Peer<Sight>[]} peers */
+/** @param {Member[]} peers */
 function viewTable(peers) {
     const names = differingNames(peers), [alerts, ...others] = ASPECTS;
     /** @param {string} title @param {(sight: Sight) => Child} cell */
@@ -95,7 +97,7 @@ function viewTable(peers) {
     return h("section.panel.members", { tabindex: 0, "aria-label": "What each peer sees" }, h("table", null,
         h("thead", null, h("tr", null, h("td"), peers.map((m) => h("th", { scope: "col" },
             h("b", null, m.name), m.isSelf && h("span.soft", null, " this one"), m.isSuspect && h("span.warning", null, " suspect"),
-            h("p", null, m.address))))),
+            h("p", null, m.address), m.clusterName && h("p", null, m.clusterName))))),
         h("tbody", null, viewAspect(alerts, peers),
             names.slice(0, NAMES_SHOWN).map((aspect) => viewAspect(aspect, peers, true)),
             names.length > NAMES_SHOWN && plain(`and ${counted(names.length - NAMES_SHOWN, "other name")}`, () => ""),
@@ -106,21 +108,22 @@ function viewTable(peers) {
 
 /** @param {Lag[]} lags of one peer */
 function viewLags(lags) {
-    const name = (/** @type {Lag} */ lag) => CHANNELS[lag.key] ?? lag.key;
+    const name = (/** @type {Lag} */ lag) => CHANNELS[lag.key] ?? "other data";
     const late = lags.filter((lag) => lag.ageMs >= LAG_SHOWN_MS), copying = lags.filter((lag) => lag.isSendingState);
     const current = lags.filter((lag) => !late.includes(lag) && !copying.includes(lag));
     return [
         late.map((lag) => h("p.warning", null,
             `${span(lag.ageMs)} behind on ${name(lag)}: ${figure(Math.ceil(lag.bytes / 1000))} kB not confirmed`)),
         copying.map((lag) => h("p", null, `Receiving a full copy of ${name(lag)}`)),
-        current.length > 0 && h("p", null, `Up to date: ${current.map(name).join(", ")}`)];
+        current.length > 0 && h("p", null, `Up to date: ${[...new Set(current.map(name))].join(", ")}`)];
 }
 
-/** @param {Lag[]} lags */
-function viewReplication(lags) {
+/** @param {Lag[]} lags @param {Member[]} members */
+function viewReplication(lags, members) {
+    const nameOf = (/** @type {string} */ peer) => members.find((m) => m.clusterName === peer)?.name ?? peer;
     const peers = [...new Set(lags.map((lag) => lag.peer))];
     return peers.length > 0 && panel("Replication from this peer",
-        facts(peers.map((peer) => [peer, viewLags(lags.filter((lag) => lag.peer === peer))])));
+        facts(peers.map((peer) => [nameOf(peer), viewLags(lags.filter((lag) => lag.peer === peer))])));
 }
 
 /** @param {Peer<Sight>[]} peers */
@@ -142,7 +145,7 @@ export class PeersPage {
     view() {
         const { value, problem } = this.cluster;
         return h("div.stack", null, h("h1", null, "Peers"), error(problem),
-            value ? [viewVerdict(value.members, value.absent), viewTable(value.members), viewReplication(value.lags),
+            value ? [viewVerdict(value.members, value.absent), viewTable(value.members), viewReplication(value.lags, value.members),
                 viewProblems(value.members)]
                 : h("p.soft", null, "Querying the peers…"));
     }

@@ -42,6 +42,9 @@ const placeOf = (e) => e.place ?? e.alerts?.[0]?.place;
 export const episodeOutcome = (e) => (e.resolvedAt ? `${e.outcome} after ${between(e.time, e.resolvedAt)}`
     : e.outcome === "firing" ? "still firing" : "its resolution was not recorded");
 
+/** The server classifies the alert of a `firing` event. @param {HistoryEvent & { severity?: string }} e */
+const severityOf = (e) => e.severity ?? "other";
+
 /** @param {HistoryEvent} e */
 const notificationDetails = (e) => [
     joined([e.firing ? `${figure(e.firing)} firing` : "", e.resolved ? `${figure(e.resolved)} resolved` : ""], ", "),
@@ -49,7 +52,7 @@ const notificationDetails = (e) => [
 
 /** @type {{ [kind: string]: (e: HistoryEvent) => Wording }} */
 const WORDINGS = {
-    firing: (e) => ({ mark: "info", title: "Firing", details: [e.annotations?.summary, episodeOutcome(e)] }),
+    firing: (e) => ({ mark: severityOf(e), title: "Firing", details: [e.annotations?.summary, episodeOutcome(e)] }),
     resolved: (e) => ({ mark: "other", title: e.outcome === "expired" ? "Expired" : "Resolved",
         details: [e.firedAt && e.firedAt !== e.time && "after " + between(e.firedAt, e.time),
             e.annotations?.tocsin_recovery_value && "value at recovery " + e.annotations.tocsin_recovery_value,
@@ -134,7 +137,7 @@ export function foldRuns(events) {
     const runs = [];
     events.forEach((e, i) => {
         const key = JSON.stringify([e.kind, e.kind === "firing" || e.outcome, e.cause, e.labels?.alertname, e.receiver, e.integration,
-            author(e), Boolean(e.deliveredAt), e.kind === "gap" && i]);
+            severityOf(e), author(e), Boolean(e.deliveredAt), e.kind === "gap" && i]);
         const run = open.get(key) ?? [], last = run.at(-1);
         runs[i] = last && (last === events[i - 1] || moment(last.time) - moment(e.time) <= RUN_GAP_MS) ? run : [];
         runs[i].push(e);

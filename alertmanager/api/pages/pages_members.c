@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // GET /api/v2/pages/members, and the queries that the web UI makes of all peers. The peers respond
 // with JSON, which is passed to the browser unchanged.
+//
+// A peer without --cluster.peer-name has a random name in the cluster. It adds its host to each
+// response, and the pages name it by that host, as the history does.
 #include "alertmanager/api/pages/pages.h"
 #include "alertmanager/config/overlay.h"
 #include "alertmanager/wiring/health.h"
 #include "base/core/version.h"
 
 #define PROBLEMS_LISTED_MAX 8
+#define HOST_BYTES_MAX      255
 #define NAME_ROOM_BYTES     1024 // enough for one more fully escaped name, and the response's end
 
 // ---- responding ---------------------------------------------------------------------------------
@@ -68,6 +72,24 @@ static void put_peer_status(struct json_writer *w, const struct pages *p, struct
     json_object_end(w);
 }
 
+// Adds `host` to a complete response: as the last member of an object, or in a last item of the
+// list of decisions. That item has no decisions, so the pages of Tocsin 0.5.0 show nothing for it.
+static void add_host(struct buf *text, const struct am *am, struct arena *mem)
+{
+    if (text->n == 0 || !am->cluster || am->opt.cluster_name.n)
+        return;
+    struct buf host = {.mem = mem};
+    buf_put_json_str(&host, JSON_ESCAPE_HTML, am->opt.hostname);
+    str end = text->p[text->n - 1] == ']'
+                  ? arena_printf(mem, "%s{\"host\":%.*s,\"integration\":\"\",\"decisions\":[]}]",
+                                 text->n > 2 ? "," : "", STR(buf_str(&host)))
+                  : arena_printf(mem, ",\"host\":%.*s}", STR(buf_str(&host)));
+    if (text->n + end.n > PEER_RESPONSE_BYTES_MAX)
+        return;
+    text->n--;
+    buf_put(text, end);
+}
+
 static void respond_to_peer(void *owner)
 {
     struct peer_request *q = owner;
@@ -80,6 +102,7 @@ static void respond_to_peer(void *owner)
         pages_put_decisions(&w, p->am, q->text);
     if (!am_is_stopping(p->am) && q->text.p[0] == PAGES_QUERY_FAILURES)
         pages_put_failures(&w, &p->am->delivery);
+    add_host(&text, p->am, &q->mem);
     peer_respond(q, buf_str(&text));
 }
 
@@ -106,22 +129,49 @@ static void end_query(void *owner)
     peer_query_free(((struct pending_query *)owner)->query);
 }
 
-static void put_member(struct pending_query *a, const struct cluster_member *m)
+// Returns the host that add_host has put into a response, or an empty text.
+static str read_host(const json *says, struct arena *mem)
+{
+    str host = json_str(json_get(says, S("host")));
+    json_each (item, says)
+        host = host.n ? host : json_str(json_get(item, S("host")));
+    return arena_str(mem, str_slice(host, 0, HOST_BYTES_MAX));
+}
+
+struct reply {
+    str text; // empty unless it is valid JSON
+    str host;
+};
+
+static struct reply read_reply(const struct pending_query *a, str peer)
+{
+    defer(arena_done) struct arena tree = {0};
+    str text = peer_query_response(a->query, peer);
+    const json *says = json_parse(text, false, &tree, NULL);
+    return says ? (struct reply){text, read_host(says, a->r->x->mem)} : (struct reply){0};
+}
+
+// If peers share a host, their names also have their addresses.
+static void put_member(struct pending_query *a, const struct cluster_member *m, struct reply reply,
+                       bool shares_host)
 {
     defer(arena_done) struct arena mem = {0};
     struct json_writer *w = &a->w;
     struct buf address = {.mem = &mem};
-    str response = peer_query_response(a->query, m->name);
     if (a->r->am->cluster)
         buf_put_addr(&address, &m->addr);
+    str name = reply.host.n ? reply.host : m->name;
+    if (shares_host)
+        name = arena_printf(&mem, "%.*s (%.*s)", STR(name), STR(buf_str(&address)));
     json_object_begin(w);
-    json_member_str(w, "name", m->name);
+    json_member_str(w, "name", name);
+    if (reply.host.n)
+        json_member_str(w, "clusterName", m->name);
     json_member_nonempty(w, "address", buf_str(&address));
     pages_put_flag(w, "isSelf", m->is_self);
     pages_put_flag(w, "isSuspect", m->is_suspect);
-    if (json_parse(response, false, &mem, NULL)) {
-        json_member_raw(w, "says", response);
-    }
+    if (reply.text.n)
+        json_member_raw(w, "says", reply.text);
     json_object_end(w);
 }
 
@@ -133,8 +183,15 @@ static void on_responses(void *owner)
     size_t count = 1;
     const struct cluster_member *members = cluster ? cluster_members(cluster, &count) : &alone;
     json_member_array(&a->w, "members");
+    struct reply *replies = arena_array(a->r->x->mem, struct reply, count);
     for (size_t i = 0; i < count; i++)
-        put_member(a, &members[i]);
+        replies[i] = read_reply(a, members[i].name);
+    for (size_t i = 0; i < count; i++) {
+        bool shares_host = false;
+        for (size_t k = 0; replies[i].host.n && k < count; k++)
+            shares_host |= k != i && str_eq(replies[i].host, replies[k].host);
+        put_member(a, &members[i], replies[i], shares_host);
+    }
     json_array_end(&a->w);
     end_query(a);
     pages_response_end(a->r, &a->w);

@@ -707,6 +707,7 @@ components:
           type: object
           additionalProperties: {type: string}
           description: The alert's labels, or those that the alerts of a notification share.
+        severity: {type: string, enum: [critical, warning, info], description: For a firing event whose labels have a known severity.}
         fingerprint: {type: string}
         annotations: {type: object, additionalProperties: {type: string}}
         generatorURL: {type: string}
