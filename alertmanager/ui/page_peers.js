@@ -11,7 +11,6 @@ import { counted, figure, span } from "./words.js";
 /** @import { Lag, Peer, Sight, Tally } from "./api.js" */
 /** @import { Child } from "./dom.js" */
 
-/** A peer that is named by its host also has its name in the cluster. @typedef {Peer<Sight> & { clusterName?: string }} Member */
 /** One thing that peers should agree on; undefined where one does not know.
  * @typedef {{ title: Child, of: (sight: Sight) => Tally | string | undefined }} Aspect */
 
@@ -88,7 +87,7 @@ function viewVerdict(peers, absent) {
         : verdict("other", "This Alertmanager has no peers", "While it is down, it sends no notifications.");
 }
 
-/** @param {Member[]} peers */
+/** @param {Peer<Sight>[]} peers */
 function viewTable(peers) {
     const names = differingNames(peers), [alerts, ...others] = ASPECTS;
     /** @param {string} title @param {(sight: Sight) => Child} cell */
@@ -118,7 +117,7 @@ function viewLags(lags) {
         current.length > 0 && h("p", null, `Up to date: ${[...new Set(current.map(name))].join(", ")}`)];
 }
 
-/** @param {Lag[]} lags @param {Member[]} members */
+/** @param {Lag[]} lags @param {Peer<Sight>[]} members */
 function viewReplication(lags, members) {
     const nameOf = (/** @type {string} */ peer) => members.find((m) => m.clusterName === peer)?.name ?? peer;
     const peers = [...new Set(lags.map((lag) => lag.peer))];

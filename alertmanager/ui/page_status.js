@@ -8,7 +8,7 @@ import * as settings from "./settings.js";
 import * as time from "./time.js";
 import { counted } from "./words.js";
 
-/** @import { Status, Trouble } from "./api.js" */
+/** @import { Peer, Sight, Status, Trouble } from "./api.js" */
 
 /** By kind: the title of one health problem, and the summary of all.
  * @type {{ [kind: string]: { title: (name: string) => string, summary: (count: number) => string } }} */
@@ -37,16 +37,22 @@ export function problemSummary() {
 const viewProblem = (t) => verdict("critical", PROBLEMS[t.kind].title(t.name), t.meaning,
     h("span.soft", null, t.since && ["Since ", time.at(Date.parse(t.since)), ". "], t.error));
 
-/** @param {Status} s @param {string} sandbox */
-const viewStatus = ({ cluster, config, uptime, versionInfo }, sandbox) => h("div.columns.status", null,
+/** A peer has the same name here as on the other pages. Its name in the cluster follows if that differs.
+ * @param {{ name: string, address: string }} peer @param {Peer<Sight>[]} members */
+function viewPeer({ name, address }, members) {
+    const known = members.find((m) => m.clusterName === name);
+    return h("p", null, known?.name ?? name, " ", h("span.soft", null, known?.name.includes(address) ? "" : address, " ", known && name));
+}
+
+/** @param {Status} s @param {string} sandbox @param {Peer<Sight>[]} members */
+const viewStatus = ({ cluster, config, uptime, versionInfo }, sandbox, members) => h("div.columns.status", null,
     h("div.stack", null,
         panel("Process", facts([
             ["Started", [time.at(Date.parse(uptime)), ", ", time.relative(Date.parse(uptime))]],
             ["Sandbox", sandbox],
             ["Name", cluster.name],
             ["Cluster", cluster.status],
-            ["Peers", cluster.peers.length > 0 &&
-                cluster.peers.map((p) => h("p", null, p.name, " ", h("span.soft", null, p.address)))]])),
+            ["Peers", cluster.peers.length > 0 && cluster.peers.map((peer) => viewPeer(peer, members))]])),
         panel("Version Information", facts([
             ["Tocsin", server.pulse?.version],
             ["Revision", versionInfo.revision],
@@ -56,8 +62,10 @@ const viewStatus = ({ cluster, config, uptime, versionInfo }, sandbox) => h("div
 export class StatusPage {
     title = "Status";
     state = new Remote(async () => ({ status: await api.status(), troubles: await api.troubles(), sandbox: await api.sandbox() }));
+    peers = new Remote(api.peers); // The page does not wait for this, because a peer may be slow to respond.
 
     load() {
+        void this.peers.load();
         return this.state.load();
     }
 
@@ -65,7 +73,7 @@ export class StatusPage {
         const { value, problem } = this.state;
         return h("div.stack", null, h("h1", null, "Status"), error(problem), value && [
             value.troubles.length ? value.troubles.map(viewProblem) : verdict("good", "This peer reports no health problems"),
-            viewStatus(value.status, value.sandbox)]);
+            viewStatus(value.status, value.sandbox, this.peers.value?.members ?? [])]);
     }
 }
 

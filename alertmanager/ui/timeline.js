@@ -42,7 +42,7 @@ const placeOf = (e) => e.place ?? e.alerts?.[0]?.place;
 export const episodeOutcome = (e) => (e.resolvedAt ? `${e.outcome} after ${between(e.time, e.resolvedAt)}`
     : e.outcome === "firing" ? "still firing" : "its resolution was not recorded");
 
-/** The server classifies the alert of a `firing` event. @param {HistoryEvent & { severity?: string }} e */
+/** The server classifies the alert of a `firing` event. @param {HistoryEvent} e */
 const severityOf = (e) => e.severity ?? "other";
 
 /** @param {HistoryEvent} e */

@@ -42,6 +42,9 @@ class UnnamedPeers(PageTest):
         replication = self.page.text().split("Replication from this peer")[1]
         self.assertIn(f"{socket.gethostname()} ({self.peers[1].gossip})", replication)
         self.assertNotRegex(replication, r"\b(rts|dbt|wts|clm|qry)\b")
+        self.page.go(f"http://{self.am.address}/#/status")
+        for name in names:
+            self.page.wait_text(name)
 
     def test_the_history_has_the_sign_of_the_severity(self):
         self.am.post_alerts([alert("Signed", severity="critical"), alert("Signed", severity="warning")])
