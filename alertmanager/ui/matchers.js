@@ -23,7 +23,8 @@ export function unquote(text) {
             : escape[0] === "x" ? parseInt(escape.slice(1), 16) : parseInt(escape, 8);
         return "\\u" + code.toString(16).padStart(4, "0");
     });
-    return JSON.parse(json);
+    // A matcher may have a plain tab between its quotes, and JSON may not.
+    return JSON.parse([...json].map((c) => (c < " " ? JSON.stringify(c).slice(1, -1) : c)).join(""));
 }
 
 class Reader {
@@ -85,13 +86,19 @@ export function parseMatchers(text) {
 }
 
 /** @param {Matcher} m @param {(text: string) => string} quote */
-export function printQuoted(m, quote) {
+function printQuoted(m, quote) {
     const isBare = BARE.exec(m.name)?.[0] === m.name;
     return (isBare ? m.name : quote(m.name)) + m.op + quote(m.value);
 }
 
 /** @param {Matcher} m */
 export const printMatcher = (m) => printQuoted(m, JSON.stringify);
+
+/** It uses only the escapes that both of the server's matcher parsers know. @param {string} text */
+const quoteValue = (text) => `"${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`;
+
+/** @param {Matcher} m */
+export const printForServer = (m) => printQuoted(m, quoteValue);
 
 /** @param {Matcher[]} matchers */
 export function printMatchers(matchers) {

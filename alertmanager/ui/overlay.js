@@ -3,7 +3,7 @@
 import * as api from "./api.js";
 import { h } from "./dom.js";
 import { Remote } from "./live.js";
-import { printQuoted } from "./matchers.js";
+import { printForServer } from "./matchers.js";
 import { shape } from "./pieces.js";
 import * as time from "./time.js";
 import { MINUTE } from "./words.js";
@@ -19,15 +19,12 @@ const UNPRINTABLE = /[\p{Cc}\u2028\u2029\ufeff\ufffe\uffff]/gu;
 const scalar = (text) => (text.search(UNPRINTABLE) < 0 ? `'${text.replaceAll("'", "''")}'`
     : JSON.stringify(text).replace(UNPRINTABLE, (c) => "\\u" + c.charCodeAt(0).toString(16).padStart(4, "0")));
 
-/** It uses only the escapes that both of the server's matcher parsers know. @param {string} text */
-const quoteValue = (text) => `"${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`;
-
 /** @param {Matcher[]} matchers @param {string} comment @param {number} start @param {number} end */
 export function entryYaml(matchers, comment, start, end) {
     const name = matchers.map((m) => m.value).join(" ").toLowerCase().match(/[\p{L}\p{N}]+/gu)?.slice(0, 6).join("-") ?? "silence";
     const date = (/** @type {number} */ moment) => scalar(time.iso(moment).slice(0, 19) + "Z");
     return ["silences:", `  - name: ${scalar(name)}`, "    matchers:",
-        ...matchers.map((m) => `      - ${scalar(printQuoted(m, quoteValue))}`), `    comment: ${scalar(comment || name)}`,
+        ...matchers.map((m) => `      - ${scalar(printForServer(m))}`), `    comment: ${scalar(comment || name)}`,
         ...start > time.now() ? [`    starts_at: ${date(start)}`] : [], ...end < NO_END ? [`    ends_at: ${date(end)}`] : [],
         ""].join("\n");
 }
