@@ -5,11 +5,11 @@ import { ackButton, ackLine, offerAck, rowsTarget, viewPeerWarning } from "./ack
 import { summaryOf, values } from "./alert_words.js";
 import { answerPanel, answerVerdict } from "./answers.js";
 import * as api from "./api.js";
+import { alertMatchers } from "./breakdown.js";
 import { h } from "./dom.js";
 import { copy } from "./frame.js";
 import { absolute, alertLink, ANY_STATE, historyLink } from "./links.js";
 import { Remote } from "./live.js";
-import { matchersOfLabels } from "./matchers.js";
 import { action, annotationLinks, annotationTexts, chips, empty, error, linkOut, panel, verdict } from "./pieces.js";
 import { offerSilence } from "./silence_actions.js";
 import * as time from "./time.js";
@@ -91,7 +91,7 @@ export class AlertPage {
 
     /** @param {Labels} labels @param {string} title @param {Card | undefined} card */
     viewActions(labels, title, card) {
-        const reload = () => this.load(), matchers = matchersOfLabels(labels);
+        const reload = () => this.load(), matchers = alertMatchers(labels);
         return h("p.actions", null,
             card && [!card.lead.ack && ackButton(() => rowsTarget(card, [card.lead]), reload, { "data-key": "a" }),
                 action(card.lead.ack ? "Change…" : "Comment…", () => offerAck(rowsTarget(card, [card.lead]), reload),

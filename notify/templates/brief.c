@@ -495,6 +495,8 @@ static str silence_filter(const struct maker *m)
     struct matchers all = subject_matchers(m);
     if (all.count == 0)
         return S("");
+    if (s->names.count == 1 && s->names.items[0].n == 0) // no alert has a name
+        all.items[all.count++] = match_any_of(m, "alertname", &s->names);
     if (tplkv_get(&s->labels, S("severity")).n == 0) // the severities differ, or no alert has one
         all.items[all.count++] = match_any_of(m, "severity", &s->severities);
     if (s->priorities.count > 1)

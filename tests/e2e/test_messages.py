@@ -238,6 +238,8 @@ class Messages(unittest.TestCase):
         got = self.slack_for(*(alert(f"A{n}") for n in range(17)))
         self.assertIn("#/alerts?", got.link("Silence"))
         self.assertEqual(self.filters(got.link("Silence")), 2 * ['{team="team-03"}'])
+        got = self.slack_for(*({"labels": {"severity": "warning", "n": n}} for n in "12"))
+        self.assertEqual(self.filters(got.link("Silence")), 2 * ['{severity="warning",team="team-04",alertname=""}'])
 
     def test_the_annotation_title_stands_in_for_a_missing_summary(self):
         self.start(group_by=["team"])

@@ -181,11 +181,32 @@ class UiAckLink(OnCall):
         self.assertEqual({m["name"]: m["value"] for m in silence["matchers"]},
                          {"alertname": "Down", "host": "db 1+k3s", "severity": ""})
 
+    def test_no_button_silences_a_later_critical_alert(self):
+        am, phone = self.start(wait="1h"), self.phone
+        am.post_alerts([alert("Down", 3600, host=host, priority="P3") for host in ("db-1", "db-2")])
+        phone.go(self.link(2))
+        self.addCleanup(phone.evaluate, "localStorage.clear()")
+        phone.fill("main input", "ann")
+        for button in ("Silence", "main li", "db-1"), ("Silence…",):
+            phone.click(*button)
+            phone.click("Create silence", "dialog")
+            phone.wait("!document.querySelector('dialog[open]')")
+        am.post_alerts([alert("Down", 3600, host="db-1", priority="P3", severity="critical")])
+        self.assertEqual([a["labels"].get("severity") for a in am.get("/api/v2/alerts?silenced=false").json()], ["critical"])
+
+    def test_the_form_warns_if_a_warning_could_turn_critical_unnoticed(self):
+        am = self.start(wait="1h")
+        am.post_alerts([alert("Down", 3600, host="db-1", severity="critical"), alert("Down", 3600, host="db-2", severity="warning")])
+        self.phone.go(self.link(2))
+        self.phone.click("Silence…")
+        self.phone.wait_text("even if a less severe alert turns critical", "dialog .caveat")
+
     def test_a_link_from_a_sites_own_template_keeps_plus_signs_and_spaces(self):
         am = self.start(wait="1h")
-        self.fire(am, "db 1+k3s")
+        self.fire(am, "db 1+k3s", "C:\\a\tb")
         for encoded in ("%7Bhost%3D%22db+1%2Bk3s%22,alertname%3D%22Down%22%7D",  # as `urlquery` writes it
-                        "%7Bhost%3D%22db%201+k3s%22%7D"):
+                        "%7Bhost%3D%22db%201+k3s%22%7D",
+                        urllib.parse.quote('{host="C:\\\\a\tb"}')):
             with self.subTest(encoded):
                 self.phone.go("about:blank")
                 self.phone.go(f"http://{am.address}/#/silences/new?filter={encoded}")
