@@ -24,6 +24,10 @@
 #include "base/io/process/service.h"
 #include "notify/integrations/aws/aws_environment.h"
 
+// While the budget is full, the history's writer needs about 3 MiB more, notifications 2.5 MiB, and
+// the kernel 1 MiB. Below a limit of 70 MiB, that exceeds the tenth which the budget leaves free.
+#define MEMORY_HEADROOM_BYTES ((uint64_t)7 << 20)
+
 #define FLAGS_FILE_MAX ((size_t)1 << 20)
 #define SOCKETS_MAX    1024
 #define LOCK_WAIT_MAX  DUR_SECONDS(20) // for a process that is shutting down
@@ -330,8 +334,9 @@ int main(int argc, char **argv)
     if (opt.storage_fold) {
         compact(&p, &opt, &mem); // without a memory budget, so that no record is dropped
     } else {
-        p.budget =
-            process_budget_start(p.env, (struct memory_flags){.ratio = opt.gomemlimit_ratio});
+        p.budget = process_budget_start(
+            p.env, (struct memory_flags){.ratio = opt.gomemlimit_ratio,
+                                         .headroom_bytes = MEMORY_HEADROOM_BYTES});
         run(&p, &opt, &mem);
     }
     process_budget_stop(p.budget);

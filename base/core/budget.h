@@ -26,7 +26,7 @@ enum budget_class {
 
 struct budget {
     _Atomic uint64_t bytes;
-    uint64_t load_bytes; // the budget while stored state is loaded; at most `bytes`
+    uint64_t load_bytes; // the budget while stored state is loaded
 
     uint64_t (*measure)(void *owner); // the bytes in use
     void (*reclaim)(void *owner);     // returns freed memory to the system; may be NULL

@@ -192,5 +192,8 @@ struct memory_budget_sizes memory_budget_sizes(struct memory_limits limits,
     uint64_t limit = limits.cgroup != MEMORY_LIMIT_NONE ? hard : MIN(hard, limits.gomemlimit);
     uint64_t bytes =
         flags.bytes ? MIN(flags.bytes, part_of(hard, MEMORY_RATIO_DEFAULT)) : part_of(limit, ratio);
-    return (struct memory_budget_sizes){bytes, MIN(bytes, part_of(limits.gomemlimit, ratio))};
+    uint64_t load_bytes = MIN(bytes, part_of(limits.gomemlimit, ratio));
+    if (limits.cgroup != MEMORY_LIMIT_NONE)
+        bytes = MIN(bytes, hard - MIN(flags.headroom_bytes, hard / 4));
+    return (struct memory_budget_sizes){bytes, load_bytes};
 }

@@ -15,6 +15,9 @@ struct memory_limits { // in bytes, or MEMORY_LIMIT_NONE
 struct memory_flags {
     double ratio;   // the budget's share of the limit; outside (0, 1]: MEMORY_RATIO_DEFAULT
     uint64_t bytes; // an explicit budget; 0: use the ratio
+    // The least room between the budget and a cgroup's limit, for memory that is used without
+    // asking the budget. It matters only for a small limit, of which it takes at most a quarter.
+    uint64_t headroom_bytes;
 };
 
 struct memory_budget_sizes {
@@ -25,6 +28,7 @@ struct memory_limits memory_limits_read(void);
 
 // Computes the memory budget from the limits. Upstream treats GOMEMLIMIT as a soft limit, so
 // `bytes` ignores it if there is a cgroup limit. `load_bytes` always respects GOMEMLIMIT.
+// `load_bytes` ignores the headroom, so that all state which fitted into `bytes` is loaded again.
 struct memory_budget_sizes memory_budget_sizes(struct memory_limits limits,
                                                struct memory_flags flags);
 

@@ -114,6 +114,10 @@ static void the_cgroup_decides_and_loading_obeys_the_smaller_limit(UNUSED void *
         {{2000, NONE, 10000}, {.ratio = 7}, {1800, 1800}},
         {{2000, NONE, 10000}, {.bytes = 500}, {500, 500}},
         {{2000, NONE, 10000}, {.bytes = 5000}, {1800, 1800}},
+        {{2000, NONE, 10000}, {.headroom_bytes = 100}, {1800, 1800}},
+        {{2000, NONE, 10000}, {.headroom_bytes = 300}, {1700, 1800}},
+        {{2000, NONE, 10000}, {.headroom_bytes = 900}, {1500, 1800}},
+        {{NONE, 2000, 10000}, {.headroom_bytes = 300}, {1800, 1800}},
     };
     for (size_t i = 0; i < ARRAY_LEN(CASES); i++) {
         struct memory_budget_sizes got = memory_budget_sizes(CASES[i].limits, CASES[i].flags);
