@@ -3,6 +3,7 @@
 
 #include "alertmanager/api/api.h"
 #include "alertmanager/shadow/shadow.h"
+#include "alertmanager/wiring/am_access.h"
 #include "alertmanager/wiring/am_events.h"
 #include "alertmanager/wiring/am_history.h"
 #include "alertmanager/wiring/am_traces.h"
@@ -99,6 +100,7 @@ static bool start_servers(struct am *am, struct err *err)
     warn_of_empty_headers(am, &web);
     config->path = am->opt.web_config_file;
     config->mistakes = &am->web.mistakes;
+    config->active = &am->web.active_config;
     am->web.is_protected = web.has_tls || web.needs_password;
     bool is_activated = am->opt.web_systemd_socket;
     size_t count = is_activated ? am->opt.socket_count : am->opt.web_listen.count;
@@ -115,6 +117,7 @@ static bool start_servers(struct am *am, struct err *err)
             .body_bytes_max = HTTP_BODY_BYTES_MAX,
             .prepare = am_prepare,
             .handle = am_serve,
+            .needs_no_password = am->opt.web_open_probes ? am_is_open_probe : NULL,
             .owner = am,
             .web_config = config->path.n ? config : NULL,
             .counts = &am->web.connections,
@@ -194,7 +197,7 @@ static struct am_runtime *prepare(struct am *am, struct err *err)
         err_wrap(err, "error loading configuration file");
         return NULL;
     }
-    if (start_servers(am, err) && init_external_url(am, err))
+    if (start_servers(am, err) && init_external_url(am, err) && am_access_start(am, err))
         return am_runtime_load(am, config, err);
     config_unref(config);
     return NULL;
@@ -467,6 +470,7 @@ void am_free(struct am *am)
     env_timer_cancel(am->env, &am->stop.timer);
     am_watch_stop(am);
     api_free(am->api);
+    am_access_free(am);
     free_retired(am);
     am_runtime_free(am->runtime);
     am_events_free(am);

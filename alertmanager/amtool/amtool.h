@@ -109,6 +109,7 @@ struct amtool {
     struct {
         bool fails_on_warnings, has_strict_files;
         struct flag_strs disabled;
+        str web_config_file;
     } check;
     struct {
         str config_file, expected;
@@ -136,10 +137,11 @@ void amtool_flush(struct amtool *t); // writes and clears `out` and `notes`
 
 typedef bool amtool_command_fn(struct amtool *t, struct err *err);
 amtool_command_fn cmd_ack_add, cmd_ack_query, cmd_ack_undo, cmd_alert_add, cmd_alert_query,
-    cmd_check_config, cmd_cluster_show, cmd_config_diff, cmd_config_show, cmd_config_test,
-    cmd_history_query, cmd_history_summary, cmd_receivers_test, cmd_routes_show, cmd_routes_test,
-    cmd_silence_add, cmd_silence_expire, cmd_silence_import, cmd_silence_query, cmd_silence_update,
-    cmd_shadow, cmd_template_preview, cmd_template_render, cmd_template_show, cmd_why;
+    cmd_check_access, cmd_check_config, cmd_cluster_show, cmd_config_diff, cmd_config_show,
+    cmd_config_test, cmd_history_query, cmd_history_summary, cmd_receivers_test, cmd_routes_show,
+    cmd_routes_test, cmd_silence_add, cmd_silence_expire, cmd_silence_import, cmd_silence_query,
+    cmd_silence_update, cmd_shadow, cmd_template_preview, cmd_template_render, cmd_template_show,
+    cmd_why;
 
 // Returns the parameters with which `alert query` selects alerts, from `alerts` and `args`.
 struct url_params cmd_alert_params(struct amtool *t);

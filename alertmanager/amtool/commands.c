@@ -296,6 +296,12 @@ struct flags amtool_flags(struct amtool *t, struct arena *mem)
         silence_command(t, mem),
         ack_command(t, mem),
         history_command(t, mem),
+        {.name = "check-access",
+         .help = "Check a file of roles for the server's --web.access-file.",
+         FLAGS(F("web.config.file", FLAG_STR, check.web_config_file, NULL,
+                 "The server's web configuration. Each login in the access file must be able to "
+                 "log in with it.")),
+         ARGS("access-file", "File to check.")},
         {.name = "check-config",
          .help = "Check configuration files the way the server reads them, and the templates in "
                  "them and in the files they name: each templated field is rendered with sample "
@@ -345,6 +351,7 @@ struct amtool_command amtool_command_find(const struct flags_chosen *chosen)
         {"silence", "import", 2, {cmd_silence_import, true, STYLE_TEXT}},
         {"silence", "query", 2, {cmd_silence_query, true, STYLE_TABLE}},
         {"silence", "update", 2, {cmd_silence_update, true, STYLE_TABLE}},
+        {"check-access", "check-access", 1, {cmd_check_access, false, STYLE_REPORT}},
         {"check-config", "check-config", 1, {cmd_check_config, false, STYLE_REPORT}},
         {"cluster", "show", 2, {cmd_cluster_show, true, STYLE_TABLE}},
         {"config", "show", 2, {cmd_config_show, true, STYLE_TEXT}},

@@ -2,13 +2,15 @@
 // Routes API requests to their operations, handles CORS, and writes responses.
 #include "alertmanager/api/api.h"
 
+#include "alertmanager/api/caller.h"
 #include "alertmanager/api/pages/pages.h"
 #include "alertmanager/shadow/shadow.h"
 #include "base/core/alloc.h"
 
 struct operation {
     const char *method;
-    const char *path; // a trailing slash means that an ID follows
+    enum access_role role; // the least role that may use it
+    const char *path;      // a trailing slash means that an ID follows
     const char *handler;
     void (*serve)(struct web_request *, str id);
 };
@@ -17,37 +19,41 @@ struct operation {
 
 static const struct operation OPERATIONS[] = {
     // A 405 response lists the methods of a path in this order.
-    {"GET", "/api/v2/alerts", "/api/v2/alerts", api_get_alerts},
-    {"POST", "/api/v2/alerts", "/api/v2/alerts", api_post_alerts},
-    {"GET", "/api/v2/alerts/groups", "/api/v2/alerts/groups", api_get_groups},
-    {"GET", "/api/v2/status", "/api/v2/status", api_get_status},
-    {"GET", "/api/v2/troubles", "/api/v2/troubles", api_get_health_problems},
-    {"GET", "/api/v2/decisions", "/api/v2/decisions", api_get_decisions},
-    {"GET", WHY_PATH, WHY_PATH, api_get_why},
-    {"GET", "/api/v2/receivers", "/api/v2/receivers", api_get_receivers},
-    {"POST", "/api/v2/receivers/test", "/api/v2/receivers/test", api_test_receiver},
-    {"GET", "/api/v2/silences", "/api/v2/silences", api_get_silences},
-    {"POST", "/api/v2/silences", "/api/v2/silences", api_post_silences},
-    {"DELETE", "/api/v2/silence/", SILENCE_HANDLER, api_delete_silence},
-    {"GET", "/api/v2/silence/", SILENCE_HANDLER, api_get_silence},
-    {"GET", "/api/v2/acknowledgements", "/api/v2/acknowledgements", api_get_acks},
-    {"POST", "/api/v2/acknowledgements", "/api/v2/acknowledgements", api_post_acks},
-    {"DELETE", "/api/v2/acknowledgement/", "/api/v2/acknowledgement/{id}", api_delete_ack},
-    {"GET", HISTORY_PATH, HISTORY_PATH, api_get_history},
-    {"GET", HISTORY_PATH "/alerts", HISTORY_PATH "/alerts", api_get_history_alerts},
-    {"GET", HISTORY_PATH "/summary", HISTORY_PATH "/summary", api_get_history_summary},
-    {"GET", "/api/v2/shadow", "/api/v2/shadow", api_shadow_report},
-    {"POST", "/api/v2/shadow", "/api/v2/shadow", api_shadow_report},
-    {"GET", PAGES_PATH "changes", PAGES_PATH "changes", pages_get_changes},
-    {"GET", PAGES_PATH "alerts", PAGES_PATH "alerts", pages_get_alerts},
-    {"GET", PAGES_PATH "silences", PAGES_PATH "silences", pages_get_silences},
-    {"GET", PAGES_PATH "routes", PAGES_PATH "routes", pages_get_routes},
-    {"GET", PAGES_PATH "why", PAGES_PATH "why", pages_get_why},
-    {"GET", PAGES_PATH "members", PAGES_PATH "members", pages_get_members},
-    {"GET", PAGES_PATH "failures", PAGES_PATH "failures", pages_get_failures},
-    {"GET", PAGES_PATH "sandbox", PAGES_PATH "sandbox", api_get_sandbox},
-    {"POST", PAGES_PATH "acknowledge", PAGES_PATH "acknowledge", pages_post_acknowledge},
-    {"POST", PAGES_PATH "preview", PAGES_PATH "preview", pages_post_preview},
+    {"GET", ACCESS_VIEWER, "/api/v2/alerts", "/api/v2/alerts", api_get_alerts},
+    {"POST", ACCESS_SENDER, "/api/v2/alerts", "/api/v2/alerts", api_post_alerts},
+    {"GET", ACCESS_VIEWER, "/api/v2/alerts/groups", "/api/v2/alerts/groups", api_get_groups},
+    {"GET", ACCESS_VIEWER, "/api/v2/status", "/api/v2/status", api_get_status},
+    {"GET", ACCESS_VIEWER, "/api/v2/troubles", "/api/v2/troubles", api_get_health_problems},
+    {"GET", ACCESS_VIEWER, "/api/v2/decisions", "/api/v2/decisions", api_get_decisions},
+    {"GET", ACCESS_VIEWER, WHY_PATH, WHY_PATH, api_get_why},
+    {"GET", ACCESS_VIEWER, "/api/v2/receivers", "/api/v2/receivers", api_get_receivers},
+    {"POST", ACCESS_ADMIN, "/api/v2/receivers/test", "/api/v2/receivers/test", api_test_receiver},
+    {"GET", ACCESS_VIEWER, "/api/v2/silences", "/api/v2/silences", api_get_silences},
+    {"POST", ACCESS_RESPONDER, "/api/v2/silences", "/api/v2/silences", api_post_silences},
+    {"DELETE", ACCESS_RESPONDER, "/api/v2/silence/", SILENCE_HANDLER, api_delete_silence},
+    {"GET", ACCESS_VIEWER, "/api/v2/silence/", SILENCE_HANDLER, api_get_silence},
+    {"GET", ACCESS_VIEWER, "/api/v2/acknowledgements", "/api/v2/acknowledgements", api_get_acks},
+    {"POST", ACCESS_RESPONDER, "/api/v2/acknowledgements", "/api/v2/acknowledgements",
+     api_post_acks},
+    {"DELETE", ACCESS_RESPONDER, "/api/v2/acknowledgement/", "/api/v2/acknowledgement/{id}",
+     api_delete_ack},
+    {"GET", ACCESS_VIEWER, HISTORY_PATH, HISTORY_PATH, api_get_history},
+    {"GET", ACCESS_VIEWER, HISTORY_PATH "/alerts", HISTORY_PATH "/alerts", api_get_history_alerts},
+    {"GET", ACCESS_VIEWER, HISTORY_PATH "/summary", HISTORY_PATH "/summary",
+     api_get_history_summary},
+    {"GET", ACCESS_VIEWER, "/api/v2/shadow", "/api/v2/shadow", api_shadow_report},
+    {"POST", ACCESS_ADMIN, "/api/v2/shadow", "/api/v2/shadow", api_shadow_report},
+    {"GET", ACCESS_VIEWER, PAGES_PATH "changes", PAGES_PATH "changes", pages_get_changes},
+    {"GET", ACCESS_VIEWER, PAGES_PATH "alerts", PAGES_PATH "alerts", pages_get_alerts},
+    {"GET", ACCESS_VIEWER, PAGES_PATH "silences", PAGES_PATH "silences", pages_get_silences},
+    {"GET", ACCESS_VIEWER, PAGES_PATH "routes", PAGES_PATH "routes", pages_get_routes},
+    {"GET", ACCESS_VIEWER, PAGES_PATH "why", PAGES_PATH "why", pages_get_why},
+    {"GET", ACCESS_VIEWER, PAGES_PATH "members", PAGES_PATH "members", pages_get_members},
+    {"GET", ACCESS_VIEWER, PAGES_PATH "failures", PAGES_PATH "failures", pages_get_failures},
+    {"GET", ACCESS_VIEWER, PAGES_PATH "sandbox", PAGES_PATH "sandbox", api_get_sandbox},
+    {"POST", ACCESS_RESPONDER, PAGES_PATH "acknowledge", PAGES_PATH "acknowledge",
+     pages_post_acknowledge},
+    {"POST", ACCESS_VIEWER, PAGES_PATH "preview", PAGES_PATH "preview", pages_post_preview},
 };
 
 // ---- lifecycle ----------------------------------------------------------------------------------
@@ -344,7 +350,7 @@ void api_serve(struct web_request *r)
     }
     if (found) {
         web_trace_operation(r);
-        if (check_shadow(r, found) && api_check_media(r))
+        if (caller_require_role(r, found->role) && check_shadow(r, found) && api_check_media(r))
             found->serve(r, id);
     } else if (allowed.n) {
         reject_method(r, allowed);

@@ -47,6 +47,8 @@ void api_abandon_all(struct api *a); // fails all open requests; NULL is fine
 // http_server_options.handle; the owner is the am.
 void am_serve(void *owner, struct http_exchange *x);
 void am_prepare(const void *owner, struct http_exchange *x); // http_server_options.prepare
+// http_server_options.needs_no_password, with --web.open-probes.
+bool am_is_open_probe(const void *owner, const struct http_exchange *x);
 
 // ---- responses (api.c) --------------------------------------------------------------------------
 

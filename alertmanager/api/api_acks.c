@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Acknowledgements: list, create, undo.
 #include "alertmanager/api/api.h"
+#include "alertmanager/api/caller.h"
 #include "base/core/alloc.h"
 #include "base/core/utf8.h"
 
@@ -194,7 +195,8 @@ bool api_ack_read_terms(struct web_request *r, const json *body, struct ack_requ
         !read_text(body, "comment", &request->comment, err) ||
         !read_end(body, env_now(r->am->env), &request->ends_at, err))
         return false;
-    request->author.user = web_user(r);
+    request->author.user = caller_name(r);
+    request->author.name = caller_author(r, request->author.name);
     if (request->author.name.n == 0)
         request->author.name = request->author.user;
     return request->author.name.n > 0 || err_set(err, ERR_INVALID, "createdBy is required");
@@ -288,7 +290,7 @@ void api_delete_ack(struct web_request *r, str id)
     url_params_parse(r->x->query, r->x->mem, &params);
     struct buf name = {.mem = r->x->mem};
     buf_put_repaired(&name, url_param_first(&params, S("createdBy"), NULL));
-    const struct ack_author author = {buf_str(&name), web_user(r)};
+    const struct ack_author author = {caller_author(r, buf_str(&name)), caller_name(r)};
     if (name.n > ACK_TEXT_BYTES_MAX)
         api_reply_text(r, 400, S("createdBy is too long"));
     else if (!api_param_fingerprint(&params, &has_fingerprint, &fingerprint, &err))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Silences: list, create, get, expire.
 #include "alertmanager/api/api.h"
+#include "alertmanager/api/caller.h"
 #include "alertmanager/wiring/am_events.h"
 #include "alertmanager/wiring/am_history.h"
 #include "base/core/alloc.h"
@@ -156,7 +157,7 @@ static void log_silence(struct web_request *r, const char *what, const struct si
     buf_put_time(&starts, s->starts_at, 0, 0);
     buf_put_time(&ends, s->ends_at, 0, 0);
     struct log log = log_with(&r->am->log, LOG_STR("component", S("silences")));
-    str user = web_user(r);
+    str user = caller_name(r);
     if (user.n)
         log = log_with(&log, LOG_STR("User", user));
     log_write(&log, LOG_INFO, LOG_WHERE, str_c(what),
@@ -183,7 +184,7 @@ static void on_durable(void *owner, const struct err *err)
                                                                   : EVENT_SILENCE_CREATED,
                                              .silence = s});
     if (s && c->is_expiry)
-        am_history_silence(r->am, s, web_user(r));
+        am_history_silence(r->am, s, caller_name(r));
     if (c->is_expiry) {
         api_reply_empty(r, 200);
     } else {
@@ -224,7 +225,10 @@ static bool check_times(const struct silence_input *in, time_ns now, struct err 
 static void create(struct web_request *r, struct silence_input *in)
 {
     struct err err = ERR_INIT;
-    in->user = web_user(r);
+    if (!caller_require_own_edit(r, in))
+        return;
+    in->user = caller_name(r);
+    in->created_by = caller_author(r, in->created_by);
     if (!silences_check_editable(r->am->silences, in->id, &err) ||
         !check_times(in, env_now(r->am->env), &err)) {
         reject_creation(r, &err);
@@ -314,7 +318,7 @@ void api_get_silence(struct web_request *r, str id)
 void api_delete_silence(struct web_request *r, str id)
 {
     struct err err = ERR_INIT;
-    if (!check_id(r, id))
+    if (!check_id(r, id) || !caller_require_own_silence(r, id))
         return;
     struct silence_call *c = change_new(r);
     c->what = "expire silence";

@@ -3,16 +3,14 @@
 // limit on GET requests, the timeout and the route prefix.
 #include "alertmanager/api/web.h"
 
+#include "alertmanager/api/caller.h"
 #include "alertmanager/api/pages/pages.h"
 #include "base/core/alloc.h"
 #include "base/core/invariant.h"
 #include "base/core/path.h"
-#include "base/core/utf8.h"
 #include "base/text/encode.h"
-#include "notify/truncate.h"
 
 #define PATH_BYTES_MAX ((size_t)32 << 10)
-#define USER_BYTES_MAX 256
 
 const struct http_header WEB_TEXT_HEADERS[WEB_TEXT_HEADER_COUNT] = {
     {S_INIT("Content-Type"), S_INIT("text/plain; charset=utf-8")},
@@ -22,16 +20,6 @@ const struct http_header WEB_TEXT_HEADERS[WEB_TEXT_HEADER_COUNT] = {
 str web_header(const struct web_request *r, str name)
 {
     return http_header_find(r->x->headers, r->x->header_count, name);
-}
-
-str web_user(const struct web_request *r)
-{
-    str header = r->am->opt.web_user_header;
-    str named = header.n ? str_trim(web_header(r, header)) : S("");
-    struct buf user = {.mem = r->x->mem};
-    bool is_cut;
-    buf_put_repaired(&user, named.n ? named : r->x->user);
-    return truncate_bytes(buf_str(&user), USER_BYTES_MAX, &is_cut, r->x->mem);
 }
 
 // ---- responding ---------------------------------------------------------------------------------
@@ -298,6 +286,7 @@ void am_serve(void *owner, struct http_exchange *x)
     timer_init(&r->timeout, on_timeout, r);
     if (am->opt.web_timeout > 0)
         env_timer_after(am->env, &r->timeout, am->opt.web_timeout);
+    caller_identify(r);
     web_trace_begin(r);
     serve(r);
 }

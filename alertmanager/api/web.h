@@ -7,13 +7,29 @@
 // Every request gets exactly one response, through web_reply. An operation that responds later
 // registers a cancel function, because --web.timeout or the shutdown may respond in its place.
 //
-// Thread: core. Memory: about 250 bytes per open request, plus what its operation needs.
+// Thread: core. Memory: about 300 bytes per open request, plus what its operation needs.
 #pragma once
 #include "alertmanager/wiring/am.h"
 
 struct api;
 
 #define WEB_SPANS_MAX 3
+
+enum caller_kind {
+    CALLER_ANONYMOUS,    // has neither a password nor a verified certificate
+    CALLER_LOGIN,        // has one of the two, and is not a proxy
+    CALLER_PROXIED,      // comes through a login proxy that the access file names
+    CALLER_WRONG_SECRET, // claims to be that proxy, but does not know its secret
+};
+
+// Who has sent a request; see caller.h. All zero without --web.access-file.
+struct caller {
+    enum caller_kind kind;
+    str name;       // the login, or the user that the proxy names; may be empty
+    str groups;     // from the proxy, separated by commas
+    unsigned roles; // of enum access_role
+    bool keeps_author;
+};
 
 struct web_request {
     struct list node; // in api->requests
@@ -23,6 +39,7 @@ struct web_request {
     const char *handler; // the route's pattern, as a metric label; NULL: not measured
     bool is_routed;      // served by web_routes.c, so the response size is measured too
     bool has_slot;       // the request counts towards --web.get-concurrency
+    struct caller caller;
     mono_ns started_at;
     struct timer timeout;
     struct span *spans[WEB_SPANS_MAX]; // the request's span, its operation's, and a child of that
@@ -58,9 +75,6 @@ static inline void web_on_cancel(struct web_request *r, void (*cancel)(void *own
 }
 
 str web_header(const struct web_request *r, str name); // empty if it is absent
-
-// Returns the user from --web.user-header, or else from the server's authentication. May be empty.
-str web_user(const struct web_request *r);
 
 // For the shutdown: cancels the operation and responds 503, or cuts off a streamed response.
 void web_abandon(struct web_request *r);

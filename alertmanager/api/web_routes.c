@@ -2,6 +2,7 @@
 // The routes outside of the API. Trailing slashes, letter case and methods are handled as by
 // upstream's httprouter, since clients rely on that.
 #include "alertmanager/api/api.h"
+#include "alertmanager/api/caller.h"
 #include "alertmanager/wiring/metrics.h"
 #include "base/core/alloc.h"
 #include "base/service/browser.h"
@@ -19,6 +20,18 @@ static void serve_ok(struct web_request *r)
 static void serve_empty(struct web_request *r)
 {
     web_reply(r, &(struct http_reply){.status = 200});
+}
+
+// Only these exact spellings are open, so that no other route can be reached without a password.
+bool am_is_open_probe(const void *owner, const struct http_exchange *x)
+{
+    const struct am *am = owner;
+    if (!str_eq(x->method, S("GET")) && !str_eq(x->method, S("HEAD")))
+        return false;
+    if (!str_starts(x->path, am->web.route_prefix))
+        return false;
+    str path = str_skip(x->path, am->web.route_prefix.n);
+    return str_eq(path, S("/-/healthy")) || str_eq(path, S("/-/ready"));
 }
 
 static void on_reloaded(void *owner)
@@ -145,31 +158,33 @@ static void serve_api_v1(struct web_request *r)
 
 struct web_route {
     const char *method;
-    const char *path; // a final ":id" matches one non-empty segment, and "*path" anything
+    enum access_role role; // the least role that may use it
+    const char *path;      // a final ":id" matches one non-empty segment, and "*path" anything
     void (*serve)(struct web_request *);
 };
 
+// Reloading needs no role, because the sidecars of the Kubernetes operators have no credentials.
 static const struct web_route ROUTES[] = {
-    {"GET", "/", web_serve_page},
-    {"GET", "/favicon.ico", web_serve_page},
-    {"GET", "/assets/*path", web_serve_page},
-    {"GET", "/manual/*path", web_serve_manual},
-    {"GET", "/ui", serve_ui},
-    {"GET", "/ui/*path", serve_ui},
-    {"GET", "/metrics", serve_metrics},
-    {"GET", "/-/healthy", serve_ok},
-    {"HEAD", "/-/healthy", serve_empty},
-    {"GET", "/-/ready", serve_ok},
-    {"HEAD", "/-/ready", serve_empty},
-    {"POST", "/-/reload", serve_reload},
-    {"GET", "/api/v1/status", serve_api_v1},
-    {"GET", "/api/v1/receivers", serve_api_v1},
-    {"GET", "/api/v1/alerts", serve_api_v1},
-    {"POST", "/api/v1/alerts", serve_api_v1},
-    {"GET", "/api/v1/silences", serve_api_v1},
-    {"POST", "/api/v1/silences", serve_api_v1},
-    {"DELETE", "/api/v1/silence/:id", serve_api_v1},
-    {"GET", "/api/v1/silence/:id", serve_api_v1},
+    {"GET", ACCESS_NO_ROLE, "/", web_serve_page},
+    {"GET", ACCESS_NO_ROLE, "/favicon.ico", web_serve_page},
+    {"GET", ACCESS_NO_ROLE, "/assets/*path", web_serve_page},
+    {"GET", ACCESS_NO_ROLE, "/manual/*path", web_serve_manual},
+    {"GET", ACCESS_NO_ROLE, "/ui", serve_ui},
+    {"GET", ACCESS_NO_ROLE, "/ui/*path", serve_ui},
+    {"GET", ACCESS_NO_ROLE, "/metrics", serve_metrics},
+    {"GET", ACCESS_NO_ROLE, "/-/healthy", serve_ok},
+    {"HEAD", ACCESS_NO_ROLE, "/-/healthy", serve_empty},
+    {"GET", ACCESS_NO_ROLE, "/-/ready", serve_ok},
+    {"HEAD", ACCESS_NO_ROLE, "/-/ready", serve_empty},
+    {"POST", ACCESS_NO_ROLE, "/-/reload", serve_reload},
+    {"GET", ACCESS_NO_ROLE, "/api/v1/status", serve_api_v1},
+    {"GET", ACCESS_NO_ROLE, "/api/v1/receivers", serve_api_v1},
+    {"GET", ACCESS_NO_ROLE, "/api/v1/alerts", serve_api_v1},
+    {"POST", ACCESS_NO_ROLE, "/api/v1/alerts", serve_api_v1},
+    {"GET", ACCESS_NO_ROLE, "/api/v1/silences", serve_api_v1},
+    {"POST", ACCESS_NO_ROLE, "/api/v1/silences", serve_api_v1},
+    {"DELETE", ACCESS_NO_ROLE, "/api/v1/silence/:id", serve_api_v1},
+    {"GET", ACCESS_NO_ROLE, "/api/v1/silence/:id", serve_api_v1},
 };
 
 // Returns whether the path matches the route. With `any_case`, the fixed part is case-insensitive.
@@ -249,7 +264,8 @@ void web_serve_routed(struct web_request *r, str path)
             continue;
         r->handler = ROUTES[i].path;
         r->is_routed = true;
-        ROUTES[i].serve(r);
+        if (caller_require_role(r, ROUTES[i].role))
+            ROUTES[i].serve(r);
         return;
     }
     str corrected = corrected_path(r, path);

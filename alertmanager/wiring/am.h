@@ -73,6 +73,7 @@ struct am_api_counts {
     uint64_t received_firing, received_resolved, invalid; // alerts
     size_t gets_open;
     uint64_t gets_rejected;
+    uint64_t posts_refused; // of alerts, from callers without the role sender
 };
 
 // The HTTP servers, one for each listen address.
@@ -82,6 +83,7 @@ struct am_web {
     size_t server_count;                   // 0 once the servers are stopping
     struct http_server_counts connections; // summed over all servers
     struct web_mistakes mistakes;          // in --web.config.file
+    const struct webconf *active_config;   // of that file; NULL without it
     struct am_api_counts counts;
     str external_url;  // without a trailing slash
     str route_prefix;  // "" or "/am"
@@ -166,6 +168,7 @@ struct am {
 
     struct am_web web;
     struct api *api;            // api/api.h
+    struct am_access *access;   // am_access.h; NULL: there are no roles
     struct am_metrics *metrics; // metrics.h
     struct am_events *events;   // am_events.h; NULL: no events are recorded
     struct am_traces *traces;   // am_traces.h; NULL: tracing was never configured

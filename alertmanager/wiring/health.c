@@ -2,8 +2,10 @@
 #include "alertmanager/wiring/health.h"
 
 #include "alertmanager/config/overlay.h"
+#include "alertmanager/wiring/am_access.h"
 #include "alertmanager/wiring/am_history.h"
 #include "base/core/invariant.h"
+#include "base/core/utf8.h"
 
 #define LOSS_SHOWN_FOR DUR_HOURS(24)
 #define LOSS_ENDS      " This problem ends 24 hours after the loss, or with a restart."
@@ -33,6 +35,8 @@ str health_problem_kind_str(enum health_problem_kind kind)
         return S("web_config");
     case PROBLEM_SHARING:
         return S("sharing");
+    case PROBLEM_ACCESS:
+        return S("access");
     case PROBLEM_CONFIGURATION:
     case PROBLEM_KIND_COUNT:
         break;
@@ -385,6 +389,44 @@ static void add_web_mistakes(const struct am *am, struct arena *mem, struct heal
     }
 }
 
+static void add_access_problem(struct health_problems *ret, str name, time_ns since, str error,
+                               str meaning)
+{
+    struct health_problem *t = add(ret, PROBLEM_ACCESS);
+    if (t)
+        *t = (struct health_problem){PROBLEM_ACCESS, name, since, error, meaning};
+}
+
+static void add_access_problems(const struct am *am, struct arena *mem, struct health_problems *ret)
+{
+    const struct am_access *a = am->access;
+    if (!a)
+        return;
+    str path = am->opt.web_access_file;
+    if (a->error.code != ERR_NONE)
+        add_access_problem(
+            ret, path, a->error_since, err_str(&a->error),
+            S("The access file is not applied, and the previous roles stay active. Correct it "
+              "before any restart, which would fail or refuse the senders."));
+    struct err lockout = ERR_INIT;
+    if (!am_access_check_senders(a, &lockout))
+        add_access_problem(ret, arena_printf(mem, "%.*s: senders", STR(path)), TIME_UNSET,
+                           arena_str(mem, err_str(&lockout)),
+                           S("No sender can post alerts, so new alerts page nobody. Compare the "
+                             "logins in the access file with the web configuration."));
+    for (size_t i = 0; i < REFUSED_SENDERS_MAX; i++) {
+        const struct refused_sender *sender = &a->refused[i];
+        if (!am_access_is_still_refused(a, sender))
+            continue;
+        struct buf name = {.mem = mem};
+        buf_put(&name, sender->login[0] ? S("login ") : S("a caller without a login"));
+        buf_put_repaired(&name, str_c(sender->login));
+        add_access_problem(ret, buf_str(&name), sender->since, S("lacks the role sender"),
+                           S("This caller's alerts are refused, and page nobody. This problem ends "
+                             "when its alerts are accepted, or 5 minutes after its last attempt."));
+    }
+}
+
 #define UNSHARED_EFFECT                                                                            \
     "Senders must post to every peer, because a load balancer would cause false resolutions. "
 #define UNSHARED_CURE                                                                              \
@@ -441,5 +483,6 @@ struct health_problems health_problems_now(struct am *am, struct arena *mem)
     add_safe_mode(am, &ret);
     add_web_mistakes(am, mem, &ret);
     add_unshared_alerts(am, &ret);
+    add_access_problems(am, mem, &ret);
     return ret;
 }

@@ -112,7 +112,12 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
           "Repeatable."),
         F("web.user-header", FLAG_STR, web_user_header, "",
           "Header in which a login proxy names the user, such as X-Forwarded-User. Set it only if "
-          "clients cannot bypass the proxy."),
+          "clients cannot bypass the proxy, or together with --web.access-file."),
+        F("web.access-file", FLAG_STR, web_access_file, "",
+          "File that gives roles to logins, users and groups. Changes apply without a reload. "
+          "Empty: everybody who may connect may do everything."),
+        F("web.open-probes", FLAG_BOOL, web_open_probes, "false",
+          "Serve /-/healthy and /-/ready without a password."),
         F("web.get-concurrency", FLAG_INT, web_get_concurrency, "0",
           "Maximum number of concurrent GET requests; below 1: the number of CPUs, at least 8."),
         F("web.timeout", FLAG_DUR, web_timeout, "0", "Timeout of HTTP requests; 0: none."),

@@ -37,7 +37,8 @@ struct am_options {
     bool web_systemd_socket;
     struct flag_strs web_listen, web_frame_ancestors;
     str web_config_file, web_external_url, web_route_prefix, web_cors_origin, ignored_ui_path;
-    str web_user_header;
+    str web_user_header, web_access_file;
+    bool web_open_probes;
     int64_t web_get_concurrency;
     dur_ns web_timeout;
     bool web_enable_receiver_tests;

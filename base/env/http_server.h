@@ -59,6 +59,9 @@ struct http_server_options {
     void (*prepare)(const void *owner, struct http_exchange *);
     // Handles a request on the core thread. Requests of different connections have no fixed order.
     void (*handle)(void *owner, struct http_exchange *);
+    // Optional, on the core thread: whether this request is served without a password. It is asked
+    // only about requests without a body.
+    bool (*needs_no_password)(const void *owner, const struct http_exchange *);
     void *owner;
     const struct web_config *web_config; // TLS, users, headers; NULL: plain
     bool is_ipv4_only;

@@ -8,6 +8,8 @@
 #define WEBCONF_BYTES_MAX ((size_t)4 << 20)
 #define WEB_MISTAKES_MAX  100 // further users with unusable hashes are not reported
 
+struct webconf;
+
 enum web_mistake_kind {
     WEB_MISTAKE_INVALID,      // the file, or a file that it names, is unreadable or invalid
     WEB_MISTAKE_INCOMPLETE,   // the file is valid, but looks like the remains of a failed write
@@ -40,6 +42,9 @@ struct web_config {
     // The current mistakes in `path`, updated until the server stops. Servers with the same path
     // may share the list, and then log each mistake only once. May be NULL.
     struct web_mistakes *mistakes;
+    // The server points *active at its active settings, and sets it to NULL when it stops. May be
+    // NULL.
+    const struct webconf **active;
 };
 
 struct web_rate_limit {

@@ -2,6 +2,7 @@
 // The state of the web UI's requests, and the parameters and parts of responses that they share.
 #include "alertmanager/api/pages/pages.h"
 
+#include "alertmanager/api/caller.h"
 #include "base/core/alloc.h"
 
 #define SILENCES_SHOWN_MAX 4 // the most silences shown for one alert
@@ -67,7 +68,7 @@ struct json_writer pages_response_begin(struct web_request *r)
     struct json_writer w = pages_writer(r);
     json_object_begin(&w);
     pages_put_time(&w, "now", env_now(r->am->env));
-    json_member_str(&w, "user", web_user(r));
+    caller_put_json(r, &w);
     return w;
 }
 

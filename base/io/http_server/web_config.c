@@ -280,6 +280,15 @@ static void authenticate(struct web_access *a, struct exchange *x,
     access_compare_next(a);
 }
 
+static bool is_exempt_from_password(const struct exchange *x)
+{
+    const struct http_server_options *opt = &x->server->opt;
+    // A large body is read only after this check, so has_body does not tell of it yet.
+    if (x->public.has_body || x->access == ACCESS_CHECKING)
+        return false;
+    return opt->needs_no_password && opt->needs_no_password(opt->owner, &x->public);
+}
+
 void web_access_check(struct web_access *a, struct exchange *x,
                       void (*on_allowed)(struct exchange *x))
 {
@@ -289,7 +298,7 @@ void web_access_check(struct web_access *a, struct exchange *x,
         return;
     }
     take_headers(a, x);
-    if (web_settings_conf(a->settings)->needs_password)
+    if (web_settings_conf(a->settings)->needs_password && !is_exempt_from_password(x))
         authenticate(a, x, on_allowed);
     else
         on_allowed(x);

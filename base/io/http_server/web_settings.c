@@ -28,6 +28,7 @@ struct web_settings {
 
     struct web_mistakes *mistakes;    // never NULL
     struct web_mistakes own_mistakes; // used if the owner keeps no list
+    const struct webconf **published; // web_config.active; may be NULL
 };
 
 // One reading of the file, on its way to becoming the active settings.
@@ -296,6 +297,9 @@ struct web_settings *web_settings_new(struct env *env, const struct web_config *
     struct web_settings *s = mem_new(struct web_settings);
     s->env = env;
     s->mistakes = config->mistakes ? config->mistakes : &s->own_mistakes;
+    s->published = config->active;
+    if (s->published)
+        *s->published = &s->conf;
     timer_init(&s->poll_timer, on_poll, s);
     if (config->tls ? start_with_tls(s, config->tls, err) : start_with_file(s, config->path, err))
         return s;
@@ -308,6 +312,8 @@ void web_settings_stop(struct web_settings *s)
     timer_queue_cancel(&env_uv_of(s->env)->timers, &s->poll_timer);
     s->path = S("");
     s->mistakes = &s->own_mistakes;
+    if (s->published)
+        *take(&s->published) = NULL;
 }
 
 void web_settings_free(struct web_settings *s)

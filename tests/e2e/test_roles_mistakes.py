@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A mistake in the access file cannot stop paging unnoticed."""
+
+import os
+import unittest
+
+from harness import Process, alert, wait_for
+from roles import ACCESS, LOGINS, Roles, login, person, web_config
+
+SENDER = "  - {role: sender, logins: [sender]}\n"
+# These five are also tried in a running server.
+WRONG = [
+    (ACCESS.replace("role: viewer", "role: reader"), 'line 6: the role "reader" is not'),
+    (ACCESS.replace("silences_need: {team: db}", "silence_need: {team: db}"), "line 9: field silence_need not found"),
+    (ACCESS.replace(SENDER, ""), "line 4: no grant has the role sender"),
+    (ACCESS[:-8], "line 11: did not find expected"),
+    ("# nothing\n", "line 1: the file is empty"),
+]
+MORE_WRONG = [
+    ("grants:\n" + SENDER, "line 1: no grant has the role responder or admin"),
+    (ACCESS.replace("{team: db}", ""), "line 9: silences_need has no label"),
+    (ACCESS.replace("{team: db}", "{team: }"), 'line 9: the label "team" needs a name and a value'),
+    (ACCESS.replace("users: [ana]", "users: [ana], silences_need: {a: b}"), "line 11: silences_need applies only to a responder"),
+    (ACCESS.replace("[sender]", "[sender], keeps_author: true"), "line 5: keeps_author applies only"),
+    (ACCESS.replace("[sender]", "[]"), "line 5: the grant needs logins"),
+    (ACCESS.replace("[sender]", "['']"), "line 5: logins has an empty name"),
+    (ACCESS.replace("[sender]", "[nginx]"), 'line 5: "nginx" is a proxy\'s login'),
+    (ACCESS.replace("[staff]", "['staff,dba']"), 'line 6: the group "staff,dba" has a comma'),
+    (ACCESS.replace("  groups_header: X-Forwarded-Groups\n", ""), "line 5: groups need a proxy with a groups_header"),
+    (ACCESS.replace("logins: [nginx]", "secret: hunter2"), "line 2: the secret needs at least 16 characters"),
+    (ACCESS.replace("  logins: [nginx]\n", ""), "line 2: the proxy needs logins or a secret"),
+    ("grants:\n- {role: sender, users: [a]}\n", "line 2: users come from a login proxy"),
+    (ACCESS + "  -\n", "line 12: the grant has no role"),
+    (ACCESS + "grants: []\n", "line 12: field grants already set"),
+    (ACCESS + "---\ngrants: []\n", "line 13: a second YAML document"),
+]
+
+
+class Mistakes(Roles):
+    def check(self, text, *flags):
+        path = self.replace("checked.yml", text)
+        log = os.path.join(self.world.folder, "check.log")
+        if os.path.exists(log):
+            os.remove(log)
+        return self.world.run("check", [self.world.program("amtool"), "check-access", *flags, path])
+
+    def problems(self):
+        return self.call(login("admin"), "GET", "/api/v2/troubles").json()
+
+    def await_problem(self, cause):
+        wait_for(f"the problem '{cause}'", lambda: [p for p in self.problems() if cause in p["error"]], alive=[self.am])
+        [problem] = self.problems()
+        self.assertEqual(problem["kind"], "access")
+        return problem
+
+    def post(self, caller, name="Down"):
+        return self.call(caller, "POST", "/api/v2/alerts", [alert(name, 3600)]).status
+
+    def test_amtool_names_the_line_and_the_cause(self):
+        for text, cause in WRONG + MORE_WRONG:
+            with self.subTest(cause):
+                code, output = self.check(text)
+                self.assertEqual(code, 1)
+                self.assertIn(cause, output)
+                self.assertNotIn("hunter2", output)
+        for text in (ACCESS, "\ufeff" + ACCESS.replace("\n", "\r\n"), "---\n" + ACCESS + "---\n"):
+            self.assertEqual(self.check(text)[0], 0)
+
+    def test_a_wrong_file_fails_the_start(self):
+        for text, cause in WRONG:
+            with self.subTest(cause):
+                Process.start(self.prepare(text))
+                self.assertEqual(self.am.wait_exit(), 1)
+                self.assertIn(cause, self.am.log(self.am.log_offset).replace('\\"', '"'))
+
+    def test_a_running_server_keeps_paging_and_reports_each_wrong_file(self):
+        self.start()
+        for number, (text, cause) in enumerate([*WRONG, (None, "no such file")]):
+            if text:
+                self.replace("access.yml", text)
+            else:
+                os.remove(os.path.join(self.world.folder, "access.yml"))
+            self.await_problem(cause)
+            self.assertEqual(self.post(login("sender"), f"Alert{number}"), 200)
+            self.sink.wait(1, name=f"Alert{number}")
+            self.assertEqual(self.call(login("nobody"), "GET", "/api/v2/alerts").status, 403)
+        self.replace("access.yml", ACCESS.replace("[viewer]", "[nobody]"))
+        wait_for("the corrected file", lambda: self.problems() == [], alive=[self.am])
+        self.assertEqual([self.call(login(name), "GET", "/api/v2/alerts").status for name in ("nobody", "viewer")], [200, 403])
+        self.assertEqual(self.am.log().count("The access file is invalid"), len(WRONG) + 1)
+
+    def test_a_login_that_the_web_configuration_lacks_fails_only_the_check(self):
+        retired = web_config(*(name for name in LOGINS if name != "karma"))
+        self.assertEqual(self.check(ACCESS, "--web.config.file=" + self.replace("web.yml", web_config(*LOGINS)))[0], 0)
+        code, output = self.check(ACCESS, "--web.config.file=" + self.replace("web.yml", retired))
+        self.assertEqual(code, 1)
+        self.assertIn('line 8: "karma" cannot log in', output)
+        self.start(web=retired)
+        self.assertRegex(self.am.log(), "level=WARN .*line 8: .*karma.* cannot log in")
+        self.assertEqual(self.problems(), [])
+
+    def test_an_edit_without_a_usable_sender_waits_for_the_web_configuration(self):
+        self.start()
+        self.replace("access.yml", ACCESS.replace("[sender]", "[vmalert]"))
+        self.await_problem("line 5: the web configuration lets no caller with the role sender log in")
+        self.assertEqual(self.post(login("sender")), 200)
+        self.replace("web.yml", web_config(*LOGINS, "vmalert"))
+        wait_for("the new sender", lambda: self.post(login("vmalert")) == 200, alive=[self.am])
+        self.assertEqual(self.problems(), [])
+        self.replace("web.yml", web_config(*LOGINS))
+        self.assertIn("No sender can post", self.await_problem("lets no caller with the role sender log in")["meaning"])
+
+    def test_a_refused_sender_is_a_problem_until_it_is_accepted(self):
+        self.start()
+        self.assertEqual(self.post(person("bob", "dba")), 403)
+        self.assertEqual(self.problems(), [], "a person's attempt is no problem")
+        self.assertEqual([self.post(login("nobody")), self.post(login("sender"))], [403, 200])
+        self.assertEqual(self.await_problem("lacks the role sender")["name"], "login nobody")
+        self.assertRegex(self.am.log(), "Refused alerts .*the login .*nobody")
+        self.assertIn("tocsin_http_refused_posts_total 2\n", self.call(login("nobody"), "GET", "/metrics").text)
+        self.replace("access.yml", ACCESS.replace("[sender]", "[sender, nobody]"))
+        wait_for("the new grant", lambda: self.post(login("nobody")) == 200, alive=[self.am])
+        self.assertEqual(self.problems(), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
