@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Acknowledgements: making them, showing them, undoing them. `then` is called when something has changed.
+import { mayRespond } from "./access.js";
 import { alertName, author } from "./alert_words.js";
 import * as api from "./api.js";
 import { attempt } from "./attempt.js";
@@ -79,7 +80,7 @@ export function ackSummary({ acks, acknowledged, count }) {
 export const ackLine = (ack, then, { what = "Acknowledged", fingerprint } = {}) => h("p.marked", { key: ack.id },
     shape("acknowledged"),
     h("span", null, joined([[`${what} by ${author(ack)} `, time.relative(Date.parse(ack.createdAt))], timeLeft(ack)], ", "),
-        ack.comment && [": ", linked(ack.comment)], " ", action("Undo", () => undo([ack.id], then, fingerprint))));
+        ack.comment && [": ", linked(ack.comment)], " ", mayRespond() && action("Undo", () => undo([ack.id], then, fingerprint))));
 
 // ---- changing -----------------------------------------------------------------------------------
 
@@ -133,7 +134,8 @@ export function offerAck(target, then) {
             field("comment", "Comment", { autofocus: isNameKnown }),
             h("div.times", null,
                 field("end", "Duration or end", { "aria-invalid": Boolean(problem), "aria-describedby": "end-note" }),
-                field("creator", "Your name", { autocomplete: "name", autofocus: !isNameKnown, required: true, pattern: ".*\\S.*" }),
+                field("creator", "Your name", { autocomplete: "name", autofocus: !isNameKnown, required: true, pattern: ".*\\S.*",
+                    readonly: settings.isCreatorFixed() }),
                 h("p.buttons", null, ENDS.map((text) =>
                     button(text, () => { typed.end = text; }, { "aria-pressed": typed.end === text })))),
             h("p.hint", { id: "end-note", class: problem ? "error" : "soft" }, problem || `Until ${time.said(end)}, ${time.zoneName()}`),

@@ -17,6 +17,8 @@ export const server = {
     /** @type {Update["failure"]} */ failure: undefined,
     /** @type {Pulse | undefined} */ pulse: undefined,
     /** @type {string | undefined} */ user: undefined, // authenticated; undefined before the first response
+    /** @type {Pulse["access"]} */ access: undefined,
+    reason: "", // of the failure, as the server gave it
     loadedAt: 0, // of what is shown, by the browser's clock
     isPaused: false,
 };
@@ -52,7 +54,7 @@ export class Remote {
                 this.value = await this.fetchValue();
                 this.problem = "";
             } catch (problem) {
-                this.problem = problem.kind === "unreachable" || problem.kind === "login" ? "" : problem.message;
+                this.problem = ["unreachable", "login", "forbidden"].includes(problem.kind) ? "" : problem.message;
             }
             this.show();
         }
@@ -95,14 +97,16 @@ export async function follow(current) {
     let dueSince = 0, aimedAt = 0, endedAt = Date.now(), restMs = 0, hadFailed = false;
     /** @type {Pulse | undefined} */
     let first;
-    listen(({ pulse, failure }) => {
+    listen(({ pulse, failure, reason }) => {
         if (pulse) {
             renew(first ??= pulse, server.pulse = pulse);
             server.user = pulse.user;
+            server.access = pulse.access;
             dueSince ||= Date.now();
         }
         if (failure || hadFailed) {
             server.failure = failure;
+            server.reason = reason ?? "";
         }
         hadFailed = Boolean(failure);
         redraw();

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which page the URL asks for, and what stands around it.
+import { mayRespond, viewLogin } from "./access.js";
 import { all, draw, h, mount } from "./dom.js";
 import { closeDialog, frame } from "./frame.js";
 import { fragmentOfQuery, note, parseHash } from "./links.js";
@@ -81,6 +82,9 @@ function navigate() {
 
 function viewBanner() {
     const { failure, isPaused, loadedAt } = server;
+    if (failure === "forbidden") {
+        return [shape("warning"), h("b", null, `You have no access: ${server.reason}.`)];
+    }
     const state = failure === "login" ? "Your login has expired." : failure ? "The server is unreachable." : isPaused &&
         "Live updates are paused.";
     return state && [shape("warning"), h("b", null, state),
@@ -95,7 +99,8 @@ function viewBeside() {
         button(state, () => { server.isPaused = !server.isPaused; },
             { class: "live", "data-state": state, "data-key": "p",
                 title: server.isPaused ? "Resume live updates" : "Pause live updates" }),
-        h("a.button", { href: "#/silences/new", "data-key": "n" }, "New silence")];
+        viewLogin(),
+        mayRespond() && h("a.button", { href: "#/silences/new", "data-key": "n" }, "New silence")];
 }
 
 function view() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // One alert, firing or resolved: its state from the alert store, and its episodes and events from the history.
 // Either may be missing.
+import { mayRespond, teamOfAlert } from "./access.js";
 import { ackButton, ackLine, offerAck, rowsTarget, viewPeerWarning } from "./acks.js";
 import { summaryOf, values } from "./alert_words.js";
 import { answerPanel, answerVerdict } from "./answers.js";
@@ -93,10 +94,10 @@ export class AlertPage {
     viewActions(labels, title, card) {
         const reload = () => this.load(), matchers = alertMatchers(labels);
         return h("p.actions", null,
-            card && [!card.lead.ack && ackButton(() => rowsTarget(card, [card.lead]), reload, { "data-key": "a" }),
+            card && mayRespond() && [!card.lead.ack && ackButton(() => rowsTarget(card, [card.lead]), reload, { "data-key": "a" }),
                 action(card.lead.ack ? "Change…" : "Comment…", () => offerAck(rowsTarget(card, [card.lead]), reload),
                     { "data-key": "A" })],
-            action("Silence", () => offerSilence({ matchers, comment: title }, reload), { "data-key": "s" }),
+            teamOfAlert(labels) && action("Silence", () => offerSilence({ matchers, comment: title }, reload), { "data-key": "s" }),
             labels.alertname && h("a", { href: historyLink({ matchers: matchers.filter((m) => m.name === "alertname"), from: "7d" }) },
                 "Similar alerts"),
             action("Copy link", () => copy(absolute(alertLink(this.fingerprint)), "Link"), { "data-key": "c" }));

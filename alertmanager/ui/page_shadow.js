@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A shadow's report, which `amtool shadow` also prints.
+import { hasRole } from "./access.js";
 import * as api from "./api.js";
 import { h } from "./dom.js";
 import { Remote } from "./live.js";
@@ -49,7 +50,7 @@ export class ShadowPage {
     view() {
         const { value, problem } = this.state;
         return h("div.stack", null, h("h1", null, "Shadow report"), error(problem), value && !problem && viewReport(value),
-            value && h("label.field", { key: "files" }, h("span", null, "Event files of all peers, to compare each notification"),
+            value && hasRole("admin") && h("label.field", { key: "files" }, h("span", null, "Event files of all peers, to compare each notification"),
                 h("input", { type: "file", multiple: true, onchange: (event) => {
                     this.files = [...event.target.files ?? []];
                     return this.state.load();

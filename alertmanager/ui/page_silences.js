@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The silences in one state; those that end or begin next come first.
+import { mayChange } from "./access.js";
 import { author } from "./alert_words.js";
 import * as api from "./api.js";
 import { h } from "./dom.js";
@@ -36,7 +37,7 @@ export const effect = (s, count = 0) => s.status.state === "active" &&
         count ? counted(count, "alert") : "no alert");
 
 /** @param {Silence} s */
-const canExpire = (s) => s.status.state !== "expired" && !s.overlay;
+const canExpire = (s) => s.status.state !== "expired" && !s.overlay && mayChange(s.matchers.map(fromApi));
 
 export class SilencesPage {
     title = "Silences";

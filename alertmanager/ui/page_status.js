@@ -24,6 +24,7 @@ const PROBLEMS = {
     sender: { title: () => "Alerts arrive expired", summary: () => "Wrong clock" },
     web_config: { title: (name) => `Mistake in ${name}`, summary: () => "Mistake in the web configuration" },
     sharing: { title: () => "Alerts are not shared with peers", summary: () => "Alerts not shared" },
+    access: { title: (name) => `Problem with the roles: ${name}`, summary: () => "Problem with the roles" },
     safe_mode: { title: () => "This peer runs in safe mode", summary: () => "Safe mode" },
 };
 

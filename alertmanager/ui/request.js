@@ -5,7 +5,7 @@ const BASE = location.origin + new URL("../../api/v2/", import.meta.url).pathnam
 const TIMEOUT_MS = 30000;
 
 export class Failure extends Error {
-    /** @param {"unreachable" | "login" | "rejected"} kind @param {string} message for people */
+    /** @param {"unreachable" | "login" | "forbidden" | "rejected"} kind @param {string} message for people */
     constructor(kind, message) {
         super(message);
         this.kind = kind;
@@ -38,6 +38,9 @@ export async function request(method, path, body) {
         clearTimeout(timer);
     }
     const { ok, status, statusText, type } = response;
+    if (status === 403 && method === "GET" && typeof said === "string") { // this server names the missing role in a JSON string
+        throw new Failure("forbidden", said);
+    }
     if (type === "opaqueredirect" || status === 401 || (status === 403 && method === "GET") || (ok && said === undefined)) {
         throw new Failure("login", "Your login has expired");
     }

@@ -15,7 +15,8 @@ export const setExpandsAll = (yes) => remember("groupExpandAll", yes);
 
 // A name is kept for each authenticated user: a team may share one login, and several people one browser.
 const creatorKey = () => (server.user ? "creator " + server.user : "defaultCreator");
-export const creator = () => recallText(creatorKey()) || server.user || "";
+export const creator = () => server.access?.author || recallText(creatorKey()) || server.user || "";
+export const isCreatorFixed = () => Boolean(server.access?.author);
 /** @param {string} name */
 export const setCreator = (name) => rememberText(creatorKey(), name);
 

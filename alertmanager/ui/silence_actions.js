@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What can be done about silences without leaving the page. `then` is called when something has changed.
+import { mayChange } from "./access.js";
 import * as api from "./api.js";
 import { attempt } from "./attempt.js";
 import { h } from "./dom.js";
@@ -67,7 +68,7 @@ function offerExtension(s, then) {
 }
 
 /** @param {Silence} s @param {Then} then */
-export const silenceActions = (s, then) => !s.overlay && (s.status.state === "expired"
+export const silenceActions = (s, then) => !s.overlay && mayChange(s.matchers.map(fromApi)) && (s.status.state === "expired"
     ? action("Recreate", () => offerSilence(draftLike(s), then))
     : [action("Extend", () => offerExtension(s, then)), h("a", { href: silenceLink(s.id) + "/edit" }, "Edit"),
         action("Expire", () => offerExpiry([s.id], then), { "data-key": "x" })]);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A test notification to a receiver, and its outcome.
+import { hasRole } from "./access.js";
 import * as api from "./api.js";
 import { h } from "./dom.js";
 import { openDialog } from "./frame.js";
@@ -35,4 +36,4 @@ function offerTest(receiver, alert) {
 }
 
 /** @param {Parameters<typeof offerTest>} what */
-export const testButton = (...what) => button("Send a test notification", () => offerTest(...what));
+export const testButton = (...what) => hasRole("admin") && button("Send a test notification", () => offerTest(...what));

@@ -3,11 +3,13 @@
 // pages.
 import { request } from "./request.js";
 
+/** @import { Access } from "./access.js" */
+
 /** @typedef {{
- *     revision: number, version: string, edition: string, user: string, hasHistory?: true, problems: { [kind: string]: number },
- *     unsupportedPeers: string[], unreachablePeers: string[], isShadow?: true,
+ *     revision: number, version: string, edition: string, user: string, access?: Access, hasHistory?: true,
+ *     problems: { [kind: string]: number }, unsupportedPeers: string[], unreachablePeers: string[], isShadow?: true,
  * }} Pulse */
-/** @typedef {{ pulse?: Pulse, failure?: "unreachable" | "login" }} Update */
+/** @typedef {{ pulse?: Pulse, failure?: "unreachable" | "login" | "forbidden", reason?: string }} Update */
 
 const PAUSE_MS = 1000; // pages ask for what has changed meanwhile, over the same connection
 export const RETRY_MS = 3000;
@@ -22,7 +24,7 @@ export async function watch(report) {
         try {
             update = { pulse: await request("GET", "pages/changes?since=" + (update.pulse?.revision ?? "")) };
         } catch (problem) {
-            update = { failure: problem.kind === "login" ? "login" : "unreachable" };
+            update = { failure: problem.kind === "rejected" ? "unreachable" : problem.kind ?? "unreachable", reason: problem.message };
         }
         report(update);
         await new Promise((resolve) => setTimeout(resolve, update.pulse ? PAUSE_MS : RETRY_MS));
