@@ -39,6 +39,8 @@ alertmanager:
   configSecret: ""
   # The overlay file, as text or as a mapping: silences, fallbacks and escalations. The pods load its changes without a restart.
   overlay: null
+  # The access file, as text or as a mapping: who has which role. It needs gossipKeySecret. The pods load its changes without a restart.
+  access: null
   # A new pod exits if it cannot use a TLS file of one of its clients, which stops the rollout. false: it starts without that client.
   strictFiles: true
   # An existing Secret whose entry "keys" encrypts gossip: one key in base64 per line.
@@ -55,8 +57,11 @@ alertmanager:
   ingress: {enabled: false, className: "", annotations: {}, labels: {}, hosts: [], path: /, pathType: Prefix, tls: []}
   serviceAccount: {annotations: {}}
   # Fields that extend or replace those of the probes. With --web.config.file (for vmalert: -mtls) the probes only connect,
-  # which does not detect a frozen process; give an httpGet with your scheme and Authorization header to do so.
+  # which does not detect a frozen process; set openProbes, or give an httpGet with your scheme and Authorization header.
   probes: {startup: {}, readiness: {}, liveness: {}}
+  # Serves /-/healthy and /-/ready without a password, so that the probes can request them despite --web.config.file.
+  # Leave it off if that file requires client certificates, because the probes have none.
+  openProbes: false
   # More fields for the endpoint of the PodMonitor or VMPodScrape, such as interval, tlsConfig or basicAuth.
   scrapeEndpoint: {}
   # storageClass: empty for the default class, "-" for none.

@@ -226,6 +226,16 @@ tests:
     exp_samples:
     - {labels: '{instance="overlay"}', value: 1}
     - {labels: '{instance="later"}', value: 1}
+- name: a refused sender, but not one stray attempt to post
+  interval: 1m
+  input_series:
+  - {series: 'tocsin_troubles{instance="sender", kind="access"}', values: 1x60}
+  - {series: 'tocsin_troubles{instance="stray", kind="access"}', values: 1x5 0x55}
+  metricsql_expr_test:
+  - expr: count by (alertname, instance) (count_over_time(ALERTS{alertstate="firing"}[1h]))
+    eval_time: 55m
+    exp_samples:
+    - {labels: '{alertname="AlertmanagerAccessProblem", instance="sender"}', value: 1}
 - name: a mistake in the web configuration, and alerts that are not shared
   interval: 1m
   input_series:

@@ -240,7 +240,8 @@ class Chart(unittest.TestCase):
                 self.assertNotEqual(render(values=merged(base, change)), before, change)
             except Failure:
                 rejected.append(change)
-        self.assertEqual(rejected, [{"alertmanager": {"enabled": False}}, {"alertmanager": {"webTLS": True}},
+        self.assertEqual(rejected, [{"alertmanager": {"enabled": False}}, {"alertmanager": {"access": {"x": "x"}}},
+                                    {"alertmanager": {"webTLS": True}},
                                     {"alertmanager": {"configSecret": "x"}}, {"vmalert": {"shardReplicationFactor": 7}}])
 
     def test_a_release_of_0_2_0_upgrades_in_place(self):
@@ -391,6 +392,33 @@ class Chart(unittest.TestCase):
         self.assertIn("--config.overlay-file=/etc/overlay/overlay.yml", args(workloads[0]))
         self.assertIn({"name": "overlay-file", "mountPath": "/etc/overlay", "readOnly": True},
                       pod(workloads[0])["containers"][0]["volumeMounts"])
+
+    def test_open_probes_are_real_probes_behind_a_password(self):
+        values = {"alertmanager": {"extraArgs": ["--web.config.file=w.yml"], "openProbes": True}}
+        workload = render(*REQUIRED, values=values)["StatefulSet", "r-alertmanager"]
+        self.assertIn("--web.open-probes", args(workload))
+        self.assertEqual(pod(workload)["containers"][0]["readinessProbe"]["httpGet"]["path"], "/-/ready")
+
+    def test_the_access_file_is_checked_and_its_changes_replace_no_pod(self):
+        world, workloads = self.enterContext(World()), []
+        web = world.write("web.yml", "basic_auth_users: {vmalert: $2b$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW}")
+        for role, login, expected in (("admin", "vmalert", 0), ("boss", "vmalert", 1), ("admin", "typo", 1)):
+            access = {"grants": [{"role": "sender", "logins": ["vmalert"]}, {"role": role, "logins": [login]}]}
+            objects = render(REQUIRED[1], values={"alertmanager": {
+                "configSecret": "own", "access": access, "gossipKeySecret": "gossip", "extraArgs": ["--web.config.file", web]}})
+            checked = objects["Secret", "r-alertmanager-check"]["data"][".access"]
+            self.assertEqual(objects["Secret", "r-alertmanager-access"]["data"], {"access.yml": checked})
+            world.write(".access", base64.b64decode(checked).decode())
+            job = pod(objects["Job", "r-alertmanager-check"])["containers"][0]
+            script = job["command"][2].replace("/bin/", world.programs + "/").replace("/etc/alertmanager", world.folder)
+            code, output = world.run("check", ["sh", "-ec", script, "check", *job["args"]])
+            self.assertEqual(code, expected, output)
+            workloads.append(objects["StatefulSet", "r-alertmanager"])
+        self.assertEqual(workloads[1:], workloads[:2])
+        self.assertIn("--web.access-file=/etc/access/access.yml", args(workloads[0]))
+        for values, cause in (({}, "needs alertmanager.gossipKeySecret"), ({"gossipKeySecret": "g"}, "needs --web.user-header")):
+            with self.assertRaisesRegex(Failure, cause):
+                render(*REQUIRED, values={"alertmanager": {"access": "proxy: {logins: [nginx]}", **values}})
 
     def test_scaling_replaces_no_alertmanager(self):
         two, three = (render(REQUIRED[1], "alertmanager.config=a", f"alertmanager.replicas={count}") for count in (2, 3))

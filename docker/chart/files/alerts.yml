@@ -84,6 +84,14 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} has a mistake in its --web.config.file"
       description: "Correct the file before any restart, which would fail or drop the protection. The status page and the log name the cause."
+  # If vmalert itself is refused, this alert cannot arrive either. Only a dead man's switch notices that.
+  - alert: AlertmanagerAccessProblem
+    expr: tocsin_troubles{kind="access"} > 0
+    for: 10m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.instance }} refuses a sender's alerts, or has a mistake in its --web.access-file"
+      description: "A refused sender pages nobody. The status page and the log name the sender, or the line of the mistake."
   - alert: AlertmanagerConfigurationsDiffer
     expr: min by (job, namespace, app) (alertmanager_config_hash) != max by (job, namespace, app) (alertmanager_config_hash)
     for: 20m
@@ -111,7 +119,7 @@ groups:
   # Every health problem that no other rule reads, such as a mistake in the overlay, and any kind of a later release.
   - alert: AlertmanagerHealthProblem
     expr: >-
-      tocsin_troubles{kind!~"memory|file|internal|safe_mode|web_config|sharing"} > 0
+      tocsin_troubles{kind!~"memory|file|internal|safe_mode|web_config|sharing|access"} > 0
       unless on (job, instance, kind) tocsin_trouble_since_timestamp_seconds{kind=~"receiver|state|loss|peer"}
       unless (tocsin_troubles{kind="configuration"} == 1 and on (job, instance) alertmanager_config_last_reload_successful == 0)
     for: 15m

@@ -169,10 +169,11 @@ topologySpreadConstraints:
 
 {{/*
 Also takes "health", the path of the liveness probe. The kubelet has no password and no client certificate, so where the
-server may ask for one, the probes only connect. Loading a large state may take minutes, hence the startup probe.
+server may ask for one, the probes only connect, unless openProbes is set. Loading a large state may take minutes, hence the startup probe.
 */}}
 {{- define "tocsin.probes" -}}
 {{- $needsLogin := include "tocsin.extraArg" (merge (dict "flag" `(web\.config\.file|mtls)`) .) -}}
+{{- if (get .root.Values .program).openProbes }}{{ $needsLogin = false }}{{ end -}}
 {{- $defaults := dict
   "startup" (dict "path" .health "periodSeconds" 2 "timeoutSeconds" 2 "failureThreshold" 300)
   "readiness" (dict "path" "/-/ready" "periodSeconds" 5 "timeoutSeconds" 5)

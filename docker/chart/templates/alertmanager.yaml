@@ -5,6 +5,31 @@
 {{ if not (kindIs "invalid" $overlay) }}{{ include "tocsin.text" $overlay }}{{ end }}
 {{- end }}
 
+{{- define "tocsin.access" -}}
+{{ with .root.Values.alertmanager.access }}{{ include "tocsin.text" . }}{{ end }}
+{{- end }}
+
+{{/* Fails for an access file that the server's flags do not allow, which the Job's amtool cannot see. */}}
+{{- define "tocsin.checkAccessFlags" -}}
+{{- if include "tocsin.extraArg" (merge (dict "flag" `web\.access-file`) .) -}}
+{{- fail "set either alertmanager.access or --web.access-file in extraArgs" -}}
+{{- end -}}
+{{- $protectsGossip := include "tocsin.extraArg" (merge (dict "flag" `cluster\.(tls-config|encryption-key-file)`) .) -}}
+{{- if not (or .root.Values.alertmanager.gossipKeySecret $protectsGossip) -}}
+{{- fail "alertmanager.access needs alertmanager.gossipKeySecret, because any host that joins the cluster can silence alerts" -}}
+{{- end -}}
+{{- $hasUserHeader := include "tocsin.extraArg" (merge (dict "flag" `web\.user-header`) .) -}}
+{{- if and (include "tocsin.access" . | fromYaml).proxy (not $hasUserHeader) -}}
+{{- fail "the proxy in alertmanager.access needs --web.user-header in alertmanager.extraArgs" -}}
+{{- end -}}
+{{- end }}
+
+{{/* The Job compares the logins with the web configuration, unless that is on a volume which the Job lacks. */}}
+{{- define "tocsin.checkAccess" -}}
+{{- $web := include "tocsin.extraArg" (merge (dict "flag" `web\.config\.file`) .) -}}
+web={{ squote $web }}; [ -s "$web" ] || web=; /bin/amtool check-access --web.config.file="$web" /etc/alertmanager/.access
+{{- end }}
+
 {{/* The flag as extraArgs has it. That takes precedence over strictFiles, because the server rejects a repeated flag. */}}
 {{- define "tocsin.ownStrictFlag" -}}
 {{ join " " .root.Values.alertmanager.extraArgs | regexFind `--(no-)?config\.strict-files\S*` }}
@@ -23,6 +48,12 @@
 - --storage.path=/alertmanager
 - {{ printf "--web.external-url=%s" (include "tocsin.externalURL" .) | quote }}
 - --web.route-prefix=/
+{{- if include "tocsin.access" . }}
+- --web.access-file=/etc/access/access.yml
+{{- end }}
+{{- if and $values.openProbes (not (include "tocsin.extraArg" (merge (dict "flag" `web\.open-probes`) .))) }}
+- --web.open-probes
+{{- end }}
 - --cluster.listen-address=[$(POD_IP)]:9094
 - --cluster.peer={{ $name }}:9094
 {{- if eq .root.Values.discovery "labels" }}
@@ -86,6 +117,8 @@ volumeMounts:
 {{- if and $overlay (include "tocsin.extraArg" (merge (dict "flag" `config\.overlay-file`) $self)) -}}
 {{- fail "set either alertmanager.overlay or --config.overlay-file in extraArgs" -}}
 {{- end -}}
+{{- $access := include "tocsin.access" $self | b64enc -}}
+{{- if $access }}{{ include "tocsin.checkAccessFlags" $self }}{{ end -}}
 {{- $chooser := dict -}}
 {{- if and $values.config (dig "check" "enabled" true $values) }}{{ $chooser = include "tocsin.chooseConfig" $self | fromYaml }}{{ end -}}
 {{- $data := dict -}}
@@ -107,6 +140,13 @@ apiVersion: v1
 kind: Secret
 {{ include "tocsin.metadata" (merge (dict "suffix" "-overlay") $self) }}
 data: {overlay.yml: {{ quote $overlay }}}
+---
+{{- end }}
+{{- if $access }}
+apiVersion: v1
+kind: Secret
+{{ include "tocsin.metadata" (merge (dict "suffix" "-access") $self) }}
+data: {access.yml: {{ quote $access }}}
 ---
 {{- end }}
 {{ include "tocsin.serviceAccount" (merge (dict "listsPods" (eq .Values.discovery "labels")) $self) }}
@@ -173,6 +213,9 @@ spec:
         {{- if $overlay }}
         - {name: overlay-file, mountPath: /etc/overlay, readOnly: true}
         {{- end }}
+        {{- if $access }}
+        - {name: access-file, mountPath: /etc/access, readOnly: true}
+        {{- end }}
         {{- if $values.gossipKeySecret }}
         - {name: gossip-keys, mountPath: /etc/gossip, readOnly: true}
         {{- end }}
@@ -187,6 +230,9 @@ spec:
       {{- end }}
       {{- if $overlay }}
       - {name: overlay-file, secret: {secretName: {{ $name }}-overlay}}
+      {{- end }}
+      {{- if $access }}
+      - {name: access-file, secret: {secretName: {{ $name }}-access}}
       {{- end }}
       {{- with $values.gossipKeySecret }}
       - {name: gossip-keys, secret: {secretName: {{ . }}}}
@@ -209,6 +255,9 @@ spec:
 {{- end }}
 {{- if and $data $overlay }}
 {{- $_ := set $data ".overlay" $overlay }}{{ $script = print $script " --config.overlay-file=/etc/alertmanager/.overlay" }}
+{{- end }}
+{{- if $access }}
+{{- $_ := set $data ".access" $access }}{{ $script = printf "%s; %s" $script (include "tocsin.checkAccess" $self) }}
 {{- end }}
 {{- $container := set (include "tocsin.alertmanagerArgs" $self | printf "args:\n%s" | fromYaml) "command" (list "/bin/sh" "-ec" $script "check") }}
 {{ include "tocsin.check" (merge (dict "data" $data "mountPath" "/etc/alertmanager" "container" $container) $self) }}
