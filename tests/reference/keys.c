@@ -5,6 +5,7 @@
 //
 // A table is referred to by its index.
 #include "alertmanager/amtool/routing/test_file.h"
+#include "alertmanager/config/access.h"
 #include "alertmanager/config/config_internal.h"
 #include "alertmanager/config/field_check.h"
 #include "alertmanager/config/overlay.h"
@@ -44,6 +45,7 @@ static const struct {
     {"datasources", &DATASOURCE_CONFIG_YAML},
     {"config-tests", &TEST_FILE_YAML},
     {"alertmanager-overlay", &OVERLAY_YAML},
+    {"access", &ACCESS_YAML},
 };
 
 // The names are those of TYPES in key_tables.py.

@@ -9,6 +9,7 @@ TITLES = {
     "alertmanager": "alertmanager.yml",
     "alertmanager-include": "file that alertmanager.yml includes",
     "alertmanager-overlay": "Alertmanager overlay file",
+    "access": "alertmanager --web.access-file",
     "config-tests": "amtool config test file",
     "rules": "vmalert rule file",
     "unit-tests": "vmalert-tool unit test file",

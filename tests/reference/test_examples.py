@@ -22,7 +22,7 @@ EXEMPT = re.compile(r"<!-- not validated: \S.* -->")
 TEMPLATES = re.compile(r"\{\{.*\bdefine \"", re.DOTALL)
 RULE_FILES = re.compile(r"^rule_files:.*\n(?:[ -].*\n)*", re.MULTILINE)
 KINDS = ("alertmanager", "rules", "unit-tests", "notifiers", "datasources", "web-config", "config-tests", "alertmanager-include",
-         "alertmanager-overlay")
+         "alertmanager-overlay", "access")
 SAMPLES = {
     "alertmanager": ("alertmanager/install/etc/alertmanager/alertmanager.yml", "docker/alertmanager.yml",
                      "docker/compose/alertmanager.yml", "docker/kubernetes/config/alertmanager.yml"),
@@ -126,6 +126,8 @@ class Validators:
         elif kind == "alertmanager-overlay":
             main = self.world.write("main.yml", self.config or json.dumps(complete_config({})))
             self.run("amtool", "check-config", f"--config.overlay-file={path}", main)
+        elif kind == "access":
+            self.run("amtool", "check-access", path)
         elif kind == "config-tests":
             self.run("amtool", "config", "test", "--config.file=" + self.world.write("tested.yml", self.config), path)
         elif kind == "rules":

@@ -18,7 +18,7 @@ LINT_PACKAGES=(clang clang-tidy clang-format clang-tools libclang-rt-dev shellch
 E2E_PACKAGES=(python3-yaml python3-jsonschema python3-grpcio python3-prometheus-client curl procps openssl iproute2)
 # A test that needs a program of these two lists is skipped without it.
 UPSTREAM_PACKAGES=(prometheus prometheus-alertmanager victoria-metrics)
-HELPER_PACKAGES=(chromium dnsmasq-base git jq kcat nftables)
+HELPER_PACKAGES=(chromium dnsmasq-base git jq kcat nftables nginx-light)
 # Other packages bring the same file, and dpkg would refuse a second one.
 command -v kubectl >/dev/null || HELPER_PACKAGES+=(kubernetes-client)
 NIGHTLY_PACKAGES=("${RELEASE_PACKAGES[@]}" busybox debootstrap docker-registry dpkg-dev file iptables llvm qemu-user systemd-container

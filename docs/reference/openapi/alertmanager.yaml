@@ -3,7 +3,9 @@ openapi: 3.1.0
 info:
   title: Tocsin Alertmanager
   version: '2'
-  description: Alertmanager's API v2 with Tocsin's additions. Paths are relative to --web.route-prefix.
+  description: >-
+    Alertmanager's API v2 with Tocsin's additions. Paths are relative to --web.route-prefix. With --web.access-file, any operation
+    below /api/v2/ may respond with 403 and a JSON string that names the missing role.
   license:
     name: Apache-2.0
     identifier: Apache-2.0
@@ -840,7 +842,7 @@ components:
       description: A health problem of this peer.
       required: [kind, name, meaning]
       properties:
-        kind: {type: string, enum: [receiver, state, loss, peer, memory, configuration, file, internal, safe_mode, sender, web_config, sharing]}
+        kind: {type: string, enum: [receiver, state, loss, peer, memory, configuration, file, internal, safe_mode, sender, web_config, sharing, access]}
         name: {type: string, description: 'The failing integration, state file, peer, alert name, configuration file, source line or data directory.'}
         since: {type: string, format: date-time}
         meaning: {type: string, description: 'Effect on notifications, for people; its wording may change.'}
