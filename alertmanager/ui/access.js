@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the person who is logged in may do. The server enforces the roles; the pages only leave out what it would refuse.
+// What the person who is logged in may do. The server enforces the roles; the pages only leave out what it would reject.
 import { h } from "./dom.js";
 import { server } from "./live.js";
+import { button } from "./pieces.js";
 
 /** @import { Card } from "./api.js" */
 /** @import { Matcher } from "./matchers.js" */
@@ -38,20 +39,36 @@ export const teamOfAlert = (labels) => teams().find((team) => owns(team, labels)
 /** Whether the person may save or expire a silence with these matchers. @param {Matcher[]} matchers */
 export const mayChange = (matchers) => teams().some((team) => missing(team, matchers).length === 0);
 
-/** Adds the matchers of a team, unless the person may save the silence as it is.
- * @param {Matcher[]} matchers @param {Labels} [team] by default the person's first */
-export const withTeam = (matchers, team = teams().at(0)) =>
+/** The teams whose matchers can be added without contradicting one of these. @param {Matcher[]} matchers */
+export const teamsFitting = (matchers) => teams().filter((team) =>
+    !matchers.some((m) => m.op === "=" && Object.hasOwn(team, m.name) && team[m.name] !== m.value));
+
+/** Adds the matchers of a team, unless the person may save the silence as it is, or it is about another team.
+ * @param {Matcher[]} matchers @param {Labels} [team] */
+export const withTeam = (matchers, team = teamsFitting(matchers).at(0)) =>
     (mayChange(matchers) || !team ? matchers : [...missing(team, matchers), ...matchers]);
 
-/** Tells a person with a team's limit about that limit, and anybody who cannot silence about the missing role. */
-export function viewLimit() {
-    const texts = teams().map((team) => Object.entries(team).map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(" and "));
-    return !mayChange([]) && h("p.hint.soft", null, texts.length === 0 ? "Silencing needs the role responder."
-        : `Your silences must have ${[...new Set(texts)].join(", or ")}.`);
+/** @param {Labels} team */
+const teamText = (team) => Object.entries(team).map(([name, value]) => `${name}=${JSON.stringify(value)}`).join(" and ");
+
+/** States the person's limit in a silence form. A member of several teams can switch between them.
+ * @param {Matcher[]} matchers @param {(matchers: Matcher[]) => void} onChange */
+export function viewLimit(matchers, onChange) {
+    if (mayChange([])) {
+        return null;
+    }
+    const all = [...new Map(teams().map((team) => [teamText(team), team])).values()];
+    const others = matchers.filter((m) => !all.some((team) => Object.hasOwn(team, m.name) && m.op === "=" && team[m.name] === m.value));
+    return [
+        h("p.hint", { class: mayChange(matchers) ? "soft" : "error" }, all.length === 0 ? "Silencing needs the role responder."
+            : `Your silences must have ${all.map(teamText).join(", or ")}.`),
+        all.length > 1 && h("p.buttons", null, all.map((team) => button(teamText(team), () => onChange([...matchersOf(team), ...others]),
+            { "aria-pressed": missing(team, matchers).length === 0 })))];
 }
 
+/** The header has room for it only on a wide screen, and the footer shows it otherwise. */
 export function viewLogin() {
-    const roles = server.access?.roles ?? [];
+    const roles = server.access?.roles ?? [], name = server.user || "Not logged in";
     const shown = roles.includes("admin") ? ["admin"] : roles.length > 1 ? roles.filter((role) => role !== "viewer") : roles;
-    return server.access && h("span.login.soft", null, h("b", null, server.user || "Not logged in"), " ", shown.join(", "));
+    return server.access && h("span.login.soft", null, h("b", { title: name }, name), " ", h("span", null, shown.join(", ")));
 }

@@ -82,8 +82,8 @@ function navigate() {
 
 function viewBanner() {
     const { failure, isPaused, loadedAt } = server;
-    if (failure === "forbidden") {
-        return [shape("warning"), h("b", null, `You have no access: ${server.reason}.`)];
+    if (failure === "forbidden") { // the page itself says so
+        return null;
     }
     const state = failure === "login" ? "Your login has expired." : failure ? "The server is unreachable." : isPaused &&
         "Live updates are paused.";
@@ -92,8 +92,14 @@ function viewBanner() {
         failure === "login" && action("Sign in again", () => window.location.reload())];
 }
 
+const failureTitle = () => (server.failure === "forbidden" ? "No access" : "Offline");
+
+const viewForbidden = () => [h("h1.spoken", null, "No access"),
+    empty("warning", "You have no access", `The server says that ${server.reason}. Ask whoever runs this Alertmanager for that role.`)];
+
 function viewBeside() {
-    const state = server.failure ? "Offline" : server.isPaused ? "Paused" : "Live", problems = problemSummary();
+    const state = server.failure ? failureTitle() : server.isPaused ? "Paused" : "Live";
+    const problems = problemSummary();
     return [
         problems && h("a.action.troubles", { href: "#/status" }, shape("warning"), h("span", null, problems)),
         button(state, () => { server.isPaused = !server.isPaused; },
@@ -105,15 +111,16 @@ function viewBeside() {
 
 function view() {
     const isShadow = server.pulse?.isShadow, brand = isShadow ? "Shadow" : "Alertmanager";
-    document.title = `${server.failure ? "Offline" : page.title} · ${brand}`;
+    document.title = `${server.failure ? failureTitle() : page.title} · ${brand}`;
     return frame({
         brand, home: "#/alerts", keys: KEYS, beside: viewBeside(), banner: viewBanner(),
         sections: SECTIONS.map((title) =>
             ({ title, href: "#/" + title.toLowerCase(),
                 isCurrent: path.replace("why", "alerts").replace("members", "peers").startsWith(title.toLowerCase()) })),
         footer: [h("a", { href: "#/settings" }, "Settings"), h("a", { href: "#/settings" }, "Times in " + zoneName()),
-            h("a", { href: "manual/", target: "_blank" }, "Documentation")],
-    }, [isShadow && shadowNotice(), h("div", { key: path, class: server.failure && "stale" }, page.view())]);
+            h("a", { href: "manual/", target: "_blank" }, "Documentation"), viewLogin()],
+    }, server.failure === "forbidden" ? viewForbidden()
+        : [isShadow && shadowNotice(), h("div", { key: path, class: server.failure && "stale" }, page.view())]);
 }
 
 const linkedFragment = fragmentOfQuery(window.location.search);

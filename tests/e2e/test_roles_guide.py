@@ -37,7 +37,8 @@ class Guide(Roles):
         config = self.world.write("nginx.conf", "daemon off; master_process off; pid nginx.pid; events {}\n"
                                                 f"http {{ access_log off; {folders}\n{site} }}")
         nginx = Process(self.world, "nginx", [NGINX, "-e", "stderr", "-p", self.world.folder, "-c", config], ours=False).start()
-        wait_for("the proxy", lambda: request("GET", address, "/-/ready", headers=login("eve")).status == 200, alive=[nginx, self.am])
+        wait_for("the proxy", lambda: request("GET", address, "/-/ready", headers=login("eve")).status == 200,
+                 alive=[nginx, self.am])
         return address
 
     @unittest.skipUnless(os.path.exists(NGINX), "nginx is not installed")
@@ -50,7 +51,8 @@ class Guide(Roles):
 
         def silences(name, team, address=proxy):
             forged = {"X-Forwarded-User": "ana", "X-Forwarded-Groups": "dba"}
-            return request("POST", address, "/api/v2/silences", silence(("team", "=", team)), {**login(name), **forged}).status == 200
+            return request("POST", address, "/api/v2/silences", silence(("team", "=", team)),
+                           {**login(name), **forged}).status == 200
 
         self.assertEqual(len(request("GET", proxy, "/api/v2/alerts", headers=login("eve")).json()), 1)
         self.assertEqual([silences(name, "db") for name in ("eve", "bob", "ana")], [False, True, True])
@@ -69,7 +71,8 @@ class WebUi(Roles):
     def setUp(self):
         super().setUp()
         self.start()
-        self.call(login("sender"), "POST", "/api/v2/alerts", [alert("SlowQuery", 3600, team="db"), alert("SiteDown", 3600, team="web")])
+        self.call(login("sender"), "POST", "/api/v2/alerts",
+                  [alert("SlowQuery", 3600, team="db"), alert("SiteDown", 3600, team="web")])
         for team in ("db", "web"):
             self.create(login("admin"), ("team", "=", team), ("host", "=", "a"), comment=f"work of {team}")
 
@@ -91,15 +94,16 @@ class WebUi(Roles):
 
     def test_a_viewer_is_offered_no_change(self):
         page = self.open(person("eve", "staff"))
-        page.wait_text("eve viewer", "header")
-        self.assertEqual([self.offers(page, "SlowQuery", text) for text in ("Silence", "Acknowledge", "Why")], [False, False, True])
+        page.wait("document.querySelector('header .login')?.textContent === 'eve viewer'")
+        self.assertEqual([self.offers(page, "SlowQuery", text) for text in ("Silence", "Acknowledge", "Why")],
+                         [False, False, True])
         self.assertNotIn("New silence", page.text("header"))
         page.click("Silences", "nav")
         self.assertFalse(self.offers(page, "work of db", "Expire"))
 
     def test_a_team_silences_only_its_own_alerts(self):
         page = self.open(person("bob", "staff,dba"))
-        page.wait_text("bob responder", "header")
+        page.wait_text("responder", "header")
         self.assertEqual([self.offers(page, card, "Silence") for card in ("SlowQuery", "SiteDown")], [True, False])
         self.assertTrue(self.offers(page, "SiteDown", "Acknowledge"))
         self.assertEqual(page.barriers(), [])
@@ -111,12 +115,28 @@ class WebUi(Roles):
         page.click("Create silence")
         page.wait_text("Created by")
         created = self.stored(page.evaluate("location.hash").rpartition("/")[2])
-        self.assertEqual((created["createdBy"], [(m["name"], m["value"]) for m in created["matchers"]]), ("bob", [("team", "db")]))
+        self.assertEqual((created["createdBy"], [(m["name"], m["value"]) for m in created["matchers"]]),
+                         ("bob", [("team", "db")]))
+
+    def test_a_link_to_another_teams_alerts_cannot_be_saved(self):
+        page = self.open(person("bob", "dba"))
+        page.evaluate("location.hash = '#/silences/new?filter=' + encodeURIComponent('{team=\"web\"}')")
+        page.wait_text("1 alert will be silenced")
+        self.assertTrue(page.evaluate("document.querySelector('button.primary').disabled"))
+        self.assertIn('Your silences must have team="db"', page.text("p.error"))
+
+    def test_a_member_of_two_teams_chooses_one(self):
+        self.call(login("sender"), "POST", "/api/v2/alerts", [alert("Slow", 3600, team="web", site="a")])
+        page = self.open(person("cy", "dba,web"))
+        page.evaluate("location.hash = '#/silences/new?filter=' + encodeURIComponent('{alertname=\"Slow\"}')")
+        page.wait_text("No alert matches now")
+        page.click('site="a" and team="web"')
+        page.wait_text("1 alert will be silenced")
 
     def test_a_missing_role_is_not_called_an_expired_login(self):
         page = self.open(person("guest"))
-        page.wait_text('You have no access: the user "guest" lacks the role viewer.', "body")
-        self.assertNotIn("expired", page.text("body"))
+        page.wait_text('The server says that the user "guest" lacks the role viewer.')
+        self.assertNotRegex(page.text("body"), "expired|Offline")
 
 
 if __name__ == "__main__":
