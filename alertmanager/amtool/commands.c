@@ -296,12 +296,6 @@ struct flags amtool_flags(struct amtool *t, struct arena *mem)
         silence_command(t, mem),
         ack_command(t, mem),
         history_command(t, mem),
-        {.name = "check-access",
-         .help = "Check a file of roles for the server's --web.access-file.",
-         FLAGS(F("web.config.file", FLAG_STR, check.web_config_file, NULL,
-                 "The server's web configuration. Each login in the access file must be able to "
-                 "log in with it.")),
-         ARGS("access-file", "File to check.")},
         {.name = "check-config",
          .help = "Check configuration files the way the server reads them, and the templates in "
                  "them and in the files they name: each templated field is rendered with sample "
@@ -315,6 +309,12 @@ struct flags amtool_flags(struct amtool *t, struct arena *mem)
                F("disable", FLAG_STRS, check.disabled, NULL,
                  "Name of a check whose warnings are not wanted; repeatable.")),
          ARGS("check-files", "Files to check.")},
+        {.name = "check-access",
+         .help = "Check a file of roles for the server's --web.access-file.",
+         FLAGS(F("web.config.file", FLAG_STR, check.web_config_file, NULL,
+                 "The server's web configuration. Each login in the access file must be able to "
+                 "log in with it.")),
+         ARGS("access-file", "File to check.")},
         cluster_command(mem),
         config_command(t, mem),
         receivers_command(t, mem),

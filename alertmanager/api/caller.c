@@ -116,7 +116,7 @@ str caller_name(const struct web_request *r)
     return truncate_bytes(buf_str(&name), NAME_BYTES_MAX, &is_cut, r->x->mem);
 }
 
-// Another name is replaced and not refused, because amtool sends the name of the local account.
+// Another name is replaced and not rejected, because amtool sends the name of the local account.
 str caller_author(const struct web_request *r, str claimed)
 {
     if (!r->am->access || r->caller.keeps_author)
@@ -144,23 +144,23 @@ static str describe(const struct web_request *r)
 
 // ---- roles --------------------------------------------------------------------------------------
 
-// A person who tries to post is no health problem, but a refused sender is. Senders should bypass
+// A person who tries to post is no health problem, but a rejected sender is. Senders should bypass
 // login proxies, so only callers that do not come through a proxy are remembered.
 static void note_post(struct web_request *r, bool is_allowed)
 {
     bool is_direct = r->caller.kind == CALLER_LOGIN || r->caller.kind == CALLER_ANONYMOUS;
     if (is_allowed) {
         if (is_direct)
-            am_access_forget_refusal(r->am->access, r->caller.name);
+            am_access_forget_rejection(r->am->access, r->caller.name);
         return;
     }
     struct buf address = {.mem = r->x->mem};
     buf_put_addr(&address, &r->x->peer);
-    log_warn(&r->am->api->log, "Refused alerts from a caller without the role sender",
+    log_warn(&r->am->api->log, "Rejected alerts from a caller without the role sender",
              LOG_STR("client", describe(r)), LOG_STR("address", buf_str(&address)));
-    r->am->web.counts.posts_refused++;
+    r->am->web.counts.posts_rejected++;
     if (is_direct)
-        am_access_note_refusal(r->am->access, r->caller.name);
+        am_access_note_rejection(r->am->access, r->caller.name);
 }
 
 bool caller_require_role(struct web_request *r, enum access_role role)

@@ -82,6 +82,15 @@ static struct access_grant *grant_at(const struct access_rules *rules, size_t in
 
 // ---- checking -----------------------------------------------------------------------------------
 
+static bool is_header_name(str name)
+{
+    for (size_t i = 0; i < name.n; i++) {
+        if (name.p[i] == ':' || (uint8_t)name.p[i] <= ' ')
+            return false;
+    }
+    return true;
+}
+
 static bool check_proxy(const struct access_proxy *p, struct err *err)
 {
     if (!p->node)
@@ -91,6 +100,13 @@ static bool check_proxy(const struct access_proxy *p, struct err *err)
     if (p->secret.n > 0 && p->secret.n < SECRET_BYTES_MIN)
         return fail_at(err, p->node, "secret", "the secret needs at least %d characters",
                        SECRET_BYTES_MIN);
+    // The name of a variable would otherwise become a secret that anybody can guess.
+    if (str_starts(p->secret, S("${")))
+        return fail_at(err, p->node, "secret",
+                       "this file cannot have variables; write the secret itself");
+    if (!is_header_name(p->groups_header))
+        return fail_at(err, p->node, "groups_header", "\"%.*s\" is not the name of a header",
+                       STR(p->groups_header));
     return true;
 }
 
@@ -117,6 +133,8 @@ static bool check_names(const struct access_grant *g, const char *key, struct st
         str name = names.items[i];
         if (name.n == 0)
             return fail_at(err, g->node, key, "%s has an empty name", key);
+        if (str_eq(name, S("*")))
+            return fail_at(err, g->node, key, "%s cannot have a wildcard; list the names", key);
         // A groups header separates its names with commas, so such a group could never match.
         if (names.items == g->groups.items && str_find(name, ',') != STR_NONE)
             return fail_at(err, g->node, key, "the group \"%.*s\" has a comma", STR(name));
@@ -179,7 +197,7 @@ static bool check_grants(struct access_rules *rules, struct err *err)
     }
     if (!(granted & ACCESS_SENDER))
         return fail_at(err, rules->node, "grants",
-                       "no grant has the role sender, so the alerts would be refused");
+                       "no grant has the role sender, so the alerts would be rejected");
     if (!(granted & (ACCESS_RESPONDER | ACCESS_ADMIN)))
         return fail_at(err, rules->node, "grants",
                        "no grant has the role responder or admin, so nobody could silence");
@@ -284,6 +302,28 @@ static bool admits_any_login(const struct webconf *web, struct str_list logins)
     return false;
 }
 
+// The web configuration calls its logins basic_auth_users, which invites `users: [vmalert]`.
+// Returns the first of a sender's users that has a password there, or NULL.
+static const str *find_misplaced_login(const struct webconf *web, const struct access_grant *g)
+{
+    for (size_t i = 0; g->role == ACCESS_SENDER && i < g->users.count; i++) {
+        if (yaml_str_map_find(&web->users, g->users.items[i]))
+            return &g->users.items[i];
+    }
+    return NULL;
+}
+
+static void report_misplaced_login(const struct access_grant *g, str login,
+                                   access_mistake_fn *on_mistake, void *owner)
+{
+    struct err mistake = ERR_INIT;
+    fail_at(&mistake, g->node, "users",
+            "\"%.*s\" has a password in the web configuration, so it belongs in logins; users are "
+            "people whom the proxy names",
+            STR(login));
+    on_mistake(owner, &mistake);
+}
+
 static void report_logins(const struct yaml_node *mapping, struct str_list logins,
                           const struct webconf *web, access_mistake_fn *on_mistake, void *owner)
 {
@@ -317,6 +357,9 @@ void access_find_unusable_logins(const struct access_rules *rules, const struct 
     for (size_t i = 0; i < rules->grants.count; i++) {
         const struct access_grant *g = grant_at(rules, i);
         report_logins(g->node, g->logins, web, on_mistake, owner);
+        const str *misplaced = find_misplaced_login(web, g);
+        if (misplaced)
+            report_misplaced_login(g, *misplaced, on_mistake, owner);
         if (g->is_for_anonymous && !admits_anonymous(web))
             report_anonymous(g->node, "anonymous", on_mistake, owner);
     }
@@ -334,7 +377,8 @@ static bool admits_grantee(const struct webconf *web, const struct access_grant 
 {
     if (g->is_for_anonymous && admits_anonymous(web))
         return true;
-    if (g->users.count + g->groups.count > 0 && admits_proxy(web, proxy))
+    bool has_users = g->users.count > 0 && !find_misplaced_login(web, g);
+    if ((has_users || g->groups.count > 0) && admits_proxy(web, proxy))
         return true;
     return admits_any_login(web, g->logins);
 }
@@ -352,5 +396,6 @@ bool access_check_senders(const struct access_rules *rules, const struct webconf
         last_sender = g->node;
     }
     return fail_at(err, last_sender, "logins",
-                   "the web configuration lets no caller with the role sender log in");
+                   "the web configuration lets no caller with the role sender log in; a sender's "
+                   "name belongs in logins");
 }

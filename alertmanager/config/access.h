@@ -6,7 +6,7 @@
 // has named in a header, together with that person's groups. A login never matches a user of the
 // same name, so an account at the proxy that is called "vmalert" cannot post alerts.
 //
-// A refused sender stops all paging. So the file is checked strictly, and applies whole or not at
+// A rejected sender stops all paging. So the file is checked strictly, and applies whole or not at
 // all. Every error names a line.
 //
 // Thread: any; the rules never change after parsing. A lookup is a binary search for each name.

@@ -73,7 +73,7 @@ struct am_api_counts {
     uint64_t received_firing, received_resolved, invalid; // alerts
     size_t gets_open;
     uint64_t gets_rejected;
-    uint64_t posts_refused; // of alerts, from callers without the role sender
+    uint64_t posts_rejected; // of alerts, from callers without the role sender
 };
 
 // The HTTP servers, one for each listen address.

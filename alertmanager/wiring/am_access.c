@@ -7,7 +7,7 @@
 #define READ_INTERVAL DUR_SECONDS(2)
 // Senders repeat their alerts about once a minute. A person's single attempt is forgotten before
 // the shipped rule fires.
-#define REFUSAL_KEPT DUR_MINUTES(5)
+#define REJECTION_KEPT DUR_MINUTES(5)
 
 static const struct webconf *active_web_config(const struct am *am)
 {
@@ -135,30 +135,31 @@ void am_access_free(struct am *am)
     mem_free(a);
 }
 
-// ---- refused senders ----------------------------------------------------------------------------
+// ---- rejected senders
+// ----------------------------------------------------------------------------
 
-bool am_access_is_still_refused(const struct am_access *a, const struct refused_sender *sender)
+bool am_access_is_still_rejected(const struct am_access *a, const struct rejected_sender *sender)
 {
     return sender->forgotten_at != 0 && env_mono(a->am->env) < sender->forgotten_at;
 }
 
-static struct refused_sender *find_refused(struct am_access *a, str login)
+static struct rejected_sender *find_rejected(struct am_access *a, str login)
 {
-    login.n = MIN(login.n, sizeof(a->refused[0].login) - 1);
-    for (size_t i = 0; i < REFUSED_SENDERS_MAX; i++) {
-        struct refused_sender *sender = &a->refused[i];
-        if (am_access_is_still_refused(a, sender) && str_eq(str_c(sender->login), login))
+    login.n = MIN(login.n, sizeof(a->rejected[0].login) - 1);
+    for (size_t i = 0; i < REJECTED_SENDERS_MAX; i++) {
+        struct rejected_sender *sender = &a->rejected[i];
+        if (am_access_is_still_rejected(a, sender) && str_eq(str_c(sender->login), login))
             return sender;
     }
     return NULL;
 }
 
 // Returns NULL if every entry is in use.
-static struct refused_sender *add_refused(struct am_access *a, str login)
+static struct rejected_sender *add_rejected(struct am_access *a, str login)
 {
-    for (size_t i = 0; i < REFUSED_SENDERS_MAX; i++) {
-        struct refused_sender *sender = &a->refused[i];
-        if (am_access_is_still_refused(a, sender))
+    for (size_t i = 0; i < REJECTED_SENDERS_MAX; i++) {
+        struct rejected_sender *sender = &a->rejected[i];
+        if (am_access_is_still_rejected(a, sender))
             continue;
         snprintf(sender->login, sizeof(sender->login), "%.*s", STR(login));
         sender->since = env_now(a->am->env);
@@ -167,16 +168,16 @@ static struct refused_sender *add_refused(struct am_access *a, str login)
     return NULL;
 }
 
-void am_access_note_refusal(struct am_access *a, str login)
+void am_access_note_rejection(struct am_access *a, str login)
 {
-    struct refused_sender *sender = find_refused(a, login) ?: add_refused(a, login);
+    struct rejected_sender *sender = find_rejected(a, login) ?: add_rejected(a, login);
     if (sender)
-        sender->forgotten_at = env_mono(a->am->env) + REFUSAL_KEPT;
+        sender->forgotten_at = env_mono(a->am->env) + REJECTION_KEPT;
 }
 
-void am_access_forget_refusal(struct am_access *a, str login)
+void am_access_forget_rejection(struct am_access *a, str login)
 {
-    struct refused_sender *sender = find_refused(a, login);
+    struct rejected_sender *sender = find_rejected(a, login);
     if (sender)
         sender->forgotten_at = 0;
 }

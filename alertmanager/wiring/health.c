@@ -407,23 +407,24 @@ static void add_access_problems(const struct am *am, struct arena *mem, struct h
         add_access_problem(
             ret, path, a->error_since, err_str(&a->error),
             S("The access file is not applied, and the previous roles stay active. Correct it "
-              "before any restart, which would fail or refuse the senders."));
+              "before any restart, which would fail or reject the senders."));
     struct err lockout = ERR_INIT;
     if (!am_access_check_senders(a, &lockout))
         add_access_problem(ret, arena_printf(mem, "%.*s: senders", STR(path)), TIME_UNSET,
                            arena_str(mem, err_str(&lockout)),
                            S("No sender can post alerts, so new alerts page nobody. Compare the "
                              "logins in the access file with the web configuration."));
-    for (size_t i = 0; i < REFUSED_SENDERS_MAX; i++) {
-        const struct refused_sender *sender = &a->refused[i];
-        if (!am_access_is_still_refused(a, sender))
+    for (size_t i = 0; i < REJECTED_SENDERS_MAX; i++) {
+        const struct rejected_sender *sender = &a->rejected[i];
+        if (!am_access_is_still_rejected(a, sender))
             continue;
         struct buf name = {.mem = mem};
         buf_put(&name, sender->login[0] ? S("login ") : S("a caller without a login"));
         buf_put_repaired(&name, str_c(sender->login));
-        add_access_problem(ret, buf_str(&name), sender->since, S("lacks the role sender"),
-                           S("This caller's alerts are refused, and page nobody. This problem ends "
-                             "when its alerts are accepted, or 5 minutes after its last attempt."));
+        add_access_problem(
+            ret, buf_str(&name), sender->since, S("lacks the role sender"),
+            S("This caller's alerts are rejected, and page nobody. This problem ends "
+              "when its alerts are accepted, or 5 minutes after its last attempt."));
     }
 }
 

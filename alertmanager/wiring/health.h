@@ -19,7 +19,7 @@ enum health_problem_kind {
     PROBLEM_SENDER,        // its clock is behind
     PROBLEM_WEB_CONFIG,    // --web.config.file has a mistake
     PROBLEM_SHARING,       // alerts are kept from peers, because any host could be a peer
-    PROBLEM_ACCESS,        // --web.access-file has a mistake, or a sender is refused
+    PROBLEM_ACCESS,        // --web.access-file has a mistake, or a sender is rejected
     PROBLEM_KIND_COUNT
 };
 

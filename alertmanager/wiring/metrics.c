@@ -66,8 +66,8 @@ static void collect_http(struct metrics *r, const struct am_web *web)
         GAUGE("tocsin_http_connections", web->connections.open, "Open connections of clients."),
         COUNTER("tocsin_http_connections_displaced_total", web->connections.displaced,
                 "Idle connections closed to make room for new ones."),
-        COUNTER("tocsin_http_refused_posts_total", web->counts.posts_refused,
-                "Posts of alerts that were refused, because the caller lacks the role sender."),
+        COUNTER("tocsin_http_rejected_posts_total", web->counts.posts_rejected,
+                "Posts of alerts that were rejected, because the caller lacks the role sender."),
         COUNTER("tocsin_http_accept_errors_total", web->connections.accept_errors,
                 "Failures to accept a connection; accepting is retried."),
     };

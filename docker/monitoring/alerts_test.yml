@@ -226,7 +226,7 @@ tests:
     exp_samples:
     - {labels: '{instance="overlay"}', value: 1}
     - {labels: '{instance="later"}', value: 1}
-- name: a refused sender, but not one stray attempt to post
+- name: a rejected sender, but not one stray attempt to post
   interval: 1m
   input_series:
   - {series: 'tocsin_troubles{instance="sender", kind="access"}', values: 1x60}

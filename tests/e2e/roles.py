@@ -58,7 +58,8 @@ class Roles(unittest.TestCase):
         return path
 
     def prepare(self, access=ACCESS, web=web_config(*LOGINS), flags=(USER_HEADER,), cluster=False, **options):
-        flags = [*flags, "--web.access-file=" + self.replace("access.yml", access), "--web.config.file=" + self.replace("web.yml", web)]
+        flags = [*flags, "--web.access-file=" + self.replace("access.yml", access),
+                 "--web.config.file=" + self.replace("web.yml", web)]
         config = am_config(self.sink.url("team"), group_wait="0s", group_interval="1s")
         self.am = self.world.alertmanager("am", config, cluster=cluster, flags=flags, **options)
         return self.am

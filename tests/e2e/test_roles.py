@@ -9,7 +9,7 @@ import ssl
 import unittest
 
 import certificates
-from harness import Process, alert, wait_for
+from harness import Process, alert, rfc3339, wait_for
 from roles import ACCESS, USER_HEADER, Roles, login, person, silence, web_config
 
 API = pathlib.Path(__file__).resolve().parents[2] / "alertmanager/api"
@@ -102,24 +102,28 @@ class Identity(Roles):
             self.assertEqual(connection.getresponse().status, 403)
 
     def test_a_proxy_with_a_secret_beside_anonymous_senders(self):
-        self.start(f"proxy: {{secret: {SECRET}}}\ngrants: [{{role: sender, anonymous: true}}, {{role: responder, users: [ana]}}]", "{}")
+        self.start(f"proxy: {{secret: {SECRET}}}\n"
+                   "grants: [{role: sender, anonymous: true}, {role: responder, users: [ana]}]", "{}")
         for secret, may_post, may_silence in ((None, True, False), (SECRET, False, True), (SECRET[::-1], False, False)):
             caller = {"X-Forwarded-User": "ana", **({"Tocsin-Proxy-Secret": secret} if secret else {})}
             self.assertEqual(self.call(caller, "POST", "/api/v2/alerts", []).status, 200 if may_post else 403)
-            self.assertEqual(self.call(caller, "POST", "/api/v2/silences", silence(("a", "=", "b"))).status, 200 if may_silence else 403)
+            self.assertEqual(self.call(caller, "POST", "/api/v2/silences", silence(("a", "=", "b"))).status,
+                             200 if may_silence else 403)
         self.assertNotIn(SECRET, self.am.log())
 
     def test_a_verified_certificate_is_a_login(self):
         def status(name, issuer=certificates.ROOT):
             context = ssl._create_unverified_context()
             if name:
-                context.load_cert_chain(certificates.pem_file(certificates.leaf(issuer, name=name)), certificates.key_file("leaf"))
+                context.load_cert_chain(certificates.pem_file(certificates.leaf(issuer, name=name)),
+                                        certificates.key_file("leaf"))
             connection = http.client.HTTPSConnection(self.am.address, context=context)
             self.addCleanup(connection.close)
             connection.request("GET", "/api/v2/alerts")
             return connection.getresponse().status
 
-        for policy, issuer, expected in (("VerifyClientCertIfGiven", certificates.ROOT, 200), ("RequestClientCert", certificates.OTHER, 403)):
+        for policy, issuer, expected in (("VerifyClientCertIfGiven", certificates.ROOT, 200),
+                                         ("RequestClientCert", certificates.OTHER, 403)):
             server = certificates.gossip_config(policy)["tls_server_config"]
             Process.start(self.prepare(web=json.dumps({"tls_server_config": server})))
             self.assertEqual(wait_for("the start", lambda: status(None), alive=[self.am]), 403)
@@ -148,7 +152,7 @@ class Teams(Roles):
     DB, WEB = ("team", "=", "db"), ("team", "=", "web")
     BOB = person("bob", "staff,dba")
 
-    def refused(self, method, path, body=None, caller=BOB):
+    def rejected(self, method, path, body=None, caller=BOB):
         reply = self.call(caller, method, path, body)
         self.assertEqual(reply.status, 403, (body, reply.text))
         return reply.json()
@@ -156,10 +160,11 @@ class Teams(Roles):
     def test_no_matchers_reach_another_team(self):
         self.start()
         self.call(login("sender"), "POST", "/api/v2/alerts", [alert("Down", 3600, team=team) for team in ("db", "web", "")])
-        others = [self.WEB, ("team", "=~", "db"), ("team", "=~", "db|web"), ("team", "=~", ".+"), ("team", "!=", "db"), ("team", "!~", "web"),
+        others = [self.WEB, ("team", "=~", "db"), ("team", "=~", "db|web"), ("team", "=~", ".+"), ("team", "!=", "db"),
+                  ("team", "!~", "web"),
                   ("team", "=", "DB"), ("team", "=", "db\0web"), ("Team", "=", "db"), ("alertname", "=", "Down")]
         for other in others:
-            reason = self.refused("POST", "/api/v2/silences", silence(other, other))
+            reason = self.rejected("POST", "/api/v2/silences", silence(other, other))
             self.assertIn('the user "bob" has the role responder only for silences that match exactly team="db"', reason)
             self.create(self.BOB, other, self.DB)
         silenced = self.call(self.BOB, "GET", "/api/v2/alerts?active=false").json()
@@ -168,12 +173,15 @@ class Teams(Roles):
     def test_editing_and_expiring_check_the_existing_silence_too(self):
         self.start()
         own, foreign = (self.create(login("admin"), team) for team in (self.DB, self.WEB))
-        self.assertIn("the existing silence", self.refused("POST", "/api/v2/silences", silence(self.DB, id=foreign)))
-        self.assertIn("the new silence", self.refused("POST", "/api/v2/silences", silence(self.WEB, id=own)))
-        self.refused("DELETE", "/api/v2/silence/" + foreign)
+        self.assertIn("the existing silence", self.rejected("POST", "/api/v2/silences", silence(self.DB, id=foreign)))
+        self.assertIn("the new silence", self.rejected("POST", "/api/v2/silences", silence(self.WEB, id=own)))
+        self.rejected("DELETE", "/api/v2/silence/" + foreign)
         for spelling in (foreign.upper() + "x", foreign.replace("-", ""), "urn:uuid:" + foreign, "%7B" + foreign + "%7D"):
             self.assertNotEqual(self.call(self.BOB, "DELETE", "/api/v2/silence/" + spelling).status, 200)
         self.assertEqual([self.stored(s)["status"]["state"] for s in (own, foreign)], ["active", "active"])
+        extension = {**self.stored(own), "endsAt": rfc3339(7200)}
+        self.assertEqual(self.call(self.BOB, "POST", "/api/v2/silences", extension).json(), {"silenceID": own})
+        self.assertEqual(self.stored(own)["createdBy"], "bob")
         edited = self.create(self.BOB, self.DB, ("host", "=", "a"), id=own)
         self.assertEqual(self.call(self.BOB, "DELETE", "/api/v2/silence/" + edited).status, 200)
 
@@ -182,7 +190,7 @@ class Teams(Roles):
         both = person("cy", "dba,web")
         self.create(both, self.DB)
         self.create(both, self.WEB, ("site", "=", "a"))
-        self.assertIn('team="db", or site="a" and team="web"', self.refused("POST", "/api/v2/silences", silence(self.WEB), both))
+        self.assertIn('team="db", or site="a" and team="web"', self.rejected("POST", "/api/v2/silences", silence(self.WEB), both))
         self.create(person("ana", "dba"), self.WEB)
 
 
@@ -195,7 +203,8 @@ class Start(Roles):
             Process.start(self.prepare(cluster=True, flags=[USER_HEADER, *([tls(policy)] if policy else [])]))
             self.assertEqual(self.am.wait_exit(), 1)
             self.assertIn("--web.access-file needs protected gossip", self.am.log(self.am.log_offset))
-        for flag in (tls("RequireAndVerifyClientCert"), "--cluster.encryption-key-file=" + self.world.write("keys", "A" * 43 + "=\n")):
+        for flag in (tls("RequireAndVerifyClientCert"),
+                     "--cluster.encryption-key-file=" + self.world.write("keys", "A" * 43 + "=\n")):
             self.start(cluster=True, flags=[USER_HEADER, flag])
             self.am.stop()
 

@@ -28,6 +28,9 @@ MORE_WRONG = [
     (ACCESS.replace("[staff]", "['staff,dba']"), 'line 6: the group "staff,dba" has a comma'),
     (ACCESS.replace("  groups_header: X-Forwarded-Groups\n", ""), "line 5: groups need a proxy with a groups_header"),
     (ACCESS.replace("logins: [nginx]", "secret: hunter2"), "line 2: the secret needs at least 16 characters"),
+    (ACCESS.replace("logins: [nginx]", "secret: ${THE_PROXY_SECRET}"), "line 2: this file cannot have variables"),
+    (ACCESS.replace("X-Forwarded-Groups", "'X-Groups:'"), 'line 3: "X-Groups:" is not the name of a header'),
+    (ACCESS.replace("[staff]", "['*']"), "line 6: groups cannot have a wildcard"),
     (ACCESS.replace("  logins: [nginx]\n", ""), "line 2: the proxy needs logins or a secret"),
     ("grants:\n- {role: sender, users: [a]}\n", "line 2: users come from a login proxy"),
     (ACCESS + "  -\n", "line 12: the grant has no role"),
@@ -99,6 +102,16 @@ class Mistakes(Roles):
         self.assertRegex(self.am.log(), "level=WARN .*line 8: .*karma.* cannot log in")
         self.assertEqual(self.problems(), [])
 
+    def test_a_sender_under_users_is_a_slip(self):
+        self.start()
+        slip = ACCESS.replace("logins: [sender]", "users: [sender]")
+        code, output = self.check(slip, "--web.config.file=web.yml")
+        self.assertEqual(code, 1)
+        self.assertIn('line 5: "sender" has a password in the web configuration, so it belongs in logins', output)
+        self.replace("access.yml", slip)
+        self.await_problem("a sender's name belongs in logins")
+        self.assertEqual(self.post(login("sender")), 200)
+
     def test_an_edit_without_a_usable_sender_waits_for_the_web_configuration(self):
         self.start()
         self.replace("access.yml", ACCESS.replace("[sender]", "[vmalert]"))
@@ -110,14 +123,14 @@ class Mistakes(Roles):
         self.replace("web.yml", web_config(*LOGINS))
         self.assertIn("No sender can post", self.await_problem("lets no caller with the role sender log in")["meaning"])
 
-    def test_a_refused_sender_is_a_problem_until_it_is_accepted(self):
+    def test_a_rejected_sender_is_a_problem_until_it_is_accepted(self):
         self.start()
         self.assertEqual(self.post(person("bob", "dba")), 403)
         self.assertEqual(self.problems(), [], "a person's attempt is no problem")
         self.assertEqual([self.post(login("nobody")), self.post(login("sender"))], [403, 200])
         self.assertEqual(self.await_problem("lacks the role sender")["name"], "login nobody")
-        self.assertRegex(self.am.log(), "Refused alerts .*the login .*nobody")
-        self.assertIn("tocsin_http_refused_posts_total 2\n", self.call(login("nobody"), "GET", "/metrics").text)
+        self.assertRegex(self.am.log(), "Rejected alerts .*the login .*nobody")
+        self.assertIn("tocsin_http_rejected_posts_total 2\n", self.call(login("nobody"), "GET", "/metrics").text)
         self.replace("access.yml", ACCESS.replace("[sender]", "[sender, nobody]"))
         wait_for("the new grant", lambda: self.post(login("nobody")) == 200, alive=[self.am])
         self.assertEqual(self.problems(), [])

@@ -196,7 +196,8 @@ class UiAckLink(OnCall):
 
     def test_the_form_warns_if_a_warning_could_turn_critical_unnoticed(self):
         am = self.start(wait="1h")
-        am.post_alerts([alert("Down", 3600, host="db-1", severity="critical"), alert("Down", 3600, host="db-2", severity="warning")])
+        am.post_alerts([alert("Down", 3600, host="db-1", severity="critical"),
+                        alert("Down", 3600, host="db-2", severity="warning")])
         self.phone.go(self.link(2))
         self.phone.click("Silence…")
         self.phone.wait_text("even if a less severe alert turns critical", "dialog .caveat")

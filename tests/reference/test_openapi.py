@@ -88,9 +88,10 @@ class OpenApi(unittest.TestCase):
                        stdout=subprocess.DEVNULL, env={"PATH": "/usr/bin:/bin"}, check=True)
 
     def test_routes_of_alertmanager(self):
-        routes = re.findall(r'\{"([A-Z]+)",\s+"/[^"]*",\s+(?:"([^"]*)"|(\w+_HANDLER)),', route_table("alertmanager/api/api.c"))
+        routes = re.findall(r'\{"([A-Z]+)",\s+\w+,\s+"/[^"]*",\s+(?:"([^"]*)"|(\w+_HANDLER)),',
+                            route_table("alertmanager/api/api.c"))
         routes = [(method, path or json.loads(sources.macro(macro))) for method, path, macro in routes]
-        routes += re.findall(r'\{"([A-Z]+)",\s+"(/[^"]*)"', route_table("alertmanager/api/web_routes.c"))
+        routes += re.findall(r'\{"([A-Z]+)",\s+\w+,\s+"(/[^"]*)"', route_table("alertmanager/api/web_routes.c"))
         self.assertEqual({(method, without_names(path)) for method, path in Api("alertmanager").operations},
                          {(method, without_names(path)) for method, path in routes})
 

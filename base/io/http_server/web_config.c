@@ -283,7 +283,7 @@ static void authenticate(struct web_access *a, struct exchange *x,
 static bool is_exempt_from_password(const struct exchange *x)
 {
     const struct http_server_options *opt = &x->server->opt;
-    // A large body is read only after this check, so has_body does not tell of it yet.
+    // A large body is read only after this check, so has_body is still false for it.
     if (x->public.has_body || x->access == ACCESS_CHECKING)
         return false;
     return opt->needs_no_password && opt->needs_no_password(opt->owner, &x->public);

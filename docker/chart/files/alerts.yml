@@ -84,14 +84,14 @@ groups:
     annotations:
       summary: "{{ $labels.instance }} has a mistake in its --web.config.file"
       description: "Correct the file before any restart, which would fail or drop the protection. The status page and the log name the cause."
-  # If vmalert itself is refused, this alert cannot arrive either. Only a dead man's switch notices that.
+  # If vmalert itself is rejected, this alert cannot arrive either. Only a dead man's switch notices that.
   - alert: AlertmanagerAccessProblem
     expr: tocsin_troubles{kind="access"} > 0
     for: 10m
     labels: {severity: warning}
     annotations:
-      summary: "{{ $labels.instance }} refuses a sender's alerts, or has a mistake in its --web.access-file"
-      description: "A refused sender pages nobody. The status page and the log name the sender, or the line of the mistake."
+      summary: "{{ $labels.instance }} rejects a sender's alerts, or has a mistake in its --web.access-file"
+      description: "A rejected sender pages nobody. The status page and the log name the sender, or the line of the mistake."
   - alert: AlertmanagerConfigurationsDiffer
     expr: min by (job, namespace, app) (alertmanager_config_hash) != max by (job, namespace, app) (alertmanager_config_hash)
     for: 20m
