@@ -128,10 +128,12 @@ static size_t passed_sockets(void)
     return is_for == (uint64_t)getpid() ? MIN(count, SOCKETS_MAX) : 0;
 }
 
-static str enter_sandbox(const struct am_options *opt, struct arena *mem)
+static void enter_sandbox(struct am_options *opt, struct arena *mem)
 {
-    if (!opt->sandbox)
-        return S("The sandbox is turned off by --no-sandbox");
+    if (!opt->sandbox) {
+        opt->sandbox_status = S("The sandbox is turned off by --no-sandbox");
+        return;
+    }
     struct sandbox s = {.mem = mem};
     struct am_features features;
     sandbox_allow(&s, SANDBOX_DIRECTORY, opt->storage_path);
@@ -144,7 +146,8 @@ static str enter_sandbox(const struct am_options *opt, struct arena *mem)
         opt->sandbox_writable_dirs.count == 0)
         s.why_writes_are_open = "a reload may add an event file in any directory, unless "
                                 "--sandbox.writable-dir lists them";
-    return sandbox_enter(&s);
+    opt->sandbox_status = sandbox_enter(&s);
+    opt->is_sandbox_status_a_warning = s.has_unfit_directory;
 }
 
 // ---- the data directory ------------------------------------------------------------------------
@@ -218,7 +221,8 @@ static void on_iteration(void *owner, dur_ns busy)
 static void run(struct program *p, struct am_options *opt, struct arena *mem)
 {
     struct err err = ERR_INIT;
-    log_info(&p->env->log, "Sandbox", LOG_STR("status", opt->sandbox_status));
+    log_write(&p->env->log, opt->is_sandbox_status_a_warning ? LOG_WARN : LOG_INFO, LOG_WHERE,
+              S("Sandbox"), LOG_ATTRS(LOG_STR("status", opt->sandbox_status)));
     bool has_directory =
         opt->shadow_of.count == 0 || shadow_choose_directory(p->env, &opt->storage_path, mem, &err);
     if (has_directory && await_storage(p->env, opt->storage_path, &err)) {
@@ -310,7 +314,7 @@ int main(int argc, char **argv)
     crash_catch("alertmanager");
     if (!opt.storage_fold) {
         service_catch_signals();
-        opt.sandbox_status = enter_sandbox(&opt, &mem);
+        enter_sandbox(&opt, &mem);
     }
     read_interfaces(&opt, &mem);
     p.env = env_uv_new(&(struct env_uv_options){.http_loops = (uint32_t)opt.cpus,

@@ -170,10 +170,12 @@ static struct memory_flags memory_flags_of(const struct vmalert_options *opt)
     return flags;
 }
 
-static str enter_sandbox(const struct vmalert_options *opt)
+static void enter_sandbox(struct vmalert_options *opt)
 {
-    if (!opt->sandbox)
-        return S("The sandbox is turned off by -sandbox=false");
+    if (!opt->sandbox) {
+        opt->sandbox_status = S("The sandbox is turned off by -sandbox=false");
+        return;
+    }
     struct sandbox s = {.mem = opt->mem};
     sandbox_allow(&s, SANDBOX_DIRECTORY, opt->storage_data_path);
     sandbox_allow(&s, SANDBOX_DIRECTORY, opt->remote_write_tmp_data_path);
@@ -184,7 +186,8 @@ static str enter_sandbox(const struct vmalert_options *opt)
         if (server_flags_is_unix(&opt->server, i, &path) && !str_starts(path, S("@")))
             sandbox_allow(&s, SANDBOX_SOCKET, path);
     }
-    return sandbox_enter(&s);
+    opt->sandbox_status = sandbox_enter(&s);
+    opt->is_sandbox_status_a_warning = s.has_unfit_directory;
 }
 
 static bool hold_directory(struct env *env, str directory, struct err *err)
@@ -323,7 +326,8 @@ static int run(struct program *p, struct vmalert_options *opt)
 {
     struct err err = ERR_INIT;
     if (opt->sandbox_status.n)
-        log_printf(&p->env->log, LOG_INFO, LOG_WHERE, "%.*s", STR(opt->sandbox_status));
+        log_printf(&p->env->log, opt->is_sandbox_status_a_warning ? LOG_WARN : LOG_INFO, LOG_WHERE,
+                   "%.*s", STR(opt->sandbox_status));
     if (!start(p, opt, &err)) {
         fatal(p->env, &err);
         return EXIT_FATAL;
@@ -416,7 +420,7 @@ int main(int argc, char **argv)
         crash_catch("vmalert");
         if (!opt.dry_run && opt.replay_from.n == 0) {
             service_catch_signals();
-            opt.sandbox_status = enter_sandbox(&opt);
+            enter_sandbox(&opt);
         }
         p.env = env_uv_new(&(struct env_uv_options){.http_loops = env_uv_cpus(),
                                                     .on_iteration = on_iteration,

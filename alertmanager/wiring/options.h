@@ -73,6 +73,7 @@ struct am_options {
     struct am_features features; // am_options_check fills it
     enum safe_mode safe_mode;
     str sandbox_status; // what the sandbox restricts, as sentences
+    bool is_sandbox_status_a_warning;
     str hostname;
     const char *tz;                             // the variable TZ; NULL: not set
     size_t cpus;                                // usable CPUs; 0: unknown

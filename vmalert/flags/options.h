@@ -107,6 +107,7 @@ struct vmalert_options {
     enum safe_mode safe_mode;
     bool is_storage_locked; // another process had -storageDataPath at the start
     str sandbox_status;     // what the sandbox restricts, as sentences
+    bool is_sandbox_status_a_warning;
     str hostname;
     uint32_t cpus;
     str os_release;        // such as "6.1.0-32-amd64"; empty: unknown

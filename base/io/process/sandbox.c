@@ -2,9 +2,14 @@
 #define BANNED_ALLOW_IMPURE
 #include "base/io/process/sandbox.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <signal.h>
+#include <stdlib.h>
 #include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/io/files/files.h"
@@ -63,8 +68,51 @@ static bool allow_path(struct landlock *l, const struct sandbox_path *p, struct 
     return false;
 }
 
+// Creates and removes a file in the directory. Returns 0, or the errno of the failure.
+static int try_write(struct arena *mem, str directory)
+{
+    char *path = arena_c(mem, arena_printf(mem, "%.*s/.sandbox-XXXXXX", STR(directory)));
+    defer(close_p) int fd = mkostemp(path, O_CLOEXEC);
+    if (fd < 0)
+        return errno;
+    unlink(path);
+    return 0;
+}
+
+// Returns whether the rules deny a write that succeeds without them. That happens on 9p, where a
+// directory gets a new inode at each lookup, so that its rule matches nothing. A child process
+// makes the attempt, because Landlock cannot be undone.
+static bool do_rules_deny(const struct landlock *l, struct arena *mem, str directory)
+{
+    signal(SIGCHLD, SIG_DFL); // if it is ignored, waitpid has no status to report
+    pid_t child = fork();
+    if (child == 0) {
+        bool is_writable = try_write(mem, directory) == 0;
+        _exit(is_writable && landlock_restrict(l, NULL) ? try_write(mem, directory) : 0);
+    }
+    int status;
+    if (child < 0 || waitpid(child, &status, 0) != child)
+        return false;
+    return WIFEXITED(status) && WEXITSTATUS(status) == EACCES;
+}
+
+static bool check_rules(struct sandbox *s, const struct landlock *l, struct err *err)
+{
+    for (size_t i = 0; i < s->paths.count; i++) {
+        const struct sandbox_path *p = &s->paths.items[i];
+        if (p->use != SANDBOX_DIRECTORY || !do_rules_deny(l, s->mem, p->path))
+            continue;
+        s->has_unfit_directory = true;
+        return err_set(
+            err, ERR_UNSUPPORTED,
+            "Landlock does not work on the file system of %.*s, and would deny every write there",
+            STR(p->path));
+    }
+    return true;
+}
+
 // If a path cannot be allowed now, no write is restricted: the operator may yet repair that path.
-static bool restrict_writes(const struct sandbox *s, struct err *err)
+static bool restrict_writes(struct sandbox *s, struct err *err)
 {
     if (s->why_writes_are_open)
         return err_set(err, ERR_INVALID, "%s", s->why_writes_are_open);
@@ -79,7 +127,7 @@ static bool restrict_writes(const struct sandbox *s, struct err *err)
 #ifdef TOCSIN_COVERAGE_DIR // gcov writes its counters at the exit
     ok = ok && landlock_allow(&l, LANDLOCK_FILES, TOCSIN_COVERAGE_DIR, err);
 #endif
-    return ok && landlock_restrict(&l, err);
+    return ok && check_rules(s, &l, err) && landlock_restrict(&l, err);
 }
 
 static void put_writable_paths(struct buf *text, const struct sandbox *s)

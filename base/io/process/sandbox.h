@@ -25,6 +25,9 @@ struct sandbox {
     VEC(struct sandbox_path) paths;
     // Why writes cannot be confined, as a clause; NULL if `paths` has all that the server writes.
     const char *why_writes_are_open;
+    // Set by sandbox_enter: writes stay open because of the file system of one of the directories.
+    // That deserves a warning, since the operator can choose another directory.
+    bool has_unfit_directory;
 };
 
 void sandbox_allow(struct sandbox *s, enum sandbox_use use, str path); // ignores an empty path
