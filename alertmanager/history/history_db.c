@@ -267,7 +267,9 @@ static void check_index(struct history_db *db)
 static void connect_to_file(struct history_db *db)
 {
     int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
-    int code = sqlite3_open_v2(db->path, &db->sqlite, flags, NULL);
+    // By default SQLite turns a read lock into a write lock, which SMB volumes such as Azure Files
+    // refuse. "unix-excl" takes the write lock at once, and keeps it until the file is closed.
+    int code = sqlite3_open_v2(db->path, &db->sqlite, flags, "unix-excl");
     if (code != SQLITE_OK)
         history_db_fail(db, code, sqlite3_errstr(code));
     else if (sqlite3_db_readonly(db->sqlite, "main") || is_denied(db, FILE_WAL, W_OK))
