@@ -130,6 +130,16 @@ static void take_result(const struct mql_result *r, int64_t ts_ms, struct arena 
     }
 }
 
+static void follow_prometheus(const struct memory_source *s, struct mql_query *query)
+{
+    // At an evaluation interval of 15s, x[30d:] has more points than VictoriaMetrics allows.
+    static const struct mql_limits LIMITS = {.subquery_points_max = PROMETHEUS_SUBQUERY_POINTS_MAX};
+    query->limits = &LIMITS;
+    query->counts_as_prometheus = true;
+    query->subquery_step_ms = s->evaluation_interval / DUR_MS(1);
+    query->lookback_ms = MEMORY_SOURCE_STEP / DUR_MS(1);
+}
+
 bool memory_source_query(const struct memory_source *s, str expr, time_ns ts, struct arena *mem,
                          struct query_result *ret, struct err *err)
 {
@@ -140,10 +150,11 @@ bool memory_source_query(const struct memory_source *s, str expr, time_ns ts, st
         .end_ms = ms,
         .step_ms = MEMORY_SOURCE_STEP / DUR_MS(1),
         .now = s->now,
-        .counts_as_prometheus = s->dialect == DIALECT_PROMETHEUS,
         .find_zone = find_zone,
         .owner = (void *)s,
     };
+    if (s->dialect == DIALECT_PROMETHEUS)
+        follow_prometheus(s, &query);
     struct mql_result result;
     const struct mql_expr *e = mql_parse(arena_str(mem, expr), mem, err);
     if (e && is_matrix(e))

@@ -12,6 +12,8 @@
 // The step of every query. It is also how far back a selector without a window looks for a sample.
 #define MEMORY_SOURCE_STEP DUR_MINUTES(5)
 
+#define PROMETHEUS_SUBQUERY_POINTS_MAX 10000000 // in one subquery, with the dialect prometheus
+
 struct memory_source {
     // The env for the rules. Its clock is `now`; files and randomness come from `real`.
     struct env env;
@@ -19,6 +21,7 @@ struct memory_source {
     struct env *real;
     time_ns now;
     enum datasource_dialect dialect; // of the datasource that it stands for at the moment
+    dur_ns evaluation_interval;      // Prometheus uses it for a subquery without a step.
     struct memstore *store;          // borrowed
     struct datasource datasource;
     struct list waiting;       // the queued queries

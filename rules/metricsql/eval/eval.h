@@ -32,6 +32,10 @@ struct mql_query {
     time_ns now;                       // the result of now(), and the default seed of rand()
     const struct mql_limits *limits;   // NULL: defaults
     bool counts_as_prometheus; // changes() and resets() compare only the samples in their window
+    // Prometheus has settings for these two durations. With 0, a duration follows the step of the
+    // enclosing query or subquery, as in VictoriaMetrics.
+    int64_t subquery_step_ms; // the step of a subquery that has none, such as x[30m:]
+    int64_t lookback_ms;      // how far back a selector without a window looks for a sample
     // Loads a time zone into `mem`, for timezone_offset(). If NULL, only UTC is known.
     const struct tzone *(*find_zone)(void *owner, str name, struct arena *mem, struct err *err);
     void *owner;

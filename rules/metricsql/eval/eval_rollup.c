@@ -97,6 +97,8 @@ static bool from_store(struct eval *q, const struct range *r, struct rollup_plan
         return eval_constant(q, r, NAN, ret); // {} selects nothing
     if (!positive_duration_of(q, src->window, r->step, "lookbehind window", &p->window))
         return false;
+    if (!src->window)
+        p->window = q->query->lookback_ms;
     int64_t from = r->start - MAX(p->window, r->step);
     if (p->func->flags & ROLLUP_BEFORE)
         from -= SILENCE_MS;
@@ -136,6 +138,8 @@ static bool subquery_range(struct eval *q, const struct range *r, const struct s
     int64_t step;
     if (!positive_duration_of(q, src->step, r->step, "step", &step))
         return false;
+    if (step == 0 && src->window)
+        step = q->query->subquery_step_ms;
     if (step == 0)
         step = r->step;
     return range_init(ret, round_down(r->start - window - step - SILENCE_MS, step),
@@ -159,14 +163,27 @@ static size_t load_points(struct eval *q, const struct range *r, const struct mq
     return kept;
 }
 
+// Sets the window of the plan, and finds the points at which the inner expression is evaluated.
+static bool plan_subquery(struct eval *q, const struct range *r, struct rollup_plan *p,
+                          const struct source *src, struct range *ret)
+{
+    // VictoriaMetrics treats timestamp(x > 0) as a subquery, and answers 10:00 at 10:02. Prometheus
+    // evaluates x > 0 at 10:02.
+    if (q->query->subquery_step_ms && !src->window && !strcmp(p->func->name, "timestamp")) {
+        p->window = 1;
+        *ret = *r;
+        return true;
+    }
+    return positive_duration_of(q, src->window, r->step, "lookbehind window", &p->window) &&
+           subquery_range(q, r, src, p->window, ret);
+}
+
 static bool from_subquery(struct eval *q, const struct range *r, struct rollup_plan *p,
                           const struct source *src, struct mql_vec *ret)
 {
     struct range inner;
     struct mql_vec series = {0};
-    if (!positive_duration_of(q, src->window, r->step, "lookbehind window", &p->window) ||
-        !subquery_range(q, r, src, p->window, &inner) ||
-        !eval_expr(q, &inner, src->series, &series))
+    if (!plan_subquery(q, r, p, src, &inner) || !eval_expr(q, &inner, src->series, &series))
         return false;
     for (size_t i = 0; i < series.count; i++) {
         if (!eval_spend(q, inner.points))

@@ -442,6 +442,45 @@ static void the_interval_of_a_test_spaces_its_samples(UNUSED void **state)
                  UNITTEST_PASSED, TITLE "SUCCESS\n");
 }
 
+static void check_passes_as_prometheus(const char *rules, const char *test)
+{
+    struct world w;
+    struct err err = ERR_INIT;
+    world_init(&w, test);
+    fake_file_set(&w.fake, "/t/rules.yml", str_c(rules));
+    w.vmalert.dialect = DIALECT_PROMETHEUS;
+    unittest_run(&w.fake.env, &w.opt, &err);
+    check_str(buf_str(&w.out), S(TITLE "SUCCESS\n"));
+    world_done(&w);
+}
+
+#define RULES_OF(rules) "groups: [{name: g, rules: [" rules "]}]"
+
+// A query case whose result is one sample without labels.
+#define GIVES(expr, time, value)                                                                   \
+    "  - {expr: '" expr "', eval_time: " time ", exp_samples: [{value: " value "}]}\n"
+
+// clang-format off
+static void a_subquery_for_prometheus_has_a_point_per_evaluation(UNUSED void **state)
+{
+    check_passes_as_prometheus(
+        "groups: [{name: g, interval: 2m, rules: [{record: r, expr: 'count_over_time(x[10m:])'}]}]",
+        "rule_files: [rules.yml]\nevaluation_interval: 15s\ntests:\n"
+        "- interval: 1m\n"
+        "  input_series: [{series: x, values: 1+1x60}, {series: ended, values: 1x9}]\n"
+        "  promql_expr_test:\n"
+        GIVES("sum(r)", "30m", "40")
+        GIVES("count_over_time((x > 0)[10m:] offset 5m)", "30m", "40")
+        GIVES("count_over_time(x[10m:2m])", "30m", "5")
+        GIVES("sum(max_over_time(count_over_time(x[10m:])[10m:5m]))", "30m", "40")
+        GIVES("count_over_time(vector(1)[30d:])", "30m", "172800")
+        // A selector looks back five minutes at every step. The last sample is at 9m.
+        GIVES("count_over_time(ended[20m:] offset 1m)", "21m", "55")
+        GIVES("absent_over_time(ended[15m:15m])", "20m", "1")
+        GIVES("timestamp(x > 0)", "32m10s", "1930"));
+}
+// clang-format on
+
 static void run_case(UNUSED const void *context, str input, struct arena *mem, struct buf *out)
 {
     struct world w;
@@ -483,6 +522,7 @@ int test_unittest(void)
         cmocka_unit_test(a_failure_shows_the_state_of_its_rule),
         cmocka_unit_test(a_failure_names_where_promtool_differs),
         cmocka_unit_test(a_series_may_lack_values_and_a_subquery_gives_absent_no_labels),
+        cmocka_unit_test(a_subquery_for_prometheus_has_a_point_per_evaluation),
         cmocka_unit_test(the_start_time_applies_unless_a_test_has_its_own),
         cmocka_unit_test(the_interval_of_a_test_spaces_its_samples),
     };
