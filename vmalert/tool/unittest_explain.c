@@ -296,6 +296,8 @@ void test_explain_alerts(struct test_run *t, const struct test_alert_case *c, du
             t->source.dialect = g->conf->dialect;
             put_rule_state(&x, r, at);
             put_expr_hints(&x, r->rule.conf->expr, sub_saturated(at, r->rule.conf->for_ns), at);
+            test_explain_causes(t, &(struct test_failure){&r->rule, r->rule.conf->expr, want, got},
+                                out);
             if (want->count && got->count)
                 put_template_hint(&x, r);
         }
@@ -313,5 +315,6 @@ void test_explain_samples(struct test_run *t, const struct test_expr_case *c,
     test_explain_place(t->file, c->node, out);
     put_differences(&x, want, got);
     put_expr_hints(&x, c->expr, c->eval_time, c->eval_time);
+    test_explain_causes(t, &(struct test_failure){NULL, c->expr, want, got}, out);
     buf_put_c(out, '\n');
 }

@@ -34,6 +34,12 @@ struct lookback_end {
     dur_ns at; // since the start of the test
 };
 
+// A label in which a rule has kept the value that the rule replaced.
+struct exported_label {
+    const struct rule *rule;
+    str name; // with the prefix exported_
+};
+
 struct test_run {
     const struct unittest *u;
     const struct unittest_file *file;
@@ -49,6 +55,8 @@ struct test_run {
     struct group_run *groups;
     size_t group_count;
     VEC(struct lookback_end) lookback_ends;
+    VEC(struct exported_label) exports;
+    VEC(struct label) input_exports; // the labels of input series that begin with exported_
     struct arena *mem;
     struct label_list *errors; // Each value is one error message; the names are empty.
 };
@@ -94,3 +102,18 @@ void test_explain_alerts(struct test_run *t, const struct test_alert_case *c, du
 void test_explain_samples(struct test_run *t, const struct test_expr_case *c,
                           const struct labelled_list *want, const struct labelled_list *got,
                           struct buf *out);
+
+// ---- causes in other rules (unittest_causes.c) --------------------------------------------------
+
+// These two remember where each exported_ label comes from. `s` is a series that `r` has written.
+void test_note_input_labels(struct test_run *t, const struct label_list *labels);
+void test_note_output_labels(struct test_run *t, const struct rule *r, const struct series *s);
+
+struct test_failure {
+    const struct rule *rule; // NULL for a query case
+    str expr;
+    const struct labelled_list *want, *got;
+};
+
+// Appends hints about the failed expression, and about the rules whose series it reads.
+void test_explain_causes(const struct test_run *t, const struct test_failure *f, struct buf *out);

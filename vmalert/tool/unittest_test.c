@@ -46,6 +46,7 @@ static bool add_input(struct test_run *t, const struct test_series *s, struct er
     str text = is_promtools(t) && str_trim(s->values).n == 0 ? S("_") : s->values;
     if (!input_series_parse(s->series, text, t->mem, &labels, &values, err))
         return false;
+    test_note_input_labels(t, &labels);
     struct sample *samples = arena_array(t->mem, struct sample, values.count + 1);
     size_t count = 0;
     for (size_t i = 0; i < values.count; i++) {
@@ -181,6 +182,7 @@ static bool keep_series(struct test_run *t, struct evaluation *e, struct err *er
     while (evaluation_series(e, &series)) {}
     for (size_t i = 0; i < series.count; i++) {
         const struct series *s = &series.items[i];
+        test_note_output_labels(t, any_rule_base(&e->rule), s);
         if (!memstore_add(t->store, s->labels, s->label_count, s->samples, s->sample_count, err))
             return err_wrap(err, "remote write failure");
     }

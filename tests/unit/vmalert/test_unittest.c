@@ -479,6 +479,65 @@ static void a_subquery_for_prometheus_has_a_point_per_evaluation(UNUSED void **s
         GIVES("absent_over_time(ended[15m:15m])", "20m", "1")
         GIVES("timestamp(x > 0)", "32m10s", "1930"));
 }
+
+static void a_subquery_without_the_dialect_gets_a_hint(UNUSED void **state)
+{
+#define HINT "hint: a subquery without a step"
+#define TEST "rule_files: [rules.yml]\ntests:\n- input_series: [{series: x, values: 1x60}]\n" \
+             "  alert_rule_test: [{eval_time: 40m, alertname: A, exp_alerts: [{}]}]"
+    check_mentions(RULES_OF("{alert: A, expr: 'count_over_time(x[30m: ]) > 10'}"),
+                   TEST, UNITTEST_FAILED, TEXTS(HINT));
+    check_mentions(RULES_OF("{record: r, expr: 'count_over_time(x[30m:])'},"
+                            "{alert: A, expr: r > 10}"),
+                   TEST, UNITTEST_FAILED, TEXTS(HINT));
+    check_mentions(RULES_OF("{record: r, expr: 'count_over_time(x[30m:])'},"
+                            "{alert: A, expr: 'count_over_time(x{a=\":]\"}[30m:1m])'}"),
+                   TEST, UNITTEST_FAILED, TEXTS("!hint"));
+#undef TEST
+#undef HINT
+}
+
+static void exported_labels_get_a_hint(UNUSED void **state)
+{
+#define HINT "hint: the rule at /t/rules.yml:1 sets the label team"
+#define HEAD(labels) "rule_files: [rules.yml]\ntests:\n" \
+                     "- input_series: [{series: 'x{" labels "}', values: 1x9}]\n"
+#define FIRES(labels) "  alert_rule_test: [{eval_time: 2m, alertname: A, " \
+                      "exp_alerts: [{exp_labels: {" labels "}}]}]"
+#define ALERT  "{alert: A, expr: x, labels: {team: db}}"
+#define RECORD "{record: r, expr: x, labels: {team: db}}"
+    static const struct {
+        const char *rules, *test, *text;
+    } ROWS[] = {
+        {RULES_OF(ALERT), HEAD("team=\"web\"") FIRES("team: db"), HINT},
+        {RULES_OF(ALERT),
+         HEAD("team=\"web\"") "  alert_rule_test: [{eval_time: 2m, alertname: A, groupname: g, "
+                              "exp_alerts: [{exp_labels: {team: db}}]}]", HINT},
+        {"groups: [{name: g, labels: {team: db}, rules: [{alert: A, expr: x}]}]",
+         HEAD("team=\"web\"") FIRES("team: db"), HINT},
+        {RULES_OF("{alert: A, expr: x}"), HEAD("alertname=\"B\"") FIRES(""),
+         "old value as exported_alertname"},
+        {RULES_OF(RECORD ", {alert: A, expr: r}"), HEAD("team=\"web\"") FIRES("team: db"), HINT},
+        {RULES_OF(RECORD),
+         HEAD("team=\"web\"") "  promql_expr_test: [{expr: '{team=\"db\"}', "
+                              "exp_samples: [{labels: 'r{team=\"db\"}', value: 1}]}]", HINT},
+        // The label keeps the two sides from matching, so no result shows the label.
+        {RULES_OF(RECORD ", {record: s, expr: r}, {alert: A, expr: s and ignoring(team) x}"),
+         HEAD("team=\"web\"") FIRES("team: db"), HINT},
+
+        // These tests fail for other reasons.
+        {RULES_OF(ALERT), HEAD("team=\"web\"") FIRES("team: dc, exported_team: web"), "!hint"},
+        {RULES_OF(ALERT), HEAD("exported_team=\"web\"") FIRES("team: db"), "!hint"},
+        {RULES_OF(RECORD ", {alert: A, expr: x > 1}"), HEAD("team=\"web\"") FIRES(""), "!hint"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(ROWS); i++)
+        check_mentions(ROWS[i].rules, ROWS[i].test, UNITTEST_FAILED, TEXTS(ROWS[i].text));
+#undef RECORD
+#undef ALERT
+#undef FIRES
+#undef HEAD
+#undef HINT
+}
 // clang-format on
 
 static void run_case(UNUSED const void *context, str input, struct arena *mem, struct buf *out)
@@ -523,6 +582,8 @@ int test_unittest(void)
         cmocka_unit_test(a_failure_names_where_promtool_differs),
         cmocka_unit_test(a_series_may_lack_values_and_a_subquery_gives_absent_no_labels),
         cmocka_unit_test(a_subquery_for_prometheus_has_a_point_per_evaluation),
+        cmocka_unit_test(a_subquery_without_the_dialect_gets_a_hint),
+        cmocka_unit_test(exported_labels_get_a_hint),
         cmocka_unit_test(the_start_time_applies_unless_a_test_has_its_own),
         cmocka_unit_test(the_interval_of_a_test_spaces_its_samples),
     };
