@@ -11,6 +11,20 @@
 #define PIECE      S("(?i)[+x-]?(?:\\d+(?:\\.\\d*)?|\\.\\d+|inf|nan|_)(?:e[+-]?\\d+)?[+x-]?")
 #define PIECES_MAX 3
 
+enum run_kind {
+    RUN_GAP,     // _ or _xN
+    RUN_LITERAL, // One value. Arithmetic could change -0 or the staleness marker.
+    RUN_STEPS,   // start, start + step, and so on
+};
+
+struct input_run {
+    enum run_kind kind;
+    double start, step;
+    int64_t first, end; // the indexes of its values in the series; `end` is exclusive
+};
+
+// ---- parsing -----------------------------------------------------------------------------------
+
 struct parser {
     const struct regex *piece;
     struct arena *mem;
@@ -45,13 +59,25 @@ static str without_last(str s)
     return str_slice(s, 0, s.n - 1);
 }
 
-static bool add(struct parser *p, double value, bool is_omitted)
+static bool add_run(struct parser *p, struct input_run run, int64_t count)
 {
     struct input_values *v = p->out;
-    if (v->count == INPUT_VALUES_MAX)
-        return err_set(p->err, ERR_LIMIT, "more than %d values", INPUT_VALUES_MAX);
-    vec_push_in(v, p->mem, (struct input_value){value, is_omitted});
+    if (v->runs.count == INPUT_RUNS_MAX)
+        return err_set(p->err, ERR_LIMIT, "more than %d values", INPUT_RUNS_MAX);
+    run.first = v->count;
+    run.end = v->count = add_saturated(v->count, count);
+    vec_push_in(&v->runs, p->mem, run);
     return true;
+}
+
+static bool add_literal(struct parser *p, double value)
+{
+    return add_run(p, (struct input_run){.kind = RUN_LITERAL, .start = value}, 1);
+}
+
+static bool add_gap(struct parser *p, int64_t count)
+{
+    return add_run(p, (struct input_run){.kind = RUN_GAP}, count);
 }
 
 static bool read_number(struct parser *p, str text, double *ret)
@@ -71,19 +97,16 @@ static bool read_count(struct parser *p, str text, int64_t *ret)
 // Adds count + 1 values: start, start + step, and so on.
 static bool add_steps(struct parser *p, double start, double step, int64_t count)
 {
-    for (int64_t i = 0; i <= count; i++) {
-        if (!add(p, start + step * (double)i, false))
-            return false;
-    }
-    return true;
+    struct input_run run = {.kind = RUN_STEPS, .start = start, .step = step};
+    return count < 0 || add_run(p, run, add_saturated(count, 1));
 }
 
 static bool add_one(struct parser *p, str text)
 {
     double value;
     if (str_eq(text, S("_")))
-        return add(p, 0, true);
-    return read_number(p, text, &value) && add(p, value, false);
+        return add_gap(p, 1);
+    return read_number(p, text, &value) && add_literal(p, value);
 }
 
 // AxN adds the value A, N + 1 times. _xN adds N gaps, but at least one.
@@ -92,11 +115,7 @@ static bool add_repeated(struct parser *p, str what, int64_t count)
     double value;
     if (!str_eq(what, S("_")))
         return count < 0 || (read_number(p, what, &value) && add_steps(p, value, 0, count));
-    for (int64_t i = 0; count >= 0 && i < MAX(count, 1); i++) {
-        if (!add(p, 0, true))
-            return false;
-    }
-    return true;
+    return count < 0 || add_gap(p, MAX(count, 1));
 }
 
 static bool add_pair(struct parser *p, const struct pieces *x)
@@ -109,7 +128,7 @@ static bool add_pair(struct parser *p, const struct pieces *x)
     if (last_char(x->items[0]) == 'x')
         return add_repeated(p, first, count);
     if (last_char(x->items[0]) == '+')
-        return read_number(p, first, &value) && add(p, value + (double)count, false);
+        return read_number(p, first, &value) && add_literal(p, value + (double)count);
     return err_set(p->err, ERR_SYNTAX, "got invalid operation %c", last_char(x->items[0]));
 }
 
@@ -131,7 +150,7 @@ static bool add_item(struct parser *p, str item, str whole)
     if (str_starts(item, S("{{")))
         return err_set(p->err, ERR_UNSUPPORTED, "native histograms are not supported in tests");
     if (str_eq(item, S("stale")))
-        return add(p, stale_nan(), false);
+        return add_literal(p, stale_nan());
     if (str_contains(item, S("stale")))
         return err_set(p->err, ERR_SYNTAX, "stale metric doesn't support operations");
     struct pieces x = pieces_of(p, item);
@@ -187,5 +206,75 @@ bool input_series_parse(str series, str values, struct arena *mem, struct label_
         return err_set(err, ERR_INVALID, "got invalid input series %.*s: %%!w(<nil>)", STR(series));
     for (size_t i = 0; i < f->count; i++)
         label_list_set(ret_labels, f->items[i].label, f->items[i].value);
+    return true;
+}
+
+// ---- computing samples -------------------------------------------------------------------------
+
+// Returns the position of the run that has this index, or the number of runs.
+static size_t find_run(const struct input_values *v, int64_t index)
+{
+    size_t low = 0, high = v->runs.count;
+    while (low < high) {
+        size_t middle = (low + high) / 2;
+        if (v->runs.items[middle].end <= index)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static double value_in(const struct input_run *run, int64_t index)
+{
+    if (run->kind != RUN_STEPS)
+        return run->start;
+    return run->start + run->step * (double)(index - run->first);
+}
+
+struct input_value input_values_at(const struct input_values *v, int64_t index)
+{
+    const struct input_run *run = &v->runs.items[find_run(v, index)];
+    return (struct input_value){value_in(run, index), run->kind == RUN_GAP};
+}
+
+static int64_t time_ms_at(const struct input_series *s, int64_t index)
+{
+    return add_saturated(s->start, mul_saturated(s->interval, index)) / DUR_MS(1);
+}
+
+// Returns the first index whose time is beyond `ms`, or the number of values. With a negative
+// interval the times descend, so "beyond" then means "at or before".
+static int64_t first_beyond(const struct input_series *s, int64_t ms)
+{
+    int64_t low = 0, high = s->values.count;
+    while (low < high) {
+        int64_t middle = low + (high - low) / 2;
+        if ((time_ms_at(s, middle) > ms) == (s->interval < 0))
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+bool input_series_read(const struct input_series *s, int64_t min_ms, int64_t max_ms,
+                       struct memstore_samples *out, struct err *err)
+{
+    const struct input_values *v = &s->values;
+    int64_t at_min = first_beyond(s, sub_saturated(min_ms, 1)), at_max = first_beyond(s, max_ms);
+    int64_t from = MIN(at_min, at_max), to = MAX(at_min, at_max), room = INPUT_VALUES_MAX;
+    for (size_t i = find_run(v, from); i < v->runs.count && v->runs.items[i].first < to; i++) {
+        const struct input_run *run = &v->runs.items[i];
+        int64_t first = MAX(from, run->first), end = MIN(to, run->end);
+        if (run->kind == RUN_GAP)
+            continue;
+        if (end - first > room)
+            return err_set(err, ERR_LIMIT, "the test reads more than %d values of %.*s",
+                           INPUT_VALUES_MAX, STR(s->name));
+        room -= end - first;
+        for (int64_t index = first; index < end; index++)
+            vec_push(out, (struct sample){value_in(run, index), time_ms_at(s, index)});
+    }
     return true;
 }

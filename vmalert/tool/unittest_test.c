@@ -23,6 +23,16 @@ static bool is_promtools(const struct test_run *t)
     return t->file->dialect == UNITTEST_PROMTOOL;
 }
 
+static dur_ns last_eval_time(const struct test_group *test)
+{
+    dur_ns last = 0;
+    for (size_t i = 0; i < test->alert_cases.count; i++)
+        last = MAX(last, YAML_LIST_AT(&test->alert_cases, struct test_alert_case, i)->eval_time);
+    for (size_t i = 0; i < test->expr_cases.count; i++)
+        last = MAX(last, YAML_LIST_AT(&test->expr_cases, struct test_expr_case, i)->eval_time);
+    return last;
+}
+
 // ---- input -------------------------------------------------------------------------------------
 
 // Remembers where Prometheus 2 would still find a sample that this engine no longer finds.
@@ -38,32 +48,44 @@ static void note_lookback_ends(struct test_run *t, const struct test_series *s, 
     }
 }
 
-static bool add_input(struct test_run *t, const struct test_series *s, struct err *err)
+static bool read_tail(const void *owner, int64_t min_ms, int64_t max_ms,
+                      struct memstore_samples *out, struct err *err)
+{
+    return input_series_read(owner, min_ms, max_ms, out, err);
+}
+
+// Stores the samples up to `last_ms`, the time of the last evaluation. A query can read later
+// samples with a negative offset, with @ or in a subquery, so the store gets those as a tail.
+static bool add_input(struct test_run *t, const struct test_series *s, int64_t last_ms,
+                      struct err *err)
 {
     struct label_list labels;
-    struct input_values values;
-    dur_ns interval = t->test->has_interval ? t->test->interval : t->step;
+    struct input_series *input = arena_new(t->mem, struct input_series);
+    input->name = s->series;
+    input->start = t->start;
+    input->interval = t->test->has_interval ? t->test->interval : t->step;
     str text = is_promtools(t) && str_trim(s->values).n == 0 ? S("_") : s->values;
-    if (!input_series_parse(s->series, text, t->mem, &labels, &values, err))
+    if (!input_series_parse(s->series, text, t->mem, &labels, &input->values, err))
         return false;
     test_note_input_labels(t, &labels);
-    struct sample *samples = arena_array(t->mem, struct sample, values.count + 1);
-    size_t count = 0;
-    for (size_t i = 0; i < values.count; i++) {
-        time_ns at = add_saturated(t->start, mul_saturated(interval, (int64_t)i));
-        if (!values.items[i].is_omitted)
-            samples[count++] = (struct sample){values.items[i].value, at / DUR_MS(1)};
-    }
-    if (is_promtools(t))
-        note_lookback_ends(t, s, labels.items[0].value, samples, count);
-    return memstore_add(t->store, labels.items, labels.count, samples, count, err);
+    struct memstore_samples samples = {0};
+    struct memstore_tail tail = {last_ms, read_tail, input};
+    bool ok =
+        input_series_read(input, INT64_MIN, last_ms, &samples, err) &&
+        memstore_add(t->store, labels.items, labels.count, samples.items, samples.count, err) &&
+        memstore_add_tail(t->store, labels.items, labels.count, tail, err);
+    if (ok && is_promtools(t))
+        note_lookback_ends(t, s, labels.items[0].value, samples.items, samples.count);
+    vec_done(&samples);
+    return ok;
 }
 
 static bool add_inputs(struct test_run *t, struct err *err)
 {
+    int64_t last_ms = add_saturated(t->start, last_eval_time(t->test)) / DUR_MS(1);
     for (size_t i = 0; i < t->test->series.count; i++) {
         const struct test_series *s = YAML_LIST_AT(&t->test->series, struct test_series, i);
-        if (add_input(t, s, err))
+        if (add_input(t, s, last_ms, err))
             continue;
         struct buf text = {.mem = t->mem};
         buf_put(&text, err_str(err));
@@ -265,16 +287,6 @@ static bool init_shared(struct test_run *t, struct err *err)
         .counters = &t->counters,
     };
     return true;
-}
-
-static dur_ns last_eval_time(const struct test_group *test)
-{
-    dur_ns last = 0;
-    for (size_t i = 0; i < test->alert_cases.count; i++)
-        last = MAX(last, YAML_LIST_AT(&test->alert_cases, struct test_alert_case, i)->eval_time);
-    for (size_t i = 0; i < test->expr_cases.count; i++)
-        last = MAX(last, YAML_LIST_AT(&test->expr_cases, struct test_expr_case, i)->eval_time);
-    return last;
 }
 
 static bool run_groups(struct test_run *t, time_ns ts)

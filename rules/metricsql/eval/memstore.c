@@ -19,6 +19,7 @@ struct stored {
     double *values;
     int64_t *timestamps;
     size_t count, cap;
+    VEC(struct memstore_tail) tails;
 };
 
 struct memstore {
@@ -53,6 +54,7 @@ void memstore_free(struct memstore *m)
         mem_free(s->labels);
         mem_free(s->values);
         mem_free(s->timestamps);
+        vec_done(&s->tails);
         mem_free(s);
     }
     map_done(&m->series);
@@ -137,13 +139,11 @@ static bool normalize(const struct label *labels, size_t count, struct label *to
     return true;
 }
 
-static void add_sample(const struct memstore *m, struct stored *s, const struct sample *sample)
+// `s` must have room for the sample. Returns false if the sample is dropped.
+static bool insert_sample(const struct memstore *m, struct stored *s, const struct sample *sample)
 {
-    if (s->count == s->cap) {
-        s->cap = MAX(s->cap * 2, 16);
-        s->values = mem_resize(s->values, s->cap, sizeof(*s->values));
-        s->timestamps = mem_resize(s->timestamps, s->cap, sizeof(*s->timestamps));
-    }
+    if (isnan(sample->value) && !is_stale_nan(sample->value))
+        return false;
     size_t at = s->count++;
     for (; at > 0 && s->timestamps[at - 1] > sample->ts_ms; at--) {
         s->timestamps[at] = s->timestamps[at - 1];
@@ -151,33 +151,61 @@ static void add_sample(const struct memstore *m, struct stored *s, const struct 
     }
     s->timestamps[at] = sample->ts_ms;
     s->values[at] = m->keeps_exact_values ? sample->value : stored_value(sample->value);
+    return true;
+}
+
+// Returns the series with these labels, which it adds if necessary, or NULL after an error.
+static struct stored *find_or_add(struct memstore *m, const struct label *labels,
+                                  size_t label_count, struct err *err)
+{
+    struct label sorted[MEMSTORE_LABELS_MAX];
+    size_t count = 0;
+    if (!normalize(labels, label_count, sorted, &count, err))
+        return NULL;
+    struct label_key key = {sorted, count};
+    uint64_t hash = hash_labels(sorted, count);
+    struct stored *s = map_find(&m->series, hash, has_labels, &key);
+    if (s)
+        return s;
+    if (m->series.count >= m->limits.series_max) {
+        err_set(err, ERR_LIMIT, "more than %zu series", m->limits.series_max);
+        return NULL;
+    }
+    s = stored_new(sorted, count);
+    map_insert(&m->series, hash, s);
+    return s;
+}
+
+static bool fail_too_many_samples(const struct memstore *m, struct err *err)
+{
+    return err_set(err, ERR_LIMIT, "more than %zu samples", m->limits.samples_max);
 }
 
 bool memstore_add(struct memstore *m, const struct label *labels, size_t label_count,
                   const struct sample *samples, size_t sample_count, struct err *err)
 {
-    struct label sorted[MEMSTORE_LABELS_MAX];
-    size_t count = 0;
-    if (!normalize(labels, label_count, sorted, &count, err))
-        return false;
     if (sample_count > m->limits.samples_max - m->sample_count)
-        return err_set(err, ERR_LIMIT, "more than %zu samples", m->limits.samples_max);
-    struct label_key key = {sorted, count};
-    uint64_t hash = hash_labels(sorted, count);
-    struct stored *s = map_find(&m->series, hash, has_labels, &key);
-    if (!s) {
-        if (m->series.count >= m->limits.series_max)
-            return err_set(err, ERR_LIMIT, "more than %zu series", m->limits.series_max);
-        s = stored_new(sorted, count);
-        map_insert(&m->series, hash, s);
+        return fail_too_many_samples(m, err);
+    struct stored *s = find_or_add(m, labels, label_count, err);
+    if (!s)
+        return false;
+    if (s->count + sample_count > s->cap) {
+        s->cap = MAX(s->cap * 2, s->count + sample_count);
+        s->values = mem_resize(s->values, s->cap, sizeof(*s->values));
+        s->timestamps = mem_resize(s->timestamps, s->cap, sizeof(*s->timestamps));
     }
-    for (size_t i = 0; i < sample_count; i++) {
-        if (isnan(samples[i].value) && !is_stale_nan(samples[i].value))
-            continue;
-        add_sample(m, s, &samples[i]);
-        m->sample_count++;
-    }
+    for (size_t i = 0; i < sample_count; i++)
+        m->sample_count += insert_sample(m, s, &samples[i]);
     return true;
+}
+
+bool memstore_add_tail(struct memstore *m, const struct label *labels, size_t label_count,
+                       struct memstore_tail tail, struct err *err)
+{
+    struct stored *s = find_or_add(m, labels, label_count, err);
+    if (s)
+        vec_push(&s->tails, tail);
+    return s != NULL;
 }
 
 // ---- selecting ---------------------------------------------------------------------------------
@@ -269,6 +297,59 @@ static size_t first_at_or_after(const struct stored *s, int64_t ms)
     return low;
 }
 
+struct selection {
+    const struct memstore *store;
+    int64_t min_ms, max_ms;
+    struct arena *mem;
+    struct memstore_samples tail; // the samples that the tails of the current series have returned
+    size_t tail_sample_count;     // over all series
+};
+
+static void selection_done(struct selection *x)
+{
+    vec_done(&x->tail);
+}
+
+static bool reaches_tail(const struct selection *x, const struct stored *s)
+{
+    for (size_t i = 0; i < s->tails.count; i++) {
+        if (x->max_ms > s->tails.items[i].after_ms)
+            return true;
+    }
+    return false;
+}
+
+// Replaces the samples of `found` with a copy that also has the samples of the tails of `s`.
+static bool merge_tails(struct selection *x, const struct stored *s, struct memstore_series *found,
+                        struct err *err)
+{
+    x->tail.count = 0;
+    for (size_t i = 0; i < s->tails.count; i++) {
+        const struct memstore_tail *tail = &s->tails.items[i];
+        if (x->max_ms > tail->after_ms &&
+            !tail->read(tail->owner, MAX(x->min_ms, tail->after_ms + 1), x->max_ms, &x->tail, err))
+            return false;
+        if (x->tail_sample_count + x->tail.count > x->store->limits.samples_max)
+            return fail_too_many_samples(x->store, err);
+    }
+    if (x->tail.count == 0)
+        return true;
+    x->tail_sample_count += x->tail.count;
+    struct stored merged = {.count = found->count, .cap = found->count + x->tail.count};
+    merged.values = arena_array(x->mem, double, merged.cap);
+    merged.timestamps = arena_array(x->mem, int64_t, merged.cap);
+    for (size_t i = 0; i < found->count; i++) {
+        merged.values[i] = found->values[i];
+        merged.timestamps[i] = found->timestamps[i];
+    }
+    for (size_t i = 0; i < x->tail.count; i++)
+        insert_sample(x->store, &merged, &x->tail.items[i]);
+    found->values = merged.values;
+    found->timestamps = merged.timestamps;
+    found->count = merged.count;
+    return true;
+}
+
 bool memstore_select(const struct memstore *m, const struct mql_selector *selector, int64_t min_ms,
                      int64_t max_ms, struct arena *mem, struct memstore_series **ret,
                      size_t *ret_count, struct err *err)
@@ -276,15 +357,25 @@ bool memstore_select(const struct memstore *m, const struct mql_selector *select
     defer(conditions_done) struct conditions c = {0};
     if (!conditions_init(&c, selector, mem, err))
         return false;
+    defer(selection_done) struct selection x = {
+        .store = m, .min_ms = min_ms, .max_ms = max_ms, .mem = mem};
     VEC(struct memstore_series) found = {0};
     map_each (struct stored, s, &m->series) {
         size_t from = first_at_or_after(s, min_ms);
         size_t to = max_ms < INT64_MAX ? first_at_or_after(s, max_ms + 1) : s->count;
-        if (from >= to || !matches(&c, s))
+        bool has_tail = min_ms <= max_ms && reaches_tail(&x, s);
+        if ((from >= to && !has_tail) || !matches(&c, s))
             continue;
-        vec_push_in(&found, mem,
-                    (struct memstore_series){s->labels, s->label_count, s->values + from,
-                                             s->timestamps + from, to - from});
+        struct memstore_series cut = {.labels = s->labels, .label_count = s->label_count};
+        if (from < to) {
+            cut.values = s->values + from;
+            cut.timestamps = s->timestamps + from;
+            cut.count = to - from;
+        }
+        if (has_tail && !merge_tails(&x, s, &cut, err))
+            return false;
+        if (cut.count > 0)
+            vec_push_in(&found, mem, cut);
     }
     *ret = found.items;
     *ret_count = found.count;

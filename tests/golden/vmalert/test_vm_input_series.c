@@ -49,11 +49,15 @@ static const char *run(const cJSON *c, struct arena *mem)
     const cJSON *out = case_get(c, "out");
     size_t at = 0;
     for (const cJSON *want = out->child; want; want = want->next, at++) {
-        const char *why = at < got.count ? check_value(want, &got.items[at], at, mem) : "too few";
+        if (at == (size_t)got.count)
+            return "too few";
+        struct input_value value = input_values_at(&got, (int64_t)at);
+        const char *why = check_value(want, &value, at, mem);
         if (why)
             return why;
     }
-    return at == got.count ? NULL : case_fail(mem, "%zu values instead of %zu", got.count, at);
+    size_t count = (size_t)got.count;
+    return at == count ? NULL : case_fail(mem, "%zu values instead of %zu", count, at);
 }
 
 static void input_series(void **state)

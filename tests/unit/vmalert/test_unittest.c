@@ -538,6 +538,36 @@ static void exported_labels_get_a_hint(UNUSED void **state)
 #undef HEAD
 #undef HINT
 }
+
+static void a_long_series_is_expanded_only_where_it_is_read(UNUSED void **state)
+{
+#define HEAD "rule_files: [rules.yml]\ntests:\n" \
+             "- input_series:\n" \
+             "  - {series: x, values: 0+1x10000000000}\n" \
+             "  - {series: late, values: _x10000000 7 stale 0x9223372036854775807 1}\n" \
+             "  - {series: twice, values: 1x10000000}\n" \
+             "  - {series: twice, values: _x20 2x10000000}\n" \
+             "  promql_expr_test:\n"
+    check_mentions(RULES_OF("{record: r, expr: x offset -1h}"),
+                   HEAD
+                   GIVES("sum(x)", "10m", "10")
+                   GIVES("sum(r)", "10m", "70")
+                   GIVES("sum(x offset -10y)", "10m", "5256010")
+                   GIVES("sum(x @ (time() * 1000))", "10m", "10000")
+                   GIVES("sum_over_time(x[4m] offset -2m)", "10m", "42")
+                   GIVES("sum(max_over_time((x offset -1d)[5m:1m]))", "10m", "1450")
+                   GIVES("sum(late @ 600000000)", "0", "7")
+                   GIVES("absent(late @ 600000060)", "0", "1")
+                   GIVES("sum(twice @ 6000)", "0", "2")
+                   GIVES("sum_over_time(twice[10m] @ 6000)", "0", "30"),
+                   UNITTEST_PASSED, TEXTS("SUCCESS"));
+    check_mentions(RULES, HEAD GIVES("count_over_time(x[100y] offset -100y)", "0", "1"),
+                   UNITTEST_FAILED, TEXTS("the test reads more than 20000000 values of x"));
+    check_mentions(RULES, "tests: [{input_series: [{series: x, values: 0x10000000 1+stale}], "
+                          "promql_expr_test: [{expr: x}]}]",
+                   UNITTEST_FAILED, TEXTS("stale metric doesn't support operations"));
+#undef HEAD
+}
 // clang-format on
 
 static void run_case(UNUSED const void *context, str input, struct arena *mem, struct buf *out)
@@ -584,6 +614,7 @@ int test_unittest(void)
         cmocka_unit_test(a_subquery_for_prometheus_has_a_point_per_evaluation),
         cmocka_unit_test(a_subquery_without_the_dialect_gets_a_hint),
         cmocka_unit_test(exported_labels_get_a_hint),
+        cmocka_unit_test(a_long_series_is_expanded_only_where_it_is_read),
         cmocka_unit_test(the_start_time_applies_unless_a_test_has_its_own),
         cmocka_unit_test(the_interval_of_a_test_spaces_its_samples),
     };
