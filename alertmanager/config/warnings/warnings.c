@@ -176,5 +176,6 @@ void config_warnings(const struct config *config, const struct warning_options *
     map_each (struct matcher, m, &w.shapes)
         matcher_done(m);
     map_done(&w.shapes);
+    map_done(&w.intervals);
     arena_done(&w.mem);
 }

@@ -8,7 +8,7 @@
 // is not. A check that reaches one of the limits adds a finding of level "info" that says so.
 //
 // Files: warnings.c (reporting) and a warnings_*.c for each subject. They share the reasoning about
-// matchers with the loader (config/condition.h).
+// matchers with the loader (config/condition.h). calendar.h and timeline.h search time intervals.
 #pragma once
 #include "alertmanager/config/config.h"
 

@@ -2,81 +2,115 @@
 // Finds a time at which an escalation notifies, and the routes before it do not.
 //
 // Times are compared instead of names, so routes for day and night cover for each other, also
-// across zones. Only the minutes in which an interval may begin or end are tried.
+// across zones. The search jumps from one handover to the next, on timelines that all routes share.
+#include "alertmanager/config/warnings/timeline.h"
 #include "alertmanager/config/warnings/warnings_internal.h"
+#include "base/core/hash.h"
 
-#define DAY_MINUTES       1440
-#define ZONE_STEP_MINUTES 15 // divides the offset of every zone
-#define CONTAINS_STEPS    12 // the cost of testing an interval, besides one step for each range
-#define WEEKLY_DAYS       8  // how far the search goes if no interval has dates
-#define DATED_DAYS        367
+#define LOOKUP_STEPS 4 // the cost of finding a timeline, and a time in that timeline
+#define WEEKLY_DAYS  8 // how far the search goes if no interval has dates
+#define DATED_DAYS   367
 
-struct gap_search {
-    struct env *env;
-    struct steps *steps;
-    bool is_edge[DAY_MINUTES]; // in UTC
+struct interval_facts { // about one named interval
+    const struct named_interval *named;
     bool has_dates;
-    size_t steps_per_try;
+    int day_count; // how far `timeline` goes; 0 until a search needs the timeline
+    struct timeline timeline;
 };
 
-static void add_edge(struct gap_search *s, const struct time_interval *x, int64_t minute)
+struct gap_search {
+    struct warner *w;
+    struct timeline_options opt;
+};
+
+static bool is_about(const void *facts, const void *named)
 {
-    int64_t step = x->zone.kind == ZONE_UTC ? DAY_MINUTES : ZONE_STEP_MINUTES;
-    for (minute %= step; minute < DAY_MINUTES && steps_take(s->steps, 1); minute += step)
-        s->is_edge[minute] = true;
+    return ((const struct interval_facts *)facts)->named == named;
 }
 
-static void add_intervals(struct gap_search *s, const struct named_interval *const *named,
-                          size_t count)
+static struct interval_facts *facts_of(struct warner *w, const struct named_interval *named)
 {
-    s->steps_per_try += count;
-    for (size_t i = 0; i < count && steps_take(s->steps, 1); i++) {
-        for (size_t j = 0; j < named[i]->intervals.count; j++) {
-            const struct time_interval *x =
-                YAML_LIST_AT(&named[i]->intervals, struct time_interval, j);
-            size_t date_count = x->days_of_month.count + x->months.count + x->years.count;
-            s->has_dates |= date_count > 0;
-            s->steps_per_try += CONTAINS_STEPS + x->times.count + x->weekdays.count + date_count;
-            add_edge(s, x, 0);
-            for (size_t k = 0; k < x->times.count; k++) {
-                add_edge(s, x, x->times.items[k].begin);
-                add_edge(s, x, x->times.items[k].end);
-            }
-        }
+    uint64_t hash = hash_mix(0, (uintptr_t)named);
+    struct interval_facts *facts = map_find(&w->intervals, hash, is_about, named);
+    if (facts)
+        return facts;
+    facts = arena_new(&w->mem, struct interval_facts);
+    facts->named = named;
+    for (size_t i = 0; i < named->intervals.count; i++) {
+        const struct time_interval *x = YAML_LIST_AT(&named->intervals, struct time_interval, i);
+        facts->has_dates |= x->days_of_month.count + x->months.count + x->years.count > 0;
+    }
+    map_insert(&w->intervals, hash, facts);
+    return facts;
+}
+
+static void extend_if_dated(struct gap_search *s, const struct named_interval *const *named,
+                            size_t count)
+{
+    for (size_t i = 0; i < count && s->opt.day_count < DATED_DAYS; i++) {
+        if (steps_take(s->opt.steps, 1) && facts_of(s->w, named[i])->has_dates)
+            s->opt.day_count = DATED_DAYS;
     }
 }
 
 static void add_route(struct gap_search *s, const struct route *r)
 {
-    add_intervals(s, r->mute_intervals, r->mute_names.count);
-    add_intervals(s, r->active_intervals, r->active_names.count);
+    extend_if_dated(s, r->mute_intervals, r->mute_names.count);
+    extend_if_dated(s, r->active_intervals, r->active_names.count);
+}
+
+static bool contains(struct gap_search *s, const struct named_interval *named, time_ns t,
+                     time_ns *ret_until)
+{
+    struct interval_facts *facts = facts_of(s->w, named);
+    if (facts->day_count < s->opt.day_count) {
+        facts->timeline = timeline_of(named, &s->opt, &s->w->mem);
+        facts->day_count = s->opt.day_count;
+    }
+    steps_take(s->opt.steps, LOOKUP_STEPS);
+    return timeline_contains(&facts->timeline, t, ret_until);
 }
 
 struct closure {                           // why a route does not notify
     const struct named_interval *interval; // NULL: it does
     bool is_inactive;
+    time_ns until; // The route stays closed, or stays open, at least until then.
 };
 
-static struct closure closure_at(const struct route *r, struct env *env, time_ns t)
+static struct closure closure_at(struct gap_search *s, const struct route *r, time_ns t)
 {
+    time_ns until, next_muted = INT64_MAX, next_active = INT64_MAX;
     for (size_t i = 0; i < r->mute_names.count; i++) {
-        if (named_interval_contains(r->mute_intervals[i], env, t))
-            return (struct closure){r->mute_intervals[i], false};
+        if (contains(s, r->mute_intervals[i], t, &until))
+            return (struct closure){r->mute_intervals[i], false, until};
+        next_muted = MIN(next_muted, until);
     }
+    if (r->active_names.count == 0)
+        return (struct closure){.until = next_muted};
     for (size_t i = 0; i < r->active_names.count; i++) {
-        if (named_interval_contains(r->active_intervals[i], env, t))
-            return (struct closure){0};
+        if (contains(s, r->active_intervals[i], t, &until))
+            return (struct closure){.until = MIN(next_muted, until)};
+        next_active = MIN(next_active, until);
     }
-    return (struct closure){r->active_names.count ? r->active_intervals[0] : NULL, true};
+    return (struct closure){r->active_intervals[0], true, next_active};
 }
 
-static bool are_all_closed(const struct route_list *routes, struct env *env, time_ns t)
+// If there is a gap at t, this returns why the pager is closed. Otherwise the result has no
+// interval, and no gap begins before its `until`.
+static struct closure gap_at(struct gap_search *s, const struct route *escalation,
+                             const struct route *pager, const struct route_list *stand_ins,
+                             time_ns t)
 {
-    for (size_t i = 0; i < routes->count; i++) {
-        if (!closure_at(routes->items[i], env, t).interval)
-            return false;
+    struct closure c = closure_at(s, escalation, t);
+    if (c.interval)
+        return (struct closure){.until = c.until};
+    struct closure why = closure_at(s, pager, t);
+    for (size_t i = 0; why.interval && i < stand_ins->count && s->opt.steps->left; i++) {
+        c = closure_at(s, stand_ins->items[i], t);
+        if (!c.interval)
+            return c;
     }
-    return true;
+    return why;
 }
 
 static void report(struct warner *w, const struct route *escalation, const struct route *pager,
@@ -108,23 +142,27 @@ bool warn_of_gap(struct warner *w, const struct route *escalation, const struct 
     if (are_same_names(escalation->mute_names, pager->mute_names) &&
         are_same_names(escalation->active_names, pager->active_names))
         return false;
-    struct gap_search s = {.env = w->opt->env, .steps = &w->steps[WARNING_UNMUTED_ESCALATION]};
+    if (w->intervals.count == 0) // All timelines must begin on the same day.
+        w->today = time_truncate(env_now(w->opt->env), DUR_HOURS(24));
+    struct gap_search s = {w,
+                           {.env = w->opt->env,
+                            .steps = &w->steps[WARNING_UNMUTED_ESCALATION],
+                            .today = w->today,
+                            .day_count = WEEKLY_DAYS}};
     add_route(&s, escalation);
     add_route(&s, pager);
     for (size_t i = 0; i < stand_ins->count; i++)
         add_route(&s, stand_ins->items[i]);
-    time_ns today = time_truncate(env_now(s.env), DUR_HOURS(24));
-    for (int64_t minute = 0; minute < DAY_MINUTES && steps_take(s.steps, 1); minute++) {
-        int64_t day_count = !s.is_edge[minute] ? 0 : s.has_dates ? DATED_DAYS : WEEKLY_DAYS;
-        for (int64_t day = 0; day < day_count && steps_take(s.steps, s.steps_per_try); day++) {
-            time_ns t = add_saturated(today, DUR_MINUTES(day * DAY_MINUTES + minute));
-            struct closure why = closure_at(pager, s.env, t);
-            if (why.interval && !closure_at(escalation, s.env, t).interval &&
-                are_all_closed(stand_ins, s.env, t)) {
-                report(w, escalation, pager, why);
-                return true;
-            }
+    time_ns end = add_saturated(s.opt.today, DUR_HOURS(24) * s.opt.day_count);
+    for (time_ns t = s.opt.today; t < end;) {
+        struct closure gap = gap_at(&s, escalation, pager, stand_ins, t);
+        if (!steps_take(s.opt.steps, 1))
+            return false; // A timeline may be incomplete.
+        if (gap.interval) {
+            report(w, escalation, pager, gap);
+            return true;
         }
+        t = gap.until;
     }
     return false;
 }

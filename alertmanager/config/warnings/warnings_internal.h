@@ -8,8 +8,10 @@ struct warner {
     const struct config *config;
     const struct warning_options *opt;
     struct config_findings *findings;
-    struct arena mem;  // freed after the last check
-    struct map shapes; // struct matcher, by the address of its regular expression
+    struct arena mem;     // freed after the last check
+    struct map shapes;    // struct matcher, by the address of its regular expression
+    struct map intervals; // what warnings_gaps.c knows about each named interval, by its address
+    time_ns today;        // the midnight at which the timelines in `intervals` begin
     size_t counts[WARNING_CHECK_COUNT];
     struct steps steps[WARNING_CHECK_COUNT];
 };

@@ -5,82 +5,92 @@
 // not muted. The first such minute of a day is at midnight, at the start of an active range or at
 // the end of a muted one, so only those are tried. All times are wall-clock times of one zone.
 #include "alertmanager/config/overlay.h"
+#include "alertmanager/config/warnings/calendar.h"
 #include "alertmanager/config/warnings/warnings_internal.h"
 
-#define CONTAINS_STEPS 6 // the cost of time_interval_contains, besides one step for each range
-#define DAY            DUR_HOURS(24)
-
-struct interval_list {
-    VEC_MEMBERS(struct time_interval);
-};
+#define DAY         DUR_HOURS(24)
+#define DAY_MINUTES 1440
 
 struct schedule {
     struct env *env;
     struct steps *steps;
     bool is_always_active;
-    struct interval_list active, muted;
+    struct calendar active, muted;
 };
+
+static struct schedule schedule_for(struct warner *w, enum warning_check check)
+{
+    struct calendar empty = {.env = w->opt->env, .steps = &w->steps[check]};
+    return (struct schedule){
+        .env = empty.env, .steps = empty.steps, .active = empty, .muted = empty};
+}
 
 static bool is_same_zone(const struct time_zone *a, const struct time_zone *b)
 {
     return a->kind == b->kind && (a->kind != ZONE_NAMED || str_eq(a->name, b->name));
 }
 
-// Appends copies in UTC of the intervals that are in `zone`, or of all if that is NULL. Returns
-// false if it has left one out.
-static bool collect(struct schedule *s, const struct named_interval *const *named, size_t count,
-                    const struct time_zone *zone, struct interval_list *out)
+// Adds the intervals that are in `zone`, or all intervals if that is NULL. Returns false if it has
+// left one out.
+static bool collect(struct calendar *to, const struct named_interval *const *named, size_t count,
+                    const struct time_zone *zone)
 {
     bool is_complete = true;
     for (size_t i = 0; i < count; i++) {
-        for (size_t j = 0; j < named[i]->intervals.count && steps_take(s->steps, 100); j++) {
-            struct time_interval copy =
-                *YAML_LIST_AT(&named[i]->intervals, struct time_interval, j);
-            bool is_in_zone = !zone || is_same_zone(zone, &copy.zone);
-            copy.zone = (struct time_zone){.kind = ZONE_UTC};
+        for (size_t j = 0; j < named[i]->intervals.count && steps_take(to->steps, 10); j++) {
+            const struct time_interval *x =
+                YAML_LIST_AT(&named[i]->intervals, struct time_interval, j);
+            bool is_in_zone = !zone || is_same_zone(zone, &x->zone);
             if (is_in_zone)
-                vec_push(out, copy);
+                vec_push(&to->all, x);
             is_complete &= is_in_zone;
         }
     }
     return is_complete;
 }
 
-static bool is_in_any(struct schedule *s, const struct interval_list *list, time_ns t)
+// Returns true if an interval contains this minute of the calendar's current day.
+static bool is_in_any(const struct calendar *c, int64_t minute)
 {
-    for (size_t i = 0; i < list->count && s->steps->left; i++) {
-        const struct time_interval *x = &list->items[i];
-        steps_take(s->steps, CONTAINS_STEPS + x->times.count + x->weekdays.count +
-                                 x->days_of_month.count + x->months.count + x->years.count);
-        if (time_interval_contains(x, s->env, t))
+    for (size_t i = 0; i < c->of_day.count; i++) {
+        const struct int_ranges *times = &c->of_day.items[i]->times;
+        if (!times->is_given || !steps_take(c->steps, 1 + times->count))
             return true;
+        for (size_t k = 0; k < times->count; k++) {
+            if (minute >= times->items[k].begin && minute < times->items[k].end)
+                return true;
+        }
     }
     return false;
 }
 
 // When no steps are left, every time counts as open, which ends the search without a warning.
-static bool is_open(struct schedule *s, time_ns day, int64_t minute)
+static bool is_open(struct schedule *s, int64_t minute)
 {
-    time_ns t = add_saturated(day, DUR_MINUTES(minute));
-    return ((s->is_always_active || is_in_any(s, &s->active, t)) && !is_in_any(s, &s->muted, t)) ||
+    return ((s->is_always_active || is_in_any(&s->active, minute)) &&
+            !is_in_any(&s->muted, minute)) ||
            !steps_take(s->steps, 1);
 }
 
 static bool is_open_on(struct schedule *s, time_ns day)
 {
-    for (size_t i = 0; i < s->active.count; i++) {
-        for (size_t j = 0; j < s->active.items[i].times.count; j++) {
-            if (is_open(s, day, s->active.items[i].times.items[j].begin))
+    calendar_move(&s->active, day);
+    calendar_move(&s->muted, day);
+    for (size_t i = 0; i < s->active.of_day.count; i++) {
+        const struct int_ranges *times = &s->active.of_day.items[i]->times;
+        for (size_t j = 0; j < times->count; j++) {
+            if (is_open(s, times->items[j].begin))
                 return true;
         }
     }
-    for (size_t i = 0; i < s->muted.count; i++) {
-        for (size_t j = 0; j < s->muted.items[i].times.count; j++) {
-            if (is_open(s, day, s->muted.items[i].times.items[j].end))
+    for (size_t i = 0; i < s->muted.of_day.count; i++) {
+        const struct int_ranges *times = &s->muted.of_day.items[i]->times;
+        for (size_t j = 0; j < times->count; j++) {
+            if (times->items[j].end < DAY_MINUTES && is_open(s, times->items[j].end))
                 return true;
         }
     }
-    return is_open(s, day, 0);
+    return is_open(s, 0);
 }
 
 // The search starts yesterday, which is still today in some zones.
@@ -96,15 +106,14 @@ static bool is_ever_open(struct schedule *s)
 
 static void schedule_done(struct schedule *s)
 {
-    vec_done(&s->active);
-    vec_done(&s->muted);
+    calendar_done(&s->active);
+    calendar_done(&s->muted);
 }
 
 static bool is_never_active(struct warner *w, const struct route *r)
 {
-    defer(schedule_done) struct schedule s = {.env = w->opt->env,
-                                              .steps = &w->steps[WARNING_NEVER_ACTIVE]};
-    collect(&s, r->active_intervals, r->active_names.count, NULL, &s.active);
+    defer(schedule_done) struct schedule s = schedule_for(w, WARNING_NEVER_ACTIVE);
+    collect(&s.active, r->active_intervals, r->active_names.count, NULL);
     return !is_ever_open(&s);
 }
 
@@ -121,14 +130,13 @@ static const struct time_zone *first_zone(const struct named_interval *const *na
 // notifications through.
 static bool is_always_muted(struct warner *w, const struct route *r)
 {
-    defer(schedule_done) struct schedule s = {.env = w->opt->env,
-                                              .steps = &w->steps[WARNING_ALWAYS_MUTED]};
+    defer(schedule_done) struct schedule s = schedule_for(w, WARNING_ALWAYS_MUTED);
     const struct time_zone *zone = first_zone(r->mute_intervals, r->mute_names.count);
     if (!zone)
         return false;
-    collect(&s, r->mute_intervals, r->mute_names.count, zone, &s.muted);
+    collect(&s.muted, r->mute_intervals, r->mute_names.count, zone);
     s.is_always_active = r->active_names.count == 0 ||
-                         !collect(&s, r->active_intervals, r->active_names.count, zone, &s.active);
+                         !collect(&s.active, r->active_intervals, r->active_names.count, zone);
     return !is_ever_open(&s);
 }
 

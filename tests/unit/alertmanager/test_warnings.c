@@ -2,6 +2,7 @@
 // The warnings about a configuration: what triggers each, and the near misses that do not.
 #include "alertmanager/config/warnings/warnings.h"
 
+#include "alertmanager/config/warnings/timeline.h"
 #include "base/core/rand.h"
 #include "tests/support/check.h"
 #include "tests/support/fake_env.h"
@@ -567,6 +568,114 @@ static void large_trees_are_checked_within_the_limits(UNUSED void **state)
     world_done(&w);
 }
 
+#define TODAY DUR_SECONDS(INT64_C(1767571200)) // the date of the fake env
+
+struct rotation {
+    int people, days;
+    int first_day;     // counted from today
+    int forgotten_day; // nobody is on call on this day of the rotation; 0: there is no such day
+    bool has_last_route;
+};
+
+// The people take a week each, and each day is an interval of its own. Each person has an
+// escalation, and a lead gets escalations at all times.
+static void world_init_rotation(struct world *w, struct rotation r)
+{
+    defer(buf_done) struct buf text = {0}, names = {0};
+    buf_put(&text, S("receivers:\n"));
+    for (int i = 0; i < 2 * r.people + 2; i++)
+        buf_printf(&text, "- {name: r%d, webhook_configs: [{url: 'http://a.test'}]}\n", i);
+    buf_put(&text, S("time_intervals:\n"));
+    for (int person = 0; person < r.people; person++) {
+        buf_printf(&names, "p%d, ", person);
+        buf_printf(&text, "- name: p%d\n  time_intervals:\n", person);
+        for (int day = 0; day < r.days; day++) {
+            struct civil c = civil_from_time(TODAY + DUR_HOURS(24) * (r.first_day + day), 0);
+            if (day / 7 % r.people != person || (day > 0 && day == r.forgotten_day))
+                continue;
+            buf_printf(&text,
+                       "  - {years: ['%d'], months: ['%d'], days_of_month: ['%d'], location: Local,"
+                       " times: [{start_time: '00:00', end_time: '24:00'}]}\n",
+                       (int)c.year, c.month, c.day);
+        }
+    }
+    buf_put(&text, S("route:\n  receiver: r0\n  routes:\n"));
+    for (int i = 0; i < 2 * r.people; i++)
+        buf_printf(&text, "  - {receiver: r%d, " ACTIVE("p%d") "%s}\n", i + 2, i / 2,
+                   i % 2 ? ", escalation: true, group_wait: 15m" : "");
+    if (r.has_last_route)
+        buf_printf(&text, "  - {" MUTES("%.*s") "}\n", STR(buf_str(&names)));
+    buf_put(&text, S("  - {receiver: r1, escalation: true, group_wait: 30m}\n"));
+    world_init(w, buf_str(&text));
+}
+
+static void rotations_are_checked_to_the_end(UNUSED void **state)
+{
+    static const struct {
+        struct rotation rotation;
+        size_t count;
+        const char *message; // the beginning of each finding
+    } ROWS[] = {
+        {{.people = 4, .days = 28, .has_last_route = true}, 0, ""},
+        {{.people = 50, .days = 1100, .has_last_route = true}, 0, ""},
+        {{.people = 12, .days = 400, .first_day = -1}, 0, ""},
+        {{.people = 12, .days = 400, .first_day = -1, .forgotten_day = 360}, 1, "this escalation"},
+        {{.people = 8, .days = 365, .first_day = -400, .has_last_route = true},
+         16,
+         "this route never notifies"},
+    };
+    for (size_t i = 0; i < ARRAY_LEN(ROWS); i++) {
+        defer(world_done) struct world w;
+        world_init_rotation(&w, ROWS[i].rotation);
+        str want = str_c(ROWS[i].message);
+        for (size_t k = 0; k < w.found.count; k++) {
+            str got = w.found.items[k].diagnostic.message;
+            check_str(want.n ? str_slice(got, 0, want.n) : got, want);
+        }
+        assert_int_equal(w.found.count, ROWS[i].count);
+    }
+}
+
+// The clocks go forward by an hour on 7 January, and back on 10 January.
+static int32_t changing_offset_s(UNUSED struct env *env, time_ns t)
+{
+    bool is_summer = t >= TODAY + DUR_HOURS(2 * 24 + 1) && t < TODAY + DUR_HOURS(5 * 24 + 1);
+    return is_summer ? 7200 : 3600;
+}
+
+static void a_timeline_agrees_with_its_interval_in_every_minute(UNUSED void **state)
+{
+    defer(world_done) struct world w;
+    world_init(
+        &w,
+        S(RECEIVERS
+          "route: {receiver: a}\n"
+          "time_intervals:\n"
+          "- {name: a, time_intervals: [{times: [{start_time: '02:10', end_time: '02:20'}],"
+          " location: Local}]}\n"
+          "- {name: b, time_intervals: [{times: [{start_time: '00:00', end_time: '02:30'}],"
+          " location: Local}]}\n"
+          "- {name: c, time_intervals: [{weekdays: [wednesday], location: Local},"
+          " {days_of_month: ['7', '-22']}]}\n"
+          "- {name: d, time_intervals: [{years: ['2025']}, {months: [february]}, {times: []}]}\n"
+          "- {name: e, time_intervals: [{location: Local}]}\n"));
+    struct env_ops ops = *w.fake.env.ops;
+    ops.utc_offset_s = changing_offset_s;
+    struct env env = {.ops = &ops};
+    defer(arena_done) struct arena mem = {0};
+    struct timeline_options opt = {&env, &(struct steps){WARNING_STEPS_MAX}, TODAY, 8};
+    map_each (const struct named_interval, named, &w.config->intervals_by_name) {
+        struct timeline line = timeline_of(named, &opt, &mem);
+        for (time_ns t = TODAY, until; t < TODAY + DUR_HOURS(8 * 24); t += DUR_MINUTES(1)) {
+            bool is_contained = timeline_contains(&line, t, &until);
+            assert_int_equal(is_contained, named_interval_contains(named, &env, t));
+            assert_int_equal(is_contained !=
+                                 timeline_contains(&line, t + DUR_MINUTES(1), &(time_ns){0}),
+                             until == t + DUR_MINUTES(1));
+        }
+    }
+}
+
 // This list never grows, since a further warning would fail a file that a release has accepted.
 static void only_released_checks_are_warnings(UNUSED void **state)
 {
@@ -600,6 +709,8 @@ int test_warnings(void)
         cmocka_unit_test(variables_are_found),
         cmocka_unit_test(warnings_name_the_other_place_and_no_secret),
         cmocka_unit_test(large_trees_are_checked_within_the_limits),
+        cmocka_unit_test(rotations_are_checked_to_the_end),
+        cmocka_unit_test(a_timeline_agrees_with_its_interval_in_every_minute),
         cmocka_unit_test(only_released_checks_are_warnings),
     };
     return run_group("warnings", tests);
