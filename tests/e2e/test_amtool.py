@@ -94,6 +94,10 @@ def check_config(a):
              '  FAILED: url.yml:2:47: receivers[0].webhook_configs[0].url: template: :1: unclosed action (receiver "a")\n'
              '  FAILED: url.yml:2:71: receivers[0].webhook_configs[0].payload: template: :1: template "y" not defined '
              '(receiver "a")\n\n')
+    a.write("function.yml", CONFIG.replace("'http://h/'", "'http://h/Zq7xZq7x/{{ .Status | nope }}'"))
+    done = a.run("check-config", "function.yml")
+    if 'function "nope" not defined' not in done.stdout or "Zq7x" in done.stdout + done.stderr:
+        raise Failure("check-config must name an unknown function in a URL, and hide the rest of the URL")
     a.expect(["check-config", "sample.yml"], 0, found("sample.yml", 0, (  # real alerts may be more
         '  WARNING: sample.yml:2:69: receivers[0].webhook_configs[0].payload: template: :1:4: executing "" at '
         '<index .Alerts 9>: error calling index: index out of range: 9 (receiver "a")\n')))

@@ -432,6 +432,8 @@ void secrets_mask_err(const struct secrets *s, struct err *err)
 
 // ---- errors about the secret itself ------------------------------------------------------------
 
+#define NAME_WORD_BYTES_MAX 14 // A longer run of letters in a function's name may be a key.
+
 // Returns what is inside the "…" or <…> that the text begins with.
 static str quotation_at(str text)
 {
@@ -449,12 +451,104 @@ static bool is_meant_as_template(str secret)
     return str_contains(secret, S("{{ "));
 }
 
+// Returns true for a name such as "hostname", "tenantName" or "url_escape", and false for a name
+// that may be a generated key.
+static bool is_made_of_words(str name)
+{
+    size_t letters = 0; // in the current word
+    for (size_t i = 0; i < name.n; i++) {
+        char c = name.p[i];
+        bool begins_word = c == '_' || (c >= 'A' && c <= 'Z');
+        size_t letters_min = letters == i ? 2 : 3; // The first word may be "to" or "is".
+        if (begins_word ? letters < letters_min : !char_is_lower(c))
+            return false;
+        letters = begins_word ? c != '_' : letters + 1;
+        if (letters > NAME_WORD_BYTES_MAX)
+            return false;
+    }
+    return letters >= 2;
+}
+
+static bool is_name_byte(char c)
+{
+    return char_is_alnum(c) || c == '_' || (uint8_t)c >= 0x80;
+}
+
+// Returns the template token that `text` begins with: a string, a name, a field or one byte.
+static str token_at(str text)
+{
+    char first = text.p[0];
+    size_t n = 1;
+    if (first == '"' || first == '`' || first == '\'') {
+        while (n < text.n && text.p[n] != first)
+            n += text.p[n] == '\\' && first != '`' ? 2 : 1;
+        return str_slice(text, 0, n + 1);
+    }
+    while ((is_name_byte(first) || first == '.' || first == '$') && is_name_byte(str_at(text, n)))
+        n++;
+    return str_slice(text, 0, n);
+}
+
+static bool precedes_command(str token)
+{
+    static const char *const TOKENS[] = {"-", "(", "|", "=", "if", "range", "with"};
+    for (size_t i = 0; i < ARRAY_LEN(TOKENS); i++) {
+        if (str_eq(token, str_c(TOKENS[i])))
+            return true;
+    }
+    return false;
+}
+
+enum name_use {
+    NAME_NOT_CALLED,
+    NAME_CALLED_ALONE,      // {{ name }}
+    NAME_CALLED_WITH_INPUT, // {{ name .Status }} or {{ .Status | name }}
+};
+
+// Reads a template action from after its "{{", and leaves *rest at its "}}".
+static enum name_use find_use(str *rest, str name)
+{
+    enum name_use use = NAME_NOT_CALLED;
+    str previous = S("(");
+    for (*rest = str_trim(*rest); rest->n && !str_starts(*rest, S("}}"));) {
+        str token = token_at(*rest);
+        *rest = str_trim(str_skip(*rest, token.n));
+        if (str_eq(token, name) && precedes_command(previous)) {
+            bool has_argument = rest->n && str_find(S(".$\"`("), rest->p[0]) != STR_NONE &&
+                                rest->p > token.p + token.n;
+            has_argument |= char_is_alnum(str_at(*rest, 0));
+            bool has_input = has_argument || str_eq(previous, S("|"));
+            use = MAX(use, has_input ? NAME_CALLED_WITH_INPUT : NAME_CALLED_ALONE);
+        }
+        previous = token;
+    }
+    return rest->n ? use : NAME_NOT_CALLED;
+}
+
+// Returns true if the secret is a template that calls a function of this name. A name without input
+// needs further evidence, because it may be a key that was pasted into a placeholder: {{ Zq7x }}.
+static bool is_function_of(str secret, str name)
+{
+    for (size_t at; (at = str_find_str(secret, S("{{"))) != STR_NONE;) {
+        bool is_deliberate = char_is_space(str_at(secret, at + 2)) ||
+                             (at > 0 && str_find(S("/="), secret.p[at - 1]) != STR_NONE);
+        secret = str_skip(secret, at + 2);
+        enum name_use use = find_use(&secret, name);
+        if (use == NAME_CALLED_WITH_INPUT ||
+            (use == NAME_CALLED_ALONE && is_deliberate && is_made_of_words(name)))
+            return true;
+    }
+    return false;
+}
+
 // Template errors name fields and variables without quotes. Other words in lower case are taken for
 // the error's own.
 static bool is_word_of(str secret, str word, struct arena *mem)
 {
     if (is_meant_as_template(secret) &&
         str_contains(secret, arena_printf(mem, " .%.*s", STR(word))))
+        return false;
+    if (is_function_of(secret, word))
         return false;
     bool is_lower = true;
     for (size_t i = 0; i < word.n; i++)
@@ -475,10 +569,11 @@ void secret_mask_err(str secret, struct err *err)
             bool is_scheme = str_starts(secret, arena_printf(&mem, "%.*s://", STR(inner)));
             str mask = rest.p[0] == '<' ? S(SECRETS_MASK) : S("\"" SECRETS_MASK "\"");
             n = MIN(inner.n + 2, rest.n);
-            buf_put(&out, inner.n <= 2 || is_scheme ? str_slice(rest, 0, n) : mask);
+            bool is_function =
+                str_ends(buf_str(&out), S("function ")) && is_function_of(secret, inner);
+            buf_put(&out, inner.n <= 2 || is_scheme || is_function ? str_slice(rest, 0, n) : mask);
         } else {
-            while (char_is_alnum(str_at(rest, n)) ||
-                   (n < rest.n && (rest.p[n] == '_' || (uint8_t)rest.p[n] >= 0x80)))
+            while (is_name_byte(str_at(rest, n)))
                 n++;
             n = MAX(n, (size_t)1);
             str word = str_slice(rest, 0, n);

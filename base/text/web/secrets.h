@@ -35,5 +35,6 @@ str secrets_mask(const struct secrets *s, str text); // `text` itself if it hold
 void secrets_mask_err(const struct secrets *s, struct err *err);
 
 // For an error from parsing or rendering the secret itself, as a URL or a template. Such an error
-// can quote any part of it, so everything that it quotes is masked.
+// can quote any part of it, so everything that it quotes is masked, except the name of a function
+// that the template calls.
 void secret_mask_err(str secret, struct err *err);
