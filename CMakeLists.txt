@@ -139,6 +139,15 @@ endif()
 if(missing)
   message(FATAL_ERROR "Missing or too old (with Debian's packages):${missing}\nThe static programs need none of these: see docs/guides/install.md")
 endif()
+# The HTTP client verifies certificates through libcurl's own OpenSSL context. With libcurl's GnuTLS
+# variant the programs would link, and then fail every HTTPS request.
+if(NOT CMAKE_CROSSCOMPILING)
+  try_run(curl_tls_differs curl_tls_compiles SOURCES ${CMAKE_SOURCE_DIR}/base/curl_tls_probe.c NO_CACHE
+    LINK_LIBRARIES PkgConfig::CURL PkgConfig::OPENSSL RUN_OUTPUT_VARIABLE curl_tls)
+  if(curl_tls_compiles AND curl_tls_differs EQUAL 1)
+    message(FATAL_ERROR "libcurl must use OpenSSL ${OPENSSL_VERSION}, but it uses ${curl_tls}. On Debian, install libcurl4-openssl-dev.")
+  endif()
+endif()
 
 # ---- our libraries -------------------------------------------------------------------------
 # tocsin_library(<name> <folder> [EXCLUDE <regex>] [PROTO <file.proto>…] [ASSETS <path>]

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 apiVersion: v2
 name: tocsin
-description: Alertmanager and vmalert as a highly available pair of workloads
+description: Alertmanager and vmalert as a highly available pair of workloads. Needs Helm 3.10 or later.
 type: application
 kubeVersion: ">=1.25.0-0"
 # docker/render.sh sets both from base/core/version.h.

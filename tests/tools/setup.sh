@@ -193,7 +193,7 @@ run_logged() {
     return "$status"
 }
 
-# build_preset <preset> [target…]
+# build_preset <preset> [target…]: a compiler warning fails it, unless TOLERATE_WARNINGS is set.
 build_preset() {
     local preset=$1
     shift
@@ -206,7 +206,7 @@ build_preset() {
     run_logged "$log" cmake --build --preset "$preset" "${targets[@]}" ||
         { tail -n 60 "$log" >&2; fail "cannot build preset $preset (whole output: $log)"; }
     # base/static/toolchain.cmake explains the linker's warnings about static programs.
-    if grep 'warning:' "$log" | grep -v 'in statically linked applications' >&2; then
+    if [ -z "${TOLERATE_WARNINGS:-}" ] && grep 'warning:' "$log" | grep -v 'in statically linked applications' >&2; then
         fail "the compiler warned"
     fi
     echo "built in $((SECONDS - began)) s"

@@ -101,6 +101,14 @@ static struct tls_policy policy_of(const struct http_call *call, const SSL *ssl)
         .trust = call->tls.trust, .name = expected_name(call, ssl), .accepts_legacy = true};
 }
 
+static bool is_first_in_store(X509_STORE *store, const X509 *certificate)
+{
+    STACK_OF(X509) *all = X509_STORE_get1_all_certs(store);
+    bool is_first = sk_X509_num(all) > 0 && X509_cmp(sk_X509_value(all, 0), certificate) == 0;
+    sk_X509_pop_free(all, X509_free);
+    return is_first;
+}
+
 // Verifies the server's certificate chain. A server that renegotiates must present the same leaf
 // certificate again. That can happen after the call has ended, so the accepted leaf is kept in the
 // connection's own certificate store.
@@ -122,8 +130,7 @@ static int on_chain(X509_STORE_CTX *verification, void *context)
         }
         X509_STORE_add_cert(accepted, leaf);
     }
-    const X509_OBJECT *first = sk_X509_OBJECT_value(X509_STORE_get0_objects(accepted), 0);
-    if (!first || X509_cmp(X509_OBJECT_get0_X509(first), leaf) != 0)
+    if (!is_first_in_store(accepted, leaf))
         return false;
     X509_STORE_CTX_set_error(verification, X509_V_OK);
     return true;

@@ -8,6 +8,8 @@ Helpers for one program take (dict "root" $ "program" "vmalert").
 
 {{/* "true" or nothing. */}}
 {{- define "tocsin.isEnabled" -}}
+{{- /* The templates rely on `and` stopping at its first false argument. Only an older Helm goes on to this failure. */ -}}
+{{- $_ := and false (fail "this chart needs Helm 3.10 or later") -}}
 {{ if and (ne (toString .root.Values.enabled) "false") (dig "enabled" true (get .root.Values .program)) }}true{{ end }}
 {{- end }}
 
