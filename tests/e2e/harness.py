@@ -224,6 +224,13 @@ def need_program(program: str) -> None:
         raise unittest.SkipTest(f"{program} is not installed")
 
 
+def is_static(program: str) -> bool:
+    """A dynamically linked program names its loader near the start of the file."""
+    with open(program, "rb") as f:
+        start = f.read(4096)
+    return start.startswith(b"\x7fELF") and b"/ld-" not in start
+
+
 def check_exit(name: str, code: int, output: str) -> None:
     """Fails if a program of ours that has exited outside a World died of a signal or reported a crash."""
     if code < 0 or CRASH.search(output):
@@ -585,6 +592,8 @@ class World:
         return False
 
     def program(self, name):
+        if name.endswith(".so") and is_static(self.program("alertmanager")):
+            raise unittest.SkipTest(f"a static program cannot preload {name}")
         path = os.path.join(self.programs, name)
         if not os.access(path, os.X_OK):
             raise Failure(f"{path} is not there: set TOCSIN_BIN to the folder of the built programs")

@@ -105,6 +105,8 @@ set_tests_properties(tsan PROPERTIES COST 500)
 
 # These make builds of their own.
 tocsin_preset_test(newest_libraries dev NIGHTLY COMMAND ${tools}/check_newest.sh)
+tocsin_preset_test(static_programs dev NIGHTLY COMMAND ${tools}/check_static.sh)
+set_tests_properties(static_programs PROPERTIES RUN_SERIAL ON)
 tocsin_preset_test(needed_conditions opt NIGHTLY
   COMMAND ${CMAKE_SOURCE_DIR}/tests/tools/needed_conditions.py)
 tocsin_preset_test(planted_faults opt NIGHTLY
