@@ -144,6 +144,9 @@ pack_zones() {
 }
 
 # ---- libraries that are built here --------------------------------------------------------------
+#
+# In cross mode a library guesses the result of each test that it cannot run. After you add a library, or move to another
+# Debian release, configure each library natively too, and compare the two config.h files on both architectures.
 
 export CC=$triplet-gcc CXX=$triplet-g++ AR=$triplet-ar
 export CPPFLAGS="-D_FORTIFY_SOURCE=2 --sysroot=$root"
@@ -175,11 +178,16 @@ build_curl() {
     ! grep -qx select imports.txt || fail "libcurl uses select, which cannot wait for descriptors from 1,024 on"
 }
 
+# For another architecture, configure cannot run its tests. It would take several of glibc's functions for broken, and
+# would omit the file of trusted CAs. The last three lines give the answers of a native build.
 build_gnutls28() {
     ./configure --build="$(dpkg-architecture --query DEB_BUILD_GNU_TYPE)" --host="$triplet" --prefix=/usr --sysconfdir=/etc \
         --libdir="/usr/lib/$triplet" --enable-static --without-{p11-kit,tpm,tpm2,idn,brotli,zlib,zstd} \
         --disable-{shared,maintainer-mode,cxx,doc,tools,tests,nls,guile,libdane,gost,heartbeat-support} \
-        --disable-{dtls-srtp-support,srp-authentication,openssl-compatibility}
+        --disable-{dtls-srtp-support,srp-authentication,openssl-compatibility} \
+        --with-default-trust-store-file=/etc/ssl/certs/ca-certificates.crt \
+        gl_cv_func_{memchr,perror,strerror_r,strtok_r,strtoll}_works=yes \
+        gl_cv_func_working_mktime=yes gl_cv_header_working_fcntl_h=yes
     make -j"$jobs" -C gl
     make -j"$jobs" -C lib
     make -C lib install DESTDIR="$root"
