@@ -145,8 +145,9 @@ pack_zones() {
 
 # ---- libraries that are built here --------------------------------------------------------------
 #
-# In cross mode a library guesses the result of each test that it cannot run. After you add a library, or move to another
-# Debian release, configure each library natively too, and compare the two config.h files on both architectures.
+# In cross mode a library guesses the result of each test that it cannot run, and a test may also fail only because it is linked
+# statically. After you add a library, or move to another Debian release, configure each library natively and dynamically too.
+# Compare the two config.h files, on both architectures.
 
 export CC=$triplet-gcc CXX=$triplet-g++ AR=$triplet-ar
 export CPPFLAGS="-D_FORTIFY_SOURCE=2 --sysroot=$root"
@@ -179,7 +180,8 @@ build_curl() {
 }
 
 # For another architecture, configure cannot run its tests. It would take several of glibc's functions for broken, and
-# would omit the file of trusted CAs. The last three lines give the answers of a native build.
+# would omit the file of trusted CAs. On both architectures its test for the curve P-224 fails to link statically, which would
+# reject such certificates. The last four lines give the answers of a native build.
 build_gnutls28() {
     ./configure --build="$(dpkg-architecture --query DEB_BUILD_GNU_TYPE)" --host="$triplet" --prefix=/usr --sysconfdir=/etc \
         --libdir="/usr/lib/$triplet" --enable-static --without-{p11-kit,tpm,tpm2,idn,brotli,zlib,zstd} \
@@ -187,7 +189,8 @@ build_gnutls28() {
         --disable-{dtls-srtp-support,srp-authentication,openssl-compatibility} \
         --with-default-trust-store-file=/etc/ssl/certs/ca-certificates.crt \
         gl_cv_func_{memchr,perror,strerror_r,strtok_r,strtoll}_works=yes \
-        gl_cv_func_working_mktime=yes gl_cv_header_working_fcntl_h=yes
+        gl_cv_func_working_mktime=yes gl_cv_header_working_fcntl_h=yes \
+        ac_cv_lib_hogweed_nettle_get_secp_192r1=yes
     make -j"$jobs" -C gl
     make -j"$jobs" -C lib
     make -C lib install DESTDIR="$root"
