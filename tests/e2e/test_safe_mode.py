@@ -37,8 +37,9 @@ class Alertmanager(OnCall):
         am = self.single()
         am.kill(signal.SIGABRT)
         self.assertEqual(am.popen.returncode, -signal.SIGABRT)
+        frame = r"(.*\[0x\w+\]|\(\+0x\w+\))\n"  # a static program prints only the offset
         self.assertRegex(am.log(),
-                         r"fatal signal SIGABRT in alertmanager \d+\.\d+\.\d+(-dev)?, commit \S+\. .*\n(.*\[0x\w+\]\n){4}")
+                         r"fatal signal SIGABRT in alertmanager \d+\.\d+\.\d+(-dev)?, commit \S+\. .*\n(" + frame + "){4}")
         crash(am.start())
         for _ in range(2):
             am.kill()

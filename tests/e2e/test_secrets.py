@@ -182,8 +182,8 @@ class Secrets(unittest.TestCase):
 
     @staticmethod
     def responses(am):
-        paths = routes("alertmanager/api/*.c", r'\{"GET", "([^"*:]+)"')
-        paths += ["/api/v2/pages/" + name for name in routes("alertmanager/api/api.c", r'"GET", PAGES_PATH "(\w+)"')]
+        paths = routes("alertmanager/api/*.c", r'\{"GET",\s+\w+,\s+"([^"*:]+)"')
+        paths += ["/api/v2/pages/" + name for name in routes("alertmanager/api/api.c", r'"GET",\s+\w+,\s+PAGES_PATH "(\w+)"')]
         paths.append("/api/v2/why")
         paths.append("/api/v2/pages/why?fingerprint=" + am.alerts()[0]["fingerprint"])
         return {path: am.get(path).text for path in [*paths, "/metrics"]}
