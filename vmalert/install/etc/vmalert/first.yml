@@ -4,8 +4,8 @@ groups:
   - name: first
     interval: 1m
     rules:
-      # For a dead man's switch: it always fires, so its absence shows that vmalert, Alertmanager or
-      # the receiver is broken. It is resent while the datasource is down. Delete it if unused.
+      # For a dead man's switch. This alert always fires. Its notifications stop if the datasource,
+      # vmalert, Alertmanager or the receiver is down. Delete the rule if you do not use it.
       - alert: Watchdog
         expr: vector(1)
         labels: {severity: none}
