@@ -10,6 +10,7 @@
 #include "alertmanager/shadow/shadow.h"
 #include "alertmanager/wiring/version.h"
 #include "base/core/invariant.h"
+#include "base/core/version.h"
 #include "base/env/files.h"
 #include "base/io/files/dir_lock.h"
 #include "base/io/loop/crash.h"
@@ -83,7 +84,7 @@ static int read_flags(struct am_options *opt, int argc, char **argv, struct aren
     defer(buf_done) struct buf answer = {0};
     if (opt->asked.version && !chosen.wants_help)
         am_version_put(&answer, "alertmanager");
-    else if (!flags_put_info(&flags, &chosen, &opt->asked, AM_VERSION, argc, argv, &answer))
+    else if (!flags_put_info(&flags, &chosen, &opt->asked, TOCSIN_VERSION, argc, argv, &answer))
         return -1;
     fwrite(answer.p, 1, answer.n, stdout);
     return 0;

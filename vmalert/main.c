@@ -376,7 +376,7 @@ static int read_flags(struct vmalert_options *opt, struct flags *flags, int argc
         str arg = str_c(argv[i]);
         if (str_eq(arg, S("-h")) || str_eq(arg, S("-help")) || str_eq(arg, S("--help")))
             vmalert_help(flags, console_has_colours(STDOUT_FILENO), &text);
-        if (text.n || flags_put_info_go(flags, arg, VMALERT_VERSION, &text)) {
+        if (text.n || flags_put_info_go(flags, arg, TOCSIN_VERSION, &text)) {
             fwrite(text.p, 1, text.n, stdout);
             return 0;
         }

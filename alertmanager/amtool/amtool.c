@@ -7,6 +7,7 @@
 #include "alertmanager/wiring/options.h"
 #include "alertmanager/wiring/version.h"
 #include "base/core/controls.h"
+#include "base/core/version.h"
 #include "base/env/files.h"
 #include "base/text/terminal.h"
 
@@ -149,7 +150,7 @@ bool amtool_run(struct amtool *t, int argc, char *const *argv, struct err *err)
     if (chosen.depth && strcmp(chosen.path[0]->name, "help") == 0 && !t->asked.complete &&
         !choose_topic(&flags, &t->args, &chosen, err))
         return propose(t, &flags, &chosen, argc, argv, err);
-    if (flags_put_info(&flags, &chosen, &t->asked, AM_VERSION, argc, argv, &t->out))
+    if (flags_put_info(&flags, &chosen, &t->asked, TOCSIN_VERSION, argc, argv, &t->out))
         return true;
     if (t->asked.version) {
         am_version_put(&t->out, flags.program);

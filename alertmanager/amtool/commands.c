@@ -8,6 +8,26 @@
     "author, require-comment, output, date.format or http.config.file."                            \
     "\n\nTocsin's Alertmanager serves the manual at /manual/."
 
+static const struct flags_man MAN = {
+    .files =
+        {
+            {"$HOME/.config/amtool/config.yml",
+             "Your defaults for flags. They override the defaults for all users."},
+            {"/etc/amtool/config.yml", "The defaults for all users, such as the server's address."},
+        },
+    .examples =
+        {
+            {"amtool alert query severity=critical", "Show the critical alerts that are active:"},
+            {"amtool silence add --duration=2h --comment='New disk' instance=db1",
+             "Silence all alerts of one machine for two hours:"},
+            {"amtool check-config /etc/alertmanager/alertmanager.yml",
+             "Check a configuration before you reload it:"},
+            {"amtool config routes test severity=critical",
+             "Show which receivers the server would notify of an alert:"},
+        },
+    .see_also = "alertmanager(1), vmalert(1), vmalert-tool(1)",
+};
+
 // ---- the commands ------------------------------------------------------------------------------
 
 static bool parse_url(const struct flag *flag, str value, struct arena *mem, struct err *err)
@@ -327,7 +347,7 @@ struct flags amtool_flags(struct amtool *t, struct arena *mem)
         why_command(t, mem),
     };
     struct flags flags = {
-        .style = FLAGS_KINGPIN, .program = "amtool", .about = ABOUT, COMMANDS(list)};
+        .style = FLAGS_KINGPIN, .program = "amtool", .about = ABOUT, .man = &MAN, COMMANDS(list)};
     flags.items = global_flags(t, mem, &flags.count);
     return flags;
 }

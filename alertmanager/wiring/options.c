@@ -6,6 +6,28 @@
 #include "base/service/browser.h"
 #include "base/text/regex/regex.h"
 
+static const struct flags_man MAN = {
+    .files =
+        {
+            {"/etc/alertmanager/alertmanager.yml",
+             "The routes and receivers. Apply changes with systemctl reload alertmanager."},
+            {"/etc/default/alertmanager", "ARGS, the flags with which systemd starts the server."},
+            {"/var/lib/alertmanager",
+             "The data, such as alerts, silences and the notification log."},
+            {"/usr/share/tocsin-alertmanager/monitoring",
+             "Alerting rules and a dashboard that monitor Tocsin itself."},
+        },
+    .examples =
+        {
+            {"alertmanager --config.file=alertmanager.yml --cluster.listen-address=",
+             "Run one server without a cluster, with its data in the directory data:"},
+            {"alertmanager --config.file=alertmanager.yml \\\n    "
+             "--cluster.peer=am-1.example.org:9094",
+             "Run one peer of a cluster of two:"},
+        },
+    .see_also = "amtool(1), vmalert(1), vmalert-tool(1), systemctl(1)",
+};
+
 // The log level is case-insensitive, unlike other enumerations.
 static bool parse_log_level(const struct flag *flag, str value, UNUSED struct arena *mem,
                             struct err *err)
@@ -220,6 +242,7 @@ struct flags am_flags(struct am_options *o, struct arena *mem)
                  "server has the manual at /manual/.",
         .items = copy,
         .count = ARRAY_LEN(items),
+        .man = &MAN,
     };
 }
 

@@ -118,8 +118,11 @@ struct flags {
     bool (*file_read)(void *owner, str path, struct arena *mem, str *ret, struct err *err);
     // Finds a default that overrides default_text, as in amtool's configuration file. May be NULL.
     bool (*default_find)(void *owner, const struct flag *flag, str *ret);
-    const struct flags_command *commands; // kingpin only
+    // Only kingpin style parses commands. A Go-style program chooses its command itself, and lists
+    // its commands here for the manual page and the completion scripts.
+    const struct flags_command *commands;
     size_t command_count;
+    const struct flags_man *man; // the manual page's closing sections (flags_extra.h); may be NULL
 };
 
 // Which command was chosen: path[0 … depth), outermost first.

@@ -20,6 +20,24 @@ static void put_roff(struct buf *out, str text)
     buf_put_c(out, '\n');
 }
 
+// Writes a path or a command line in bold. roff may print a plain hyphen as a character that a
+// shell does not accept.
+static void put_roff_literal(struct buf *out, const char *text)
+{
+    buf_put(out, S("\\fB"));
+    for (const char *c = text; *c; c++) {
+        if (*c == '-')
+            buf_put(out, S("\\-"));
+        else if (*c == '\'')
+            buf_put(out, S("\\(aq"));
+        else if (*c == '\\')
+            buf_put(out, S("\\e"));
+        else
+            buf_put_c(out, *c);
+    }
+    buf_put(out, S("\\fR\n"));
+}
+
 static void put_man_flags(struct buf *out, const struct flag *items, size_t count,
                           enum flags_style style)
 {
@@ -36,12 +54,17 @@ static void put_man_flags(struct buf *out, const struct flag *items, size_t coun
             buf_put(&help, str_c(items[i].help));
         }
         buf_put(out, S("\\fR\n"));
-        put_roff(out, buf_str(&help));
+        str rest = buf_str(&help), line;
+        while (str_cut(rest, '\n', &line, &rest)) {
+            put_roff(out, line);
+            buf_put(out, S(".br\n")); // roff would join the lines
+        }
+        put_roff(out, line);
     }
 }
 
 static void put_man_commands(struct buf *out, const struct flags_command *items, size_t count,
-                             str parents)
+                             str parents, enum flags_style style)
 {
     for (size_t i = 0; i < count; i++) {
         const struct flags_command *c = &items[i];
@@ -50,14 +73,14 @@ static void put_man_commands(struct buf *out, const struct flags_command *items,
         if (c->is_hidden)
             continue;
         if (c->command_count) {
-            put_man_commands(out, c->commands, c->command_count, buf_str(&name));
+            put_man_commands(out, c->commands, c->command_count, buf_str(&name), style);
             continue;
         }
         buf_printf(out, ".SS\n\\fB%.*s", STR(str_trim(buf_str(&name))));
         flag_put_command_usage(out, c);
         buf_put(out, S("\\fR\n.PP\n"));
         put_roff(out, str_c(c->help));
-        put_man_flags(out, c->items, c->count, FLAGS_KINGPIN);
+        put_man_flags(out, c->items, c->count, style);
     }
 }
 
@@ -70,9 +93,34 @@ static str summary(str about)
     return str_slice(about, 0, n);
 }
 
+static void put_man_closing(struct buf *out, const struct flags_man *man)
+{
+    buf_put(out, S(".SH \"FILES\"\nThese are the paths of the Debian packages.\n"));
+    for (size_t i = 0; i < ARRAY_LEN(man->files) && man->files[i].literal; i++) {
+        buf_put(out, S(".TP\n"));
+        put_roff_literal(out, man->files[i].literal);
+        put_roff(out, str_c(man->files[i].help));
+    }
+    buf_put(out, S(".SH \"EXAMPLES\"\n"));
+    for (size_t i = 0; i < ARRAY_LEN(man->examples) && man->examples[i].literal; i++) {
+        buf_put(out, i ? S(".PP\n") : S(""));
+        put_roff(out, str_c(man->examples[i].help));
+        buf_put(out, S(".IP\n.nf\n"));
+        put_roff_literal(out, man->examples[i].literal);
+        buf_put(out, S(".fi\n"));
+    }
+    buf_put(out, S(".SH \"SEE ALSO\"\n"));
+    put_roff(out, str_c(man->see_also));
+    buf_put(out, S(".PP\nA running alertmanager serves Tocsin's manual at /manual/, and a running "
+                   "vmalert at /vmalert/manual/.\n"));
+}
+
 void flags_help_man(const struct flags *f, const char *version, struct buf *out)
 {
-    buf_printf(out, ".TH %s 1 \"%s\"\n.SH \"NAME\"\n%s \\- ", f->program, version, f->program);
+    // The date stays empty, so that each build of a version prints the same page. Hyphenation and
+    // justification are off, since they would tear apart the names of flags.
+    buf_printf(out, ".TH %s 1 \"\" \"Tocsin %s\"\n.nh\n.ad l\n", f->program, version);
+    buf_printf(out, ".SH \"NAME\"\n%s \\- ", f->program);
     put_roff(out, summary(str_c(f->about)));
     buf_printf(out, ".SH \"SYNOPSIS\"\n.TP\n\\fB%s [<flags>]%s\\fR\n.SH \"DESCRIPTION\"\n",
                f->program, f->command_count ? " <command> [<args> ...]" : "");
@@ -81,12 +129,33 @@ void flags_help_man(const struct flags *f, const char *version, struct buf *out)
     put_man_flags(out, f->items, f->count, f->style);
     if (f->command_count)
         buf_put(out, S(".SH \"COMMANDS\"\n"));
-    put_man_commands(out, f->commands, f->command_count, S(""));
+    put_man_commands(out, f->commands, f->command_count, S(""), f->style);
+    if (f->man)
+        put_man_closing(out, f->man);
 }
 
 // ---- scripts -----------------------------------------------------------------------------------
 
-// Writes a script, replacing "{}" with the program's name and "$$" with its flag names.
+static void put_flag_names(struct buf *out, const struct flag *items, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (!items[i].is_hidden)
+            buf_printf(out, " %s", items[i].name);
+    }
+}
+
+// Writes a branch of a `case` for each command, in a syntax that bash and zsh share.
+static void put_command_cases(struct buf *out, const struct flags *f)
+{
+    for (size_t i = 0; i < f->command_count; i++) {
+        buf_printf(out, "    *:%s) names=(", f->commands[i].name);
+        put_flag_names(out, f->commands[i].items, f->commands[i].count);
+        buf_put(out, S(") ;;\n"));
+    }
+}
+
+// Writes a script. It replaces "{}" with the program's name, "$$" with the names of the program's
+// flags, "@@" with the names of its commands, and "^^" with the output of put_command_cases.
 static void put_script(struct buf *out, const struct flags *f, const char *text)
 {
     for (const char *c = text; *c; c++) {
@@ -94,9 +163,14 @@ static void put_script(struct buf *out, const struct flags *f, const char *text)
             buf_put(out, str_c(f->program));
             c++;
         } else if (c[0] == '$' && c[1] == '$') {
-            for (size_t i = 0; i < f->count; i++)
-                if (!f->items[i].is_hidden)
-                    buf_printf(out, " %s", f->items[i].name);
+            put_flag_names(out, f->items, f->count);
+            c++;
+        } else if (c[0] == '@' && c[1] == '@') {
+            for (size_t i = 0; i < f->command_count; i++)
+                buf_printf(out, " %s", f->commands[i].name);
+            c++;
+        } else if (c[0] == '^' && c[1] == '^') {
+            put_command_cases(out, f);
             c++;
         } else {
             buf_put_c(out, *c);
@@ -187,25 +261,81 @@ static const char GO_BASH[] =
     "}\n"
     "complete -F _{}_complete -o default {}\n";
 
+// Proposes the flags in the array `names`, or files.
+#define GO_ZSH_FLAGS                                                                               \
+    "    case $PREFIX in\n"                                                                        \
+    "    -*=*) compset -P '*='; _files ;;\n"                                                       \
+    "    --*) compset -P --; compadd -a names ;;\n"                                                \
+    "    -*) compset -P -; compadd -a names ;;\n"                                                  \
+    "    *) _files ;;\n"                                                                           \
+    "    esac\n"
+
 static const char GO_ZSH[] = "#compdef {}\n"
                              "_{}() {\n"
-                             "    local -a names=($$)\n"
-                             "    case $PREFIX in\n"
-                             "    -*=*) compset -P '*='; _files ;;\n"
-                             "    --*) compset -P --; compadd -a names ;;\n"
-                             "    -*) compset -P -; compadd -a names ;;\n"
-                             "    *) _files ;;\n"
-                             "    esac\n"
-                             "}\n" ZSH_END;
+                             "    local -a names=($$)\n" GO_ZSH_FLAGS "}\n" ZSH_END;
+
+// The scripts for Go-style programs with commands. The first argument is the command, and it
+// selects the flags. The argument after the command "help" is a command too.
+
+static const char GO_COMMANDS_BASH[] =
+    "_{}_complete() {\n"
+    "    local word=${COMP_WORDS[COMP_CWORD]} names=()\n"
+    "    local dashes=${word%%[!-]*}\n"
+    "    case $COMP_CWORD:${COMP_WORDS[1]} in\n"
+    "    1:-*) names=($$) ;;\n"
+    "    1:* | 2:help) COMPREPLY=($(compgen -W \"@@\" -- \"$word\")); return 0 ;;\n"
+    "^^"
+    "    esac\n"
+    "    [[ $dashes ]] || return 0\n"
+    "    COMPREPLY=($(compgen -P \"$dashes\" -W \"${names[*]}\" -- \"${word#\"$dashes\"}\"))\n"
+    "}\n"
+    "complete -F _{}_complete -o default {}\n";
+
+static const char GO_COMMANDS_ZSH[] = "#compdef {}\n"
+                                      "_{}() {\n"
+                                      "    local -a names\n"
+                                      "    case $((CURRENT - 1)):${words[2]} in\n"
+                                      "    1:-*) names=($$) ;;\n"
+                                      "    1:* | 2:help) compadd@@; return ;;\n"
+                                      "^^"
+                                      "    esac\n" GO_ZSH_FLAGS "}\n" ZSH_END;
 
 void flags_script_bash(const struct flags *f, struct buf *out)
 {
-    put_script(out, f, f->style == FLAGS_GO ? GO_BASH : BASH);
+    if (f->style == FLAGS_KINGPIN)
+        put_script(out, f, BASH);
+    else
+        put_script(out, f, f->command_count ? GO_COMMANDS_BASH : GO_BASH);
 }
 
 void flags_script_zsh(const struct flags *f, struct buf *out)
 {
-    put_script(out, f, f->style == FLAGS_GO ? GO_ZSH : ZSH);
+    if (f->style == FLAGS_KINGPIN)
+        put_script(out, f, ZSH);
+    else
+        put_script(out, f, f->command_count ? GO_COMMANDS_ZSH : GO_ZSH);
+}
+
+// Ends a line of a fish script with the text that fish shows beside a proposal.
+static void put_fish_description(struct buf *out, str text)
+{
+    buf_put(out, S(" -d '"));
+    for (size_t i = 0; i < text.n; i++)
+        buf_printf(out, "%s%c", text.p[i] == '\'' || text.p[i] == '\\' ? "\\" : "", text.p[i]);
+    buf_put(out, S("'\n"));
+}
+
+// `condition` is empty, or fish's option -n with a leading space.
+static void put_fish_flags(struct buf *out, const char *program, str condition,
+                           const struct flag *items, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (items[i].is_hidden)
+            continue;
+        buf_printf(out, "complete -c %s%.*s -o %s%s", program, STR(condition), items[i].name,
+                   flag_is_switch(&items[i]) ? "" : " -r");
+        put_fish_description(out, str_c(items[i].help));
+    }
 }
 
 void flags_script_fish(const struct flags *f, struct buf *out)
@@ -214,15 +344,18 @@ void flags_script_fish(const struct flags *f, struct buf *out)
         put_script(out, f, FISH);
         return;
     }
-    for (size_t i = 0; i < f->count; i++) {
-        const struct flag *flag = &f->items[i];
-        if (flag->is_hidden)
-            continue;
-        buf_printf(out, "complete -c %s -o %s%s -d '", f->program, flag->name,
-                   flag_is_switch(flag) ? "" : " -r");
-        for (const char *c = flag->help ? flag->help : ""; *c; c++)
-            buf_printf(out, "%s%c", *c == '\'' || *c == '\\' ? "\\" : "", *c);
-        buf_put(out, S("'\n"));
+    put_fish_flags(out, f->program, f->command_count ? S(" -n __fish_use_subcommand") : S(""),
+                   f->items, f->count);
+    for (size_t i = 0; i < f->command_count; i++) {
+        const struct flags_command *c = &f->commands[i];
+        buf_printf(out,
+                   "complete -c %s -n '__fish_use_subcommand; or __fish_seen_subcommand_from help' "
+                   "-f -a %s",
+                   f->program, c->name);
+        put_fish_description(out, summary(str_c(c->help)));
+        defer(buf_done) struct buf condition = {0};
+        buf_printf(&condition, " -n '__fish_seen_subcommand_from %s'", c->name);
+        put_fish_flags(out, f->program, buf_str(&condition), c->items, c->count);
     }
 }
 

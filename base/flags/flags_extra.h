@@ -12,6 +12,20 @@ struct flags_info {
     bool help, help_long, help_man, complete, script_bash, script_zsh, script_fish, version;
 };
 
+#define FLAGS_MAN_ENTRIES_MAX 8
+
+struct flags_man_entry {
+    const char *literal; // a path, or a command line
+    const char *help;
+};
+
+// What a manual page says besides the flags. Each list ends at its first unset entry.
+struct flags_man {
+    struct flags_man_entry files[FLAGS_MAN_ENTRIES_MAX];
+    struct flags_man_entry examples[FLAGS_MAN_ENTRIES_MAX];
+    const char *see_also; // other pages, such as "amtool(1), vmalert(1)"
+};
+
 // Entries for a flag table; `to` is a struct flags_info *.
 #define FLAGS_INFO_SWITCHES(to)                                                                    \
     FLAGS_INFO_SWITCH("help", &(to)->help, "Show help; see also --help-long and --help-man.",      \
@@ -38,7 +52,7 @@ bool flags_put_info(const struct flags *f, const struct flags_chosen *chosen,
 bool flags_put_info_go(const struct flags *f, str arg, const char *version, struct buf *out);
 
 void flags_help_long(const struct flags *f, struct buf *out); // with the flags of all commands
-// In man(7) format.
+// In man(7) format. `version` is Tocsin's own, such as "0.5.0".
 void flags_help_man(const struct flags *f, const char *version, struct buf *out);
 
 // Shell completion scripts. Those of kingpin programs run the program with --completion-bash.

@@ -1,10 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "vmalert/flags/options.h"
 
+#include "base/flags/flags_extra.h"
 #include "base/text/web/shown_url.h"
 #include "vmalert/flags/rule_flag.h"
 
 #define ENV_NAME_BYTES_MAX 256
+
+static const struct flags_man MAN = {
+    .files =
+        {
+            {"/etc/vmalert/*.yml", "The rules. Apply changes with systemctl reload vmalert."},
+            {"/etc/default/vmalert", "ARGS, the flags with which systemd starts the server."},
+            {"/var/lib/vmalert", "The state of the alerts, which lets them survive a restart."},
+            {"/usr/share/tocsin/monitoring",
+             "Alerting rules and a dashboard that monitor Tocsin itself."},
+        },
+    .examples =
+        {
+            {"vmalert -dryRun -rule=rules.yml", "Check a rule file, and exit:"},
+            {"vmalert -rule=rules.yml -datasource.url=http://localhost:8428 \\\n    "
+             "-notifier.url=http://localhost:9093",
+             "Evaluate the rules against VictoriaMetrics, and send the alerts to Alertmanager:"},
+        },
+    .see_also = "vmalert-tool(1), alertmanager(1), amtool(1), systemctl(1)",
+};
 
 static int compare_names(const void *a, const void *b)
 {
@@ -347,6 +367,7 @@ struct flags vmalert_flags(struct vmalert_options *o, struct arena *mem)
                  "firing alerts to every Alertmanager",
         .items = copy,
         .count = count,
+        .man = &MAN,
         .env_find = o->env_find,
         .env_owner = o->env_owner,
     };

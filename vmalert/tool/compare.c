@@ -4,7 +4,6 @@
 #include "base/core/vec.h"
 #include "base/env/files.h"
 #include "base/env/http_client.h"
-#include "base/flags/flags.h"
 #include "base/model/labels.h"
 #include "base/service/client_auth.h"
 #include "base/text/json/json.h"
@@ -187,43 +186,48 @@ static bool read_auth(struct comparison *c, str path)
     return client_auth_build(auth, c->mem, &c->http, c->err);
 }
 
+struct flags compare_flags(struct compare_options *opt, struct arena *mem)
+{
+    const struct flag items[] = {
+        {.name = "help", .type = FLAG_BOOL, .to = &opt->wants_help, .help = "Show this help"},
+        {.name = "http.config",
+         .type = FLAG_STR,
+         .to = &opt->auth_file,
+         .help =
+             "File with basic_auth, bearer_token, oauth2, tls_config or headers for both servers"},
+        {.name = "wait",
+         .type = FLAG_DUR,
+         .to = &opt->wait,
+         .default_text = "2m",
+         .help = "How long a difference must last; more than the longest evaluation interval"},
+    };
+    struct flag *copy = arena_array(mem, struct flag, ARRAY_LEN(items));
+    memcpy(copy, items, sizeof(items));
+    return (struct flags){.style = FLAGS_GO,
+                          .program = "vmalert-tool compare",
+                          .about = ABOUT,
+                          .items = copy,
+                          .count = ARRAY_LEN(items)};
+}
+
 enum compare_result compare_run(const struct compare_loop *loop, int argc, char *const *argv,
                                 struct buf *out, struct err *err)
 {
     defer(arena_done) struct arena mem = {0};
     struct comparison c = {loop, &mem, .err = err};
-    bool wants_help = false;
-    str auth_file = {0};
-    dur_ns wait = 0;
-    const struct flag items[] = {
-        {.name = "help", .type = FLAG_BOOL, .to = &wants_help, .help = "Show this help"},
-        {.name = "http.config",
-         .type = FLAG_STR,
-         .to = &auth_file,
-         .help =
-             "File with basic_auth, bearer_token, oauth2, tls_config or headers for both servers"},
-        {.name = "wait",
-         .type = FLAG_DUR,
-         .to = &wait,
-         .default_text = "2m",
-         .help = "How long a difference must last; more than the longest evaluation interval"},
-    };
-    const struct flags flags = {.style = FLAGS_GO,
-                                .program = "vmalert-tool compare",
-                                .about = ABOUT,
-                                .items = items,
-                                .count = ARRAY_LEN(items)};
+    struct compare_options opt = {0};
+    const struct flags flags = compare_flags(&opt, &mem);
     if (!flags_parse(&flags, argc, argv, &mem, &c.urls, err))
         return COMPARE_UNKNOWN;
-    if (wants_help) {
+    if (opt.wants_help) {
         flags_help(&flags, out);
         return COMPARE_SAME;
     }
     enum compare_result result = COMPARE_UNKNOWN;
     if (c.urls.count != 2)
         err_set(err, ERR_INVALID, "two URLs must follow the flags; see vmalert-tool compare -help");
-    else if (read_auth(&c, auth_file))
-        result = compare(&c, wait, out);
+    else if (read_auth(&c, opt.auth_file))
+        result = compare(&c, opt.wait, out);
     map_done(&c.statements);
     return result;
 }

@@ -4,6 +4,7 @@
 // They evaluate at different moments, so only a difference that lasts is reported.
 #pragma once
 #include "base/env/env.h"
+#include "base/flags/flags.h"
 
 struct compare_loop {
     struct env *env;
@@ -12,6 +13,15 @@ struct compare_loop {
 };
 
 enum compare_result { COMPARE_SAME, COMPARE_DIFFERENT, COMPARE_UNKNOWN }; // the exit codes
+
+struct compare_options {
+    bool wants_help;
+    str auth_file;
+    dur_ns wait;
+};
+
+// The command's flags. The table lives in `mem`, and points into `opt`.
+struct flags compare_flags(struct compare_options *opt, struct arena *mem);
 
 // Appends the report or the help to `out`. Sets *err if it returns COMPARE_UNKNOWN.
 enum compare_result compare_run(const struct compare_loop *loop, int argc, char *const *argv,

@@ -46,7 +46,7 @@ static bool is_shared(const struct flag *flag)
     return false;
 }
 
-static int compare_flags(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
     return strcmp(((const struct flag *)a)->name, ((const struct flag *)b)->name);
 }
@@ -86,7 +86,7 @@ static struct flags *lint_flags(struct lint_options *opt, struct given *given,
             items[count].help = "File with the named datasources; empty: any name is accepted";
         count++;
     }
-    qsort(items, count, sizeof(*items), compare_flags);
+    qsort(items, count, sizeof(*items), compare_names);
     struct flags *flags = arena_new(mem, struct flags);
     *flags = *of_vmalert;
     flags->program = "vmalert-tool lint";
@@ -179,12 +179,18 @@ bool lint_options_parse(struct lint_options *opt, int argc, char *const *argv, s
     return opt->wants_help || take_given(opt, given, err);
 }
 
+const struct flags *lint_flags_for_help(struct arena *mem)
+{
+    struct lint_options *opt = arena_new(mem, struct lint_options);
+    opt->vmalert.mem = mem;
+    struct flags of_vmalert = vmalert_flags(&opt->vmalert, mem);
+    return lint_flags(opt, arena_new(mem, struct given), &of_vmalert, mem);
+}
+
 void lint_put_help(struct buf *out)
 {
     defer(arena_done) struct arena mem = {0};
-    struct lint_options opt = {.vmalert = {.mem = &mem}};
-    struct flags of_vmalert = vmalert_flags(&opt.vmalert, &mem);
-    flags_help(lint_flags(&opt, &(struct given){0}, &of_vmalert, &mem), out);
+    flags_help(lint_flags_for_help(&mem), out);
     buf_put(out, S("\nChecks:\n"));
     for (enum lint_check check = 0; check < LINT_CHECK_COUNT; check++)
         buf_printf(out, "  %.*s\n", STR(lint_check_name(check)));

@@ -18,4 +18,6 @@ struct lint_options {
 bool lint_options_parse(struct lint_options *opt, int argc, char *const *argv, struct arena *mem,
                         struct err *err);
 
+// The command's flags, for a description of them. The table lives in `mem`.
+const struct flags *lint_flags_for_help(struct arena *mem);
 void lint_put_help(struct buf *out);

@@ -5,12 +5,13 @@
 #include <unistd.h>
 
 #include "base/core/version.h"
-#include "base/flags/flags_extra.h"
+#include "base/flags/flags.h"
 #include "base/io/loop/env_uv.h"
 #include "base/io/process/console.h"
 #include "vmalert/app.h"
 #include "vmalert/load/rule_urls.h"
 #include "vmalert/tool/compare.h"
+#include "vmalert/tool/describe.h"
 #include "vmalert/tool/lint_run.h"
 #include "vmalert/tool/unittest.h"
 #include "vmalert/wiring/logging.h"
@@ -200,19 +201,45 @@ static bool prepare_options(struct program *p, struct err *err)
 static struct flags unittest_flags(struct program *p)
 {
     const struct flag items[] = {
-        {.name = "datasource.config", .type = FLAG_STR, .to = &p->datasource_config},
-        {.name = "datasource.dialect", .type = FLAG_STR, .to = &p->datasource_dialect},
+        {.name = "datasource.config",
+         .type = FLAG_STR,
+         .to = &p->datasource_config,
+         .help = "As in vmalert; only the names and dialects are used"},
+        {.name = "datasource.dialect",
+         .type = FLAG_STR,
+         .to = &p->datasource_dialect,
+         .help = "victoriametrics or prometheus: a rule that it cannot run fails the test"},
         {.name = "disableAlertgroupLabel",
          .type = FLAG_BOOL,
-         .to = &p->unittest.disable_alertgroup_label},
-        {.name = "external.label", .type = FLAG_STRS, .to = &p->unittest.external_labels},
-        {.name = "external.url", .type = FLAG_STR, .to = &p->unittest.external_url},
-        {.name = "files", .type = FLAG_STRS, .to = &p->unittest.files},
-        {.name = "h", .type = FLAG_BOOL, .to = &p->wants_help},
-        {.name = "help", .type = FLAG_BOOL, .to = &p->wants_help},
-        {.name = "httpListenPort", .type = FLAG_STR, .to = &p->http_port},
-        {.name = "loggerLevel", .type = FLAG_STR, .to = &p->logger_level, .default_text = "ERROR"},
-        {.name = "startTime", .type = FLAG_STR, .to = &p->unittest.start_time},
+         .to = &p->unittest.disable_alertgroup_label,
+         .help = "The label alertgroup and the field groupname do not count"},
+        {.name = "external.label",
+         .type = FLAG_STRS,
+         .to = &p->unittest.external_labels,
+         .help = "name=value, added to all alerts and recorded series"},
+        {.name = "external.url",
+         .type = FLAG_STR,
+         .to = &p->unittest.external_url,
+         .help = "The value of $externalURL in templates"},
+        {.name = "files",
+         .type = FLAG_STRS,
+         .to = &p->unittest.files,
+         .help = "The test files: paths, patterns or http(s) URLs"},
+        {.name = "h", .type = FLAG_BOOL, .to = &p->wants_help, .is_hidden = true},
+        {.name = "help", .type = FLAG_BOOL, .to = &p->wants_help, .help = "Show this help"},
+        {.name = "httpListenPort",
+         .type = FLAG_STR,
+         .to = &p->http_port,
+         .help = "Accepted for compatibility: rules are evaluated without a server"},
+        {.name = "loggerLevel",
+         .type = FLAG_STR,
+         .to = &p->logger_level,
+         .default_text = "ERROR",
+         .help = "INFO, WARN, ERROR, FATAL or PANIC"},
+        {.name = "startTime",
+         .type = FLAG_STR,
+         .to = &p->unittest.start_time,
+         .help = "When tests without start_timestamp start: RFC 3339 or Unix seconds"},
     };
     struct flag *copy = arena_array(&p->mem, struct flag, ARRAY_LEN(items));
     memcpy(copy, items, sizeof(items));
@@ -361,16 +388,9 @@ static int compare_main(int argc, char **argv)
 static bool describe(str arg)
 {
     struct program p = {0};
-    struct flags flags = unittest_flags(&p);
-    defer(buf_done) struct buf out = {0}, lint_help = {0};
-    lint_put_help(&lint_help);
-    bool is_manual = str_eq(arg, S("--help-man"));
-    if (is_manual)
-        buf_printf(&out,
-                   ".TH vmalert-tool 1 \"%s\"\n.SH \"NAME\"\nvmalert-tool \\- test and lint "
-                   "rules\n.SH \"DESCRIPTION\"\n.nf\n%s\n%s\n%.*s.fi\n",
-                   TOOL_VERSION, HELP, UNITTEST_HELP, STR(buf_str(&lint_help)));
-    bool is_known = is_manual || flags_put_info_go(&flags, arg, TOOL_VERSION, &out);
+    struct flags of_unittest = unittest_flags(&p);
+    defer(buf_done) struct buf out = {0};
+    bool is_known = describe_tool(&of_unittest, arg, &out);
     fwrite(out.p, 1, out.n, stdout);
     arena_done(&p.mem);
     return is_known;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // amtool's commands against a server of the test's own.
+#include "base/core/version.h"
 #include "base/text/json/json.h"
 #include "tests/unit/alertmanager/amtool_world.h"
 
@@ -261,7 +262,7 @@ static void help_is_given_for_a_command(void **state)
         {"silence add --help", "usage: amtool silence add [<flags>] [<matcher-groups>...]\n"},
         {"help help", "usage: amtool help [<command>...]\n"},
         {"--help-long", "usage: amtool [<flags>] <command>"},
-        {"--help-man", ".TH amtool 1 \"0.35.0\"\n"},
+        {"--help-man", ".TH amtool 1 \"\" \"Tocsin " TOCSIN_VERSION "\"\n"},
         {"--completion-script-bash", "_amtool_complete() {\n"},
         {"--completion-script-zsh", "#compdef amtool\n"},
         {"--completion-script-fish", "function __amtool_complete\n"},

@@ -126,7 +126,9 @@ static void the_manual_page_is_safe_roff(void **state)
     (void)state;
     defer(buf_done) struct buf out = {0};
     flags_help_man(&FLAGS, "1.2", &out);
-    check_str(buf_str(&out), S(".TH prog 1 \"1.2\"\n"
+    check_str(buf_str(&out), S(".TH prog 1 \"\" \"Tocsin 1.2\"\n"
+                               ".nh\n"
+                               ".ad l\n"
                                ".SH \"NAME\"\n"
                                "prog \\- \\&.About\n"
                                ".SH \"SYNOPSIS\"\n"
