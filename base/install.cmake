@@ -76,10 +76,17 @@ endfunction()
 
 tocsin_install(alertmanager alertmanager amtool)
 tocsin_install(vmalert vmalert vmalert-tool)
-install(FILES docker/monitoring/alerts.yml docker/monitoring/dashboard.json DESTINATION share/tocsin/monitoring
-  COMPONENT vmalert)
+# Each package may be installed alone, and two packages cannot own the same path.
+set(monitoring docker/monitoring/alerts.yml docker/monitoring/dashboard.json)
+install(FILES ${monitoring} DESTINATION share/tocsin/monitoring COMPONENT vmalert)
+install(FILES ${monitoring} DESTINATION share/tocsin-alertmanager/monitoring COMPONENT alertmanager)
+
+# These two are in Debian's package only.
+configure_file(alertmanager/install/debian/alertmanager-takeover.8 ${made}/debian/alertmanager-takeover.8 @ONLY)
 install(PROGRAMS alertmanager/install/debian/alertmanager-takeover DESTINATION sbin
-  COMPONENT alertmanager EXCLUDE_FROM_ALL) # in Debian's package only
+  COMPONENT alertmanager EXCLUDE_FROM_ALL)
+install(FILES ${made}/debian/alertmanager-takeover.8 DESTINATION share/man/man8
+  COMPONENT alertmanager EXCLUDE_FROM_ALL)
 
 # ---- Debian's packages ---------------------------------------------------------------------
 # Both stand beside Debian's prometheus-alertmanager and victoria-metrics.
@@ -88,7 +95,23 @@ string(REPLACE - ~ CPACK_PACKAGE_VERSION ${version}) # dpkg sorts 1.0~dev before
 set(CPACK_SET_DESTDIR ON) # for /etc
 set(CPACK_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
-set(CPACK_PACKAGE_CONTACT "Tocsin <root@localhost>")
+set(TOCSIN_MAINTAINER "$ENV{TOCSIN_MAINTAINER}" CACHE STRING "The Debian packages' maintainer, as Name <address>")
+set(CPACK_TOCSIN_NO_MAINTAINER "Tocsin <root@localhost>") # a package must have the field
+if(TOCSIN_MAINTAINER STREQUAL "")
+  set(CPACK_PACKAGE_CONTACT "${CPACK_TOCSIN_NO_MAINTAINER}")
+else()
+  set(CPACK_PACKAGE_CONTACT "${TOCSIN_MAINTAINER}")
+endif()
+# Each release of Debian has other versions of the shared libraries, so its number is in the packages' version.
+# Debian's testing and unstable, and Ubuntu, have a name in place of the number, as in "trixie/sid".
+set(CPACK_DEBIAN_PACKAGE_RELEASE 1)
+if(EXISTS /etc/debian_version)
+  file(READ /etc/debian_version debian_version)
+  string(REGEX MATCH "^[0-9a-z]+" debian_version "${debian_version}")
+  set(CPACK_DEBIAN_PACKAGE_RELEASE deb${debian_version})
+endif()
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_SOURCE_DIR}/base/install/debian_policy.cmake)
+set(CPACK_VERBATIM_VARIABLES ON) # a maintainer's name may have quotes
 set(CPACK_COMPONENTS_ALL alertmanager vmalert)
 set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
@@ -101,10 +124,16 @@ set(CPACK_DEBIAN_PACKAGE_DEPENDS
 set(CPACK_DEBIAN_ALERTMANAGER_PACKAGE_DEPENDS "${CPACK_DEBIAN_PACKAGE_DEPENDS}, libsqlite3-0 (>= 3.35)")
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "ca-certificates, tzdata")
 set(CPACK_DEBIAN_ALERTMANAGER_PACKAGE_SUGGESTS librdkafka1) # loaded for events to Kafka
-set(CPACK_COMPONENT_ALERTMANAGER_DESCRIPTION
-  "Alertmanager in C, with amtool\nGroups alerts, removes duplicates and tells people about them.")
-set(CPACK_COMPONENT_VMALERT_DESCRIPTION
-  "vmalert in C, with vmalert-tool\nEvaluates alerting and recording rules against a datasource.")
+set(CPACK_COMPONENT_ALERTMANAGER_DESCRIPTION [[
+Alertmanager in C, with amtool
+Tocsin's Alertmanager groups alerts, removes duplicates and notifies their
+receivers. It has the flags, the configuration and the API of Prometheus
+Alertmanager. The client amtool manages alerts and silences from a shell.]])
+set(CPACK_COMPONENT_VMALERT_DESCRIPTION [[
+vmalert in C, with vmalert-tool
+Tocsin's vmalert evaluates alerting and recording rules against a datasource,
+and sends the alerts to Alertmanager. It has the flags and the rule files of
+VictoriaMetrics' vmalert. The program vmalert-tool tests and checks rules.]])
 
 # tocsin_package(<component> <file that another package has as well>…)
 function(tocsin_package component)

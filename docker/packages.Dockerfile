@@ -18,6 +18,8 @@ ARG TOCSIN_COMMIT
 RUN docker/stage.sh programs
 # Steps of docker/stage.sh.
 ARG STEPS=packages
+# The packages' maintainer, as Name <address>.
+ARG TOCSIN_MAINTAINER
 RUN for step in $STEPS; do docker/stage.sh "$step" /out || exit; done
 
 FROM scratch

@@ -4,7 +4,7 @@
 #
 #   stage.sh tools                  updates Debian, and installs the compiler and the libraries
 #   stage.sh programs               builds the programs in build/release/bin
-#   stage.sh packages <directory>   makes the packages for this release of Debian
+#   stage.sh packages <directory>   makes the packages for this release of Debian, with the maintainer TOCSIN_MAINTAINER
 #   stage.sh contents <directory>   lists the images' source packages in contents.txt
 #   stage.sh sources <directory>    downloads those into sources/
 set -euo pipefail
@@ -32,12 +32,10 @@ programs() {
     build_preset release programs
 }
 
-# Each release of Debian has other versions of the shared libraries, so its number is in the packages' version.
+# The maintainer goes to cpack and not to the build, so that the packages and the images share the layer with the programs.
 packages() {
-    local release
-    release=$(cut -d . -f 1 /etc/debian_version)
     dpkg-architecture --force --host-arch "$arch" --command cpack --config build/release/CPackConfig.cmake -B build/packages \
-        -D "CPACK_DEBIAN_PACKAGE_ARCHITECTURE=$arch" -D "CPACK_DEBIAN_PACKAGE_RELEASE=deb$release"
+        -D "CPACK_DEBIAN_PACKAGE_ARCHITECTURE=$arch" ${TOCSIN_MAINTAINER:+-D "CPACK_PACKAGE_CONTACT=$TOCSIN_MAINTAINER"}
     install -D -m 644 -t "$1" build/packages/*.deb
 }
 
