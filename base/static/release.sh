@@ -8,6 +8,7 @@
 #   release.sh --resume              after a failure: keeps the downloads, and the libraries whose options are unchanged
 #
 # TOCSIN_VERSIONS=<LIBRARIES.txt of a release> repeats that release with the same libraries, which gives the same bytes.
+# TOCSIN_MAINTAINER='Name <address>' names the maintainer of the Debian packages.
 # DEBIAN and DEBIAN_13 name the base images in which packages and images are built. Their apt must have the security updates.
 set -euo pipefail
 umask 022
@@ -33,6 +34,9 @@ if $with_sources && [ -n "$(git status --porcelain)" ]; then
     fail "the published sources must be those of the programs: commit your changes, or pass --no-sources"
 fi
 ! $is_whole || command -v helm >/dev/null || fail "--all needs helm, which Debian does not have"
+if $is_whole && [ -z "${TOCSIN_MAINTAINER:-}" ]; then
+    echo "warning: the Debian packages will name no maintainer. To name one, set TOCSIN_MAINTAINER='Name <address>'" >&2
+fi
 
 version=$(sed -n 's/^#define TOCSIN_VERSION "\(.*\)".*/\1/p' base/core/version.h)
 commit=$(git rev-parse --short=12 HEAD)
@@ -85,6 +89,7 @@ make_tarball() {
     done
     add_units "$dist/$directory/system"
     cp -r LICENSE "$build/libraries/licenses" docker/production docker/monitoring "$dist/$directory/"
+    sed "s/@VERSION@/$version/; s/@ARCH@/$arch/" base/static/README.in >"$dist/$directory/README"
     cat NOTICE base/static/NOTICE >"$dist/$directory/NOTICE"
     cp "$build/libraries/contents.txt" "$dist/$directory/LIBRARIES.txt"
     pack "$directory"
@@ -98,7 +103,7 @@ make_packages() {
     logged "build the packages" buildah build --layers --format oci --platform "linux/$1" --output "$files" \
         --file docker/packages.Dockerfile --build-arg "BUILDPLATFORM=linux/$(dpkg --print-architecture)" \
         --build-arg "DEBIAN=$3" --build-arg "UPDATED_AT=$UPDATED_AT" --build-arg "TOCSIN_COMMIT=$commit" \
-        --build-arg "STEPS=${*:4}" .
+        --build-arg "TOCSIN_MAINTAINER=${TOCSIN_MAINTAINER:-}" --build-arg "STEPS=${*:4}" .
     for package in "$files"/*.deb; do # A release page renames a file with a tilde, which SHA256SUMS would then miss.
         cp "$package" "$dist/$(basename "$package" | tr '~' -)"
     done
