@@ -8,12 +8,6 @@ function(compress)
   execute_process(COMMAND gzip -9 --no-name --force ${ARGN} COMMAND_ERROR_IS_FATAL ANY)
 endfunction()
 
-# write_file(<path> <content>): everybody may read the file, whatever the umask is.
-function(write_file path content)
-  file(WRITE ${path} "${content}")
-  file(CHMOD ${path} PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
-endfunction()
-
 file(READ ${source}/CHANGELOG.md changelog)
 file(READ ${source}/NOTICE notice)
 string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC) # SOURCE_DATE_EPOCH, if that is set
@@ -24,13 +18,13 @@ foreach(component ${CPACK_COMPONENTS_ALL})
   set(doc ${share}/doc/${package})
 
   # Policy 12.5: a package refers to the system's copy of the Apache License.
-  write_file(${doc}/copyright "${notice}
+  file(WRITE ${doc}/copyright "${notice}
 On Debian, the text of the Apache License 2.0 is in /usr/share/common-licenses/Apache-2.0.
 ")
 
   # Policy 12.7: the changelogs of the program and of the package.
-  write_file(${doc}/changelog "${changelog}")
-  write_file(${doc}/changelog.Debian "\
+  file(WRITE ${doc}/changelog "${changelog}")
+  file(WRITE ${doc}/changelog.Debian "\
 ${package} (${CPACK_PACKAGE_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE}) unstable; urgency=medium
 
   * Package Tocsin ${CPACK_PACKAGE_VERSION}. The file changelog.gz lists its changes.
@@ -42,13 +36,14 @@ ${package} (${CPACK_PACKAGE_VERSION}-${CPACK_DEBIAN_PACKAGE_RELEASE}) unstable; 
   compress(${pages} ${doc}/changelog ${doc}/changelog.Debian)
 
   if(CPACK_PACKAGE_CONTACT STREQUAL CPACK_TOCSIN_NO_MAINTAINER)
-    write_file(${share}/lintian/overrides/${package} "\
+    file(WRITE ${share}/lintian/overrides/${package} "\
 # This package was built without TOCSIN_MAINTAINER, so its maintainer is a placeholder.
 ${package}: bogus-mail-host
 ${package}: bogus-mail-host-in-debian-changelog
 ${package}: root-in-contact
 ")
-    file(CHMOD ${share}/lintian ${share}/lintian/overrides PERMISSIONS
-      OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
   endif()
+
+  # Policy 10.9: the modes are 644 and 755, whatever the umask of the build is.
+  execute_process(COMMAND chmod -R u=rwX,go=rX ${CPACK_TEMPORARY_DIRECTORY}/${component} COMMAND_ERROR_IS_FATAL ANY)
 endforeach()
