@@ -85,7 +85,8 @@ class Files(unittest.TestCase):
                 run_demo(wrap_programs(self.directory(), command_in(root, "/usr/bin")))
                 self.assertEqual(run("diff", "--recursive", "docker/production/systemd",
                                      root / "usr/share/tocsin/production/systemd"), "")
-                self.assertTrue((root / "usr/share/tocsin/monitoring/alerts.yml").exists())
+                for folder in "tocsin", "tocsin-alertmanager":
+                    self.assertTrue((root / f"usr/share/{folder}/monitoring/alerts.yml").exists())
 
     def test_the_packages_are_installed_and_removed_beside_debians(self):
         for debian in DEBIANS:

@@ -1,47 +1,107 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The Debian packages under a booted systemd, with the units' sandbox in force."""
+"""The Debian packages and the tarball under a booted systemd, with the units' sandbox in force.
 
+TOCSIN_DIST names a directory with the tarball to test. Without it the test builds the tarball.
+"""
+
+import json
 import os
 import pathlib
 import re
 import shutil
 import subprocess
 import tempfile
+import textwrap
 import unittest
 
-from deploying import ROOT, debian_tree, release_build, require, run
-from harness import Failure, Process, World, exit_on_sigterm, wait_for
+from deploying import LAST_RELEASE, PROGRAMS, ROOT, debian_tree, release_build, require, run
+from harness import Failure, Process, World, exit_on_sigterm, holds, wait_for
 
 ROUTES = {"alertmanager": "9093/-/ready", "vmalert": "8880/-/ready"}
 CONFIGURATIONS = {"alertmanager": "/etc/alertmanager/alertmanager.yml", "vmalert": "/etc/vmalert/first.yml"}
 LISTEN_FLAGS = {"alertmanager": "--web.listen-address=10.0.0.2:9093", "vmalert": "-httpListenAddr=10.0.0.2:8880"}
+GUIDE = (ROOT / "docs/guides/install.md").read_text()
+VERSION = re.findall(r'TOCSIN_VERSION "(.*)"', (ROOT / "base/core/version.h").read_text())[0]
+MAINTAINER = 'The "Example" Team <packages@debian.example.org>'
+
+# The sample's Watchdog goes to nobody. The short group_interval would soon bring a needless second page.
+CONFIG = """route:
+  receiver: nobody
+  routes: [{matchers: [alertname=DiskFull], receiver: pager, group_by: [instance], group_wait: 0s, group_interval: 1s}]
+receivers: [{name: nobody}, {name: pager, webhook_configs: [{url: "http://127.0.0.1:8080/"}]}]
+"""
+RULES = "groups: [{name: disks, interval: 1s, rules: [{alert: DiskFull, expr: 'last_over_time(disk_free[1h]) < 10'}]}]"
 
 
-def make_tree(packages):
-    """This machine's Debian release with the packages' dependencies."""
+def temporary_folder(test):
+    return pathlib.Path(test.enterClassContext(tempfile.TemporaryDirectory()))
+
+
+def make_packages(test, build, *options):
+    """Runs cpack in the build folder. The packages last as long as the class `test`."""
+    folder = temporary_folder(test)
+    run("cpack", "-B", folder, *options, cwd=build)
+    return sorted(folder.glob("*.deb"))
+
+
+def make_tree(name, packages):
+    """This machine's Debian release with systemd, the tests' tools, and the packages' dependencies."""
     depends = {re.split(r"[ (]", one.strip())[0] for p in packages for one in run("dpkg-deb", "--field", p, "Depends").split(",")}
     release = re.findall(r"VERSION_CODENAME=(\w+)", pathlib.Path("/etc/os-release").read_text())[0]
-    return debian_tree("systemd", release, list(depends | {"dbus", "curl", "iproute2"}))
+    return debian_tree(name, release, list(depends | {"systemd", "dbus", "curl", "iproute2"}))
 
 
 def first_child(pid):
     return next(iter(pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()), None)
 
 
-class Systemd(unittest.TestCase):
+class Policy(unittest.TestCase):
+    """What the packages contain. These tests install nothing."""
+
+    @classmethod
+    def setUpClass(cls):
+        require("dpkg-shlibdeps", "file")
+        cls.build = release_build()
+        cls.packages = make_packages(cls, cls.build)
+
+    def test_lintian_finds_no_error_and_no_warning(self):
+        require("lintian")
+        run("lintian", "--fail-on=error,warning", *self.packages)
+
+    def test_a_named_maintainer_needs_no_override(self):
+        require("lintian")
+        packages = make_packages(type(self), self.build, "-D", f"CPACK_PACKAGE_CONTACT={MAINTAINER}")
+        self.assertEqual([run("dpkg-deb", "--field", p, "Maintainer").strip() for p in packages], [MAINTAINER] * 2)
+        self.assertEqual(run("lintian", "--show-overrides", *packages), "")
+
+    def test_the_guide_s_command_finds_both_files(self):
+        debian = pathlib.Path("/etc/debian_version").read_text().split(".")[0]
+        if not debian.isdigit():
+            self.skipTest("the guide names the files only for Debian's releases")
+        pattern = re.findall(r"apt install \./(\S+)", GUIDE)[0].replace("deb12", f"deb{debian}")
+        pattern = pattern.replace("amd64", run("dpkg", "--print-architecture").strip())
+        self.assertEqual([package.match(pattern) for package in self.packages], [True, True], self.packages)
+
+    def test_each_package_has_the_monitoring_files_where_the_guide_says(self):
+        folders = dict(re.findall(r"(?m)^\| `(tocsin-\w+)` \| `(/usr/share/\S+)` \|", GUIDE))
+        for package in self.packages:
+            contents = run("dpkg-deb", "--contents", package)
+            for name in "alerts.yml", "dashboard.json":
+                self.assertIn(f" .{folders[package.name.split('_')[0]]}/{name}\n", contents)
+
+
+class Booted(unittest.TestCase):
+    """Each test gets a booted copy of `tree`, which a subclass sets. Nothing of Tocsin is installed there."""
+
     @classmethod
     def setUpClass(cls):
         require("debootstrap", "systemd-nspawn", root=True)
         cls.cgroups = subprocess.getoutput("findmnt --first-only --noheadings --types cgroup2 --output TARGET")
         if not cls.cgroups:
             raise unittest.SkipTest("needs the unified cgroup hierarchy")
-        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        run("cpack", "-B", folder, cwd=release_build())
-        cls.packages = list(folder.glob("*.deb"))
-        cls.tree = make_tree(cls.packages)
 
     def setUp(self):
-        world = self.enterContext(World())
+        self.world = world = self.enterContext(World())
         own = re.findall(r"^0::(.*)", pathlib.Path("/proc/self/cgroup").read_text(), re.MULTILINE)[0]
         cgroup = f"{self.cgroups}{own}/systemd-{os.getpid()}"
         boot = Process(world, "boot", [str(ROOT / "tests/deploy/boot.sh"), str(self.tree), cgroup], ours=False).start()
@@ -57,10 +117,16 @@ class Systemd(unittest.TestCase):
         wait_for("the boot", find_systemd, 120, every=0.5, alive=[boot])
         self.sh("ip link add lan type veth peer name wan; ip link set wan up; ip link set lan up")
         self.sh("ip addr add 10.0.0.1/24 dev lan")
-        self.files_before = self.files()
-        for package in self.packages:
-            shutil.copy(package, f"/proc/{self.systemd}/root/root")
-        self.sh("dpkg --install /root/*.deb")
+
+    def path(self, name):
+        """The path under which the test reaches a file of the booted system."""
+        return pathlib.Path(f"/proc/{self.systemd}/root{name}")
+
+    def install(self, packages):
+        self.sh("rm -f /root/*.deb")
+        for package in packages:
+            shutil.copy(package, self.path("/root"))
+        self.sh("dpkg --force-confold --install /root/*.deb")
 
     def sh(self, script):
         enter = ["nsenter", "--all", "--target", self.systemd, "env", "-i", "PATH=/usr/sbin:/usr/bin"]
@@ -81,6 +147,137 @@ class Systemd(unittest.TestCase):
 
     def property(self, unit, name):
         return self.sh(f"systemctl show --value --property={name} {unit}")
+
+    def start_beside(self, name, *command):
+        """Runs a program of this machine in the booted system's network."""
+        require(command[0])
+        return Process(self.world, name, ["nsenter", "--net", "--target", self.systemd, *command], ours=False).start()
+
+    def set_up_paging(self):
+        """Starts a datasource and a webhook, and gives the running servers a rule and a receiver."""
+        self.datasource = self.start_beside("datasource", "victoria-metrics", "-httpListenAddr=127.0.0.1:8428")
+        self.webhook = self.start_beside("webhook", "python3", "-B", str(ROOT / "docker/compose/webhook.py"))
+        wait_for("the datasource and the webhook", lambda: self.succeeds(
+            "curl --fail --silent http://127.0.0.1:8428/health; ss -Hltn | grep :8080"), alive=[self.datasource, self.webhook])
+        self.path("/etc/alertmanager/alertmanager.yml").write_text(CONFIG)
+        self.path("/etc/vmalert/disks.yml").write_text(RULES)
+        self.sh("systemctl reload alertmanager vmalert")
+
+    def fill_disk(self, instance):
+        """The sample is two minutes old, since vmalert and the datasource both ignore the newest data."""
+        self.sh(f"""echo 'disk_free{{instance="{instance}"}} 1' $(($(date +%s) - 120))000 |
+                    curl --fail --silent --data-binary @- http://127.0.0.1:8428/api/v1/import/prometheus""")
+
+    def pages(self):
+        return re.findall(r"(FIRING|RESOLVED) .*instance=(\w+)", self.webhook.log())
+
+    def expect_pages(self, *instances):
+        """Since the start of the test, each of these instances has paged once, and nothing else has."""
+        wait_for("the page", lambda: len(self.pages()) >= len(instances), 60, every=0.5, alive=[self.webhook])
+        holds("one page each", lambda: self.pages() == [("FIRING", i) for i in instances], 10, seen=self.pages)
+        self.assertEqual([self.property(unit, "NRestarts") for unit in ROUTES], ["0", "0"])
+
+    def check_that_a_rule_pages_once(self):
+        self.set_up_paging()
+        self.fill_disk("db1")
+        self.expect_pages("db1")
+
+
+class Tarball(Booted):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        arch = run("dpkg", "--print-architecture").strip()
+        if "TOCSIN_DIST" not in os.environ:
+            run("base/static/release.sh", "--no-sources", "--resume", arch)
+        cls.tarball, = pathlib.Path(os.environ.get("TOCSIN_DIST", ROOT / "build/dist")).glob(f"*-linux-{arch}.tar.gz")
+        cls.tree = make_tree("systemd-bare", [])
+
+    def setUp(self):
+        super().setUp()
+        shutil.copy(self.tarball, self.path("/root"))
+        self.sh("cd /root; tar -xzf tocsin-*.tar.gz")
+        self.folder = "/root/" + self.tarball.name.removesuffix(".tar.gz")
+        self.readme = self.path(f"{self.folder}/README").read_text()
+
+    def install_as_the_readme_says(self):
+        commands = textwrap.dedent("".join(re.findall(r"(?m)^    \S.*\n", self.readme))).replace("sudo ", "")
+        self.sh(f"cd {self.folder}\n{commands}")
+
+    def test_the_readme_explains_every_file(self):
+        self.assertNotIn("@", self.readme)
+        self.assertCountEqual(["README", *re.findall(r"(?m)^  (\w[\w.-]*)/?  ", self.readme)], os.listdir(self.path(self.folder)))
+
+    def test_a_rule_pages_once(self):
+        self.install_as_the_readme_says()
+        self.check_that_a_rule_pages_once()
+
+    def test_a_rule_pages_once_without_the_calls_that_rhel_8_does_not_know(self):
+        """systemd 239 lacks these calls in @system-service, so its filter treats them as forbidden."""
+        for unit in ROUTES:
+            self.sh(f"""mkdir /etc/systemd/system/{unit}.service.d; cd /etc/systemd/system/{unit}.service.d
+                        printf '[Service]\\nSystemCallFilter=~rseq clone3 faccessat2\\n' >old.conf
+                        echo 'SystemCallFilter=~landlock_create_ruleset landlock_add_rule landlock_restrict_self' >>old.conf""")
+        self.install_as_the_readme_says()
+        self.check_that_a_rule_pages_once()
+
+
+class Upgrade(Booted):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.old_packages = make_packages(cls, release_build(LAST_RELEASE))
+        cls.packages = make_packages(cls, release_build())
+        cls.tree = make_tree("systemd", cls.old_packages + cls.packages)
+
+    def silences(self):
+        return [(s["id"], s["matchers"], s["endsAt"], s["status"]) for s in json.loads(self.sh("amtool silence query -o json"))]
+
+    def test_a_running_installation_keeps_its_silence_and_pages_no_second_time(self):
+        self.install(self.old_packages)
+        self.set_up_paging()
+        self.sh("amtool silence add --author=test --comment=kept --duration=2h instance=silenced")
+        self.fill_disk("silenced")
+        self.fill_disk("before")
+        self.expect_pages("before")
+        silences, pids = self.silences(), {self.property(unit, "MainPID") for unit in ROUTES}
+        self.assertEqual(len(silences), 1)
+
+        self.install(self.packages)
+        for unit in ROUTES:
+            self.assertTrue(self.serves(unit))
+            pid = self.property(unit, "MainPID")
+            self.assertNotIn(pid, pids)
+            self.assertEqual(self.sh(f"readlink /proc/{pid}/exe"), f"/usr/bin/{unit}")  # A replaced file ends in "(deleted)".
+        for program in PROGRAMS:
+            self.assertIn(VERSION, self.sh(f"{program} --version"))
+        self.assertEqual(self.silences(), silences)
+        self.fill_disk("after")
+        self.expect_pages("before", "after")
+        self.assertIn("DiskFull", self.sh("amtool alert query --silenced instance=silenced"))
+
+
+class Systemd(Booted):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.packages = make_packages(cls, release_build())
+        cls.tree = make_tree("systemd", cls.packages)
+
+    def setUp(self):
+        super().setUp()
+        self.files_before = self.files()
+        self.install(self.packages)
+
+    def test_a_rule_pages_once(self):
+        self.check_that_a_rule_pages_once()
+
+    def test_the_sample_s_watchdog_is_not_resent_while_the_datasource_is_down(self):
+        self.sh("sed -i 's/interval: 1m/interval: 1s/' /etc/vmalert/first.yml")
+        self.set_up_paging()
+        wait_for("the Watchdog", lambda: "Watchdog" in self.sh("amtool alert"), every=0.5)
+        self.datasource.kill()
+        wait_for("the Watchdog's end", lambda: "Watchdog" not in self.sh("amtool alert"), 120, every=0.5)
 
     def test_restart_and_reload(self):
         for unit in ROUTES:

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What `cmake --install` puts into a folder works there: units, command lines, completion, sockets."""
 
+import glob
 import os
 import re
 import shutil
@@ -8,10 +9,13 @@ import socket
 import subprocess
 import unittest
 
-from harness import Process, World, free_port, request, wait_for
+from harness import Process, World, free_port, need_program, request, wait_for
 
 LIB = "lib/systemd/system/"
 NOTICE = os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../NOTICE")
+VERSION_H = os.path.join(os.path.dirname(NOTICE), "base/core/version.h")
+PROGRAMS = ["alertmanager", "amtool", "vmalert", "vmalert-tool"]
+TOOL_COMMANDS = ["unittest", "lint", "compare", "help"]
 
 
 def complete(script, program, *words):
@@ -20,6 +24,23 @@ def complete(script, program, *words):
     line = f'source "{script}"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _{name}_complete "$1"; echo "${{COMPREPLY[*]}}"'
     return subprocess.run(["bash", "-c", line, "bash", program, *words], capture_output=True, text=True,
                           timeout=60, check=True).stdout.split()
+
+
+def complete_in_zsh(script, program, *words):
+    """What the script offers to zsh for the last word. zsh completes only at a terminal, so its builtins are replaced."""
+    line = """compdef() {}; compset() {}; _files() {}
+              compadd() { if [[ $1 == -a ]]; then print -l ${(P)2}; else print -l $@; fi }
+              source $1; shift; words=("$@"); CURRENT=$#; PREFIX=$words[-1]; _$1"""
+    return output("zsh", "-fc", line, "zsh", script, program, *words).split()
+
+
+def complete_in_fish(script, *words):
+    found = output("fish", "--no-config", "-c", "source $argv[1]; complete --do-complete $argv[2]", script, " ".join(words))
+    return [line.split("\t")[0] for line in found.splitlines()]
+
+
+def output(*argv):
+    return subprocess.run(argv, capture_output=True, text=True, timeout=60, check=True).stdout
 
 
 class Install(unittest.TestCase):
@@ -57,6 +78,16 @@ class Install(unittest.TestCase):
     def test_both_packages_have_the_notice(self):
         for package in ("tocsin-alertmanager", "tocsin-vmalert"):
             self.assertEqual(self.read(f"share/doc/{package}/NOTICE"), self.read(NOTICE))
+
+    def test_both_packages_have_the_monitoring_files(self):
+        for name in ("alerts.yml", "dashboard.json"):
+            self.assertEqual(self.read(f"share/tocsin-alertmanager/monitoring/{name}"),
+                             self.read(f"share/tocsin/monitoring/{name}"))
+
+    def test_a_forbidden_system_call_does_not_kill_a_server(self):
+        """An older systemd, such as RHEL 8's, forbids calls that the static programs' C library tries."""
+        for unit in ("alertmanager.service", "vmalert.service"):
+            self.assertIn("\nSystemCallErrorNumber=ENOSYS\n", self.read(LIB + unit))
 
     def test_units_are_in_order(self):
         if not shutil.which("systemd-analyze"):
@@ -138,13 +169,63 @@ class Install(unittest.TestCase):
         for words, want in rows:
             self.assertEqual(complete(script, amtool, *words), want, words)
         for name, word, want in [("alertmanager", "--log.f", ["--log.format"]), ("vmalert", "-rule.val", None),
-                                 ("vmalert", "--dryR", ["--dryRun"]), ("vmalert-tool", "--fil", ["--files"])]:
+                                 ("vmalert", "--dryR", ["--dryRun"])]:
             found = complete(self.path("share/bash-completion/completions/" + name), self.path("bin/" + name), word)
             self.assertEqual(found, want or ["-rule.validateExpressions", "-rule.validateTemplates"])
 
+    def flags_of_the_tool(self):
+        """The flags that each command's own help lists, without dashes."""
+        helps = {command: output(self.path("bin/vmalert-tool"), command, "-help") for command in ("unittest", "lint", "compare")}
+        return {command: re.findall(r"(?m)^ {2,3}--?([\w.]+)", text) for command, text in helps.items()}
+
+    def test_bash_completes_the_tool_s_commands_and_their_flags(self):
+        script = self.path("share/bash-completion/completions/vmalert-tool")
+        rows = [
+            ([""], TOOL_COMMANDS),
+            (["l"], ["lint"]),
+            (["help", "c"], ["compare"]),
+            (["--"], ["--help", "--version"]),
+            (["unittest", "--fil"], ["--files"]),
+            (["lint", "--fil"], []),
+            (["lint", "rules.yml", "-form"], ["-format"]),
+            (["lint", ""], []),  # bash then proposes files
+            (["nonsense", "-"], []),
+            *(([command, "-"], ["-" + name for name in names]) for command, names in self.flags_of_the_tool().items()),
+        ]
+        for words, want in rows:
+            self.assertCountEqual(complete(script, "vmalert-tool", *words), want, words)
+
+    def test_zsh_completes_the_tool_s_commands_and_their_flags(self):
+        need_program("zsh")
+        script, = glob.glob(self.path("share/zsh/*/_vmalert-tool"))
+        self.assertCountEqual(complete_in_zsh(script, "vmalert-tool", ""), TOOL_COMMANDS)
+        for command, names in self.flags_of_the_tool().items():
+            self.assertCountEqual(complete_in_zsh(script, "vmalert-tool", command, "-"), names, command)
+
+    def test_fish_completes_the_tool_s_commands_and_their_flags(self):
+        need_program("fish")
+        script, tool = self.path("share/fish/vendor_completions.d/vmalert-tool.fish"), self.path("bin/vmalert-tool")
+        self.assertCountEqual(complete_in_fish(script, tool, ""), TOOL_COMMANDS)
+        for command, names in self.flags_of_the_tool().items():
+            self.assertCountEqual(complete_in_fish(script, tool, command, "-"), ["-" + name for name in names], command)
+
     def test_manual_pages_are_sound(self):
-        for name in ["alertmanager", "amtool", "vmalert", "vmalert-tool"]:
-            self.assertRegex(self.read(f"share/man/man1/{name}.1"), rf'^\.TH {name} 1 ".+"\n\.SH "NAME"\n{name} \\- ')
+        version = re.search(r'TOCSIN_VERSION "(.*)"', self.read(VERSION_H)).group(1)
+        for name in PROGRAMS:
+            page = self.read(f"share/man/man1/{name}.1")
+            self.assertEqual(page.splitlines()[0], f'.TH {name} 1 "" "Tocsin {version}"')
+            self.assertIn(f'\n.SH "NAME"\n{name} \\- ', page)
+            self.assertEqual(re.findall(r'(?m)^\.SH "(.*)"', page)[-3:], ["FILES", "EXAMPLES", "SEE ALSO"])
+            for other in set(PROGRAMS) - {name}:
+                self.assertIn(f"{other}(1)", page)
+
+    def test_the_examples_of_manual_pages_use_flags_that_exist(self):
+        for name in PROGRAMS:
+            options, examples = self.read(f"share/man/man1/{name}.1").replace("\\-", "-").split('.SH "EXAMPLES"')
+            flags = re.findall(r" --?([\w.-]+)", examples)
+            self.assertTrue(flags, name)
+            for flag in flags:
+                self.assertRegex(options, rf"(?m)^\\fB.*[-\]]{re.escape(flag)}[= \\]")
 
 
 if __name__ == "__main__":
