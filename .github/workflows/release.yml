@@ -33,6 +33,8 @@ jobs:
       - name: Check that the tag is the version
         run: grep -F "#define TOCSIN_VERSION \"${GITHUB_REF_NAME#v}\"" base/core/version.h
       - run: base/static/release.sh --all
+        env:
+          TOCSIN_MAINTAINER: ${{ vars.TOCSIN_MAINTAINER }}
       - uses: actions/upload-artifact@v4
         with:
           name: release

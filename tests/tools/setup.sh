@@ -18,11 +18,11 @@ LINT_PACKAGES=(clang clang-tidy clang-format clang-tools libclang-rt-dev shellch
 E2E_PACKAGES=(python3-yaml python3-jsonschema python3-grpcio python3-prometheus-client curl procps openssl iproute2)
 # A test that needs a program of these two lists is skipped without it.
 UPSTREAM_PACKAGES=(prometheus prometheus-alertmanager victoria-metrics)
-HELPER_PACKAGES=(chromium dnsmasq-base git jq kcat nftables nginx-light)
+HELPER_PACKAGES=(chromium dnsmasq-base git jq kcat nftables nginx-light fish zsh)
 # Other packages bring the same file, and dpkg would refuse a second one.
 command -v kubectl >/dev/null || HELPER_PACKAGES+=(kubernetes-client)
 NIGHTLY_PACKAGES=("${RELEASE_PACKAGES[@]}" busybox debootstrap docker-registry dpkg-dev file iptables llvm qemu-user systemd-container
-    libgnutls-dane0 libidn12 libnss-wrapper) # these three for Exim
+    lintian libgnutls-dane0 libidn12 libnss-wrapper) # the last three for Exim
 NIGHTLY_CONDA_PACKAGES=(kubernetes-server=1.34 kubernetes-client=1.34 etcd coredns)
 DEMO_PACKAGES=(python3 curl procps victoria-metrics)
 declare -gA CPU=([amd64]=x86_64 [arm64]=aarch64) # by Debian's name of the architecture
