@@ -13,17 +13,25 @@ const NOTICE_MS = 60000;
 const COMMON_KEYS = [["/", "Search"], ["j k", "Next and previous in the list"], ["Enter", "Open or close"],
     ["e", "Expand or collapse all"]];
 
-/** @type {{ title: string, view: () => Child } | null} */
+/** @typedef {{ title: string, view: () => Child, key: number }} Dialog */
+/** @type {Dialog | null} */
 let dialog = null;
+let dialogCount = 0;
 /** @type {Child} */
 let notice = null;
 let noticeTimer = 0;
 
 /** @param {string} title @param {() => Child} view */
 export function openDialog(title, view) {
-    dialog = { title, view };
+    dialog = { title, view, key: ++dialogCount };
     redraw();
 }
+
+/** The browser reports a close a moment later, when the next dialog may already have been opened.
+ * @param {Dialog} shown */
+const viewDialog = (shown) => h("dialog", {
+    key: "dialog " + shown.key, "aria-label": shown.title, made: (e) => e.showModal(), onclose: () => { dialog = dialog === shown ? null : dialog; },
+}, h("div.title", null, h("h2", null, shown.title), button("×", closeDialog, { class: "close", "aria-label": "Close" })), shown.view());
 
 export const closeDialog = () => document.querySelector("dialog")?.close();
 
@@ -108,8 +116,6 @@ export function frame(f, content) {
         h("footer", null, action("Keys", () => openDialog("Keys", () => keyList(keys)), { "data-key": "?" }), f.footer),
         h("div.notices", { role: "status" }, f.banner && h("p.banner", null, f.banner),
             notice && h("p", null, notice, action("×", () => showNotice(), { "aria-label": "Dismiss" }))),
-        dialog && h("dialog", { "aria-label": dialog.title, made: (e) => e.showModal(), onclose: () => { dialog = null; } },
-            h("div.title", null, h("h2", null, dialog.title), button("×", closeDialog, { class: "close", "aria-label": "Close" })),
-            dialog.view()),
+        dialog && viewDialog(dialog),
     ];
 }
