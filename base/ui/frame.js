@@ -30,7 +30,8 @@ export function openDialog(title, view) {
 /** The browser reports a close a moment later, when the next dialog may already have been opened.
  * @param {Dialog} shown */
 const viewDialog = (shown) => h("dialog", {
-    key: "dialog " + shown.key, "aria-label": shown.title, made: (e) => e.showModal(), onclose: () => { dialog = dialog === shown ? null : dialog; },
+    key: "dialog " + shown.key, "aria-label": shown.title, made: (e) => e.showModal(),
+    onclose: () => { dialog = dialog === shown ? null : dialog; },
 }, h("div.title", null, h("h2", null, shown.title), button("×", closeDialog, { class: "close", "aria-label": "Close" })), shown.view());
 
 export const closeDialog = () => document.querySelector("dialog")?.close();
