@@ -433,6 +433,7 @@ void secrets_mask_err(const struct secrets *s, struct err *err)
 // ---- errors about the secret itself ------------------------------------------------------------
 
 #define NAME_WORD_BYTES_MAX 14 // A longer run of letters in a function's name may be a key.
+#define FUNCTION_BYTES_MAX  20
 
 // Returns what is inside the "…" or <…> that the text begins with.
 static str quotation_at(str text)
@@ -467,6 +468,19 @@ static bool is_made_of_words(str name)
             return false;
     }
     return letters >= 2;
+}
+
+// Returns true for a name such as "b64enc" or "toJSON". A generated key is longer, or changes
+// between letters, capitals and digits more often.
+static bool is_plausible_function(str name)
+{
+    size_t digit_runs = 0, capital_runs = 0;
+    for (size_t i = 0; i < name.n; i++) {
+        char c = name.p[i], previous = i > 0 ? name.p[i - 1] : '_';
+        digit_runs += char_is_digit(c) && !char_is_digit(previous);
+        capital_runs += char_is_upper(c) && !char_is_upper(previous);
+    }
+    return name.n <= FUNCTION_BYTES_MAX && digit_runs <= 1 && capital_runs <= 2;
 }
 
 static bool is_name_byte(char c)
@@ -534,8 +548,9 @@ static bool is_function_of(str secret, str name)
                              (at > 0 && str_find(S("/="), secret.p[at - 1]) != STR_NONE);
         secret = str_skip(secret, at + 2);
         enum name_use use = find_use(&secret, name);
-        if (use == NAME_CALLED_WITH_INPUT ||
-            (use == NAME_CALLED_ALONE && is_deliberate && is_made_of_words(name)))
+        if (use == NAME_CALLED_WITH_INPUT && is_plausible_function(name))
+            return true;
+        if (use != NAME_NOT_CALLED && is_deliberate && is_made_of_words(name))
             return true;
     }
     return false;
