@@ -325,7 +325,8 @@ static void put_fish_description(struct buf *out, str text)
     buf_put(out, S("'\n"));
 }
 
-// `condition` is empty, or fish's option -n with a leading space.
+// `condition` is empty, or fish's option -n with a leading space. The flags of a command are also
+// proposed with two dashes, because its help text shows them that way.
 static void put_fish_flags(struct buf *out, const char *program, str condition,
                            const struct flag *items, size_t count)
 {
@@ -334,6 +335,8 @@ static void put_fish_flags(struct buf *out, const char *program, str condition,
             continue;
         buf_printf(out, "complete -c %s%.*s -o %s%s", program, STR(condition), items[i].name,
                    flag_is_switch(&items[i]) ? "" : " -r");
+        if (condition.n > 0)
+            buf_printf(out, " -l %s", items[i].name);
         put_fish_description(out, str_c(items[i].help));
     }
 }

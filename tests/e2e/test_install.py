@@ -207,7 +207,8 @@ class Install(unittest.TestCase):
         script, tool = self.path("share/fish/vendor_completions.d/vmalert-tool.fish"), self.path("bin/vmalert-tool")
         self.assertCountEqual(complete_in_fish(script, tool, ""), TOOL_COMMANDS)
         for command, names in self.flags_of_the_tool().items():
-            self.assertCountEqual(complete_in_fish(script, tool, command, "-"), ["-" + name for name in names], command)
+            self.assertCountEqual(complete_in_fish(script, tool, command, "-"),
+                                  [dashes + name for name in names for dashes in ("-", "--")], command)
 
     def test_manual_pages_are_sound(self):
         version = re.search(r'TOCSIN_VERSION "(.*)"', self.read(VERSION_H)).group(1)
