@@ -142,7 +142,7 @@ endif()
 # The HTTP client verifies certificates through libcurl's own OpenSSL context. With libcurl's GnuTLS
 # variant the programs would link, and then fail every HTTPS request.
 if(NOT CMAKE_CROSSCOMPILING)
-  try_run(curl_tls_differs curl_tls_compiles SOURCES ${CMAKE_SOURCE_DIR}/base/curl_tls_probe.c NO_CACHE
+  try_run(curl_tls_differs curl_tls_compiles SOURCES ${CMAKE_SOURCE_DIR}/base/io/curl_tls_probe.c NO_CACHE
     LINK_LIBRARIES PkgConfig::CURL PkgConfig::OPENSSL RUN_OUTPUT_VARIABLE curl_tls)
   if(curl_tls_compiles AND curl_tls_differs EQUAL 1)
     message(FATAL_ERROR "libcurl must use OpenSSL ${OPENSSL_VERSION}, but it uses ${curl_tls}. On Debian, install libcurl4-openssl-dev.")
@@ -198,7 +198,7 @@ tocsin_library(base_text base/text LINK base_core PkgConfig::CJSON PkgConfig::YA
 tocsin_library(base_model base/model LINK base_flags base_metrics base_text)
 tocsin_library(base_trace base/trace LINK base_env base_model)
 tocsin_library(base_service base/service LINK base_env base_model)
-tocsin_library(base_io base/io LINK base_env base_model PkgConfig::UV PkgConfig::MHD
+tocsin_library(base_io base/io EXCLUDE "/curl_tls_probe\\.c$" LINK base_env base_model PkgConfig::UV PkgConfig::MHD
   PkgConfig::CURL PkgConfig::OPENSSL PkgConfig::CARES PkgConfig::IDN2 PkgConfig::GNUTLS ${CRYPT_LIBRARY} Threads::Threads)
 find_path(RDKAFKA_INCLUDE librdkafka/rdkafka.h)
 if(TOCSIN_KAFKA AND RDKAFKA_INCLUDE) # unless it is static, it is loaded when a configuration needs it
