@@ -475,10 +475,12 @@ static bool is_made_of_words(str name)
 static bool is_plausible_function(str name)
 {
     size_t digit_runs = 0, capital_runs = 0;
+    char previous = '_';
     for (size_t i = 0; i < name.n; i++) {
-        char c = name.p[i], previous = i > 0 ? name.p[i - 1] : '_';
+        char c = name.p[i];
         digit_runs += char_is_digit(c) && !char_is_digit(previous);
         capital_runs += char_is_upper(c) && !char_is_upper(previous);
+        previous = c;
     }
     return name.n <= FUNCTION_BYTES_MAX && digit_runs <= 1 && capital_runs <= 2;
 }
