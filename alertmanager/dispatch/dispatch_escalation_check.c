@@ -167,14 +167,19 @@ static mono_ns resolution_time(const struct group *g, const struct alert *a, con
     mono_ns resolved_at = MIN(group_to_mono(g, alert_changed_at(a, now)), group_mono_now(g));
     if (resolved_at <= w->expires_at) // the resolution has arrived before the wait expired
         return resolved_at;
-    // The alert was loaded from the disk. A check does not save each new expires_at, so the stored
-    // value may be older than a real resolution.
-    if (a->is_restored)
-        return resolved_at;
+
     // Senders repeat a resolution for a while, and it looks new if the alert was dropped meanwhile.
     // Only its endsAt shows its age. It would otherwise revive an expired wait, and the next outage
     // would escalate at once.
-    return MIN(resolved_at, group_to_mono(g, a->ends_at.t));
+    mono_ns ended_at = MIN(resolved_at, group_to_mono(g, a->ends_at.t));
+    if (!a->is_restored)
+        return ended_at;
+
+    // The alert was loaded from the disk. A check does not save each new expires_at, so the stored
+    // value may be older than a resolution that has arrived in time. However, a resolution that
+    // ends at 10:03 and was stored at 10:17 has arrived more than a wait late, and is a repetition.
+    bool is_repetition = resolved_at > add_saturated(ended_at, levels_shortest_wait(g, a));
+    return is_repetition ? ended_at : resolved_at;
 }
 
 static void update_wait_of_resolved(const struct group *g, struct group_entry *m, struct wait *w,
