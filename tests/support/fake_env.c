@@ -271,7 +271,7 @@ static void fake_append_close(struct appender *a, file_done_fn *on_done, void *o
 
 static void op_to_disk(struct fake_env *f, struct op *op, struct err *err)
 {
-    bool is_bad = op->kind == OP_APPEND && op->appender->is_bad;
+    bool is_bad = op->kind == OP_APPEND && (op->appender->is_bad || f->is_append_failing);
     if (op->kind == OP_CLOSE)
         return;
     if (op->kind == OP_REMOVE) {
@@ -400,6 +400,7 @@ void fake_env_reboot(struct fake_env *f)
     timer_queue_done(&f->timers);
     f->timers = (struct timer_queue){0};
     f->is_dead = f->is_disk_full = f->is_disk_hanging = f->is_replace_failing = false;
+    f->is_append_failing = false;
     f->disk_budget = UINT64_MAX;
     f->disk_used = 0;
 }

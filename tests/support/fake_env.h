@@ -32,6 +32,7 @@ struct fake_env {
     bool is_dead;            // the budget is spent
     bool is_disk_full;       // appends, replacements and openings fail
     bool is_disk_hanging;    // nothing on it completes
+    bool is_append_failing;  // appends alone
     bool is_replace_failing; // replacements and copies alone
     bool is_read_failing;
     size_t piece_bytes_max;             // the largest read at an offset, or piece of a replacement

@@ -63,8 +63,12 @@ void journal_cancel(struct journal *j, const void *owner)
 
 void journal_check_health(struct journal *j)
 {
-    bool is_broken = j->has_gap || !j->files[j->current].appender;
+    const struct journal_file *f = &j->files[j->current];
+    bool is_broken = j->has_gap || !f->appender;
     if (is_broken == j->stats.is_broken)
+        return;
+    // A full disk still takes an empty snapshot, so only an append proves that it has recovered.
+    if (!is_broken && f->is_untried)
         return;
     j->stats.is_broken = is_broken;
     if (is_broken) {
@@ -128,6 +132,10 @@ static void append_done(void *owner, const struct err *err)
         if (w->generation == f->generation)
             journal_close_file(j, f); // later appends to this file would fail too
         journal_note_gap(j, err);
+    } else if (f->is_untried && w->generation == f->generation) {
+        f->is_untried = false;
+        if (j->step == COMPACTION_NONE) // a running compaction checks the health when it ends
+            journal_check_health(j);
     }
     wait_complete(w, err);
 }
@@ -182,6 +190,7 @@ void journal_begin_file(struct journal *j, unsigned which, uint64_t bytes_kept)
     struct journal_file *f = &j->files[which];
     j->current = which;
     f->appender = env_append_open(j->env, str_c(f->path), bytes_kept);
+    f->is_untried = true;
     f->bytes = bytes_kept;
     struct buf header = {0};
     if (bytes_kept == 0) {

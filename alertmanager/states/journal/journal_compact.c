@@ -92,6 +92,7 @@ static void compaction_failed(struct journal *j)
     j->stats.compaction_errors++;
     j->has_gap |= j->fills_gap;
     j->retry_at = env_mono(j->env) + JOURNAL_RETRY;
+    journal_check_health(j);
 }
 
 static void compaction_end(struct journal *j)

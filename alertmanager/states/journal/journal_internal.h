@@ -20,6 +20,7 @@ struct journal_file {
     struct appender *appender; // NULL while the file is not open for appending
     uint64_t generation;       // from its header; the newer file has the higher one
     uint64_t bytes;
+    bool is_untried;   // the first append since the file was opened has not succeeded yet
     bool is_live;      // may hold records that the snapshot lacks
     bool is_compacted; // the snapshot being written will have all of its records
 };

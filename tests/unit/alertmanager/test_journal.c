@@ -600,6 +600,33 @@ static void a_start_on_a_full_disk_loads_and_heals(void **state)
     kv_done(&kv);
 }
 
+// A full disk still takes an empty snapshot, but no header of a journal.
+static void a_snapshot_alone_is_no_recovery(UNUSED void **state)
+{
+    struct kv kv;
+    kv_init(&kv);
+    // Both journals get records, so that the next journal is begun only after the snapshot.
+    kv_put(&kv, 'a', 1);
+    kv.fake.is_replace_failing = true;
+    journal_compact(kv.journal, NULL, NULL);
+    fake_env_settle(&kv.fake);
+    kv.fake.is_replace_failing = false;
+    kv.fake.is_append_failing = true;
+    kv_put(&kv, 'b', 1);
+    fake_env_settle(&kv.fake);
+    const struct journal_stats *stats = journal_stats(kv.journal);
+    time_ns first_failure = stats->broken_since;
+    for (int retry = 0; retry < 5; retry++) {
+        fake_env_advance(&kv.fake, JOURNAL_RETRY);
+        assert_true(stats->is_broken);
+        assert_int_equal(stats->broken_since, first_failure);
+    }
+    kv.fake.is_append_failing = false;
+    fake_env_advance(&kv.fake, JOURNAL_RETRY);
+    assert_false(stats->is_broken);
+    kv_done(&kv);
+}
+
 static void an_unreadable_file_is_an_error(void **state)
 {
     (void)state;
@@ -960,6 +987,7 @@ int test_journal(void)
         cmocka_unit_test(a_disk_that_hangs_is_told_and_written_when_it_is_back),
         cmocka_unit_test(a_pause_of_the_process_is_no_hang),
         cmocka_unit_test(a_start_on_a_full_disk_loads_and_heals),
+        cmocka_unit_test(a_snapshot_alone_is_no_recovery),
         cmocka_unit_test(an_unreadable_file_is_an_error),
         cmocka_unit_test(cancelled_callbacks_do_not_come_but_records_stay),
         cmocka_unit_test(a_long_journal_is_folded_early),
