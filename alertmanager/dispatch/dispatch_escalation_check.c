@@ -177,9 +177,9 @@ static mono_ns resolution_time(const struct group *g, const struct alert *a, con
 
     // The alert was loaded from the disk. A check does not save each new expires_at, so the stored
     // value may be older than a resolution that has arrived in time. However, a resolution that
-    // ends at 10:03 and was stored at 10:17 has arrived more than a wait late, and is a repetition.
-    bool is_repetition = resolved_at > add_saturated(ended_at, levels_shortest_wait(g, a));
-    return is_repetition ? ended_at : resolved_at;
+    // ends at 10:03 and was stored at 10:17 has arrived more than a wait late, and is a resend.
+    bool is_resend = resolved_at > add_saturated(ended_at, levels_shortest_wait(g, a));
+    return is_resend ? ended_at : resolved_at;
 }
 
 static void update_wait_of_resolved(const struct group *g, struct group_entry *m, struct wait *w,
