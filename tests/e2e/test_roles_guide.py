@@ -106,7 +106,8 @@ class WebUi(Roles):
         page.wait_text("responder", "header")
         self.assertEqual([self.offers(page, card, "Silence") for card in ("SlowQuery", "SiteDown")], [True, False])
         self.assertTrue(self.offers(page, "SiteDown", "Acknowledge"))
-        self.assertEqual(page.barriers(), [])
+        if os.path.exists(browser.AXE):
+            self.assertEqual(page.barriers(), [])
         page.click("Silences", "nav")
         self.assertEqual([self.offers(page, card, "Expire") for card in ("work of db", "work of web")], [True, False])
         page.click("New silence", "header")

@@ -15,7 +15,7 @@ if ! grep -qx VERSION_CODENAME=bookworm /etc/os-release; then
     echo "SKIPPED: the static programs are built on Debian 12"
     exit 77
 fi
-install_packages "${STATIC_PACKAGES[@]}"
+install_packages "${STATIC_PACKAGES[@]}" "${E2E_PACKAGES[@]}"
 build_preset static programs
 rm -rf build/static/e2e
 mkdir build/static/e2e
