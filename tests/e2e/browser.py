@@ -251,6 +251,11 @@ class Page:
                 found.append(f"wider than {size[0]} px")
         return found
 
+    def check_barriers(self) -> None:
+        """Fails the test if the page has a barrier. Checks nothing where axe-core is not installed."""
+        if os.path.exists(AXE) and (found := self.barriers()):
+            raise AssertionError(f"the page has barriers: {found}")
+
     def problems(self):
         """What the page has thrown or been refused; answers with a status of failure are not."""
         self.evaluate("1")  # all events before it have come

@@ -46,8 +46,7 @@ class BadNight(PageTest):
         self.page.go(url if url.startswith("http") else f"http://{self.am.address}/{url}")
         for text in texts:
             self.page.wait_text(text)
-        if os.path.exists(browser.AXE):
-            self.assertEqual(self.page.barriers(), [])
+        self.page.check_barriers()
         if "PICTURES" in os.environ:
             self.page.look(size)
             time.sleep(2)  # the cards load their strips a few at a time

@@ -127,8 +127,7 @@ class AgainstPrometheus(EitherServer, PageTest):
             self.assertEqual([self.page.evaluate(periods % state) for state in ("firing", "pending")],
                              [2, 0] if name == "alert" else [4, 4])
             self.assertIn(ODD, self.page.text())
-            if os.path.exists(browser.AXE):
-                self.assertEqual(self.page.barriers(), [])
+            self.page.check_barriers()
             for size, colours in ((browser.WIDE, "light"), (browser.NARROW, "dark")) if PICTURES else ():
                 self.page.look(size, colours)
                 self.page.wait("((g) => g.firstChild.viewBox.baseVal.width === g.clientWidth)(document.querySelector('.graph'))")
@@ -168,8 +167,7 @@ class AgainstPrometheus(EitherServer, PageTest):
         self.page.wait("document.querySelectorAll('svg .faded').length === 11")
         self.page.evaluate("document.activeElement.blur()")
         self.page.wait("!document.querySelector('.faded')")
-        if os.path.exists(browser.AXE):
-            self.assertEqual(self.page.barriers(), [])
+        self.page.check_barriers()
         for size, colours in ((browser.WIDE, "light"), (browser.NARROW, "dark")) if PICTURES else ():
             self.page.look(size, colours)
             self.page.wait("((g) => g.firstChild.viewBox.baseVal.width === g.clientWidth)(document.querySelector('.graph'))")

@@ -2,7 +2,6 @@
 """Both programs serve the manual that their web UIs link to, with its links, its sidebar and its search."""
 
 import html
-import os
 import pathlib
 import re
 import shutil
@@ -151,8 +150,7 @@ class InABrowser(unittest.TestCase):
         self.assertEqual(self.search(page, "<img src=x> (["), [])
         self.assertTrue(self.search(page, "{{"))
         self.assertEqual([link for link in self.search(page, "gossip") if link.startswith(("internals", "architecture"))], [])
-        if os.path.exists(browser.AXE):
-            self.assertEqual(page.barriers(), [])
+        page.check_barriers()
         self.search(page, "slack")
         page.press("Enter")
         page.wait("location.pathname.endsWith('/guides/slack.md')")

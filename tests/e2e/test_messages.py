@@ -485,8 +485,7 @@ class Messages(unittest.TestCase):
                 page.look((360, 640), colours)
                 if "SCREENSHOTS" in os.environ:
                     page.screenshot(f"{os.environ['SCREENSHOTS']}/{name}-{colours}.png")
-                if os.path.exists(browser.AXE):
-                    self.assertEqual(page.barriers(), [])
+                page.check_barriers()
             for url in page.evaluate("[...document.links].map((a) => a.href)"):
                 target = chromium.open(url)
                 target.wait_text("{}" if url.startswith(self.url + "/") else "Payment", "body")

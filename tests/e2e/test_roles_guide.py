@@ -106,8 +106,7 @@ class WebUi(Roles):
         page.wait_text("responder", "header")
         self.assertEqual([self.offers(page, card, "Silence") for card in ("SlowQuery", "SiteDown")], [True, False])
         self.assertTrue(self.offers(page, "SiteDown", "Acknowledge"))
-        if os.path.exists(browser.AXE):
-            self.assertEqual(page.barriers(), [])
+        page.check_barriers()
         page.click("Silences", "nav")
         self.assertEqual([self.offers(page, card, "Expire") for card in ("work of db", "work of web")], [True, False])
         page.click("New silence", "header")

@@ -85,8 +85,7 @@ class UiAckLink(OnCall):
             phone.wait_text(text)
         self.assertRegex(phone.text(".verdict"), r"(?s)2 other unacknowledged alerts.*db-4.*db-5")
         self.picture("changed")
-        if os.path.exists(browser.AXE):
-            self.assertEqual(phone.barriers(), [])
+        phone.check_barriers()
         phone.fill("main input", "ann")
         phone.press("Enter")
         phone.wait_text("1 alert acknowledged by ann")

@@ -6,7 +6,6 @@ import http.client
 import os
 import unittest
 
-import browser
 import mock_http
 from harness import alert, request, rfc3339, wait_for
 from night import PageTest
@@ -43,10 +42,6 @@ class Live(PageTest):
         self.am = self.world.alertmanager(self.id(), CONFIG, cluster=False, flags=["--web.get-concurrency=1"]).start()
         self.url = f"http://{self.am.address}/"
 
-    def check_barriers(self):
-        if os.path.exists(browser.AXE):
-            self.assertEqual(self.page.barriers(), [])
-
     def test_a_shadow_says_so_and_shows_its_report(self):
         self.am.post_alerts([alert("Down")])
         shadow = self.world.alertmanager("shadow", CONFIG.replace("team", "other"),
@@ -62,7 +57,7 @@ class Live(PageTest):
         page.go(self.url)
         page.wait_text("Nothing is firing")
         page.wait_text("No firing alert for")
-        self.check_barriers()
+        self.page.check_barriers()
         self.am.post_alerts([alert(f"Old{i:03}", starts_in=i - 999, severity="warning") for i in range(200)])
         page.click("Old030")
         where = "((e) => [e.innerText, e.ariaExpanded, Math.round(e.getBoundingClientRect().top)])(document.activeElement)"
@@ -127,7 +122,7 @@ class Live(PageTest):
         self.am.stop()
         page.wait("/is unreachable.\\s+What you see is .* old/.test(document.querySelector('.banner').innerText)")
         self.assertIn("alertname=Down", page.text())
-        self.check_barriers()
+        self.page.check_barriers()
         self.am.start().post_alerts([alert("Back")])
         page.wait_text("Back")
         page.wait("!document.querySelector('.banner')")

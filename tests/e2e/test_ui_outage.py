@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The alert list in a large outage, and the silences that its cards propose."""
 
-import os
 import unittest
 
 import browser
@@ -43,15 +42,11 @@ class Outage(PageTest):
         self.page.go(f"http://{self.am.address}/{fragment}")
         self.page.evaluate("localStorage.defaultCreator = 'ann'")
 
-    def check_barriers(self):
-        if os.path.exists(browser.AXE):
-            self.assertEqual(self.page.barriers(), [])
-
     def silence_first_card(self, says):
         self.page.wait("document.querySelector('.card')")
         self.page.press("j", "s")
         self.page.wait_text(says, "dialog .reach")
-        self.check_barriers()
+        self.page.check_barriers()
         self.page.evaluate("document.querySelector('dialog form').requestSubmit()")
         wait_for("the silence", lambda: self.am.get("/api/v2/silences").json())
 
@@ -72,16 +67,16 @@ class Outage(PageTest):
             page.wait_text(text, ".overview")
         page.wait(IN_SIGHT + " >= 12")
         self.assertRegex(page.text(".card"), r"payments\s+RequestsFailing charge\s+PodRestarting ×10\s+PodNotReady ×6")
-        self.check_barriers()
+        self.page.check_barriers()
         page.click("By alert name")
         page.wait_text("14 namespaces")
         page.wait(r"/pager, failing since .* \(10 alerts\)/.test(document.body.innerText)")
-        self.check_barriers()
+        self.page.check_barriers()
         page.click("By route")
         page.wait_text("in 14 groups")
         page.press("j", "w")
         page.wait_text("0 of 17 alerts delivered")
-        self.check_barriers()
+        self.page.check_barriers()
 
     def test_a_silence_spares_other_names_and_severities(self):
         self.start([*(firing("Pod.Restarting", "warning", pod=str(i)) for i in range(9)), firing("Throttled", None)])

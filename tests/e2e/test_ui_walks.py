@@ -117,8 +117,7 @@ class Walks(PageTest):
         page.wait_text("The variable SMTP_PASSWORD was not replaced", ".panel > .finding")
         page.wait_text("The tree shows 1 warning")
         self.assertEqual(page.evaluate("document.querySelectorAll('.finding').length"), 3)
-        if os.path.exists(browser.AXE):
-            self.assertEqual(page.barriers(), [])
+        page.check_barriers()
 
     def test_compare_peers(self):
         self.page.click("Peers", "nav")

@@ -121,8 +121,7 @@ class Ui(PageTest):
         page.wait_text('did you mean "up"?')
         page.wait_text("would not have fired")
         self.assertEqual(page.evaluate("[...document.querySelectorAll('mark')].map((e) => e.innerText)"), ["$value", "upp"])
-        if os.path.exists(browser.AXE):
-            self.assertEqual(page.barriers(), [])
+        page.check_barriers()
 
     def test_alerts_and_one_alert(self):
         page = self.page
