@@ -38,14 +38,23 @@ static void use_tls_last_one_strange(struct node *n, struct cluster_options *o)
         put_cert(n, "strange");
 }
 
+static const char PLAIN[] = "plain";
+
+static void put_key(struct buf *file, const char *key)
+{
+    if (key == PLAIN)
+        buf_put(file, str_c(PLAIN));
+    else if (key)
+        buf_put_base64(file, str_c(key));
+    buf_put_c(file, '\n');
+}
+
 static void put_keys(struct node *n, const char *first, const char *second)
 {
     defer(buf_done) struct buf file = {0};
     buf_put(&file, S("# of the cluster\n\n"));
-    buf_put_base64(&file, str_c(first));
-    buf_put_c(&file, '\n');
-    if (second)
-        buf_put_base64(&file, str_c(second));
+    put_key(&file, first);
+    put_key(&file, second);
     sim_disk_put(n->machine, "/keys", buf_str(&file));
 }
 
@@ -222,16 +231,20 @@ static void reload_keys(struct node *n, const char *first, const char *second)
 }
 
 // The new key is added everywhere, then moved to the front everywhere, then the old one goes.
+// Clear text comes and goes in the same way.
 static void keys_change_without_a_pause(void **state)
 {
     (void)state;
     struct err err = ERR_INIT;
     struct lab *lab = start_with(&(struct sim_options){.seed = 12}, 3, use_keys);
     wait_members(lab, 0, 3, 3, DUR_SECONDS(3));
-    const char *steps[][2] = {{KEY_A, KEY_B}, {KEY_B, KEY_A}, {KEY_B, NULL}};
+    const char *steps[][2] = {{KEY_A, KEY_B}, {KEY_B, KEY_A}, {KEY_B, NULL},  {KEY_B, PLAIN},
+                              {PLAIN, KEY_B}, {PLAIN, KEY_A}, {KEY_A, PLAIN}, {KEY_A, NULL}};
     for (size_t step = 0; step < ARRAY_LEN(steps); step++) {
         for (size_t i = 0; i < 3; i++) {
             reload_keys(&lab->nodes[i], steps[step][0], steps[step][1]);
+            assert_int_equal(cluster_authenticates_peers(lab->nodes[i].cluster),
+                             steps[step][0] != PLAIN && steps[step][1] != PLAIN);
             wait_record(lab, 0, 3, add_record(&lab->nodes[i], 0), DUR_SECONDS(3));
             wait_record(lab, 0, 3, add_record(&lab->nodes[i], LARGE_BYTES), DUR_SECONDS(3));
         }
