@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // amtool check-access: checks a --web.access-file before it is deployed.
 //
-// It is stricter than the server in one way. A login that the web configuration could not admit is
-// probably a typo, and fails this check. The server only warns of such a login, so that removing a
-// retired user from the web configuration blocks no restart.
+// It is stricter than the server in one way. A name that no caller can use is probably a typo, and
+// fails this check. The server only warns of such a name, so that removing a retired user from the
+// web configuration blocks no restart.
 #include "alertmanager/amtool/amtool.h"
 #include "alertmanager/config/access.h"
 #include "base/env/files.h"
@@ -56,10 +56,13 @@ bool cmd_check_access(struct amtool *t, struct err *err)
     str path = t->args.items[0], text;
     buf_printf(&t->out, "Checking '%.*s'\n", STR(path));
     if (!read_text(t, path, ACCESS_FILE_BYTES_MAX, &mem, &text, &mistake) ||
-        !access_parse(text, &mem, &rules, &mistake))
+        !access_parse(text, &mem, &rules, &mistake)) {
         put_mistake(&c, &mistake);
-    else if (has_web_config)
-        access_find_unusable_logins(&rules, &web, put_mistake, &c);
+    } else {
+        access_find_unmatchable_names(&rules, put_mistake, &c);
+        if (has_web_config)
+            access_find_unusable_logins(&rules, &web, put_mistake, &c);
+    }
     if (c.mistake_count > 0)
         return err_set(err, ERR_INVALID, "failed to validate %.*s", STR(path));
     buf_put(&t->out, has_web_config ? S("  SUCCESS\n")

@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "base/text/unicode.h"
+
 #define SECRET_BYTES_MIN 16
 
 // A responder may not post alerts, because a posted alert can resolve or inhibit any other alert.
@@ -256,6 +258,17 @@ const struct access_entry *access_find(const struct access_rules *rules, enum gr
     return first;
 }
 
+bool access_has_sender(const struct access_rules *rules, str login)
+{
+    size_t count;
+    const struct access_entry *entries = access_find(rules, GRANTEE_LOGIN, login, &count);
+    for (size_t i = 0; i < count; i++) {
+        if (entries[i].grant->included_roles & ACCESS_SENDER)
+            return true;
+    }
+    return false;
+}
+
 bool access_parse(str text, struct arena *mem, struct access_rules *ret, struct err *err)
 {
     struct yaml_node **documents;
@@ -275,6 +288,70 @@ bool access_parse(str text, struct arena *mem, struct access_rules *ret, struct 
     index_names(&rules, mem);
     *ret = rules;
     return true;
+}
+
+// ---- names that were pasted ---------------------------------------------------------------------
+
+// Persian names have the two joiners between their letters, and Japanese names the wide space.
+static bool is_usual_inside_names(uint32_t rune)
+{
+    return rune == 0x200C || rune == 0x200D || rune == 0x3000;
+}
+
+static bool is_typographic_quote(uint32_t rune)
+{
+    return rune == 0xAB || rune == 0xBB || (rune >= 0x2018 && rune <= 0x201F);
+}
+
+// Returns what is wrong with the name, or NULL.
+static const char *slip_in(str name)
+{
+    if (str_trim_unicode(name).n != name.n)
+        return "begins or ends with a space";
+    for (size_t at = 0, width; at < name.n; at += width) {
+        uint32_t rune = utf8_decode(str_skip(name, at), &width);
+        bool is_inside = at > 0 && at + width < name.n;
+        if (!rune_is_print(rune) && !(is_inside && is_usual_inside_names(rune)))
+            return "has an invisible character";
+        if (at == 0 && is_typographic_quote(rune))
+            return "is in typographic quotes";
+    }
+    return NULL;
+}
+
+static void report_slips(const struct yaml_node *mapping, const char *key, struct str_list names,
+                         access_mistake_fn *on_mistake, void *owner)
+{
+    for (size_t i = 0; i < names.count; i++) {
+        const char *slip = slip_in(names.items[i]);
+        if (!slip)
+            continue;
+        defer(buf_done) struct buf quoted = {0};
+        buf_put_quoted(&quoted, strcmp(key, "secret") == 0 ? S("<secret>") : names.items[i]);
+        struct err mistake = ERR_INIT;
+        fail_at(&mistake, mapping, key, "%.*s in %s %s", STR(buf_str(&quoted)), key, slip);
+        on_mistake(owner, &mistake);
+    }
+}
+
+void access_find_unmatchable_names(const struct access_rules *rules, access_mistake_fn *on_mistake,
+                                   void *owner)
+{
+    const struct access_proxy *p = &rules->proxy;
+    str secret = p->secret, header = p->groups_header;
+    report_slips(p->node, "logins", p->logins, on_mistake, owner);
+    report_slips(p->node, "secret", (struct str_list){&secret, 1}, on_mistake, owner);
+    report_slips(p->node, "groups_header", (struct str_list){&header, 1}, on_mistake, owner);
+    for (size_t i = 0; i < rules->grants.count; i++) {
+        const struct access_grant *g = grant_at(rules, i);
+        report_slips(g->node, "logins", g->logins, on_mistake, owner);
+        report_slips(g->node, "users", g->users, on_mistake, owner);
+        report_slips(g->node, "groups", g->groups, on_mistake, owner);
+        for (size_t k = 0; k < g->silences_need.count; k++) {
+            str label[] = {g->silences_need.items[k].key, g->silences_need.items[k].value};
+            report_slips(g->node, "silences_need", (struct str_list){label, 2}, on_mistake, owner);
+        }
+    }
 }
 
 // ---- who can log in -----------------------------------------------------------------------------

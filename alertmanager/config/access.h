@@ -59,9 +59,13 @@ bool access_parse(str text, struct arena *mem, struct access_rules *ret, struct 
 
 extern const struct yaml_struct ACCESS_YAML; // the file's keys
 
+// Reports each name that was probably pasted with a character that does not belong to it.
+typedef void access_mistake_fn(void *owner, const struct err *mistake);
+void access_find_unmatchable_names(const struct access_rules *rules, access_mistake_fn *on_mistake,
+                                   void *owner);
+
 // These two compare the rules with a web configuration. A zeroed `web` stands for none.
 // The first reports each login that `web` could not admit, which is probably a typo.
-typedef void access_mistake_fn(void *owner, const struct err *mistake);
 void access_find_unusable_logins(const struct access_rules *rules, const struct webconf *web,
                                  access_mistake_fn *on_mistake, void *owner);
 bool access_check_senders(const struct access_rules *rules, const struct webconf *web,
@@ -78,3 +82,4 @@ struct access_entry {
 // Returns the consecutive entries with this name.
 const struct access_entry *access_find(const struct access_rules *rules, enum grantee_kind kind,
                                        str name, size_t *ret_count);
+bool access_has_sender(const struct access_rules *rules, str login);

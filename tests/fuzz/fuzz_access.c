@@ -24,6 +24,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t n)
         assert(first <= entry && entry < first + count);
     }
     const struct webconf web = {.needs_password = n % 2};
+    access_find_unmatchable_names(&rules, on_mistake, NULL);
     access_find_unusable_logins(&rules, &web, on_mistake, NULL);
     if (!access_check_senders(&rules, &web, &err))
         on_mistake(NULL, &err);
